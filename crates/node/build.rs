@@ -124,7 +124,7 @@ fn install(work: &Path) -> Result<Result<(), String>> {
     fetch.args(["ci", "--omit=dev", "--ignore-scripts", "--no-audit", "--no-fund"]);
     fetch.args(["--prefer-offline", "--fetch-retries=1", "--fetch-timeout=60000"]);
     let fetched =
-        run(&mut fetch).map_err(|said| format!("npm cannot fetch what builds the page: {said}"));
+        run(&mut fetch).map_err(|said| format!("npm cannot fetch the page's build tools: {said}"));
     if fetched.is_ok() {
         fs::write(mark, wanted)?;
     }
@@ -161,7 +161,7 @@ fn table(site: &Path, is_built: bool) -> Result<String> {
     let compressed = is_built && run(Command::new("node").args(["-e", GZIP]).args(&files)).is_ok();
     let mut rows = String::from("&[\n");
     for file in &files {
-        let name = file.strip_prefix(site)?.to_str().ok_or("a name in the page is no text")?;
+        let name = file.strip_prefix(site)?.to_str().ok_or("a dashboard file name is not UTF-8")?;
         let path = if name == "index.html" { "/".to_owned() } else { format!("/{name}") };
         let gzip = match compressed {
             true => format!("Some(include_bytes!({:?}))", format!("site/{name}.gz")),

@@ -105,8 +105,8 @@ on one grant "key:$(board 'althing token list' | awk '$1 == "local" { print $2 }
 board 'althing packages install counter; althing call counter increment'
 
 step "it stores and reads a file of 1 GiB"
-board 'althing capsule put large /large'
-test "$(board 'althing capsule get /large | cksum')" = "$sum"
+board 'althing file put large /large'
+test "$(board 'althing file get /large | cksum')" = "$sum"
 board 'report_memory "a put and a get of 1 GiB"'
 board 'install -d -o althing /backups; althing key recovery --out "$(mktemp -d)/words"; althing backup /backups/; report_memory "a backup of 1 GiB"'
 
@@ -123,7 +123,7 @@ board 'althing --read local kv list /busy/ --json' >said
 while read -r n; do grep -q "\"/busy/$n\"" said; done <home/acknowledged
 echo "all $(wc -l <home/acknowledged) acknowledged writes are there"
 board 'althing log verify; althing call counter increment'
-test "$(board 'althing capsule get /large | cksum')" = "$sum"
+test "$(board 'althing file get /large | cksum')" = "$sum"
 board 'report_memory "a start after the power failed"'
 nothing_was_killed
 step "ALL CHECKS PASSED"

@@ -1,6 +1,7 @@
 //! `cargo xtask test` and `cargo xtask lint`. `steps.rs` lists their work, and `queue.rs` runs it.
 
 mod clients;
+mod error_texts;
 mod features;
 mod ignored;
 mod layers;

@@ -26,14 +26,14 @@ const AFTER_HELP: &str = "\
 Values and args are text, @FILE, or @- for stdin. Every command takes --json.
 
 Examples:
-  althing up                              make a realm here and run its node
+  althing up                              create a realm here and run its node
   althing kv put /notes/first hello       write a key
-  althing capsule put photo.jpg /photos/  keep a file of any size
+  althing file put photo.jpg /photos/     store a file of any size
   althing extension install receipts      read the receipts that you put below /receipts
   althing new contract shop --lang rust   a project of your own: build, test, deploy it
   althing deploy counter.wasm             upload, stage and activate a program
-  althing actor spawn bank/alice ledger   an actor of a program that is deployed
-  althing job submit backup --wait        let a worker of the realm do a job
+  althing actor spawn bank/alice ledger   create an actor from a deployed program
+  althing job submit backup --wait        have one of the realm's workers run a job
   althing invite                          let another machine join the realm
   althing ingest /usr/share/doc           put a tree's file metadata into the realm";
 
@@ -60,8 +60,9 @@ enum Command {
     Config(config::Command),
     #[command(subcommand)]
     Kv(kv::Command),
-    #[command(subcommand)]
-    Capsule(capsule::Command),
+    // Released scripts say `capsule`. Only a visible alias gets shell completions.
+    #[command(subcommand, visible_alias = "capsule")]
+    File(capsule::Command),
     Zfs(zfs::Args),
     #[command(subcommand)]
     Policy(policy::Command),
@@ -222,7 +223,7 @@ async fn run(cli: Cli) -> Outcome {
         Command::Page(args) => page::run(&context, &args).await,
         Command::Config(command) => config::run(&context, command).await,
         Command::Kv(command) => kv::run(&context, command).await,
-        Command::Capsule(command) => capsule::run(&context, command).await,
+        Command::File(command) => capsule::run(&context, command).await,
         Command::Policy(command) => policy::run(&context, command).await,
         Command::Placement(command) => placement::run(&context, command).await,
         Command::Trust(command) => trust::run(&context, command).await,
@@ -333,11 +334,11 @@ fn refuse(error: clap::Error) -> ExitCode {
     };
     let error = &explained(error, command(), &arguments);
     let json = std::env::args_os().any(|argument| argument == "--json");
-    let told = matches!(error.kind(), ErrorKind::DisplayHelp | ErrorKind::DisplayVersion);
-    if told || !json {
-        // Nobody is left to tell that nobody reads.
+    let is_help = matches!(error.kind(), ErrorKind::DisplayHelp | ErrorKind::DisplayVersion);
+    if is_help || !json {
+        // If the output is closed, there is nowhere to report that.
         let _ = error.print();
-        return ExitCode::from(if told { 0 } else { 2 });
+        return ExitCode::from(if is_help { 0 } else { 2 });
     }
     let message = error.render().to_string();
     let message = message.trim().trim_start_matches("error: ");
@@ -384,6 +385,16 @@ mod tests {
     #[test]
     fn the_command_line_is_well_formed() {
         command().debug_assert();
+    }
+
+    #[test]
+    fn capsule_is_another_name_for_file() {
+        for name in ["file", "capsule"] {
+            let matches = command().try_get_matches_from(["althing", name, "gc"]);
+            let cli = matches.and_then(|it| Cli::from_arg_matches(&it));
+            let is_gc = matches!(cli, Ok(Cli { command: Command::File(capsule::Command::Gc), .. }));
+            assert!(is_gc, "{name}");
+        }
     }
 
     #[test]

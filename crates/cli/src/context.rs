@@ -18,7 +18,7 @@ use althing_client::{
     outbox::{Destination, Outbox},
 };
 use althing_operations::{Freshness, Nothing, Op, api::KV_TXN};
-use althing_protocol::{Error, Kind, PublicKey, RealmId, Result, SecretKey};
+use althing_protocol::{Cause, Error, Kind, PublicKey, RealmId, Result, SecretKey};
 use clap::Args;
 use etcetera::BaseStrategy as _;
 use schemars::JsonSchema;
@@ -34,8 +34,8 @@ const NODE: &str = "Which node";
 const WITHOUT_TOKEN: &str = "to let this machine do everything, run `althing own` here with the 24 recovery words, \
     or `althing --key founder own` if you have that key. Or use a token: on a member where you have grants, run \
     `althing token new NAME --grant '*/*' --out FILE`, and name that file here with ALTHING_TOKEN_FILE or --token-file";
-const WITH_TOKEN: &str = "the command has used the token of ALTHING_TOKEN_FILE or --token-file. On a node's machine, \
-    leave both out to ask as that machine's own caller";
+const WITH_TOKEN: &str = "this command used the token from ALTHING_TOKEN_FILE or --token-file. If you run this node \
+    yourself, leave both out to use the machine's own rights";
 
 /// An answer may take a compilation, or a flush of a slow disk.
 pub(crate) const ANSWER_WAIT: Duration = Duration::from_secs(60);
@@ -45,17 +45,20 @@ const ANSWER_WAIT_LONG: Duration = Duration::from_secs(6 * 3_600);
 /// The flags that every command takes.
 #[derive(Debug, Clone, Args)]
 pub(crate) struct Globals {
-    /// Data directory of the node on this machine [default: althing in the user's data directory; without a node there, /var/lib/althing of the Debian package]
+    /// Data directory of the node on this machine [default: althing in the user's data directory; without
+    /// a node there, /var/lib/althing of the Debian package]
     #[arg(long, global = true, env = "ALTHING_DATA", value_name = "DIR", hide_env_values = true, help_heading = NODE)]
     pub data: Option<PathBuf>,
     /// Configuration file of the node, for `up` and `config` [default: config/host.toml in the data directory]
-    #[arg(long, global = true, env = "ALTHING_CONFIG", value_name = "FILE", hide_env_values = true, help_heading = NODE)]
+    #[arg(long, global = true, env = "ALTHING_CONFIG", value_name = "FILE")]
+    #[arg(hide_env_values = true, help_heading = NODE)]
     pub config: Option<PathBuf>,
     /// URL of the node [default: that of this machine's node, or of a node that the token names]
     #[arg(long, global = true, env = "ALTHING_URL", value_name = "URL", hide_env_values = true, help_heading = NODE)]
     pub url: Option<String>,
     /// File with your token for the node [default: read from the data directory]
-    #[arg(long, global = true, env = "ALTHING_TOKEN_FILE", value_name = "FILE", hide_env_values = true, help_heading = NODE)]
+    #[arg(long, global = true, env = "ALTHING_TOKEN_FILE", value_name = "FILE")]
+    #[arg(hide_env_values = true, help_heading = NODE)]
     pub token_file: Option<PathBuf>,
     /// Sign with this key of the keystore, instead of the key that the node keeps for the token
     #[arg(
@@ -68,7 +71,8 @@ pub(crate) struct Globals {
     #[arg(long, global = true, help_heading = NODE)]
     pub later: bool,
     /// How fresh a read is: linearizable (the default), local, or at-least=INDEX
-    #[arg(long, global = true, value_name = "FRESHNESS", default_value_t, hide_default_value = true, help_heading = NODE)]
+    #[arg(long, global = true, value_name = "FRESHNESS", default_value_t)]
+    #[arg(hide_default_value = true, help_heading = NODE)]
     pub read: Freshness,
     /// Print JSON: one document, or a line per item of a stream
     #[arg(long, global = true)]
@@ -97,7 +101,7 @@ impl Context {
     pub(crate) fn conclude(&self, outcome: Outcome) -> Outcome {
         // The realm's denial names only a grant, because the realm does not know how the caller came in.
         if let Err(Stop::Failed(error)) = &outcome
-            && error.message.contains("who may grant runs")
+            && error.cause.is_some_and(Cause::is_lack_of_grant)
             && self.globals.key.is_none()
         {
             let has_token = self.globals.token_file.is_some();
@@ -150,8 +154,8 @@ impl Context {
             return Ok(());
         }
         Err(Error::invalid(format!(
-            "--key: cannot sign {things}, because the node signs them for the caller of your token; \
-             leave out --key and ALTHING_KEY, and name another caller with --token-file"
+            "--key: cannot sign {things}, because the node signs them for the caller of your \
+             token; leave out --key and ALTHING_KEY, and name another caller with --token-file"
         )))
     }
 
@@ -162,14 +166,15 @@ impl Context {
         }
         let remedy = "or give a public key as 64 hexadecimal digits";
         let shown = Self::keystore()?.show(name);
-        shown.map_err(|e| Error::new(e.kind, format!("{}; {remedy}", e.message)))
+        shown.map_err(|e| e.reworded(format!("{}; {remedy}", e.message)))
     }
 
     /// The outbox of the key that signs.
     pub(crate) fn outbox(&self) -> Result<Outbox> {
         let name = self.globals.key.as_deref().ok_or_else(|| {
             Error::invalid(
-                "outbox: belongs to a key, and no key is named; add --key NAME (see `althing key list`)",
+                "outbox: belongs to a key, and no key is named; add --key NAME (see `althing key \
+                 list`)",
             )
         })?;
         Outbox::of(&Self::keystore()?, name)
@@ -199,8 +204,8 @@ impl Context {
             return Ok(());
         }
         Err(Error::invalid(format!(
-            "--later: {thing} needs an answer of the node, so the command cannot wait in the outbox; \
-             leave out --later"
+            "--later: {thing} needs an answer from the node, so the command cannot wait in the \
+             outbox; leave out --later"
         )))
     }
 
@@ -217,7 +222,7 @@ impl Context {
         let data = self.find_data()?;
         realm_in(&data).map(Destination::Realm).ok_or_else(|| {
             Error::not_found(format!(
-                "data directory {}: holds no realm to sign for; name the realm with --data DIR or \
+                "data directory {}: holds no realm, and a signature needs one; name the realm with --data DIR or \
                  --token-file FILE",
                 data.display()
             ))
@@ -287,7 +292,8 @@ impl Context {
             let data = self.find_data()?;
             if matches!(data.try_exists(), Ok(false)) {
                 return Err(Error::unavailable(format!(
-                    "token in {}: names no address, and {} holds no node; name the node with --url or --data",
+                    "token in {}: names no address, and {} holds no node; name the node with \
+                     --url or --data",
                     path.display(),
                     data.display()
                 )));
@@ -437,7 +443,8 @@ impl Remote {
         let done = done?;
         if !done.succeeded {
             return Err(Error::conflict(
-                "transaction: another writer changed one of its paths meanwhile; repeat the command",
+                "transaction: another writer changed one of its paths meanwhile; repeat the \
+                 command",
             ));
         }
         confirmed.map(|_| Some(done.index))

@@ -33,7 +33,9 @@ impl Format {
         match name.to_string_lossy().trim().to_ascii_lowercase().as_str() {
             "" | "text" => Ok(Self::Text),
             "json" => Ok(Self::Json),
-            _ => Err(Error::invalid(format!("{FORMAT} {name:?}: is no format; use text or json"))),
+            _ => Err(Error::invalid(format!(
+                "{FORMAT} {name:?}: is not a known format; use text or json"
+            ))),
         }
     }
 

@@ -1,7 +1,6 @@
 //! How a command ends: the exit codes, and what goes to stderr.
 
-use althing_protocol::{Error, Kind};
-use serde_json::{Value, json};
+use althing_protocol::{Error, Kind, released};
 use std::{fmt::Write as _, io, process::ExitCode};
 
 /// The table of exit codes, as `--help` shows it.
@@ -73,50 +72,26 @@ pub(crate) fn finish(outcome: Outcome, json: bool) -> ExitCode {
         Err(Stop::Code(code)) => ExitCode::from(code),
         Err(Stop::Refuted) => ExitCode::from(1),
         Err(Stop::Failed(error)) => {
-            eprintln!("{}", if json { document(&error).to_string() } else { text(&error) });
+            eprintln!("{}", if json { error.to_json().to_string() } else { text(&error) });
             ExitCode::from(code(error.kind))
         }
     }
 }
 
-/// The error for programs: the document that HTTP answers with.
-pub(crate) fn document(error: &Error) -> Value {
-    let mut inner = json!({ "kind": error.kind, "message": error.message });
-    if let Some(ms) = error.retry_after_ms {
-        inner["retry_after_ms"] = ms.into();
-    }
-    json!({ "error": inner })
-}
-
-/// The error for people. An actor in Python can only end a call by a trap, which says nothing to people. What
-/// it logged last does.
+/// The error for people.
 pub(crate) fn text(error: &Error) -> String {
-    let mut text = requoted(error.to_string());
-    if let Some((before, rest)) = text.split_once("handle trapped: unreachable code")
-        && let Some((_, reason)) = rest.split_once("; it logged: ")
-    {
-        text = format!("{before}{reason}");
-    }
+    let mut text = released::for_terminal(error);
     if let Some(ms) = error.retry_after_ms {
         let _ = write!(text, "\ntry again in {ms} ms");
     }
     text
 }
 
-/// A denial ends with a command to paste, whose path may be any file's name. The realm writes `\'` and `\xc3` there.
-/// A shell reads those only in `$'...'`; elsewhere `\'` would end the quotes.
-fn requoted(text: String) -> String {
-    let parts = text.strip_suffix('\'').and_then(|text| text.rsplit_once(" --prefix '"));
-    match parts.filter(|(_, path)| path.contains('\\')) {
-        Some((before, path)) => format!("{before} --prefix $'{}'", path.replace(r"\'", r"\x27")),
-        None => text,
-    }
-}
-
 #[cfg(test)]
 mod tests {
     #![allow(clippy::unwrap_used)]
     use super::*;
+    use serde_json::json;
     use std::collections::BTreeSet;
 
     #[test]
@@ -136,8 +111,9 @@ mod tests {
 
     #[test]
     fn the_path_in_a_denial_is_one_word_of_a_shell() {
-        assert_eq!(requoted("grant --prefix '/a b'".into()), "grant --prefix '/a b'");
-        assert_eq!(requoted(r"grant --prefix '/it\'s'".into()), r"grant --prefix $'/it\x27s'");
+        let shown = |message| text(&Error::denied(message));
+        assert_eq!(shown("grant --prefix '/a b'"), "denied: grant --prefix '/a b'");
+        assert_eq!(shown(r"grant --prefix '/it\'s'"), r"denied: grant --prefix $'/it\x27s'");
     }
 
     #[test]
@@ -152,7 +128,7 @@ mod tests {
         let error = Error::exhausted("queue: full; wait").retry_after_ms(5);
         assert_eq!(text(&error), "exhausted: queue: full; wait\ntry again in 5 ms");
         assert_eq!(
-            document(&error),
+            error.to_json(),
             json!({"error": {"kind": "exhausted", "message": "queue: full; wait", "retry_after_ms": 5}})
         );
     }

@@ -1,4 +1,4 @@
-//! Mistakes on the command line, told better than clap tells them.
+//! Mistakes on the command line, explained better than clap explains them.
 
 use clap::{
     Command,

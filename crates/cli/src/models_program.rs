@@ -91,8 +91,8 @@ fn cargo(checkout: &Path, folder: &Path) -> Option<Command> {
 
 fn refusal(folder: &Path, reason: &str) -> Error {
     Error::conflict(format!(
-        "the program althing-models: {} lacks one that fits, and {reason}; {BY_HAND}, or take the file \
-         of the same release; it belongs into that folder",
+        "the program althing-models: {} has no matching version, and {reason}; {BY_HAND}, or take the file \
+         of the same release; it belongs in that folder",
         folder.display()
     ))
 }

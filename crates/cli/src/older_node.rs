@@ -34,7 +34,7 @@ fn reworded(operation: &str, error: Error, node: &Build, own: &Build) -> Error {
     // Two commits of one version have no order that a binary could know.
     let relation = match node.version.cmp(&own.version) {
         Ordering::Less => "newer than the node",
-        Ordering::Equal if node.commit != own.commit => "of another commit than the node",
+        Ordering::Equal if node.commit != own.commit => "from a different commit than the node",
         _ => return error,
     };
     let message = format!(
@@ -61,7 +61,7 @@ mod tests {
         let own = "0.1.1+1a2b3c4d".parse().unwrap();
         for (node, words) in [
             ("0.1.0", "is newer than the node"),
-            ("0.1.1+5e6f7a8b", "is of another commit than the node"),
+            ("0.1.1+5e6f7a8b", "is from a different commit than the node"),
             ("0.1.1+1a2b3c4d.unoptimised", "does not exist"),
             ("0.1.2+5e6f7a8b", "does not exist"),
         ] {

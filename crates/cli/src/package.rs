@@ -118,7 +118,7 @@ fn image(file: &Path) -> Result<Vec<u8>> {
     };
     let file = shell_word(&file.to_string_lossy());
     Err(Error::invalid(format!(
-        "{file}: is {kind}, and no program; run: althing {group} install {file}"
+        "{file}: is {kind}, not a program; run: althing {group} install {file}"
     )))
 }
 

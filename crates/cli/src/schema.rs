@@ -35,9 +35,9 @@ pub(crate) fn words(schema: &Value) -> String {
         Some(Value::Array(kinds)) => kinds.iter().any(|one| one == kind),
         one => one.is_some_and(|one| one == kind),
     };
-    let told = either(TYPES.into_iter().filter(|kind| is(kind)).map(|kind| one(kind, schema)));
+    let text = either(TYPES.into_iter().filter(|kind| is(kind)).map(|kind| one(kind, schema)));
     match schema.get("title").and_then(Value::as_str) {
-        _ if !told.is_empty() => told,
+        _ if !text.is_empty() => text,
         Some(title) => printable(title).into_owned(),
         None => "any JSON".to_owned(),
     }
@@ -71,8 +71,8 @@ fn one(kind: &str, schema: &Value) -> String {
 /// The fields that an object may have, if they are known.
 fn fields(schema: &Value) -> Option<String> {
     let fields = schema.get("properties")?.as_object()?.iter();
-    let told = fields.map(|(name, rule)| format!("{}: {}", printable(name), words(rule)));
-    Some(told.collect::<Vec<_>>().join(", ")).filter(|told| !told.is_empty())
+    let text = fields.map(|(name, rule)| format!("{}: {}", printable(name), words(rule)));
+    Some(text.collect::<Vec<_>>().join(", ")).filter(|text| !text.is_empty())
 }
 
 fn bounds(schema: &Value) -> String {
@@ -93,7 +93,7 @@ mod tests {
 
     #[test]
     fn schemas_are_told_in_words() {
-        for (schema, told) in [
+        for (schema, text) in [
             (json!({"type": "integer", "minimum": 0, "maximum": 255}), "integer from 0 to 255"),
             (json!({"type": "integer", "minimum": 0, "maximum": u64::MAX}), "integer from 0"),
             (json!({"type": "integer", "minimum": i64::MIN, "maximum": i64::MAX}), "integer"),
@@ -118,7 +118,7 @@ mod tests {
             (json!({}), "any JSON"),
             (json!(7), "any JSON"),
         ] {
-            assert_eq!(words(&schema), told, "{schema}");
+            assert_eq!(words(&schema), text, "{schema}");
         }
     }
 }

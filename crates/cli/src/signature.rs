@@ -19,7 +19,7 @@ const FILE_BYTES_MAX: usize = 64 << 10;
 /// are not those of the package; the signature covers them.
 #[derive(Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
-struct Written {
+struct SignatureFile {
     format: u32,
     program: String,
     version: String,
@@ -58,8 +58,8 @@ pub(crate) fn read(path: &Path, claim: ImageClaim<'_>) -> Result<Signature> {
         ))
     };
     let text = Source::File(path.display().to_string()).read_text(FILE_BYTES_MAX)?;
-    let written: Written = serde_json::from_str(&text)
-        .map_err(|e| refused(&format!("is cut short or no signature: {e}")))?;
+    let written: SignatureFile = serde_json::from_str(&text)
+        .map_err(|e| refused(&format!("is cut short or is not a signature: {e}")))?;
     if written.format != FORMAT {
         return Err(refused(&format!("has format {}, not {FORMAT}", written.format)));
     }
@@ -70,7 +70,7 @@ pub(crate) fn read(path: &Path, claim: ImageClaim<'_>) -> Result<Signature> {
         ("version", &written.version, claim.version),
     ] {
         if signed != own {
-            return Err(refused(&format!("is of {what} {signed:?}, the package has {own:?}")));
+            return Err(refused(&format!("is for {what} {signed:?}, but the package has {own:?}")));
         }
     }
     let hex = |text: &str| {
@@ -90,7 +90,7 @@ pub(crate) fn read(path: &Path, claim: ImageClaim<'_>) -> Result<Signature> {
 pub(crate) fn write(path: &Path, key: &SecretKey, claim: ImageClaim<'_>) -> Result<Signature> {
     let signed = claim.sign(key);
     let hex = |bytes: &[u8]| HEXLOWER_PERMISSIVE.encode(bytes);
-    let written = Written {
+    let written = SignatureFile {
         format: FORMAT,
         program: claim.program.to_owned(),
         version: claim.version.to_owned(),
@@ -151,9 +151,9 @@ mod tests {
         let other = Hash::of(b"other").to_string();
         let own = Hash::of(b"component").to_string();
         for (from, to, words) in [
-            ("\"counter\"", "\"other\"", "is of program \"other\""),
-            (own.as_str(), other.as_str(), "is of image"),
-            ("\"1\"", "\"2\"", "is of version \"2\""),
+            ("\"counter\"", "\"other\"", "is for program \"other\""),
+            (own.as_str(), other.as_str(), "is for image"),
+            ("\"1\"", "\"2\"", "is for version \"2\""),
             ("\"format\": 1", "\"format\": 2", "format 2"),
             ("\"format\"", "\"formed\"", "formed"),
         ] {

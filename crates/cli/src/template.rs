@@ -80,7 +80,7 @@ pub(crate) struct File {
 pub(crate) fn project(kind: Kind, name: &ProgramId, language: Language) -> Result<Vec<File>> {
     if [SYS, ACTOR].contains(&name.as_str()) {
         return Err(Error::invalid(format!(
-            "{name}: is a part of every realm, which takes no other program of that id; choose \
+            "{name}: is built into every realm, so no other program can have that id; choose \
              another name"
         )));
     }
@@ -159,7 +159,7 @@ pub(crate) fn gather(dir: &Dir<'_>, prefix: &Path, skipped: &[&str], files: &mut
 fn standalone(manifest: &[u8]) -> Result<String> {
     let broken = |what: &str| Error::internal(format!("manifest of the SDK: {what}"));
     let parse = |text: &str| text.parse::<Table>().map_err(|e| broken(&e.to_string()));
-    let text = std::str::from_utf8(manifest).map_err(|_| broken("is no text"))?;
+    let text = std::str::from_utf8(manifest).map_err(|_| broken("is not valid text"))?;
     let mut manifest = parse(text)?;
     let workspace = parse(WORKSPACE)?;
     let section = |name: &str| workspace.get("workspace").and_then(|all| all.get(name));

@@ -118,7 +118,7 @@ pub(crate) fn pair(
     form: &'static str,
 ) -> impl Fn(&str) -> Result<(String, String), String> + Clone {
     move |text| {
-        let (name, value) = text.split_once('=').ok_or_else(|| format!("wants {form}"))?;
+        let (name, value) = text.split_once('=').ok_or_else(|| format!("expected {form}"))?;
         Ok((name.to_owned(), value.to_owned()))
     }
 }

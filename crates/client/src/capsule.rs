@@ -178,7 +178,7 @@ impl Download<'_> {
             }
             Err(error) => Err(self.place.fault().await.unwrap_or_else(|| {
                 Error::unavailable(format!(
-                    "download: broke off ({}); try again, or see the node's log",
+                    "download: interrupted ({}); try again, or see the node's log",
                     error.message
                 ))
             })),

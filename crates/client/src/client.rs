@@ -349,9 +349,7 @@ impl Client {
 
     pub(crate) fn key(&self) -> Result<&SecretKey> {
         self.key.as_ref().ok_or_else(|| {
-            Error::invalid(
-                "client: has no key to sign with; connect with a key, or call an operation",
-            )
+            Error::invalid("client: no key to sign with; connect with a key, or call an operation")
         })
     }
 
@@ -430,7 +428,7 @@ impl Client {
         let status = self.call_remote(STATUS, &json!({}), Freshness::Local, is_passing).await?;
         status["realm"]
             .as_str()
-            .ok_or_else(|| Error::internal(format!("answer to {STATUS}: has no realm")))?
+            .ok_or_else(|| Error::internal(format!("answer to {STATUS}: the realm is missing")))?
             .parse()
     }
 }
@@ -443,7 +441,7 @@ fn opened(outcomes: Vec<v1::Outcome>) -> Result<u64> {
             .map(|opened| opened.session)
             .map_err(|e| Error::internal(format!("output of sys/session_open: {e}"))),
         Some(v1::outcome::Result::Failure(failure)) => Err(Error::from(&failure)),
-        None => Err(Error::internal("outcome of sys/session_open: is empty")),
+        None => Err(Error::internal("outcome of sys/session_open: empty")),
     }
 }
 
@@ -451,7 +449,7 @@ pub(crate) fn counted(outcomes: Vec<v1::Outcome>, count: usize) -> Result<Vec<v1
     if outcomes.len() == count {
         return Ok(outcomes);
     }
-    Err(Error::internal(format!("{count} instructions have {} outcomes", outcomes.len())))
+    Err(Error::internal(format!("expected {count} outcomes, got {}", outcomes.len())))
 }
 
 /// Refuses here what the node would refuse: no number is used up for it.

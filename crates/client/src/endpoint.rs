@@ -102,13 +102,13 @@ impl Endpoint {
     fn shared_in(share: &Path) -> Result<Self> {
         if is_closed(share) {
             return Err(Error::denied(
-                "the machine's node: takes commands of root and of the group althing; use sudo, or run \
+                "this machine's node only accepts commands from root and the group althing; use sudo, or run \
                  `sudo usermod -aG althing $USER` and log in again",
             ));
         }
         Self::discover(share).map_err(|error| match error.kind {
             Kind::Unavailable => Error::unavailable(
-                "the machine's node: does not run, or is still starting; start it with `sudo althing up`",
+                "this machine's node is not running, or is still starting; start it with `sudo althing up`",
             ),
             _ => error,
         })
@@ -159,7 +159,7 @@ impl Endpoint {
     fn host_and_port(&self) -> Result<(&str, u16)> {
         let refused = || {
             Error::invalid(format!(
-                "address {:?}: is none; write it like http://HOST:PORT or https://HOST:PORT",
+                "address {:?}: not a valid address; write it like http://HOST:PORT or https://HOST:PORT",
                 self.url
             ))
         };
@@ -196,10 +196,10 @@ fn check_running(data_dir: &Path) -> Result<()> {
     let caution = if data_dir.exists() {
         ""
     } else {
-        ". That directory does not exist, so `up` would make a new realm. `althing restore` brings a backup back"
+        ". That directory does not exist, so `up` would create a new realm. `althing restore` restores a backup"
     };
     Err(Error::unavailable(format!(
-        "node of {}: does not run; start it with `{}`, or name another node with --data or --url{caution}",
+        "node of {}: is not running; start it with `{}`, or name another node with --data or --url{caution}",
         data_dir.display(),
         start_command(data_dir)
     )))
@@ -243,7 +243,7 @@ mod tests {
         fs::write(dir.path().join("callers/local.token"), "secret\n").unwrap();
         let lock = fs::File::create(dir.path().join("lock")).unwrap();
         let killed = Endpoint::discover(dir.path()).unwrap_err();
-        assert!(killed.message.contains("does not run"), "nobody holds the lock: {killed}");
+        assert!(killed.message.contains("is not running"), "nobody holds the lock: {killed}");
         lock.try_lock().unwrap();
         let endpoint = Endpoint::discover(dir.path()).unwrap();
         assert_eq!(endpoint.url, "http://127.0.0.1:3000");

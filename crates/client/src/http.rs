@@ -64,7 +64,7 @@ impl Body {
         let mut all = Vec::new();
         while let Some(piece) = self.next().await? {
             if all.len() + piece.len() > bytes_max {
-                return Err(Error::invalid(format!("answer: has more than {bytes_max} bytes")));
+                return Err(Error::invalid(format!("response: larger than {bytes_max} bytes")));
             }
             all.extend_from_slice(&piece);
         }
@@ -121,7 +121,7 @@ impl Endpoint {
         let frames = stream::poll_fn(move |context| {
             receiver.poll_recv(context).map(|received| match received {
                 Some(piece) => piece.map(Frame::data).map(Ok),
-                None => Some(Err(Error::unavailable("request: was given up"))),
+                None => Some(Err(Error::unavailable("the request was cancelled"))),
             })
         });
         let (stream, request) = (self.dial(Speaks::Http1).await?, self.request(Method::PUT, path));
@@ -196,23 +196,27 @@ async fn send(
 
 #[derive(Deserialize)]
 struct Refused {
-    error: Shown,
+    error: ErrorFields,
 }
 
 #[derive(Deserialize)]
-struct Shown {
+struct ErrorFields {
     kind: String,
     message: String,
     retry_after_ms: Option<u64>,
+    cause: Option<String>,
 }
 
 fn refusal(status: StatusCode, body: Vec<u8>) -> Error {
     let Ok(Refused { error }) = serde_json::from_slice(&body) else {
-        return Error::unavailable(format!("node: answers {status}, and not as a node does"));
+        return Error::unavailable(format!(
+            "unexpected response {status}; is this an Althing node?"
+        ));
     };
     let kind =
         Kind::ALL.into_iter().find(|kind| kind.name() == error.kind).unwrap_or(Kind::Internal);
-    Error { retry_after_ms: error.retry_after_ms, ..Error::new(kind, error.message) }
+    let received = Error::received(kind, error.message, error.cause.as_deref());
+    Error { retry_after_ms: error.retry_after_ms, ..received }
 }
 
 fn broken(error: &dyn std::fmt::Display) -> Error {

@@ -30,9 +30,9 @@ const NAME_BYTES_MAX: usize = 64;
 /// `internal` when the operating system has none.
 pub fn generate() -> Result<SecretKey> {
     let mut seed = Zeroizing::new([0; 32]);
-    SysRng
-        .try_fill_bytes(seed.as_mut_slice())
-        .map_err(|e| Error::internal(format!("randomness of the operating system: {e}")))?;
+    SysRng.try_fill_bytes(seed.as_mut_slice()).map_err(|e| {
+        Error::internal(format!("cannot get random bytes from the operating system: {e}"))
+    })?;
     Ok(SecretKey::from_seed(&seed))
 }
 
@@ -62,7 +62,7 @@ pub fn write_secret(path: &Path, text: &str) -> Result<()> {
     let file = write().map_err(|e| failed(dir, &e))?;
     file.persist_noclobber(path).map_err(|e| match e.error.kind() {
         io::ErrorKind::AlreadyExists => Error::conflict(format!(
-            "key file {}: exists already, and is never overwritten; use another name, or move the file",
+            "key file {}: already exists and is never overwritten; use another name, or move the file",
             path.display()
         )),
         _ => failed(path, &e.error),
@@ -79,7 +79,7 @@ pub fn read_key(path: &Path) -> Result<SecretKey> {
     let shown = path.display();
     let file = fs::File::open(path).map_err(|e| match e.kind() {
         io::ErrorKind::NotFound => Error::not_found(format!(
-            "key file {shown}: does not exist; see `althing key list`, or make it with `althing key new`"
+            "key file {shown}: does not exist; see `althing key list`, or create it with `althing key new`"
         )),
         _ => failed(path, &e),
     })?;
@@ -241,7 +241,8 @@ impl Keystore {
             return Ok(self.dir.join(format!("{name}.key")));
         }
         Err(Error::invalid(format!(
-            "key {name:?}: not a name; use 1 to {NAME_BYTES_MAX} characters of A-Z a-z 0-9 - _ ., no dot first"
+            "key {name:?}: not a valid name; use 1 to {NAME_BYTES_MAX} characters of A-Z a-z 0-9 - _ ., with no \
+             leading dot"
         )))
     }
 }

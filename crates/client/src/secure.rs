@@ -57,7 +57,7 @@ impl Trust {
     pub(crate) fn new(nodes: Vec<PublicKey>) -> Result<Self> {
         if nodes.is_empty() {
             return Err(Error::denied(
-                "token: names no node, so it is not known whose certificate to trust; use a whole token, as \
+                "token: does not name a node, so no certificate can be trusted; use a complete token, as \
                  `althing token new` prints it, or http:// on the node's own machine",
             ));
         }
@@ -98,9 +98,9 @@ impl Trust {
         let asked = self.handshake(host, address, Speaks::Http1).await?;
         let shown = certificate(&asked)?;
         let identity = http::get_on(asked, address, IDENTITY, IDENTITY_BYTES_MAX).await?;
-        let node = self.check(&identity, &shown).map_err(|error| {
-            Error::new(error.kind, format!("node at {address}: {}", error.message))
-        })?;
+        let node = self
+            .check(&identity, &shown)
+            .map_err(|error| error.reworded(format!("node at {address}: {}", error.message)))?;
         if shown != presented {
             return Err(Error::unavailable(format!(
                 "node at {address}: changed its certificate just now; try again"
@@ -133,11 +133,11 @@ impl Trust {
     /// The trusted node that says of itself that `shown` is its certificate, and has signed that.
     fn check(&self, identity: &[u8], shown: &CertificateDer<'_>) -> Result<PublicKey> {
         let Identity { node, signature } = serde_json::from_slice(identity)
-            .map_err(|error| Error::denied(format!("does not say who it is: {error}")))?;
+            .map_err(|error| Error::denied(format!("did not identify itself: {error}")))?;
         if !self.nodes.contains(&node) {
             return Err(Error::denied(format!(
                 "has the key {node}, which the token does not name; if the machine joined the realm later, \
-                 make a new token with `althing token new`; if it is an observer, use a browser or curl"
+                 create a new token with `althing token new`; if it is an observer, use a browser or curl"
             )));
         }
         let signature = BASE64.decode(signature.as_bytes()).unwrap_or_default();
@@ -151,7 +151,7 @@ fn certificate(stream: &TlsStream<TcpStream>) -> Result<CertificateDer<'static>>
     presented
         .cloned()
         .map(CertificateDer::into_owned)
-        .ok_or_else(|| Error::denied("node: has no certificate"))
+        .ok_or_else(|| Error::denied("the node did not present a certificate"))
 }
 
 /// Takes any certificate whose key the other side has. The node's signature is checked afterwards.

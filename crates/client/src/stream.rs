@@ -102,7 +102,7 @@ pub(crate) fn start(
 
 fn stopped() -> Error {
     Error::unavailable(
-        "stream: stopped before the answer came; the batch may or may not have taken effect",
+        "stream: stopped before the response arrived; the batch may or may not have taken effect",
     )
 }
 
@@ -250,11 +250,11 @@ impl Driver {
             tokio::select! {
                 reply = incoming.message() => match reply {
                     Ok(Some(reply)) => self.answered(&mut progress, reply)?,
-                    Ok(None) => return Err(Error::unavailable("node: closed the stream")),
+                    Ok(None) => return Err(Error::unavailable("the node closed the stream")),
                     Err(status) => return Err(from_status(&status)),
                 },
                 permit = outgoing.reserve(), if sends && !paused => {
-                    let permit = permit.map_err(|_| Error::unavailable("node: stopped reading the stream"))?;
+                    let permit = permit.map_err(|_| Error::unavailable("the node stopped reading the stream"))?;
                     if let Some((sequence, envelope)) = self.first_to_send() {
                         permit.send(envelope);
                         if progress.sent.is_empty() {
@@ -284,7 +284,7 @@ impl Driver {
             answered.filter(|sequence| unread || names == (self.session.number, *sequence))
         else {
             return Err(Error::internal(format!(
-                "node: answered session {} sequence {} out of order",
+                "the node answered session {} sequence {} out of order",
                 reply.session, reply.sequence
             )));
         };

@@ -37,9 +37,7 @@ pub(crate) async fn open(endpoint: &Endpoint, options: &Options) -> Result<Stub>
     let url = &endpoint.url;
     let mut bearer: MetadataValue<Ascii> =
         format!("Bearer {}", endpoint.token.expose()).parse().map_err(|_| {
-            Error::invalid(
-                "token: has characters that a token cannot have; copy it again from its file",
-            )
+            Error::invalid("token: contains invalid characters; copy it again from its file")
         })?;
     bearer.set_sensitive(true);
     // The connector sees to the encryption: the library would want certificates of authorities.

@@ -30,7 +30,7 @@ impl Document {
                 pdf::open(bytes).map(Self::Pdf)
             }
             _ if bytes.is_empty() => Err(Error::invalid("is empty; copy the file again")),
-            _ => Err(Error::invalid("is no JPEG, PNG, WebP, HEIC, TIFF or PDF; convert it")),
+            _ => Err(Error::invalid("is not a JPEG, PNG, WebP, HEIC, TIFF or PDF; convert it")),
         }
     }
 
@@ -86,7 +86,7 @@ fn read_pdf<'a>(
         return Ok((OcrSource::Text, layer));
     }
     if drawing.has_gap {
-        return Err(Error::invalid("holds a damaged picture; export the PDF again"));
+        return Err(Error::invalid("contains a damaged picture; export the PDF again"));
     }
     let mut pieces = engine.read(&drawing.picture)?;
     for piece in &mut pieces {

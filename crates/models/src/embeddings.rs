@@ -40,7 +40,7 @@ impl Engine {
         }
         let length = sum.iter().map(|number| number * number).sum::<f32>().sqrt();
         if !length.is_normal() {
-            return Err(failed("its output has no direction"));
+            return Err(failed("its output vector is zero or not finite"));
         }
         Ok(Meaning { numbers: sum.into_iter().map(|number| number / length).collect(), is_cut })
     }

@@ -35,9 +35,11 @@ impl Admission {
         let of_subject = |(subject, rate): (&String, &u32)| {
             (subject.clone(), RateLimit::new(at_least_one(*rate), at_least_one(*rate)))
         };
-        let requests = "requests are being worked on, the limit (limits.requests_max); try again";
-        let streams = "streams are open, the limit (limits.streams_max); close one, or try later";
-        let polls = "polls of workers wait, the limit; try later";
+        let requests =
+            "requests are in progress, which is the limit (limits.requests_max); try again";
+        let streams =
+            "streams are open, which is the limit (limits.streams_max); close one, or try later";
+        let polls = "worker polls are waiting, which is the limit; try later";
         Self {
             subjects: limits.subjects.iter().map(of_subject).collect(),
             rate: RateLimit::new(at_least_one(limits.rate_per_second), at_least_one(limits.burst)),
@@ -126,7 +128,7 @@ pub(crate) fn check_subjects(subjects: &BTreeMap<String, u32>) -> Result<()> {
     match subjects.iter().find(|(subject, rate)| !is_subject(subject) || **rate == 0) {
         None => Ok(()),
         Some((subject, rate)) => Err(Error::invalid(format!(
-            "limits.subjects {subject:?} = {rate}: wants a role or a key, and 1 or more a second, like \
+            "limits.subjects {subject:?} = {rate}: expected a role or a key, and a rate of at least 1 per second, like \
              {{\"role:guest\" = 5}}"
         ))),
     }

@@ -9,9 +9,10 @@ pub use crate::{
     tokens::{IssueInput, List, Revoked, Shown, TokenInput},
 };
 pub use althing_drivers::api as drivers;
+pub use althing_installer::api as installer;
 pub use althing_operations::jobs::JobTypes;
 pub use althing_readings::api as readings;
-pub use althing_realm::api as realm;
+pub use althing_realm_api::api as realm;
 pub use althing_s3::api as s3;
 pub use althing_spokes::api as spokes;
 

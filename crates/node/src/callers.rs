@@ -38,13 +38,13 @@ struct Record {
     created_us: u64,
 }
 
-struct Kept {
+struct StoredCaller {
     secret: SecretKey,
     token: blake3::Hash,
     created_us: u64,
 }
 
-impl Kept {
+impl StoredCaller {
     fn caller(&self, name: &str) -> Caller {
         Caller { key: self.secret.public(), name: name.to_owned() }
     }
@@ -61,7 +61,7 @@ pub(crate) struct Created {
 pub(crate) struct Callers {
     dir: PathBuf,
     keys: Keystore,
-    kept: RwLock<BTreeMap<Arc<str>, Kept>>,
+    kept: RwLock<BTreeMap<Arc<str>, StoredCaller>>,
 }
 
 impl Callers {
@@ -87,7 +87,7 @@ impl Callers {
         let mut kept = self.kept.write();
         if kept.contains_key(name) {
             return Err(Error::conflict(format!(
-                "token {name}: exists; revoke it first, or choose another name"
+                "token {name}: already exists; revoke it first, or choose another name"
             )));
         }
         if kept.len() >= CALLERS_MAX {
@@ -119,12 +119,13 @@ impl Callers {
     /// Gives the key `secret` a new token.
     fn record(
         &self,
-        kept: &mut BTreeMap<Arc<str>, Kept>,
+        kept: &mut BTreeMap<Arc<str>, StoredCaller>,
         name: &str,
         secret: SecretKey,
     ) -> Result<Created> {
         let token = new_token();
-        let fresh = Kept { secret, token: blake3::hash(token.as_bytes()), created_us: now_us() };
+        let fresh =
+            StoredCaller { secret, token: blake3::hash(token.as_bytes()), created_us: now_us() };
         let record = Record {
             format: FORMAT,
             key: fresh.secret.public().to_string(),
@@ -149,7 +150,8 @@ impl Callers {
     pub(crate) fn revoke(&self, name: &str) -> Result<()> {
         if name == LOCAL {
             return Err(Error::invalid(format!(
-                "token {LOCAL}: is this machine's own way in and cannot be revoked; its grants can"
+                "token {LOCAL}: this machine uses it for its own access, so it cannot be revoked; revoke its grants \
+                 instead"
             )));
         }
         let mut kept = self.kept.write();
@@ -193,7 +195,7 @@ impl Callers {
         self.kept.read().iter().map(|(name, kept)| (kept.caller(name), kept.created_us)).collect()
     }
 
-    fn load(&self, name: &str) -> Result<Kept> {
+    fn load(&self, name: &str) -> Result<StoredCaller> {
         let path = self.path(name, "toml");
         let refused = |reason: String| {
             Error::unavailable(format!(
@@ -204,17 +206,20 @@ impl Callers {
         let text = fs::read_to_string(&path).map_err(|error| refused(error.to_string()))?;
         let record: Record = toml::from_str(&text).map_err(|error| refused(error.to_string()))?;
         if record.format != FORMAT {
-            return Err(refused(format!("has format {}, this node reads {FORMAT}", record.format)));
+            return Err(refused(format!(
+                "has format {}, but this node reads format {FORMAT}",
+                record.format
+            )));
         }
         let token = blake3::Hash::from_hex(&record.token_blake3)
             .map_err(|error| refused(format!("token_blake3: {error}")))?;
-        let remedy = format!("put it back, or give the caller up by removing {}", path.display());
+        let remedy = format!("put it back, or drop the caller by removing {}", path.display());
         data_dir::require(&self.path(name, "key"), &remedy)?;
         let secret = self.keys.load(name)?;
         if secret.public().to_string() != record.key {
-            return Err(refused(format!("is for key {}, not the one kept", record.key)));
+            return Err(refused(format!("is for key {}, not the stored key", record.key)));
         }
-        Ok(Kept { secret, token, created_us: record.created_us })
+        Ok(StoredCaller { secret, token, created_us: record.created_us })
     }
 
     fn path(&self, name: &str, extension: &str) -> PathBuf {
@@ -226,7 +231,7 @@ impl Callers {
 pub(crate) fn revoked(name: &str) -> Error {
     let name = name.strip_prefix(TOKEN_ROLE).unwrap_or(name);
     Error::denied(format!(
-        "token {name}: was revoked, or has ended; ask the operator for a new one"
+        "token {name}: was revoked, or has expired; ask the operator for a new one"
     ))
 }
 
@@ -238,7 +243,7 @@ fn check_name(name: &str) -> Result<()> {
     }
     let shown: String = name.chars().take(NAME_BYTES_MAX).collect();
     Err(Error::invalid(format!(
-        "token {shown:?}: not a name; use 1 to {NAME_BYTES_MAX} of a-z 0-9 - _, a letter first"
+        "token {shown:?}: not a valid name; use 1 to {NAME_BYTES_MAX} of a-z 0-9 - _, starting with a letter"
     )))
 }
 

@@ -1,7 +1,7 @@
 //! The operation that lists all operations, itself included.
 
 use crate::tokens::PROGRAM;
-use althing_operations::{Descriptor, Descriptors, Need, Nothing, Operation, Registry};
+use althing_operations::{Descriptor, Descriptors, Nothing, Operation, Registry, RequiredGrant};
 use althing_protocol::{Error, Result};
 use std::sync::{Arc, OnceLock};
 
@@ -24,8 +24,8 @@ pub(crate) fn registry(
 fn list(listed: Arc<OnceLock<Vec<Arc<Descriptor>>>>) -> Operation {
     Operation::needing(
         Descriptors::LIST,
-        "Lists all operations of this node: schemas of input and output, and the grant each needs.",
-        Need::new(PROGRAM, METHOD),
+        "Lists all operations of this node: schemas of input and output, and the grant each requires.",
+        RequiredGrant::new(PROGRAM, METHOD),
         move |_, _: Nothing| {
             let copies =
                 listed.get().map(|all| all.iter().map(|one| Descriptor::clone(one)).collect());

@@ -348,7 +348,7 @@ fn default_of(name: &str) -> Result<toml::Value> {
     }
     known.remove(name).ok_or_else(|| {
         let known = Vec::from_iter(known.keys().cloned()).join(", ");
-        Error::invalid(format!("setting {name}: not known; known are {known}"))
+        Error::invalid(format!("setting {name}: unknown; valid settings are {known}"))
     })
 }
 
@@ -394,7 +394,10 @@ fn key_of_variable<'a>(known: &'a toml::Table, name: &str) -> Result<Option<&'a 
     if found.is_some() || section.is_empty() {
         return Ok(found);
     }
-    Err(Error::invalid(format!("variable {name}: not known; known are {}", section.join(", "))))
+    Err(Error::invalid(format!(
+        "variable {name}: unknown; valid variables are {}",
+        section.join(", ")
+    )))
 }
 
 /// Sets one key, and checks that its section still reads.
@@ -402,7 +405,8 @@ fn set(table: &mut toml::Table, key: &str, value: &str, origin: &str) -> Result<
     let (section, name) = split_entry(key).0.split_once('.').unwrap_or_default();
     let value = new_value(table, key, Some(value));
     let keys = table.entry(section).or_insert_with(|| toml::Table::new().into()).as_table_mut();
-    let keys = keys.ok_or_else(|| Error::invalid(format!("{origin}: {section} is no section")))?;
+    let keys =
+        keys.ok_or_else(|| Error::invalid(format!("{origin}: {section} is not a section")))?;
     keys.extend(value.map(|value| (name.to_owned(), value)));
     let read = Settings::deserialize(table.clone());
     read.map(drop).map_err(|error| Error::invalid(format!("{origin}: {error}")))
@@ -445,7 +449,7 @@ impl Settings {
             ("sandbox.query_deadline_ms", self.sandbox.query_deadline_ms as usize),
         ];
         let zero = positive.iter().find(|(_, value)| *value == 0);
-        zero.map_or(Ok(()), |(name, _)| Err(Error::invalid(format!("{name}: is 0; use 1 or more"))))
+        zero.map_or(Ok(()), |(name, _)| Err(Error::invalid(format!("{name}: must be at least 1"))))
     }
 }
 

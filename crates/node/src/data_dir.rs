@@ -82,7 +82,7 @@ impl Lock {
         if !realm(dir).is_dir() {
             return Err(Error::not_found(format!(
                 "data directory {}: holds no realm; make one with `althing init`, join one with \
-                 `althing join`, or bring a backup back with `althing restore`",
+                 `althing join`, or restore a backup with `althing restore`",
                 dir.display()
             )));
         }

@@ -11,6 +11,7 @@ use althing_capsules::{Capsules, Supplier};
 use althing_context::Features;
 use althing_drivers::Drivers;
 use althing_extensions::Extensions;
+use althing_installer::{Catalog, Installer};
 use althing_mail::Mail;
 use althing_mqtt::Mqtt;
 use althing_outbound::Outbound;
@@ -31,7 +32,8 @@ pub(crate) struct NodeFeatures {
     /// The plugins of this machine, if it has a board.
     pub(crate) drivers: Option<Arc<Drivers>>,
     pub(crate) spokes: Arc<Spokes>,
-    pub(crate) alarms: Arc<Alarms>,
+    /// Present if the binary ships packages.
+    pub(crate) installer: Option<Arc<Installer>>,
     /// The settings in force, with the schedule of backups.
     pub(crate) live: Arc<Live>,
     /// `DATA/pages`: the pages of this machine's owner.
@@ -45,6 +47,7 @@ impl NodeFeatures {
         realm: &Arc<Realm>,
         secret: SecretKey,
         supplier: Arc<Supplier>,
+        catalog: Option<Catalog>,
     ) -> Result<Self> {
         let Config { dir, settings, .. } = config;
         let mut all = Features::new(realm, secret.clone());
@@ -62,7 +65,9 @@ impl NodeFeatures {
         let spokes = all.try_add(|node| spokes::start(node, dir, settings, drivers.as_ref()))?;
         let mqtt = all.add(|node| Mqtt::new(node, &capsules));
         all.add(|node| Mail::new(node, &capsules, &outbound));
-        let alarms = all.add(|node| Alarms::new(node, &capsules, &outbound, &mqtt));
+        let alarms = all.add(|node| Alarms::new(node, &outbound, &mqtt));
+        all.add(|node| althing_automations::Automations::new(node, &capsules, &alarms, &mqtt));
+        let installer = catalog.map(|catalog| all.add(|_| Installer::new(catalog)));
         // Extensions call the operations of all other features.
         let extensions = all.add(|node| {
             let lease_ttl = settings.timings.extension_lease();
@@ -79,7 +84,17 @@ impl NodeFeatures {
             Arc::new(Live { realm: Arc::clone(realm), schedule, config: config.clone().into() });
         all.offer(&live, Live::operations);
         let own_pages = dir.join("pages");
-        Ok(Self { all, capsules, supplier, extensions, drivers, spokes, alarms, live, own_pages })
+        Ok(Self {
+            all,
+            capsules,
+            supplier,
+            extensions,
+            drivers,
+            spokes,
+            installer,
+            live,
+            own_pages,
+        })
     }
 }
 

@@ -122,8 +122,8 @@ pub(crate) async fn check_is_there(host: &Host, known: u64) -> Result<()> {
         return Ok(());
     }
     Err(Error::conflict(format!(
-        "entry {known}: lies ahead of the log, whose last entry is {last}; if the realm was restored from \
-         a snapshot, read it anew, and then on from entry {}",
+        "entry {known}: is beyond the end of the log, whose last entry is {last}; if the realm was restored from \
+         a snapshot, read it again, then continue from entry {}",
         last + 1
     )))
 }

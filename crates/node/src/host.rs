@@ -17,9 +17,11 @@ use crate::server::board::{self, Tickets};
 use crate::tokens;
 use crate::visitors::{Visitors, by_name};
 use crate::watch;
-use althing_context::{NeedReport, RunningNode};
+use althing_context::{ProblemReport, RunningNode};
 use althing_extensions::api::EVENTS_SUBSCRIBE;
-use althing_operations::{Authority, Caller, Context, Freshness, Need, Operation, Registry};
+use althing_operations::{
+    Authority, Caller, Context, Freshness, Operation, Registry, RequiredGrant,
+};
 use althing_protocol::{AccessToken, Error, PublicKey, Result, SYS, v1};
 use althing_realm::{Realm, access::ReadCheck};
 use futures::{FutureExt, future::BoxFuture};
@@ -80,11 +82,11 @@ impl Host {
         observer: Option<Arc<Observer>>,
         more: Vec<Operation>,
     ) -> Result<Arc<Self>> {
-        let mut operations = realm.operations();
+        let mut operations = althing_realm_api::operations(&realm);
         operations.extend(more);
         operations.extend(tokens::operations(&callers, &realm));
         operations.extend(membership::operations(&realm));
-        operations.push(names::query(realm.clone(), callers.clone(), features.alarms.clone()));
+        operations.push(names::query(realm.clone(), callers.clone(), features.all.clone()));
         let house = house::Reader::new(Arc::clone(&realm), features.clone(), observer);
         operations.extend(house::operations(&house));
         operations.extend(doctor::operations(&realm, &features, &house, &settings, (node, &reach)));
@@ -127,11 +129,11 @@ impl Host {
 
     /// Whether the caller may read the log, and with it the log's results.
     pub(crate) fn allow_log(&self, caller: &Caller) -> Result<()> {
-        self.allow(caller, &Need::new(SYS, "log_read"))
+        self.allow(caller, &RequiredGrant::new(SYS, "log_read"))
     }
 
     /// The check for the items of a stream or a route.
-    pub(crate) fn read_check(&self, caller: &Caller, asked: Need) -> Result<ReadCheck> {
+    pub(crate) fn read_check(&self, caller: &Caller, asked: RequiredGrant) -> Result<ReadCheck> {
         ReadCheck::of_caller(&self.realm, self, caller, asked)
     }
 
@@ -216,7 +218,7 @@ impl Host {
     }
 
     /// Refuses a read of keys that a light observer does not keep. It must not say that they are not there.
-    fn check_is_kept(&self, need: &Need) -> Result<()> {
+    fn check_is_kept(&self, need: &RequiredGrant) -> Result<()> {
         let Some(prefixes) = self.realm.keeps() else { return Ok(()) };
         let is_kept = match (need.program.as_str(), need.method.as_str()) {
             (SYS, "get" | "list") => prefixes.iter().any(|prefix| need.path.starts_with(prefix)),
@@ -230,7 +232,7 @@ impl Host {
         let kept: Vec<_> = prefixes.iter().map(|p| p.escape_ascii().to_string()).collect();
         Err(Error::conflict(format!(
             "{}/{}: this light observer keeps only the log and the keys under {}; ask a member of the realm, or \
-             add the path to observer.prefixes and observe anew",
+             add the path to observer.prefixes and set up the observer again",
             need.program,
             need.method,
             kept.join(", ")
@@ -272,12 +274,12 @@ impl Host {
         if status.leader.is_some() || self.realm.observes() {
             return Ok(());
         }
-        wait(format!("realm: waits for {}", status.waits_for.as_deref().unwrap_or("a leader")))
+        wait(format!("realm: waiting for {}", status.waits_for.as_deref().unwrap_or("a leader")))
     }
 }
 
 pub(crate) fn stopping() -> Error {
-    Error::unavailable("node: is stopping; try again once it is back")
+    Error::unavailable("this node is shutting down; try again once it is back")
 }
 
 pub(crate) fn head(envelope: &v1::Envelope) -> Option<Head> {
@@ -287,7 +289,7 @@ pub(crate) fn head(envelope: &v1::Envelope) -> Option<Head> {
 /// Whether `local` needs no grant for `need`. The holder of that token can read the node's own key beside it, so a
 /// grant would protect nothing. On a machine that has just joined, nobody has one. With `sessions`, a founder's key
 /// can sign there, also after the loss of the only machine whose caller had grants.
-fn is_of_node(need: &Need) -> bool {
+fn is_of_node(need: &RequiredGrant) -> bool {
     need.program == tokens::PROGRAM
         || (need.program == SYS && matches!(&*need.method, "status" | "sessions"))
 }
@@ -306,13 +308,13 @@ impl RunningNode for Host {
         Box::pin(async move { self.run(context, &operation, input).await })
     }
 
-    fn need_report(&self) -> BoxFuture<'_, Result<NeedReport>> {
+    fn problem_report(&self) -> BoxFuture<'_, Result<ProblemReport>> {
         Box::pin(self.house.report())
     }
 }
 
 impl Authority for Host {
-    fn allow(&self, caller: &Caller, need: &Need) -> Result<()> {
+    fn allow(&self, caller: &Caller, need: &RequiredGrant) -> Result<()> {
         if !self.knows(caller) {
             return Err(revoked(&caller.name));
         }
@@ -323,7 +325,7 @@ impl Authority for Host {
         self.realm.allow(&caller.key, need).map_err(|error| by_name(caller, error))
     }
 
-    fn exempts(&self, caller: &Caller, need: &Need) -> bool {
+    fn exempts(&self, caller: &Caller, need: &RequiredGrant) -> bool {
         // An observer changes nothing, and all that it tells lies in its directory.
         caller.name == LOCAL && (is_of_node(need) || self.realm.observes())
     }

@@ -81,7 +81,10 @@ pub(crate) fn make_directory<T>(
         return Err(exists(&dir));
     }
     let parent = dir.parent().ok_or_else(|| {
-        Error::invalid(format!("data directory {}: is the root; name another", dir.display()))
+        Error::invalid(format!(
+            "data directory {}: is the root directory; choose another one",
+            dir.display()
+        ))
     })?;
     fs::create_dir_all(parent).map_err(data_dir::failed("create", parent))?;
     // The last step would fail, and before it a restore would fill the disk of `parent`.

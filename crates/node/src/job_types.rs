@@ -3,7 +3,7 @@
 use crate::api;
 use althing_capsules::Capsules;
 use althing_operations::{
-    Context, Need, Nothing, Operation,
+    Context, Nothing, Operation, RequiredGrant,
     jobs::{JobType, JobTypes},
     with,
 };
@@ -25,7 +25,7 @@ pub(crate) fn operation(capsules: &Arc<Capsules>) -> Operation {
     Operation::needing(
         api::JOBS_TYPES,
         "Lists the job types, with the schemas of their arguments and the labels of their workers.",
-        Need::new(SYS, jobs::READ),
+        RequiredGrant::new(SYS, jobs::READ),
         with(capsules, types),
     )
 }

@@ -84,7 +84,7 @@ async fn enter(dir: &Path, token: &JoinToken, overrides: &Overrides) -> Result<J
         Some(realm) if realm == token.realm => {}
         Some(realm) => {
             return Err(Error::conflict(format!(
-                "data directory {}: holds realm {realm}, and the token is of realm {}; name another \
+                "data directory {}: holds realm {realm}, and the token is for realm {}; name another \
                  directory",
                 dir.display(),
                 token.realm

@@ -23,8 +23,8 @@ pub(crate) const HTTPS: &str = "https";
 pub(crate) fn check(told: &BTreeMap<String, String>) -> Result<()> {
     if let Some(name) = FOUND.iter().find(|name| told.contains_key(**name)) {
         return Err(Error::invalid(format!(
-            "node.labels: {name} is what the node finds out itself; leave it out, or give the member \
-             another one, which counts more"
+            "node.labels: {name} is detected by the node itself; leave it out, or set that label on the member, \
+             which takes precedence"
         )));
     }
     let named = |e: Error| Error::invalid(format!("node.labels: {}", e.message));

@@ -50,6 +50,7 @@ mod watch;
 mod worker;
 mod workers;
 
+pub use althing_installer::Catalog;
 pub use althing_realm::{Elsewhere, FormerMember, Stuck, Survived};
 pub use callers::LOCAL;
 pub use config::{

@@ -1,7 +1,7 @@
 //! The node's own operations as a member: to leave, and to make the token of an invitation.
 
 use crate::{api, tokens::PROGRAM};
-use althing_operations::{Context, Need, Nothing, Operation, task::spawn, with};
+use althing_operations::{Context, Nothing, Operation, RequiredGrant, task::spawn, with};
 use althing_protocol::{Contact, Error, JoinToken, Result, SYS, limits, v1};
 use althing_realm::{MemberShown, Realm};
 use schemars::JsonSchema;
@@ -11,12 +11,12 @@ use std::sync::Arc;
 /// The end of a membership.
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 pub struct Left {
-    /// Index of the entry that ended the membership; absent when it could not be heard any more.
+    /// Index of the entry that ended the membership; absent when the node lost contact before it learned the index.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub index: Option<u64>,
 }
 
-/// A join token that lets no machine in yet.
+/// A join token that is not valid yet.
 #[derive(Clone, Serialize, Deserialize, JsonSchema)]
 pub struct JoinDraft {
     /// The secret for `althing join`. No node keeps it.
@@ -26,14 +26,19 @@ pub struct JoinDraft {
 }
 
 pub(crate) fn operations(realm: &Arc<Realm>) -> Vec<Operation> {
-    let ends = "Ends this node's membership, and its realm here with it.";
-    let drafts = "Makes a join token. It counts once action:member.invite.v1 has its key.";
+    let ends = "Ends this node's membership, and stops the realm on this node.";
+    let drafts = "Makes a join token. It becomes valid once action:member.invite.v1 has its key.";
     vec![
-        Operation::needing(api::NODE_LEAVE, ends, Need::new(PROGRAM, "leave"), with(realm, leave)),
+        Operation::needing(
+            api::NODE_LEAVE,
+            ends,
+            RequiredGrant::new(PROGRAM, "leave"),
+            with(realm, leave),
+        ),
         Operation::needing(
             api::JOIN_DRAFT,
             drafts,
-            Need::new(SYS, "member_invite"),
+            RequiredGrant::new(SYS, "member_invite"),
             with(realm, draft),
         ),
     ]
@@ -51,7 +56,7 @@ pub fn join_contacts(members: &[MemberShown]) -> Result<Vec<Contact>> {
     let mut reached: Vec<_> = reached.collect();
     if reached.is_empty() {
         return Err(Error::conflict(
-            "members of the realm: no member says at which address other machines reach it, so \
+            "members of the realm: no member has an address at which other machines can reach it, so \
              nobody could join; on a member, run `althing config set peers.listen 0.0.0.0:3001`",
         ));
     }

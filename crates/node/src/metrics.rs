@@ -45,7 +45,7 @@ static FIELD_HELP: LazyLock<BTreeMap<String, String>> = LazyLock::new(|| {
 });
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash, EncodeLabelSet)]
-struct Asked {
+struct RequestLabels {
     /// A name of the registry, `submit` or `unknown`: bounded.
     operation: String,
     /// `ok`, or the kind of the error.
@@ -59,7 +59,7 @@ struct Of {
 
 /// Counts of requests.
 pub(crate) struct Metrics {
-    requests: Family<Asked, Counter>,
+    requests: Family<RequestLabels, Counter>,
     latency: Family<Of, Histogram, fn() -> Histogram>,
     pub(crate) connections: Gauge,
     pub(crate) connections_refused: Counter,
@@ -86,7 +86,7 @@ impl Metrics {
         let of = Of { operation: operation.to_owned() };
         self.latency.get_or_create(&of).observe(started.elapsed().as_secs_f64());
         let kind = result.as_ref().map_or_else(|error| error.kind.name(), |_| "ok");
-        self.requests.get_or_create(&Asked { operation: of.operation, result: kind }).inc();
+        self.requests.get_or_create(&RequestLabels { operation: of.operation, result: kind }).inc();
         result
     }
 }
@@ -94,7 +94,7 @@ impl Metrics {
 /// All metrics, with the readings that pass `check`. A realm that has stopped tells only some of them.
 pub(crate) async fn render(host: Arc<Host>, check: ReadCheck) -> Result<String> {
     let capsules = host.features.capsules.report().await.ok();
-    let jobs = host.realm.jobs_overview().await.ok();
+    let jobs = althing_realm_api::jobs_overview(&host.realm).await.ok();
     let readings = althing_readings::current(&host.realm, check).await.unwrap_or_default();
     let house = host.house.lately().await.ok().map(|seen| seen.house);
     let backups = host.features.live.schedule.status(Freshness::Local).await.ok();
@@ -128,8 +128,8 @@ fn register_requests(registry: &mut Registry, host: &Host) {
         metrics.connections_refused.clone(),
     );
     for (name, help, permits) in [
-        ("requests_in_flight", "Requests under way", &host.admission.requests),
-        ("jobs_polls", "Polls of workers that wait at this node", &host.admission.polls),
+        ("requests_in_flight", "Requests in progress", &host.admission.requests),
+        ("jobs_polls", "Worker polls waiting at this node", &host.admission.polls),
         ("streams_open", "Open streams", &host.admission.streams),
     ] {
         registry.register(name, help, ConstGauge::new(permits.in_use() as f64));
@@ -141,7 +141,7 @@ fn register_care(registry: &mut Registry, house: Option<Arc<House>>, backups: Op
         registry.register(name, help, ConstGauge::new(number.cast_signed()));
     };
     if let Some(house) = house {
-        gauge("needs", "Things that need a person", house.needs.len() as u64);
+        gauge("needs", "Problems that need attention", house.needs.len() as u64);
         gauge("voters_spare", "Voters that may fail before writes stop", house.spare);
     }
     if let Some(backups) = backups {
@@ -202,8 +202,8 @@ fn register_jobs(registry: &mut Registry, jobs: &JobsOverview) {
     let present = jobs.workers.iter().filter(|worker| !worker.is_away);
     let slots = present.clone().map(|worker| u64::from(worker.slots));
     for (name, help, number) in [
-        ("jobs_workers", "Workers that are not away", present.count() as u64),
-        ("jobs_slots", "Jobs that present workers can run at once", slots.sum()),
+        ("jobs_workers", "Workers that are online", present.count() as u64),
+        ("jobs_slots", "Jobs that online workers can run at once", slots.sum()),
         ("jobs_stuck", "Queued jobs that wait until a person acts", stuck.sum()),
     ] {
         registry.register(name, help, ConstGauge::new(number.cast_signed()));

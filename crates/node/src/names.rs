@@ -1,4 +1,4 @@
-//! Names for the keys that this node knows: those of tokens, machines, extensions, automations and the founder.
+//! Names for the keys that this node knows: those of tokens, machines, extensions, features and the founder.
 //!
 //! A machine says itself what it is called, so a name proves nothing. Two machines of one name are told
 //! apart by their numbers.
@@ -7,8 +7,8 @@ use crate::api;
 use crate::callers::Callers;
 use crate::labels::{self, HOST, LOCAL, WORKER_KEY};
 use crate::visitors;
-use althing_alarms::Alarms;
-use althing_operations::{Need, Nothing, Operation, text::on_one_line};
+use althing_context::{Features, NamedKey};
+use althing_operations::{Nothing, Operation, RequiredGrant, text::on_one_line};
 use althing_protocol::{EXTENSION_ROLE, PublicKey, Result, SYS};
 use althing_realm::{Freshness, MemberShown, Realm, blocking};
 use schemars::JsonSchema;
@@ -47,16 +47,16 @@ impl Named {
     }
 }
 
-pub(crate) fn query(realm: Arc<Realm>, callers: Arc<Callers>, alarms: Arc<Alarms>) -> Operation {
+pub(crate) fn query(realm: Arc<Realm>, callers: Arc<Callers>, features: Features) -> Operation {
     Operation::needing(
         api::NAME_LIST,
         "Lists the names that this node knows for public keys.",
-        Need::new(SYS, METHOD),
-        move |_, _: Nothing| list(Arc::clone(&realm), Arc::clone(&callers), Arc::clone(&alarms)),
+        RequiredGrant::new(SYS, METHOD),
+        move |_, _: Nothing| list(Arc::clone(&realm), Arc::clone(&callers), features.clone()),
     )
 }
 
-async fn list(realm: Arc<Realm>, callers: Arc<Callers>, alarms: Arc<Alarms>) -> Result<Names> {
+async fn list(realm: Arc<Realm>, callers: Arc<Callers>, features: Features) -> Result<Names> {
     let members = realm.members_now().await?.members;
     let called = of_machines(&members);
     let own = callers.list();
@@ -70,8 +70,10 @@ async fn list(realm: Arc<Realm>, callers: Arc<Callers>, alarms: Arc<Alarms>) -> 
         names.push(Named::new(key, role, "extension"));
     }
     // A node that has stopped, or lacks the realm keys, still has the other names.
-    for (key, name) in alarms.automation_keys().await.unwrap_or_default() {
-        names.push(Named::new(key, format!("automation {name}"), "automation"));
+    for feature in features.iter() {
+        for NamedKey { key, name, kind } in feature.named_keys().await.unwrap_or_default() {
+            names.push(Named::new(key, name, kind));
+        }
     }
     for member in &members {
         names.extend(called.get(&member.id).map(|name| Named::new(&member.key, name, "member")));

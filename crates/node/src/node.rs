@@ -17,11 +17,13 @@ use crate::worker::{self, Working};
 use althing_capsules::{Outside, Supplier};
 use althing_client::Keystore;
 use althing_context::RunningNode;
+use althing_installer::Catalog;
 use althing_operations::{Operation, task::spawn};
 use althing_protocol::{Error, PublicKey, Result, prefix};
 use althing_realm::{Identity, Opening, Options, Realm, Reservation};
 use futures::future::{BoxFuture, OptionFuture};
 use parking_lot::Mutex;
+use std::convert::Infallible;
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
 use std::path::{Path, PathBuf};
 use std::pin::pin;
@@ -66,10 +68,27 @@ impl Node {
     /// As [`start`](Self::start), and the node also offers the operations `more`.
     pub fn start_with(config: Config, more: Vec<Operation>) -> BoxFuture<'static, Result<Self>> {
         // As an `async fn`, the whole server would be compiled in the caller's crate, which is hardly optimised.
-        Box::pin(Self::open(config, more))
+        Box::pin(Self::open(config, more, None))
     }
 
-    async fn open(config: Config, more: Vec<Operation>) -> Result<Self> {
+    /// As [`start`](Self::start), and clients may ask the node to install the packages of `catalog`. The caller does
+    /// that work in [`install_with`](Self::install_with).
+    pub fn start_with_catalog(
+        config: Config,
+        catalog: Catalog,
+    ) -> BoxFuture<'static, Result<Self>> {
+        Box::pin(Self::open(config, Vec::new(), Some(catalog)))
+    }
+
+    /// Calls `install` for each package that a client asks for, one at a time.
+    pub async fn install_with(&self, install: impl AsyncFn(&str) -> Result<()>) -> Infallible {
+        match &self.host.features.installer {
+            Some(installer) => installer.work(install).await,
+            None => std::future::pending().await,
+        }
+    }
+
+    async fn open(config: Config, more: Vec<Operation>, catalog: Option<Catalog>) -> Result<Self> {
         let Config { dir, settings, meet, .. } = config.clone();
         settings.check()?;
         allow_many_files();
@@ -106,7 +125,7 @@ impl Node {
         let supplier =
             Supplier::open(&opening, secret.clone(), &settings.for_capsules(&dir)?, outside);
         let realm = open_realm(opening, &listener, &callers, &dir).await?;
-        let features = NodeFeatures::new(&config, &realm, secret, supplier).await?;
+        let features = NodeFeatures::new(&config, &realm, secret, supplier, catalog).await?;
         let observing = observer.as_ref().map(|observer| observer.start(&realm));
         let host = Host::new(realm, callers, settings, features, (key, reach), observer, more)?;
         write_address(&dir, address)?;
@@ -261,7 +280,7 @@ async fn open_realm(
         realm = &mut opened => return realm,
         image = uploads.are_needed() => image,
     };
-    tracing::error!(%image, "the realm waits for an image that no node has: deploy its program again");
+    tracing::error!(%image, "the realm is waiting for an image that no node has: deploy its program again");
     let address = listener.local_addr().map_err(|error| Error::internal(error.to_string()))?;
     write_address(dir, address)?;
     let room = Room { callers: Arc::clone(callers), uploads, image };
@@ -274,7 +293,7 @@ async fn open_realm(
 async fn bind(listen: SocketAddr, setting: &str) -> Result<(TcpListener, SocketAddr)> {
     let failed = |error: std::io::Error| {
         Error::unavailable(format!(
-            "address {listen}: {error}; stop what listens there, or set {setting}"
+            "address {listen}: {error}; stop the program that listens there, or set {setting}"
         ))
     };
     let listener = TcpListener::bind(listen).await.map_err(failed)?;
@@ -341,6 +360,7 @@ pub(crate) fn realm_options(
             config::Reservation::Small | config::Reservation::OnDemand => Reservation::Small,
         },
         query_deadline_ms: sandbox.query_deadline_ms,
+        explanation_json: Some(althing_realm_api::explanation_json),
         ..Options::new(data_dir::realm(dir))
     })
 }

@@ -4,7 +4,7 @@
 //! is an `Option` or has `#[serde(default)]`. A client may be older too, so no type denies unknown
 //! fields.
 
-pub use althing_realm::outputs::*;
+pub use althing_realm_api::outputs::*;
 
 /// Outputs of `name.list`, `node.leave`, the ping and `GET /v1/identity`.
 pub mod node {
@@ -34,7 +34,10 @@ pub mod schedule {
 
 /// Outputs of `house.show` and `house.without`.
 pub mod house {
-    pub use crate::house::{Effect, EffectKind, House, Machine, Need, Outlook, Reads, State};
+    pub use crate::house::{Effect, EffectKind, House, Machine, Outlook, Problem, Reads, State};
+
+    /// The earlier name of [`Problem`].
+    pub type Need = Problem;
 }
 
 /// Outputs of `device.list`, `board.fault` and `plugin.page`.
@@ -63,6 +66,6 @@ pub mod readings {
 pub mod alarms {
     pub use althing_alarms::{
         AlarmDetails, AlarmList, AlarmNotice, AlarmRemoved, AlarmShown, AlarmState, AlarmTrial,
-        DeliveryShown, DeliveryState, Hindrance, INSTALL,
+        Blocker, Blocker as Hindrance, DeliveryShown, DeliveryState, INSTALL,
     };
 }

@@ -1,6 +1,6 @@
 //! The operation that does nothing: it shows a client its own key, the node's version, and the time that any call takes.
 
-use althing_operations::{Context, GrantNeeded, Need, Operation};
+use althing_operations::{Context, GrantTemplate, Operation, RequiredGrant};
 use althing_protocol::Build;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -30,8 +30,8 @@ pub(crate) fn operation() -> Operation {
     Operation::query(
         "query:node.ping.v1",
         "Repeats a text, and names the caller's key and the node's version.",
-        GrantNeeded::none(),
-        |_: &Ping| Ok(None::<Need>),
+        GrantTemplate::none(),
+        |_: &Ping| Ok(None::<RequiredGrant>),
         |context: Context, Ping { text }| async move {
             let version = Some(Build::current().to_semver());
             Ok(Pong { text, key: context.caller.key.to_string(), version })

@@ -2,7 +2,7 @@
 
 use crate::config::{self, Settings, edit::with_line};
 use crate::{data_dir, house, names};
-use althing_context::{Feature, Features, NeedKinds, Needs};
+use althing_context::{Feature, Features, ProblemKinds, Problems};
 use althing_drivers::{Denial, Drivers, Options};
 use althing_operations::{Operation, task::spawn};
 use althing_protocol::{Result, SecretKey};
@@ -53,14 +53,14 @@ impl Feature for Plugins {
         althing_drivers::operations(self.drivers.as_ref())
     }
 
-    fn need_kinds(&self) -> NeedKinds {
-        NeedKinds { ids: &["board@*"], ..NeedKinds::default() }
+    fn problem_kinds(&self) -> ProblemKinds {
+        ProblemKinds { ids: &["board@*"], ..ProblemKinds::default() }
     }
 
-    fn needs(&self, _now_us: u64) -> BoxFuture<'_, Result<Needs>> {
+    fn problems(&self, _now_us: u64) -> BoxFuture<'_, Result<Problems>> {
         let (dir, settings) = (self.dir.clone(), Arc::clone(&self.settings));
-        let present = move || Vec::from_iter(house::board::need(&dir, &settings));
-        Box::pin(blocking(move || Ok(Needs { present: present(), ..Needs::default() })))
+        let present = move || Vec::from_iter(house::board::problem(&dir, &settings));
+        Box::pin(blocking(move || Ok(Problems { present: present(), ..Problems::default() })))
     }
 
     /// Waits until the plugins have saved their state.
@@ -82,8 +82,8 @@ async fn start(
     if realm.observes() {
         return Ok(None);
     }
-    if let Some(need) = house::board::need(dir, settings) {
-        tracing::warn!("{} {} `althing plugins` lists them.", need.reason, need.remedy);
+    if let Some(problem) = house::board::problem(dir, settings) {
+        tracing::warn!("{} {} `althing plugins` lists them.", problem.reason, problem.remedy);
     }
     // A client that asks now finds this node among the members as it is.
     realm.announced().await;
@@ -106,7 +106,9 @@ async fn start(
     spawn(record(Recorder::open(Arc::clone(realm), secret, node), measured));
     let drivers = Drivers::start(options, move |cycle| {
         if cycles.try_send(cycle).is_err() {
-            tracing::warn!("readings come faster than they are recorded; a cycle is left out");
+            tracing::warn!(
+                "readings are arriving faster than they can be recorded; skipping a cycle"
+            );
         }
     })?;
     Ok(Some(Arc::new(drivers)))
@@ -137,9 +139,9 @@ async fn record(recorder: Recorder, mut measured: mpsc::Receiver<Vec<Measurement
         if told != was_told {
             match &told {
                 Some(reason) => {
-                    tracing::warn!(reason, "readings are not recorded as they should be")
+                    tracing::warn!(reason, "readings are not being recorded properly")
                 }
-                None => tracing::info!("readings are recorded again"),
+                None => tracing::info!("readings are being recorded again"),
             }
         }
         was_told = told;

@@ -68,7 +68,7 @@ async fn prepare(Config { dir, settings, .. }: Config) -> Result<Recovery> {
     let lock = Lock::take(&dir)?;
     if data_dir::observed(&dir).exists() {
         return Err(Error::conflict(format!(
-            "data directory {}: belongs to an observer, which is no member; recover on a member, or run \
+            "data directory {}: belongs to an observer, which is not a member; recover on a member, or run \
              `althing restore`",
             dir.display()
         )));

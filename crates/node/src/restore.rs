@@ -64,7 +64,7 @@ pub async fn restore(dir: &Path, file: &Path, is_dry_run: bool) -> Result<Restor
 /// A directory for a dry run. Keys are only kept where nobody else reads.
 fn for_a_try(dir: &Path) -> Result<tempfile::TempDir> {
     let tried = tempfile::Builder::new().permissions(fs::Permissions::from_mode(0o700)).tempdir();
-    tried.map_err(data_dir::failed("create a directory to try it for", dir))
+    tried.map_err(data_dir::failed("create a dry-run directory for", dir))
 }
 
 /// Waits for the restore of the snapshot `file`, and looks for the chunks of its capsules on the node in `dir`.
@@ -136,7 +136,7 @@ fn free_name(dir: &Path, why: &str) -> Result<PathBuf> {
     let names = (1..1_000).map(|n| dir.join(format!("realm.before-{why}-{n}")));
     names.into_iter().find(|name| !name.exists()).ok_or_else(|| {
         Error::exhausted(format!(
-            "{}: holds a thousand realms from before restores; remove those you do not need",
+            "{}: holds too many old realm.before-* folders; remove those you do not need",
             dir.display()
         ))
     })

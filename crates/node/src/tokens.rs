@@ -2,7 +2,7 @@
 
 use crate::{api, callers::Callers, visitors};
 use althing_operations::presets::{self, GUEST, member};
-use althing_operations::{Context, GrantNeeded, Need, Nothing, Operation, with};
+use althing_operations::{Context, GrantTemplate, Nothing, Operation, RequiredGrant, with};
 use althing_protocol::grant::{PRESENT, reservations};
 use althing_protocol::{AccessToken, PublicKey, Result, SYS, TokenRole, sys};
 use althing_realm::{Freshness, Realm, blocking, blocking_with};
@@ -28,11 +28,11 @@ pub struct TokenInput {
 pub struct IssueInput {
     /// The caller's name.
     pub name: String,
-    /// Its role. A `guest` reads the present of `prefix`, which the giver must be able to read.
+    /// Its role. A `guest` reads the current data under `prefix`, which the token's creator must be able to read.
     pub role: String,
     /// Only at this path and below it. A star is a part of the name.
     pub prefix: Option<String>,
-    /// The token ends after this time.
+    /// The token expires after this time.
     pub ttl_seconds: Option<u32>,
 }
 
@@ -54,7 +54,7 @@ pub struct Revoked {
     pub name: String,
 }
 
-/// The tokens that this node takes.
+/// The tokens that this node accepts.
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 pub struct List {
     /// All callers, by name.
@@ -68,14 +68,16 @@ pub struct Listed {
     pub name: String,
     /// Its public key, in hexadecimal.
     pub key: String,
-    /// When it was made, in microseconds since 1970, UTC. 0 if every node takes the token: nobody notes it.
+    /// When it was made, in microseconds since 1970, UTC. 0 if every node accepts the token, because the time
+    /// is not recorded.
     pub created_us: u64,
-    /// Whether every node of the realm takes the token. Otherwise only this one does.
+    /// Whether every node of the realm accepts the token. Otherwise only this one does.
     #[serde(default)] // An older node lacks the field.
     pub is_everywhere: bool,
-    /// The end of the token, or else of its last grant, in microseconds since 1970, UTC. 0: never. Null: it may do nothing.
+    /// When the token expires, or else its last grant, in microseconds since 1970, UTC. 0: never. Null: it may
+    /// do nothing.
     pub ends_us: Option<u64>,
-    /// Whether every node took the token, and none does any more.
+    /// Whether every node used to accept the token, and none does now.
     #[serde(default)] // An older node lacks the field.
     pub has_ended: bool,
 }
@@ -88,36 +90,36 @@ struct Tokens {
 /// The operations on the tokens of `callers` and `realm`.
 pub(crate) fn operations(callers: &Arc<Callers>, realm: &Arc<Realm>) -> Vec<Operation> {
     let named = |method: &'static str| {
-        move |input: &TokenInput| Ok(Need::new(PROGRAM, method).at(input.name.as_str()))
+        move |input: &TokenInput| Ok(RequiredGrant::new(PROGRAM, method).at(input.name.as_str()))
     };
-    let grant = |method: &str| GrantNeeded::new(PROGRAM, method).at("name");
+    let grant = |method: &str| GrantTemplate::new(PROGRAM, method).at("name");
     let tokens = Arc::new(Tokens { callers: Arc::clone(callers), realm: Arc::clone(realm) });
     vec![
         Operation::local_action(
             api::TOKEN_CREATE,
-            "Makes a token that this node alone takes, and a key that the node keeps and signs with for it.",
+            "Makes a token that only this node accepts, and a key with which the node signs on its behalf.",
             grant("token_create"),
             named("token_create"),
             with(callers, create),
         ).example(json!({"name": "phone"})),
         Operation::local_action(
             api::TOKEN_REVOKE,
-            "Forgets a token of this node, or else ends one of every node, with its grants and roles. \
-             That needs sys/revoke and sys/role_remove too, and sys/grant if a grant is exclusive.",
+            "Revokes a token of this node, or else a realm-wide token with its grants and roles. The latter requires \
+             sys/revoke and sys/role_remove too, and sys/grant if a grant is exclusive.",
             grant("token_revoke"),
             named("token_revoke"),
             with(&tokens, revoke),
         ).example(json!({"name": "phone"})),
         Operation::needing(
             api::TOKEN_LIST,
-            "Lists the tokens that this node takes.",
-            Need::new(PROGRAM, "token_list"),
+            "Lists the tokens that this node accepts.",
+            RequiredGrant::new(PROGRAM, "token_list"),
             with(&tokens, list),
         ),
         Operation::needing(
             api::TOKEN_ISSUE,
-            "Makes a token that every node takes. It needs sys/grants and sys/grant too.",
-            Need::new(SYS, "role_add"),
+            "Makes a token that every node accepts. It requires sys/grants and sys/grant too.",
+            RequiredGrant::new(SYS, "role_add"),
             with(&tokens, issue),
         ).example(json!({"name": "gran", "role": GUEST, "prefix": "/photos", "ttl_seconds": 3600})),
     ]
@@ -131,7 +133,7 @@ async fn create(callers: Arc<Callers>, _: Context, input: TokenInput) -> Result<
 
 async fn issue(tokens: Arc<Tokens>, context: Context, input: IssueInput) -> Result<Shown> {
     let (IssueInput { name, role, prefix, ttl_seconds }, realm) = (input, &tokens.realm);
-    context.allow(&Need::new(SYS, "grants")).await?;
+    context.allow(&RequiredGrant::new(SYS, "grants")).await?;
     let view = realm.view(Freshness::Linearizable).await?;
     if listed(&tokens)?.iter().any(|token| token.name == name) {
         return Err(presets::name_is_taken(&name));
@@ -145,8 +147,8 @@ async fn issue(tokens: Arc<Tokens>, context: Context, input: IssueInput) -> Resu
     steps.extend(ttl_seconds.map(|_| add(&TokenRole::End(ends_us).role())));
     if role == GUEST {
         // The giver's own right decides, so only a holder shares a private folder.
-        context.allow(&Need::new(SYS, "get").at(path.as_str())).await?;
-        context.allow(&Need::new(SYS, "list").at(path.as_str())).await?;
+        context.allow(&RequiredGrant::new(SYS, "get").at(path.as_str())).await?;
+        context.allow(&RequiredGrant::new(SYS, "list").at(path.as_str())).await?;
         for mut grant in presets::copies(&[], GUEST, &path, now_us)? {
             grant.method = format!("{}|{PRESENT}", grant.method);
             steps.push(presets::giving(&key, ends_us, grant));

@@ -6,6 +6,7 @@
 use althing_operations::Caller;
 use althing_protocol::{
     AccessToken, BEARER_PREFIX, Error, PublicKey, SecretKey, TOKEN_ROLE, TokenRole,
+    released::{self, Holder},
 };
 use althing_realm::{GrantTable, Realm};
 use parking_lot::Mutex;
@@ -20,13 +21,11 @@ pub(crate) struct Visitors(Mutex<Keys>);
 
 /// A refusal that names a token as people do, and not by its key. Once the token is revoked, nobody has this name:
 /// the command in the refusal then fails, and does not bring the token back.
-pub(crate) fn by_name(caller: &Caller, mut refusal: Error) -> Error {
-    if let Some(name) = caller.name.strip_prefix(TOKEN_ROLE) {
-        let message =
-            refusal.message.replace(&format!("key {}", caller.key), &format!("token {name}"));
-        refusal.message = message.replace(&format!("key:{}", caller.key), &format!("key:{name}"));
+pub(crate) fn by_name(caller: &Caller, refusal: Error) -> Error {
+    match caller.name.strip_prefix(TOKEN_ROLE) {
+        Some(name) => released::naming_holder(refusal, &caller.key, Holder::Token(name)),
+        None => refusal,
     }
-    refusal
 }
 
 /// The names and keys of all such tokens.

@@ -37,7 +37,7 @@ fn token(dir: &Path) -> Result<Token> {
     let text = Zeroizing::new(fs::read_to_string(&path).map_err(data_dir::failed("read", &path))?);
     if !text.starts_with(BEARER_PREFIX) {
         return Err(Error::invalid(format!(
-            "{}: is no token; restore the file, or remove it to give the worker a new key",
+            "{}: is not a token; restore the file, or remove it to give the worker a new key",
             path.display()
         )));
     }
@@ -49,7 +49,7 @@ pub(crate) fn prepare(dir: &Path, settings: &Settings, url: &str) -> Result<Opti
     let Some(mut own) = settings.worker.clone() else { return Ok(None) };
     if data_dir::observed(dir).exists() {
         return Err(Error::invalid(
-            "[worker]: an observer takes no writes; remove the section, and run `althing worker`",
+            "[worker]: an observer does not accept writes; remove the section, and run `althing worker`",
         ));
     }
     if own.name.is_empty() {
@@ -65,12 +65,12 @@ impl Working {
         worker.describe().iter().for_each(|line| tracing::info!("{line}"));
         let stop = CancellationToken::new();
         let (labels, machine) = watch::channel(Labels::new());
-        let telling = tell(worker.standing(), worker.key());
+        let logging = log_state(worker.standing(), worker.key());
         let work = worker.run(machine, stop.clone());
         let task = spawn(async move {
             tokio::select! {
                 () = work => {}
-                () = telling => {}
+                () = logging => {}
                 () = follow_labels(&realm, &node, &labels) => {}
             }
         });
@@ -86,7 +86,7 @@ impl Working {
     }
 }
 
-async fn tell(mut standing: watch::Receiver<WorkerState>, key: PublicKey) {
+async fn log_state(mut standing: watch::Receiver<WorkerState>, key: PublicKey) {
     let mut told = WorkerState::Starts;
     while standing.changed().await.is_ok() {
         let now = match standing.borrow_and_update().clone() {

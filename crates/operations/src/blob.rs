@@ -25,7 +25,7 @@ pub struct PutInput {
     pub chunk_hash: String,
 }
 
-/// Names a blob.
+/// Identifies a blob.
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct StatInput {
@@ -38,6 +38,6 @@ pub struct StatInput {
 pub struct Progress {
     /// Bytes that the node has. The next chunk starts at this offset.
     pub received: u64,
-    /// Whether the blob is whole, verified and on disk.
+    /// Whether the blob is complete, verified and on disk.
     pub complete: bool,
 }

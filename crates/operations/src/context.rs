@@ -1,7 +1,7 @@
 //! Who asks, how fresh the answer must be, and what decides whether they may.
 
-pub use althing_protocol::Need;
 use althing_protocol::{Error, Kind, PublicKey, Result, v1};
+pub use althing_protocol::{Need, RequiredGrant};
 use futures::future::BoxFuture;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -61,10 +61,10 @@ pub trait Authority: Send + Sync {
     ///
     /// # Errors
     /// `denied`, naming the grant that is missing and the command that gives it.
-    fn allow(&self, caller: &Caller, need: &Need) -> Result<()>;
+    fn allow(&self, caller: &Caller, need: &RequiredGrant) -> Result<()>;
 
     /// Whether `caller` needs no grant for `need`, because it could read the node's disk anyway.
-    fn exempts(&self, _caller: &Caller, _need: &Need) -> bool {
+    fn exempts(&self, _caller: &Caller, _need: &RequiredGrant) -> bool {
         false
     }
 
@@ -99,7 +99,7 @@ pub struct Context {
 impl Context {
     /// Whether the caller holds a grant for `need`. A node that has not come to the grant yet does not
     /// refuse: it waits until it is as fresh as what is to be read.
-    pub async fn allow(&self, need: &Need) -> Result<()> {
+    pub async fn allow(&self, need: &RequiredGrant) -> Result<()> {
         match self.authority.allow(&self.caller, need) {
             Err(error) if error.kind == Kind::Denied && self.read != Freshness::Local => {
                 self.authority.reach(self.read).await?;

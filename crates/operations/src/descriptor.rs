@@ -5,19 +5,21 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use std::fmt;
 
-/// Whether an operation reads or changes.
+/// Whether an operation reads or makes changes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
 pub enum OperationKind {
     /// Reads.
     Query,
-    /// Changes: the realm when it is replicated, else this node.
+    /// Changes the realm if the operation is replicated, otherwise this node.
     Action,
 }
 
-/// The grant that an operation needs, for people. A name in braces is a field of the input.
+/// The grant that an operation requires, for display. A name in braces is a field of the input.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
-pub struct GrantNeeded {
+// Released clients know this type as `GrantNeeded`.
+#[schemars(rename = "GrantNeeded")]
+pub struct GrantTemplate {
     /// The program, as `sys` or `{program}`; empty when no grant is needed.
     pub program: String,
     /// The method.
@@ -27,7 +29,7 @@ pub struct GrantNeeded {
     pub path: Option<String>,
 }
 
-impl GrantNeeded {
+impl GrantTemplate {
     /// A grant without a path.
     pub fn new(program: impl Into<String>, method: impl Into<String>) -> Self {
         Self { program: program.into(), method: method.into(), path: None }
@@ -56,7 +58,7 @@ impl GrantNeeded {
     }
 }
 
-impl fmt::Display for GrantNeeded {
+impl fmt::Display for GrantTemplate {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         if self.program.is_empty() {
             return f.write_str("no grant");
@@ -74,7 +76,7 @@ impl fmt::Display for GrantNeeded {
 pub struct Descriptor {
     /// `query:` or `action:`, a dotted name, a version.
     pub name: String,
-    /// Whether it reads or changes.
+    /// Whether it reads or makes changes.
     pub kind: OperationKind,
     /// Whether it becomes instructions in the log.
     pub replicated: bool,
@@ -85,7 +87,7 @@ pub struct Descriptor {
     /// JSON schema of the output.
     pub output: Schema,
     /// The grant that the caller needs.
-    pub grant: GrantNeeded,
+    pub grant: GrantTemplate,
     /// An input that works.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub example: Option<Value>,

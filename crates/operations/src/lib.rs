@@ -47,8 +47,12 @@ pub mod task;
 pub mod text;
 pub mod uptime;
 
-pub use context::{Authority, Caller, Context, Freshness, Need};
-pub use descriptor::{AddType, Descriptor, Descriptors, GrantNeeded, OperationKind, input_schema};
+pub use context::{Authority, Caller, Context, Freshness, Need, RequiredGrant};
+/// The former name of [`GrantTemplate`].
+pub use descriptor::GrantTemplate as GrantNeeded;
+pub use descriptor::{
+    AddType, Descriptor, Descriptors, GrantTemplate, OperationKind, input_schema,
+};
 pub use known::known_fields;
 pub use name::{is_unknown_to_node, unknown_operation};
 pub use op::Op;

@@ -1,7 +1,7 @@
 //! Names of operations: `query:kv.get.v1`, `action:kv.put.v1`.
 
 use crate::OperationKind;
-use althing_protocol::{Error, Kind};
+use althing_protocol::{Cause, Error};
 
 /// Splits `name` into its kind, its dotted middle and its version, if it is well formed.
 pub(crate) fn parse(name: &str) -> Option<(OperationKind, &str, u32)> {
@@ -44,17 +44,13 @@ pub fn unknown_operation<'a>(name: &str, names: impl Iterator<Item = &'a str>) -
     Error::not_found(format!(
         "operation {shown:?}: does not exist; {hint}`althing ops list` shows all operations"
     ))
+    .because(Cause::UnknownOperation)
 }
 
 /// Whether a node has answered the call of `name` with `error` because it lacks the operation, or a field of its input.
-/// Released nodes say that only in words.
 pub fn is_unknown_to_node(name: &str, error: &Error) -> bool {
-    let beginning = match error.kind {
-        Kind::NotFound => format!("operation {name:?}: "),
-        Kind::Invalid => format!("input of {name}: unknown "),
-        _ => return false,
-    };
-    error.message.starts_with(&beginning)
+    matches!(error.cause, Some(Cause::UnknownOperation | Cause::UnknownField))
+        && error.mentions(name)
 }
 
 /// Up to three of `names` that look like `wanted`, the best first.

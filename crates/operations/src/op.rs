@@ -77,7 +77,7 @@ impl<I, O> From<&'static str> for Op<I, O> {
 
 fn unknown_shape(operation: &str, error: &serde_json::Error) -> Error {
     Error::internal(format!(
-        "answer to {operation}: has an unknown shape ({error}); use the version of althing that \
+        "answer to {operation}: has an unexpected format ({error}); use the version of althing that \
          the node runs"
     ))
 }

@@ -1,10 +1,10 @@
 //! One operation: its descriptor and what it does.
 
 use crate::{
-    Context, Descriptor, GrantNeeded, Need, Op, OperationKind,
+    Context, Descriptor, GrantTemplate, Op, OperationKind, RequiredGrant,
     descriptor::{input_schema, output_schema},
 };
-use althing_protocol::{Error, Result, limits, v1};
+use althing_protocol::{Error, Kind, Result, limits, v1};
 use futures::future::BoxFuture;
 use schemars::{JsonSchema, SchemaGenerator};
 use serde::{Deserialize, Deserializer, Serialize, de::DeserializeOwned};
@@ -12,12 +12,12 @@ use serde_json::Value;
 use std::{fmt, sync::Arc};
 
 type Direct = Box<dyn Fn(Context, Value) -> BoxFuture<'static, Result<Value>> + Send + Sync>;
-type Needs = Box<dyn Fn(Value) -> Result<Option<Need>> + Send + Sync>;
+type GrantForInput = Box<dyn Fn(Value) -> Result<Option<RequiredGrant>> + Send + Sync>;
 type Plan = Box<dyn Fn(Value) -> Result<Vec<v1::Instruction>> + Send + Sync>;
 type Render = Box<dyn Fn(&[v1::Outcome]) -> Result<Value> + Send + Sync>;
 
 enum Body {
-    Direct(Direct, Needs),
+    Direct(Direct, GrantForInput),
     Replicated { plan: Plan, render: Render, renders_failures: bool },
 }
 
@@ -33,21 +33,22 @@ impl Operation {
     pub fn query<I, N, O, F>(
         name: impl Into<Op<I, O>>,
         summary: &str,
-        grant: GrantNeeded,
+        grant: GrantTemplate,
         need: impl Fn(&I) -> Result<N> + Send + Sync + 'static,
         run: impl Fn(Context, I) -> F + Send + Sync + 'static,
     ) -> Self
     where
         I: DeserializeOwned + JsonSchema + Send + 'static,
         O: Serialize + JsonSchema + 'static,
-        N: Into<Option<Need>>,
+        N: Into<Option<RequiredGrant>>,
         F: Future<Output = Result<O>> + Send + 'static,
     {
         let name = name.into().name();
         let descriptor = describe::<I, O>(name, OperationKind::Query, false, summary, grant);
         let (run, need) = (Arc::new(run), Arc::new(need));
         let only_need = Arc::clone(&need);
-        let needs: Needs = Box::new(move |input| Ok(only_need(&decode(name, input)?)?.into()));
+        let needs: GrantForInput =
+            Box::new(move |input| Ok(only_need(&decode(name, input)?)?.into()));
         // The grant is asked for before `run` is called, whatever `run` does.
         let direct: Direct = Box::new(move |context, input| {
             let asked =
@@ -68,14 +69,14 @@ impl Operation {
     pub fn local_action<I, N, O, F>(
         name: impl Into<Op<I, O>>,
         summary: &str,
-        grant: GrantNeeded,
+        grant: GrantTemplate,
         need: impl Fn(&I) -> Result<N> + Send + Sync + 'static,
         run: impl Fn(Context, I) -> F + Send + Sync + 'static,
     ) -> Self
     where
         I: DeserializeOwned + JsonSchema + Send + 'static,
         O: Serialize + JsonSchema + 'static,
-        N: Into<Option<Need>>,
+        N: Into<Option<RequiredGrant>>,
         F: Future<Output = Result<O>> + Send + 'static,
     {
         let mut action = Self::query::<I, N, O, F>(name, summary, grant, need, run);
@@ -87,7 +88,7 @@ impl Operation {
     pub fn needing<I, O, F>(
         name: impl Into<Op<I, O>>,
         summary: &str,
-        need: Need,
+        need: RequiredGrant,
         run: impl Fn(Context, I) -> F + Send + Sync + 'static,
     ) -> Self
     where
@@ -98,11 +99,11 @@ impl Operation {
         let op: Op<I, O> = name.into();
         let at = if need.path.is_empty() { "" } else { " at " };
         let method = format!("{}{at}{}", need.method, need.path.escape_ascii());
-        let grant = GrantNeeded::new(&need.program, method);
+        let grant = GrantTemplate::new(&need.program, method);
         let need = move |_: &I| Ok(need.clone());
         match op.name().starts_with("action:") {
-            true => Self::local_action::<I, Need, O, F>(op, summary, grant, need, run),
-            false => Self::query::<I, Need, O, F>(op, summary, grant, need, run),
+            true => Self::local_action::<I, RequiredGrant, O, F>(op, summary, grant, need, run),
+            false => Self::query::<I, RequiredGrant, O, F>(op, summary, grant, need, run),
         }
     }
 
@@ -111,7 +112,7 @@ impl Operation {
     pub fn action<I, O>(
         name: impl Into<Op<I, O>>,
         summary: &str,
-        grant: GrantNeeded,
+        grant: GrantTemplate,
         plan: impl Fn(I) -> Result<Vec<v1::Instruction>> + Send + Sync + 'static,
         render: impl Fn(&[v1::Outcome]) -> Result<O> + Send + Sync + 'static,
     ) -> Self
@@ -146,7 +147,7 @@ impl Operation {
     }
 
     /// The grant that a query or a local action asks for before it runs. Fails if `input` is wrong.
-    pub fn need(&self, input: Value) -> Result<Option<Need>> {
+    pub fn need(&self, input: Value) -> Result<Option<RequiredGrant>> {
         if let Body::Direct(_, need) = &self.body { need(input) } else { Ok(None) }
     }
 
@@ -160,7 +161,7 @@ impl Operation {
         let count = instructions.len();
         if count == 0 || count > limits::BATCH_PAYLOADS_MAX {
             return Err(Error::invalid(format!(
-                "{}: makes {count} instructions, wants 1 to {}; split the input",
+                "{}: produces {count} instructions, expected 1 to {}; split the input",
                 self.descriptor.name,
                 limits::BATCH_PAYLOADS_MAX
             )));
@@ -200,7 +201,7 @@ impl Operation {
         let outcomes = context.authority.submit(&context.caller, instructions).await?;
         if outcomes.len() != count {
             return Err(Error::internal(format!(
-                "{}: {count} instructions have {} outcomes",
+                "{}: expected {count} outcomes, got {}",
                 self.descriptor.name,
                 outcomes.len()
             )));
@@ -239,7 +240,7 @@ fn describe<I: JsonSchema, O: JsonSchema>(
     kind: OperationKind,
     replicated: bool,
     summary: &str,
-    grant: GrantNeeded,
+    grant: GrantTemplate,
 ) -> Arc<Descriptor> {
     Arc::new(Descriptor {
         name: name.to_owned(),
@@ -258,12 +259,14 @@ fn describe<I: JsonSchema, O: JsonSchema>(
 /// No input at all is an empty object. An array is refused: fields have names, not places.
 fn decode<I: DeserializeOwned>(name: &str, input: Value) -> Result<I> {
     let refused = |reason: &dyn fmt::Display| {
-        Error::invalid(format!("input of {name}: {reason}; see `althing ops describe {name}`"))
+        let message = format!("input of {name}: {reason}; see `althing ops describe {name}`");
+        // serde reports an unknown field only in words.
+        Error::received(Kind::Invalid, message, None)
     };
     let input = match input {
         Value::Null => Value::Object(serde_json::Map::new()),
         Value::Object(_) => input,
-        _ => return Err(refused(&"wants a JSON object")),
+        _ => return Err(refused(&"expected a JSON object")),
     };
     serde_json::from_value(input).map_err(|e| refused(&e))
 }

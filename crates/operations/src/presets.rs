@@ -2,7 +2,7 @@
 
 use crate::shown::preview;
 use althing_protocol::{
-    ACTOR, Error, Need, PublicKey, Result, SYS, TokenRole, is_prefix,
+    ACTOR, Error, PublicKey, RequiredGrant, Result, SYS, TokenRole, is_prefix,
     jobs::TASKS,
     sys,
     v1::{Grant, Instruction, RoleMember},
@@ -14,7 +14,7 @@ pub const ON_KEYS: [&str; 6] = ["get", "put", "list", "delete", "get_raw", "put_
 pub const GUEST: &str = "guest";
 /// The refusal of a guest without a folder.
 pub const GUEST_NEEDS_FOLDER: &str =
-    "role guest: may do nothing without a folder; make the token with --role guest --prefix FOLDER";
+    "role guest: requires a folder; create the token with --role guest --prefix FOLDER";
 
 /// A grant: program, methods, and perhaps a path.
 type May = (&'static str, &'static str, Option<&'static str>);
@@ -77,7 +77,9 @@ pub fn lacking(grants: &[(u64, Grant)], role: &str) -> Vec<Grant> {
 
 /// The refusal of a second token called `name`.
 pub fn name_is_taken(name: &str) -> Error {
-    Error::conflict(format!("token {name}: exists; revoke it first, or choose another name"))
+    Error::conflict(format!(
+        "token {name}: already exists; revoke it first, or choose another name"
+    ))
 }
 
 /// The membership of `key` in `role`.
@@ -120,7 +122,7 @@ pub fn copies(grants: &[(u64, Grant)], role: &str, path: &str, now_us: u64) -> R
     for (_, reserved) in grants.iter().filter(|(_, it)| it.exclusive && it.is_live(now_us)) {
         // A copy has a longer prefix than its source, so it would pass the reservation.
         let is_closed = |method: &&str| {
-            let need = Need::new(SYS, *method).at(path);
+            let need = RequiredGrant::new(SYS, *method).at(path);
             let longest = own.iter().filter(|it| it.covers(&need)).map(|it| it.prefix.len()).max();
             reserved.covers(&need) && longest.is_some_and(|bytes| bytes < reserved.prefix.len())
         };
@@ -135,7 +137,7 @@ pub fn copies(grants: &[(u64, Grant)], role: &str, path: &str, now_us: u64) -> R
     let copies = Vec::from_iter(own.into_iter().filter_map(|grant| below(path, grant)));
     if copies.is_empty() {
         return Err(Error::invalid(format!(
-            "role {role}: may do nothing at {path:?}; `althing grants` shows its grants and their ends"
+            "role {role}: has no access to {path:?}; `althing grants` shows its grants and when they expire"
         )));
     }
     Ok(copies)

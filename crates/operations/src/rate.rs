@@ -61,7 +61,7 @@ impl<C: Clock + Clone> RateLimit<C> {
         };
         let wait_ms = u64::try_from(wait.as_micros().div_ceil(1_000)).unwrap_or(u64::MAX).max(1);
         Err(Error::exhausted(format!(
-            "rate of author {author}: used up; try again in {wait_ms} ms, or raise the rate in \
+            "rate limit of author {author}: exceeded; try again in {wait_ms} ms, or raise the limit in \
              the node's configuration"
         ))
         .retry_after_ms(wait_ms))

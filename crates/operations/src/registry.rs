@@ -13,7 +13,9 @@ pub enum RegistryError {
     Duplicate(String),
     /// The name is not `query:` or `action:`, dotted lower case, and a version; or it says one
     /// kind and the operation is of the other; or it looks like an alias.
-    #[error("operation {0:?}: not a name of its kind, like query:kv.get.v1 or action:kv.put.v1")]
+    #[error(
+        "operation {0:?}: not a valid name for its kind, like query:kv.get.v1 or action:kv.put.v1"
+    )]
     Name(String),
     /// Its input accepts unknown fields: a client's typing error would pass in silence.
     #[error("operation {0}: its input accepts unknown fields; add #[serde(deny_unknown_fields)]")]

@@ -32,7 +32,7 @@ pub struct ListOutput {
 pub struct Session {
     /// The session's number.
     pub session: u64,
-    /// The session's purpose, for people.
+    /// A description of the session's purpose.
     pub label: String,
     /// All sequence numbers below this one are decided.
     pub floor: u64,

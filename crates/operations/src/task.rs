@@ -23,7 +23,7 @@ pub fn spawn<T: Send + 'static>(work: impl Future<Output = T> + Send + 'static) 
 /// Runs `work`, and gives an error about `what` if it panics. For work that parses the bytes of strangers.
 pub async fn confined<T>(what: &str, work: impl Future<Output = T>) -> Result<T, Error> {
     let ended = AssertUnwindSafe(work).catch_unwind().await;
-    ended.map_err(|_| Error::internal(format!("{what}: has a defect; see its log")))
+    ended.map_err(|_| Error::internal(format!("{what}: internal error; see its log")))
 }
 
 /// As [`tokio::task::spawn_blocking`].
@@ -57,7 +57,7 @@ mod tests {
     #[test]
     fn a_panic_is_an_error_of_its_own_work() {
         let read = |bytes: &[u8]| confined("reader", async { bytes[0] }).now_or_never();
-        assert_eq!(read(b""), Some(Err(Error::internal("reader: has a defect; see its log"))));
+        assert_eq!(read(b""), Some(Err(Error::internal("reader: internal error; see its log"))));
         assert_eq!(read(b"a"), Some(Ok(b'a')));
     }
 }

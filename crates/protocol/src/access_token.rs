@@ -124,12 +124,12 @@ impl FromStr for AccessToken {
         let Some((_, nodes)) = text.split_once('.') else { return Ok(token) };
         let bytes = BASE64URL_NOPAD
             .decode(nodes.as_bytes())
-            .map_err(|_| refused("is cut, or has characters that no token has"))?;
+            .map_err(|_| refused("is truncated or contains invalid characters"))?;
         let (message, sum) = bytes
             .split_at_checked(bytes.len().saturating_sub(CHECKSUM_BYTES))
-            .ok_or_else(|| refused("is cut"))?;
+            .ok_or_else(|| refused("is truncated"))?;
         if token.checksum(message) != sum {
-            return Err(refused("is cut or changed: its checksum does not match"));
+            return Err(refused("is truncated or altered: its checksum does not match"));
         }
         let read: v1::AccessContacts = strict::decode("token", message)?;
         if read.nodes.len() > limits::ACCESS_CONTACTS_MAX {

@@ -1,4 +1,6 @@
 //! Ids of actors, and builders of the instructions of the native program `actor`.
+//!
+//! The error texts of this module are part of outcomes, so they are frozen.
 
 use crate::{Error, Result, limits, v1};
 use prost::Message;

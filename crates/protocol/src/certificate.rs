@@ -20,9 +20,7 @@ impl CertificateClaim<'_> {
     /// # Errors
     /// `denied` when it did not.
     pub fn verify(&self, node: &PublicKey, signature: &[u8]) -> Result<()> {
-        let refused = || {
-            Error::denied(format!("certificate: node {node} did not sign that it uses this one"))
-        };
+        let refused = || Error::denied(format!("certificate: not signed by node {node}"));
         if node.has_signed(&self.message(), signature) { Ok(()) } else { Err(refused()) }
     }
 

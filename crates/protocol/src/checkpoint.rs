@@ -39,12 +39,12 @@ impl CheckpointValues {
             .map_err(|e| Error::invalid(format!("signer of checkpoint {at}: {}", e.message)))?;
         let bytes: [u8; 64] = signature.signature.as_slice().try_into().map_err(|_| {
             Error::invalid(format!(
-                "signature of checkpoint {at}: has {} bytes, wants 64",
+                "signature of checkpoint {at}: expected 64 bytes, got {}",
                 signature.signature.len()
             ))
         })?;
         let key = VerificationKey::try_from(node.0).map_err(|_| {
-            Error::invalid(format!("signer of checkpoint {at}: {node} is no ed25519 key"))
+            Error::invalid(format!("signer of checkpoint {at}: {node} is not an ed25519 key"))
         })?;
         match key.verify(&Signature::from(bytes), &self.message(realm)) {
             Ok(()) => Ok(node),

@@ -1,4 +1,6 @@
 //! What an author signs, and how a node checks it.
+//!
+//! The error texts of this module are part of outcomes, so they are frozen.
 
 use crate::{Error, PublicKey, RealmId, Result, SecretKey, limits, strict, v1};
 use ed25519_zebra::{Signature, VerificationKeyBytes, batch};

@@ -1,6 +1,7 @@
 //! One vocabulary of errors for every surface.
 
-use crate::{limits, v1};
+use crate::{Cause, limits, released, v1};
+use serde_json::{Value, json};
 use std::fmt;
 
 /// `Result` with our [`Error`].
@@ -67,7 +68,7 @@ impl fmt::Display for Kind {
 }
 
 /// An error with a kind, and a message that names the thing, the reason and the remedy.
-#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[derive(Clone, Debug, Eq, thiserror::Error)]
 #[error("{kind}: {message}")]
 pub struct Error {
     /// What a program can act on.
@@ -76,6 +77,17 @@ pub struct Error {
     pub message: String,
     /// When to try again, in milliseconds.
     pub retry_after_ms: Option<u64>,
+    /// A more exact cause than the kind, if a program could act on it.
+    pub cause: Option<Cause>,
+}
+
+/// The cause does not count, because an outcome in the log does not store it.
+impl PartialEq for Error {
+    fn eq(&self, other: &Self) -> bool {
+        self.kind == other.kind
+            && self.message == other.message
+            && self.retry_after_ms == other.retry_after_ms
+    }
 }
 
 macro_rules! constructors {
@@ -96,7 +108,17 @@ impl Error {
         if message.len() > limits::ERROR_TEXT_BYTES_MAX {
             message.truncate(message.floor_char_boundary(limits::ERROR_TEXT_BYTES_MAX));
         }
-        Self { kind, message, retry_after_ms: None }
+        Self { kind, message, retry_after_ms: None, cause: None }
+    }
+
+    /// An error from another process or from the log. Released nodes and outcomes name no `cause`, so their words give it.
+    pub fn received(kind: Kind, message: impl Into<String>, cause: Option<&str>) -> Self {
+        let error = Self::new(kind, message);
+        let cause = match cause {
+            Some(name) => Cause::named(name),
+            None => released::cause(kind, &error.message),
+        };
+        Self { cause, ..error }
     }
 
     constructors! {
@@ -113,8 +135,46 @@ impl Error {
 
     /// The same error, with the name of a `thing` in front of its message.
     pub fn at(self, thing: impl fmt::Display) -> Self {
-        let named = Self::new(self.kind, format!("{thing}: {}", self.message));
-        Self { retry_after_ms: self.retry_after_ms, ..named }
+        self.reworded(format!("{thing}: {}", self.message))
+    }
+
+    /// The same error, with another message.
+    pub fn reworded(&self, message: impl Into<String>) -> Self {
+        Self {
+            retry_after_ms: self.retry_after_ms,
+            cause: self.cause,
+            ..Self::new(self.kind, message)
+        }
+    }
+
+    /// The same error, with its cause.
+    pub fn because(self, cause: Cause) -> Self {
+        Self { cause: Some(cause), ..self }
+    }
+
+    /// Whether it has this cause.
+    pub fn is(&self, cause: Cause) -> bool {
+        self.cause == Some(cause)
+    }
+
+    /// Whether the message is about `thing`, a path or a name that the caller has sent. Never pass it a phrase.
+    pub fn mentions(&self, thing: &str) -> bool {
+        self.message.contains(thing)
+    }
+
+    /// The document in which HTTP, `--json` and extensions get an error: `{"error": {"kind", "message", ...}}`.
+    pub fn to_json(&self) -> Value {
+        let mut fields = json!({ "kind": self.kind, "message": self.message });
+        if let Some(ms) = self.retry_after_ms {
+            fields["retry_after_ms"] = ms.into();
+        }
+        if let Some(cause) = self.cause {
+            fields["cause"] = cause.name().into();
+        }
+        if let Some(grant) = released::missing_grant(self) {
+            fields["grant"] = json!(grant);
+        }
+        json!({ "error": fields })
     }
 
     /// The same error, with a time after which to try again.
@@ -124,6 +184,41 @@ impl Error {
     }
 }
 
+/// The two halves of a message of the form `thing: reason; remedy`, for a caller that shows them apart or has a
+/// better remedy.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct MessageParts<'a> {
+    /// The thing, and the reason for its failure.
+    pub reason: &'a str,
+    /// What to do about it, if the message says so.
+    pub remedy: Option<&'a str>,
+}
+
+impl<'a> MessageParts<'a> {
+    /// The remedy is everything after the first semicolon.
+    pub fn of(message: &'a str) -> Self {
+        Self::from_split(message, message.split_once("; "))
+    }
+
+    /// The remedy is only the last clause. For a message whose reason may have semicolons too.
+    pub fn with_last_clause(message: &'a str) -> Self {
+        Self::from_split(message, message.rsplit_once("; "))
+    }
+
+    fn from_split(message: &'a str, split: Option<(&'a str, &'a str)>) -> Self {
+        match split {
+            Some((reason, remedy)) => Self { reason, remedy: Some(remedy) },
+            None => Self { reason: message, remedy: None },
+        }
+    }
+}
+
+/// `message` without `thing` in front, for a caller that names the thing itself. This undoes [`Error::at`].
+pub fn without_subject<'a>(message: &'a str, thing: &str) -> &'a str {
+    message.strip_prefix(thing).and_then(|rest| rest.strip_prefix(": ")).unwrap_or(message)
+}
+
+/// A failure is part of an outcome, so it never has the cause.
 impl From<&Error> for v1::Failure {
     fn from(error: &Error) -> Self {
         let kind = match error.kind {
@@ -159,7 +254,7 @@ impl From<&v1::Failure> for Error {
             v1::Kind::Internal | v1::Kind::Unspecified => Kind::Internal,
         };
         let retry = (failure.retry_after_ms > 0).then_some(failure.retry_after_ms);
-        Self { retry_after_ms: retry, ..Self::new(kind, failure.message.clone()) }
+        Self { retry_after_ms: retry, ..Self::received(kind, failure.message.clone(), None) }
     }
 }
 
@@ -179,6 +274,22 @@ mod tests {
     fn a_name_in_front_keeps_the_kind_and_the_time_to_try_again() {
         let error = Error::exhausted("is full").retry_after_ms(7).at("disk");
         assert_eq!(error, Error::exhausted("disk: is full").retry_after_ms(7));
+    }
+
+    #[test]
+    fn the_cause_survives_other_words_and_is_in_the_json() {
+        let error = Error::exhausted("no room").because(Cause::DiskFull).at("upload");
+        let fields =
+            json!({"kind": "exhausted", "message": "upload: no room", "cause": "disk-full"});
+        assert_eq!(error.to_json(), json!({"error": fields}));
+    }
+
+    #[test]
+    fn a_named_cause_counts_more_than_the_words() {
+        let cause = |name| Error::received(Kind::Conflict, "lease /a: is held", name).cause;
+        assert_eq!(cause(None), Some(Cause::LeaseConflict));
+        assert_eq!(cause(Some("disk-full")), Some(Cause::DiskFull));
+        assert_eq!(cause(Some("of-a-later-version")), None);
     }
 
     #[test]

@@ -3,7 +3,7 @@
 //! An exclusive grant reserves its path only while it lasts. So a private path also has a *reservation*: an exclusive
 //! grant without end, to a subject that never acts. Every released node obeys it.
 
-use crate::{Need, is_prefix, v1::Grant};
+use crate::{RequiredGrant, is_prefix, v1::Grant};
 
 /// The subject of reservations. `sys` acts only in the name of an author, and no other program can have its id.
 pub const NOBODY: &str = "program:sys";
@@ -29,7 +29,7 @@ impl Grant {
     }
 
     /// Whether `need` lies within the grant. An exclusive grant may still reserve it for others.
-    pub fn covers(&self, need: &Need) -> bool {
+    pub fn covers(&self, need: &RequiredGrant) -> bool {
         self.is_for(&need.program, &need.method) && is_prefix(&self.prefix, &need.path)
     }
 

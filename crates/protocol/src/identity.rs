@@ -22,6 +22,7 @@ macro_rules! bytes32 {
             type Error = Error;
 
             fn try_from(bytes: &[u8]) -> Result<Self> {
+                // This text is part of outcomes, so it is frozen.
                 bytes.try_into().map(Self).map_err(|_| {
                     Error::invalid(format!("{}: has {} bytes, wants 32", $what, bytes.len()))
                 })
@@ -35,7 +36,9 @@ macro_rules! bytes32 {
                 let bytes = HEXLOWER_PERMISSIVE.decode(text.as_bytes()).map_err(|e| {
                     Error::invalid(format!("{} {text:?}: not hexadecimal: {e}", $what))
                 })?;
-                Self::try_from(bytes.as_slice())
+                bytes.as_slice().try_into().map(Self).map_err(|_| {
+                    Error::invalid(format!("{}: expected 32 bytes, got {}", $what, bytes.len()))
+                })
             }
         }
 

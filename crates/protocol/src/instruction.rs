@@ -1,4 +1,6 @@
 //! Instructions, and the methods of `sys`.
+//!
+//! The error texts of this module are part of outcomes, so they are frozen.
 
 use crate::{Error, Result, limits, v1};
 use prost::Message;

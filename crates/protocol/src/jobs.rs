@@ -1,6 +1,6 @@
 //! Builders of the instructions `sys/jobs.*`, their grants, and the rules that machine and workers share.
 
-use crate::{Need, SYS, limits, sys::instruction, v1};
+use crate::{RequiredGrant, SYS, limits, sys::instruction, v1};
 use data_encoding::HEXLOWER;
 use std::{borrow::Cow, fmt};
 use v1::{JobState, job_requirement::Test};
@@ -111,8 +111,8 @@ impl v1::JobSpec {
     }
 
     /// The grants of the author. A worker must not read for an author who may not read.
-    pub fn needs(&self) -> Vec<Need> {
-        let at = |method, path: &String| Need::new(SYS, method).at(path.as_str());
+    pub fn needs(&self) -> Vec<RequiredGrant> {
+        let at = |method, path: &String| RequiredGrant::new(SYS, method).at(path.as_str());
         let mut needs = vec![at(REQUEST, &self.job_type)];
         needs.extend(self.places.iter().map(|place| at(REQUEST, place)));
         needs.extend(self.inputs.iter().map(|input| at("get", input)));

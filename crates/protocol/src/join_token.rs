@@ -99,21 +99,21 @@ impl FromStr for JoinToken {
         let bytes = BASE64URL_NOPAD
             .decode(encoded.as_bytes())
             .map(Zeroizing::new)
-            .map_err(|_| refused("is cut, or has characters that no token has"))?;
+            .map_err(|_| refused("is truncated or contains invalid characters"))?;
         let (message, sum) = bytes
             .split_at_checked(bytes.len().saturating_sub(CHECKSUM_BYTES))
             .ok_or_else(|| refused("is empty"))?;
         if checksum(message) != sum {
-            return Err(refused("is cut or changed: its checksum does not match"));
+            return Err(refused("is truncated or altered: its checksum does not match"));
         }
         let token: v1::JoinToken = strict::decode("join token", message)?;
         let count = token.contacts.len();
         if count == 0 || count > limits::JOIN_CONTACTS_MAX {
-            return Err(refused(&format!("names {count} members to ask")));
+            return Err(refused(&format!("lists {count} members to contact")));
         }
         let secret = Zeroizing::new(token.secret);
         let seed = <[u8; 32]>::try_from(secret.as_slice()).map(Zeroizing::new);
-        let seed = seed.map_err(|_| refused("its secret has not 32 bytes"))?;
+        let seed = seed.map_err(|_| refused("its secret is not 32 bytes long"))?;
         Ok(Self {
             realm: RealmId::try_from(token.realm.as_slice())?,
             secret: SecretKey::from_seed(&seed),

@@ -1,6 +1,8 @@
 //! Builders of the instructions `sys/leases.*`, and the rules of a lease.
+//!
+//! The error texts of this module are part of outcomes, so they are frozen.
 
-use crate::{Error, Need, PublicKey, Result, SYS, limits, sys::instruction, v1};
+use crate::{Error, PublicKey, RequiredGrant, Result, SYS, limits, sys::instruction, v1};
 
 /// The one grant for all methods. Its path is the name of the lease.
 pub const HOLD: &str = "leases.hold";
@@ -11,8 +13,8 @@ pub const READ: &str = "leases.read";
 pub const KEY_DELETED: &str = "leases.key_deleted";
 
 /// The grant for the lease `name`.
-pub fn need(name: &str) -> Need {
-    Need::new(SYS, HOLD).at(name)
+pub fn need(name: &str) -> RequiredGrant {
+    RequiredGrant::new(SYS, HOLD).at(name)
 }
 
 /// Takes a name that nobody holds.

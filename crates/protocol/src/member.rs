@@ -1,4 +1,6 @@
 //! Members: their roles, what may be said of them, and how a machine proves that it was invited.
+//!
+//! Except in `from_str`, the error texts of this module are part of outcomes, so they are frozen.
 
 use crate::{Error, PublicKey, RealmId, Result, SecretKey, limits, v1};
 use prost::Message;
@@ -39,7 +41,9 @@ impl FromStr for v1::MemberRole {
         match text {
             "voter" => Ok(Self::Voter),
             "learner" => Ok(Self::Learner),
-            _ => Err(Error::invalid(format!("role {text:?} of a member: wants voter or learner"))),
+            _ => {
+                Err(Error::invalid(format!("role {text:?} of a member: must be voter or learner")))
+            }
         }
     }
 }

@@ -1,4 +1,6 @@
 //! What a publisher signs: that an image is a version of a program.
+//!
+//! The error texts of this module are part of outcomes, so they are frozen.
 
 use crate::{Error, Hash, PublicKey, Result, SecretKey, v1};
 use ed25519_zebra::{Signature, VerificationKey};

@@ -1,6 +1,6 @@
 //! Text files as people save them.
 
-use crate::{Error, Result};
+use crate::{Cause, Error, Result};
 use std::{
     fmt::Display,
     fs,
@@ -49,12 +49,13 @@ pub fn read_text(path: &Path) -> Result<String> {
 /// The error of a file of this machine.
 pub fn file_error(path: impl AsRef<Path>, error: &io::Error) -> Error {
     let message = format!("{}: {error}", path.as_ref().display());
-    match error.kind() {
+    let error = match error.kind() {
         ErrorKind::NotFound => Error::not_found(message),
         ErrorKind::PermissionDenied => Error::denied(message),
         ErrorKind::IsADirectory | ErrorKind::NotADirectory => Error::invalid(message),
         _ => Error::unavailable(message),
-    }
+    };
+    error.because(Cause::LocalFile)
 }
 
 /// The result of an access to a file or folder; none if it is not there.

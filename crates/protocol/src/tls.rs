@@ -13,14 +13,15 @@ pub fn tls_failure(error: &dyn std::error::Error, trusted: &str) -> Option<Strin
     } else if has(&["Certificate(Expired", "Certificate(NotValidYet"]) {
         "the server's certificate has expired or is not valid yet; renew it, or set the clock"
     } else if has(&["(NotValidForName"]) {
-        "the server's certificate lacks this host in its subjectAltName; use a name that it has, or make \
+        "the server's certificate lacks this host in its subjectAltName; use a name that it lists, or create \
          one with `openssl req -addext subjectAltName=DNS:HOST`"
     } else if has(&["InvalidCertificate("]) {
-        "the server's certificate is not fit for a server; make one of X.509 version 3, with a subjectAltName"
+        "the server's certificate is not valid for a server; create an X.509 version 3 certificate with a \
+         subjectAltName"
     } else if has(&["AlertReceived(", "PeerIncompatible(", "PeerMisbehaved("]) {
-        "the server does not agree on TLS; let it offer TLS 1.3, and demand no certificate of clients"
+        "TLS negotiation with the server failed; it must offer TLS 1.3 and not require a client certificate"
     } else if has(&["InvalidMessage(", "tls handshake eof"]) {
-        "the server does not answer in TLS; check the port and the scheme of the address"
+        "the server did not respond with TLS; check the port and the scheme of the address"
     } else {
         return None;
     };

@@ -5,6 +5,7 @@ use std::error::Error as _;
 use tonic::{Code, Status, metadata::MetadataValue};
 
 const KIND: &str = "althing-kind";
+const CAUSE: &str = "althing-cause";
 const RETRY_AFTER_MS: &str = "althing-retry-after-ms";
 
 /// The status for `error`.
@@ -22,6 +23,9 @@ pub fn to_status(error: &Error) -> Status {
     let mut status = Status::new(code, &error.message);
     let metadata = status.metadata_mut();
     metadata.insert(KIND, MetadataValue::from_static(error.kind.name()));
+    if let Some(cause) = error.cause {
+        metadata.insert(CAUSE, MetadataValue::from_static(cause.name()));
+    }
     if let Some(ms) = error.retry_after_ms {
         metadata.insert(RETRY_AFTER_MS, ms.into());
     }
@@ -34,7 +38,7 @@ pub fn from_status(status: &Status) -> Error {
     let text = |name| status.metadata().get(name).and_then(|value| value.to_str().ok());
     let named = text(KIND).and_then(|name| Kind::ALL.into_iter().find(|kind| kind.name() == name));
     let Some(kind) = named else { return foreign(status) };
-    let error = Error::new(kind, status.message());
+    let error = Error::received(kind, status.message(), text(CAUSE));
     Error { retry_after_ms: text(RETRY_AFTER_MS).and_then(|ms| ms.parse().ok()), ..error }
 }
 
@@ -80,6 +84,14 @@ mod tests {
             assert!(to_status(&error).add_header(&mut headers).is_ok());
             let received = Status::from_header_map(&headers);
             assert_eq!(received.as_ref().map(from_status), Some(error));
+        }
+    }
+
+    #[test]
+    fn every_cause_survives() {
+        for &cause in althing_protocol::Cause::ALL {
+            let error = Error::conflict("in any words").because(cause);
+            assert_eq!(from_status(&to_status(&error)).cause, Some(cause));
         }
     }
 

@@ -34,6 +34,7 @@ pub enum Kind {
 pub struct Error {
     kind: Kind,
     message: String,
+    cause: Option<String>,
 }
 
 impl Error {
@@ -43,12 +44,23 @@ impl Error {
     }
 
     pub(crate) fn of(kind: Kind, message: impl Into<String>) -> Self {
-        Self { kind, message: message.into() }
+        Self { kind, message: message.into(), cause: None }
+    }
+
+    /// The same error with a [cause](Self::cause), for the answers of a test host.
+    pub fn because(self, cause: impl Into<String>) -> Self {
+        Self { cause: Some(cause.into()), ..self }
     }
 
     /// What kind of error it is: one of the host's, or `guest-failed` for the contract's own.
     pub fn kind(&self) -> Kind {
         self.kind
+    }
+
+    /// The cause that the node has named for a failed operation of an extension, like `disk-full`. Decide by this,
+    /// and never by the text.
+    pub fn cause(&self) -> Option<&str> {
+        self.cause.as_deref()
     }
 
     /// The text.

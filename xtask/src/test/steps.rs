@@ -1,6 +1,6 @@
 //! The steps of `cargo xtask lint` and of the two tiers of tests.
 
-use super::{clients, features, layers, lints, mcp, packages, s3, workspace};
+use super::{clients, error_texts, features, layers, lints, mcp, packages, s3, workspace};
 use crate::{Result, counts::Tested};
 
 pub(super) struct Step {
@@ -49,6 +49,7 @@ pub(super) const QUICK: Tier = Tier {
         &tests("documentation tests", &[&BUILD_QUICK], workspace::docs),
         &tests("purity of the machine", &[], lints::purity),
         &tests("layers", &[], layers::check),
+        &tests("no decision by the text of an error", &[], error_texts::check),
         &tests("one build for all commands", &[], features::check),
     ],
 };

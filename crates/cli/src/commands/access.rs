@@ -8,7 +8,7 @@ use althing_node::{
 };
 use althing_protocol::is_prefix;
 
-/// Show who can read or change a path and by which grant, or all that one person can do
+/// Show who can read or change a path and through which grant, or everything one person can do
 #[derive(Debug, clap::Args)]
 #[command(after_help = "\
 Without arguments, the command shows the rights of your own token.
@@ -30,7 +30,7 @@ pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
     if let Some(path) = &args.path {
         if names.key(path).is_ok() {
             context.out.note(&format!(
-                "this is about the path /{path}; for the person: althing access --of {path}"
+                "showing the path /{path}; for the person, run: althing access --of {path}"
             ));
         }
         let path = althing_capsules::path::rooted(path);
@@ -45,7 +45,7 @@ pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
     if let Some(key) = key {
         lines.extend(slips::of_log_reader(&remote, &key).await);
     }
-    let verb = if access.grants.is_empty() { "end of its time" } else { "all of this ends" };
+    let verb = if access.grants.is_empty() { "expires" } else { "all of this expires" };
     lines.extend(access.ends_us.map(|us| format!("{verb}: {}", time(us))));
     lines.extend(access.manages_node.then(|| "it also manages this node".into()));
     context.out.show(&access, || lines.join("\n"))
@@ -56,7 +56,7 @@ pub(super) async fn readers(remote: &Remote, names: &Names, path: &str) -> Strin
     match remote.send(ACCESS_PATH, &PathInput { path: path.into() }).await {
         Ok(access) => format!("\n{}", of_path(&access, names, path)),
         Err(error) => format!(
-            "holders of sys/log_read still see all names and values; the node does not name them: {}",
+            "holders of sys/log_read still see all names and values; could not list the holders: {}",
             error.message
         ),
     }
@@ -76,7 +76,7 @@ fn of_path(access: &PathAccess, names: &Names, path: &str) -> String {
     let mut text = table(&["WHO", "MAY", "AT", "BY GRANT"], rows, "nobody has a grant here");
     for private in &access.private {
         text += &format!(
-            "\n{} is reserved: only grants for it or below it count there",
+            "\n{} is reserved: only grants at or below it apply there",
             printable(private)
         );
     }

@@ -10,6 +10,7 @@ use althing_ai::{
     },
     limits::{PROMPT_BYTES_MAX, SCHEMA_BYTES_MAX, TEXT_BYTES_MAX},
 };
+use althing_protocol::without_subject;
 
 /// A file in UTF-16, or with indentation, is larger than the text or JSON in it.
 const FILE_FACTOR: usize = 4;
@@ -37,15 +38,15 @@ pub(crate) enum Command {
         /// Text, @FILE, or @- for stdin
         text: Source,
     },
-    /// Give new and changed files their embeddings, so that `althing search` finds them
+    /// Compute embeddings for new and changed files, so that `althing search` finds them
     Index {
-        /// The folder in the realm, with all folders in it
+        /// The folder in the realm, including its subfolders
         folder: String,
         /// Index plain values too, and not only files
         #[arg(long)]
         values: bool,
     },
-    /// Say where a text with a prompt would go
+    /// Show where a text and its prompt would be sent
     Provider,
 }
 
@@ -83,14 +84,14 @@ pub(crate) async fn run(context: &Context, command: Command) -> Outcome {
         Command::Index { folder, values } => index(context, &remote, &folder, values).await,
         Command::Provider => {
             let providers = remote.send(AI_PROVIDERS, &Nothing {}).await?;
-            context.out.show(&providers, || format!("a text goes to {}", place(&providers)))
+            context.out.show(&providers, || format!("text is sent to {}", place(&providers)))
         }
     }
 }
 
 fn note_truncation(context: &Context, is_truncated: bool) {
     if is_truncated {
-        context.out.note("the model has read only the beginning of the text");
+        context.out.note("the model read only the beginning of the text");
     }
 }
 
@@ -142,9 +143,8 @@ async fn index(context: &Context, remote: &Remote, folder: &str, values: bool) -
         let input = IndexInput { path: folder.into(), values, after: all.next };
         let page = remote.send(VDFS_INDEX_ENTRIES, &input).await?;
         for unread in &page.unread {
-            let reason = unread.reason.strip_prefix(&format!("{}: ", unread.path));
-            let note = format!("{}: not read: {}", unread.path, reason.unwrap_or(&unread.reason));
-            context.out.note(&note);
+            let reason = without_subject(&unread.reason, &unread.path);
+            context.out.note(&format!("{}: not read: {reason}", unread.path));
         }
         if (all.indexed + page.indexed) / 200 > all.indexed / 200 {
             context.out.note(&format!("{} indexed so far", number(all.indexed + page.indexed)));
@@ -159,7 +159,7 @@ async fn index(context: &Context, remote: &Remote, folder: &str, values: bool) -
     }
     context.out.show(&all, || match (all.indexed, all.unchanged, all.unread.len()) {
         (0, 0, 0) => {
-            format!("no files below {}; --values takes plain values too", printable(folder))
+            format!("no files below {}; --values includes plain values too", printable(folder))
         }
         (indexed, unchanged, _) => {
             format!("{} indexed, {} unchanged", number(indexed), number(unchanged))

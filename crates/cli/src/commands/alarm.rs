@@ -7,11 +7,11 @@ use althing_alarms::{
     api::{ALARM_LIST, ALARM_REMOVE, ALARM_SET, ALARM_SHOW, ALARM_TRY, Limit, NameInput, SetInput},
 };
 
-/// Be told when a reading leaves its limits or stops, or when the house needs you
+/// Get notified when a reading leaves its limits or stops, or when there is a problem
 #[derive(Debug, clap::Subcommand)]
 #[command(after_help = "\
-An alarm that is on stands on the first page and in `althing status`. Webhooks and the MQTT broker
-get its beginning once, and its end once.
+An active alarm is shown on the first page and in `althing status`. Webhooks and the MQTT broker
+are notified once when it starts, and once when it ends.
 
 Examples:
   althing alarm set freezer kitchen/dht22/temperature --above -15 --silent --for 10m --webhook phone
@@ -22,13 +22,13 @@ Examples:
   althing alarm remove freezer")]
 pub(crate) enum Command {
     Set(Set),
-    /// List the alarms, and how each is
+    /// List the alarms and their states
     List,
-    /// Show an alarm with its last notices
+    /// Show an alarm with its latest notices
     Show(Named),
-    /// Send a trial to the receivers of an alarm; the exit code is 1 if one does not take it
+    /// Send a test notice to the receivers of an alarm; the exit code is 1 if a delivery fails
     Try(Named),
-    /// Remove an alarm; if it is on, its receivers get the end
+    /// Remove an alarm; if it is active, its receivers are notified that it has ended
     #[command(alias = "rm")]
     Remove(Named),
 }
@@ -42,28 +42,28 @@ pub(crate) struct Set {
     /// The series, as `althing readings list` shows it
     #[arg(value_name = "NODE/PLUGIN/NAME", required_unless_present = "needs")]
     series: Option<String>,
-    /// Send each need that `althing status` shows, when it comes and when it ends
+    /// Report each problem that `althing status` shows, when it starts and when it ends
     #[arg(long, group = "condition", conflicts_with_all = ["series", "above", "below", "silent"])]
     needs: bool,
-    /// A greater value is trouble; in the unit of the series
+    /// Trigger above this value; in the unit of the series
     #[arg(long, value_name = "NUMBER", allow_hyphen_values = true, group = "condition")]
     above: Option<String>,
-    /// A smaller value is trouble
+    /// Trigger below this value
     #[arg(long, value_name = "NUMBER", allow_hyphen_values = true, group = "condition")]
     below: Option<String>,
-    /// A series without values is trouble
+    /// Trigger when the series has no values
     #[arg(long, group = "condition")]
     silent: bool,
-    /// Trouble must last so long before the alarm comes, like 10m [default: 0s; 20s with --needs]
+    /// How long the condition must last before the alarm starts, like 10m [default: 0s; 20s with --needs]
     #[arg(long = "for", value_name = "DURATION", value_parser = seconds)]
     lasting: Option<u64>,
-    /// Trouble must be gone for so long before the alarm ends [default: 1m; 20s with --needs]
+    /// How long the condition must be gone before the alarm ends [default: 1m; 20s with --needs]
     #[arg(long, value_name = "DURATION", value_parser = seconds)]
     calm: Option<u64>,
     /// Post to the address that `althing credentials store NAME` stored; may be repeated
     #[arg(long = "webhook", value_name = "NAME")]
     webhooks: Vec<String>,
-    /// Publish at the broker that `althing mqtt set` named
+    /// Publish to the broker set with `althing mqtt set`
     #[arg(long)]
     mqtt: bool,
 }
@@ -80,7 +80,7 @@ pub(super) fn seconds(text: &str) -> Result<u64, String> {
     let is_whole = duration.subsec_nanos() == 0;
     is_whole
         .then_some(duration.as_secs())
-        .ok_or_else(|| "wants whole seconds, like 90s or 10m".into())
+        .ok_or_else(|| "expected whole seconds, like 90s or 10m".into())
 }
 
 pub(crate) async fn run(context: &Context, command: Command) -> Outcome {
@@ -116,7 +116,11 @@ async fn set(remote: &Remote, args: Set) -> Outcome {
         note_stale(remote, series).await;
     }
     remote.out.show(&alarm, || {
-        format!("{name}: comes when {}; told by {}", printable(&alarm.rule), receivers(&alarm))
+        format!(
+            "{name}: triggers when {}; reported via {}",
+            printable(&alarm.rule),
+            receivers(&alarm)
+        )
     })
 }
 
@@ -126,7 +130,7 @@ async fn note_stale(remote: &Remote, series: &str) {
         && let Some(last) = known.readings.iter().find(|it| it.series == series && it.stale)
     {
         remote.out.note(&format!(
-            "{series} has had no value since {}; --above and --below judge only fresh values",
+            "{series} has had no value since {}; --above and --below only check fresh values",
             output::time(last.time_us)
         ));
     }
@@ -154,11 +158,11 @@ async fn list(remote: &Remote) -> Outcome {
         let row = |alarm: &AlarmShown| {
             vec![alarm.name.clone(), state(alarm), alarm.rule.clone(), receivers(alarm)]
         };
-        let head = ["ALARM", "STATE", "COMES WHEN", "TOLD BY"];
+        let head = ["ALARM", "STATE", "TRIGGERS WHEN", "REPORTED VIA"];
         let alarms = table(&head, list.alarms.iter().map(row), "no alarms");
         match list.hindrance.as_ref().filter(|_| list.stalled > 0) {
             Some(it) => format!(
-                "{alarms}\n\nNo alarm on a series can come: {}. Run: {}",
+                "{alarms}\n\nNo alarm on a series can trigger: {}. Run: {}",
                 it.reason, it.command
             ),
             None => alarms,
@@ -171,12 +175,12 @@ async fn show(remote: &Remote, name: &str) -> Outcome {
     remote.out.show(&details, || {
         let AlarmDetails { alarm, history, lost } = &*details;
         let calm = output::duration(alarm.calm_seconds);
-        let over = if alarm.needs { "the need is gone" } else { "the series is back" };
+        let over = if alarm.needs { "the problem is gone" } else { "the series is back to normal" };
         let mut pairs = vec![
             ("state", state(alarm)),
-            ("comes when", alarm.rule.clone()),
-            ("ends when", format!("{over} for {calm}; longer after recent alarms")),
-            ("told by", receivers(alarm)),
+            ("triggers when", alarm.rule.clone()),
+            ("ends when", format!("{over} for {calm}; longer if it triggered recently")),
+            ("reported via", receivers(alarm)),
             ("set by", alarm.set_by.clone()),
         ];
         pairs.extend((*lost > 0).then(|| ("never sent", output::counted(*lost, "older notice"))));
@@ -207,7 +211,11 @@ fn state(alarm: &AlarmShown) -> String {
     if let Some((trouble, since_us)) = alarm.trouble.as_ref().zip(alarm.since_us) {
         state = format!("{state}: {trouble} since {}", output::time(since_us));
     }
-    if alarm.failing.is_empty() { state } else { format!("{state}; a notice is not delivered") }
+    if alarm.failing.is_empty() {
+        state
+    } else {
+        format!("{state}; a notice has not been delivered")
+    }
 }
 
 fn receivers(alarm: &AlarmShown) -> String {

@@ -50,7 +50,7 @@ fn compare(description: &Value, by: By, input: &Value) -> Result<()> {
         let args = known.get("args").unwrap_or(&Value::Bool(true));
         return compare_args(args, input).map_err(|reason| {
             Error::invalid(format!(
-                "args of {method}: {}; `althing describe {program}` shows what it takes",
+                "args of {method}: {}; `althing describe {program}` shows its arguments",
                 printable(&reason)
             ))
         });
@@ -60,7 +60,7 @@ fn compare(description: &Value, by: By, input: &Value) -> Result<()> {
         return Err(Error::invalid(format!("`{method}` is {it_is}: `{remedy}`")));
     }
     Err(Error::invalid(format!(
-        "`{method}` is not {one} of {program}; `althing describe {program}` shows what there is"
+        "`{method}` is not {one} of {program}; `althing describe {program}` lists its methods"
     )))
 }
 
@@ -126,7 +126,7 @@ mod tests {
             (json!({"by": 1, "buy": 1}), "unknown field `buy`; there is `by`, `old`, `rule`"),
         ] {
             let told = refusal(By::Call, "add", json!({"args": args})).unwrap();
-            let remedy = "`althing describe doorlog` shows what it takes";
+            let remedy = "`althing describe doorlog` shows its arguments";
             assert_eq!(told, format!("args of add: {why}; {remedy}"));
         }
         assert!(refusal(By::Call, "add", json!({})).unwrap().contains("missing field `by`"));

@@ -39,20 +39,20 @@ pub(crate) struct Args {
     /// Only instructions that ran under this grant, also after it was revoked
     #[arg(long, value_name = "ID")]
     grant: Option<u64>,
-    /// Show everything from then on, instead of the last instructions
+    /// Show everything since this point, instead of the last instructions
     #[arg(long, value_name = "WHEN")]
     since: Option<When>,
-    /// Only instructions before then
+    /// Only instructions before this point
     #[arg(long, value_name = "WHEN")]
     before: Option<When>,
-    /// How many of the last instructions
+    /// Number of recent instructions to show
     #[arg(short = 'n', long, default_value_t = 20, value_name = "COUNT", conflicts_with = "since")]
     #[arg(value_parser = clap::value_parser!(u32).range(1..=100_000))]
     lines: u32,
     /// Include sessions, reports of members and workers, renewals and readings
     #[arg(long)]
     upkeep: bool,
-    /// Run the log again to find the grants that this node has not noted; may take long
+    /// Replay the log to find grants that this node has not recorded; may be slow
     #[arg(long)]
     replay: bool,
 }
@@ -72,9 +72,11 @@ impl FromStr for When {
     fn from_str(text: &str) -> Result<Self, Self::Err> {
         // A time without a zone is refused, because the user may mean local time.
         let at = || humantime::parse_rfc3339(text).ok()?.duration_since(UNIX_EPOCH).ok();
-        let when = text.parse().ok().map(Self::Entry);
-        when.or_else(|| values::duration(text).ok().map(Self::Ago)).or_else(|| at().map(Self::At)).ok_or(
-            "wants an entry like 1200, a time ago like 2d, or a time in UTC like 2030-12-24T18:00:00Z",
+        let entry = text.parse().ok().map(Self::Entry);
+        let ago = || values::duration(text).ok().map(Self::Ago);
+        entry.or_else(ago).or_else(|| at().map(Self::At)).ok_or(
+            "expected an entry like 1200, a time ago like 2d, or a time in UTC like \
+             2030-12-24T18:00:00Z",
         )
     }
 }
@@ -145,7 +147,7 @@ pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
     })?;
     if unknown > 0 {
         context.out.note(&format!(
-            "this node has no note of the grants of {}; to find them, add --replay",
+            "this node has no record of the grants of {}; to find them, add --replay",
             counted(unknown, "instruction")
         ));
     }

@@ -6,10 +6,11 @@ use super::{
     job::one_of,
 };
 use crate::prelude::*;
-use althing_alarms::api::{
+use althing_alarms::api::number;
+use althing_automations::api::{
     AUTOMATION_LIST, AUTOMATION_PAUSE, AUTOMATION_REMOVE, AUTOMATION_SET, AUTOMATION_SHOW,
-    AUTOMATION_TRY, Action, Automation, AutomationEvent, AutomationRule, NameInput, PauseInput,
-    Proviso, Silent, TryInput, When, Window, number,
+    AUTOMATION_TRY, Action, AutomationEvent, AutomationRule, AutomationShown, Condition, NameInput,
+    PauseInput, Silent, TryInput, When, Window,
 };
 use althing_context::zone::Zone;
 
@@ -22,14 +23,14 @@ Examples:
   althing automation set dry --series cellar/dht22/humidity --above 65 --on 'mqtt plug/POWER ON'
   althing automation try dry";
 
-/// Switch things by a series, a time of day, or a need of the house
+/// Switch devices based on a series, the time of day, or a problem
 #[derive(Debug, clap::Subcommand)]
 #[command(after_help = ACTIONS)]
 pub(crate) enum Command {
     /// Set an automation, or replace its whole rule
     #[command(after_help = ACTIONS)]
     Set(Rule),
-    /// List the automations, and how each is
+    /// List the automations and their states
     List,
     /// Show an automation with its history
     Show(Named),
@@ -42,9 +43,9 @@ pub(crate) enum Command {
         #[arg(long)]
         days: Option<u64>,
     },
-    /// Let an automation rest; its device stays as it is
+    /// Pause an automation; its device stays as it is
     Pause(Named),
-    /// End a pause, or the stop after a loop
+    /// Resume an automation that was paused, or stopped because of a loop
     Resume(Named),
     /// Remove an automation; its device stays as it is
     #[command(alias = "remove")]
@@ -64,33 +65,33 @@ pub(crate) struct Rule {
     /// The series to watch; without a limit, each change runs --on
     #[arg(long, value_name = "NODE/PLUGIN/NAME", group = "trigger")]
     series: Option<String>,
-    /// On above this value, in the unit of the series
+    /// Switch on above this value, in the unit of the series
     #[arg(long, allow_hyphen_values = true, value_parser = number, conflicts_with_all = ["at", "need"])]
     above: Option<f64>,
-    /// On below this value
+    /// Switch on below this value
     #[arg(long, allow_hyphen_values = true, value_parser = number, conflicts_with_all = ["at", "need"])]
     below: Option<f64>,
-    /// Off only beyond this value [default: at the limit]
+    /// Stay on until the value is back past this one [default: the limit]
     #[arg(long, allow_hyphen_values = true, value_parser = number, conflicts_with_all = ["at", "need"])]
     release: Option<f64>,
-    /// On each day at this time
+    /// Switch on every day at this time
     #[arg(long, value_name = "HH:MM", group = "trigger")]
     at: Option<String>,
-    /// Off each day at this time
+    /// Switch off every day at this time
     #[arg(long, value_name = "HH:MM", conflicts_with_all = ["series", "need"])]
     until: Option<String>,
-    /// On while the house has a need, or one whose id begins with ID
+    /// Stay on while there is a problem, or one whose id begins with ID
     #[arg(long, value_name = "ID", group = "trigger")]
     need: Option<Option<String>>,
-    /// The trigger must hold for so long, like 5m
+    /// How long the trigger must hold, like 5m
     #[arg(long = "for", value_name = "DURATION", value_parser = seconds, default_value = "0s")]
     lasting: u64,
-    /// On only in this part of the day
+    /// Switch on only during this part of the day
     #[arg(long, value_name = "HH:MM-HH:MM", value_parser = window)]
     between: Option<Window>,
     /// On only while this holds, like 'cellar/dht22/temperature above 10'
-    #[arg(long = "if", value_name = "CONDITION", value_parser = proviso)]
-    only_if: Option<Proviso>,
+    #[arg(long = "if", value_name = "CONDITION", value_parser = condition)]
+    only_if: Option<Condition>,
     /// The zone of the times, like Europe/Berlin [default: the zone of this machine]
     #[arg(long)]
     zone: Option<String>,
@@ -100,10 +101,10 @@ pub(crate) struct Rule {
     /// The action for switching off
     #[arg(long, value_name = "ACTION", value_parser = action)]
     off: Option<Action>,
-    /// The state while the series has no value [default: off if --off is no notice, else keep]
+    /// The state while the series has no value [default: off if --off is not a notice, else keep]
     #[arg(long, value_parser = one_of::<Silent>(["keep", "on", "off"]))]
     silent: Option<Silent>,
-    /// The least time between two actions
+    /// The minimum time between two actions
     #[arg(long, value_name = "DURATION", value_parser = seconds, default_value = "0s")]
     gap: u64,
 }
@@ -127,7 +128,8 @@ pub(crate) async fn run(context: &Context, command: Command) -> Outcome {
         }
         Command::List => {
             let list = remote.answer(AUTOMATION_LIST, &Nothing {}).await?;
-            let row = |it: &Automation| vec![it.rule.name.clone(), state(it), it.sentence.clone()];
+            let row =
+                |it: &AutomationShown| vec![it.rule.name.clone(), state(it), it.sentence.clone()];
             let (titles, rows) =
                 (["AUTOMATION", "STATE", "RULE"], list.automations.iter().map(row));
             return remote.out.show(&list, || table(&titles, rows, "no automations"));
@@ -150,7 +152,7 @@ async fn try_rule(remote: &Remote, rule: Rule, days: Option<u64>) -> Outcome {
         _ => rule.whole()?,
     };
     let trial = remote.answer(AUTOMATION_TRY, &TryInput { rule, days }).await?;
-    let more = if trial.truncated { "\nmore follow; --days shortens the trial" } else { "" };
+    let more = if trial.truncated { "\nthere are more events; try fewer --days" } else { "" };
     remote.out.show(&trial, || events(&trial.events, "it would never have switched") + more)
 }
 
@@ -162,7 +164,9 @@ impl Rule {
             (Some(series), ..) if above.or(below).or(release).is_none() => When::Change { series },
             (Some(series), ..) => When::Limit { series, above, below, release },
             (_, Some(at), _) => When::Time { at, until },
-            (.., need) => When::Need { id: need.ok_or_else(|| lacks("--series, --at or --need"))? },
+            (.., need) => {
+                When::Problem { id: need.ok_or_else(|| lacks("--series, --at or --need"))? }
+            }
         };
         let zone =
             self.zone.map_or_else(|| Zone::of_machine().map(|it| it.name.unwrap_or(it.rule)), Ok);
@@ -183,8 +187,8 @@ impl Rule {
     }
 }
 
-fn state(it: &Automation) -> String {
-    format!("{}{}", it.state, if it.owes { "; its action is not done yet" } else { "" })
+fn state(it: &AutomationShown) -> String {
+    format!("{}{}", it.state, if it.owes { "; its last action has not succeeded yet" } else { "" })
 }
 
 fn events(events: &[AutomationEvent], none: &str) -> String {
@@ -197,13 +201,13 @@ fn window(text: &str) -> Result<Window, &'static str> {
     Ok(Window { from: from.into(), to: to.into() })
 }
 
-fn proviso(text: &str) -> Result<Proviso, &'static str> {
+fn condition(text: &str) -> Result<Condition, &'static str> {
     let (series, above, below) = match Vec::from_iter(text.split_whitespace())[..] {
         [series, "above", limit] => (series, Some(number(limit)?), None),
         [series, "below", limit] => (series, None, Some(number(limit)?)),
         _ => return Err("write it like 'cellar/dht22/temperature above 10'"),
     };
-    Ok(Proviso { series: series.into(), above, below })
+    Ok(Condition { series: series.into(), above, below })
 }
 
 fn action(text: &str) -> Result<Action, String> {
@@ -223,11 +227,11 @@ fn action(text: &str) -> Result<Action, String> {
             ("led", [node, index, to]) => {
                 ("command.led", json!({"node": node, "index": parse(index)?, "colour": colour(to)}))
             }
-            _ => return Err("is no command; --help shows the actions".into()),
+            _ => return Err("is not a command; --help shows the actions".into()),
         },
-        _ => return Err("is no action; --help shows the actions".into()),
+        _ => return Err("is not an action; --help shows the actions".into()),
     };
-    let Value::Object(input) = input else { return Err("the input wants a JSON object".into()) };
+    let Value::Object(input) = input else { return Err("the input must be a JSON object".into()) };
     let operation = if name.contains(':') { name.into() } else { format!("action:{name}.v1") };
     Ok(Action { operation, input })
 }

@@ -11,15 +11,15 @@ use althing_node::{Config, Settings};
 use althing_operations::{api::KV_PUT, sys::PutInput};
 use std::path::Path;
 
-/// Back up the realm while the node runs
+/// Back up the realm while the node is running
 #[derive(Debug, clap::Args)]
 #[command(after_help = "\
 A backup holds state, log, images, settings, realm keys and capsules. It is encrypted to the
 recovery key (see `althing key recovery`), so only `althing restore` needs the words.
 
-A folder or a bucket keeps many backups, and each backup adds only the new bytes. A file keeps one
+A folder or a bucket holds many backups, and each backup adds only the new bytes. A file holds one
 backup, and is never overwritten. The node writes the backup, so its user must be able to write
-there. A bucket needs endpoint and keys: see the section [backup] of the settings.
+there. A bucket requires an endpoint and keys: see the [backup] section of the settings.
 
 Examples:
   althing backup /mnt/usb/althing/
@@ -29,16 +29,16 @@ Examples:
 pub(crate) struct Args {
     /// FILE, FOLDER/ or s3://BUCKET/FOLDER [default: backup.to of the settings]
     place: Option<String>,
-    /// Leave out the bytes of capsules
+    /// Leave out the contents of files
     #[arg(long, conflicts_with_all = ["list", "check"])]
     no_capsules: bool,
     /// Add the secret keys of the node and of its callers, so that their tokens work after a restore
     #[arg(long, conflicts_with_all = ["list", "check"])]
     secrets: bool,
-    /// Take no backup; list the backups of the place
+    /// List the backups at this location instead of taking one
     #[arg(long, conflicts_with = "check")]
     list: bool,
-    /// Take no backup; read all bytes of the newest backup back. Needs no node and no words
+    /// Verify every byte of the newest backup instead of taking one; no node or recovery words needed
     #[arg(long)]
     check: bool,
     /// Check this backup instead of the newest
@@ -66,7 +66,8 @@ fn check_is_no_verb(place: &str) -> Result<()> {
         _ => return Ok(()),
     };
     Err(Error::invalid(format!(
-        "backup: takes a place, and has no command {place}; try `{meant}`, or write ./{place} for a file of this name"
+        "backup: expected a location, and there is no subcommand {place}; try `{meant}`, or \
+         write ./{place} for a file of this name"
     )))
 }
 
@@ -111,7 +112,7 @@ async fn list(context: &Context, place: Place) -> Outcome {
             .column("CAPSULES", |it| yes(it.header.capsules))
             .column("ENCRYPTED", |it| yes(it.recipient.is_some()))
             .column("GAPS", |it| yes(it.gaps > 0))
-            .or("no backups in this place; check its path and its disk")
+            .or("no backups at this location; check the path and the disk")
     })
 }
 
@@ -121,7 +122,7 @@ fn all_in(place: &Place) -> Result<(Vec<Backup>, Vec<String>)> {
     for id in archive.list()? {
         match archive.find(Some(&id)).and_then(|it| Ok((it, archive.is_damaged(&id)?))) {
             Ok((backup, is_damaged)) => {
-                let fault = "is damaged; `althing backup PLACE --check --id ID` names the packs";
+                let fault = "is damaged; `althing backup PLACE --check --id ID` shows the damage";
                 damaged.extend(is_damaged.then(|| format!("backup {id}: {fault}")));
                 backups.push(backup);
             }
@@ -155,8 +156,8 @@ async fn check(context: &Context, place: Place, id: Option<String>) -> Outcome {
     verdict(backup.gaps == 0)
 }
 
-/// If the damage at `place` hits the realm's last good backup, makes it a need. A check runs without a node too, so
-/// a failure here is only logged.
+/// If the damage at `place` hits the realm's last good backup, reports it as a problem.
+/// A check runs without a node too, so a failure here is only logged.
 pub(super) async fn report_damage(context: &Context, place: &Place) {
     let report = async {
         let remote = context.remote().await?;
@@ -167,7 +168,7 @@ pub(super) async fn report_damage(context: &Context, place: &Place) {
         let is_file = matches!(place, Place::File(_)) && last.to == place.to_string();
         let is_hit = blocking(move || archive.is_damaged(&id)).await;
         if is_file || is_hit.unwrap_or_else(|error| error.kind == Kind::Invalid) {
-            let reason = "a check has found damage in it; look after its disk".into();
+            let reason = "a check has found damage in it; inspect its disk".into();
             let flaw = Flaw { id: last.id, to: last.to, capsules: last.capsules, reason };
             let (key, value) = (Some(FLAW.into()), Some(json!(flaw).to_string()));
             let input = PutInput { key, value, ..PutInput::default() };
@@ -176,7 +177,7 @@ pub(super) async fn report_damage(context: &Context, place: &Place) {
         Ok::<_, Error>(())
     };
     if let Err(error) = report.await {
-        tracing::info!(%error, "no node was told of the damaged backup");
+        tracing::info!(%error, "could not report the damaged backup to a node");
     }
 }
 
@@ -193,7 +194,7 @@ pub(super) fn describe(place: &str, backup: &Backup) -> Vec<(&'static str, Strin
         ("encrypted", encrypted),
     ];
     if backup.gaps > 0 {
-        let gaps = "yes: it lacks a part of the realm; `althing restore --dry-run` names it";
+        let gaps = "yes: part of the realm is missing; `althing restore --dry-run` names it";
         lines.push(("gaps", gaps.into()));
     }
     lines
@@ -206,7 +207,7 @@ pub(super) fn place(context: &Context, named: Option<&str>) -> Result<Place> {
     }
     let settings = settings(context)?.backup;
     match named.unwrap_or(&settings.to) {
-        "" => Err(Error::invalid("backup: has no place; name a file, a folder or a bucket")),
+        "" => Err(Error::invalid("backup: no location given; name a file, a folder or a bucket")),
         text => Place::parse(text, &settings.s3()),
     }
 }

@@ -6,7 +6,7 @@ use althing_node::{
     outputs::devices::{Device, Devices},
 };
 
-/// Show the board of a machine, and let devices of a simulated board fail
+/// Show the board of a machine, and inject faults into a simulated board
 #[derive(Debug, clap::Args)]
 #[command(args_conflicts_with_subcommands = true)]
 #[command(after_help = "\
@@ -25,14 +25,14 @@ pub(crate) struct Args {
 enum Command {
     /// List the devices of the board
     Show,
-    /// Let a device of the simulated board fail
+    /// Make a device of the simulated board fail
     Fault {
         /// Name of the device
         device: String,
         /// The fault
         fault: String,
     },
-    /// Mend a device of the simulated board
+    /// Repair a device of the simulated board
     Mend {
         /// Name of the device
         device: String,
@@ -64,7 +64,7 @@ fn shown(devices: &Devices) -> String {
             "this board is real, and only its plugins know its devices; see `althing plugins`"
         }
         _ => {
-            "no devices are known here; board.kind = \"simulated\" in the configuration makes some up"
+            "no devices are known here; board.kind = \"simulated\" in the configuration adds simulated ones"
         }
     };
     table(&["DEVICE", "BUS", "FAULT"], devices.devices.iter().map(row), none)

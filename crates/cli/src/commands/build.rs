@@ -16,8 +16,8 @@ use std::path::{Path, PathBuf};
 #[command(after_help = "\
 The package is DIR/build/NAME.wasm with its manifest NAME.toml. A plugin in Python becomes
 DIR/build/NAME.py. The output of the compiler goes to stderr. The command installs missing tools:
-packages of the system if it may, other tools into the directory that the environment variable
-ALTHING_TOOLS names [default: althing/tools in the user's cache directory].
+system packages if it has permission, other tools into the directory named by the environment
+variable ALTHING_TOOLS [default: althing/tools in the user's cache directory].
 
 Examples:
   althing build
@@ -29,7 +29,7 @@ pub(crate) struct Args {
     /// Directory for the package [default: DIR/build]
     #[arg(long, value_name = "DIR")]
     out: Option<PathBuf>,
-    /// Take the versions that the lock files name, and fail if a lock file would have to change
+    /// Use the versions in the lock files, and fail if a lock file would have to change
     #[arg(long)]
     locked: bool,
 }
@@ -91,7 +91,7 @@ pub(super) async fn component(
         if let Some(component) = bundle::unpack(folder, name, &dir)? {
             return Ok(component);
         }
-        out.note(&format!("{name}: building; the first build takes some minutes"));
+        out.note(&format!("{name}: building; the first build takes a few minutes"));
         let project = open(name, &dir)?;
         return Ok(build_into(&project, tools, dir.join("built")).await?.component);
     }
@@ -100,7 +100,7 @@ pub(super) async fn component(
     }
     if matches!(source.try_exists(), Ok(false)) {
         return Err(Error::not_found(format!(
-            "{}: is not there; name a .wasm file, the folder of a project, or a shipped {kind}: {}",
+            "{}: not found; name a .wasm file, the folder of a project, or a shipped {kind}: {}",
             source.display(),
             shipped.join(", ")
         )));

@@ -20,7 +20,7 @@ const AUTO: &str = "auto";
 /// Sound the buzzer, or set the fan or an LED, of a member or a spoke
 #[derive(Debug, clap::Subcommand)]
 #[command(after_help = "\
-Each command waits for its result. If the machine did not do it, the exit code is 1.
+Each command waits for its result. If the machine did not carry it out, the exit code is 1.
 The fan and an LED stay as they were set until `auto`, or until the machine's node starts again.
 
 Examples:
@@ -30,7 +30,7 @@ Examples:
   althing command led kitchen 3 ff8000
   althing command led kitchen 3 auto")]
 pub(crate) enum Command {
-    /// List the machines that take commands, and the last commands
+    /// List the machines that accept commands, and the last commands
     List {
         /// Only this machine
         node: Option<String>,
@@ -59,7 +59,7 @@ pub(crate) enum Command {
     Led {
         #[command(flatten)]
         to: To,
-        /// The place of the LED in its row, from 0
+        /// The position of the LED in its row, from 0
         index: u8,
         /// Like ff8000; off; or auto, which gives the LED back to the plugins
         colour: String,
@@ -68,12 +68,12 @@ pub(crate) enum Command {
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct To {
-    /// The machine, by the name with which its series begin
+    /// The machine, by the name that its series start with
     node: String,
-    /// The machine drops the command if it comes later; up to 1h
+    /// The machine drops the command if it arrives later than this; up to 1h
     #[arg(long, value_name = "DURATION", default_value = "30s", value_parser = values::duration)]
     within: Duration,
-    /// End once the realm has the command, without its result
+    /// Return once the realm has the command, without waiting for its result
     #[arg(long)]
     no_wait: bool,
 }
@@ -131,7 +131,7 @@ async fn check_machine(remote: &Remote, node: &str) -> Result<()> {
         true => "no member has a board, and no spoke is admitted".to_owned(),
         false => format!("these do: {}", names.join(", ")),
     };
-    Err(Error::not_found(format!("machine {node:?}: takes no commands; {known}")))
+    Err(Error::not_found(format!("machine {node:?}: does not accept commands; {known}")))
 }
 
 fn has_result(shown: &CommandShown) -> bool {

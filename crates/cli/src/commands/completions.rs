@@ -4,7 +4,7 @@ use crate::{cli::Cli, prelude::*};
 use clap::CommandFactory as _;
 use clap_complete::{Shell, generate};
 
-/// Print the completions of a shell
+/// Print the completion script for a shell
 #[derive(Debug, clap::Args)]
 #[command(after_help = "\
 Examples:

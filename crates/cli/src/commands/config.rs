@@ -5,7 +5,7 @@ use althing_client::Endpoint;
 use althing_node::Config;
 use althing_node::api::{CONFIG_GET, CONFIG_SET, ConfigGetInput, ConfigSetInput, Setting};
 
-/// Show and change a setting of this machine's node, whether the node runs or not
+/// Show and change a setting of this machine's node, whether or not it is running
 #[derive(Debug, clap::Subcommand)]
 pub(crate) enum Command {
     /// Print a setting. A secret stays hidden
@@ -13,14 +13,14 @@ pub(crate) enum Command {
         /// SECTION.KEY, like backup.to
         key: String,
     },
-    /// Check a value, and write it into the file. The comments of the file stay
+    /// Check a value, and write it into the file. Comments in the file are kept
     Set {
         /// SECTION.KEY, like backup.to; or one entry of a map, like node.labels.name
         key: String,
-        /// A TOML value, or a text without quotes
+        /// A TOML value, or a string without quotes
         value: String,
     },
-    /// Give a setting its default again
+    /// Reset a setting to its default
     Unset {
         /// SECTION.KEY, like backup.to
         key: String,
@@ -53,7 +53,7 @@ pub(crate) async fn run(context: &Context, command: Command) -> Outcome {
     let origin = or_blank(overridden_by.as_ref().map(|it| format!(" ({it} overrides the file)")));
     if let Some(other) = overridden_by.as_ref().filter(|_| is_change) {
         context.out.note(&format!(
-            "The file is changed. That counts once the node starts without {other} for this key."
+            "The file was changed. This takes effect once the node starts without {other} for this key."
         ));
     }
     let restart = if *needs_restart { " (from the next start of the node)" } else { "" };

@@ -20,8 +20,8 @@ use std::path::PathBuf;
 /// Upload, stage and activate a program
 #[derive(Debug, clap::Args)]
 #[command(after_help = "\
-The manifest names the program and says what it asks for; the default is FILE with the ending .toml,
-else althing.toml beside it. Who deploys a program first owns it.
+The manifest names the program and says what it asks for; the default is FILE with the extension
+.toml, or else althing.toml next to it. Whoever deploys a program first owns it.
 
 Examples:
   althing deploy counter.wasm
@@ -31,16 +31,16 @@ pub(crate) struct Deploy {
     files: Files,
 }
 
-/// Bring a program of the realm to another version
+/// Upgrade a program to another version
 #[derive(Debug, clap::Args)]
 #[command(after_help = "\
-The keys of the program stay. A contract with a migration brings them to its own version; when that
-fails, the version that ran goes on, and nothing of the migration stays. What ran before is kept:
-althing rollback brings it back.
+The program's keys are kept. A contract with a migration converts them to its own version. If that
+fails, the migration is undone and the old version keeps running. The previous version is kept:
+althing rollback restores it.
 
-Actors of a program are migrated first, all of them, while they wait; then the version runs, or is
-discarded for the sake of one whose state it cannot take. This command waits for that. The same
-component with another manifest runs at once.
+All of a program's actors are paused and migrated first. Then the new version runs, or is discarded
+if it cannot accept the state of one of them. This command waits for the result. The same component
+with a different manifest runs immediately.
 
 Examples:
   althing upgrade counter.wasm --dry-run
@@ -57,7 +57,7 @@ struct Files {
     /// The package's manifest
     #[arg(long, value_name = "FILE")]
     manifest: Option<PathBuf>,
-    /// A publisher's signature [default: FILE with the ending .sig, if it is there]
+    /// A publisher's signature [default: FILE with the extension .sig, if it exists]
     #[arg(long, value_name = "FILE")]
     signature: Option<PathBuf>,
     /// Deploy it as this program, whatever name the manifest gives
@@ -235,7 +235,7 @@ async fn bring(
     let is_same = active.is_some_and(|before| before.manifest.version == *version);
     let note = (is_same && !version.is_empty()).then(|| {
         format!(
-            "the version is {version} as before; give each change its own in the manifest, so that \
+            "the version is still {version}; give each change its own version in the manifest, so that \
              `althing rollback` can name it"
         )
     });

@@ -42,7 +42,7 @@ fn in_file(file: &Path) -> Result<(String, Option<Value>)> {
     let kind = althing_sandbox::inspect(&image)?.kind;
     if kind == Kind::Actor {
         return Err(Error::invalid(format!(
-            "{}: actors describe their messages when they run; deploy the program, and name it here",
+            "{}: actors describe their messages when they run; deploy the program, then give its name here",
             file.display()
         )));
     }
@@ -93,11 +93,11 @@ fn method(method: &Value) -> String {
             // The required ones have the author's order, and the others that of their names.
             let first = required.iter().filter_map(|name| properties.get_key_value(name.as_str()?));
             let rest = properties.iter().filter(|(name, _)| !is_required(name));
-            let told = first
+            let text = first
                 .chain(rest)
                 .map(|(name, rule)| (name.as_str(), argument(rule, is_required(name))));
-            let told = fields(&told.collect::<Vec<_>>());
-            lines.extend(told.lines().map(|line| format!("      {line}")));
+            let text = fields(&text.collect::<Vec<_>>());
+            lines.extend(text.lines().map(|line| format!("      {line}")));
         }
         None => lines.push(format!("      instead of {{...}}: {}", schema::words(args))),
     }
@@ -106,14 +106,14 @@ fn method(method: &Value) -> String {
 
 /// The type of an argument, whether it may be left out, and the author's text.
 fn argument(rule: &Value, is_required: bool) -> String {
-    let mut told = schema::words(rule);
+    let mut text = schema::words(rule);
     match rule.get("default") {
         _ if is_required => {}
-        Some(default) if !default.is_null() => told.push_str(&format!(", default {default}")),
-        _ => told.push_str(", optional"),
+        Some(default) if !default.is_null() => text.push_str(&format!(", default {default}")),
+        _ => text.push_str(", optional"),
     }
     let about = schema::text(rule, "description");
-    if about.is_empty() { told } else { format!("{told}. {}", about.replace('\n', " ")) }
+    if about.is_empty() { text } else { format!("{text}. {}", about.replace('\n', " ")) }
 }
 
 /// The paragraphs of what the author says about `of`, each on its line.

@@ -6,6 +6,7 @@ use althing_node::{
     outputs::doctor::{Checked, Diagnosis, Finding, TaskError, TaskStatus},
 };
 use althing_operations::Freshness;
+use althing_protocol::Cause;
 use std::{
     fs,
     os::unix::fs::MetadataExt as _,
@@ -13,7 +14,7 @@ use std::{
     time::{Duration, UNIX_EPOCH},
 };
 
-/// Check a running or stopped node, and name the remedy of each problem
+/// Check a running or stopped node, and suggest a fix for each problem
 #[derive(Debug, clap::Args)]
 #[command(after_help = "\
 The checks cover quorum, clocks, disk, versions, ports, certificates, images, capsules and the last
@@ -28,11 +29,11 @@ pub(crate) struct Args {
     /// Leave out the finding with this id; may be repeated
     #[arg(long, value_name = "ID")]
     ignore: Vec<String>,
-    /// Say that this machine's clock is right, though it is far from the node's last run or from the
+    /// Confirm that this machine's clock is right, though it is far from the node's last run or from the
     /// log's clock. Runs no check
     #[arg(long, conflicts_with = "ignore")]
     accept_clock: bool,
-    /// Say that a new disk has taken the place of this machine's disk of capsules. Runs no check
+    /// Confirm that a new disk has replaced this machine's disk for files. Runs no check
     #[arg(long, conflicts_with_all = ["ignore", "accept_clock"])]
     accept_disk: bool,
 }
@@ -90,7 +91,7 @@ async fn ask(context: &Context) -> Result<Diagnosis> {
         && let Ok(jobs) = remote.client.send(JOBS_OVERVIEW, &Nothing {}, Freshness::Local).await
         && let Some(it) = jobs.waiting.iter().find(|it| it.waits.remedy.is_some())
     {
-        house.seen += &format!(" Jobs of the type {} wait: {}", it.job_type, reason(&it.waits));
+        house.seen += &format!(" Jobs of type {} are waiting: {}", it.job_type, reason(&it.waits));
     }
     Ok(diagnosis)
 }
@@ -98,14 +99,14 @@ async fn ask(context: &Context) -> Result<Diagnosis> {
 /// A node that cannot examine itself is a finding. A caller without the right to ask is none.
 fn unanswered(error: Error) -> Result<Diagnosis> {
     let (id, finding, remedy) = match error.kind {
-        Kind::NotFound if error.message.contains(DOCTOR_CHECK.name()) => (
+        Kind::NotFound if error.is(Cause::UnknownOperation) => (
             "binary-too-old",
-            "The node runs an older binary, which has no checks.".to_owned(),
+            "The node is running an older binary, which has no checks.".to_owned(),
             "Start the node again with this binary.",
         ),
         Kind::Unavailable | Kind::Internal => (
             "no-answer",
-            format!("The node gives no answer to the checks: {}.", error.message),
+            format!("The node did not respond to the checks: {}.", error.message),
             "If the node is starting, wait. Otherwise stop it, and run `althing doctor` on its machine.",
         ),
         _ => return Err(error),
@@ -125,9 +126,9 @@ async fn accept_clock(context: &Context, stopped: Option<PathBuf>) -> Outcome {
         None => context.unflushed_remote().await?.send(NODE_ACCEPT_CLOCK, &Nothing {}).await?,
     };
     context.out.show(&accepted, || match Duration::from_micros(accepted.lead_us).as_secs() {
-        0 => "This machine's clock counts as right.".to_owned(),
+        0 => "This machine's clock is accepted as correct.".to_owned(),
         lead_s => format!(
-            "This machine's clock counts as right. The log's clock stays {} ahead.",
+            "This machine's clock is accepted as correct. The log's clock stays {} ahead.",
             output::duration(lead_s)
         ),
     })
@@ -141,7 +142,7 @@ fn accept_disk(context: &Context) -> Outcome {
     }
     althing_node::accept_disk(&context.data()?)?;
     context.out.show(&json!({ "accepted": true }), || {
-        "The node takes the present folder of capsules, and fills it from the other members. Without other \
+        "The node accepts the current capsules folder, and fills it from the other members. Without other \
          members, restore a backup."
             .to_owned()
     })

@@ -11,7 +11,7 @@ pub(super) fn of_subject(names: &Names, subject: &str) -> Option<String> {
     let name = subject.strip_prefix("key:").unwrap_or(subject);
     let other = names.namesake(name)?;
     Some(format!(
-        "this grant is for the key {name} of your keystore; for the {} {name}, write key:{}",
+        "this grant is for the key {name} in your keystore, not for the {} of the same name; for that one, use key:{}",
         other.is, other.key
     ))
 }
@@ -20,13 +20,13 @@ pub(super) fn of_subject(names: &Names, subject: &str) -> Option<String> {
 pub(super) fn of_prefix(program: &str, methods: &str, prefix: &str) -> Option<String> {
     let is_on_keys = program == SYS && methods.split('|').any(|method| ON_KEYS.contains(&method));
     (is_on_keys && !prefix.is_empty() && !prefix.starts_with('/')).then(|| {
-        format!("the prefix {prefix} has no slash in front, so it does not cover /{prefix}")
+        format!("the prefix {prefix} has no leading slash, so it does not cover /{prefix}")
     })
 }
 
 /// A list takes a star as it is, because a name may have one.
 pub(super) fn of_empty_list(prefix: &str) -> Option<&'static str> {
-    prefix.contains('*').then_some("a * is no wildcard in a list; name the folder without it")
+    prefix.contains('*').then_some("a * is not a wildcard in a list; name the folder without it")
 }
 
 /// The realm takes any name of a role.
@@ -35,7 +35,9 @@ pub(super) async fn of_role(remote: &Remote, role: &str) -> Option<String> {
     let lacks_grants = rights.granted_to(format!("role:{role}")).next().is_none();
     lacks_grants.then(|| match role {
         presets::GUEST => presets::GUEST_NEEDS_FOLDER.into(),
-        _ => format!("role {role} has no grants yet; `althing role --help` names the roles that are ready to use"),
+        _ => {
+            format!("role {role} has no grants yet; `althing role --help` lists the built-in roles")
+        }
     })
 }
 
@@ -43,8 +45,8 @@ pub(super) async fn of_role(remote: &Remote, role: &str) -> Option<String> {
 pub(super) fn of_private_readings(path: &str) -> Option<String> {
     let node = path.strip_prefix("/readings/")?.split('/').next()?;
     Some(format!(
-        "the keys of past values lie below /readings-history/{node}, so make that private too; role:node must be a \
-         holder of both paths, or it records nothing"
+        "the keys of past values are stored below /readings-history/{node}, so make that private too; \
+         role:node must be a holder of both paths, or it records nothing"
     ))
 }
 
@@ -62,6 +64,6 @@ pub(super) async fn of_methods(remote: &Remote, program: &str, methods: &str) ->
         let is_near =
             |it: &&&str| strsim::damerau_levenshtein(method, it) == 1 || it.starts_with(method);
         let near = known.iter().find(is_near)?;
-        Some(format!("no operation needs {program}/{method}; did you mean {program}/{near}?"))
+        Some(format!("no operation requires {program}/{method}; did you mean {program}/{near}?"))
     })
 }

@@ -7,7 +7,7 @@ use althing_vdfs::{
     api::{EntryInput, VDFS_GET_ENTRY},
 };
 
-/// Look at an entry of the tree: a key or a capsule, with its metadata and sidecars
+/// Inspect an entry of the tree: a key or a file, with its metadata and sidecars
 #[derive(Debug, clap::Subcommand)]
 pub(crate) enum Command {
     /// Show the UUID, type, metadata and sidecars of an entry

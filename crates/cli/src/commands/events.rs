@@ -16,7 +16,7 @@ const WAIT_MS: u64 = 5_000;
 /// The pause after a call that may succeed later.
 const PAUSE: Duration = Duration::from_millis(500);
 
-/// Publish events at topics, and wait for them
+/// Publish events to topics, and wait for them
 #[derive(Debug, clap::Subcommand)]
 #[command(after_help = "\
 An event is an entry of the log. Each subscriber of its topic gets it, in the order of the log.
@@ -44,7 +44,7 @@ pub(crate) struct Subscribe {
     /// Begin after this entry of the log [default: now]
     #[arg(long, value_name = "INDEX")]
     after: Option<u64>,
-    /// End after the events that the log has now
+    /// Exit after the events that are already in the log
     #[arg(long, requires = "after")]
     no_wait: bool,
 }

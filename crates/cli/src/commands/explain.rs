@@ -1,4 +1,4 @@
-//! `althing explain`: an entry, run again and told step by step.
+//! `althing explain`: an entry, run again and shown step by step.
 
 use super::inline;
 use crate::prelude::*;
@@ -36,33 +36,33 @@ pub(crate) struct Args {
 pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
     let remote = context.patient_remote().await?;
     let input = ExplainInput { index: args.index, snapshot: args.snapshot };
-    let told = remote.answer(LOG_EXPLAIN, &input).await?;
-    context.out.show(&told, || page(&told))?;
-    verdict(told.agrees != Some(false))
+    let shown = remote.answer(LOG_EXPLAIN, &input).await?;
+    context.out.show(&shown, || page(&shown))?;
+    verdict(shown.agrees != Some(false))
 }
 
-fn page(told: &ShownExplanation) -> String {
-    let from = match told.replayed_from {
+fn page(shown: &ShownExplanation) -> String {
+    let from = match shown.replayed_from {
         0 => "genesis".to_owned(),
         index => format!("the snapshot of entry {index}"),
     };
-    let mut lines = vec![format!("entry {}, run again from {from}", told.index)];
-    if let Some(reason) = &told.refused {
+    let mut lines = vec![format!("entry {}, run again from {from}", shown.index)];
+    if let Some(reason) = &shown.refused {
         lines.extend(["".to_owned(), format!("refused  {reason}")]);
     }
-    for instruction in &told.instructions {
+    for instruction in &shown.instructions {
         lines.push(String::new());
         self::instruction(&mut lines, instruction);
     }
-    paragraph(&mut lines, "delivered to actors", told.deliveries.iter().map(delivery));
-    paragraph(&mut lines, "emitted by the tick", told.events.iter().map(event));
-    let logged = told.logs.iter().map(|line| {
+    paragraph(&mut lines, "delivered to actors", shown.deliveries.iter().map(delivery));
+    paragraph(&mut lines, "emitted by the tick", shown.events.iter().map(event));
+    let logged = shown.logs.iter().map(|line| {
         let writer = line.actor.as_ref().unwrap_or(&line.program);
         format!("  {writer}  {:5}  {}", line.level, printable(&line.text))
     });
     paragraph(&mut lines, "logged", logged);
     lines.push(String::new());
-    comparison(&mut lines, told);
+    comparison(&mut lines, shown);
     lines.join("\n")
 }
 
@@ -73,41 +73,41 @@ fn paragraph(lines: &mut Vec<String>, title: &str, items: impl ExactSizeIterator
     }
 }
 
-fn instruction(lines: &mut Vec<String>, told: &InstructionShown) {
-    let ShownInstruction { program, method, args, args_base64, .. } = &told.instruction;
+fn instruction(lines: &mut Vec<String>, shown: &InstructionShown) {
+    let ShownInstruction { program, method, args, args_base64, .. } = &shown.instruction;
     lines.push(format!("{program}/{method}  {}", payload(args.as_ref(), args_base64.as_ref())));
-    let InstructionShown { author, session, sequence, .. } = told;
+    let InstructionShown { author, session, sequence, .. } = shown;
     lines.push(format!("  author   {author}  session {session}, number {sequence}"));
-    for grant in &told.grants {
+    for grant in &shown.grants {
         let given = format!("{}/{}", grant.program, grant.method);
         let under = if grant.prefix.is_empty() { "" } else { " under " };
         let prefix = &grant.prefix;
         let need = printable(&grant.need);
         lines.push(format!("  granted  {need}  by {given}{under}{prefix} for {}", grant.subject));
     }
-    if !told.ran {
+    if !shown.ran {
         lines.push("  did not run: it was refused, or an earlier entry has decided it".to_owned());
     }
-    let calls = told.calls.iter().map(|it| call(it, 2)).collect();
-    section(lines, "calls to the host", calls, told.calls_dropped);
-    section(lines, "changed", told.writes.iter().map(change).collect(), told.writes_dropped);
-    if let Some(told) = &told.instruction.outcome {
-        outcome(lines, told);
+    let calls = shown.calls.iter().map(|it| call(it, 2)).collect();
+    section(lines, "calls to the host", calls, shown.calls_dropped);
+    section(lines, "changed", shown.writes.iter().map(change).collect(), shown.writes_dropped);
+    if let Some(shown) = &shown.instruction.outcome {
+        outcome(lines, shown);
     }
 }
 
 /// What became of a message, on a line.
-fn delivery(told: &DeliveryShown) -> String {
-    let actor = &told.actor;
-    let Some(step) = &told.step else {
-        let reason = told.failure.as_ref().map(failed).unwrap_or_default();
+fn delivery(shown: &DeliveryShown) -> String {
+    let actor = &shown.actor;
+    let Some(step) = &shown.step else {
+        let reason = shown.failure.as_ref().map(failed).unwrap_or_default();
         return format!("  {actor}  not delivered: {reason}");
     };
     let message = match &step.kind {
         ShownStepKind::Message(mail) => payload(Some(&mail.message), None),
         _ => String::new(),
     };
-    let became = match step.failure.as_ref().or(told.failure.as_ref()) {
+    let became = match step.failure.as_ref().or(shown.failure.as_ref()) {
         Some(failure) => failed(failure),
         None => format!("ok, sent {}", step.sends.len()),
     };
@@ -136,46 +136,46 @@ fn section(lines: &mut Vec<String>, title: &str, items: Vec<String>, dropped: u6
     }
 }
 
-fn call(told: &CallShown, depth: usize) -> String {
-    let args = told.args.iter().map(|(name, value)| format!("{name}={value}"));
+fn call(shown: &CallShown, depth: usize) -> String {
+    let args = shown.args.iter().map(|(name, value)| format!("{name}={value}"));
     let args = args.collect::<Vec<_>>().join(", ");
-    let result = match told.result.as_str() {
+    let result = match shown.result.as_str() {
         "" => String::new(),
         result => format!(" = {}", preview(result.as_bytes(), WIDTH)),
     };
     let granted =
-        told.granted_to.as_ref().map_or_else(String::new, |grant| format!("  granted by {grant}"));
-    let (indent, args, fuel) = ("  ".repeat(depth), printable(&args), number(told.fuel));
-    let line = format!("{indent}{}({args}){result}  fuel {fuel}{granted}", told.function);
-    told.calls.iter().fold(line, |lines, inner| lines + "\n" + &call(inner, depth + 1))
+        shown.granted_to.as_ref().map_or_else(String::new, |grant| format!("  granted by {grant}"));
+    let (indent, args, fuel) = ("  ".repeat(depth), printable(&args), number(shown.fuel));
+    let line = format!("{indent}{}({args}){result}  fuel {fuel}{granted}", shown.function);
+    shown.calls.iter().fold(line, |lines, inner| lines + "\n" + &call(inner, depth + 1))
 }
 
-fn change(told: &ChangeShown) -> String {
+fn change(shown: &ChangeShown) -> String {
     let side =
         |side: &Option<BytesShown>| side.as_ref().map_or_else(|| "nothing".to_owned(), bytes);
-    let (key, old, new) = (bytes(&told.key), side(&told.old), side(&told.new));
-    format!("    {} {key}: {old} -> {new}", told.keyspace)
+    let (key, old, new) = (bytes(&shown.key), side(&shown.old), side(&shown.new));
+    format!("    {} {key}: {old} -> {new}", shown.keyspace)
 }
 
 /// Bytes on a line: text in quotes, or base64, and how many there are.
-fn bytes(told: &BytesShown) -> String {
+fn bytes(shown: &BytesShown) -> String {
     let start = |text: &str| preview(text.as_bytes(), WIDTH);
-    match (&told.text, told.base64.as_deref().unwrap_or_default()) {
+    match (&shown.text, shown.base64.as_deref().unwrap_or_default()) {
         (Some(text), _) => format!("\"{}\"", start(text)),
-        (None, base64) => format!("base64 {} ({})", start(base64), number(told.bytes)),
+        (None, base64) => format!("base64 {} ({})", start(base64), number(shown.bytes)),
     }
 }
 
-fn outcome(lines: &mut Vec<String>, told: &ShownOutcome) {
-    let done = if told.ok {
-        format!("ok  {}", payload(told.output.as_ref(), told.output_base64.as_ref()))
+fn outcome(lines: &mut Vec<String>, shown: &ShownOutcome) {
+    let done = if shown.ok {
+        format!("ok  {}", payload(shown.output.as_ref(), shown.output_base64.as_ref()))
     } else {
-        let message = printable(told.message.as_deref().unwrap_or_default());
-        format!("{}: {message}", told.kind.as_deref().unwrap_or_default())
+        let message = printable(shown.message.as_deref().unwrap_or_default());
+        format!("{}: {message}", shown.kind.as_deref().unwrap_or_default())
     };
     lines.push(format!("  outcome  {done}"));
-    lines.push(format!("  fuel     {}", output::number(told.fuel)));
-    lines.extend(told.events.iter().map(event));
+    lines.push(format!("  fuel     {}", output::number(shown.fuel)));
+    lines.extend(shown.events.iter().map(event));
 }
 
 fn event(event: &ShownEvent) -> String {
@@ -184,19 +184,19 @@ fn event(event: &ShownEvent) -> String {
     format!("  event    {}  {topic}  {data}", event.program)
 }
 
-fn comparison(lines: &mut Vec<String>, told: &ShownExplanation) {
-    if let Some(digest) = &told.writes_digest {
+fn comparison(lines: &mut Vec<String>, shown: &ShownExplanation) {
+    if let Some(digest) = &shown.writes_digest {
         lines.push(format!("digest of the writes  {digest}"));
     }
-    lines.push(match told.agrees {
+    lines.push(match shown.agrees {
         Some(true) => "the result is the one that the node recorded".to_owned(),
-        Some(false) => "the result is NOT the one that the node recorded; that is:".to_owned(),
-        None => "the node keeps no result of this entry to compare with".to_owned(),
+        Some(false) => "the result is NOT the one that the node recorded, which was:".to_owned(),
+        None => "the node has no recorded result for this entry to compare with".to_owned(),
     });
-    if told.agrees == Some(false) {
-        let digest = told.recorded_writes_digest.as_deref().unwrap_or_default();
+    if shown.agrees == Some(false) {
+        let digest = shown.recorded_writes_digest.as_deref().unwrap_or_default();
         lines.push(format!("digest of the writes  {digest}"));
-        told.recorded.iter().for_each(|recorded| outcome(lines, recorded));
+        shown.recorded.iter().for_each(|recorded| outcome(lines, recorded));
     }
 }
 
@@ -206,13 +206,13 @@ mod tests {
     use super::*;
     use serde_json::json;
 
-    fn told(agrees: bool) -> ShownExplanation {
+    fn shown(agrees: bool) -> ShownExplanation {
         let step = json!({
             "step": 4, "kind": "message", "from": {"kind": "key", "key": "cd"}, "message": {"n": 1},
             "sent": 6, "hops": 0, "index": 7, "timestamp_us": 1, "image": "ef", "after": "01",
             "fuel": 12, "previous": "02",
         });
-        let told = json!({
+        let shown = json!({
             "index": 7, "replayed_from": 3, "agrees": agrees, "writes_digest": "ab".repeat(32),
             "deliveries": [
                 {"actor": "bank/bob", "step": step},
@@ -236,12 +236,12 @@ mod tests {
                     "events": [{"program": "bank", "topic": "paid", "data": 5}]},
             }],
         });
-        serde_json::from_value(told).unwrap()
+        serde_json::from_value(shown).unwrap()
     }
 
     #[test]
     fn a_page_tells_it_in_order() {
-        let page = page(&told(true));
+        let page = page(&shown(true));
         for line in [
             "entry 7, run again from the snapshot of entry 3",
             "shop/buy  {\"n\":1}",
@@ -264,6 +264,6 @@ mod tests {
 
     #[test]
     fn a_divergence_is_not_overlooked() {
-        assert!(page(&told(false)).contains("is NOT the one"));
+        assert!(page(&shown(false)).contains("is NOT the one"));
     }
 }

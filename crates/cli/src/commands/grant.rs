@@ -67,7 +67,9 @@ pub(crate) async fn grant(context: &Context, args: Grant) -> Outcome {
         Some(span) => {
             let expires_us = values::from_now_us(&remote, span).await?;
             Some(expires_us.ok_or_else(|| {
-                Error::invalid("--expires: too far away; leave it out for a grant without end")
+                Error::invalid(
+                    "--expires: too far away; leave it out for a grant that never expires",
+                )
             })?)
         }
         None => lifetime::of_new_right(&remote, &subject).await?.inspect(|ends_us| {
@@ -151,7 +153,7 @@ pub(super) fn prefix(grant: &admin::Grant) -> Result<Vec<u8>> {
 /// Program and method.
 pub(super) fn split(method: &str) -> Result<(&str, &str)> {
     method.split_once('/').ok_or_else(|| {
-        Error::invalid(format!("{method}: wants PROGRAM/METHOD, like sys/put or 'sys/*'"))
+        Error::invalid(format!("{method}: expected PROGRAM/METHOD, like sys/put or 'sys/*'"))
     })
 }
 
@@ -185,7 +187,7 @@ pub(crate) async fn revoke(context: &Context, args: Revoke) -> Outcome {
         let list = remote.send(GRANT_LIST, &Nothing {}).await?;
         let grant = list.grants.iter().find(|grant| grant.id == args.id);
         let grant = grant.ok_or_else(|| {
-            Error::not_found(format!("grant {}: not there; `althing grants` lists them", args.id))
+            Error::not_found(format!("grant {}: not found; `althing grants` lists them", args.id))
         })?;
         let names = Names::of(&remote).await;
         let table = listed(std::slice::from_ref(grant), &names)?;
@@ -241,7 +243,7 @@ pub(super) async fn left(
     }
     let remedy = format!("to revoke them: {}", listed("althing revoke ", " && "));
     Ok(Some(format!(
-        "its grants stay, and count again if somebody has the key. Their numbers: {ids}\n{remedy}"
+        "its grants stay, and apply again if somebody has the key. Their numbers: {ids}\n{remedy}"
     )))
 }
 

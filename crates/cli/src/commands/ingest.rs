@@ -68,7 +68,7 @@ pub(crate) struct Args {
     /// Send tagger all files, also unchanged ones; needed after a deployment or new rules of tagger
     #[arg(long)]
     retag: bool,
-    /// Put the files themselves, as capsules; a file that is gone stays in the realm
+    /// Put the files themselves, not just their metadata; a file that is gone stays in the realm
     #[arg(long, conflicts_with = "retag")]
     contents: bool,
     /// With --contents: if a file is gone, delete the capsule that it put, with the sidecars
@@ -78,7 +78,7 @@ pub(crate) struct Args {
     /// move of the directory. Changed files need no flag
     #[arg(long, requires = "contents")]
     replace: bool,
-    /// Delete and replace even if most files are gone, or another folder has taken the place of theirs
+    /// Delete and replace even if most files are gone, or another folder has replaced theirs
     #[arg(long)]
     allow_mass_delete: bool,
 }
@@ -145,7 +145,10 @@ async fn tags(args: &Args, remote: &Remote) -> Result<bool> {
         ));
     }
     if !runs {
-        remote.out.note("the program tagger is not deployed, so the files get no tags; deploy it, then add --retag");
+        remote.out.note(
+            "the program tagger is not deployed, so the files get no tags; deploy it, then add \
+             --retag",
+        );
     }
     Ok(runs)
 }
@@ -211,7 +214,7 @@ fn tell(context: &Context, bar: &ProgressBar, event: Event<'_>) {
             _ = bar.suspend(|| context.out.say(format!("{sign} {path}")))
         }
         Event::Irregular(file) => {
-            context.out.note(&format!("{}: is no regular file, and is left out", file.display()))
+            context.out.note(&format!("{}: is not a regular file, and was skipped", file.display()))
         }
         Event::Skipped(..) | Event::Changed(..) => {}
     }

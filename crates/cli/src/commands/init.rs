@@ -12,29 +12,30 @@ use std::path::Path;
 
 /// Name that the founder's key gets in the keystore.
 const FOUNDER: &str = "founder";
-const NO_WORDS: &str = "the new realm has no recovery key, because no terminal shows its words; `althing key recovery` makes one";
+const NO_WORDS: &str = "the new realm has no recovery key, because there is no terminal to show \
+                        its words on; `althing key recovery` creates one";
 const WORDS_LOST: &str =
-    "the realm is made; start its node, and run: althing key recovery --replace";
+    "the realm was created; start its node, and run: althing key recovery --replace";
 
-/// Make a realm in the data directory
+/// Create a realm in the data directory
 #[derive(Debug, Clone, clap::Args)]
 #[command(after_help = "\
 The realm's founder starts with every grant. Its key stays with you and never gets onto the node: by
-default it is the key `founder` of your keystore, made when it is not there yet. Settings given here
-stay in the configuration of the data directory. On a terminal, the command also prints the realm's
+default it is the key `founder` of your keystore, created if necessary. Settings given here are
+saved in the configuration of the data directory. On a terminal, the command also prints the realm's
 recovery key, once, as words to write down.
 
 Examples:
   althing init
   althing init --name home --data /srv/althing --peers 0.0.0.0:3001")]
 pub(crate) struct Args {
-    /// Name of the realm, for people
+    /// Display name of the realm
     #[arg(long, default_value = "home")]
     name: String,
     /// Public key of the founder, or its name in the keystore [default: the key `founder`]
     #[arg(long, value_name = "KEY")]
     founder: Option<String>,
-    /// Number of the semantics. With a lower number, machines with an older binary can join
+    /// Semantics version. With a lower number, machines with an older binary can join
     #[arg(long, value_name = "NUMBER", default_value_t = SEMANTICS)]
     #[arg(value_parser = clap::value_parser!(u32).range(i64::from(SEMANTICS_FIRST)..=i64::from(SEMANTICS)))]
     semantics: u32,

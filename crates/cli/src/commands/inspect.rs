@@ -126,7 +126,7 @@ impl Inspected {
             (Some(plugin), _) if self.installer().is_some() => plugin.kind.clone(),
             (Some(plugin), _) => format!("plugin: {}", plugin.kind),
             (None, Some(kind)) => kind.to_string(),
-            (None, None) => "none that a realm runs".to_owned(),
+            (None, None) => "none that a realm can run".to_owned(),
         }
     }
 
@@ -165,7 +165,8 @@ impl Inspected {
         if self.is_accepted() {
             return String::new();
         }
-        let who = if self.is_plugin() { "No machine runs it" } else { "A realm refuses it" };
+        let who =
+            if self.is_plugin() { "No machine would run it" } else { "A realm would refuse it" };
         let reasons = self.report.refusals.iter();
         let reasons = reasons.map(|reason| format!("\n  {}", output::printable(reason)));
         format!("\n\n{who}:{}", reasons.collect::<String>())

@@ -22,14 +22,14 @@ use std::{str::FromStr, time::Duration};
 #[derive(Debug, clap::Args)]
 #[command(after_help = "\
 The token is a secret: the first machine that joins with it becomes a member. The token names the
-members to ask. If no member listens for other nodes yet, this node begins to, on port 3001.
+members to ask. If no member is listening for other nodes yet, this node starts to, on port 3001.
 
-With --owner, commands on the new machine may do everything, as on the first one. So you can go on
-there if the first machine dies.
+With --owner, commands on the new machine may do everything, as on the first one. So you can
+continue there if the first machine dies.
 
 A voter may lead, and each write waits for more than half of the voters. A learner holds the same
 data and has no vote. `althing promote` and `althing demote` change the role later. An observer is
-no member: it reads along by HTTPS, so a voter must listen for other machines (http.listen).
+not a member: it follows over HTTPS, so a voter must listen for other machines (http.listen).
 `althing token` lists and revokes the tokens of observers.
 
 Examples:
@@ -41,7 +41,7 @@ pub(crate) struct Invite {
     /// Role of the machine: voter, learner or observer
     #[arg(long, value_name = "ROLE", default_value = "voter")]
     role: Role,
-    /// How long the token is valid: 90s, 12h, 30d [default: 1h; that of an observer has no end]
+    /// How long the token is valid: 90s, 12h, 30d [default: 1h; an observer's never expires]
     #[arg(long, value_name = "DURATION", value_parser = values::duration)]
     ttl: Option<Duration>,
     /// Make the machine an owner of the realm
@@ -70,12 +70,12 @@ impl FromStr for Role {
             "voter" => Ok(Self::Member(sys::Role::Voter)),
             "learner" => Ok(Self::Member(sys::Role::Learner)),
             "observer" => Ok(Self::Observer),
-            _ => Err(Error::invalid(format!("role {text:?}: wants voter, learner or observer"))),
+            _ => Err(Error::invalid(format!("role {text:?}: expected voter, learner or observer"))),
         }
     }
 }
 
-/// Take back an invitation that no machine has used
+/// Withdraw an invitation that no machine has used
 #[derive(Debug, clap::Args)]
 pub(crate) struct Uninvite {
     /// The invitation, as `althing members` shows it, or the beginning of it
@@ -156,17 +156,17 @@ pub(crate) async fn uninvite(context: &Context, args: Uninvite) -> Outcome {
     context.out.show(&document, || format!("took invitation {} back", short(&invite)))
 }
 
-/// The one invitation that begins with `wanted`.
-fn find(invites: &[InviteShown], wanted: &str) -> Result<String> {
+/// The one invitation that begins with `prefix`.
+fn find(invites: &[InviteShown], prefix: &str) -> Result<String> {
     let keys = invites.iter().map(|invite| invite.invite.clone());
-    let mut found = keys.filter(|key| wanted.len() >= 6 && key.starts_with(wanted));
+    let mut found = keys.filter(|key| prefix.len() >= 6 && key.starts_with(prefix));
     match (found.next(), found.next()) {
         (Some(one), None) => Ok(one),
         (Some(one), Some(other)) => Err(Error::invalid(format!(
-            "invitation {wanted}: is {one} and {other}; give more of one of them"
+            "invitation {prefix}: matches both {one} and {other}; give more characters"
         ))),
         (None, _) => Err(Error::not_found(format!(
-            "invitation {wanted}: is none of the {} that are open; `althing members` lists them",
+            "invitation {prefix}: matches none of the {} that are open; `althing members` lists them",
             invites.len()
         ))),
     }

@@ -4,7 +4,7 @@ use super::{invite::PEERS_LISTEN, own, settings::Settings, up};
 use crate::{output::bar_style, prelude::*, service::machine::is_vacant, values::Source};
 use althing_node::{JoinOptions, Joined, Node, Overrides};
 use althing_operations::Freshness;
-use althing_protocol::{JoinToken, Need, PublicKey, SYS, limits, sys};
+use althing_protocol::{JoinToken, PublicKey, RequiredGrant, SYS, limits, sys};
 use std::{
     future,
     net::{SocketAddr, TcpListener},
@@ -58,19 +58,19 @@ pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
     let options = JoinOptions { dir: data.clone(), token: token.clone(), settings, overrides };
     let joined = tokio::select! {
         joined = althing_node::join(options) => joined?,
-        () = signals.any() => return context.out.say("stopped; run the same command again to go on"),
+        () = signals.any() => return context.out.say("stopped; run the same command again to continue"),
     };
-    let (node, installer) = up::start(context, &mut signals, joined.config.clone()).await?;
+    let node = up::start(context, &mut signals, joined.config.clone()).await?;
     let life = async {
         catch_up(context, &node).await?;
         if let Err(error) = become_owner(&node, &token, &joined.local).await {
-            context.out.note(&format!("this machine has not become an owner: {}", error.message));
+            context.out.note(&format!("could not make this machine an owner: {}", error.message));
         }
         node.realm().announced().await;
         welcome(context, &data, &node, &joined, args.exit)?;
         if args.exit { Ok(()) } else { future::pending().await }
     };
-    up::serve(context, &node, &installer, signals, life).await
+    up::serve(context, &node, signals, life).await
 }
 
 fn says_where_to_listen(settings: &[(String, String)], overrides: &Overrides) -> bool {
@@ -165,7 +165,7 @@ fn welcome(context: &Context, data: &Path, node: &Node, joined: &Joined, exits: 
     let status = node.realm().status()?;
     let (address, peers) = (format!("http://{}", node.address()), node.realm().peer_address());
     let grant = format!("althing grant key:{} '*/*'", joined.local);
-    let is_owner = node.realm().allow(&joined.local, &Need::new(SYS, "grant")).is_ok();
+    let is_owner = node.realm().allow(&joined.local, &RequiredGrant::new(SYS, "grant")).is_ok();
     let document = json!({
         "realm": status.realm, "name": status.name, "member": status.member,
         "node": joined.node.to_string(), "address": address, "peers": peers, "data": data,
@@ -191,7 +191,7 @@ fn welcome(context: &Context, data: &Path, node: &Node, joined: &Joined, exits: 
             false => format!(
                 "Callers on this machine have no grants in the realm yet. To make it an owner, run \
                  `{althing} own` here, with the 24 words. Or, for all but the realm's own settings, run this on a \
-                 member where you may grant:\n  {grant}"
+                 member where you can manage grants:\n  {grant}"
             ),
         };
         format!(

@@ -14,7 +14,7 @@ use althing_protocol::PublicKey;
 #[derive(Debug, clap::Subcommand)]
 #[command(after_help = "\
 The keys are files in your configuration directory. Only you can read them. For the keys that
-encrypt capsules, see `althing realm-keys`. Only `recovery`, `rotate` and `revoke` need a node.
+encrypt files, see `althing realm-keys`. Only `recovery`, `rotate` and `revoke` need a node.
 
 Examples:
   althing key new camera
@@ -35,9 +35,9 @@ pub(crate) enum Command {
         /// Name of the key
         name: String,
     },
-    /// Put the key of 24 recovery words into the keystore
+    /// Import a key into the keystore from its 24 recovery words
     Import {
-        /// Name that the key gets
+        /// Name to give the key
         name: String,
         /// File with the words [default: ask on the terminal, or read stdin]
         #[arg(long, value_name = "FILE")]

@@ -9,14 +9,14 @@ use althing_extensions::api::{EXTENSION_LIST, EXTENSION_REKEY, ListInput};
 use std::path::{Path, PathBuf};
 
 const EXPORT_BYTES_MAX: usize = 1 << 20;
-const EXPORT_IS_DUE: &str = "The next backup will have the new key. If you keep an export of the keys, a new export is \
-                             due: althing realm-keys export FILE";
+const EXPORT_IS_DUE: &str = "The next backup will have the new key. If you keep an export of the keys, make a new \
+                             one: althing realm-keys export FILE";
 
-/// Manage the realm keys, which encrypt capsules; for your signing keys, see `key`
+/// Manage the realm keys, which encrypt files; for your signing keys, see `key`
 #[derive(Debug, clap::Subcommand)]
 #[command(after_help = "\
-Each member has the realm keys. After `snapshot restore` on another machine, only an export opens
-the capsules. Keep the export away from the machines and from the backup.
+Each member has the realm keys. After `snapshot restore` on another machine, you need an export to
+read the files. Keep the export away from the machines and from the backup.
 
 Examples:
   althing realm-keys export /media/stick/house.keys
@@ -32,7 +32,7 @@ pub(crate) enum Command {
     },
     /// Give exported keys to the members, after a restore on another machine
     Import {
-        /// The file of `althing realm-keys export`; - for stdin
+        /// A file from `althing realm-keys export`; - for stdin
         file: String,
     },
 }
@@ -53,7 +53,7 @@ pub(crate) async fn run(context: &Context, command: Command) -> Outcome {
     }
     context.out.show(&document, || match index {
         Some(index) => changed(done, index, failure),
-        None => "realm keys: there are none yet; the first capsule makes them".to_owned(),
+        None => "realm keys: there are none yet; they are created with the first file".to_owned(),
     })
 }
 
@@ -89,7 +89,7 @@ pub(super) async fn rotate_after_removal(remote: &Remote) -> (bool, Option<Strin
         Ok(Some(index)) => (true, Some(changed("rotated", index, rekey(remote).await))),
         Ok(None) => (false, None),
         Err(error) => {
-            let remedy = "If the realm has capsules, its owner must run: althing realm-keys rotate";
+            let remedy = "If the realm has files, its owner must run: althing realm-keys rotate";
             (false, Some(format!("realm keys: not rotated ({})\n{remedy}", error.message)))
         }
     }
@@ -115,7 +115,8 @@ fn read(file: &str) -> Result<Export> {
     // The parser's message could repeat a key.
     serde_json::from_str(&source.read_text(EXPORT_BYTES_MAX)?).map_err(|error| {
         Error::invalid(format!(
-            "{file}: is no export of realm keys (line {}, column {}); use a file of `althing realm-keys export`",
+            "{file}: is not an export of realm keys (line {}, column {}); use a file from \
+             `althing realm-keys export`",
             error.line(),
             error.column()
         ))

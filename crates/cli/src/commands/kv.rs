@@ -109,10 +109,10 @@ pub(crate) struct List {
     /// Start after this key
     #[arg(long, value_name = "KEY")]
     after: Option<String>,
-    /// The most keys to list
+    /// The maximum number of keys to list
     #[arg(long, default_value_t = 1_000)]
     limit: u64,
-    /// Include the metadata and sidecars of entries, which lie below PATH/.vdfs/
+    /// Include the metadata and sidecars of entries, which are stored below PATH/.vdfs/
     #[arg(long)]
     all: bool,
 }
@@ -201,7 +201,7 @@ async fn get(context: &Context, typed: &str, is_base64: bool) -> Outcome {
     if let Some(bytes) = output.capsule_bytes {
         let (key, size) = (shell_word(typed), output::size(bytes));
         return Err(Error::invalid(format!(
-            "key {key}: holds a capsule of {size}; read it with `althing capsule get {key}`, or its \
+            "key {key}: holds a file of {size}; read it with `althing file get {key}`, or its \
              record with --json"
         ))
         .into());
@@ -316,7 +316,7 @@ async fn list(context: &Context, args: List) -> Outcome {
         let mut text = table(&["KEY", "CHANGED", "VALUE"], rows, "no keys");
         if hidden > 0 {
             let keys = counted(hidden, "key");
-            text += &format!("\n(without {keys} of metadata and sidecars: --all)");
+            text += &format!("\n(not shown: {keys} of metadata and sidecars; add --all)");
         }
         if more {
             text.push_str("\n(there are more: --limit, --after)");

@@ -18,14 +18,14 @@ use althing_node::{
 /// End this node's membership in its realm
 #[derive(Debug, clap::Args)]
 #[command(after_help = "\
-First the other members take over the capsules that this node keeps. If a capsule would be lost
+First the other members take over the files that this node stores. If a file would be lost
 without this node, the node does not leave.
 
-Then the node stops, and its data directory is of no more use. The machine can come back as a new
-member: it needs a new invitation and an empty data directory. If a machine is lost, run
+Then the node stops, and its data directory can no longer be used. The machine can come back as a
+new member: it needs a new invitation and an empty data directory. If a machine is lost, run
 `althing member remove MEMBER` on another one.
 
-The machine still knows the realm keys. If the realm has capsules, run `althing realm-keys rotate`
+The machine still knows the realm keys. If the realm has files, run `althing realm-keys rotate`
 on a remaining member afterwards.
 
 Examples:
@@ -44,7 +44,7 @@ pub(crate) struct Leave {
 #[derive(Debug, clap::Args)]
 #[command(after_help = "\
 You can run this on any node. After a while, the healthy voter with the highest priority becomes the
-leader again. To change the leader for good, use `althing promote MEMBER --priority N`.
+leader again. To change the leader permanently, use `althing promote MEMBER --priority N`.
 
 Examples:
   althing transfer-leader
@@ -79,16 +79,17 @@ pub(crate) async fn leave(context: &Context, args: Leave) -> Outcome {
     // The last voter is refused by the realm, which says what to do: nobody need be asked.
     if voters > 0 {
         let realm = &status.name;
-        let question =
-            format!("{warning}Leave realm {realm} as member {id}, {role}, for good? Then {then}.");
+        let question = format!(
+            "{warning}Permanently leave realm {realm} as member {id}, {role}? Then {then}."
+        );
         confirm(args.yes, &question)?;
         hand_over(&remote, None).await?;
     }
     let Left { index } = remote.send(NODE_LEAVE, &Nothing {}).await?;
     let document = json!({ "member": id, "index": index });
     let by = or_blank(index.map(|index| format!(", by entry {index}")));
-    context.out.show(&document, || format!("member {id}: left{by}; the node stops"))?;
-    let advice = "If the realm has capsules, run on a remaining member: althing realm-keys rotate";
+    context.out.show(&document, || format!("member {id}: left{by}; the node is shutting down"))?;
+    let advice = "If the realm has files, run on a remaining member: althing realm-keys rotate";
     context.out.say(advice)
 }
 
@@ -100,8 +101,8 @@ pub(crate) async fn transfer_leader(context: &Context, args: TransferLeader) -> 
         match output.returns_to {
             None => leads,
             Some(id) => format!(
-                "{leads}; member {id} has a higher priority, so it becomes the leader again once it \
-                 has been healthy for a while"
+                "{leads}; member {id} has a higher priority, so it becomes the leader again once \
+                 it has been healthy for a while"
             ),
         }
     })

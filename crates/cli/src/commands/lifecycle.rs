@@ -151,7 +151,8 @@ fn target<'a>(program: &'a Program, to: Option<&str>) -> Result<&'a Image> {
     let Some(to) = to else {
         return kept.first().ok_or_else(|| {
             Error::conflict(format!(
-                "program {name}: no other image was active before, so there is nothing to go back to"
+                "program {name}: no other image was active before, so there is nothing to go back \
+                 to"
             ))
         });
     };
@@ -161,13 +162,13 @@ fn target<'a>(program: &'a Program, to: Option<&str>) -> Result<&'a Image> {
     match (found.next(), found.next()) {
         (Some(one), None) => Ok(one),
         (Some(one), Some(other)) => Err(Error::invalid(format!(
-            "--to {to}: fits image {} and image {}; give the start of one of these hashes",
+            "--to {to}: matches image {} and image {}; give the start of one of these hashes",
             short(&one.image),
             short(&other.image)
         ))),
         (None, _) => Err(Error::not_found(format!(
-            "--to {to}: fits none of the {} kept versions of program {name}; `althing programs {name}` \
-             lists them",
+            "--to {to}: matches none of the {} kept versions of program {name}; `althing programs \
+             {name}` lists them",
             kept.len()
         ))),
     }
@@ -232,15 +233,15 @@ async fn remove_program(context: &Context, args: RemoveProgram) -> Outcome {
             "actors": actors,
         });
         return context.out.show(&document, || {
-            let mut told = format!("would delete {what}");
+            let mut text = format!("would delete {what}");
             if !is_disabled {
-                told += &format!(", once it is disabled: althing disable {name}");
+                text += &format!(", once it is disabled: althing disable {name}");
             }
             if actors > 0 {
                 let actors = output::counted(actors, "actor");
-                told += &format!(", once its {actors} are removed: althing actor list {name}");
+                text += &format!(", once its {actors} are removed: althing actor list {name}");
             }
-            told
+            text
         });
     }
     let may = is_disabled && actors == 0;

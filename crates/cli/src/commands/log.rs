@@ -145,11 +145,11 @@ fn calls(instructions: &[ShownInstruction]) -> String {
 /// Neighbours that are alike are counted.
 fn in_runs(names: impl Iterator<Item = String>) -> String {
     let names = Vec::from_iter(names);
-    let told = names.chunk_by(|a, b| a == b).map(|run| match run.len() {
+    let runs = names.chunk_by(|a, b| a == b).map(|run| match run.len() {
         1 => run[0].clone(),
         count => format!("{} x{count}", run[0]),
     });
-    told.collect::<Vec<_>>().join(", ")
+    runs.collect::<Vec<_>>().join(", ")
 }
 
 /// An entry on a page.
@@ -237,7 +237,7 @@ fn verified(verdict: &Verified) -> String {
         ("state on disk", format!("entry {}", verdict.state_index)),
         ("its hash", verdict.state_hash.clone()),
     ];
-    fields(&pairs) + "\n\nall of it agrees"
+    fields(&pairs) + "\n\neverything matches"
 }
 
 #[cfg(test)]
@@ -279,8 +279,8 @@ mod tests {
         assert!(line(&tick, &names).ends_with("  tick"), "{}", line(&tick, &names));
         let outcome = json!({ "index": 7, "ok": true, "fuel": 5, "events": [event] });
         tick.outcome = serde_json::from_value(outcome).unwrap();
-        for told in [line(&tick, &names), page(&tick, &names)] {
-            assert!(told.contains("sys/program.activated"), "{told}");
+        for text in [line(&tick, &names), page(&tick, &names)] {
+            assert!(text.contains("sys/program.activated"), "{text}");
         }
     }
 

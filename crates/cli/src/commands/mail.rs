@@ -19,9 +19,9 @@ use std::time::Duration;
 
 /// `connect` waits this long for the first answer of the server.
 const CONNECT_WAIT: Duration = Duration::from_secs(40);
-const LOOK: Duration = Duration::from_millis(200);
+const POLL: Duration = Duration::from_millis(200);
 
-/// Store the messages of IMAP mailboxes as capsules, each once
+/// Store the messages of IMAP mailboxes as files, each once
 #[derive(Debug, clap::Args)]
 #[command(after_help = "\
 Without a command, shows the accounts, their states, and when mail was last seen.
@@ -41,14 +41,14 @@ enum Command {
     Connect {
         #[command(flatten)]
         mailbox: Mailbox,
-        /// Look at all folders, and test the connection, this often: 1s to 25m [default: 60s]
+        /// Check all folders, and test the connection, this often: 1s to 25m [default: 60s]
         #[arg(long, value_name = "DURATION", value_parser = values::duration)]
         every: Option<Duration>,
         /// If the connected node dies, another takes over within this time: 3s to 1h [default: 5m]
         #[arg(long, value_name = "DURATION", value_parser = values::duration)]
         lease: Option<Duration>,
     },
-    /// Fetch the new messages of a mailbox now, and end
+    /// Fetch the new messages of a mailbox now, then exit
     Fetch {
         #[command(flatten)]
         mailbox: Mailbox,
@@ -56,7 +56,7 @@ enum Command {
         #[arg(long, value_name = "DURATION", value_parser = values::duration)]
         wait: Option<Duration>,
     },
-    /// Forget an account; its messages and its credential stay
+    /// Remove an account; its messages and its credential are kept
     #[command(visible_alias = "rm")]
     Disconnect {
         /// The account, as `althing mail` shows it
@@ -79,10 +79,10 @@ struct Mailbox {
     /// A folder on the server; may be repeated
     #[arg(long = "folder", value_name = "NAME", default_value = "INBOX")]
     folders: Vec<String>,
-    /// The folder of the capsules [default: /receipts/mail/ACCOUNT]
+    /// The folder in which to store the messages [default: /receipts/mail/ACCOUNT]
     #[arg(long, value_name = "PATH")]
     to: Option<String>,
-    /// Pass over messages that arrived before this day
+    /// Skip messages that arrived before this day
     #[arg(long, value_name = "YYYY-MM-DD")]
     since: Option<String>,
     /// Mark the fetched messages as read [default: nothing changes in the mailbox]
@@ -91,7 +91,7 @@ struct Mailbox {
     /// Trust only the servers and issuers in this PEM file [default: those of each machine]
     #[arg(long, value_name = "FILE")]
     ca: Option<String>,
-    /// A server that owes an answer for this long counts as dead: 1s to 5m
+    /// Give up on a server that does not respond for this long: 1s to 5m
     #[arg(long, value_name = "DURATION", value_parser = values::duration, default_value = "30s")]
     silence: Duration,
 }
@@ -149,14 +149,14 @@ async fn connect(remote: &Remote, input: &ConnectInput) -> Outcome {
     let index = set(remote, input).await?;
     close_folder(remote, before).await?;
     let is_settled = |found: &Option<Account>| found.iter().all(|it| it.state != State::Connecting);
-    let found = poll(LOOK, CONNECT_WAIT, async || find(remote, name).await, is_settled).await?;
+    let found = poll(POLL, CONNECT_WAIT, async || find(remote, name).await, is_settled).await?;
     let Some(account) = found else {
         return remote.out.show(&json!({ "index": index }), || format!("account {name}: set"));
     };
     let Some(trouble) = &account.trouble else {
         return remote.out.show(&json!(account), || in_words(&[account]));
     };
-    remote.out.note(&format!("the account {name} is kept, and the nodes try again"));
+    remote.out.note(&format!("the account {name} is saved, and the nodes will keep trying"));
     let kind = if account.may_pass { Kind::Unavailable } else { Kind::Conflict };
     Err(Error::new(kind, format!("account {name}: {trouble}")).into())
 }

@@ -43,7 +43,7 @@ enum Command {
         /// Offer no tool
         #[arg(long, group = "picks")]
         none: bool,
-        /// Of the picked tools, offer only the reading ones
+        /// Of the picked tools, offer only the read-only ones
         #[arg(long)]
         read_only: bool,
     },
@@ -61,7 +61,7 @@ pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
             let input = PickInput { tools: (!default).then_some(tools), read_only, sign: false };
             let index = context.remote().await?.transact(MCP_PICK, &input).await?;
             context.out.show(&json!({ "index": index }), || match none {
-                true => "tools: none is offered now".to_owned(),
+                true => "tools: none are offered now".to_owned(),
                 false => "tools: picked; `althing mcp tools` shows them".to_owned(),
             })
         }
@@ -78,7 +78,7 @@ async fn serve(context: &Context) -> Result<()> {
     let remote = context.patient_remote().await?;
     if !Server::new(remote).serve_stdio().await? {
         context.out.note(
-            "standard input: ended before a client began; MCP is JSON in UTF-8, with a line end after each message",
+            "standard input: ended before a client began; MCP is JSON in UTF-8, with a newline after each message",
         );
     }
     Ok(())
@@ -96,9 +96,9 @@ fn shown(Tools { tools, picks }: &Tools) -> String {
         let kind = if *is_picked { kind.to_owned() } else { format!("{kind}, not picked") };
         vec![name.clone(), kind, operation.summary.clone()]
     };
-    let empty = "no tools: the grants of this token reach none of the picked tools";
+    let empty = "no tools: the grants of this token allow none of the picked tools";
     let picked = if picks.tools.is_empty() { "none".to_owned() } else { picks.tools.join(" ") };
-    let only = if picks.read_only { " (only the reading ones)" } else { "" };
+    let only = if picks.read_only { " (only the read-only ones)" } else { "" };
     let tools = table(&["TOOL", "KIND", "DOES"], tools.iter().map(row), empty);
     format!("{tools}\n\nPicked: {picked}{only}")
 }

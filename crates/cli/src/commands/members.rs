@@ -41,9 +41,9 @@ pub(crate) enum Command {
 #[command(after_help = "\
 Its node gets no more entries, and its key can never join again. The machine can come back as a new
 member: it needs a new invitation and an empty data directory. The command also rotates the realm
-keys, so that the machine lacks the key of later capsules.
+keys, so that the machine cannot decrypt later files.
 
-A machine that runs hands its files over first. If the machine is away, and may have the only copy
+A running machine hands its files over first. If the machine is offline and may have the only copy
 of a file, the command refuses.
 
 Example:
@@ -60,7 +60,7 @@ pub(crate) struct Remove {
     /// Revoke the grants of its keys too
     #[arg(long)]
     pub(super) grants: bool,
-    /// Remove a machine that is away although it may have the only copy of some files
+    /// Remove an offline machine even if it may have the only copy of some files
     #[arg(long)]
     pub(super) lose_files: bool,
 }
@@ -103,7 +103,7 @@ async fn number(remote: &Remote, wanted: &str) -> Result<u64> {
     let found = machines.iter().find(|it| it.name.to_lowercase() == wanted.to_lowercase());
     found.map(|machine| machine.id).ok_or_else(|| {
         Error::not_found(format!(
-            "member {}: does not exist; take a name or a number from `althing members`",
+            "member {}: does not exist; use a name or a number from `althing members`",
             printable(wanted)
         ))
     })
@@ -119,7 +119,8 @@ pub(crate) async fn members(context: &Context, args: Members) -> Outcome {
         let mut parts = vec![listed(&output.members, &names, has_labels)];
         let invites = &output.invites;
         parts.extend((!invites.is_empty()).then(|| invited(invites, &names)));
-        parts.extend(output.unsettled.as_ref().map(|old| format!("This may be old: {old}")));
+        parts
+            .extend(output.unsettled.as_ref().map(|old| format!("This may be out of date: {old}")));
         parts.join("\n\n")
     })
 }
@@ -215,7 +216,8 @@ async fn change(remote: &Remote, id: u64, role: Role, priority: Option<u32>) -> 
         let (role, index) = (v1::MemberRole::from(role), output.index);
         let with = or_blank(priority.map(|priority| format!(" with priority {priority}")));
         format!(
-            "member {id}: is to be a {role}{with}, by entry {index}; the node that leads sees to it"
+            "member {id}: will become a {role}{with} (entry {index}); the leader applies the \
+             change"
         )
     })
 }
@@ -227,7 +229,7 @@ pub(crate) async fn remove(context: &Context, args: &Remove) -> Outcome {
     let members = &list.members;
     let member = members.iter().find(|member| member.id == id).ok_or_else(|| {
         Error::not_found(format!(
-            "member {id}: is none of the {} there are; `althing members` lists them",
+            "member {id}: is not one of the {} members; `althing members` lists them",
             members.len()
         ))
     })?;
@@ -271,7 +273,8 @@ pub(super) fn warning(effects: &[Effect], is_away: bool) -> String {
     let moves_files = effects.extract_if(.., |it| !is_away && it.loses_files()).count() > 0;
     let mut text = String::new();
     if moves_files {
-        text += "It may have the only copy of some files. They move to other machines first, or it stays.\n";
+        text += "It may have the only copy of some files. They move to other machines first, or \
+                 else it remains a member.\n";
     }
     if !effects.is_empty() {
         text += &format!("Without it:{}\n", without::lines(&effects));
@@ -292,9 +295,9 @@ fn loss(effects: Option<&[Effect]>, unreadable: u64) -> Option<String> {
 fn refuse_loss(member: u64, loss: Option<String>) -> Result<()> {
     let Some(loss) = loss else { return Ok(()) };
     Err(Error::conflict(format!(
-        "member {member}: stays, because it is away, and without it {loss}; start it again. If it is gone for \
-         good, keep its disk, and run `althing member remove {member} --lose-files`. docs/operate/repair.md says \
-         how the files of that disk come back"
+        "member {member}: not removed, because it is offline, and without it {loss}; start it \
+         again. If it is gone for good, keep its disk, and run `althing member remove {member} \
+         --lose-files`. docs/operate/repair.md explains how to recover the files from that disk"
     )))
 }
 
@@ -329,7 +332,7 @@ fn named(member: &MemberShown) -> String {
 /// What it takes to write with so many voters.
 pub(super) fn consequence(voters: usize) -> String {
     match voters {
-        0 => "nobody could vote, so the realm refuses".to_owned(),
+        0 => "no voter would be left, so the realm will refuse this".to_owned(),
         1 => "one voter is left, and writes need it".to_owned(),
         _ => format!("{voters} voters are left, and writes need {} of them", voters / 2 + 1),
     }
@@ -363,7 +366,7 @@ pub(super) mod tests {
         assert_eq!(then(&members(), 1), "2 voters are left, and writes need 2 of them");
         assert_eq!(then(&members(), 2), "3 voters are left, and writes need 2 of them");
         assert_eq!(then(&members()[..3], 1), "one voter is left, and writes need it");
-        assert!(then(&members()[..2], 1).contains("refuses"));
+        assert!(then(&members()[..2], 1).contains("will refuse"));
     }
 
     #[test]

@@ -34,7 +34,7 @@ impl Activation {
                 let (migrated, actors) = (number(migrated), number(actors));
                 return format!(
                     "{program}: migrated {migrated} of {actors} actors; `althing programs \
-                     {program}` says how it goes on"
+                     {program}` shows the progress"
                 );
             }
             Self::Contract { index } => (index, 0),
@@ -58,8 +58,8 @@ pub(super) async fn follow(
     let bar = remote.out.bar("{msg} {bar:30} migrated {human_pos} of {human_len}");
     let bar = bar.with_message(format!("upgrading the actors of {program}"));
     loop {
-        let told = upgrades(remote, program).await?;
-        match standing(&told.upgrade, program, image, begun)? {
+        let status = upgrades(remote, program).await?;
+        match standing(&status.upgrade, program, image, begun)? {
             Activation::Migrating { migrated, actors, .. } if wait => {
                 bar.set_length(actors);
                 bar.set_position(migrated);
@@ -71,13 +71,13 @@ pub(super) async fn follow(
 }
 
 /// An error if the version was discarded.
-fn standing(told: &ShownUpgrade, program: &str, image: &str, begun: u64) -> Result<Activation> {
-    if let Some(upgrade) = told.upgrade.as_ref().filter(|upgrade| upgrade.image == image) {
-        let (migrated, actors) = (upgrade.migrated, told.actors);
+fn standing(status: &ShownUpgrade, program: &str, image: &str, begun: u64) -> Result<Activation> {
+    if let Some(upgrade) = status.upgrade.as_ref().filter(|upgrade| upgrade.image == image) {
+        let (migrated, actors) = (upgrade.migrated, status.actors);
         return Ok(Activation::Migrating { index: begun, migrated, actors });
     }
     // The last one may be an earlier one: without actors a version switches at once.
-    let last = told.last.as_ref().filter(|last| last.image == image && last.index >= begun);
+    let last = status.last.as_ref().filter(|last| last.image == image && last.index >= begun);
     let Some(last) = last else {
         return Ok(Activation::Migrated { begun, index: begun, migrated: 0 });
     };
@@ -101,10 +101,10 @@ mod tests {
 
     #[test]
     fn an_upgrade_goes_on_runs_or_is_discarded() {
-        let of = |mut told: Value| {
-            (told["program"], told["actors"], told["generation"]) =
+        let of = |mut status: Value| {
+            (status["program"], status["actors"], status["generation"]) =
                 ("ledger".into(), 5.into(), 1.into());
-            standing(&serde_json::from_value(told).unwrap(), "ledger", "ab", 10)
+            standing(&serde_json::from_value(status).unwrap(), "ledger", "ab", 10)
         };
         let at_once = Ok(Activation::Migrated { begun: 10, index: 10, migrated: 0 });
         let goes = json!({"upgrade": {"version": "2", "image": "ab", "index": 10, "migrated": 3}});

@@ -33,7 +33,7 @@ pub(crate) enum Command {
         /// A folder or mirror with the model's files, or one of them [default: the model hub]
         #[arg(long, value_name = "FILE|DIR|URL")]
         from: Option<String>,
-        /// Install the model even if the realm has it
+        /// Install the model even if the realm already has it
         #[arg(long)]
         force: bool,
     },
@@ -59,7 +59,7 @@ pub(crate) async fn run(context: &Context, command: Command) -> Outcome {
     let (name, index, state) = match command {
         Command::List => return context.out.show(&all, || list(&all)),
         Command::Install { name, from: None, force: false } if has(&name) => {
-            (name, None, "installed already")
+            (name, None, "already installed")
         }
         Command::Install { name, from, .. } => {
             let model = model::named(&name)?;

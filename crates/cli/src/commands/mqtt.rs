@@ -17,7 +17,7 @@ use std::time::Duration;
 
 /// `set` waits this long for the first answer of the broker.
 const CONNECT_WAIT: Duration = Duration::from_secs(15);
-const LOOK: Duration = Duration::from_millis(200);
+const POLL: Duration = Duration::from_millis(200);
 
 /// Send all readings to an MQTT broker and Home Assistant, and record topics as series
 #[derive(Debug, clap::Args)]
@@ -65,7 +65,7 @@ enum Command {
     },
 }
 
-/// Name the broker; replaces all earlier settings
+/// Set the broker; replaces all earlier settings
 #[derive(Debug, clap::Args)]
 struct Set {
     /// mqtt://HOST[:PORT], or mqtts://HOST[:PORT] for TLS. Each member must reach it
@@ -113,7 +113,7 @@ struct Add {
 }
 
 fn word_and_number(text: &str) -> Result<(String, f64), &'static str> {
-    let fault = "wants WORD=NUMBER, such as single=1";
+    let fault = "expected WORD=NUMBER, such as single=1";
     let (word, number) = text.rsplit_once('=').ok_or(fault)?;
     let number = number.trim().parse().ok().filter(|it: &f64| it.is_finite());
     Ok((word.trim().to_owned(), number.ok_or(fault)?))
@@ -163,7 +163,7 @@ async fn add_announced(remote: &Remote, args: Add) -> Outcome {
     entities.retain(|name, _| name == wanted || name.split('/').next() == Some(wanted));
     for (name, entity) in entities {
         let Some(Input { topic, field, unit, interval_s, mut map }) = entity.input else {
-            remote.out.note(&format!("{name} is left out: {}", or_blank(entity.reason)));
+            remote.out.note(&format!("{name} was skipped: {}", or_blank(entity.reason)));
             continue;
         };
         map.extend(args.map.clone());
@@ -190,7 +190,7 @@ async fn set(remote: &Remote, args: Set) -> Outcome {
     let index = remote.transact(MQTT_SET, &input).await?;
     let ask = async || remote.answer(MQTT_SHOW, &Nothing {}).await;
     // The broker is set in any case, also for a caller who may not see its state.
-    match poll(LOOK, CONNECT_WAIT, ask, |status| status.state != State::Connecting).await {
+    match poll(POLL, CONNECT_WAIT, ask, |status| status.state != State::Connecting).await {
         Ok(status) => show(remote, status).await,
         Err(_) => remote.out.show(&json!({ "index": index }), || "broker: set".to_owned()),
     }

@@ -16,8 +16,8 @@ impl Names {
     pub(super) async fn of(remote: &Remote) -> Self {
         let mut names = keystore();
         // A node of an older version does not know the operation, and a caller may lack the grant.
-        if let Ok(told) = remote.send(NAME_LIST, &Nothing {}).await {
-            names.extend(told.names);
+        if let Ok(list) = remote.send(NAME_LIST, &Nothing {}).await {
+            names.extend(list.names);
         }
         Self(names)
     }
@@ -60,9 +60,9 @@ impl Names {
         let mut found = self.0.iter().filter(|named| named.name == wanted);
         let first = found.next().ok_or_else(|| {
             Error::not_found(format!(
-                "key {wanted:?}: is no name in your keystore, and none of a token or machine that the \
-                 node knows; see `althing key list`, `althing token list` and `althing members`, or give \
-                 64 hexadecimal digits"
+                "key {wanted:?}: is not in your keystore, and the node knows no token or machine \
+                 with that name; see `althing key list`, `althing token list` and `althing \
+                 members`, or give 64 hexadecimal digits"
             ))
         })?;
         // The names in the keystore are this user's own choice. A machine chooses its name itself.

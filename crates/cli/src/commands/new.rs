@@ -12,7 +12,7 @@ use std::path::{Path, PathBuf};
 /// Make a project
 #[derive(Debug, clap::Subcommand)]
 pub(crate) enum Command {
-    /// Make a contract that builds at once, with tests and a README
+    /// Make a contract that is ready to build, with tests and a README
     #[command(after_help = "\
 To build the project, you need `althing` and a toolchain for the language. `althing build` says what
 is missing, and installs what it can.
@@ -22,7 +22,7 @@ Examples:
   althing new contract shop --lang rust --dir contracts/shop")]
     Contract(Project),
     Actor(Actor),
-    /// Make a transform, which changes files, that builds at once, with tests and a README
+    /// Make a transform, which changes files, ready to build, with tests and a README
     #[command(after_help = "\
 Transforms are written in Rust; other languages have no SDK for them yet. To build the project, you
 need `althing` and a toolchain for Rust. `althing build` says what is missing, and installs what it
@@ -33,7 +33,7 @@ Examples:
   althing new transform shrink --lang rust --dir transforms/shrink")]
     Transform(Project),
     Extension(Extension),
-    /// Make a task, which does the work of jobs, that builds at once, with tests and a README
+    /// Make a task, which does the work of jobs, ready to build, with tests and a README
     #[command(after_help = "\
 The new task keeps the lines of its inputs that contain a text. To build the project, you need
 `althing` and a toolchain for Rust.
@@ -60,9 +60,9 @@ Examples:
   althing new driver cellar --lang python
   althing new driver cellar --lang rust --dir drivers/cellar")]
     Driver(Project),
-    /// Make a placement program, which says where capsules lie, with tests and a README
+    /// Make a placement program, which decides where files are stored, with tests and a README
     #[command(after_help = "\
-The new program gives small capsules 3 copies, and large ones 2+1 shards. To build the project, you
+The new program gives small files 3 copies, and large ones 2+1 shards. To build the project, you
 need `althing` and a toolchain for Rust.
 
 Examples:
@@ -80,7 +80,7 @@ Examples:
     },
 }
 
-/// Make an actor that builds at once, with tests and a README
+/// Make an actor that is ready to build, with tests and a README
 #[derive(Debug, clap::Args)]
 #[command(after_help = "\
 To build the project, you need `althing` and a toolchain for the language, rust or python.
@@ -94,7 +94,7 @@ pub(crate) struct Actor {
     project: Project,
 }
 
-/// Make an extension that builds at once, with tests and a README
+/// Make an extension that is ready to build, with tests and a README
 #[derive(Debug, clap::Args)]
 #[command(after_help = "\
 The new extension counts the words of the files under /notes. To build the project, you need

@@ -29,7 +29,7 @@ Examples:
 pub(crate) struct Args {
     /// The token, @FILE, or - for stdin
     token: Source,
-    /// Run no entry, and keep only the log and some keys: for small machines
+    /// Execute no entries, and keep only the log and some keys: for small machines
     #[arg(long)]
     light: bool,
     /// Keys that a light observer keeps; may be repeated [default: those of sensors and the page]
@@ -68,12 +68,12 @@ pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
         config = althing_node::observe(options) => config?,
         () = signals.any() => return context.out.say("stopped"),
     };
-    let (node, installer) = up::start(context, &mut signals, config).await?;
+    let node = up::start(context, &mut signals, config).await?;
     let life = async {
         welcome(context, &data, &node)?;
         future::pending().await
     };
-    up::serve(context, &node, &installer, signals, life).await
+    up::serve(context, &node, signals, life).await
 }
 
 pub(super) fn welcome(context: &Context, data: &Path, node: &Node) -> Outcome {
@@ -91,9 +91,9 @@ pub(super) fn welcome(context: &Context, data: &Path, node: &Node) -> Outcome {
             ("data", data.display().to_string()),
         ];
         pairs.extend(node.url().map(|url| ("elsewhere", url)));
-        let page = or_blank(page.map(|page| format!(" Open its page of the house:\n  {page}")));
+        let page = or_blank(page.map(|page| format!(" Open its page:\n  {page}")));
         format!(
-            "{}\n\nThis machine reads along, and changes nothing.{page}\n\n\
+            "{}\n\nThis machine follows the realm read-only.{page}\n\n\
              Ctrl-C stops it. To start it again: {} up",
             fields(&pairs),
             up::command(context, data)

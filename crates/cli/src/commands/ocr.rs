@@ -8,6 +8,7 @@ use althing_ocr::{
     api::{AI_OCR, OcrInput},
     limits::FILE_BYTES_MAX,
 };
+use althing_protocol::released;
 
 /// Print the text of a picture or PDF
 #[derive(Debug, clap::Args)]
@@ -19,7 +20,7 @@ Examples:
 pub(crate) struct Args {
     /// A JPEG, PNG, WebP, HEIC, TIFF or PDF, or - for stdin
     file: String,
-    /// FILE is the path of a capsule in the realm
+    /// FILE is the path of a file in the realm
     #[arg(long)]
     capsule: bool,
     /// Only these pages, like 3, 1-50 or 51- [default: all]
@@ -42,11 +43,8 @@ pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
         })?;
         input.upload = Some(upload(&remote.client, SCRATCH, bytes).await?);
     }
-    // The node has no name for an upload.
-    let named = |error: Error| match error.message.strip_prefix("file") {
-        Some(rest) if !args.capsule => Error { message: format!("{}{rest}", args.file), ..error },
-        _ => error,
-    };
+    let named =
+        |error| if args.capsule { error } else { released::naming_upload(error, &args.file) };
     let output = remote.send(AI_OCR, &input).await.map_err(named)?;
     if output.lines.is_empty() {
         context.out.note("found no text");

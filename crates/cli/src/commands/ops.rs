@@ -20,7 +20,7 @@ Examples:
 pub(crate) enum Command {
     /// List the operations
     List,
-    /// Show the input, the output and the needed grant of an operation
+    /// Show the input, the output and the required grant of an operation
     Describe {
         /// Name of the operation
         name: String,
@@ -64,9 +64,9 @@ pub(crate) async fn run(context: &Context, command: Command) -> Outcome {
 
 fn describe(operation: &Descriptor) -> String {
     let mut description =
-        format!("{}\n{}\n\nneeds  {}\n", operation.name, operation.summary, operation.grant);
+        format!("{}\n{}\n\nrequires  {}\n", operation.name, operation.summary, operation.grant);
     for (title, schema) in
-        [("takes", operation.input.as_value()), ("gives", operation.output.as_value())]
+        [("input", operation.input.as_value()), ("output", operation.output.as_value())]
     {
         let _ = write!(description, "\n{title}\n{}", properties(schema));
     }

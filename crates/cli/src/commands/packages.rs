@@ -1,4 +1,4 @@
-//! `althing packages`: the sample programs and the transforms that this binary brings along.
+//! `althing packages`: the sample programs and the transforms that ship with this binary.
 
 use super::{
     build::{blocking, build_into, tools},
@@ -18,13 +18,13 @@ use std::{collections::BTreeMap, fs, path::PathBuf};
 /// The folder among the user's tools in which all packages are built, so that they share the compiled SDK.
 pub(super) const FOLDER: &str = "packages";
 
-/// Install the sample programs and build the transforms that althing brings along
+/// Install the sample programs and build the transforms that ship with althing
 #[derive(Debug, clap::Args)]
 #[command(args_conflicts_with_subcommands = true)]
 #[command(after_help = "\
 `install` deploys a sample, and `build` makes the file NAME.wasm of a transform. A binary of
 `cargo xtask dist` holds them built. Any other binary holds their sources, and builds them on this
-machine. If tools of a language are missing, the command gets them where it may.
+machine. If tools of a language are missing, the command installs those that it can.
 
 Examples:
   althing packages
@@ -84,7 +84,7 @@ struct Install {
     /// Install every sample
     #[arg(long, conflicts_with = "names")]
     all: bool,
-    /// Replace a program that has the name of a sample, also if it is one of your own
+    /// Replace a program that has the name of a sample, even if it is one of your own
     #[arg(long)]
     replace: bool,
 }
@@ -180,17 +180,22 @@ fn chosen(offered: Vec<Shipped>, wanted: &[String], all: bool) -> Result<Vec<Shi
     }
     let (programs, transforms) = (names(&shipped::all()?), names(&shipped::transforms()?));
     let find = |name: &String| {
-        offered.iter().find(|package| package.name == name).cloned().ok_or_else(|| {
-            Error::not_found(format!(
-                "package {name:?}: is unknown to this command; `althing packages install` takes the \
-                 programs {}; `althing packages build` takes the transforms {}; `althing extension \
-                 install` takes {}; `althing job install` takes {}",
-                programs.join(", "),
-                transforms.join(", "), shipped::EXTENSIONS.join(", "), shipped::TASKS.join(", ")
-            ))
-        })
+        let found = offered.iter().find(|package| package.name == name);
+        found.cloned().ok_or_else(|| unknown_package(name, &programs, &transforms))
     };
     wanted.iter().map(find).collect()
+}
+
+fn unknown_package(name: &str, programs: &[&str], transforms: &[&str]) -> Error {
+    Error::not_found(format!(
+        "package {name:?}: is unknown to this command; `althing packages install` takes the \
+         programs {}; `althing packages build` takes the transforms {}; `althing extension \
+         install` takes {}; `althing job install` takes {}",
+        programs.join(", "),
+        transforms.join(", "),
+        shipped::EXTENSIONS.join(", "),
+        shipped::TASKS.join(", ")
+    ))
 }
 
 fn names(packages: &[Shipped]) -> Vec<&'static str> {
@@ -201,13 +206,13 @@ fn names(packages: &[Shipped]) -> Vec<&'static str> {
 fn stays(name: &str, version: &str) -> String {
     let version = if version.is_empty() { "no version" } else { version };
     format!(
-        "{name}: the realm has a program {name} already ({version}), which stays as it is; `althing \
-         packages install {name} --replace` replaces it"
+        "{name}: the realm has a program {name} already ({version}), which stays as it is; \
+         `althing packages install {name} --replace` replaces it"
     )
 }
 
 /// Deploys the samples whose names no program of the realm has. The node serves meanwhile, so a sample
-/// that cannot be built is told and left out.
+/// that cannot be built is reported and skipped.
 pub(super) async fn install_missing(remote: &Remote) -> Outcome {
     let active = active(remote).await?;
     let missing: Vec<_> =
@@ -216,15 +221,17 @@ pub(super) async fn install_missing(remote: &Remote) -> Outcome {
         return Ok(());
     }
     let count = missing.len();
-    remote.out.say(format!("\nBuilding {count} sample programs; the node serves meanwhile."))?;
+    remote.out.say(format!(
+        "\nBuilding {count} sample programs; you can use the node in the meantime."
+    ))?;
     super::build::warn_of_apt(remote.out)?;
     for (at, package) in missing.iter().enumerate() {
         let name = package.name;
         match bring(remote, package).await {
-            Ok(_) => remote.out.say(format!("  {}/{count} {name} runs", at + 1))?,
+            Ok(_) => remote.out.say(format!("  {}/{count} {name} is running", at + 1))?,
             Err(error) => {
                 let again = format!("`althing packages install {name}` tries again");
-                eprintln!("  {}/{count} {name} is left out: {}; {again}", at + 1, error.message);
+                eprintln!("  {}/{count} {name} was skipped: {}; {again}", at + 1, error.message);
             }
         }
     }

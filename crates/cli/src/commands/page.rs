@@ -43,8 +43,8 @@ pub(crate) async fn run(context: &Context, args: &Args) -> Outcome {
     }
     if args.qr && !endpoint.url.starts_with("https://") {
         return Err(Error::conflict(
-            "--qr: this address works on this machine only; `althing token new NAME --role household --qr` makes one \
-             for a phone",
+            "--qr: this address works on this machine only; `althing token new NAME --role \
+             household --qr` makes one for a phone",
         )
         .into());
     }
@@ -56,9 +56,9 @@ pub(crate) async fn run(context: &Context, args: &Args) -> Outcome {
 
 /// Where other machines reach the node, if they do.
 async fn elsewhere(endpoint: &Endpoint) -> Result<Option<String>> {
-    let told = endpoint.get("/v1/identity").await?.all(IDENTITY_BYTES_MAX).await?;
-    let told: Identity = serde_json::from_slice(&told).unwrap_or_default();
-    Ok(told.url)
+    let body = endpoint.get("/v1/identity").await?.all(IDENTITY_BYTES_MAX).await?;
+    let identity: Identity = serde_json::from_slice(&body).unwrap_or_default();
+    Ok(identity.url)
 }
 
 /// `text` as a QR code for a dark or a light terminal.
@@ -80,7 +80,8 @@ pub(crate) fn address(endpoint: &Endpoint) -> Result<String> {
     let token = endpoint.token.expose();
     if token.is_empty() || !token.bytes().all(|b| b.is_ascii_alphanumeric() || b == b'_') {
         return Err(Error::invalid(
-            "token: the file holds something else; `althing token new NAME --out FILE` makes one",
+            "token: the file does not contain a valid token; `althing token new NAME --out FILE` \
+             makes one",
         ));
     }
     Ok(format!("{}/#token={token}", endpoint.url))

@@ -1,4 +1,4 @@
-//! `althing placement`: programs that say where capsules lie.
+//! `althing placement`: programs that decide where files are stored.
 
 use super::{
     build,
@@ -20,24 +20,24 @@ use std::{collections::BTreeMap, path::PathBuf};
 /// Capsules that get a row of their own. The summary counts all.
 const ROWS_MAX: usize = 20;
 
-/// Try programs that say where capsules lie
+/// Try programs that decide where files are stored
 #[derive(Debug, clap::Subcommand)]
 #[command(after_help = "\
-A placement program gives each capsule copies or shards. `althing deploy` brings the program into
+A placement program gives each file copies or shards. `althing deploy` brings the program into
 the realm, and a policy names it with `placement: NAME`.
 
 Examples:
   althing new placement stowage
   althing placement test stowage
-  althing capsule explain /films/a.mp4")]
+  althing file explain /films/a.mp4")]
 pub(crate) enum Command {
     Test(Test),
 }
 
-/// Show the decisions of a program for the capsules that exist; exit code 1 if there is a warning
+/// Show the decisions of a program for the existing files; exit code 1 if there is a warning
 #[derive(Debug, clap::Args)]
 #[command(after_help = "\
-The command changes nothing. It runs the program on each capsule, whatever its policy names.
+The command changes nothing. It runs the program on each file, whatever its policy names.
 
 Examples:
   althing placement test build/stowage.wasm
@@ -45,13 +45,13 @@ Examples:
 pub(crate) struct Test {
     /// A .wasm file, the folder of a project, or `placement` for the shipped program
     file: PathBuf,
-    /// Only the capsules in this folder
+    /// Only the files in this folder
     #[arg(long, default_value = "/", value_name = "FOLDER")]
     prefix: String,
-    /// An argument for the program; may be repeated [default: those in each capsule's policy]
+    /// An argument for the program; may be repeated [default: those in each file's policy]
     #[arg(long = "arg", value_name = "NAME=VALUE", value_parser = pair)]
     args: Vec<(String, String)>,
-    /// Stop after this many capsules
+    /// Stop after this many files
     #[arg(long, default_value_t = 10_000, value_parser = clap::value_parser!(u32).range(1..))]
     limit: u32,
 }
@@ -60,7 +60,7 @@ pub(crate) async fn run(context: &Context, Command::Test(test): Command) -> Outc
     let file = build::component(context.out, ShippedPackages::PLACEMENT, &test.file).await?;
     let image = inspect::image(&file)?;
     if althing_sandbox::report(&image).kind != Some(Kind::Placement) {
-        let fault = "is no placement program; `althing new placement NAME` makes one";
+        let fault = "is not a placement program; `althing new placement NAME` makes one";
         return Err(Error::invalid(fault).at(file.display()).into());
     }
     // Nothing is staged, so the file needs no manifest.
@@ -71,7 +71,7 @@ pub(crate) async fn run(context: &Context, Command::Test(test): Command) -> Outc
     prepare(&remote, &hash.to_string()).await?;
     let all = forecasts(&remote, &package, &test).await?;
     let shown = context.out.show(&all, || match all.capsules.is_empty() {
-        true => format!("no capsule lies below {}", printable(&folder(&test.prefix))),
+        true => format!("there are no files below {}", printable(&folder(&test.prefix))),
         false => [rows(&all.capsules), changes(&all.capsules), summary(&all)].join("\n\n"),
     });
     verdict(all.capsules.iter().all(|capsule| capsule.warning.is_none())).and(shown)
@@ -109,8 +109,7 @@ fn rows(all: &[Forecast]) -> String {
         };
         vec![capsule.path.clone(), size(capsule.size), with_members(&capsule.before), then]
     };
-    let rows =
-        table(&["CAPSULE", "SIZE", "NOW", "THEN"], sorted.iter().take(ROWS_MAX).map(row), "");
+    let rows = table(&["FILE", "SIZE", "NOW", "THEN"], sorted.iter().take(ROWS_MAX).map(row), "");
     match all.len().saturating_sub(ROWS_MAX) {
         0 => rows,
         more => format!("{rows}\nand {} more; --json shows all", number(more as u64)),
@@ -130,7 +129,7 @@ fn changes(all: &[Forecast]) -> String {
         *sum = (sum.0 + 1, sum.1 + capsule.size);
     }
     let row = |((from, to), (count, bytes))| vec![from, to, number(count), size(bytes)];
-    table(&["FROM", "TO", "CAPSULES", "SIZE"], sums.into_iter().map(row), "No capsule would move.")
+    table(&["FROM", "TO", "FILES", "SIZE"], sums.into_iter().map(row), "No file would move.")
 }
 
 /// If the program fails, data that exists stays where it is.
@@ -144,13 +143,13 @@ fn summary(Forecasts { capsules, next }: &Forecasts) -> String {
     let after =
         capsules.iter().map(|it| space(it.size, if moves(it) { &it.after } else { &it.before }));
     format!(
-        "{} of {} would move, with {}. Before compression, all would take {} in place of {}.{}",
+        "{} of {} would move, with {}. Before compression, all would take {} instead of {}.{}",
         number(count(moves)),
-        counted(capsules.len() as u64, "capsule"),
+        counted(capsules.len() as u64, "file"),
         counted(count(|it| it.warning.is_some()), "warning"),
         size(after.sum()),
         size(before),
-        if next.is_some() { "\nThere are more capsules; raise --limit." } else { "" },
+        if next.is_some() { "\nThere are more files; raise --limit." } else { "" },
     )
 }
 

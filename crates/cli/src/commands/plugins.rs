@@ -30,8 +30,8 @@ const NO_BOARD: &str = "no plugin runs here, because the node has no board; set 
 #[derive(Debug, clap::Args)]
 #[command(args_conflicts_with_subcommands = true)]
 #[command(after_help = "\
-A node runs plugins if its configuration names a board: board.kind = \"simulated\" makes one up.
-This binary brings some plugins along. A running node notices within a second that a plugin is
+A node runs plugins if its configuration names a board: board.kind = \"simulated\" simulates one.
+Some plugins ship with this binary. A running node notices within a second that a plugin is
 new, changed or gone. A plugin reaches only the hardware that config/permission.toml in the data
 directory allows. The list shows each denial, and `althing plugins allow NAME` grants it.
 
@@ -49,14 +49,14 @@ pub(crate) struct Args {
 
 #[derive(Debug, clap::Subcommand)]
 enum Command {
-    /// List the plugins of this machine, and those that althing brings along
+    /// List the plugins of this machine, and those that ship with althing
     List,
     /// Put plugins on this machine. A plugin with the same name is replaced
     Install {
-        /// Names of plugins that althing brings along, or files NAME.py and NAME.wasm
+        /// Names of plugins that ship with althing, or files NAME.py and NAME.wasm
         #[arg(required_unless_present = "all")]
         plugins: Vec<String>,
-        /// Install every plugin that althing brings along
+        /// Install every plugin that ships with althing
         #[arg(long, conflicts_with = "plugins")]
         all: bool,
     },
@@ -107,7 +107,7 @@ async fn list(context: &Context) -> Outcome {
             .column("CALLS", |it| it.polls)
             .column("ERROR", |it| or_blank(it.error.as_ref()));
         let mut parts = vec![table.or(none)];
-        parts.extend(needs(&devices).iter().map(|need| printable_lines(need)));
+        parts.extend(problems(&devices).iter().map(|problem| printable_lines(problem)));
         if !others.is_empty() {
             parts.push(format!("`althing plugins install NAME` adds: {}", others.join(", ")));
         }
@@ -115,18 +115,19 @@ async fn list(context: &Context) -> Outcome {
     })
 }
 
-/// What needs the machine's owner, a paragraph each.
-fn needs(devices: &Devices) -> Vec<String> {
-    let mut needs = Vec::from_iter(devices.permission_error.clone());
+/// The problems that the machine's owner must fix, a paragraph each.
+fn problems(devices: &Devices) -> Vec<String> {
+    let mut problems = Vec::from_iter(devices.permission_error.clone());
     for PluginShown { name, reload_error, denials, .. } in &devices.plugins {
-        let stays = |error| format!("{name} is not reloaded, and its old version stays: {error}");
-        needs.extend(reload_error.iter().map(stays));
+        let stays =
+            |error| format!("{name} was not reloaded, so its old version is still in use: {error}");
+        problems.extend(reload_error.iter().map(stays));
         let Some(what) = denied(denials) else { continue };
         let remedy = format!("run `althing plugins allow {name}`");
-        needs.push(format!("{name} has no permission for {what}; {remedy}"));
+        problems.push(format!("{name} has no permission for {what}; {remedy}"));
     }
-    needs.extend(devices.notices.iter().cloned());
-    needs
+    problems.extend(devices.notices.iter().cloned());
+    problems
 }
 
 fn denied(denials: &[Denial]) -> Option<String> {
@@ -144,8 +145,8 @@ async fn allow(context: &Context, name: &str) -> Outcome {
     let denials = &plugin.ok_or_else(|| absent(name))?.denials;
     althing_node::allow_plugin(&data, denials)?;
     context.out.show(&json!({ "allowed": denials }), || match denied(denials) {
-        Some(what) => format!("{name} may now reach {}", printable(&what)),
-        None => format!("{name} lacks no permission"),
+        Some(what) => format!("{name} may now access {}", printable(&what)),
+        None => format!("{name} has all the permissions it needs"),
     })
 }
 
@@ -252,7 +253,7 @@ async fn forget(remote: &Remote, names: &[String]) -> Result<()> {
 }
 
 /// Installs the shipped plugins that this machine never had, while the node serves: one that its owner
-/// removed stays away. One that cannot be built is told and left out.
+/// removed stays away. One that cannot be built is reported and skipped.
 pub(super) async fn install_missing(context: &Context, data: &Path) -> Outcome {
     let folder = Folder::of(data)?;
     let known = folder.noted()?;
@@ -262,7 +263,9 @@ pub(super) async fn install_missing(context: &Context, data: &Path) -> Outcome {
         return Ok(());
     }
     let out = context.out;
-    out.say("\nInstalling the plugins of the simulated board; the node serves meanwhile.")?;
+    out.say(
+        "\nInstalling the plugins of the simulated board; you can use the node in the meantime.",
+    )?;
     warn_of_apt(out)?;
     let interpreter = OnceCell::new();
     for plugin in missing {
@@ -271,7 +274,7 @@ pub(super) async fn install_missing(context: &Context, data: &Path) -> Outcome {
             Ok(()) => out.say(format!("  {name} is installed"))?,
             Err(error) => {
                 let again = format!("`althing plugins install {name}` tries again");
-                eprintln!("  {name} is left out: {}; {again}", error.message);
+                eprintln!("  {name} was skipped: {}; {again}", error.message);
             }
         }
     }
@@ -296,7 +299,7 @@ async fn take(folder: &Folder, file: &Path, python: &OnceCell<()>) -> Result<Str
     if !ENDINGS.contains(&ending) || Plugin::default().check(name).is_err() {
         let names: Vec<_> = plugins::all().iter().map(|it| it.name).collect();
         return Err(Error::invalid(format!(
-            "{}: is no plugin that althing brings along ({}), and no file NAME.py or NAME.wasm, where \
+            "{}: is neither a plugin that ships with althing ({}) nor a file NAME.py or NAME.wasm, where \
              NAME has 1 to 64 of the characters a-z, 0-9, - and _",
             file.display(),
             names.join(", ")

@@ -31,7 +31,7 @@ pub(crate) struct Call {
     /// A capsule that the contract may open: a path, or the id of a held capsule; may be repeated
     #[arg(long, value_name = "PATH|ID")]
     capsule: Vec<String>,
-    /// Let the contract write capsules, although it opens none
+    /// Let the contract write capsules, even if it opens none
     #[arg(long)]
     writes: bool,
 }

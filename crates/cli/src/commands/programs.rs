@@ -30,7 +30,7 @@ these rules. A key may do so if it is the owner, has the role, or holds sys/gran
 grants for these methods. If a program has publishers, one of them must sign each image: see
 `althing sign`.
 
-A key is given by its name, of your keystore, a token or a machine, or as 64 hexadecimal digits.
+A key is given by name (a key in your keystore, a token or a machine), or as 64 hexadecimal digits.
 
 Examples:
   althing rules counter
@@ -90,9 +90,9 @@ pub(crate) async fn programs(context: &Context, args: Programs) -> Outcome {
         let mut output = find_counted(&remote, &program).await?;
         let mut actors = None;
         if current(&output.program).is_some_and(|info| info.kind == "actor") {
-            let told = upgrades(&remote, &program).await?;
-            output.json["actors"] = told.json;
-            actors = Some(told.output.upgrade);
+            let status = upgrades(&remote, &program).await?;
+            output.json["actors"] = status.json;
+            actors = Some(status.output.upgrade);
         }
         let names = Names::of(&remote).await;
         return context.out.show(&output, || shown(&output, actors.as_ref(), &names));
@@ -140,7 +140,7 @@ fn shown(counted: &Shown, upgrades: Option<&ShownUpgrade>, names: &Names) -> Str
     let mut pairs = vec![("program", program.program.clone()), ("state", state)];
     pairs.extend(managers(program, names));
     match upgrades {
-        Some(told) => pairs.extend(actors(told)),
+        Some(status) => pairs.extend(actors(status)),
         None => pairs.push(("keys", keys(counted))),
     }
     if program.held_capsules > 0 {
@@ -162,15 +162,15 @@ fn shown(counted: &Shown, upgrades: Option<&ShownUpgrade>, names: &Names) -> Str
 }
 
 /// How many actors there are, and how they are with the versions of their program.
-fn actors(told: &ShownUpgrade) -> Vec<(&'static str, String)> {
-    let all = output::number(told.actors);
+fn actors(status: &ShownUpgrade) -> Vec<(&'static str, String)> {
+    let all = output::number(status.actors);
     let mut pairs = vec![("actors", all.clone())];
-    if let Some(upgrade) = &told.upgrade {
+    if let Some(upgrade) = &status.upgrade {
         let to = named(&upgrade.version, &upgrade.image);
         let migrated = output::number(upgrade.migrated);
         pairs.push(("upgrade", format!("to {to}: migrated {migrated} of {all}")));
     }
-    if let Some(last) = &told.last {
+    if let Some(last) = &status.last {
         let (image, entry) = (short(&last.image), last.index);
         let ended = match &last.failure {
             Some(failure) => format!(

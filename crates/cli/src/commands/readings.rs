@@ -52,7 +52,7 @@ pub(crate) struct Keep {
     /// Days to keep measured values, or forever
     #[arg(long, value_name = "DAYS", value_parser = days)]
     raw: Option<Days>,
-    /// Days to keep the mean, least and greatest value of each minute, or forever
+    /// Days to keep the mean, minimum and maximum of each minute, or forever
     #[arg(long, value_name = "DAYS", value_parser = days)]
     minutes: Option<Days>,
     /// Days to keep those of each hour, or forever
@@ -69,7 +69,8 @@ fn days(text: &str) -> std::result::Result<Days, String> {
         "forever" => Ok(Days(None)),
         _ => {
             let days = text.strip_suffix('d').unwrap_or(text).parse();
-            days.map(|days| Days(Some(days))).map_err(|_| "wants days like 30, or forever".into())
+            days.map(|days| Days(Some(days)))
+                .map_err(|_| "expected a number of days like 30, or forever".into())
         }
     }
 }
@@ -155,10 +156,10 @@ fn notes(reading: &Reading) -> String {
 
 /// The answer of `query:readings.keep.v1`.
 #[derive(Deserialize)]
-struct Chosen(#[serde(deserialize_with = "known_fields")] readings::Keep);
+struct Retention(#[serde(deserialize_with = "known_fields")] readings::Keep);
 
 async fn keep(remote: &Remote, args: Keep) -> Outcome {
-    let Answer { output: Chosen(before), mut json } =
+    let Answer { output: Retention(before), mut json } =
         remote.answer(Op::new(READINGS_KEEP_QUERY.name()), &Nothing {}).await?;
     let keep = readings::Keep {
         raw_days: args.raw.map_or(before.raw_days, |Days(days)| days),

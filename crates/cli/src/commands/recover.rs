@@ -6,14 +6,14 @@ use althing_capsules::limits::PATHS_SHOWN_MAX;
 use althing_node::{Config, FormerMember, Recovery, Stuck, Survived};
 use std::time::{Duration, UNIX_EPOCH};
 
-/// Make this stopped node the whole realm, after most voters were lost for good
+/// Make this stopped node the whole realm, after most voters were permanently lost
 #[derive(Debug, clap::Args)]
 #[command(after_help = "\
 The node keeps its log and its state, and becomes the only member. Your caller `local` may then do
 everything. The command first names the data that may be lost, and asks. If several members survive,
 recover the member with the most entries: --dry-run shows the last entry of each.
 
-The other machines stay out until they join anew, with empty data directories. If two machines have
+The other machines stay out until they join again, with empty data directories. If two machines have
 recovered, they have two histories that never merge. Keep one, and let the other machine join it.
 
 If more than half of the voters answer, the command refuses. If no member survives, use
@@ -23,7 +23,7 @@ Examples:
   althing recover --alone --dry-run
   althing recover --alone")]
 pub(crate) struct Args {
-    /// Go on without all other members
+    /// Continue without all other members
     #[arg(long, required = true)]
     alone: bool,
     /// Only name the data that may be lost; change nothing
@@ -41,7 +41,7 @@ pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
     if asks {
         let member = recovery.survived.recovered.member;
         context.out.say(losses(&recovery) + "\n")?;
-        confirm(args.yes, &format!("Make member {member} the whole realm?"))?;
+        confirm(args.yes, &format!("Make member {member} the realm's only member?"))?;
     }
     let previous = (!args.dry_run).then(|| recovery.commit()).transpose()?;
     let Survived { recovered, last_us, stuck, answering } = &recovery.survived;
@@ -75,7 +75,7 @@ fn losses(recovery: &Recovery) -> String {
     let last = recovered.index - 1;
     let time = humantime::format_rfc3339_seconds(UNIX_EPOCH + Duration::from_micros(*last_us));
     let mut text = format!(
-        "This machine has the entries up to {last}, of {time}.\n\
+        "This machine has the entries up to {last}, from {time}.\n\
          If the other members have acknowledged later writes, these writes are lost."
     );
     if let Some(Stuck { first, last, why }) = stuck {
@@ -85,18 +85,20 @@ fn losses(recovery: &Recovery) -> String {
     }
     let member = |FormerMember { id, address, .. }: &FormerMember| match answering.get(id) {
         Some(theirs) if *theirs > last => {
-            format!("{id} {address} answers, and has entry {theirs}: recover that machine instead")
+            format!(
+                "{id} {address} is responding, and has entry {theirs}: recover that machine instead"
+            )
         }
-        Some(theirs) => format!("{id} {address} answers, and has applied entry {theirs}"),
-        None => format!("{id} {address} does not answer"),
+        Some(theirs) => format!("{id} {address} is responding, and has applied entry {theirs}"),
+        None => format!("{id} {address} is not responding"),
     };
     let former: Vec<_> = recovered.former.iter().map(member).collect();
     let members = counted(former.len() as u64, "member");
     text += &paragraph(&format!("The realm loses {members}"), &former);
-    let capsules = counted(recovery.incomplete.len() as u64, "capsule");
+    let capsules = counted(recovery.incomplete.len() as u64, "file");
     text += &paragraph(&format!("This machine lacks chunks of {capsules}"), &recovery.incomplete);
     if !recovery.incomplete.is_empty() {
-        text += "\nKeep the disks of the other machines: docs/operate/repair.md says how their files come back.";
+        text += "\nKeep the disks of the other machines: docs/operate/repair.md explains how to recover their files.";
     }
     let programs =
         "These programs lack their images, and are disabled until you deploy and enable them";

@@ -5,10 +5,10 @@ use crate::prelude::*;
 use althing_node::Config;
 use althing_protocol::{Contact, PublicKey, check_address};
 
-/// Replace the damaged or diverged state of a stopped node by another member's state
+/// Replace the damaged or diverged state of a stopped node with another member's state
 #[derive(Debug, clap::Args)]
 #[command(after_help = "\
-The node stays the same member. It keeps its log, and goes on from the new state. The old state is
+The node stays the same member. It keeps its log, and continues from the new state. The old state is
 moved aside. The command first checks that the members with the same entries agree on the state.
 
 If the node's log is damaged or lost, the node cannot come back as the same member. The command then
@@ -41,7 +41,7 @@ fn contact(text: &str) -> Result<Contact> {
 
 pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
     let data = context.data()?;
-    let question = format!("Replace the state in {} by another member's?", data.display());
+    let question = format!("Replace the state in {} with another member's?", data.display());
     confirm(args.yes || args.dry_run, &question)?;
     let config = Config::load(&data, &up::overrides(context))?;
     let bar = context.out.bar("{bar:30} {bytes}/{total_bytes} of the state, {elapsed}");

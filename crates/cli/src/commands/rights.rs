@@ -14,7 +14,7 @@ use althing_operations::{
     sys::{Instruction, SubmitInput},
     text::encode_base64,
 };
-use althing_protocol::{Need, PublicKey, SYS, limits, sys, v1};
+use althing_protocol::{PublicKey, RequiredGrant, SYS, limits, sys, v1};
 use serde::Serialize;
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -32,7 +32,7 @@ pub(super) struct Rights {
 
 /// The rights that a key has lost.
 #[derive(Debug, Default, Serialize)]
-pub(super) struct Taken {
+pub(super) struct RemovedRights {
     /// The ids of the grants.
     pub grants: Vec<u64>,
     pub roles: BTreeSet<String>,
@@ -45,7 +45,7 @@ pub(super) struct Taken {
     pub notes: Vec<String>,
 }
 
-impl Taken {
+impl RemovedRights {
     pub(super) fn is_empty(&self) -> bool {
         self.index.is_none() && self.programs.is_empty()
     }
@@ -147,15 +147,16 @@ pub(super) async fn prepare_role(remote: &Remote, role: &str) -> Result<Option<S
     // `sys/role_add` alone is enough for `role add`, whatever the role is called.
     let Some(rights) = none_if(&[Kind::Denied], Rights::of(remote).await)? else { return Ok(None) };
     let grants = presets::lacking(&rights.grants, role);
-    let need = |it: &v1::Grant| Need::new(&it.program, &it.method).at(it.prefix.clone());
-    let may = Vec::from_iter(grants.iter().map(|it| need(it).to_string()));
+    let required =
+        |it: &v1::Grant| RequiredGrant::new(&it.program, &it.method).at(it.prefix.clone());
+    let may = Vec::from_iter(grants.iter().map(|it| required(it).to_string()));
     let index = submit(remote, &Vec::from_iter(grants.iter().map(sys::grant))).await?;
     Ok(index.map(|_| format!("role {role} is new, and may use {}", may.join(", "))))
 }
 
 /// Whether `grant` covers a method of `sys` that takes no path.
 fn allows(grant: &v1::Grant, method: &str) -> bool {
-    grant.covers(&Need::new(SYS, method))
+    grant.covers(&RequiredGrant::new(SYS, method))
 }
 
 /// Runs the instructions in order, in few entries. Gives the last entry.
@@ -177,8 +178,8 @@ pub(super) async fn submit(
 }
 
 /// Takes all grants and roles from `key`, until the realm lists none.
-pub(super) async fn take(remote: &Remote, key: &PublicKey) -> Result<Taken> {
-    let mut taken = Taken::default();
+pub(super) async fn take(remote: &Remote, key: &PublicKey) -> Result<RemovedRights> {
+    let mut taken = RemovedRights::default();
     for _ in 0..ROUNDS_MAX {
         let rights = Rights::of(remote).await?;
         if !rights.names(key) {
@@ -191,8 +192,8 @@ pub(super) async fn take(remote: &Remote, key: &PublicKey) -> Result<Taken> {
         taken.roles.extend(rights.roles_of(key).cloned());
     }
     Err(Error::conflict(format!(
-        "key {key}: got new rights {ROUNDS_MAX} times while it lost the old ones; `althing audit` shows \
-         which key grants them; revoke that key first"
+        "key {key}: got new rights {ROUNDS_MAX} times while its rights were being revoked; \
+         `althing audit` shows which key grants them; revoke that key first"
     )))
 }
 

@@ -17,7 +17,7 @@ These roles are ready to use. The realm gets their grants when somebody first ha
   reader     sees everything, and in the log also the names and values of private folders
   writer     does the same, changes keys, and sends messages to actors
   operator   may do everything
-  submitter  asks for jobs
+  submitter  submits jobs
   worker     takes jobs
   locker     holds leases
 

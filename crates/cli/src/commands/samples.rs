@@ -59,7 +59,7 @@ pub(super) async fn add_rules(context: &Context, node: &Node) {
     once(context, "rules", add).await;
 }
 
-/// `add` gives whether it has added samples. The node serves without them, so a failure is only told.
+/// `add` gives whether it has added samples. The node serves without them, so a failure is only reported.
 async fn once(context: &Context, part: &str, add: impl AsyncFnOnce(&Remote) -> Result<bool>) {
     let key = format!("{MARKS}/{part}");
     let added = async {
@@ -71,7 +71,7 @@ async fn once(context: &Context, part: &str, add: impl AsyncFnOnce(&Remote) -> R
         Ok::<_, Error>(())
     };
     if let Err(error) = added.await {
-        context.out.note(&format!("the sample {part} are left out: {}", error.message));
+        context.out.note(&format!("the sample {part} were skipped: {}", error.message));
     }
 }
 

@@ -20,7 +20,7 @@ pub(crate) struct Args {
     /// Search only this folder, with all folders in it
     #[arg(long = "in", value_name = "FOLDER", default_value = "/")]
     folder: String,
-    /// Most entries to show, up to 100
+    /// The maximum number of entries to show, up to 100
     #[arg(long, default_value_t = 10)]
     limit: usize,
 }

@@ -6,18 +6,18 @@ use althing_node::{
     outputs::semantics::{MemberSemantics, SemanticsShown, SwitchChecked},
 };
 use althing_operations::{api::SEMANTICS_RAISE, sys::SwitchInput};
-use althing_protocol::SEMANTICS_FIRST;
+use althing_protocol::{Cause, SEMANTICS_FIRST};
 use serde::Serialize;
 
 /// Show the number of the realm's semantics, or raise it
 #[derive(Debug, clap::Args)]
 #[command(after_help = "\
 The semantics are the rules by which nodes run the log. A binary runs every number up to its own.
-First replace the binary on all machines, then raise the number. The switch needs the grant
+First replace the binary on all machines, then raise the number. The switch requires the grant
 sys/semantics. After the switch, older binaries cannot run the realm.
 
 Before the switch, the leader saves the snapshot before-semantics-NUMBER. The realm can go back to
-this snapshot. If several members vote, all but one must then join anew.
+this snapshot. If several members vote, all but one must then join again.
 
 Examples:
   althing semantics
@@ -29,7 +29,7 @@ pub(crate) struct Args {
     /// Only check the number and the members; change nothing
     #[arg(long, requires = "number")]
     dry_run: bool,
-    /// Go on without learners that do not answer or cannot run the number
+    /// Continue without learners that are not responding or cannot run the number
     #[arg(long, requires = "number")]
     anyway: bool,
 }
@@ -44,13 +44,11 @@ struct Switched {
     index: Option<u64>,
 }
 
-/// For a command that deploys many packages. If `package` needs a later number, tells so and gives None.
+/// For a command that deploys many packages. If `package` needs a later number, reports that and returns None.
 pub(super) fn unless_too_new<T>(package: &str, deployed: Result<T>) -> Result<Option<T>> {
     match deployed {
-        Err(error)
-            if error.kind == Kind::Conflict && error.message.contains("`althing semantics ") =>
-        {
-            eprintln!("{package} is left out: {}", printable(&error.message));
+        Err(error) if error.is(Cause::SemanticsTooOld) => {
+            eprintln!("{package} was skipped: {}", printable(&error.message));
             Ok(None)
         }
         deployed => deployed.map(Some),
@@ -73,8 +71,10 @@ async fn show(context: &Context) -> Outcome {
     let shown = context.remote().await?.answer(SEMANTICS_SHOW, &Nothing {}).await;
     let shown = shown.map_err(name_old_node)?;
     context.out.show(&shown, || {
-        let doubt =
-            shown.unsettled.iter().map(|why| format!("This may be old: {}", printable(why)));
+        let doubt = shown
+            .unsettled
+            .iter()
+            .map(|why| format!("This may be out of date: {}", printable(why)));
         [vec![advice(&shown)], doubt.collect(), vec![listed(&shown.members)]].concat().join("\n\n")
     })
 }
@@ -85,7 +85,7 @@ fn name_old_node(error: Error) -> Error {
         return error;
     }
     Error::conflict(format!(
-        "node: runs only semantics {SEMANTICS_FIRST}, and knows no switch; stop the node, and start it \
+        "node: runs only semantics {SEMANTICS_FIRST}, and cannot switch; stop the node, and start it \
          with this binary"
     ))
 }
@@ -93,7 +93,7 @@ fn name_old_node(error: Error) -> Error {
 fn advice(shown: &SemanticsShown) -> String {
     let SemanticsShown { semantics, newest, members, .. } = shown;
     let next = if semantics >= newest {
-        "This node knows no higher number.".to_owned()
+        "This node supports no newer semantics.".to_owned()
     } else if members.is_empty() {
         format!("This node can run semantics {newest}.")
     } else if members.iter().all(|member| member.can_run(*newest)) {
@@ -108,7 +108,7 @@ fn listed(members: &[MemberSemantics]) -> String {
     Columns::of(members.iter())
         .column("ID", |it| it.id)
         .column("ROLE", |it| if it.votes { "voter" } else { "learner" })
-        .column("RUNS", |it| it.runs.map_or("does not answer".into(), |n| format!("up to {n}")))
+        .column("RUNS", |it| it.runs.map_or("not responding".into(), |n| format!("up to {n}")))
         .column("VERSION", |it| or_blank(it.version.as_ref()))
         .or("")
 }

@@ -3,7 +3,7 @@
 use crate::{prelude::*, service::adopt::adopt};
 use std::path::PathBuf;
 
-/// Look after the machine's node, which the Debian package runs under systemd
+/// Manage the machine's node, which the Debian package runs under systemd
 #[derive(Debug, clap::Subcommand)]
 pub(crate) enum Command {
     /// Move a user's data directory to /var/lib/althing, and start the machine's node with it

@@ -6,7 +6,7 @@ use std::net::SocketAddr;
 /// What can be said of a node on the command line.
 #[derive(Debug, Clone, Default, clap::Args)]
 pub(crate) struct Settings {
-    /// Address for clients; port 0 takes a free port [default: 127.0.0.1:3000]
+    /// Address for clients; port 0 picks a free port [default: 127.0.0.1:3000]
     #[arg(long, value_name = "ADDRESS")]
     listen: Option<SocketAddr>,
     /// Address for other nodes, like 0.0.0.0:3001 [default: none until a machine is invited, or this one joins]

@@ -114,7 +114,7 @@ async fn get(remote: &Remote, named: &Named, writer: Option<String>) -> Outcome 
         let input = SidecarReadInput { entry, name: name.clone(), writer, offset, length: None };
         let piece = remote.send(VDFS_READ_SIDECAR, &input).await?;
         if *hash.get_or_insert_with(|| piece.hash.clone()) != piece.hash {
-            let text = format!("sidecar {name:?}: has changed meanwhile; read it again");
+            let text = format!("sidecar {name:?}: changed during the read; read it again");
             return Err(Error::conflict(text).into());
         }
         let bytes = decode_base64("data", &piece.data_base64)?;
@@ -130,7 +130,11 @@ async fn get(remote: &Remote, named: &Named, writer: Option<String>) -> Outcome 
 
 fn for_terminal(bytes: &[u8], is_whole: bool) -> Result<String> {
     let text = str::from_utf8(bytes).ok().filter(|_| is_whole).map(printable_lines);
-    text.ok_or_else(|| Error::invalid("sidecar: is no short text; send it to a file with > FILE"))
+    text.ok_or_else(|| {
+        Error::invalid(
+            "sidecar: is binary or too long for a terminal; send it to a file with > FILE",
+        )
+    })
 }
 
 async fn put(context: &Context, remote: &Remote, named: &Named, value: Source) -> Outcome {

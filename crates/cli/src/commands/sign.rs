@@ -20,7 +20,7 @@ use std::{
 #[command(after_help = "\
 The signature covers the program's name, the component and the version. If a program has publishers
 (see `althing rules`), it accepts only images that one of them signed. `deploy` and `upgrade` find
-the signature by themselves if it lies beside the component. So does `extension install`; an
+the signature by themselves if it is next to the component. So does `extension install`; an
 upgrade of an extension by another publisher waits for the owner.
 
 For a transform, the command prints the lines `verification:` for a policy, and writes a file only

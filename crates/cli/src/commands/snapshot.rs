@@ -15,14 +15,14 @@ use std::path::{Path, PathBuf};
 A snapshot holds all keys and values of the realm. It holds no log entries, callers, signing keys
 or images. Before you restore a snapshot, stop the node. The node then has the snapshot's state, and
 its log begins after the snapshot. The old state and log are moved aside. If several members voted,
-this machine becomes the only member, and the others must join anew.
+this machine becomes the only member, and the others must join again.
 
 On a new machine, restore into an empty data directory. The machine gets new keys, and you may do
 everything there. Other callers need new tokens and grants. Programs are disabled until you deploy
 and enable them, so keep their .wasm files with the snapshot.
 
-A snapshot holds the records of capsules, but not their chunks. For a new machine, also keep a copy
-of DATA/capsules and a file of `althing realm-keys export`.
+A snapshot holds the records of files, but not their chunks. For a new machine, also keep a copy
+of DATA/capsules and a file from `althing realm-keys export`.
 
 Examples:
   althing snapshot save before-upgrade
@@ -33,13 +33,13 @@ pub(crate) enum Command {
         /// Name of the snapshot [default: at-INDEX]
         name: Option<String>,
     },
-    /// Replace the state of a stopped node by a snapshot
+    /// Replace the state of a stopped node with a snapshot
     Restore(Restore),
 }
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct Restore {
-    /// The snapshot: its file, or the name that `snapshot save` got
+    /// The snapshot: its file, or the name given to `snapshot save`
     file: PathBuf,
     /// Only check the snapshot; change nothing
     #[arg(long)]
@@ -62,8 +62,8 @@ async fn save(context: &Context, name: Option<String>) -> Outcome {
     let status = remote.send(REALM_STATUS, &Nothing {}).await;
     if status.is_ok_and(|status| status.voters > 1) {
         context.out.note(
-            "several members vote, so after `snapshot restore` of this file the other machines must join \
-             anew; `althing backup` also keeps the log and the capsules",
+            "several members vote, so after `snapshot restore` of this file the other machines \
+             must join again; `althing backup` also keeps the log and the files",
         );
     }
     context.out.show(&saved, || {
@@ -74,8 +74,8 @@ async fn save(context: &Context, name: Option<String>) -> Outcome {
             ("state hash", saved.snapshot.state_hash.clone()),
         ]);
         format!(
-            "{saved}\n\nThe file holds no programs. Keep their .wasm files with it.\n\
-             The file holds no chunks of capsules. Keep a copy of DATA/capsules and a file of \
+            "{saved}\n\nThe snapshot holds no programs. Keep their .wasm files with it.\nIt does \
+             not hold the contents of your files. Keep a copy of DATA/capsules and a file from \
              `althing realm-keys export`."
         )
     })
@@ -87,7 +87,7 @@ async fn restore(context: &Context, mut args: Restore) -> Outcome {
     if !args.file.exists() && named.exists() {
         args.file = named;
     }
-    let question = format!("Replace the state in {} by {}?", data.display(), args.file.display());
+    let question = format!("Replace the state in {} with {}?", data.display(), args.file.display());
     confirm(args.yes || args.dry_run, &question)?;
     let restored = althing_node::restore(&data, &args.file, args.dry_run).await?;
     let document = json!({
@@ -96,30 +96,31 @@ async fn restore(context: &Context, mut args: Restore) -> Outcome {
         "previous": restored.previous, "dry_run": args.dry_run, "elsewhere": restored.is_elsewhere,
         "incomplete": restored.incomplete, "former": restored.former,
     });
-    context.out.show(&document, || {
-        let previous = match &restored.previous {
-            Some(previous) => format!("moved to {}", previous.display()),
-            None if args.dry_run => "untouched: this was a dry run".to_owned(),
-            None => "nothing was there".to_owned(),
-        };
-        let keys = match restored.is_elsewhere {
-            true => {
-                "this machine's own: it takes the place of another one. You may do everything here. Other \
-                 callers need new tokens and grants. Programs without their image are disabled: deploy and \
-                 enable them"
-            }
-            false => "callers, keys and images stay",
-        };
-        fields(&[
-            ("realm", restored.snapshot.realm.clone()),
-            ("entry", restored.snapshot.index.to_string()),
-            ("pairs", output::number(restored.snapshot.pairs)),
-            ("state hash", restored.snapshot.state_hash.clone()),
-            ("before", previous),
-            ("keys", keys.to_owned()),
-        ]) + about_members(&restored)
-            + &about_capsules(&restored, &data)
-    })
+    context.out.show(&document, || report(&restored, &data, args.dry_run))
+}
+
+fn report(restored: &Restored, data: &Path, is_dry_run: bool) -> String {
+    let previous = match &restored.previous {
+        Some(previous) => format!("moved to {}", previous.display()),
+        None if is_dry_run => "untouched: this was a dry run".to_owned(),
+        None => "nothing was there".to_owned(),
+    };
+    let keys = if restored.is_elsewhere {
+        "this machine's own, because the snapshot is from another machine. You may do everything here. Other \
+         callers need new tokens and grants. Programs without their image are disabled: deploy and \
+         enable them"
+    } else {
+        "callers, keys and images stay"
+    };
+    let summary = fields(&[
+        ("realm", restored.snapshot.realm.clone()),
+        ("entry", restored.snapshot.index.to_string()),
+        ("pairs", output::number(restored.snapshot.pairs)),
+        ("state hash", restored.snapshot.state_hash.clone()),
+        ("before", previous),
+        ("keys", keys.to_owned()),
+    ]);
+    summary + about_members(restored) + &about_capsules(restored, data)
 }
 
 fn about_members(restored: &Restored) -> &'static str {
@@ -132,12 +133,12 @@ fn about_members(restored: &Restored) -> &'static str {
 
 /// The paragraphs about capsules that cannot be read yet.
 fn about_capsules(restored: &Restored, data: &Path) -> String {
-    let capsules = counted(restored.incomplete.len() as u64, "capsule");
+    let capsules = counted(restored.incomplete.len() as u64, "file");
     let mut text =
         paragraph(&format!("This machine lacks chunks of {capsules}"), &restored.incomplete);
     if restored.is_elsewhere {
         text += &format!(
-            "\n\nIf the realm has capsules:\n  \
+            "\n\nIf the realm has files:\n  \
              1. Copy the content of the old machine's DATA/capsules into {}\n  \
              2. Start the node: {}\n  \
              3. althing grant local 'sys/put|delete' --prefix {RESERVED} --exclusive\n  \

@@ -23,7 +23,7 @@ fn shown(standing: &SpokeList) -> String {
         let none = match standing.is_hub {
             true => "no spoke is admitted yet",
             false => {
-                "no spokes; cluster.role = \"hub\" in the configuration lets this node take some"
+                "no spokes; cluster.role = \"hub\" in the configuration lets this node accept spokes"
             }
         };
         parts.push(table(&["SPOKE", "HEARD", "KEY"], standing.spokes.iter().map(row), none));
@@ -35,10 +35,10 @@ fn shown(standing: &SpokeList) -> String {
 fn of_hub(link: &Link) -> Vec<(&'static str, String)> {
     let state = match link.state {
         LinkState::Starting => "the hub has not answered yet",
-        LinkState::Delivering => "the hub gets the readings that it lacks",
+        LinkState::Delivering => "the hub is receiving the missing readings",
         LinkState::Delivered => "the hub has all readings",
-        LinkState::Away => "the hub is away",
-        LinkState::Refused => "the hub gets no readings",
+        LinkState::Away => "the hub is offline",
+        LinkState::Refused => "the hub is not receiving readings",
     };
     let mut pairs = vec![("name", link.name.clone()), ("hub", link.url.clone())];
     pairs.extend([("state", state.to_owned()), ("since", output::time(link.since_us))]);

@@ -12,7 +12,7 @@ use althing_node::{
     },
 };
 
-/// Say whether anything needs you, and how the realm and its node are
+/// Show any problems, and the state of the realm and its node
 #[derive(Debug, clap::Args)]
 #[command(after_help = "\
 `althing doctor` checks more, and also works while the node is stopped.
@@ -31,7 +31,7 @@ pub(crate) struct Args {
 }
 
 /// The answers of a node at one moment.
-struct Look {
+struct Report {
     status: Answer<Status>,
     /// A node of an older version does not know the operation.
     house: Option<Result<House>>,
@@ -45,34 +45,37 @@ pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
         return without::run(context, args.without).await;
     }
     let remote = context.remote().await?;
-    let Look { status, house: told } = look(&remote).await?;
-    let told = told.and_then(|told| told.inspect_err(|e| context.out.note(&e.message)).ok());
+    let Report { status, house: answer } = fetch(&remote).await?;
+    let overview =
+        answer.and_then(|answer| answer.inspect_err(|e| context.out.note(&e.message)).ok());
     let mail = super::mail::status_lines(&remote).await;
-    context.out.show(&status, || match &told {
-        Some(told) => format!("{}\n\n{}", house(told), shown(&status, told.reads.as_ref(), mail)),
+    context.out.show(&status, || match &overview {
+        Some(overview) => {
+            format!("{}\n\n{}", house(overview), shown(&status, overview.reads.as_ref(), mail))
+        }
         None => shown(&status, None, mail),
     })
 }
 
-async fn look(remote: &Remote) -> Result<Look> {
+async fn fetch(remote: &Remote) -> Result<Report> {
     let mut status = remote.answer(REALM_STATUS, &Nothing {}).await?;
     let house = remote.send_undecoded(HOUSE_SHOW, &Nothing {}).await.ok().map(|json| {
         status.json["house"] = json.clone();
         HOUSE_SHOW.decode(&json)
     });
-    Ok(Look { status, house })
+    Ok(Report { status, house })
 }
 
 /// Whether anything needs a person, and what to do about it.
 fn house(house: &House) -> String {
     let said = format!("{} {}", house.sentence, house.rest);
     let mut lines = vec![output::printable(said.trim()).into_owned()];
-    for need in &house.needs {
+    for problem in &house.needs {
         let command =
-            need.command.as_ref().map_or_else(String::new, |command| format!(" Try: {command}"));
-        let (title, reason) = (&need.title, &need.reason);
-        let told = format!("{title}. {reason} {}{command}", need.remedy);
-        lines.push(format!("- {}", output::printable(&told)));
+            problem.command.as_ref().map_or_else(String::new, |command| format!(" Try: {command}"));
+        let (title, reason) = (&problem.title, &problem.reason);
+        let text = format!("{title}. {reason} {}{command}", problem.remedy);
+        lines.push(format!("- {}", output::printable(&text)));
     }
     lines.join("\n")
 }
@@ -87,7 +90,7 @@ fn shown(status: &Status, reads: Option<&Reads>, mail: Vec<(&str, String)>) -> S
         ("founder", status.founder.clone()),
         ("member", member(status, reads)),
         ("applied", format!("entry {}", status.index)),
-        ("on disk", format!("state of entry {}, all of the log", status.durable_index)),
+        ("on disk", format!("state up to entry {}, and the whole log", status.durable_index)),
         ("log", format!("kept from entry {}", status.first_kept)),
         ("clock", clock(status)),
         ("entry chain", status.entry_chain.clone()),
@@ -101,11 +104,12 @@ fn shown(status: &Status, reads: Option<&Reads>, mail: Vec<(&str, String)>) -> S
         pairs.push(("semantics", status.semantics.to_string()));
     }
     if let Some(actors) = status.actors.as_ref().filter(|actors| actors.total > 0) {
-        let [total, waiting, letters, timers] =
-            [actors.total, actors.waiting, actors.letters, actors.timers].map(number);
-        let told =
-            format!("{total}; {waiting} messages wait, {letters} dead letters, {timers} timers");
-        pairs.push(("actors", told));
+        let total = number(actors.total);
+        let waiting = counted(actors.waiting, "message");
+        let letters = counted(actors.letters, "dead letter");
+        let timers = counted(actors.timers, "timer");
+        let text = format!("{total}; {waiting} waiting, {letters}, {timers}");
+        pairs.push(("actors", text));
     }
     pairs.extend(mail);
     pairs.extend(status.went_light.clone().map(|reason| ("LIGHT", reason)));
@@ -133,7 +137,7 @@ fn clock(status: &Status) -> String {
 fn member(status: &Status, reads: Option<&Reads>) -> String {
     if status.role == "observer" {
         return format!(
-            "none: it observes, has read up to entry {}, and voters vouch up to entry {}",
+            "none: it is an observer, has read up to entry {}, and voters vouch up to entry {}",
             reads.map_or(0, |reads| reads.read_to).max(status.index),
             reads.map_or(0, |reads| reads.vouched_to)
         );
@@ -159,17 +163,17 @@ mod tests {
 
     #[test]
     fn what_needs_a_person_comes_with_its_command() {
-        let need = json!({
+        let problem = json!({
             "title": "at\u{202e}tic is away", "reason": "It has not answered since 16:58 UTC.",
             "remedy": "Start the machine.", "command": "althing member remove 3", "id": "away-3",
         });
-        let told = json!({
-            "sentence": "One thing needs you.", "rest": "2 of 3 machines agree.", "needs": [need],
+        let overview = json!({
+            "sentence": "One thing needs you.", "rest": "2 of 3 machines agree.", "needs": [problem],
             "name": "home", "realm": "ab", "member": 1, "index": 9, "voters": 3, "answering": 2,
             "spare": 0, "machines": [], "field_of_a_newer_node": 1,
         });
         assert_eq!(
-            house(&serde_json::from_value(told).unwrap()),
+            house(&serde_json::from_value(overview).unwrap()),
             "One thing needs you. 2 of 3 machines agree.\n\
              - at\\u{202e}tic is away. It has not answered since 16:58 UTC. Start the machine. \
              Try: althing member remove 3"

@@ -14,10 +14,10 @@ use std::path::{Path, PathBuf};
 #[derive(Debug, clap::Args)]
 #[command(after_help = "\
 Runs the unit tests of the project's language, builds the package, and runs each scenario, a file
-tests/*.toml, against a node in a temporary directory. Of a step that goes wrong it shows what was
-expected, what came, and what the program logged. The exit code is 1 when a test fails. Scenarios of
-actors are tests/*.yaml: see althing actor test --help. An extension, a task and a driver have only
-unit tests.
+tests/*.toml, against a node in a temporary directory. For a step that fails, it shows what was
+expected, what happened, and what the program logged. The exit code is 1 when a test fails.
+Scenarios of actors are tests/*.yaml: see althing actor test --help. An extension, a task and a
+driver have only unit tests.
 
 A scenario:
   signers = [\"ada\"]                     # names of keys; {ada} in any text is the public key

@@ -20,10 +20,17 @@ use std::{
     time::Duration,
 };
 
+const QR_ADVICE: &str = "\
+Scan it with the phone's camera. The browser warns first, because the node made its certificate \
+itself; the page explains how to stop the warning.
+
+If the phone does not reach this address, write a better one into http.names of the node, start \
+the node again, and make a new token.";
+
 /// Let people, phones and programs in, each with a token
 #[derive(Debug, clap::Subcommand)]
 #[command(after_help = "\
-Every node of the realm takes the token. Each token has a key, and the grants of this key say what
+Every node of the realm accepts the token. Each token has a key, and the grants of this key say what
 the token may do.
 
 Examples:
@@ -38,11 +45,11 @@ pub(crate) enum Command {
     New(New),
     /// List the tokens
     List,
-    /// End a token at every node, and revoke its grants
+    /// Revoke a token and its grants on every node
     Revoke {
         /// Name of the token
         name: String,
-        /// Revoke the grants of its key too, if only this node takes the token; others always lose them
+        /// Revoke the grants of its key too, if only this node accepts the token; others always lose them
         #[arg(long)]
         grants: bool,
     },
@@ -55,19 +62,20 @@ pub(crate) struct New {
     /// A method that the token may use; may be repeated
     #[arg(long, value_name = "PROGRAM/METHOD")]
     grant: Vec<String>,
-    /// Only at this path and below it. Of a role, the token gets the grants that hold there
+    /// Only at this path and below it. With a role, the token gets the role's grants that apply there
     #[arg(long, value_name = "PATH")]
     prefix: Option<String>,
-    /// A role, with its grants. Ready to use: household, guest (with --prefix), reader, writer, operator, submitter, worker, locker
+    /// A role, with its grants. Ready to use: household, guest (with --prefix), reader, writer,
+    /// operator, submitter, worker, locker
     #[arg(long, value_name = "ROLE")]
     role: Option<String>,
-    /// End the token after this time: 90s, 12h, 30d
+    /// Let the token expire after this time: 90s, 12h, 30d
     #[arg(long, value_name = "DURATION", value_parser = values::duration)]
     ttl: Option<Duration>,
     /// Show a QR code that opens the page on a phone, signed in
     #[arg(long, conflicts_with = "out")]
     qr: bool,
-    /// Make credentials for S3; with --out, as a credentials file of AWS
+    /// Make credentials for S3; with --out, as an AWS credentials file
     #[arg(long, conflicts_with = "qr")]
     s3: bool,
     /// Write the token to this file, which only you can read, instead of printing it
@@ -135,14 +143,10 @@ async fn new(context: &Context, args: New) -> Outcome {
     let page = issued.page.as_ref().filter(|_| args.qr);
     let shown = page.map(|page| page::qr(page).map(|code| (page, code))).transpose()?;
     context.out.show(&output, || {
-        let mut lines = vec![told(&args, &issued.key, &token)];
+        let mut lines = vec![key_and_token(&args, &issued.key, &token)];
         lines.extend(issued.notes.iter().cloned());
         if let Some((page, code)) = &shown {
-            lines.push(format!(
-                "\n{code}\n{page}\n\nScan it with the phone's camera. The browser warns first, because the node \
-                 made its certificate itself; the page says how to end that.\n\nIf the phone does not reach this \
-                 address, write a better one into http.names of the node, start the node again, and make a new token."
-            ));
+            lines.push(format!("\n{code}\n{page}\n\n{QR_ADVICE}"));
         }
         lines.join("\n")
     })
@@ -159,8 +163,8 @@ pub(super) async fn invite_observer(remote: &Remote, ttl: Option<Duration>) -> O
     if issued.token.nodes().is_empty() {
         issue::end(remote, &issued.key).await?;
         return Err(Error::conflict(
-            "observer: no member listens for other machines, so nobody could read along; on a voter, run \
-             `althing config set http.listen 0.0.0.0:3000`, and start it again",
+            "observer: no member listens for other machines, so an observer could not connect; on \
+             a voter, run `althing config set http.listen 0.0.0.0:3000`, and start it again",
         )
         .into());
     }
@@ -169,8 +173,8 @@ pub(super) async fn invite_observer(remote: &Remote, ttl: Option<Duration>) -> O
         json!({ "token": *token, "role": "observer", "name": args.name, "key": issued.key });
     remote.out.show(&document, || {
         format!(
-            "althing observe {}\n\nWho has it can read the whole log, so keep it secret. To end it: althing token \
-             revoke {}",
+            "althing observe {}\n\nAnyone who has it can read the whole log, so keep it secret. \
+             To revoke it: althing token revoke {}",
             *token, args.name
         )
     })
@@ -184,9 +188,13 @@ async fn new_here(remote: &Remote, args: &New, why: &Error) -> Outcome {
         remote.send(TOKEN_REVOKE, &TokenInput { name: args.name.clone() }).await?;
         return Err(error.into());
     }
-    output["notes"] = json!([format!("only this node takes it: {}", why.message)]);
+    output["notes"] = json!([format!("only this node accepts it: {}", why.message)]);
     remote.out.show(&output, || {
-        format!("{}\nonly this node takes it: {}", told(args, &made.key, &made.token), why.message)
+        format!(
+            "{}\nonly this node accepts it: {}",
+            key_and_token(args, &made.key, &made.token),
+            why.message
+        )
     })
 }
 
@@ -204,7 +212,7 @@ fn put_aside(args: &New, token: &str, output: &mut Value) -> Result<()> {
     Ok(())
 }
 
-fn told(args: &New, key: &str, token: &str) -> String {
+fn key_and_token(args: &New, key: &str, token: &str) -> String {
     let token = match &args.out {
         Some(path) => format!("its token is in {}", path.display()),
         None => format!("token {token}"),
@@ -226,14 +234,14 @@ async fn list(context: &Context) -> Outcome {
             .column("NAME", |token| &token.name)
             .column("KEY", |token| &token.key)
             .column(
-                "TAKEN BY",
+                "ACCEPTED BY",
                 |token| if token.is_everywhere { "every node" } else { "this node" },
             )
             .column("MADE", |token| {
                 or_blank((token.created_us > 0).then(|| time(token.created_us)))
             })
-            .column("GRANTS END", |token| match token.ends_us {
-                None => "may do nothing".to_owned(),
+            .column("EXPIRES", |token| match token.ends_us {
+                None => "has no grants".to_owned(),
                 Some(0) => "never".to_owned(),
                 Some(ends) if token.has_ended => format!("ended {}", time(ends)),
                 Some(ends) => time(ends),

@@ -16,7 +16,7 @@ use tempfile::Builder;
 /// Bytes of one read of the input.
 const READ_BYTES: usize = 512 << 10;
 
-/// Change a file by programs in WebAssembly, on this machine
+/// Change a file with WebAssembly programs, on this machine
 #[derive(Debug, clap::Args)]
 #[command(after_help = "\
 The programs see only the bytes of the file: no other file, no network, no clock.
@@ -88,7 +88,7 @@ async fn print(mut output: Body) -> Result<()> {
         // A photo would garble the terminal. No text has a zero byte.
         if is_terminal && piece.contains(&0) {
             return Err(Error::invalid(
-                "--out: is missing, and the result is no text; name a file for it",
+                "--out: is missing, and the result is not text; name a file for it",
             ));
         }
         stdout.write_all(&piece).map_err(failed)?;
@@ -133,7 +133,7 @@ fn chain(args: &Args) -> Result<Chain> {
 fn read_image(dir: &Path, image: &str) -> Result<Vec<u8>> {
     let path = image.strip_prefix("file://").ok_or_else(|| {
         Error::invalid(format!(
-            "image {image:?}: wants a file of this machine, like file://resize.wasm"
+            "image {image:?}: must be a file on this machine, like file://resize.wasm"
         ))
     })?;
     values::file_head(&dir.join(path), limits::IMAGE_BYTES_MAX as usize)

@@ -25,7 +25,7 @@ pub(crate) enum Command {
     },
     /// List the trusted publishers
     List,
-    /// End the trust in a publisher; policies with its signature stop running
+    /// Stop trusting a publisher; policies with its signature stop running
     #[command(visible_alias = "rm")]
     Remove {
         /// The name or the key, as `althing trust list` shows them

@@ -1,8 +1,8 @@
 //! `althing up`.
 
 use super::{
-    deploy, init, installer::Installer, observe, packages, page, plugins, samples,
-    semantics::unless_too_new, settings::Settings,
+    deploy, init, installer, observe, packages, page, plugins, samples, semantics::unless_too_new,
+    settings::Settings,
 };
 use crate::{
     allocator, models_program,
@@ -15,12 +15,11 @@ use althing_node::{BoardKind, Config, Elsewhere, Node, Overrides};
 use std::{
     future,
     path::{Path, PathBuf},
-    sync::Arc,
     time::Duration,
 };
 use tokio::signal::unix::{Signal, SignalKind, signal};
 
-/// Run the node of this machine until it is told to stop; makes the realm the first time
+/// Run this machine's node until it is stopped; creates the realm the first time
 #[derive(Debug, clap::Args)]
 #[command(after_help = "\
 What is set here when the realm is made is kept in DATA/config/host.toml; later it holds for one
@@ -42,15 +41,15 @@ pub(crate) struct Args {
     /// them. Nothing is granted, and a program with the name of a sample stays as it is
     #[arg(long)]
     samples: bool,
-    /// Where another member is by now: its key or number, and an address. For a realm whose machines have
-    /// other addresses than before, so that none finds another; may be repeated
+    /// The new address of another member: its key or number, and an address. Use it when all machines have
+    /// changed their addresses and cannot find each other; may be repeated
     #[arg(long, value_name = "MEMBER@HOST:PORT", value_parser = elsewhere)]
     meet: Vec<Elsewhere>,
     /// Keep the node's address and the token of the caller `local` in this directory, readable for the
     /// group. Members of the group reach the node with --data DIR
     #[arg(long, value_name = "DIR")]
     share: Option<PathBuf>,
-    /// Name of the realm, when it is made now
+    /// Name of the realm, if this command creates it
     #[arg(long, default_value = "home")]
     name: String,
 }
@@ -78,9 +77,9 @@ pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
     let needs_program = config.settings.ai.run_models && config.settings.ai.program.is_empty();
     // A full disk or a damaged bundle must not keep the node from serving.
     if let Err(error) = plugins::renew_interpreter(&data).await {
-        context.out.note(&format!("the interpreter for Python stays as it is: {}", error.message));
+        context.out.note(&format!("could not update the Python interpreter: {}", error.message));
     }
-    let (node, installer) = start(context, &mut signals, config).await?;
+    let node = start(context, &mut signals, config).await?;
     let _share = match &args.share {
         Some(dir) => Some(Share::open(&data, dir).await?),
         None => None,
@@ -112,7 +111,7 @@ pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
         }
         future::pending().await
     };
-    serve(context, &node, &installer, signals, life).await
+    serve(context, &node, signals, life).await
 }
 
 /// What tells a node to stop.
@@ -125,7 +124,7 @@ impl Signals {
     /// Before anything is started: a signal that comes early is not lost.
     pub(super) fn new() -> Result<Self> {
         let listen = |kind| {
-            signal(kind).map_err(|e| Error::unavailable(format!("signals of this process: {e}")))
+            signal(kind).map_err(|e| Error::unavailable(format!("cannot listen for signals: {e}")))
         };
         let interrupt = listen(SignalKind::interrupt())?;
         Ok(Self { interrupt, terminate: listen(SignalKind::terminate())? })
@@ -145,13 +144,13 @@ pub(super) async fn start(
     context: &Context,
     signals: &mut Signals,
     config: Config,
-) -> Result<(Node, Arc<Installer>)> {
+) -> Result<Node> {
     supervision::starting();
-    let installer = Arc::new(Installer::default());
+    let catalog = installer::catalog()?;
     tokio::select! {
-        node = Node::start_with(config, installer.operations()) => Ok((node?, installer)),
+        node = Node::start_with_catalog(config, catalog) => node,
         () = signals.any() => {
-            let said = context.out.say("stopping before it has started");
+            let said = context.out.say("stopping before the node has started");
             // Its threads can be waited for no sooner than they are done. They may end anywhere: what is
             // on disk is whole at each moment.
             std::process::exit(if said.is_ok() { 0 } else { 1 })
@@ -163,7 +162,6 @@ pub(super) async fn start(
 pub(super) async fn serve(
     context: &Context,
     node: &Node,
-    installer: &Installer,
     mut signals: Signals,
     life: impl Future<Output = Outcome>,
 ) -> Outcome {
@@ -172,7 +170,7 @@ pub(super) async fn serve(
         () = signals.any() => context.out.say("stopping"),
         ended = end(context, node) => ended,
         never = supervision::supervise(node) => match never {},
-        never = installer.run(context, node) => match never {},
+        never = installer::run(context, node) => match never {},
         never = allocator::give_back() => match never {},
     };
     supervision::stopping();
@@ -187,7 +185,7 @@ pub(super) fn overrides(context: &Context) -> Overrides {
 }
 
 fn elsewhere(text: &str) -> Result<Elsewhere, String> {
-    let (member, address) = text.split_once('@').ok_or("wants MEMBER@HOST:PORT")?;
+    let (member, address) = text.split_once('@').ok_or("expected MEMBER@HOST:PORT")?;
     Ok(Elsewhere { member: member.to_owned(), address: address.to_owned() })
 }
 
@@ -264,7 +262,7 @@ async fn welcome(context: &Context, data: &Path, node: &Node, packages: Option<&
 async fn tell_refusal(context: &Context, node: &Node) -> Outcome {
     let Some(why) = node.refusal().await else { return Ok(()) };
     context.out.say(format!(
-        "\nTHIS MACHINE IS NO MEMBER OF THE REALM ANY MORE. KEEP ITS DISK: it may have the only copy of \
+        "\nTHIS MACHINE IS NO LONGER A MEMBER OF THE REALM. KEEP ITS DISK: it may have the only copy of \
          some files. Another machine says: {why}"
     ))
 }
@@ -278,7 +276,7 @@ fn tell_clock(context: &Context, node: &Node) -> Outcome {
     let ahead = output::duration(ahead.as_secs());
     context.out.say(format!(
         "\nThe log's clock is {ahead} ahead of this machine's clock. Timers, grants and invitations follow \
-         the log's clock. If the machine's clock is wrong, set it right."
+         the log's clock. If the machine's clock is wrong, correct it."
     ))
 }
 
@@ -290,8 +288,8 @@ fn tell_grants(context: &Context, node: &Node) -> Outcome {
     }
     let commands = missing.join("\n  ");
     context.out.say(format!(
-        "\nThis realm lacks grants that capsules, readings or commands need. Run this once, on the machine \
-         that made the realm:\n  {commands}"
+        "\nThis realm lacks grants that files, readings or commands require. Run this once, on the machine \
+         that created the realm:\n  {commands}"
     ))
 }
 

@@ -52,16 +52,16 @@ pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
     worker.describe().iter().for_each(|line| context.out.note(line));
     let (standing, stop) = (worker.standing(), CancellationToken::new());
     let work = spawn(worker.run(watch::channel(machine_labels()).1, stop.clone()));
-    let told = tokio::select! {
-        told = tell(context, &name, &key, standing) => told,
+    let outcome = tokio::select! {
+        outcome = report_states(context, &name, &key, standing) => outcome,
         () = signals.any() => context.out.say("stopping"),
     };
     stop.cancel();
     work.await.map_err(|error| Error::internal(format!("worker {name}: {error}")))?;
-    told
+    outcome
 }
 
-async fn tell(
+async fn report_states(
     context: &Context,
     name: &str,
     key: &PublicKey,
@@ -118,5 +118,5 @@ fn usual_dir(key: &PublicKey, name: &str) -> Result<PathBuf> {
 fn seconds(text: &str) -> Result<u64, String> {
     let time = values::duration(text)?;
     let is_whole = time == Duration::from_secs(time.as_secs());
-    is_whole.then_some(time.as_secs()).ok_or_else(|| "wants whole seconds, like 30s".into())
+    is_whole.then_some(time.as_secs()).ok_or_else(|| "expected whole seconds, like 30s".into())
 }

@@ -54,9 +54,11 @@ fn check(file: &Path, image: &[u8]) -> Result<()> {
             "is a core module without `plugin_init`; export that, or use althing-sdk".to_owned()
         }
         None if althing_sandbox::report(image).kind.is_some() => {
-            "is a program, and no extension; use `althing deploy`".to_owned()
+            "is a program, not an extension; use `althing deploy`".to_owned()
         }
-        None => "is no extension, or is damaged; `althing inspect` shows its contents".to_owned(),
+        None => {
+            "is not an extension, or is damaged; `althing inspect` shows its contents".to_owned()
+        }
     };
     Err(Error::invalid(format!("{}: {fault}", file.display())))
 }

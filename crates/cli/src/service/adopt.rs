@@ -52,7 +52,7 @@ pub(crate) async fn adopt(context: &Context, source: Option<PathBuf>) -> Outcome
     }
     let document = json!({ "data": machine::data(), "left": left, "user": user, "runs": runs });
     context.out.show(&document, || match runs {
-        true => "The machine's node runs. `sudo althing up` shows its page.".into(),
+        true => "The machine's node is running. `sudo althing up` shows its page.".into(),
         false => "This machine has no systemd. `sudo althing up` runs the node.".into(),
     })
 }
@@ -110,7 +110,7 @@ fn hold(dir: &Path) -> Result<Option<File>> {
         Err(TryLockError::WouldBlock) => {
             let at = or_blank(Endpoint::discover(dir).ok().map(|node| format!(" at {}", node.url)));
             let remedy = "stop it, then repeat this command";
-            Err(Error::conflict(format!("node of {}: runs{at}; {remedy}", dir.display())))
+            Err(Error::conflict(format!("node of {}: is running{at}; {remedy}", dir.display())))
         }
     }
 }
@@ -120,7 +120,10 @@ fn copy(source: &Path, target: &Path) -> Result<PathBuf> {
     let (coming, left) =
         (target.with_added_extension("coming"), source.with_added_extension("moved"));
     if left.exists() {
-        let text = format!("{}: is in the way of the old files; move it away", left.display());
+        let text = format!(
+            "{}: is in the way of renaming the old directory; move it away",
+            left.display()
+        );
         return Err(Error::conflict(text));
     }
     // An interrupted command may have left a part of a copy.
@@ -132,7 +135,7 @@ fn copy(source: &Path, target: &Path) -> Result<PathBuf> {
     if let Err(error) = copied {
         discard();
         let text = format!("{}; {} stays as it is", error.message, source.display());
-        return Err(Error::new(error.kind, text));
+        return Err(error.reworded(text));
     }
     sync_parent(source)?;
     if let Err(error) = fs::rename(&coming, target) {

@@ -69,10 +69,10 @@ pub(crate) fn conclude(dir: &Path, outcome: Outcome) -> Outcome {
         return outcome.and(handed.map_err(Stop::from));
     }
     match outcome {
-        Err(Stop::Failed(error)) if is_closed(dir) && error.message.contains(Endpoint::MACHINE_DATA) => {
+        Err(Stop::Failed(error)) if is_closed(dir) && error.mentions(Endpoint::MACHINE_DATA) => {
             Err(Error::denied(format!(
-                "{}: belongs to the machine's node, and this command works on its files; run the command \
-                 with sudo",
+                "{}: belongs to the machine's node, and this command works on its files; run the \
+                 command with sudo",
                 dir.display()
             ))
             .into())

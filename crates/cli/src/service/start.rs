@@ -22,9 +22,9 @@ pub(crate) async fn up(context: &Context, for_one_run: bool) -> Outcome {
     let runs = Endpoint::discover(machine::data()).is_ok();
     if for_one_run && (runs || !machine::is_root()) {
         return Err(Error::conflict(
-            "the machine's node: takes flags only from root, and only while it is stopped; for a node of \
-             your own, add --data DIR; to change settings, run `sudo althing config set KEY VALUE` and \
-             `sudo systemctl restart althing`",
+            "the machine's node: accepts flags only from root, and only while it is stopped; for \
+             a node of your own, add --data DIR; to change settings, run `sudo althing config set \
+             KEY VALUE` and `sudo systemctl restart althing`",
         )
         .into());
     }
@@ -84,8 +84,9 @@ fn show(context: &Context) -> Outcome {
     context.out.item(&document, || {
         let pairs = [("address", url.clone()), ("data", machine::data().display().to_string())];
         format!(
-            "The machine's node runs, and goes on after this command.\n{}\n\n\
-             Open the page of this house. The address signs you in, so keep it to yourself:\n  {page}",
+            "The machine's node is running, and keeps running after this command exits.\n{}\n\n\
+             Open the page of this house. The address signs you in, so keep it to yourself:\n  \
+             {page}",
             fields(&pairs)
         )
     })

@@ -24,41 +24,41 @@ pub(crate) fn prints_to_journal() -> bool {
 
 /// Tells systemd that the node opens its data. The watchdog begins only after [`supervise`].
 pub(crate) fn starting() {
-    tell(&[NotifyState::Status("opening the realm; a long log takes a while")]);
+    notify_systemd(&[NotifyState::Status("opening the realm; a long log takes a while")]);
 }
 
 /// Tells systemd that the node finishes its work.
 pub(crate) fn stopping() {
-    tell(&[NotifyState::Stopping, NotifyState::Status("stopping")]);
+    notify_systemd(&[NotifyState::Stopping, NotifyState::Status("stopping")]);
 }
 
 /// Tells systemd that the node is ready. Then feeds the watchdog after each check that the node passes.
 pub(crate) async fn supervise(node: &Node) -> Infallible {
-    tell(&[NotifyState::Ready, NotifyState::Status(SERVING)]);
+    notify_systemd(&[NotifyState::Ready, NotifyState::Status(SERVING)]);
     let Some(period) = sd_notify::watchdog_enabled() else { return future::pending().await };
     let pause = period / CHECKS_PER_PERIOD;
     let mut backlog = None;
     loop {
         sleep(pause).await;
         match check(node, &mut backlog, pause).await {
-            Ok(status) => tell(&[NotifyState::Watchdog, NotifyState::Status(&status)]),
+            Ok(status) => notify_systemd(&[NotifyState::Watchdog, NotifyState::Status(&status)]),
             Err(fault) => {
                 tracing::warn!(
                     fault,
-                    "the node fails its check; if that lasts, systemd restarts it"
+                    "the node failed its health check; if it keeps failing, systemd will restart it"
                 );
-                tell(&[NotifyState::Status(&format!("not well: {fault}"))]);
+                notify_systemd(&[NotifyState::Status(&format!("unhealthy: {fault}"))]);
             }
         }
     }
 }
 
-/// Gives the node's status in words, or a fault that a restart may mend. `backlog` is the backlog at the last check.
+/// Gives the node's status in words, or a fault that a restart may fix. `backlog` is the backlog at the last check.
 async fn check(node: &Node, backlog: &mut Option<u64>, wait: Duration) -> Result<String, String> {
     match timeout(wait, knock(node.address())).await {
         Ok(Ok(())) => {}
         Ok(Err(error)) => return Err(format!("the port for clients is closed: {error}")),
-        Err(_) => return Err("the port for clients does not answer".into()),
+        Err(_) => return Err("the port for clients is not responding".into()),
     }
     let realm = Arc::clone(node.realm());
     let read = spawn_blocking(move || -> althing_protocol::Result<_> {
@@ -71,11 +71,11 @@ async fn check(node: &Node, backlog: &mut Option<u64>, wait: Duration) -> Result
     });
     let (status, now) = match timeout(wait, read).await {
         Ok(Ok(read)) => read.map_err(|error| format!("the state is unreadable: {error}"))?,
-        _ => return Err("the state does not answer".into()),
+        _ => return Err("reading the state timed out".into()),
     };
     match (std::mem::replace(backlog, now), now) {
         (Some(before), Some(now)) if before == now => {
-            Err(format!("the entries after {now} wait, and none is applied"))
+            Err(format!("the entries after {now} are waiting, and none is being applied"))
         }
         _ => Ok(status.replace('\n', " ")),
     }
@@ -91,7 +91,7 @@ async fn knock(address: SocketAddr) -> io::Result<()> {
     Ok(())
 }
 
-fn tell(states: &[NotifyState<'_>]) {
+fn notify_systemd(states: &[NotifyState<'_>]) {
     if let Err(error) = sd_notify::notify(states) {
         tracing::warn!(%error, "cannot reach systemd at NOTIFY_SOCKET");
     }

@@ -88,12 +88,12 @@ fn a_flipped_bit_costs_one_capsule_and_the_next_backup_heals_it() {
     let new = User::new();
     assert!(restore(&house, &new, &[]).err.contains("`althing restore --partial`"));
     let partial = restore(&house, &new, &["--partial"]);
-    assert!(partial.code == 0 && partial.err.contains("capsule /photo: is lost"), "{partial:?}");
+    assert!(partial.code == 0 && partial.err.contains("file /photo: is lost"), "{partial:?}");
     assert!(!partial.err.contains("/letter"), "{partial:?}");
     let _node = new.up();
     assert_eq!(new.says(&["capsule", "get", "/letter"]), "whole");
 
-    house.ends("backup usb/ --check", 2, "is altered");
+    house.ends("backup usb/ --check", 2, "has been altered");
     house.ends("backup usb/ --list", 0, "is damaged");
     has_findings(&house, &["backup-incomplete"]);
     house.says("backup usb/");
@@ -134,11 +134,15 @@ fn single_files_come_back_from_their_own_packs_alone() {
     house.ends(&restore("/docs --to out"), 0, "restored 2 files");
     for other in ["/docs/tax.pd", "/docs/tax.pdF", "/docs/tax.pdf and more"] {
         house.user.write("out/docs/tax.pdf", other);
-        house.ends(&restore("/docs/tax.pdf --to out/docs"), 2, "exists, and stays");
+        house.ends(
+            &restore("/docs/tax.pdf --to out/docs"),
+            2,
+            "already exists, and was not overwritten",
+        );
         assert_eq!(house.read("out/docs/tax.pdf"), other.as_bytes());
     }
-    house.ends(&restore("/docs/tax.pdf --to out --id 1"), 3, "has no capsule");
-    house.ends(&restore("/ --to all"), 2, "capsule /films/film");
+    house.ends(&restore("/docs/tax.pdf --to out --id 1"), 3, "has no files");
+    house.ends(&restore("/ --to all"), 2, "file /films/film");
     assert_eq!(house.read("all/docs2/other"), b"/docs2/other");
     assert_eq!(fs::read_dir(house.user.path("all/films")).unwrap().count(), 0);
 }
@@ -176,7 +180,7 @@ fn only_a_good_backup_calls_the_heartbeat() {
     let flags = ["--set", &to, "--set", "backup.heartbeat=alive"];
     let house = House::of(user, &flags);
     has_findings(&house, &["backup-clear", "backup-schedule"]);
-    house.ends("doctor", 1, "backup.heartbeat has failed");
+    house.ends("doctor", 1, "backup.heartbeat failed");
 
     assert_eq!(house.user.run_with(&["credentials", "store", "alive"], address.as_bytes()).code, 0);
     let id = house.json("backup usb/")["backup"]["id"].to_string();
@@ -216,10 +220,10 @@ fn the_data_directory_is_no_place_for_backups() {
     std::os::unix::fs::symlink(house.user.path("data"), house.user.path("link")).unwrap();
     let set = |to: &str| format!("config set backup.to {}", house.user.path(to).display());
     for to in ["data", "data/pages/backups", "link/backups"] {
-        house.ends(&set(to), 2, "lies in the data directory");
+        house.ends(&set(to), 2, "is inside the data directory");
     }
     house.says(&set("data/../data-backups"));
-    house.ends("backup link/backups/", 0, "lies in the data directory");
+    house.ends("backup link/backups/", 0, "is inside the data directory");
 }
 
 #[test]

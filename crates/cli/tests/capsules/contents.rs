@@ -75,7 +75,7 @@ fn a_mount_point_with_stray_files_deletes_nothing_at_any_depth() {
         fs::rename(&place, &disk).unwrap();
         house.user.write("in/usb/.DS_Store", "stray");
         for command in [&delete, INGEST] {
-            house.ends(command, 5, &format!("{mounted}: is another folder"));
+            house.ends(command, 5, &format!("{mounted}: is not the same folder"));
         }
         fs::remove_dir_all(&place).unwrap();
         fs::rename(disk, place).unwrap();

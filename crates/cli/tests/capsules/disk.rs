@@ -14,7 +14,7 @@ fn a_bare_mount_point_takes_no_chunks_until_a_person_accepts_it() {
     house.put("/photo", "bytes");
     let user = house.stop();
     fs::rename(&disk, &away).unwrap();
-    assert!(user.fails(&["doctor", "--accept-disk"]).2.contains("link to no folder"));
+    assert!(user.fails(&["doctor", "--accept-disk"]).2.contains("link to a missing folder"));
     fs::create_dir(&disk).unwrap();
     assert!(user.run(&["doctor"]).out.contains("capsules-disk"));
 
@@ -42,6 +42,6 @@ fn a_known_size_beyond_the_free_space_is_refused_before_the_first_chunk() {
     fs::File::create(house.user.path("large.img")).unwrap().set_len(1_000 << 30).unwrap();
     let large = house.user.path("large.img").display().to_string();
     let (_, kind, said) = house.user.fails(&["capsule", "put", &large, "/"]);
-    assert!(kind == "exhausted" && said.contains("of 1024000 MiB, and has room for"), "{said}");
+    assert!(kind == "exhausted" && said.contains("1024000 MiB of files, with room for"), "{said}");
     assert!(!house.user.path("data/capsules/chunks").exists());
 }

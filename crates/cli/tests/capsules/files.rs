@@ -15,8 +15,8 @@ fn a_file_comes_back_whole_and_in_ranges() {
     assert!(house.read("b.bin") == bytes);
     assert_eq!(house.bytes("capsule get /in/a.bin --range 5-9"), bytes[5..10]);
     assert_eq!(house.bytes("capsule get /in/a.bin --range -3"), bytes[bytes.len() - 3..]);
-    house.ends("capsule get /in/a.bin --range 9-5", 2, "wants bytes like");
-    house.ends("capsule get /in/a.bin --range 9999999-", 2, "behind the end");
+    house.ends("capsule get /in/a.bin --range 9-5", 2, "expected a range like");
+    house.ends("capsule get /in/a.bin --range 9999999-", 2, "past the end");
     house.ends("capsule get /in/none", 3, "does not exist");
     house.ends("capsule put a.bin b.bin /in", 2, "end the path with a slash");
     house.ends("capsule put a.bin ./a.bin /in/", 2, "two files");
@@ -105,8 +105,8 @@ fn an_announced_size_beyond_the_limit_is_refused_before_the_first_byte() {
     let folder = house.user.path("disks");
     fs::create_dir(&folder).unwrap();
     fs::File::create(folder.join("large.img")).unwrap().set_len(1_100 << 30).unwrap();
-    house.ends("capsule put disks/large.img /images/", 2, "more than 1 TiB");
-    house.ends("ingest disks --contents", 1, "more than 1 TiB");
+    house.ends("capsule put disks/large.img /images/", 2, "larger than 1 TiB");
+    house.ends("ingest disks --contents", 1, "larger than 1 TiB");
     assert!(!house.user.path("data/capsules/chunks").exists());
 }
 
@@ -148,7 +148,7 @@ fn a_folder_reports_the_paths_that_no_file_in_it_can_have() {
     fs::create_dir(house.user.path("out")).unwrap();
     symlink("../outside", house.user.path("out/link")).unwrap();
     symlink("../outside/c", house.user.path("out/last")).unwrap();
-    house.ends("capsule get /f out", 5, "3 of 5 capsules");
+    house.ends("capsule get /f out", 5, "3 of 5 files");
     assert_eq!(house.read("out/a/b"), b"/f/a/b");
     assert_eq!(house.read("outside/c"), b"mine");
     for path in paths {
@@ -195,7 +195,7 @@ fn kv_and_ingest_spare_capsules_and_realm_keys() {
     house.ends("kv list /files", 0, "(capsule, 3 B)");
     let mut watch = house.user.start_for_people(&["kv", "watch", &paths[0], "--from", "1"]);
     assert!(watch.text().contains("(capsule, 3 B)"));
-    house.ends(&format!("kv get {tree}/a"), 2, "althing capsule get");
+    house.ends(&format!("kv get {tree}/a"), 2, "althing file get");
     house.says("kv del --prefix / --yes");
     assert!(house.paths("/").is_empty());
     house.ends("kv list /", 0, "/.althing/nodes/keys");
@@ -211,7 +211,7 @@ fn a_forgotten_raw_and_a_misspelt_prefix_are_pointed_out() {
     for (line, note) in [
         ("capsule put a.txt /notes/a.txt", None),
         ("capsule get /notes copy", None),
-        ("policy set /nots p.yaml", Some("no capsule lies below /nots/")),
+        ("policy set /nots p.yaml", Some("there are no files below /nots/")),
         ("policy set /notes p.yaml", None),
         ("capsule get /notes copy", Some("--raw")),
         ("capsule get /notes copy --raw", None),

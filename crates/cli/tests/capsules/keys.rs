@@ -8,7 +8,7 @@ use std::{fs, os::unix::fs::MetadataExt as _};
 fn an_export_opens_the_capsules_on_another_machine() {
     let mut old = House::new();
     old.put("/letter", "abc");
-    old.ends("keys rotate", 0, "a new export is due");
+    old.ends("keys rotate", 0, "make a new one: althing realm-keys export");
     old.says("keys export keys");
     assert_eq!(fs::metadata(old.user.path("keys")).unwrap().mode() & 0o777, 0o600);
     old.ends("keys export keys", 5, "never overwritten");
@@ -18,7 +18,7 @@ fn an_export_opens_the_capsules_on_another_machine() {
 
     let user = User::new();
     let told = user.says(&["snapshot", "restore", "--yes", saved["path"].as_str().unwrap()]);
-    assert!(told.contains("lacks chunks of 1 capsule:\n  /letter"), "{told}");
+    assert!(told.contains("lacks chunks of 1 file:\n  /letter"), "{told}");
     fs::rename(old.user.path("data/capsules"), user.path("data/capsules")).unwrap();
     fs::write(user.path("FILE"), from_windows(&export)).unwrap();
     let new = House::of(user, &[]);

@@ -135,7 +135,7 @@ fn a_signature_counts_while_its_publisher_is_trusted() {
     let signed = unsigned + &house.says("sign rules/loud.wasm --key ann");
     house.says("trust add bob");
     house.user.write("p.yaml", &signed.replace(ann.trim(), bob.trim()));
-    house.ends("policy set /t p.yaml", 4, "is no signature");
+    house.ends("policy set /t p.yaml", 4, "is not a valid signature");
     house.user.write("p.yaml", &signed);
     house.ends("policy set /t p.yaml", 4, "does not trust");
     house.says(&format!("trust add {} --name Ann", ann.trim()));

@@ -21,11 +21,15 @@ fn a_grant_that_opens_something_else_gets_a_note() {
     house.ends("grant phone sys/get --prefix texts", 0, "does not cover /texts");
     house.ends("grant phone sys/put|del", 0, "did you mean sys/delete?");
     house.ends("grant phone sys/Put --prefix /y --exclusive", 2, "would protect nothing");
-    house.ends("kv list /notes/*", 0, "no wildcard");
-    house.ends("capsule list /notes/*", 0, "no wildcard");
+    house.ends("kv list /notes/*", 0, "not a wildcard");
+    house.ends("capsule list /notes/*", 0, "not a wildcard");
     house.ends("grant phone node/event_publish", 0, "did you mean node/events_publish?");
     house.says("token new phone --out phone.token");
-    house.ends("grant key:phone sys/list", 0, "for the token phone, write key:");
+    house.ends(
+        "grant key:phone sys/list",
+        0,
+        "not for the token of the same name; for that one, use key:",
+    );
 }
 
 #[test]
@@ -54,7 +58,7 @@ fn a_folder_that_may_not_be_listed_names_the_missing_grant() {
 #[test]
 fn an_empty_list_names_the_place_that_it_searched() {
     let house = House::new();
-    house.ends("capsule ls /bakup", 0, "no capsules in /bakup");
+    house.ends("capsule ls /bakup", 0, "no files in /bakup");
     house.ends("leases list", 0, "no leases begin with \"list\"");
 }
 
@@ -107,5 +111,5 @@ fn a_guest_is_asked_for_the_node_and_then_for_the_folder() {
     let list = ["--token-file", token.to_str().unwrap(), "capsule", "list"];
     assert!(guest.fails(&list).2.contains("names no address"));
     let ran = guest.run(&[&list[..], &["--url", &house.url]].concat());
-    assert!(ran.code == 4 && ran.err.contains("capsule list /FOLDER"), "{ran:?}");
+    assert!(ran.code == 4 && ran.err.contains("file list /FOLDER"), "{ran:?}");
 }

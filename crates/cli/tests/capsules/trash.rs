@@ -21,12 +21,12 @@ fn a_folder_of_many_transactions_comes_back_at_the_first_semantics_too() {
     let house = House::of(user, &[]);
     house.says("capsule put f /");
     house.put("/f-beside", "stays deleted");
-    house.ends("capsule rm /f-beside", 0, "althing capsule undelete /f-beside");
+    house.ends("capsule rm /f-beside", 0, "althing file undelete /f-beside");
     for signer in ["", " --key founder"] {
         house.says("kv del /f/ --prefix --yes");
         assert_eq!(freed_chunks(&house), 0);
         house.ends("capsule status", 0, "151 versions");
-        house.ends(&format!("capsule undelete /f{signer}"), 0, "brought back 150 capsules");
+        house.ends(&format!("capsule undelete /f{signer}"), 0, "brought back 150 files");
         assert_eq!(trashed(&house, ""), ["/f-beside"]);
         assert_eq!(house.says("capsule get /f/149"), "149");
     }
@@ -43,7 +43,7 @@ fn an_overwrite_is_undone_only_on_request_and_that_can_be_undone() {
         house.says(&format!("capsule undelete /a --replace{flags}"));
         assert_eq!(house.says("capsule get /a"), text);
     }
-    house.ends("capsule undelete /a --replace --since 1h", 3, "no such version");
+    house.ends("capsule undelete /a --replace --since 1h", 3, "nothing here to bring back");
     assert_eq!(house.json("capsule versions /a")["versions"].as_array().unwrap().len(), 2);
 }
 
@@ -62,7 +62,7 @@ fn entry_and_sidecars_come_back_with_their_file() {
     ] {
         house.says(line);
         assert_eq!(freed_chunks(&house), 0, "{line}");
-        house.ends("capsule undelete /r --replace", 0, "1 capsule");
+        house.ends("capsule undelete /r --replace", 0, "1 file");
         assert_eq!(house.says("sidecar get /r/a note"), "paid", "{line}");
         assert_eq!(house.json("entry show /r/a")["id"], id, "{line}");
     }
@@ -89,7 +89,7 @@ fn grants_and_transforms_of_the_old_path_hold_and_only_an_owner_destroys() {
     assert!(!house.bytes(&format!("kv get {key}")).windows(5).any(|bytes| bytes == b"diary"));
     house.ends(&format!("capsule get {key} --token-file bob"), 3, "plain bytes");
     house.ends(&format!("kv del {key} --token-file bob"), 4, "reserves");
-    house.ends("capsule undelete / --token-file bob", 0, "1 capsule");
+    house.ends("capsule undelete / --token-file bob", 0, "1 file");
     assert_eq!(house.says("capsule get /open/a --token-file bob"), "TEXT");
     house.ends("capsule empty-trash", 2, "--yes");
     house.ends("capsule rm /private/diary --for-good", 0, "destroyed 1 version");
@@ -106,7 +106,7 @@ fn a_policy_sets_the_time_of_later_deletions_in_a_field_that_older_nodes_ignore(
         house.says(&format!("capsule rm /p/{time}"))
     };
     delete_under("1d");
-    assert!(delete_under("off").contains("switches the trash off"));
+    assert!(delete_under("off").contains("turns the trash off"));
     assert_eq!(freed_chunks(&house), 1);
     delete_under("1s");
     until("the end of its time", || (freed_chunks(&house) == 1).then_some(()));
@@ -127,7 +127,7 @@ fn a_snapshot_keeps_the_files_of_its_moment_without_the_trash() {
     house.says("policy set /p p.yaml");
     let paths = ["/p/deleted", "/p/moved", "/p/replaced"];
     paths.iter().for_each(|path| house.put(path, path));
-    house.ends("capsule snapshot take /typo monday", 3, "has no capsules");
+    house.ends("capsule snapshot take /typo monday", 3, "has no files");
     house.says("capsule snapshot take /p monday");
     house.ends("capsule snapshot take /p/ monday", 5, "exists");
     house.says("capsule rm /p/deleted");

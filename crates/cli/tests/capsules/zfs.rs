@@ -95,8 +95,8 @@ fn files_of_datasets_and_snapshots_lie_in_the_one_tree() {
     house.ends(&remove(revision - 1), 5, "expected revision");
     house.says(&remove(revision));
 
-    house.ends("zfs remove p@one/e", 2, "lies in a snapshot");
-    house.ends("capsule cp /a/1 /zfs/p@one/new", 2, "lies in a snapshot");
+    house.ends("zfs remove p@one/e", 2, "in a snapshot, which never changes");
+    house.ends("capsule cp /a/1 /zfs/p@one/new", 2, "in a snapshot, which never changes");
     house.ends("capsule cp /a/1 /zfs/loose", 2, "holds only folders");
     house.ends("entry show /zfs/p/e", 2, "have no entries");
     house.says("zfs rollback p@one --yes");
@@ -112,7 +112,7 @@ fn no_path_gets_around_grants_and_policies() {
     for path in ["/p/loud/a", "/p/private/a", "/p/open"] {
         house.put(path, "abc");
     }
-    house.ends("zfs adopt /p", 5, "has another policy");
+    house.ends("zfs adopt /p", 5, "has a different policy");
     house.says("policy set /zfs/p/loud loud.yaml");
     house.says("zfs adopt /p");
     house.says("zfs snapshot p@one");
@@ -156,7 +156,7 @@ fn a_snapshot_keeps_the_bytes_until_it_is_destroyed() {
     house.ends("zfs adopt /p", 5, "/zfs/p/taken exists");
     assert_eq!(house.paths("/p"), ["/p/tagged", "/p/taken"]);
     house.says("capsule rm -r /p --yes");
-    house.ends("zfs adopt /p", 0, "moved 0 capsules");
+    house.ends("zfs adopt /p", 0, "moved 0 files");
     assert_eq!(house.says("zfs get p/taken"), "new");
 
     house.says("zfs snapshot p@one");
@@ -216,10 +216,10 @@ fn a_hostile_mount_fails_alone() {
     let foreign = format!(r#"{{"items":[{{"path":"/odd/b","id":"{}"}}]}}"#, "0".repeat(64));
     for (answer, reason) in [
         (None, "mount /odd"),
-        (Some("[1"), "bad answer"),
+        (Some("[1"), "invalid response"),
         (Some(r#"{"items":[],"next":"on"}"#), "empty page"),
-        (Some(r#"{"items":[{"path":"/odd/a/"}],"next":"on"}"#), "misplaced"),
-        (Some(r#"{"items":[{"path":"/odd/..","id":""}]}"#), "misplaced"),
+        (Some(r#"{"items":[{"path":"/odd/a/"}],"next":"on"}"#), "which is invalid"),
+        (Some(r#"{"items":[{"path":"/odd/..","id":""}]}"#), "which is invalid"),
         (Some(foreign.as_str()), "holds no capsule"),
     ] {
         fs::write(house.user.path("odd.wasm"), hostile(answer)).unwrap();

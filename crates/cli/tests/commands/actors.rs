@@ -93,7 +93,7 @@ fn from_spawn_to_remove() {
     assert_eq!(told, "bank: does not describe its messages and states");
     let status = &user.json(&["status"])["actors"];
     assert_eq!((&status["total"], &status["letters"]), (&json!(2), &json!(1)));
-    assert!(user.says(&["status"]).contains("2; 0 messages wait, 1 dead letters, 0 timers"));
+    assert!(user.says(&["status"]).contains("2; 0 messages waiting, 1 dead letter, 0 timers"));
     assert!(user.says(&["status"]).contains("One message was not delivered"));
 
     let (code, kind, text) = user.fails(&["actor", "remove", "bank/alice", "--yes"]);
@@ -123,7 +123,7 @@ fn a_state_that_is_not_kept_comes_out_of_the_history() {
     assert_eq!((&replayed["steps"], &replayed["last"]), (&json!(39), &json!(41)));
     assert!(replayed["chain"].is_string(), "{replayed}");
     let part = user.says(&["actor", "replay", "bank/bob", "--from", "3", "--to", "3"]);
-    assert_eq!(part, "bank/bob: 1 step replayed, every hash agrees\n102");
+    assert_eq!(part, "bank/bob: 1 step replayed, all hashes match\n102");
     let part = user.json(&["actor", "replay", "bank/bob", "--to", "3"]);
     assert!(part.get("chain").is_none(), "{part}");
     let (code, _, text) = user.fails(&["actor", "replay", "bank/bob", "--from", "50"]);
@@ -165,7 +165,7 @@ fn messages_are_json_and_nothing_else() {
     let user = User::new();
     let _node = bank(&user);
     for (message, words) in [
-        ("hello", "a text needs quotes"),
+        ("hello", "a string must be quoted"),
         ("{\"a\": 1, \"a\": 2}", "key \"a\" twice"),
         ("NaN", "not JSON: expected"),
         ("9007199254740993", "no double is exactly that"),

@@ -164,7 +164,10 @@ fn what_does_not_build_says_where_and_what_to_do(user: &User, dir: &Path) {
     assert_eq!((ran.code, ran.out.as_str()), (2, ""));
     assert!(ran.err.contains("src/lib.rs:") && ran.err.contains("`numbr`"), "{ran:?}");
     let last = ran.err.lines().last().unwrap();
-    assert!(last.starts_with("invalid: cargo: ") && last.contains("mend what"), "{last}");
+    assert!(
+        last.starts_with("invalid: cargo: ") && last.contains("fix the compiler errors"),
+        "{last}"
+    );
 }
 
 #[test]
@@ -195,7 +198,7 @@ fn what_is_no_project_or_no_component_is_told() {
     let file = user.path("empty/notes.txt");
     let ran = user.run(&["inspect", file.to_str().unwrap()]);
     assert_eq!(ran.code, 1);
-    assert!(ran.out.contains("refuses it") && ran.out.contains("not WebAssembly"), "{ran:?}");
+    assert!(ran.out.contains("would refuse it") && ran.out.contains("not WebAssembly"), "{ran:?}");
 }
 
 #[test]

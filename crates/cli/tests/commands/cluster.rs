@@ -142,7 +142,7 @@ fn three_machines_are_one_realm() {
     assert!(dead.starts_with('1') && dead.contains("silent for "), "{listed}");
     assert!(three.says(&["status"]).contains("Try: althing status --without 1"));
     let (code, _, message) = two.fails(&["demote", "3"]);
-    assert_eq!((code, message.contains("do not answer: 1")), (5, true), "{message}");
+    assert_eq!((code, message.contains("are not responding: 1")), (5, true), "{message}");
 
     // It comes back where it was, at another port.
     let (node_one, _) = one.up_with(&PEERS);
@@ -198,7 +198,7 @@ fn without_a_majority_a_node_says_what_it_waits_for() {
     drop(node_two);
     until("one to miss the other", || (!is_ready(&said)).then_some(()));
     let waits_for = one.json(&["status"])["waits_for"].clone();
-    assert_eq!(waits_for, "a leader; too few voters reach each other");
+    assert_eq!(waits_for, "a leader; too few voters can reach each other");
     let listed = one.json(&["members"]);
     assert!(listed["leader"].is_null() && listed["unsettled"].is_string(), "{listed}");
     assert_eq!(listed["members"].as_array().unwrap().len(), 2);
@@ -239,7 +239,7 @@ fn a_token_that_is_not_good_lets_nobody_in() {
     assert_eq!((ran.code, ran.err.contains("was member 2 until")), (4, true), "{ran:?}");
     let garbled = format!("{}{}", &token[..token.len() - 9], "AAAAAAAAA");
     is_refused(&garbled, 2, "its checksum does not match");
-    is_refused(&token[..60], 2, "cut");
+    is_refused(&token[..60], 2, "is truncated");
     is_refused("hello", 2, "does not begin with althing-join-1.");
     assert!(!learner.says(&["up", "--help"]).contains(&token));
 
@@ -248,7 +248,7 @@ fn a_token_that_is_not_good_lets_nobody_in() {
     let mut foreign: JoinToken = invite(&other, &[]).parse().unwrap();
     let own: JoinToken = token.parse().unwrap();
     let (code, _, message) = learner.fails(&joining(&foreign.text(), &["--exit"]));
-    assert_eq!((code, message.contains("the token is of realm")), (5, true), "{message}");
+    assert_eq!((code, message.contains("the token is for realm")), (5, true), "{message}");
     foreign.contacts.clone_from(&own.contacts);
     is_refused(&foreign.text(), 3, "is not on this node, which has realm");
 

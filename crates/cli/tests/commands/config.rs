@@ -16,7 +16,7 @@ fn a_stopped_node_gets_only_values_that_it_starts_with() {
         ("limits.brust", "512", "limits.burst"),
         ("limits.burst", "many", "burst"),
         ("limits.burst", "3", "below one full batch"),
-        ("backup.at", "25:00", "no time of day"),
+        ("backup.at", "25:00", "not a time of day"),
     ] {
         let (_, kind, message) = user.fails(&["config", "set", key, value]);
         assert!(kind == "invalid" && message.contains(words), "{message}");

@@ -73,7 +73,7 @@ fn it_reads_on_when_the_leader_dies() {
     let (hub, _hub_node) = hub(&invite(&one));
     assert_eq!(get(&hub, "/lamp"), "on");
     let (code, _, message) = hub.fails(&["kv", "put", "/lamp", "off"]);
-    assert!(code == 5 && message.contains("only observes"), "{message}");
+    assert!(code == 5 && message.contains("only an observer"), "{message}");
 
     drop(node_two);
     one.says(&["kv", "put", "/lamp", "off"]);
@@ -88,7 +88,10 @@ fn it_reads_on_when_the_leader_dies() {
 
     one.says(&["token", "revoke", "observer"]);
     until("it says that nobody answers", || {
-        house(&hub)["needs"].to_string().contains("No machine of the realm answers").then_some(())
+        house(&hub)["needs"]
+            .to_string()
+            .contains("No machine of the realm is responding")
+            .then_some(())
     });
     assert_eq!(hub.says(&["kv", "get", "/lamp", "--read", "local"]), "off");
 }

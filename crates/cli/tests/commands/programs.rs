@@ -110,7 +110,7 @@ fn publishers_sign_what_runs() {
     // The signature of version 0.2.0 lies beside version 0.3.0; then it is cut short.
     build(&user, 3);
     let (code, _, message) = user.fails(&["upgrade", &file]);
-    assert_eq!((code, message.contains("is of image")), (2, true), "{message}");
+    assert_eq!((code, message.contains("is for image")), (2, true), "{message}");
     let beside = user.path("counter.sig");
     let text = fs::read(&beside).unwrap();
     fs::write(&beside, &text[..text.len() / 2]).unwrap();

@@ -67,7 +67,7 @@ fn check_values(user: &User) {
 fn check_corrections(user: &User) {
     let correct =
         |flags: &[&str]| user.run(&[&["receipts", "correct", "001-de.pdf"], flags].concat());
-    assert!(correct(&["--total", "1.234"]).err.contains("two readings"));
+    assert!(correct(&["--total", "1.234"]).err.contains("is ambiguous"));
     let typed = correct(&["--total", "-7,5", "--date", "2020-01-31", "--merchant", "=A1,\"x\""]);
     assert_eq!(typed.code, 0, "{typed:?}");
     until("the correction", || (totals(user, 3)["months"][0]["total"] == "-7.50").then_some(()));
@@ -77,7 +77,12 @@ fn check_corrections(user: &User) {
     assert_eq!(list(user, &["--from", "2021", "--currency", "eur"]).len(), 1);
     assert!(user.says(&["receipts", "list", "--review"]).contains("tax: the tax does not fit"));
     let notes = user.run(&["receipts", "csv"]).err;
-    assert!(notes.contains("1 file exported with") && !notes.contains("not read"), "{notes}");
+    assert!(
+        notes.contains("1 file exported with")
+            && !notes.contains("not read")
+            && !notes.contains("not been read"),
+        "{notes}"
+    );
 
     user.says(&["receipts", "correct", "002-fr.jpg", "--total", "7.2", "--date", "2020-12-31"]);
     let sums = |from| user.json(&["receipts", "totals", "--from", from, "--to", "2020"]);

@@ -50,7 +50,7 @@ fn a_snapshot_of_another_realm_is_refused() {
     node.interrupt();
     let file = saved["path"].as_str().unwrap();
     let (_, _, message) = user.fails(&["snapshot", "restore", file, "--yes"]);
-    assert!(message.contains("of realm"), "{message}");
+    assert!(message.contains("belongs to realm"), "{message}");
 }
 
 /// All that is left of a machine is a file.

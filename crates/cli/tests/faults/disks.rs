@@ -211,7 +211,7 @@ async fn capsules_stop_before_the_log_does_and_gc_frees_the_disk() {
     node.start().await;
     let (http, bytes) = (node.http(), noise(1, 16 << 20));
     http.put("/fits", &bytes).ok();
-    http.put("/large", &noise(2, 80 << 20)).refused(429, "too full for capsules");
+    http.put("/large", &noise(2, 80 << 20)).refused(429, "is too full for");
     node.user.says(&["kv", "put", "/still", "written"]);
     assert!(http.get("/fits").ok() == bytes);
     let before = disk.free_bytes();

@@ -77,7 +77,7 @@ async fn a_silent_voter_holds_the_switch_up() {
     let silent = cluster.follower().await;
     let id = cluster.machines[silent].number("member").await;
     cluster.machines[silent].pause();
-    let (asked, words) = (cluster.follower().await, format!("voter {id} does not answer"));
+    let (asked, words) = (cluster.follower().await, format!("voter {id} is not responding"));
     cluster.machines[asked].refuses_switch(&["2", "--anyway"], "conflict", &words);
     // The command asks before it acts. The leader must refuse without that help.
     let client = cluster.machines[asked].client(&cluster.key, Options::default()).await;
@@ -97,7 +97,7 @@ async fn learners_that_slept_follow_by_the_log_and_by_a_snapshot() {
     let by_snapshot = cluster.add_as("learner", Machine::new(&[])).await;
     cluster.machines[by_log].terminate();
     cluster.machines[by_snapshot].terminate();
-    let words = "learner 2 does not answer, learner 3 does not answer";
+    let words = "learner 2 is not responding, learner 3 is not responding";
     cluster.machines[0].refuses_switch(&["2"], "conflict", words);
     let switched = cluster.machines[0].user.json(&["semantics", "2", "--anyway"]);
     assert_eq!(switched["left_behind"], json!([2, 3]));

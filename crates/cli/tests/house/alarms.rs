@@ -229,7 +229,10 @@ async fn a_missing_backup_disk_and_a_killed_leader_are_each_sent_once() {
     let remedy = backup["need"]["remedy"].as_str().unwrap();
     assert!(user.run(&["status"]).out.contains(remedy), "{backup}");
     has_sent(user, 1).await;
-    assert!(says(user, "alarm list").contains("ON: The backup"));
+    // The title changes after two intervals.
+    let titles = ["ON: Scheduled backups are failing", "ON: The backup is overdue"];
+    let list = says(user, "alarm list");
+    assert!(titles.iter().any(|title| list.contains(title)), "{list}");
 
     cluster.machines[0].kill();
     let away = webhook.takes("on", "member-1-away");

@@ -109,13 +109,13 @@ fn allow_grants_what_a_plugin_was_denied_and_keeps_the_rest_of_the_file() {
     });
     assert_eq!(user.fails(&["plugins", "allow", "aht21"]).1, "not-found");
     let said = user.says(&["plugins", "allow", "aht20"]);
-    assert!(said.contains("aht20 may now reach the I²C address 0x38"), "{said}");
+    assert!(said.contains("aht20 may now access the I²C address 0x38"), "{said}");
     assert_eq!(
         fs::read_to_string(user.path("data/config/permission.toml")).unwrap(),
         "# Mine.\n[plugins.aht20]\nallow_i2c = [0x10, 0x38] # the old one\n"
     );
     author.until("aht20/temperature", |it| it["value"].is_number());
-    assert!(user.says(&["plugins", "allow", "aht20"]).contains("lacks no permission"));
+    assert!(user.says(&["plugins", "allow", "aht20"]).contains("has all the permissions it needs"));
 }
 
 #[test]

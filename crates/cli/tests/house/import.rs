@@ -52,7 +52,7 @@ fn a_file_with_a_mark_semicolons_and_decimal_commas_becomes_series() {
     assert!(user.says(&["readings", "get", series]).starts_with("-18.25 °C"));
     let today = user.run(&["readings", "export", series]);
     assert!(
-        today.out.is_empty() && today.err.contains("newest is of 2026-01-01T12:10"),
+        today.out.is_empty() && today.err.contains("newest is from 2026-01-01T12:10"),
         "{today:?}"
     );
     let needs = user.json(&["status"])["house"]["needs"].to_string();
@@ -171,7 +171,7 @@ fn the_operation_refuses_bad_values_and_callers_without_grants() {
     let every =
         |count: u64, step_us: u64| Vec::from_iter((0..count).map(|n| begin_us + n * step_us));
     for (times_us, ranges, words) in [
-        (vec![begin_us, begin_us], None, "do not rise"),
+        (vec![begin_us, begin_us], None, "not in ascending order"),
         (vec![u64::MAX], None, "ahead"),
         (every(36_001, 1_000), None, "at most 36000"),
         (every(201, 3_600_000_000), None, "200 hours"),

@@ -182,7 +182,7 @@ fn two_hosts_need_one_grant() {
         for (header, said) in [
             ("content-encoding: gzip", "is compressed"),
             ("origin: http://elsewhere.example", "pages from elsewhere"),
-            ("content-type: application/json", "no signed message"),
+            ("content-type: application/json", "not a signed message"),
         ] {
             let answer =
                 ask(&hub_at, &format!("POST /push HTTP/1.1\r\n{header}"), b"{\"values\": [1, 2]}");
@@ -237,7 +237,7 @@ fn a_hub_that_goes_back_to_a_snapshot_gets_the_later_readings_again() {
 
     let own = fs::read_to_string(spoke.user.path("data/address")).unwrap();
     let own = own.trim().trim_start_matches("http://");
-    assert!(ask(own, "GET /push HTTP/1.1", b"").contains("is no hub"));
+    assert!(ask(own, "GET /push HTTP/1.1", b"").contains("is not a hub"));
     assert!(ask(own, "GET / HTTP/1.1", b"").starts_with("HTTP/1.1 404"));
 }
 

@@ -61,7 +61,7 @@ fn later_refuses_a_leased_put_with_a_condition_and_a_change_of_several_jobs() {
     for (line, excess) in
         [("kv put /k 1 --lease a", "--if-absent"), ("job cancel 1", "2"), ("job retry 1", "2")]
     {
-        house.ends(&format!("--key founder --later {line}"), 0, "waits");
+        house.ends(&format!("--key founder --later {line}"), 0, "is waiting in the outbox");
         house.ends(&format!("--key founder --later {line} {excess}"), 2, "leave out --later");
     }
 }

@@ -166,7 +166,7 @@ fn renewals_keep_the_command_until_the_node_falls_silent() {
         house.down();
         Some(end(lock)).filter(|ran| was_kept && ran.out == "term\n")
     });
-    assert!(ran.code == 5 && ran.err.contains("is lost"), "{ran:?}");
+    assert!(ran.code == 5 && ran.err.contains("was lost"), "{ran:?}");
 }
 
 #[test]

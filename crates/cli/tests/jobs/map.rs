@@ -24,8 +24,8 @@ fn a_second_run_does_only_new_and_changed_files() {
     }
     house.ends("job map sift --over in/ --to /in/out/ --ending TXT", 0, "0 new jobs: 3 done");
     house.ends(&format!("{map} --group again"), 0, "3 new jobs: 3 done");
-    house.ends("job map sift --over /in --to in/", 2, "take results for inputs");
-    house.ends("job map sift --over /none --to /out", 3, "has no capsules");
+    house.ends("job map sift --over /in --to in/", 2, "treat results as inputs");
+    house.ends("job map sift --over /none --to /out", 3, "has no files");
 }
 
 #[test]

@@ -8,7 +8,7 @@ use std::{fs, process::Command};
 
 const PROBE: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../target/extensions/probe.wasm");
 const DISPATCH: &str = "action:jobs.dispatch.v1";
-const CLOSED: &str = "no grant opens this to an extension";
+const CLOSED: &str = "no grant can allow an extension to do this";
 const REQUEST: &str = "{operations = ['action:jobs.*', 'query:jobs.*'], job_types = ['x'], \
                        path = '/out/', reason = 'To test.'}";
 
@@ -100,7 +100,7 @@ fn the_house_and_the_metrics_tell_of_dead_letters_and_refused_schedules() {
     house.says("job rules --queue-jobs 1");
     house.submit("x");
     house.says("job schedule set often '* * * * * *' x --zone UTC");
-    house.soon(show, "One schedule makes no jobs");
+    house.soon(show, "One schedule is not creating jobs");
 }
 
 #[test]
@@ -114,5 +114,5 @@ fn a_poll_keeps_no_request_out_and_ends_with_the_node() {
     house.says("kv put /a 1");
     house.down();
     let answer = String::from_utf8(poll.wait_with_output().unwrap().stdout).unwrap();
-    assert!(answer.contains("is stopping"), "{answer}");
+    assert!(answer.contains("is shutting down"), "{answer}");
 }

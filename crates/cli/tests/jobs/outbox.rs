@@ -22,7 +22,7 @@ fn house() -> House {
 }
 
 fn later(house: &House, line: &str) {
-    house.ends(&format!("--key phone --later {line}"), 0, "waits in the outbox of phone");
+    house.ends(&format!("--key phone --later {line}"), 0, "is waiting in the outbox of phone");
 }
 
 /// Adds commands that raise `/n` from 0 to `count`. The realm refuses such a command if it comes

@@ -100,7 +100,7 @@ fn a_mistake_makes_no_job_and_a_stuck_job_says_why() {
 #[test]
 fn a_job_behind_a_stuck_job_names_that_job() {
     let house = House::new();
-    let why = "the earlier job 1 waits: the realm has no worker; try: althing token new";
+    let why = "the earlier job 1 is waiting: the realm has no worker; try: althing token new";
     house.submit("step");
     house.ends("job submit step --after 1", 0, why);
     house.ends("job submit step --after 2 --group g", 0, why);
@@ -122,11 +122,11 @@ fn a_job_behind_a_stuck_job_names_that_job() {
 fn the_doctor_names_a_stuck_job_at_once() {
     let house = House::new();
     let says = |text: &str| house.run("doctor").out.contains(text);
-    assert!(!says("Jobs of the type"));
+    assert!(!says("Jobs of type"));
     house.submit("step");
-    assert!(says("Jobs of the type step wait: the realm has no worker; try: althing token new"));
+    assert!(says("Jobs of type step are waiting: the realm has no worker; try: althing token new"));
     house.says("job pause");
-    assert!(says("Jobs of the type step wait: the queue is paused; try: althing job resume"));
+    assert!(says("Jobs of type step are waiting: the queue is paused; try: althing job resume"));
 }
 
 #[test]

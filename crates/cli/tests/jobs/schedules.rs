@@ -29,12 +29,14 @@ fn the_zone_of_the_flag_or_of_the_machine_decides_the_hour() {
     }
     assert_eq!(house.json("job schedule list")["schedules"].as_array().unwrap().len(), 1);
     house.says("job schedule rm noon");
-    for (zone, code, text) in
-        [("Europe/Berln", 3, "is not in"), ("UTC+2", 2, "west"), ("zone.tab", 2, "has no rule")]
-    {
+    for (zone, code, text) in [
+        ("Europe/Berln", 3, "is not in"),
+        ("UTC+2", 2, "reverses the sign"),
+        ("zone.tab", 2, "no time zone rule"),
+    ] {
         house.ends(&format!("job schedule set noon @daily backup --zone {zone}"), code, text);
     }
-    house.ends("job schedule show noon", 3, "not there");
+    house.ends("job schedule show noon", 3, "not found");
 }
 
 #[test]

@@ -23,8 +23,8 @@ fn an_owner_installs_and_removes_a_task() {
     let (house, probe) = (House::new(), package("task-probe"));
     assert_eq!(house.json(&format!("inspect {probe}"))["kind"], "task");
     house.ends(&format!("deploy {probe}"), 2, "althing job install");
-    house.ends(&format!("job install '{ROOT}/target/guests/counter.wasm'"), 2, "is no task");
-    house.ends(&format!("job install {probe} --name a/b"), 2, "is no name");
+    house.ends(&format!("job install '{ROOT}/target/guests/counter.wasm'"), 2, "is not a task");
+    house.ends(&format!("job install {probe} --name a/b"), 2, "is not a valid name");
     house.ends("job install thumbnails", 3, "photo-thumbnails");
 
     house.says("token new writer --role writer --out writer.token");

@@ -50,7 +50,12 @@ fn the_model_comes_from_a_mirror_or_a_file() {
     let _node = user.up();
     is_refused(&user, &install(&format!("{mirror}/gone")), "unavailable", "404");
     is_refused(&user, &install(&format!("{mirror}/endless")), "invalid", "SHA-256");
-    is_refused(&user, &install(&sample_file(&user, b"other")), "invalid", "no file of the model");
+    is_refused(
+        &user,
+        &install(&sample_file(&user, b"other")),
+        "invalid",
+        "not one of the model's files",
+    );
     is_refused(&user, &install(user.path("").to_str().unwrap()), "not-found", OCR.files[0].name);
     for from in [format!("{mirror}/moved/"), format!("{}/{}", model_dir(), OCR.files[1].name)] {
         assert!(!is_installed(&user));

@@ -96,7 +96,7 @@ fn locked_cut_and_overfull_pdfs_are_refused() {
     let objects = vec![format!("<< /Filter /Standard /V 1 /R 2 /P -4 /O <{key}> /U <{key}> >>")];
     let trailer = format!("/Encrypt 4 0 R /ID [<{key}> <{key}>]");
     ocr_refuses(&user, &Sample { objects, trailer, ..Sample::of(RECEIPT) }.pdf(), "locked");
-    ocr_refuses(&user, &Sample::of(RECEIPT).pdf()[..500], "cut short");
+    ocr_refuses(&user, &Sample::of(RECEIPT).pdf()[..500], "is truncated");
     let pages = vec![stream("", RECEIPT), stream("/Filter /ASCIIHexDecode", "no hex")];
     ocr_refuses(&user, &Sample { pages, ..Sample::default() }.pdf(), "page 2: is damaged");
     let lines = format!("BT /F 1 Tf {} ET", "0 1 Td (a) Tj ".repeat(PAGE_LINES_MAX + 1));

@@ -94,12 +94,12 @@ fn unreadable_pictures_get_a_reason_and_a_remedy() {
     let user = User::new();
     let _node = user.up();
     ocr_refuses(&user, b"", "sample: is empty");
-    ocr_refuses(&user, b"hello", "no JPEG, PNG, WebP, HEIC, TIFF or PDF");
+    ocr_refuses(&user, b"hello", "not a JPEG, PNG, WebP, HEIC, TIFF or PDF");
     ocr_refuses(&user, &HEIC[..500], "damaged");
     ocr_refuses(&user, b"II*\0\x08\0\0\0", "damaged");
     ocr_refuses(&user, &Sample::of(RECEIPT).picture(Png)[..500], "damaged");
     let mut jpeg = Sample::of(RECEIPT).picture(Jpeg);
-    ocr_refuses(&user, &jpeg[..jpeg.len() / 2], "cut short");
+    ocr_refuses(&user, &jpeg[..jpeg.len() / 2], "is truncated");
     // Phones append a video to a photo.
     needs_model(&user, &[&jpeg[..], b"video"].concat());
     let frame = jpeg.windows(2).position(|marker| marker == [0xff, 0xc0]).unwrap();

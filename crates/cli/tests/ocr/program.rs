@@ -28,15 +28,15 @@ fn each_fault_of_the_program_is_named_and_a_receipt_waits_for_the_remedy() {
     is_refused(&user, &["ai", "embed", "bread"], "conflict", "althing-models is missing");
     assert!(user.says(&["models", "list"]).contains("althing-models is missing"));
     fs::write(&program, "#!/bin/sh\necho 'althing-models, interface 0'\n").unwrap();
-    refuses("althing-models does not start");
+    refuses("althing-models failed to start");
     fs::set_permissions(&program, fs::Permissions::from_mode(0o755)).unwrap();
-    refuses("althing-models does not fit this version");
+    refuses("althing-models is not compatible with this version");
 
     let extension = althing_testing::built("extensions/receipts");
     user.says(&["extension", "install", extension.to_str().unwrap(), "--grant", "all"]);
     user.says(&["capsule", "put", &file, "/receipts/a.pdf"]);
     let status = || user.says(&["extension", "list"]);
-    until("the trouble", || status().contains("althing-models does not fit").then_some(()));
+    until("the trouble", || status().contains("althing-models is not compatible").then_some(()));
 
     fs::remove_file(&program).unwrap();
     symlink(user.binary.with_file_name("althing-models"), &program).unwrap();

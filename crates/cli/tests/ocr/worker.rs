@@ -108,7 +108,7 @@ fn an_endless_page_ends_at_its_limit_or_with_the_node() {
     let own = prlimit(Some(worker), Resource::Cpu, Rlimit { current: Some(1), maximum: Some(99) });
     assert_eq!(own.unwrap().current, Some(31));
     let ran = Ran::from(client.wait_with_output().unwrap());
-    assert!(ran.err.contains("invalid") && ran.err.contains("processor time"), "{ran:?}");
+    assert!(ran.err.contains("invalid") && ran.err.contains("CPU time"), "{ran:?}");
 
     let (mut client, worker) = occupy(&user, &node);
     // With a far limit, only the node's end can stop the worker in time.

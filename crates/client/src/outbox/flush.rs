@@ -7,7 +7,7 @@ use super::{
     record::SessionCursor,
 };
 use crate::{Client, retry::Tried, session::Fate};
-use althing_protocol::{Batch, Error, Kind, Result, v1, verify};
+use althing_protocol::{Batch, Cause, Error, Kind, Result, v1, verify};
 use futures::{FutureExt, future::BoxFuture};
 use serde_json::Value;
 use std::time::Duration;
@@ -103,14 +103,14 @@ impl Outbox {
         let (flush, drop) = (self.hint("flush"), self.hint(&format!("drop {id}")));
         let advice = match command.map(Command::state) {
             Some(State::Refused) => {
-                format!("was refused; remove the cause and run {flush}, or run {drop}")
+                format!("was refused; fix the cause and run {flush}, or run {drop}")
             }
             Some(State::Waiting) => format!("was not sent; run {flush} again, or run {drop}"),
             Some(State::Sent | State::Unknown) => {
                 format!("has no outcome yet; run {flush} again, or run {drop}")
             }
-            Some(State::Partial) => format!("took effect only in part; to go on, run {drop}"),
-            None => format!("cannot be read; to go on, run {drop}"),
+            Some(State::Partial) => format!("took effect only in part; to continue, run {drop}"),
+            None => format!("cannot be read; to continue, run {drop}"),
         };
         let title = command.map(|command| format!(" ({})", command.title)).unwrap_or_default();
         let message = format!(
@@ -225,10 +225,8 @@ impl Flush<'_> {
                     return action.render(&outcomes).map(Verdict::Done);
                 }
                 [first, ref others @ ..] if others.len() + 1 < outcomes.len() => {
-                    let Error { kind, message, .. } = first.into();
-                    let message =
-                        format!("see `althing log show {}`: {message}", outcomes[0].index);
-                    return Ok(Verdict::Stays(State::Partial, Error::new(kind, message)));
+                    let see = format!("see `althing log show {}`", outcomes[0].index);
+                    return Ok(Verdict::Stays(State::Partial, Error::from(first).at(see)));
                 }
                 [first, ..] => (State::Refused, first.into()),
             },
@@ -238,11 +236,7 @@ impl Flush<'_> {
         let Batch { author, session, .. } = Batch::decode(&command.envelope)?;
         let is_unseated = match error.kind {
             Kind::NotFound => !self.client.is_open(&author, session).await?,
-            // Only the text tells this conflict from a conflict of the instruction. The text is an
-            // outcome, so no release changes it.
-            Kind::Conflict => {
-                error.message.contains(&format!("session {session}: already decided"))
-            }
+            Kind::Conflict => error.is(Cause::AlreadyDecided),
             _ => false,
         };
         Ok(match is_unseated {

@@ -88,7 +88,7 @@ impl Outbox {
         let actions = Registry::new(actions()).map_err(|e| Error::internal(e.to_string()))?;
         let action = actions.resolve(operation).map_err(|_| {
             Error::invalid(format!(
-                "operation {operation:?}: is no action that a key can sign without a node; check \
+                "operation {operation:?}: not an action that can be signed without a node; check \
                  the name, or leave out --later"
             ))
         })?;
@@ -145,7 +145,7 @@ impl Outbox {
                 Destination::Url(url) => format!("at {url}"),
             };
             Error::not_found(format!(
-                "key {}: has no session {place}, and --later signs in a session; while the node is \
+                "key {}: has no session {place}, which --later requires; while the node is \
                  reachable, open one with {}",
                 self.name,
                 self.hint("flush")
@@ -194,7 +194,7 @@ impl Outbox {
 
     fn busy(&self) -> Error {
         Error::conflict(format!(
-            "outbox of {}: another process sends its commands; try again when that process has ended",
+            "outbox of {}: another process is sending its commands; try again when it has finished",
             self.name
         ))
     }

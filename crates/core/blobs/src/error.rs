@@ -14,7 +14,7 @@ pub enum BlobError {
     Refused(#[from] Error),
     /// The bytes on disk changed. They were moved out of the way, so the blob is missing now.
     #[error(
-        "blob {hash}: its bytes on disk have changed; they lie in {}, upload the blob again",
+        "blob {hash}: its bytes on disk have changed; they were moved to {}, upload the blob again",
         moved_to.display()
     )]
     Damaged {
@@ -24,7 +24,7 @@ pub enum BlobError {
         moved_to: PathBuf,
     },
     /// The directory is of another version.
-    #[error("{}: says {found:?}, this program reads {expected:?}", path.display())]
+    #[error("{}: expected {expected:?}, found {found:?}", path.display())]
     Format {
         /// The file that says so.
         path: PathBuf,
@@ -54,7 +54,7 @@ impl From<BlobError> for Error {
             BlobError::Refused(error) => error,
             BlobError::Damaged { .. } => Self::unavailable(error.to_string()),
             BlobError::Io { ref source, .. } if full(source) => {
-                Self::exhausted(format!("{error}; make room on that disk"))
+                Self::exhausted(format!("{error}; free up space on that disk"))
             }
             BlobError::Io { .. } | BlobError::Format { .. } => Self::internal(error.to_string()),
         }

@@ -54,7 +54,7 @@ impl Blobs {
         for (name, owner) in owners {
             let silent = |why: &str| {
                 Error::unavailable(format!(
-                    "owner {name}: did not name its blobs ({why}); all blobs stay until it does"
+                    "owner {name}: did not list its blobs ({why}); no blob is deleted until it does"
                 ))
             };
             let owner = owner.upgrade().ok_or_else(|| silent("it has stopped"))?;

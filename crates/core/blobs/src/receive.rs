@@ -113,7 +113,7 @@ impl Blobs {
                 fs::remove_file(&path).at(&path)?;
             }
             return Err(Error::conflict(format!(
-                "blob {hash}: {received} bytes are here, the chunk starts at byte {}; go on at \
+                "blob {hash}: {received} bytes received, but the chunk starts at byte {}; continue at \
                  byte {received}",
                 chunk.offset
             ))
@@ -164,8 +164,8 @@ impl Blobs {
         }
         let wait = PARTIAL_IDLE_MAX.saturating_sub(oldest_idle);
         let message = format!(
-            "uploads: {PARTIALS_MAX} are unfinished, that is the limit; finish one, or wait until \
-             one has stood still for {} minutes",
+            "uploads: {PARTIALS_MAX} are unfinished, which is the limit; finish one, or wait until \
+             one has been idle for {} minutes",
             PARTIAL_IDLE_MAX.as_secs() / 60
         );
         let wait_ms = u64::try_from(wait.as_millis()).unwrap_or(u64::MAX);
@@ -215,7 +215,7 @@ fn check_chunk(hash: &Hash, size: u64, chunk: Chunk<'_>) -> Result<u64, Error> {
     let length = chunk.bytes.len();
     if length > limits::CHUNK_BYTES_MAX || (length == 0 && size > 0) {
         return Err(Error::invalid(format!(
-            "chunk of blob {hash}: has {length} bytes, wants 1 to {}",
+            "chunk of blob {hash}: expected 1 to {} bytes, got {length}",
             limits::CHUNK_BYTES_MAX
         )));
     }

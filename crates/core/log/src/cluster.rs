@@ -132,7 +132,8 @@ impl<R: Replica, T: AsyncRuntime> Log<R, T> {
         let wanted = &voters | &learners;
         if voters.is_empty() || wanted.last().is_some_and(|&id| id > NODE_MAX) {
             return Err(Error::invalid(format!(
-                "the voters {voters:?} and learners {learners:?} cannot be members: there is at least one voter, and raft ids are at most {NODE_MAX}"
+                "the voters {voters:?} and learners {learners:?} cannot be members: there must be at least one \
+                 voter, and raft ids must be at most {NODE_MAX}"
             ))
             .into());
         }
@@ -170,7 +171,7 @@ impl<R: Replica, T: AsyncRuntime> Log<R, T> {
         };
         T::timeout(CHANGE_WAIT, changing).await.unwrap_or_else(|_| {
             Err(Error::unavailable(format!(
-                "the change of members was not decided within {} s: no quorum answers; try again",
+                "the membership change was not decided within {} s: no quorum is responding; try again",
                 CHANGE_WAIT.as_secs()
             ))
             .into())
@@ -218,7 +219,7 @@ impl<R: Replica, T: AsyncRuntime> Log<R, T> {
         let progress = self.progress().remove(&to);
         let heard = progress.and_then(|progress| progress.heard_ms_ago);
         if heard.is_none_or(|ago_ms| ago_ms > self.config.election_ms) {
-            return refuse("it does not answer".into());
+            return refuse("it is not responding".into());
         }
         let last = self.last()?.unwrap_or(0);
         let behind = last.saturating_sub(progress.and_then(|p| p.matched).unwrap_or(0));
@@ -279,7 +280,7 @@ impl<R: Replica, T: AsyncRuntime> Log<R, T> {
             }
             RaftError::APIError(LinearizableReadError::QuorumNotEnough(error)) => {
                 Error::unavailable(format!(
-                    "no quorum answers: {error}; ask again, or read with the freshness `local`"
+                    "no quorum is responding: {error}; try again, or read with the freshness `local`"
                 ))
                 .retry_after_ms(100)
                 .into()

@@ -11,7 +11,7 @@ use std::sync::{Arc, OnceLock};
 
 /// The advice in errors about a log that cannot be opened.
 pub(crate) const REMEDY: &str = "restore the node from a snapshot or a backup; if the realm has other \
-                                 members, `althing repair` says how the node comes back";
+                                 members, `althing repair` explains how to bring the node back";
 
 /// The first failure of the log. Later failures are consequences, and are not kept.
 #[derive(Clone, Debug, Default)]

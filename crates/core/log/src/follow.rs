@@ -38,14 +38,14 @@ impl<R: Replica, T: AsyncRuntime> Log<R, T> {
             let wanted = end.map_or(0, |end| end.index + 1);
             if record.id.index != wanted || end.is_some_and(|end| end > record.id) {
                 return Err(Error::conflict(format!(
-                    "entry {}: comes behind {end:?}, and cannot follow it; read from another node",
+                    "entry {}: is not a valid successor of {end:?}; read from another node",
                     record.id.index
                 )));
             }
             let Id { term, node, index } = record.id;
             let is_named = term <= TERM_MAX && node <= NODE_MAX && index <= INDEX_MAX;
             if !is_named || record.body.len() > ENTRY_BYTES_MAX {
-                return Err(Error::invalid(format!("entry {wanted}: is larger than any can be")));
+                return Err(Error::invalid(format!("entry {wanted}: exceeds the maximum size")));
             }
             end = Some(record.id);
             let entry = entry(record);
@@ -62,7 +62,7 @@ impl<R: Replica, T: AsyncRuntime> Log<R, T> {
         let answer = self.engine.append_entries(request).await;
         let answer = answer.map_err(|fatal| self.fault.error(fatal))?;
         answer.map(drop).map_err(|refused| {
-            Error::conflict(format!("entry {next}: the log refuses it: {refused:?}"))
+            Error::conflict(format!("entry {next}: rejected by the log: {refused:?}"))
         })
     }
 
@@ -73,7 +73,9 @@ impl<R: Replica, T: AsyncRuntime> Log<R, T> {
     pub async fn take_state(&self, file: SnapshotFile) -> Result<()> {
         let malformed = |error| Error::invalid(format!("state: {error}"));
         let (last_log_id, last_membership) = parts(&file.position).map_err(malformed)?;
-        let Some(at) = last_log_id else { return Err(Error::invalid("state: is of no entry")) };
+        let Some(at) = last_log_id else {
+            return Err(Error::invalid("state: no entry has been applied"));
+        };
         let meta = SnapshotMeta { last_log_id, last_membership };
         let snapshot = Snapshot { meta, snapshot: file };
         let taken = self.engine.install_full_snapshot(self.vote_of(&at), snapshot).await;

@@ -224,8 +224,8 @@ impl<R: Replica, T: AsyncRuntime> Log<R, T> {
         let waited = self.engine.wait(Some(COMPACT_WAIT)).metrics(seen, what).await;
         waited.map(|_| ()).map_err(|error| match (self.fault.get(), error) {
             (None, WaitError::Timeout(..)) => Error::unavailable(format!(
-                "{what} is not done within {} s: a follower still reads the entries, or the disk is \
-                 busy; ask again",
+                "{what} did not finish within {} s: a follower is still reading the entries, or the disk is \
+                 busy; try again",
                 COMPACT_WAIT.as_secs()
             )),
             (_, error) => self.fault.error(format_args!("waiting for {what}: {error}")),
@@ -262,7 +262,7 @@ pub(crate) fn refusal<A: Send + Sync + 'static, T: AsyncRuntime>(
         ))
         .into(),
         ClientWriteError::ChangeMembershipError(ChangeMembershipError::InProgress(_)) => {
-            Error::unavailable(format!("the members are being changed: {error}; ask again"))
+            Error::unavailable(format!("the members are being changed: {error}; try again"))
                 .retry_after_ms(100)
                 .into()
         }
@@ -271,13 +271,14 @@ pub(crate) fn refusal<A: Send + Sync + 'static, T: AsyncRuntime>(
 }
 
 pub(crate) fn no_lease() -> Error {
-    Error::unavailable("the leader's lease is not live: no quorum answers it; ask again")
+    Error::unavailable("the leader's lease is not valid: no quorum is responding; try again")
         .retry_after_ms(1_000)
 }
 
 fn undecided(config: &LogConfig) -> Error {
     Error::unavailable(format!(
-        "not decided within {} ms: no quorum answers, or the state is behind; send the same instruction again, it takes effect once",
+        "not decided within {} ms: no quorum is responding, or the state is behind; send the same \
+         instruction again, it takes effect once",
         config.decide_wait_ms
     ))
 }

@@ -61,7 +61,7 @@ impl<R: Replica> Machine<R> {
         while pending.entries.len() < BATCH_ENTRIES_MAX && bytes < BATCH_BYTES_MAX {
             let Some(item) = entries.next().await else { break };
             let unread = |error: &io::Error| {
-                self.fault.set(format_args!("reading what is to be applied failed: {error}"));
+                self.fault.set(format_args!("reading the entries to apply failed: {error}"));
             };
             let (entry, responder) = item.inspect_err(unread)?;
             let entry = committed(refill.whole::<T>(entry).await.inspect_err(unread)?);

@@ -9,7 +9,7 @@ use std::path::Path;
 
 /// The extent of a log. A successful read shows that the log lacks nothing that its node had acknowledged.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Kept {
+pub struct LogExtent {
     /// Raft id of its node.
     pub node: u64,
     /// The index after the last purged entry.
@@ -18,7 +18,7 @@ pub struct Kept {
     pub last: u64,
 }
 
-impl Kept {
+impl LogExtent {
     /// Reads the log in `dir`, and checks it for damage.
     ///
     /// # Errors
@@ -115,22 +115,22 @@ mod tests {
 
     #[test]
     fn a_log_says_what_it_keeps() {
-        let kept = |purged| Kept::read(log(&[1, 1, 2, 2], purged).path()).unwrap();
-        assert_eq!(kept(None), Kept { node: 7, first: 0, last: 3 });
-        assert_eq!(kept(Some(1)), Kept { node: 7, first: 2, last: 3 });
+        let kept = |purged| LogExtent::read(log(&[1, 1, 2, 2], purged).path()).unwrap();
+        assert_eq!(kept(None), LogExtent { node: 7, first: 0, last: 3 });
+        assert_eq!(kept(Some(1)), LogExtent { node: 7, first: 2, last: 3 });
     }
 
     #[test]
     fn a_log_that_lost_something_says_so() {
         let dir = log(&[1, 1, 2, 2], None);
         fs::remove_dir_all(dir.path().join("wal")).unwrap();
-        let error = Kept::read(dir.path()).unwrap_err();
+        let error = LogExtent::read(dir.path()).unwrap_err();
         assert!(error.message.contains("acknowledged bytes are missing"), "{error}");
         fs::remove_file(dir.path().join("durable")).unwrap();
-        let error = Kept::read(dir.path()).unwrap_err();
+        let error = LogExtent::read(dir.path()).unwrap_err();
         assert!(error.message.contains("never completely created"), "{error}");
         fs::remove_file(dir.path().join("format")).unwrap();
-        let error = Kept::read(dir.path()).unwrap_err();
+        let error = LogExtent::read(dir.path()).unwrap_err();
         assert!(error.message.contains("no log"), "{error}");
     }
 
@@ -166,7 +166,7 @@ mod tests {
     fn a_state_from_before_the_log_is_refused() {
         let dir = log(&[1, 1, 2, 2], Some(2));
         let error = fit(dir.path(), &at(1, 1)).unwrap_err();
-        assert!(error.message.contains("begins behind entry 1"), "{error}");
+        assert!(error.message.contains("begins after entry 1"), "{error}");
         let error = fit(dir.path(), &at(1, 2)).unwrap_err();
         assert!(error.message.contains("contradicts the state at entry 2 of term 1"), "{error}");
         assert_eq!(state(&dir).last, Some(id(2, 3)));

@@ -29,7 +29,7 @@ impl From<Refusal> for Error {
 
 fn elsewhere(leader: Option<u64>) -> String {
     match leader {
-        Some(node) => format!("node {node} leads, not this one; ask there"),
-        None => "no node leads at the moment; ask again".into(),
+        Some(node) => format!("node {node} is the leader, not this one; send the request there"),
+        None => "there is no leader at the moment; try again".into(),
     }
 }

@@ -33,8 +33,8 @@ const ANSWER_WAIT: Duration = Duration::from_secs(3);
 
 type Config<R, T> = Types<<R as Replica>::Response, T>;
 type Append<R, T> = AppendEntriesRequest<Config<R, T>>;
-type Asked<V, R, T> = Result<V, RPCError<Config<R, T>>>;
-type Appended<R, T> = Asked<AppendResult<Config<R, T>>, R, T>;
+type RpcResult<V, R, T> = Result<V, RPCError<Config<R, T>>>;
+type Appended<R, T> = RpcResult<AppendResult<Config<R, T>>, R, T>;
 type Appends<R, T> = BoxStream<'static, Append<R, T>>;
 
 /// Makes the remotes of a log.
@@ -91,7 +91,7 @@ impl<R: Replica, X: Transport> Remote<R, X> {
         ask: Ask<R::Response, T>,
         deadline: Duration,
         read: impl FnOnce(Bytes) -> Result<V, Error> + Send,
-    ) -> Asked<V, R, T> {
+    ) -> RpcResult<V, R, T> {
         let call = self.transport.call(self.node, ask.encode(), deadline);
         let answer = T::timeout(deadline, call).await;
         let answer = answer.map_err(|_| self.unreachable("no answer in time"))?;
@@ -140,7 +140,10 @@ impl<R: Replica, X: Transport> Remote<R, X> {
         }
     }
 
-    async fn open<T: AsyncRuntime>(&self, requests: Appends<R, T>) -> Asked<Exchange<R, T>, R, T> {
+    async fn open<T: AsyncRuntime>(
+        &self,
+        requests: Appends<R, T>,
+    ) -> RpcResult<Exchange<R, T>, R, T> {
         let flight = Flight::new(requests);
         let sent = Landing(flight.clone());
         let frames = stream::poll_fn(move |cx| {
@@ -153,7 +156,7 @@ impl<R: Replica, X: Transport> Remote<R, X> {
         });
         let opening = self.transport.exchange(self.node, frames.boxed());
         let answers = T::timeout(ANSWER_WAIT, opening).await;
-        let answers = answers.map_err(|_| self.unreachable("no exchange in time"))?;
+        let answers = answers.map_err(|_| self.unreachable("timed out opening a stream"))?;
         Ok(Exchange { sent, answers: answers.map_err(|error| self.unreachable(error))? })
     }
 
@@ -186,11 +189,11 @@ impl<R: Replica, X: Transport> Remote<R, X> {
                         Ok(answer) => return Some(Ok(answer)),
                         Err(error) => error.to_string(),
                     },
-                    None => "an answer to nothing".into(),
+                    None => "an unexpected response".into(),
                 },
                 Ok(Some(Err(error))) => error.to_string(),
                 Ok(None) if sent.is_over() => return None,
-                Ok(None) => "it ended the exchange".into(),
+                Ok(None) => "it closed the stream".into(),
                 Err(_) if sent.oldest(left).is_some_and(|left| left.is_zero()) => {
                     "no answer to an append in time".into()
                 }
@@ -205,7 +208,7 @@ impl<R: Replica, X: Transport> Remote<R, X> {
         let needed = needed.meta.last_log_id.map_or(0, |id| id.index);
         if file.position.is_start() || file.position.index < needed {
             return Err(Error::internal(format!(
-                "the snapshot file holds entry {}, but {needed} is durable here",
+                "the snapshot file holds entry {}, but entry {needed} or later is needed",
                 file.position.index
             )));
         }
@@ -226,7 +229,7 @@ impl<R: Replica, X: Transport, T: AsyncRuntime> RaftNetworkV2<Config<R, T>> for 
         &'s mut self,
         input: S,
         _: RPCOption,
-    ) -> BoxFuture<'s, Asked<BoxStream<'s, Appended<R, T>>, R, T>>
+    ) -> BoxFuture<'s, RpcResult<BoxStream<'s, Appended<R, T>>, R, T>>
     where
         S: Stream<Item = Append<R, T>> + OptionalSend + Unpin + 'static,
     {
@@ -239,7 +242,7 @@ impl<R: Replica, X: Transport, T: AsyncRuntime> RaftNetworkV2<Config<R, T>> for 
         &mut self,
         request: VoteRequest<Config<R, T>>,
         option: RPCOption,
-    ) -> Asked<VoteResponse<Config<R, T>>, R, T> {
+    ) -> RpcResult<VoteResponse<Config<R, T>>, R, T> {
         self.ask(Ask::Vote(request), option.soft_ttl(), wire::decode_vote_answer).await
     }
 
@@ -247,7 +250,7 @@ impl<R: Replica, X: Transport, T: AsyncRuntime> RaftNetworkV2<Config<R, T>> for 
         &mut self,
         request: VoteRequest<Config<R, T>>,
         option: RPCOption,
-    ) -> Asked<VoteResponse<Config<R, T>>, R, T> {
+    ) -> RpcResult<VoteResponse<Config<R, T>>, R, T> {
         self.ask(Ask::PreVote(request), option.soft_ttl(), wire::decode_vote_answer).await
     }
 
@@ -269,7 +272,7 @@ impl<R: Replica, X: Transport, T: AsyncRuntime> RaftNetworkV2<Config<R, T>> for 
         &mut self,
         request: TransferLeaderRequest<Config<R, T>>,
         option: RPCOption,
-    ) -> Asked<TransferLeaderResponse<Config<R, T>>, R, T> {
+    ) -> RpcResult<TransferLeaderResponse<Config<R, T>>, R, T> {
         self.ask(Ask::Transfer(request), option.soft_ttl(), |_| Ok(Ok(()))).await
     }
 }

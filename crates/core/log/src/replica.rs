@@ -85,7 +85,7 @@ pub trait Replica: Send + Sync + 'static {
     /// entries. Each attempt to send calls this again. Returning the same file for a while lets an interrupted transfer
     /// resume.
     fn snapshot_file(&self) -> impl Future<Output = Result<SnapshotFile, Error>> + Send {
-        async { Err(Error::unavailable("this node sends no snapshots; ask another")) }
+        async { Err(Error::unavailable("this node does not send snapshots; try another node")) }
     }
 
     /// Durably replaces the state with a snapshot that a leader sent. A crash leaves the whole old state or the whole

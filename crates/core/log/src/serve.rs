@@ -135,7 +135,8 @@ impl<R: Replica, T: AsyncRuntime> Log<R, T> {
         };
         if seen.local_committed.is_some_and(contradicts) {
             return Err(Error::conflict(format!(
-                "node {from} offers a snapshot of entry {index} that contradicts what is decided here; one of the two nodes is damaged: compare their logs"
+                "node {from} offers a snapshot of entry {index} that contradicts this node's \
+                 committed log; one of the two nodes is damaged: compare their logs"
             )));
         }
         Ok(offer)
@@ -160,7 +161,7 @@ impl<R: Replica, T: AsyncRuntime> Log<R, T> {
             return Ok(());
         }
         Err(Error::conflict(format!(
-            "node {} does not stand for election now; choose another node",
+            "node {} cannot stand for election right now; choose another node",
             self.config.node
         )))
     }

@@ -262,7 +262,7 @@ fn is_alone(config: &LogConfig, applied: &Position) -> bool {
 
 fn begun(config: &LogConfig) -> Error {
     Error::conflict(format!(
-        "{} holds a log already; open it, or choose another directory",
+        "{} already contains a log; open it, or choose another directory",
         config.dir.display()
     ))
 }

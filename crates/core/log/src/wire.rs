@@ -178,7 +178,7 @@ impl<A: Send + Sync + 'static, T: AsyncRuntime> Ask<A, T> {
             return Err(malformed("a request", "it is larger than the limit"));
         }
         let ask: AskMessage = parse("a request", bytes)?;
-        Ok(match ask.body.ok_or_else(|| malformed("a request", "it asks nothing"))? {
+        Ok(match ask.body.ok_or_else(|| malformed("a request", "it is empty"))? {
             AskBody::Vote(message) => Self::Vote(parse_vote_request(from, &message)?),
             AskBody::PreVote(message) => Self::PreVote(parse_vote_request(from, &message)?),
             AskBody::Append(message) => Self::Append(parse_append(from, message)?),
@@ -257,7 +257,7 @@ pub(crate) fn decode_append_answer<A: Send + Sync + 'static, T: AsyncRuntime>(
         }
         None => None,
     }
-    .ok_or_else(|| malformed(WHAT, "it does not fit what was sent"))
+    .ok_or_else(|| malformed(WHAT, "it does not match what was sent"))
 }
 
 /// The facts of an append that are needed to check its answer.
@@ -310,7 +310,7 @@ impl Offer {
         let vote = leaders_vote(from, &vote)?;
         let id = checked_at(&at)?;
         if id.leader_id > vote.leader_id {
-            return Err(malformed(WHAT, "its entries are of a later leader than the sender"));
+            return Err(malformed(WHAT, "its entries are from a later leader than the sender"));
         }
         let stored = membership::decode_stored(&membership)
             .map_err(|error| malformed(WHAT, &error.to_string()))?;
@@ -359,14 +359,14 @@ fn parse_at(message: Option<Id>) -> Result<Option<LogId>> {
 
 fn checked_at(message: &Id) -> Result<LogId> {
     if message.index > INDEX_MAX {
-        return Err(malformed("the name of an entry", "its index is beyond any log"));
+        return Err(malformed("an entry id", "its index is out of range"));
     }
     Ok(LogId::new(leader(message.term, message.node)?, message.index))
 }
 
 fn leader(term: u64, node_id: u64) -> Result<LeaderId> {
     if term > TERM_MAX || node_id > NODE_MAX {
-        return Err(malformed("a leader", "its term or node is larger than any"));
+        return Err(malformed("a leader", "its term or node is out of range"));
     }
     Ok(LeaderId { term, node_id })
 }
@@ -445,13 +445,13 @@ fn parse_append<A: Send + Sync + 'static, T: AsyncRuntime>(
         let index = last.map_or(0, |last| last.index + 1);
         let log_id = checked_at(&Id { term, node, index })?;
         if last.is_some_and(|last| last.leader_id > log_id.leader_id) {
-            return Err(malformed(WHAT, "a later entry is of an earlier leader"));
+            return Err(malformed(WHAT, "a later entry is from an earlier leader"));
         }
         last = Some(log_id);
         entries.push(Entry { log_id, payload: payload(body)? });
     }
     if last.max(leader_commit).is_some_and(|id| id.leader_id > vote.leader_id) {
-        return Err(malformed(WHAT, "its entries are of a later leader than the sender"));
+        return Err(malformed(WHAT, "its entries are from a later leader than the sender"));
     }
     Ok(AppendEntriesRequest { vote, prev_log_id: prev, leader_commit, entries })
 }

@@ -8,7 +8,7 @@ use crate::{
     grants::GrantTable,
     machine::{Asked, Verdict},
 };
-use althing_protocol::{Need, PublicKey, v1};
+use althing_protocol::{PublicKey, RequiredGrant, v1};
 use althing_sandbox::Observed;
 use althing_state::{Change, View};
 use std::mem;
@@ -67,7 +67,7 @@ pub struct InstructionExplained {
 #[derive(Clone, Debug, PartialEq)]
 pub struct GrantUsed {
     /// The access that the instruction needed.
-    pub need: Need,
+    pub need: RequiredGrant,
     /// The grant that allows the access.
     pub grant: v1::Grant,
 }
@@ -146,7 +146,7 @@ impl Notes {
         let trace = mem::take(&mut *self.trace);
         let author = asked.batch.author;
         let needs = machine.needs(table.semantics(), asked).unwrap_or_default();
-        let granting = |need: Need| {
+        let granting = |need: RequiredGrant| {
             let grant = table.granting(&author, &need, asked.now_us).ok()?.clone();
             Some(GrantUsed { need, grant })
         };

@@ -13,7 +13,7 @@ use crate::{
     cached::{self, Cached},
     keyspace,
 };
-use althing_protocol::{Error, Need, ProgramId, PublicKey, Result, limits, v1};
+use althing_protocol::{Cause, Error, ProgramId, PublicKey, RequiredGrant, Result, limits, v1};
 use althing_state::{Key, Page, Range, Scope, StateError, Value, View, decode_semantics};
 use prost::Message;
 use std::{
@@ -106,7 +106,7 @@ struct Held {
 }
 
 impl Held {
-    fn reaches(&self, need: &Need, now_us: u64) -> bool {
+    fn reaches(&self, need: &RequiredGrant, now_us: u64) -> bool {
         self.grant.is_live(now_us) && self.grant.covers(need)
     }
 }
@@ -165,7 +165,7 @@ impl GrantTable {
     pub fn allow<'a>(
         &self,
         subject: impl Into<Subject<'a>>,
-        need: &Need,
+        need: &RequiredGrant,
         now_us: u64,
     ) -> Result<()> {
         self.granting(subject, need, now_us).map(drop)
@@ -181,23 +181,33 @@ impl GrantTable {
     pub fn granting<'a>(
         &self,
         subject: impl Into<Subject<'a>>,
-        need: &Need,
+        need: &RequiredGrant,
         now_us: u64,
     ) -> Result<&v1::Grant> {
         Ok(&self.held(subject.into(), need, now_us)?.grant)
     }
 
     /// The id of the grant that [`granting`](Self::granting) finds.
-    pub(crate) fn granting_id(&self, key: &PublicKey, need: &Need, now_us: u64) -> Result<u64> {
+    pub(crate) fn granting_id(
+        &self,
+        key: &PublicKey,
+        need: &RequiredGrant,
+        now_us: u64,
+    ) -> Result<u64> {
         Ok(self.held(key.into(), need, now_us)?.id)
     }
 
-    fn held(&self, subject: Subject<'_>, need: &Need, now_us: u64) -> Result<&Held> {
+    fn held(&self, subject: Subject<'_>, need: &RequiredGrant, now_us: u64) -> Result<&Held> {
         self.find(subject, need, now_us).map_err(|reserved| denial(subject, need, reserved))
     }
 
     /// The same as [`allow`](Self::allow), without the cost of a denial's text.
-    pub fn allows<'a>(&self, subject: impl Into<Subject<'a>>, need: &Need, now_us: u64) -> bool {
+    pub fn allows<'a>(
+        &self,
+        subject: impl Into<Subject<'a>>,
+        need: &RequiredGrant,
+        now_us: u64,
+    ) -> bool {
         self.find(subject.into(), need, now_us).is_ok()
     }
 
@@ -205,7 +215,7 @@ impl GrantTable {
     fn find(
         &self,
         subject: Subject<'_>,
-        need: &Need,
+        need: &RequiredGrant,
         now_us: u64,
     ) -> std::result::Result<&Held, bool> {
         let floor = self.reserving(need, now_us).map(|held| held.grant.prefix.len()).max();
@@ -217,11 +227,11 @@ impl GrantTable {
     }
 
     /// Whether an exclusive grant reserves `need` at time `now_us`.
-    pub fn is_reserved(&self, need: &Need, now_us: u64) -> bool {
+    pub fn is_reserved(&self, need: &RequiredGrant, now_us: u64) -> bool {
         self.reserving(need, now_us).next().is_some()
     }
 
-    fn reserving(&self, need: &Need, now_us: u64) -> impl Iterator<Item = &Held> {
+    fn reserving(&self, need: &RequiredGrant, now_us: u64) -> impl Iterator<Item = &Held> {
         self.exclusive.iter().filter(move |held| held.reaches(need, now_us))
     }
 
@@ -259,7 +269,7 @@ impl GrantTable {
 
     /// Whether some key holds a permanent grant of `sys/grant`, directly or through a role.
     pub(crate) fn has_grantor(&self) -> bool {
-        let need = Need::new(althing_protocol::SYS, "grant");
+        let need = RequiredGrant::new(althing_protocol::SYS, "grant");
         let lasting = |held: &Held| held.grant.expires_us == 0 && held.grant.covers(&need);
         let is_held = |role: &str| self.roles.values().any(|roles| roles.contains(role));
         self.by_key.values().flatten().any(lasting)
@@ -278,9 +288,10 @@ fn id_of(key: &[u8]) -> u64 {
     key.try_into().map_or(0, u64::from_be_bytes)
 }
 
-fn denial(subject: Subject<'_>, need: &Need, reserved: bool) -> Error {
+fn denial(subject: Subject<'_>, need: &RequiredGrant, reserved: bool) -> Error {
+    let cause = Cause::of_denial(&need.path, reserved);
     let reserved = if reserved { "; an exclusive grant reserves it for others" } else { "" };
-    let Need { program, method, path } = need;
+    let RequiredGrant { program, method, path } = need;
     let (at, prefix) = match path.is_empty() {
         true => Default::default(),
         false => (format!(" at {}", start(path)), format!(" --prefix '{}'", start(path))),
@@ -290,6 +301,7 @@ fn denial(subject: Subject<'_>, need: &Need, reserved: bool) -> Error {
          {subject} {program}/{method}{prefix}",
         subject.to_string().replacen(':', " ", 1)
     ))
+    .because(cause)
 }
 
 /// Shortens a path, so that an error has room for two copies and the remedy.
@@ -391,7 +403,7 @@ mod tests {
             (PATH_BYTES_SHOWN, PATH_BYTES_SHOWN, ""),
             (limits::KEY_BYTES_MAX, PATH_BYTES_SHOWN, "..."),
         ] {
-            let need = Need::new(program.as_str(), method.as_str()).at(vec![0xff; bytes]);
+            let need = RequiredGrant::new(program.as_str(), method.as_str()).at(vec![0xff; bytes]);
             let (text, path) = (denial(subject, &need, true).message, "\\xff".repeat(shown));
             let remedy = format!("grant {subject} {program}/{method} --prefix '{path}{rest}'");
             assert!(text.ends_with(&remedy), "{text}");

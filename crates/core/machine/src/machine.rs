@@ -9,7 +9,7 @@ use crate::{
     semantics::is_switch,
     sessions,
 };
-use althing_protocol::{Batch, Error, Hash, Need, RealmId, Result, SEMANTICS, v1};
+use althing_protocol::{Batch, Cause, Error, Hash, RealmId, RequiredGrant, Result, SEMANTICS, v1};
 use althing_sandbox::Image;
 use althing_state::View;
 use std::{fmt, sync::Arc};
@@ -157,7 +157,7 @@ impl Machine {
     ///
     /// # Errors
     /// `invalid` or `not-found`, when a native program refuses method or args.
-    pub(crate) fn needs(&self, semantics: u32, asked: &Asked<'_>) -> Result<Vec<Need>> {
+    pub(crate) fn needs(&self, semantics: u32, asked: &Asked<'_>) -> Result<Vec<RequiredGrant>> {
         let instruction = asked.instruction;
         // A binary from before the switch runs this entry too, and must find the same outcome.
         if !asked.may_switch && is_switch(instruction) {
@@ -170,7 +170,11 @@ impl Machine {
     ///
     /// # Errors
     /// `invalid` or `not-found`, when a native program refuses method or args.
-    pub fn needs_of(&self, semantics: u32, instruction: &v1::Instruction) -> Result<Vec<Need>> {
+    pub fn needs_of(
+        &self,
+        semantics: u32,
+        instruction: &v1::Instruction,
+    ) -> Result<Vec<RequiredGrant>> {
         match self.natives.find(semantics, instruction) {
             Some(native) => native.needs(semantics, &instruction.method, &instruction.args),
             None => programs::call_need(&instruction.program_id, &instruction.method),
@@ -187,6 +191,7 @@ fn stranger(author: &althing_protocol::PublicKey) -> Error {
         "key {author} holds no grant in this realm; who may grant runs, for example: althing grant \
          key:{author} sys/put --prefix /inbox"
     ))
+    .because(Cause::MissingGrant)
 }
 
 impl fmt::Debug for Machine {

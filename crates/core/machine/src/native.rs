@@ -7,7 +7,7 @@ use crate::{
     contract::Contracts,
     explain::Trace,
 };
-use althing_protocol::{Need, PublicKey, Result, v1};
+use althing_protocol::{PublicKey, RequiredGrant, Result, v1};
 use althing_state::{Scope, View};
 use std::sync::Arc;
 
@@ -28,7 +28,7 @@ pub trait Native: Send + Sync {
     ///
     /// # Errors
     /// `invalid` or `not-found`, naming method or field.
-    fn needs(&self, semantics: u32, method: &str, args: &[u8]) -> Result<Vec<Need>>;
+    fn needs(&self, semantics: u32, method: &str, args: &[u8]) -> Result<Vec<RequiredGrant>>;
 
     /// Runs an admitted call. The machine undoes the writes if the call fails.
     ///

@@ -5,7 +5,7 @@ use crate::{
     grants::{GrantTable, Read, decode_stored},
     keyspace,
 };
-use althing_protocol::{Error, Need, ProgramId, PublicKey, Result, SYS, limits, v1};
+use althing_protocol::{Error, ProgramId, PublicKey, RequiredGrant, Result, SYS, limits, v1};
 use althing_sandbox::Image;
 use althing_state::{Key, View};
 use data_encoding::HEXLOWER;
@@ -39,7 +39,7 @@ pub(crate) fn check_manager(
     state: &impl Read,
     table: &GrantTable,
     author: &PublicKey,
-    need: &Need,
+    need: &RequiredGrant,
     now_us: u64,
 ) -> Result<Result<()>, Halt> {
     if need.program != SYS || !MANAGING.contains(&need.method.as_str()) {
@@ -51,7 +51,7 @@ pub(crate) fn check_manager(
     let info: v1::ProgramInfo = decode_stored("program", &info)?;
     let may = info.owner == author.0
         || table.has_role(author, &info.role)
-        || table.allow(author, &Need::new(SYS, "grant"), now_us).is_ok();
+        || table.allow(author, &RequiredGrant::new(SYS, "grant"), now_us).is_ok();
     Ok(if may { Ok(()) } else { Err(not_manager(author, &info)) })
 }
 
@@ -209,7 +209,7 @@ fn is_same(one: &v1::ImageInfo, other: &v1::ImageInfo) -> bool {
 }
 
 /// The grant needed to call a WASM program. The need has no path.
-pub(crate) fn call_need(program: &str, method: &str) -> Result<Vec<Need>> {
+pub(crate) fn call_need(program: &str, method: &str) -> Result<Vec<RequiredGrant>> {
     ProgramId::new(program)?;
-    Ok(vec![Need::new(program, method)])
+    Ok(vec![RequiredGrant::new(program, method)])
 }

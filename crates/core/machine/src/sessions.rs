@@ -11,7 +11,7 @@ use crate::{
     keyspace,
     machine::{Asked, Verdict},
 };
-use althing_protocol::{Error, PublicKey, Result, limits, v1};
+use althing_protocol::{Cause, Error, PublicKey, Result, limits, v1};
 use althing_state::{Key, Writes};
 use prost::Message;
 
@@ -44,6 +44,7 @@ pub(crate) fn verdict(state: &impl Read, asked: &Asked<'_>) -> Result<Option<Ver
         Error::conflict(format!(
             "sequence {sequence} of session {session}: already decided; use the next number"
         ))
+        .because(Cause::AlreadyDecided)
     };
     if sequence + limits::SESSION_WINDOW <= highest {
         return refused(decided());
@@ -84,6 +85,7 @@ pub(crate) fn not_open(author: &PublicKey, session: u64) -> Error {
         "session {session} of key {author}: not open; it may have been closed as the least \
          recently used; open another"
     ))
+    .because(Cause::SessionClosed)
 }
 
 /// Records the outcome of `asked`, and returns that outcome.

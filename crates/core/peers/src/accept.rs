@@ -75,17 +75,20 @@ impl Crowd {
 
 #[derive(Debug, thiserror::Error)]
 enum Refusal {
-    #[error("{} others from there have not yet proven a key", limits::HANDSHAKES_PER_SOURCE_MAX)]
+    #[error(
+        "{} other connections from that address have not authenticated yet",
+        limits::HANDSHAKES_PER_SOURCE_MAX
+    )]
     Crowd,
     #[error("TLS: {0}")]
     Tls(#[from] io::Error),
-    #[error("it proved no key")]
+    #[error("it did not authenticate")]
     Nobody,
     #[error("node {0}: {1}")]
     Greeting(PublicKey, GreetingError),
     #[error("node {0}: {1}")]
     Unwelcome(PublicKey, Error),
-    #[error("it proved no key within {:?}", limits::HANDSHAKE_MAX)]
+    #[error("it did not authenticate within {:?}", limits::HANDSHAKE_MAX)]
     Slow,
 }
 
@@ -117,7 +120,7 @@ async fn receive(
             shared.drive(link, stream, opens).await;
         }
         (_, Some((link, _opens))) => {
-            link.cut("it went away before it was welcomed");
+            link.cut("it disconnected during the handshake");
             shared.table.lock().lost(&link, Instant::now(), &*shared.handler);
         }
         (Verdict::Refused(error), None) => return Err(Refusal::Unwelcome(key, error)),

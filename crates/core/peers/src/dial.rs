@@ -22,14 +22,14 @@ pub(crate) async fn dial(shared: Arc<Shared>, to: Peer, dial: Dial) {
             Verdict::Welcome => return connected(&shared, &to, dial, stream, answer.boot).await,
             Verdict::Yield => {
                 dial.stop.run_until_cancelled(tokio::time::sleep(limits::YIELD_MAX)).await;
-                unreachable(&to, "it said that it connects to this node, and did not")
+                unreachable(&to, "it said that it would connect to this node, but did not")
             }
             Verdict::Refused(error) => error,
         },
         Some(Ok(Err(error))) => error,
         Some(Err(_)) => unreachable(&to, &format!("no answer in {:?}", limits::HANDSHAKE_MAX)),
         // Waiting callers see this error only if the node stops. Otherwise they have another connection.
-        Some(Ok(Ok(None))) | None => unreachable(&to, "this node stops"),
+        Some(Ok(Ok(None))) | None => unreachable(&to, "this node is shutting down"),
     };
     tracing::debug!(peer = %to.key, address = to.address, %failure, "dialling failed");
     shared.table.lock().failed(&to.key, dial.id, Instant::now(), failure);

@@ -4,7 +4,7 @@
 //! bytes that it makes this node hold. Reader and writer are cancel safe.
 
 use crate::{limits, traffic::Traffic};
-use althing_protocol::{Error, v1};
+use althing_protocol::{Cause, Error, v1};
 use bytes::{Buf, BufMut, Bytes, BytesMut};
 use prost::Message;
 use std::{
@@ -45,7 +45,7 @@ pub(crate) enum FrameError {
     TooLarge { len: usize, max: usize },
     #[error("a frame of unknown kind {0}; run the same release of Althing on both nodes")]
     Tag(u8),
-    #[error("the stream was cut")]
+    #[error("the stream was interrupted")]
     Cut,
 }
 
@@ -165,16 +165,28 @@ impl<W: AsyncWrite + Unpin> Writer<W> {
     }
 }
 
+/// The field that follows those of [`v1::Failure`] in a frame. A released node skips it.
+#[derive(Clone, PartialEq, Message)]
+struct FailureCause {
+    #[prost(string, optional, tag = "4")]
+    name: Option<String>,
+}
+
 /// The body of a frame of [`Tag::Failure`].
 pub(crate) fn encode_failure(error: &Error) -> Vec<u8> {
-    v1::Failure::from(error).encode_to_vec()
+    let cause = FailureCause { name: error.cause.map(|cause| cause.name().to_owned()) };
+    [v1::Failure::from(error).encode_to_vec(), cause.encode_to_vec()].concat()
 }
 
 pub(crate) fn decode_failure(body: &[u8]) -> Error {
-    match v1::Failure::decode(body) {
+    let mut error = match v1::Failure::decode(body) {
         Ok(failure) => Error::from(&failure),
-        Err(e) => Error::internal(format!("the peer failed and did not say why: {e}")),
+        Err(e) => return Error::internal(format!("the peer failed and did not say why: {e}")),
+    };
+    if let Ok(FailureCause { name: Some(name) }) = FailureCause::decode(body) {
+        error.cause = Cause::named(&name);
     }
+    error
 }
 
 /// Refuses a body that the other side would refuse.

@@ -46,7 +46,7 @@ pub(crate) enum GreetingError {
     Version(u16),
     #[error("sent a malformed greeting; run the same release of Althing on both")]
     Malformed,
-    #[error("hung up before it was greeted: {0}")]
+    #[error("disconnected during the handshake: {0}")]
     Io(#[from] io::Error),
 }
 

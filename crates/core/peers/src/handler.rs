@@ -70,7 +70,7 @@ impl Handler for Deaf {
 
     fn admits(&self, _: &PublicKey, _: &RealmId, kind: Kind) -> Result<(), Error> {
         Err(Error::unavailable(format!(
-            "messages of kind {}: this machine is not a node yet; ask another",
+            "messages of kind {}: this machine is not a node yet; try another node",
             kind.0
         )))
     }

@@ -171,7 +171,7 @@ impl Link {
         let mut driver = Driver { connection, outlet, opens, waiting, first, opened };
         let reason = tokio::select! {
             biased;
-            () = self.over.cancelled() => "this node ended it".to_owned(),
+            () = self.over.cancelled() => "this node closed it".to_owned(),
             reason = poll_fn(|cx| driver.poll(cx)) => reason,
             reason = keep_alive(first_stream) => reason,
             reason = self.watch(idle_max) => reason,
@@ -192,10 +192,10 @@ impl Link {
         loop {
             ticks.tick().await;
             if self.pulse.silence() > limits::SILENCE_MAX {
-                return format!("nothing came from it for {:?}", limits::SILENCE_MAX);
+                return format!("nothing was received from it for {:?}", limits::SILENCE_MAX);
             }
             if self.pulse.stall() > limits::STALL_MAX {
-                return format!("it took nothing of what was sent for {:?}", limits::STALL_MAX);
+                return format!("it accepted no data for {:?}", limits::STALL_MAX);
             }
             let moved =
                 self.traffic.frames_in.load(Relaxed) + self.traffic.frames_out.load(Relaxed);
@@ -206,7 +206,7 @@ impl Link {
             if moved != frames || used_now {
                 (used, frames) = (Instant::now(), moved);
             } else if used.elapsed() > idle_max() {
-                return "nobody used it".to_owned();
+                return "it was idle".to_owned();
             }
         }
     }
@@ -215,7 +215,7 @@ impl Link {
 /// Sends pings on the first stream, and discards the peer's. Returns when the stream ends.
 async fn keep_alive(stream: oneshot::Receiver<yamux::Stream>) -> String {
     let Ok(Ok(stream)) = timeout(limits::HEADER_MAX, stream).await else {
-        return "it opened no stream for signs of life".to_owned();
+        return "it did not open a heartbeat stream".to_owned();
     };
     let (mut read, mut write) = tokio::io::split(stream.compat());
     let ping = async {
@@ -307,7 +307,7 @@ impl<F: FnMut(yamux::Stream)> Driver<F> {
 fn explain(error: &yamux::ConnectionError) -> String {
     match error {
         yamux::ConnectionError::Io(e) if e.kind() == io::ErrorKind::UnexpectedEof => {
-            "it went away without a goodbye".to_owned()
+            "it disconnected unexpectedly".to_owned()
         }
         other => other.to_string(),
     }

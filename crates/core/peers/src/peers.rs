@@ -71,7 +71,7 @@ impl Peers {
                      `althing config set peers.listen 0.0.0.0:{}`",
                     address.port()
                 ),
-                _ => "stop what listens there, or set peers.listen".to_owned(),
+                _ => "stop the program that is listening there, or set peers.listen".to_owned(),
             };
             Error::unavailable(format!("listening for nodes on {address}: {error}; {remedy}"))
         };
@@ -179,8 +179,9 @@ impl Peers {
         self.shared.stop.cancel();
         self.shared.tasks.close();
         if tokio::time::timeout(limits::SHUTDOWN_MAX, self.shared.tasks.wait()).await.is_err() {
-            let error =
-                Error::internal("connections with peers: some did not end in time; they are left");
+            let error = Error::internal(
+                "connections with peers: some did not close in time and were abandoned",
+            );
             tracing::warn!("{error}");
         }
     }

@@ -27,7 +27,7 @@ pub struct PipeSender {
     guard: Option<DropGuard>,
     /// Cancelled when the other half was dropped before the end came, or the connection ended.
     over: CancellationToken,
-    held: Arc<Held>,
+    resources: Arc<Resources>,
 }
 
 /// The half of a [`Pipe`] that receives.
@@ -37,12 +37,12 @@ pub struct PipeReceiver {
     guard: Option<DropGuard>,
     /// Cancelled when the other half was dropped unfinished, or the connection ended.
     over: CancellationToken,
-    held: Arc<Held>,
+    resources: Arc<Resources>,
     ended: bool,
 }
 
 /// The link and the permit of a stream. They are freed after both halves.
-struct Held {
+struct Resources {
     link: Arc<Link>,
     _slot: OwnedSemaphorePermit,
 }
@@ -51,18 +51,18 @@ impl Pipe {
     pub(crate) fn new(link: Arc<Link>, channel: Channel) -> Self {
         let Channel { reader, writer, slot } = channel;
         let (sending, receiving) = (link.over.child_token(), link.over.child_token());
-        let held = Arc::new(Held { link, _slot: slot });
+        let resources = Arc::new(Resources { link, _slot: slot });
         let sender = PipeSender {
             writer,
             guard: Some(sending.clone().drop_guard()),
             over: receiving.clone(),
-            held: held.clone(),
+            resources: resources.clone(),
         };
         let receiver = PipeReceiver {
             reader,
             guard: Some(receiving.drop_guard()),
             over: sending,
-            held,
+            resources,
             ended: false,
         };
         Self { sender, receiver }
@@ -70,7 +70,7 @@ impl Pipe {
 
     /// The key of the peer.
     pub fn peer(&self) -> PublicKey {
-        self.sender.held.link.key
+        self.sender.resources.link.key
     }
 
     /// See [`PipeSender::send`].
@@ -134,12 +134,12 @@ impl PipeSender {
 
     async fn write(&mut self, tag: Tag, body: Bytes) -> Result<(), Error> {
         if self.guard.is_none() {
-            return Err(Error::internal("a pipe to a peer: sending after the end was said"));
+            return Err(Error::internal("a pipe to a peer: cannot send after it was finished"));
         }
         tokio::select! {
             biased;
-            done = self.writer.send(tag, body) => done.map_err(|_| self.held.link.broken()),
-            () = self.over.cancelled() => Err(self.held.link.broken()),
+            done = self.writer.send(tag, body) => done.map_err(|_| self.resources.link.broken()),
+            () = self.over.cancelled() => Err(self.resources.link.broken()),
         }
     }
 }
@@ -159,10 +159,10 @@ impl PipeReceiver {
             Ok((Tag::Data, body)) => return Some(Ok(body)),
             Ok((Tag::End, _)) => None,
             Ok((Tag::Failure, body)) => Some(Err(decode_failure(&body))),
-            Err(FrameError::Cut) => Some(Err(self.held.link.broken())),
+            Err(FrameError::Cut) => Some(Err(self.resources.link.broken())),
             Err(e) => Some(Err(Error::invalid(format!(
                 "node {} sent {e}; the pipe is closed",
-                self.held.link.key
+                self.resources.link.key
             )))),
         };
         self.ended = true;

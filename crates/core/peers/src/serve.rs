@@ -34,7 +34,7 @@ fn body_max(handler: &dyn Handler, link: &Link) -> usize {
 /// Serves one stream to its end.
 pub(crate) async fn serve(shared: Arc<Shared>, link: Arc<Link>, mut channel: Channel) {
     let Ok(Some(header)) = timeout(limits::HEADER_MAX, header(&mut channel.reader)).await else {
-        tracing::debug!(peer = %link.key, "a stream without a header; it is closed");
+        tracing::debug!(peer = %link.key, "closing a stream that has no header");
         return;
     };
     let Header { realm, kind, .. } = header;
@@ -144,6 +144,8 @@ async fn guarded<T, F: Future<Output = T>>(
     run.await.map_err(|_| {
         let kind = header.kind.0;
         tracing::error!(peer = %link.key, realm = %header.realm, kind, "the handler panicked");
-        Error::internal(format!("a call of kind {kind}: a defect of the node; its log says more"))
+        Error::internal(format!(
+            "a call of kind {kind}: internal error in the node; see its log for details"
+        ))
     })
 }

@@ -61,10 +61,10 @@ impl Shared {
                 }
             };
             let outcome = outcomes.wait_for(Option::is_some).await;
-            let dropped = || Err(dial::unreachable(to, "this node no longer deals with it"));
+            let dropped = || Err(dial::unreachable(to, "this node no longer accepts it as a peer"));
             return outcome.ok().and_then(|outcome| outcome.clone()).unwrap_or_else(dropped);
         }
-        Err(dial::unreachable(to, "this node stops"))
+        Err(dial::unreachable(to, "this node is shutting down"))
     }
 
     /// Runs a connection until it ends.

@@ -93,7 +93,7 @@ impl Slot {
                 dialling.stop.cancel();
                 dialling.outcome.send_replace(Some(Ok(link)));
             }
-            State::Connected(old) => old.cut("the peer made a newer one"),
+            State::Connected(old) => old.cut("the peer opened a newer connection"),
         }
     }
 
@@ -218,9 +218,9 @@ impl Table {
             })
         };
         let open = if like().count() >= max {
-            format!("{max} of your kind are")
+            format!("{max} from peers of your kind are")
         } else if like().filter(|other| *other == source).count() >= source_max {
-            format!("{source_max} of your kind, and from your address, are")
+            format!("{source_max} from peers of your kind and from your address are")
         } else {
             return Ok(standing);
         };
@@ -251,7 +251,7 @@ impl Table {
         match slot.state {
             State::Idle => {}
             State::Dialling(dialling) => dialling.stop.cancel(),
-            State::Connected(link) => link.cut("this node no longer deals with it"),
+            State::Connected(link) => link.cut("this node no longer accepts it as a peer"),
         }
     }
 

@@ -6,11 +6,11 @@ mod read;
 pub(crate) use read::batch_of;
 
 use crate::{
-    audit,
     checked::Checked,
     checkpoint::{COPIED, voter_keys, vouched},
     divergence::Divergence,
     housekeeping::images_in_use,
+    note,
     realm::Core,
     replica::{Outcomes, Work, position},
 };
@@ -65,7 +65,7 @@ pub(crate) fn run(core: &Core, shared: &Shared, work: &Receiver<Work>) {
     loop {
         let next = work.recv_timeout(IDLE_TICK);
         let Ok(mut held) = shared.0.lock() else {
-            return core.stop.set("apply panicked: a defect; see the node's log".to_owned());
+            return core.stop.set("apply panicked, which is a bug; see the node's log".to_owned());
         };
         let Some(applier) = held.as_mut() else { return };
         match next {
@@ -172,7 +172,7 @@ impl Applier {
     fn prepare_images(&self, at: u64) -> Result<(), Halt> {
         let halt = |e: &dyn std::fmt::Display| Halt(format!("images after entry {at}: {e}"));
         let in_use = images_in_use(&self.core.machine, &self.core.store.view());
-        self.core.execution.images.kept.look(at, &in_use.map_err(|e| halt(&e))?, 0);
+        self.core.execution.images.kept.update(at, &in_use.map_err(|e| halt(&e))?, 0);
         self.core.execution.images.kept.save(&self.core.store).map_err(|e| halt(&e))?;
         let images = crate::start::images_to_run(&self.core.machine, &self.core.store);
         for image in images.map_err(|e| Halt(e.message))? {
@@ -241,7 +241,7 @@ impl Applier {
         let is_signed = matches!(entry.kind, Some(v1::entry::Kind::Signed(_)));
         // A light observer ran nothing, so it does not know the grants.
         let has_note = is_signed && self.core.observer.light().is_none();
-        let note = has_note.then(|| audit::note::encode(&ran.granted));
+        let note = has_note.then(|| note::encode(&ran.granted));
         self.tip.merge(ran.writes);
         self.tip.record_noted(committed.index, result, note);
         // An observer writes nothing into the trash, so it would keep these for ever.

@@ -30,7 +30,7 @@ pub fn yield_to_others() {
         let lowered =
             getpriority_process(None).and_then(|now| setpriority_process(None, now.max(asked)));
         if let Err(error) = lowered {
-            tracing::debug!(%error, "priority of a thread");
+            tracing::debug!(%error, "setting the priority of a thread failed");
         }
     }
 }

@@ -51,7 +51,7 @@ impl Checked {
         if Self::saves_at(index) {
             let file = File::options().write(true).create(true).truncate(false).open(&self.path);
             if let Err(error) = file.and_then(|mut file| file.write_all(&encode(&self.entries))) {
-                tracing::debug!(%error, "noting the checked signatures failed");
+                tracing::debug!(%error, "recording the checked signatures failed");
             }
         }
     }

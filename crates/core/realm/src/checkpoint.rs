@@ -136,7 +136,7 @@ pub(crate) fn vouched(
     }
     if signers.len() < quorum(voters) && voters.len() > 1 {
         return Err(Error::denied(format!(
-            "checkpoint {index}: {} of {} voters vouch for it, {} must",
+            "checkpoint {index}: signed by {} of {} voters, but requires {}",
             signers.len(),
             voters.len(),
             quorum(voters)
@@ -153,7 +153,7 @@ fn check_voter(index: u64, node: &PublicKey, voters: &BTreeSet<PublicKey>) -> Re
     match voters.contains(node) {
         true => Ok(()),
         false => Err(Error::denied(format!(
-            "checkpoint {index}: {node} signed it and is no voter of the realm"
+            "checkpoint {index}: {node} signed it but is not a voter of the realm"
         ))),
     }
 }

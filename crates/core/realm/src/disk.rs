@@ -4,7 +4,7 @@
 //! instructions that free space are taken.
 
 use crate::cluster::Cluster;
-use althing_protocol::{Error, Result};
+use althing_protocol::{Cause, Error, Result};
 use std::{
     path::{Path, PathBuf},
     sync::atomic::{AtomicU64, Ordering},
@@ -45,7 +45,7 @@ impl Disk {
         self.is_below(self.low_water_bytes / 4)
     }
 
-    fn look(&self, free_bytes: u64) {
+    fn update(&self, free_bytes: u64) {
         let was_low = self.is_low();
         self.free_bytes.store(free_bytes, Ordering::Relaxed);
         match (was_low, self.is_low()) {
@@ -53,7 +53,10 @@ impl Disk {
                 tracing::error!(free_bytes, "disk below its low-water mark: writes are refused");
             }
             (true, false) => {
-                tracing::info!(free_bytes, "disk above its low-water mark: writes go on")
+                tracing::info!(
+                    free_bytes,
+                    "disk above its low-water mark: writes are accepted again"
+                )
             }
             _ => {}
         }
@@ -69,15 +72,16 @@ impl Disk {
         let (dir, mark) = (self.dir.display(), self.low_water_bytes);
         if !cluster.successors().is_empty() {
             return Err(Error::unavailable(format!(
-                "disk under {dir}: less than {mark} bytes are free, so this node hands the leadership \
-                 over; ask again"
+                "disk under {dir}: less than {mark} bytes are free, so this node is handing over the leadership; \
+                 try again"
             ))
             .retry_after_ms(HAND_OVER_RETRY_MS));
         }
         Err(Error::exhausted(format!(
-            "disk under {dir}: less than {mark} bytes are free, so writes are refused while reads go \
-             on; delete keys that are not needed, free some space, or lower disk_low_water_bytes"
-        )))
+            "disk under {dir}: less than {mark} bytes are free, so writes are refused but reads still work; \
+             delete keys that are not needed, free some space, or lower disk_low_water_bytes"
+        ))
+        .because(Cause::DiskFull))
     }
 
     /// Free space of the realm's file system, in bytes; none if the system does not say.
@@ -87,7 +91,7 @@ impl Disk {
 
     pub(crate) fn refresh(&self) {
         if let Some(free) = self.free_bytes() {
-            self.look(free);
+            self.update(free);
         }
     }
 }
@@ -106,7 +110,7 @@ mod tests {
     fn it_runs_short_before_it_is_low_and_full() {
         let disk = Disk::new(PathBuf::new(), 100);
         let states = [200, 199, 100, 99, 25, 24].map(|free| {
-            disk.look(free);
+            disk.update(free);
             [disk.is_short(), disk.is_low(), disk.is_full()]
         });
         let expected = [0, 1, 1, 2, 2, 3].map(|count| [count > 0, count > 1, count > 2]);

@@ -16,7 +16,7 @@ use std::{
 /// The largest report, in bytes. An explanation that does not fit is left out.
 const EVIDENCE_BYTES_MAX: usize = 4 << 20;
 
-/// A report: this node computed other values than the checkpoint that the voters signed. The report
+/// A report that this node's values differ from the checkpoint that the voters signed. The report
 /// stays in the realm's directory until the node is repaired.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
 pub struct Divergence {
@@ -212,13 +212,17 @@ impl Realm {
         peer: impl Into<String> + Send,
     ) -> Result<Divergence> {
         let found = self.divergence()?.ok_or_else(|| {
-            Error::conflict("this node differs from no checkpoint; there is nothing to add to")
+            Error::conflict(
+                "this node has not diverged from any checkpoint; there is no report to update",
+            )
         })?;
         let dir = self.core.options.dir.clone();
-        let explained = self.explain(difference.index, None).await;
-        let explanation = match explained {
-            Ok(explained) => serde_json::to_value(explained).ok(),
-            Err(error) => Some(serde_json::json!({ "unavailable": error.to_string() })),
+        let explanation = match self.core.options.explanation_json {
+            Some(show) => match self.explain(difference.index, None, show).await {
+                Ok(json) => Some(json),
+                Err(error) => Some(serde_json::json!({ "unavailable": error.to_string() })),
+            },
+            None => None,
         };
         let found = found.beginning(difference, peer, explanation);
         let kept = found.clone();

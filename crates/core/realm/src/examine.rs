@@ -7,12 +7,12 @@ use crate::{
     identity,
     images::ImageState,
     log_clock::{self, Lead},
-    operations::members::member,
+    members::member,
     realm::state_path,
     repair, snapshot,
 };
 use althing_blobs::Blobs;
-use althing_log::Kept;
+use althing_log::LogExtent;
 use althing_machine::Machine;
 use althing_protocol::{Error, Hash, Result, limits::IMAGE_BYTES_MAX, realm_id, v1};
 use althing_state::{Store, check_file};
@@ -89,7 +89,7 @@ impl AtRest {
         if is_new && !log.join("wal").exists() {
             return Ok(0);
         }
-        Ok(Kept::read(&log)?.last.saturating_sub(applied))
+        Ok(LogExtent::read(&log)?.last.saturating_sub(applied))
     }
 
     /// As [`Realm::grant_list`].

@@ -2,6 +2,7 @@
 
 use crate::{
     Guests, halt::outcome, images::NodeImages, logs::Logs, queries::Queries, supply::NodeContents,
+    unfit::Unfit,
 };
 use althing_machine::Machine;
 use althing_protocol::{PublicKey, Result};
@@ -30,8 +31,10 @@ impl Execution {
     }
 
     /// Names the image or the capsule that apply waits for, if any.
-    pub(crate) fn waits_for(&self) -> Option<String> {
-        self.images.waits_for().or_else(|| self.contents.waits.waits_for())
+    pub(crate) fn waits_for(&self) -> Option<Unfit> {
+        self.images
+            .waits_for()
+            .or_else(|| self.contents.waits.waits_for().map(Unfit::AwaitsContents))
     }
 
     /// Refuses queries, and ends all waits. Apply and queries may wait for an image that no node has, and nothing

@@ -4,14 +4,11 @@
 //! in a temporary directory. Each result on the way is compared with the recorded one, so a divergence is found where
 //! it begins.
 
-use crate::{
-    LogEntry, Realm,
-    halt::internal,
-    show::{ShownExplanation, show_explanation},
-    tasks::spawn_thread,
-};
+use crate::{LogEntry, Realm, halt::internal, tasks::spawn_thread};
 use althing_blobs::Blobs;
-use althing_machine::{Applied as Ran, EntryAt, Granted, Halt, Images, Machine, genesis_writes};
+use althing_machine::{
+    Applied as Ran, EntryAt, Explained, Granted, Halt, Images, Machine, genesis_writes,
+};
 use althing_protocol::{
     Error, Hash, ProgramId, Result, decode, if_exists, next_entry_chain, next_result_chain, v1,
 };
@@ -35,32 +32,48 @@ const PAGE_BYTES: usize = 8 << 20;
 /// Enough for the nested calls of one entry: a replay runs one entry at a time.
 const INSTANCES: u32 = 16;
 
+/// What an entry did when it ran again.
+#[derive(Debug)]
+pub struct Explanation {
+    /// The entry, with the result that this node recorded.
+    pub item: LogEntry,
+    /// Index of the state from which the replay started; 0 for genesis.
+    pub replayed_from: u64,
+    /// The steps. None for the log's own entries.
+    pub explained: Option<Explained>,
+}
+
+/// Turns an explanation into the form that its reader needs. Runs on the thread of the replay.
+pub type ShowExplanation<T> = fn(Explanation) -> Result<T>;
+
 impl Realm {
-    /// Runs the entry at `index` again and reports its steps. `snapshot` names a snapshot in the realm's directory to
-    /// start from. The default is the nearest one before the entry, or genesis.
+    /// Runs the entry at `index` again and passes its steps to `show`. `snapshot` names a snapshot in the realm's
+    /// directory to start from. The default is the nearest one before the entry, or genesis.
     ///
     /// All entries in between run too, which may take long. Only one explanation runs at a time.
     ///
     /// # Errors
     /// `not-found` for an entry that is not there; `exhausted` while another one is explained;
     /// `unavailable` when the log does not reach back; `internal`, naming the entry, for a divergence.
-    pub async fn explain(
+    pub async fn explain<T: Send + 'static>(
         self: Arc<Self>,
         index: u64,
         snapshot: Option<String>,
-    ) -> Result<ShownExplanation> {
+        show: ShowExplanation<T>,
+    ) -> Result<T> {
         self.replaying(index, move |realm, handle| {
             let base = realm.base_before(index, snapshot.as_deref())?;
             let scratch = Scratch::new(&realm.core.options.dir)?;
             let mut replay = Replay::new(realm, &base, &scratch)?;
             let item = replay.run_until(realm, handle, index, |_, _| {})?;
-            show_explanation(&item, base.index, replay.explain(&item)?)
+            let explained = replay.explain(&item)?;
+            show(Explanation { item, replayed_from: base.index, explained })
         })
         .await
     }
 
     /// Runs the entries `wanted` again, and finds the grants under which their instructions ran.
-    pub(crate) async fn grants_by_replay(
+    pub async fn grants_by_replay(
         self: Arc<Self>,
         wanted: BTreeSet<u64>,
     ) -> Result<BTreeMap<u64, Vec<Granted>>> {
@@ -90,7 +103,7 @@ impl Realm {
     ) -> Result<T> {
         if self.core.observer.light().is_some() {
             return Err(Error::conflict(
-                "explain: this observer runs no entries; ask a member of the realm",
+                "explain: this observer does not run entries; try a member of the realm",
             ));
         }
         let Some(alone) = self.core.execution.begin_replay() else {
@@ -150,8 +163,8 @@ impl Base {
     fn named(dir: &Path, name: &str, before: u64) -> Result<Self> {
         ProgramId::new(name).map_err(|_| {
             Error::invalid(format!(
-                "snapshot {name:?}: not a name; give the name of a file in the realm's `snapshots` \
-                 directory, without its ending"
+                "snapshot {name:?}: not a valid name; give the name of a file in the realm's `snapshots` \
+                 directory, without its extension"
             ))
         })?;
         let path = dir.join("snapshots").join(format!("{name}.snapshot"));
@@ -162,7 +175,7 @@ impl Base {
         let index = header.applied.index;
         if index >= before {
             return Err(Error::invalid(format!(
-                "snapshot {name}: is of entry {index}; name one of an entry before {before}"
+                "snapshot {name}: was taken at entry {index}; name one taken before entry {before}"
             )));
         }
         Ok(Self { snapshot: Some(path), index })
@@ -231,7 +244,7 @@ impl Replay {
                 let store = snapshot::restore(&path, input, None, &options);
                 let store = store.map_err(|e| broken(&e))?;
                 if store.genesis() != core.store.genesis() {
-                    return Err(broken(&"is of another realm"));
+                    return Err(broken(&"belongs to another realm"));
                 }
                 store
             }
@@ -258,7 +271,7 @@ impl Replay {
             let limit = PAGE_ENTRIES.min(index + 1 - next);
             let page = handle.block_on(realm.entries(next, limit, PAGE_BYTES))?;
             if page.first().map(|item| item.index) != Some(next) {
-                return Err(Error::internal(format!("entry {next}: missing in the log")));
+                return Err(Error::internal(format!("entry {next}: missing from the log")));
             }
             for item in page {
                 if item.index == index {
@@ -302,7 +315,7 @@ impl Replay {
         Ok(granted)
     }
 
-    fn explain(&self, item: &LogEntry) -> Result<Option<althing_machine::Explained>> {
+    fn explain(&self, item: &LogEntry) -> Result<Option<Explained>> {
         let Some(bytes) = &item.entry else { return Ok(None) };
         let entry: v1::Entry = decode("entry", bytes).map_err(internal)?;
         let explained = self.machine.explain(self.tip.view(), at(item.index, &entry));

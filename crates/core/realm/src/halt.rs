@@ -12,14 +12,14 @@ impl StopReason {
     /// Stops the realm. The first reason stays: all others are consequences.
     pub(crate) fn set(&self, reason: impl Into<String>) {
         let reason = reason.into();
-        tracing::error!(%reason, "the realm stops");
+        tracing::error!(%reason, "the realm is stopping");
         let _ = self.0.set(reason);
     }
 
     /// As `set`, for an intended stop: logs no error.
     pub(crate) fn end(&self, reason: impl Into<String>) {
         let reason = reason.into();
-        tracing::info!(%reason, "the realm ends here");
+        tracing::info!(%reason, "the realm is shutting down on this node");
         let _ = self.0.set(reason);
     }
 

@@ -25,7 +25,7 @@ const BLOB_AGE: Duration = Duration::from_secs(7 * 24 * 3_600);
 /// Runs until it is aborted.
 pub(crate) async fn run(core: Arc<Core>, log: RealmLog) {
     if let Err(error) = crate::compaction::note_new_beginning(&core, &log).await {
-        tracing::warn!(%error, "until the log is cut again, `althing log verify` cannot begin");
+        tracing::warn!(%error, "`althing log verify` cannot run until the log is compacted again");
     }
     let mut ticks = every(TICK);
     let mut files_looked_at = Instant::now();
@@ -64,10 +64,10 @@ async fn remove_files(core: Arc<Core>, first_kept: u64) -> Result<()> {
         };
         let view = core.store.view();
         let in_use = images_in_use(&core.machine, &view)?;
-        core.execution.images.kept.look(view.applied().index, &in_use, first_kept);
+        core.execution.images.kept.update(view.applied().index, &in_use, first_kept);
         core.execution.images.kept.save(&core.store).map_err(internal)?;
         for hash in core.blobs.remove_unheld(BLOB_AGE).map_err(Error::from)? {
-            tracing::info!(%hash, "removed a blob that no owner holds");
+            tracing::info!(%hash, "removed a blob that is no longer in use");
         }
         discarded
     };

@@ -34,7 +34,7 @@ pub(crate) fn read(dir: &Path) -> Result<RealmId> {
     let version = lines.next().unwrap_or_default();
     if version != FIRST_LINE {
         return Err(Error::unavailable(format!(
-            "{}: says {version:?}, this binary reads {FIRST_LINE:?}; use the binary that wrote it",
+            "{}: says {version:?}, but this binary expects {FIRST_LINE:?}; use the binary that wrote it",
             file.display()
         )));
     }
@@ -48,8 +48,8 @@ pub(crate) fn check(dir: &Path, id: &RealmId) -> Result<()> {
     match read(dir)? {
         found if found == *id => Ok(()),
         found => Err(Error::unavailable(format!(
-            "{}: the directory holds realm {found}, but this state is of realm {id}; use one of \
-             the right realm",
+            "{}: the directory holds realm {found}, but this state belongs to realm {id}; use a state from the \
+             right realm",
             dir.display()
         ))),
     }

@@ -12,7 +12,7 @@ mod kept;
 pub(crate) use fetch::Lane;
 pub(crate) use kept::KeptImages;
 
-use crate::{apply::IS_APPLY, tasks::spawn_thread};
+use crate::{apply::IS_APPLY, tasks::spawn_thread, unfit::Unfit};
 use althing_blobs::{Blobs, Owner};
 use althing_machine::{Halt, Images};
 use althing_protocol::{Error, Hash, Result};
@@ -50,7 +50,7 @@ pub(crate) struct NodeImages {
 /// The state of an image on this node.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct ImageStatus {
-    /// How far this node is with the image.
+    /// This node's progress with the image.
     pub state: ImageState,
     /// Number of functions that are compiled.
     pub functions_done: u32,
@@ -64,7 +64,7 @@ pub struct ImageStatus {
     pub members: Vec<String>,
 }
 
-/// How far an image is.
+/// The stage that an image has reached.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "lowercase")]
 pub enum ImageState {
@@ -73,7 +73,7 @@ pub enum ImageState {
     Absent,
     /// The image is on this node, but not compiled.
     Present,
-    /// The node compiles the image, or will soon.
+    /// The node is compiling the image, or will soon.
     Compiling,
     /// The image can be called.
     Ready,
@@ -117,11 +117,11 @@ impl NodeImages {
     }
 
     /// Names the image that apply waits for, if any.
-    pub(crate) fn waits_for(&self) -> Option<String> {
+    pub(crate) fn waits_for(&self) -> Option<Unfit> {
         let image_cache = self.image_cache.lock();
         let hash = image_cache.waits_for?;
-        let verb = if image_cache.absent.contains(&hash) { "waits for" } else { "compiles" };
-        Some(format!("it {verb} image {hash}"))
+        let is_absent = image_cache.absent.contains(&hash);
+        Some(if is_absent { Unfit::AwaitsImage(hash) } else { Unfit::Compiling(hash) })
     }
 
     /// The image that apply waits for, if no node that answers has it.
@@ -184,13 +184,13 @@ impl NodeImages {
         let bytes = self.blobs.stat(hash).map_or(0, |blob| blob.received);
         let image_cache = self.image_cache.lock();
         if let Some(Failure::Node(halt)) = image_cache.failures.get(hash) {
-            return format!("tries again after a failure ({halt})");
+            return format!("is retrying after a failure ({halt})");
         }
         let others: u32 = image_cache.jobs.values().map(|job| job.progress.functions().0).sum();
         match image_cache.jobs.get(hash).map_or((0, 0), |job| job.progress.functions()) {
             (_, 0) if others > 0 => format!("has compiled {others} functions of another image"),
             (_, 0) => format!("has {bytes} bytes of it"),
-            (done, total) if done == total => "links it".into(),
+            (done, total) if done == total => "is linking it".into(),
             (done, total) => format!("has compiled {done} of {total} functions"),
         }
     }
@@ -268,7 +268,8 @@ impl NodeImages {
             (image_cache.waits_for, image_cache.is_nowhere) = (None, false);
         }
         let loaded = job.outcome.get().cloned();
-        loaded.unwrap_or_else(|| Err(Halt::new(format!("image {hash}: the realm ends"))))
+        loaded
+            .unwrap_or_else(|| Err(Halt::new(format!("image {hash}: the realm is shutting down"))))
     }
 
     /// Finds or queues the job that compiles `hash`. An urgent job outlives a failed fetch: the fetching thread reads
@@ -291,7 +292,7 @@ impl NodeImages {
         }
         if image_cache.queue.len() + image_cache.absent.len() >= WAITING_MAX && !is_urgent {
             return Err(Error::exhausted(format!(
-                "image {hash}: {WAITING_MAX} others wait to be compiled; try again later"
+                "image {hash}: {WAITING_MAX} others are waiting to be compiled; try again later"
             ))
             .retry_after_ms(1_000));
         }

@@ -13,13 +13,12 @@
 //! (guests) and the flusher (disk) have threads of their own.
 
 pub mod access;
-pub mod api;
 mod apply;
-mod audit;
 mod authors;
 pub mod background;
 mod backlog;
 mod backup;
+mod changed;
 mod checked;
 mod checkpoint;
 mod cluster;
@@ -38,14 +37,15 @@ mod housekeeping;
 mod identity;
 mod images;
 mod intake;
+mod jobs;
 pub mod kv;
 mod light;
 mod log_clock;
 mod logs;
+mod members;
+mod note;
 mod observe;
-mod operations;
 mod options;
-pub mod outputs;
 mod prepare;
 mod progress;
 mod proposer;
@@ -56,7 +56,6 @@ mod recover;
 mod repair;
 mod replica;
 mod send_sync;
-mod show;
 mod snapshot;
 mod start;
 mod status;
@@ -66,6 +65,7 @@ mod tasks;
 mod testing;
 pub mod transfer;
 mod trusted_clock;
+mod unfit;
 mod unswitched;
 mod uploads;
 mod verified;
@@ -73,28 +73,26 @@ mod verify;
 
 pub use althing_blobs::Owner as BlobOwner;
 pub use althing_machine::GrantTable;
-pub use althing_protocol::Need;
+pub use althing_protocol::RequiredGrant;
 pub use althing_sandbox::{Backend, Reservation};
 pub use althing_state::View;
 pub use backup::{Moment, Rebuild};
-pub use cluster::{Bulk, CatchUp, Elections, Identity, OtherHistory, PeerService};
+pub use changed::{ChangedKey, all_changes, changed_keys};
+pub use cluster::{Bulk, CatchUp, Elections, Identity, MemberSemantics, OtherHistory, PeerService};
 pub use divergence::{Beginning, ChainsShown, Divergence, ValuesShown};
 pub use examine::{AtRest, Examined};
+pub use explain::{Explanation, ShowExplanation};
+pub use images::{ImageState, ImageStatus};
 pub use intake::now_us;
 pub use log_clock::{CLOCK_US_MIN, Lead};
 pub use logs::LoggedLine;
+pub use members::{InviteShown, MemberList, MemberNow, MemberShown};
 pub use observe::{FetchImage, FetchResults, Guide};
-pub use operations::{InviteShown, JobTroubles, MemberList, MemberNow, MemberShown};
 pub use options::{Elsewhere, Founding, Options};
 pub use reads::{Freshness, LogEntry};
 pub use realm::Realm;
 pub use recover::{FormerMember, Recovered, Stuck, Survived};
 pub use repair::Repaired;
-pub use show::{
-    BytesShown, CallShown, ChangeShown, ChangedKey, DeliveryShown, GrantShown, InstructionShown,
-    LogShown, ShownCheckpoint, ShownEntry, ShownEvent, ShownExplanation, ShownInstruction,
-    ShownOutcome, all_changes, changed_keys, show_entry, show_event, show_outcome,
-};
 pub use snapshot::{Owner, Restoration, RestoredSnapshot};
 pub use start::Opening;
 pub use status::{Actors, Guests, Status};

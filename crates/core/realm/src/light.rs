@@ -47,8 +47,8 @@ impl Observer {
         refusal: &Error,
     ) -> Result<&Light, Halt> {
         let reason = format!(
-            "entry {index} needs the realm keys, so this observer goes on as with --light; {}; then remove \
-             the data directory and run `althing observe` again",
+            "entry {index} needs the realm keys, so this observer continues as if started with --light; {}; then \
+             remove the data directory and run `althing observe` again",
             refusal.message
         );
         store.meta_put(WENT_LIGHT, reason.as_bytes())?;
@@ -192,8 +192,8 @@ fn settle(store: &Store, wanted: Option<&[Vec<u8>]>) -> Result<()> {
     }
     if let Some(kept) = kept {
         return Err(Error::conflict(format!(
-            "observer: its state has only the keys under {}, and its configuration wants others; remove the data \
-             directory and run `althing observe` again",
+            "observer: its state has only the keys under {}, but its configuration specifies others; remove the \
+             data directory and run `althing observe` again",
             String::from_utf8_lossy(&kept).replace('\0', ", ")
         )));
     }

@@ -40,6 +40,11 @@ impl Lead {
 }
 
 impl Realm {
+    /// The later of the machine's clock and the log's, in microseconds since the Unix epoch.
+    pub fn log_now_us(&self) -> u64 {
+        self.core.clock.now_us()
+    }
+
     /// The lead of the log's clock. Reads the disk.
     pub fn clock_lead(&self) -> Result<Lead> {
         Ok(Lead { us: self.core.clock.ahead_us(), accepted_us: accepted_us(&self.core.store)? })

@@ -43,6 +43,14 @@ impl Realm {
         Ok(realm_id(genesis))
     }
 
+    /// Checks that this node is a member.
+    ///
+    /// # Errors
+    /// On an observer, which takes no writes.
+    pub fn check_decides(&self) -> Result<()> {
+        self.core.cluster.check_decides()
+    }
+
     /// Whether this node is no member, and only reads.
     pub fn observes(&self) -> bool {
         self.core.cluster.observes()
@@ -156,7 +164,9 @@ impl Realm {
     pub fn sign(&self, head: &Head) -> Result<(PublicKey, [u8; 64])> {
         let identity = self.core.cluster.identity.as_ref();
         let identity = identity.ok_or_else(|| {
-            Error::conflict("head: this node is no member, so nobody would believe its signature")
+            Error::conflict(
+                "head: this node is not a member, so its signature would not be trusted",
+            )
         })?;
         Ok((identity.key.public(), head.sign(&self.core.id, &identity.key)))
     }
@@ -168,13 +178,14 @@ impl Realm {
     pub async fn offer_state(&self) -> Result<(Arc<Outgoing>, v1::CheckpointSignature)> {
         let core = &self.core;
         let identity = core.cluster.identity.as_ref();
-        let identity = identity.ok_or_else(|| Error::conflict("state: this node is no member"))?;
+        let identity =
+            identity.ok_or_else(|| Error::conflict("state: this node is not a member"))?;
         let outgoing = offer_state(core).await?;
         let values = outgoing.offer().values();
         if is_copied(&core.store, values.index)? {
             return Err(Error::unavailable(
-                "state: this node has it from another one, and has decided nothing since; ask again later, or \
-                 ask another node",
+                "state: this node received it from another node and has decided nothing since; try again later, \
+                 or try another node",
             ));
         }
         Ok((outgoing, values.sign(&core.id, &identity.key)))
@@ -234,7 +245,7 @@ impl Opening {
                 let (size, bytes) = runtime.block_on(fetch(*hash, offset))?;
                 if bytes.is_empty() {
                     return Err(Error::not_found(format!(
-                        "image {hash}: the other node ended early"
+                        "image {hash}: the other node ended the transfer early"
                     )));
                 }
                 let chunk = Chunk { offset, bytes: &bytes, hash: Hash::of(&bytes) };
@@ -262,7 +273,7 @@ impl Cluster {
             return Ok(());
         }
         Err(Error::conflict(
-            "realm: this node only observes it, and changes nothing; send this to a member of the realm",
+            "realm: this node is only an observer and cannot make changes; send this to a member of the realm",
         ))
     }
 }

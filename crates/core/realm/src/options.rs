@@ -1,6 +1,6 @@
 //! The settings of a realm on this node. No setting may change an outcome.
 
-use crate::Identity;
+use crate::{Identity, ShowExplanation};
 use althing_protocol::{PublicKey, v1};
 use althing_sandbox::{Backend, Reservation};
 use std::{path::PathBuf, time::Duration};
@@ -51,6 +51,9 @@ pub struct Options {
     pub election_timeout: Duration,
     /// For an observer that runs no entry: the keys that it keeps, by their prefixes.
     pub light: Option<Vec<Vec<u8>>>,
+    /// Makes the JSON that explains the first differing entry in the report of a divergence. Without it, the report
+    /// has no explanation.
+    pub explanation_json: Option<ShowExplanation<serde_json::Value>>,
 }
 
 impl Options {
@@ -77,6 +80,7 @@ impl Options {
             handover_after: Duration::from_secs(10),
             election_timeout: Duration::from_millis(250),
             light: None,
+            explanation_json: None,
         }
     }
 }

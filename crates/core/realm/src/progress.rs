@@ -52,8 +52,8 @@ impl ApplyProgress {
             Ok(Ok(_)) => Ok(()),
             Ok(Err(error)) => Err(internal(error)),
             Err(_) => Err(Error::unavailable(format!(
-                "entry {index}: this node has not applied it within {} s, only entry {}; ask another \
-                 node, or read with the freshness `local`",
+                "entry {index}: this node has not applied it within {} s, only up to entry {}; try another node, \
+                 or read with the freshness `local`",
                 AT_LEAST_WAIT.as_secs(),
                 self.applied()
             ))),

@@ -82,7 +82,7 @@ async fn propose(log: RealmLog, group: Vec<Proposal>) {
 
 fn unanswered() -> Error {
     Error::unavailable(
-        "the log gave no answer, and the change may have taken effect; look before you try again, or send \
-         the same envelope, which takes effect once",
+        "the log did not respond, and the change may have taken effect; check before you try again, or send the \
+         same envelope, which takes effect only once",
     )
 }

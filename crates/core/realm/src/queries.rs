@@ -104,7 +104,7 @@ impl Queries {
 }
 
 fn busy(why: &str) -> Error {
-    Error::exhausted(format!("queries: too many at once, {why}; ask again a little later"))
+    Error::exhausted(format!("queries: too many at once, {why}; try again shortly"))
         .retry_after_ms(100)
 }
 
@@ -115,7 +115,7 @@ impl Shared {
             return Err(internal("query: the realm has ended"));
         }
         if waiting.jobs.len() >= WAITING_MAX {
-            return Err(busy(&format!("{WAITING_MAX} wait already")));
+            return Err(busy(&format!("{WAITING_MAX} are already waiting")));
         }
         waiting.jobs.push_back((Instant::now(), job));
         drop(waiting);
@@ -133,7 +133,7 @@ impl Shared {
             let run = std::panic::AssertUnwindSafe(|| job(since.elapsed()));
             // After a panic, the caller sees its channel close.
             if std::panic::catch_unwind(run).is_err() {
-                tracing::error!("a query panicked: a defect");
+                tracing::error!("a query panicked, which is a bug");
             }
         }
     }

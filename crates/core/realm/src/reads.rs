@@ -1,8 +1,8 @@
 //! Reading: views, and the log with its results.
 
 use crate::{Realm, blocking, halt::internal};
-use althing_machine::GrantTable;
-use althing_protocol::{Error, Need, PublicKey, Result, v1};
+use althing_machine::{GrantTable, Machine};
+use althing_protocol::{Batch, Error, PublicKey, RequiredGrant, Result, decode, v1};
 use althing_state::View;
 use bytes::Bytes;
 use std::sync::Arc;
@@ -27,6 +27,18 @@ pub struct LogEntry {
     pub result: Option<Vec<u8>>,
 }
 
+impl LogEntry {
+    /// Time and batch of the entry, if it has an author.
+    pub fn signed(&self) -> Result<Option<(u64, Batch)>> {
+        let Some(bytes) = &self.entry else { return Ok(None) };
+        let entry: v1::Entry = decode("entry", bytes).map_err(internal)?;
+        let Some(v1::entry::Kind::Signed(signed)) = entry.kind else { return Ok(None) };
+        // Apply refused an envelope that cannot be read, so nobody did anything with it.
+        let batch = Batch::decode(&signed.envelope.unwrap_or_default()).ok();
+        Ok(batch.map(|batch| (entry.timestamp_us, batch)))
+    }
+}
+
 impl Realm {
     /// A view of the state, as fresh as asked.
     ///
@@ -46,17 +58,27 @@ impl Realm {
         Ok(self.core.store.view())
     }
 
+    /// The state that this node has applied. Unlike [`view`](Self::view), this works after the realm has stopped.
+    pub fn local_view(&self) -> View {
+        self.core.store.view()
+    }
+
+    /// The machine, for reading its tables in a view. It checks no grant.
+    pub fn machine(&self) -> &Machine {
+        &self.core.machine
+    }
+
     /// Checks that the current grants allow `need` for `key`.
     ///
     /// # Errors
     /// `denied`, naming the grant that is missing and the command that gives it.
-    pub fn allow(&self, key: &PublicKey, need: &Need) -> Result<()> {
+    pub fn allow(&self, key: &PublicKey, need: &RequiredGrant) -> Result<()> {
         let (grants, now_us) = self.grants()?;
         grants.allow(key, need, now_us)
     }
 
     /// The grants that any author needs for `instructions`.
-    pub fn needs_of(&self, instructions: &[v1::Instruction]) -> Result<Vec<Need>> {
+    pub fn needs_of(&self, instructions: &[v1::Instruction]) -> Result<Vec<RequiredGrant>> {
         let semantics = self.grants()?.0.semantics();
         let each = instructions.iter().map(|it| self.core.machine.needs_of(semantics, it));
         Ok(each.collect::<Result<Vec<_>>>()?.concat())
@@ -118,7 +140,7 @@ impl Realm {
 
     /// The last entries of `range`: at most `window` of them, and only as many as fit into `bytes_max`. If they do
     /// not fit, `window` shrinks, so that the next call on the way back does not read in vain.
-    pub(crate) async fn entries_before(
+    pub async fn entries_before(
         &self,
         range: std::ops::Range<u64>,
         window: &mut u64,

@@ -156,7 +156,7 @@ impl Realm {
         let path = state_path(&options.dir);
         if path.exists() {
             return Err(Error::conflict(format!(
-                "realm in {dir}: exists; choose another directory"
+                "realm in {dir}: already exists; choose another directory"
             )));
         }
         let id = realm_id(&genesis);
@@ -189,6 +189,11 @@ impl Realm {
     /// The realm's name.
     pub fn name(&self) -> &str {
         &self.core.genesis.name
+    }
+
+    /// The realm's directory on this node.
+    pub fn dir(&self) -> &Path {
+        &self.core.options.dir
     }
 
     /// Submits an envelope that its author signed; returns its outcomes once they are durable.

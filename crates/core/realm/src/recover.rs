@@ -146,8 +146,8 @@ fn place(dir: &Path, store: &Store, realm: &RealmId, owner: Owner) -> Result<u64
     if let Some(own) = members.iter().find(|member| member.key == owner.node.0) {
         return own.is_current().then_some(own.id).ok_or_else(|| {
             Error::conflict(format!(
-                "this machine was member {} until entry {}, and a removed key never comes back; restore \
-                 into an empty data directory, or recover on another machine",
+                "this machine was member {} until entry {}, and a removed key can never rejoin; restore into an \
+                 empty data directory, or recover on another machine",
                 own.id, own.removed
             ))
         });

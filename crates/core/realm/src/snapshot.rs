@@ -27,7 +27,7 @@ pub struct RestoredSnapshot {
     pub realm: String,
     /// Index of the last entry that the snapshot includes.
     pub index: u64,
-    /// Number of pairs of keys and values.
+    /// Number of key-value pairs.
     pub pairs: u64,
     /// Hash of the state. A restore recomputes it.
     pub state_hash: String,
@@ -139,9 +139,10 @@ pub(crate) fn save(
     let header = snapshot::write(view, BufWriter::new(temp.as_file())).map_err(|e| at(&e))?;
     temp.as_file().sync_all().map_err(|e| at(&e))?;
     rename(temp).map_err(|e| match e.error.kind() {
-        std::io::ErrorKind::AlreadyExists => {
-            Error::conflict(format!("snapshot {}: exists; choose another name", path.display()))
-        }
+        std::io::ErrorKind::AlreadyExists => Error::conflict(format!(
+            "snapshot {}: already exists; choose another name",
+            path.display()
+        )),
         _ => at(&e.error),
     })?;
     sync(dir).map_err(|e| at(&e))?;
@@ -185,7 +186,10 @@ fn restore_state(
     let at = |e: &dyn std::fmt::Display| Error::unavailable(format!("{}: {e}", dir.display()));
     fs::create_dir_all(dir).map_err(|e| at(&e))?;
     if state.exists() || dir.join("log").exists() {
-        return Err(Error::conflict(format!("{}: holds a realm; choose another", dir.display())));
+        return Err(Error::conflict(format!(
+            "{}: already holds a realm; choose another directory",
+            dir.display()
+        )));
     }
     let header = read_header(file)?;
     if let Some(replaced) = replaced {
@@ -200,7 +204,7 @@ fn restore_state(
     }
     let snapshot = RestoredSnapshot::new(&header);
     let Some(voter) = voter else {
-        let owner = owner.ok_or_else(|| internal("no machine for a realm of several voters"))?;
+        let owner = owner.ok_or_else(|| internal("a multi-voter realm needs this node's key"))?;
         let Recovered { is_elsewhere, member, former, .. } = recover::alone(dir, &store, owner)?;
         return Ok(Restoration { snapshot, is_elsewhere, member, former });
     };

@@ -60,7 +60,7 @@ impl Opening {
         }
         if !state.exists() {
             return Err(Error::not_found(format!(
-                "realm in {}: does not exist; make one with `althing init`, or, if `althing join` was \
+                "realm in {}: does not exist; create one with `althing init`, or, if `althing join` was \
                  interrupted, run it again",
                 dir.display()
             )));
@@ -81,7 +81,7 @@ impl Opening {
         let machine = Machine::new(id, Arc::clone(&images) as _, Vec::new())
             .with_contents(Arc::clone(&contents) as _);
         let view = store.view();
-        images.kept.look(view.applied().index, &images_in_use(&machine, &view)?, 0);
+        images.kept.update(view.applied().index, &images_in_use(&machine, &view)?, 0);
         images.start(images_to_run(&machine, &store)?)?;
         let outbox = Outbox::open(dir)?;
         cluster::meet_elsewhere(&store, &machine, &options.meet)?;
@@ -245,7 +245,7 @@ pub(crate) fn spawn(
         // A panic is a defect. The realm must stop instead of running without this thread.
         let ran = std::panic::catch_unwind(std::panic::AssertUnwindSafe(|| run(&core)));
         if ran.is_err() {
-            core.stop.set(format!("thread {what} panicked: a defect; see the node's log"));
+            core.stop.set(format!("thread {what} panicked, which is a bug; see the node's log"));
             core.flusher.fail("a thread of the realm is gone".to_owned());
         }
     };

@@ -8,16 +8,16 @@ use serde::{Deserialize, Serialize};
 
 fn waits_for(core: &Core, standing: &Leadership) -> Option<String> {
     if let Some((have, all)) = *core.cluster.received.borrow() {
-        return Some(format!("a snapshot, {have} of {all} bytes are here"));
+        return Some(format!("a snapshot, {have} of {all} bytes received"));
     }
     if !core.cluster.observes() && core.cluster.leader_in_reach(standing).is_none() {
         return Some(match core.cluster.pulse.refusal() {
             Some(refusal) => format!("a leader; another member says: {refusal}"),
             None if role(&core.cluster, standing) == "none" => "the leader to add it".into(),
-            None => "a leader; too few voters reach each other".into(),
+            None => "a leader; too few voters can reach each other".into(),
         });
     }
-    core.why_cannot_lead().map(|why| format!("being fit to lead: {why}"))
+    core.why_cannot_lead().map(|why| format!("the ability to lead: {why}"))
 }
 
 /// A realm on this node, at one moment.
@@ -31,11 +31,11 @@ pub struct Status {
     pub founder: String,
     /// Number of the semantics that the realm runs.
     pub semantics: u32,
-    /// Why the realm stopped on this node. Null while it runs.
+    /// Why the realm stopped on this node. Null while it is running.
     pub stopped: Option<String>,
-    /// What this node waits for before it can do all its work. Null if it waits for nothing.
+    /// What this node is waiting for before it is fully operational. Null if it is not waiting.
     pub waits_for: Option<String>,
-    /// Of an observer that was meant to run entries: why it no longer does.
+    /// For an observer that was meant to run entries: why it no longer does.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub went_light: Option<String>,
     /// This node's number among the members.
@@ -73,7 +73,7 @@ pub struct Status {
     pub result_chain: String,
     /// Hash of the state at `durable_index`.
     pub state_hash: String,
-    /// Envelopes between the intake and their outcome.
+    /// Envelopes that have been accepted and have no outcome yet.
     pub queued: u64,
     /// Instructions run since the node started.
     pub instructions: u64,
@@ -93,14 +93,14 @@ pub struct Status {
     pub actors: Option<Actors>,
 }
 
-/// Numbers of actors, and of their waiting work.
+/// Counts of actors and of their pending work.
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 pub struct Actors {
     /// Actors, including stopped ones.
     pub total: u64,
-    /// Messages that wait.
+    /// Waiting messages.
     pub waiting: u64,
-    /// Size of the messages that wait, in bytes.
+    /// Size of the waiting messages, in bytes.
     pub waiting_bytes: u64,
     /// Actors that can get a waiting message now. Actors of a program that is disabled or being upgraded
     /// cannot.
@@ -137,13 +137,13 @@ pub struct Guests {
     pub backend: String,
     /// How their memory is reserved: `full`, `small` or `on-demand`.
     pub memory: String,
-    /// Images that can be called at once.
+    /// Images that are ready to be called.
     pub images_ready: u64,
-    /// Images that the node compiles, or will soon.
+    /// Images that the node is compiling, or will soon.
     pub images_preparing: u64,
     /// Number of queries that can run at the same time.
     pub query_threads: u64,
-    /// Queries that wait.
+    /// Waiting queries.
     pub queries_waiting: u64,
 }
 

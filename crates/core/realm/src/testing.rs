@@ -3,9 +3,12 @@
 
 pub(crate) mod three;
 
-use crate::{Founding, Opening, Options, Realm, apply, flusher, realm::Core, replica::LogReplica};
+use crate::{
+    Explanation, Founding, Opening, Options, Realm, apply, flusher, realm::Core,
+    replica::LogReplica,
+};
 use althing_log::{Body, Committed, Record, Replica};
-use althing_protocol::{Hash, JoinToken, PublicKey, SecretKey, sys, v1};
+use althing_protocol::{Hash, JoinToken, PublicKey, Result, SecretKey, sys, v1};
 use arc_swap::ArcSwapOption;
 use std::{
     fs,
@@ -19,7 +22,13 @@ pub(crate) fn key(n: u8) -> SecretKey {
 }
 
 pub(crate) fn options(dir: &Path) -> Options {
-    Options { disk_low_water_bytes: 0, ..Options::new(dir) }
+    Options { disk_low_water_bytes: 0, explanation_json: Some(traced_args), ..Options::new(dir) }
+}
+
+/// Stands in for the JSON of an explanation: the arguments of the instructions that ran again.
+fn traced_args(explanation: Explanation) -> Result<serde_json::Value> {
+    let traced = explanation.explained.into_iter().flat_map(|explained| explained.instructions);
+    Ok(traced.map(|one| one.instruction.args.escape_ascii().to_string()).collect())
 }
 
 /// A realm of one node, which founded it.

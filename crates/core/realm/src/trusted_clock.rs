@@ -122,7 +122,7 @@ pub(crate) async fn keep(core: Arc<Core>) {
 }
 
 fn warn_unsaved(error: althing_protocol::Error) {
-    tracing::warn!(%error, "the time is not saved, so old data may stay longer after the next start");
+    tracing::warn!(%error, "saving the time failed, so old data may be kept longer after the next start");
 }
 
 #[cfg(test)]

@@ -4,7 +4,7 @@
 //! replaces the words, after the intake has refused. No outcome and no other node sees them.
 
 use crate::{Realm, cluster::left_behind, halt::internal, realm::Core};
-use althing_protocol::{Error, Kind, Result};
+use althing_protocol::{Cause, Error, Result, released};
 use althing_state::View;
 use futures::FutureExt;
 
@@ -46,11 +46,11 @@ pub(crate) async fn check_switched(core: &Core, thing: &str, view: &View) -> Res
     Err(Error::conflict(format!(
         "{thing}: this realm runs semantics {number}; `althing semantics {SINCE}` switches it; \
          {ready}"
-    )))
+    ))
+    .because(Cause::SemanticsTooOld))
 }
 
 fn unknown_family(error: &Error) -> Option<&'static str> {
-    let (method, _) = error.message.strip_prefix("method ")?.split_once(" of sys: does not")?;
-    let (family, _) = method.split_once('.')?;
-    FAMILIES.into_iter().find(|known| *known == family && error.kind == Kind::NotFound)
+    let (family, _) = released::unknown_method(error)?.split_once('.')?;
+    FAMILIES.into_iter().find(|known| *known == family)
 }

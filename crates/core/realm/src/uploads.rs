@@ -1,11 +1,11 @@
-//! Images for a realm that cannot open without one.
+//! Uploads of blobs, also of images for a realm that cannot open without one.
 //!
 //! Before a realm takes requests, it runs the entries that its state lacks. If one of them calls a program whose image
 //! was lost, only an upload of that image can help.
 
-use crate::{blocking_with, images::NodeImages, operations::receive_blob};
-use althing_blobs::Blobs;
-use althing_operations::blob;
+use crate::{Realm, blocking_with, images::NodeImages};
+use althing_blobs::{BlobError, Blobs, Chunk};
+use althing_operations::{blob, text};
 use althing_protocol::{Hash, Result};
 use std::{sync::Arc, time::Duration};
 use tokio::time::sleep;
@@ -36,6 +36,36 @@ impl Uploads {
     /// # Errors
     /// As the operation.
     pub async fn put(&self, input: blob::PutInput) -> Result<blob::Progress> {
-        blocking_with(&self.blobs, move |blobs| receive_blob(blobs, &input)).await
+        blocking_with(&self.blobs, move |blobs| receive(blobs, &input)).await
     }
+}
+
+impl Realm {
+    /// Stores a chunk of a blob on this node.
+    ///
+    /// # Errors
+    /// When the disk is nearly full, or the chunk is malformed or out of order.
+    pub async fn put_blob(&self, input: blob::PutInput) -> Result<blob::Progress> {
+        self.core.disk.check(&self.core.cluster)?;
+        blocking_with(self.blobs(), move |blobs| receive(blobs, &input)).await
+    }
+
+    /// How much of a blob this node has. Reads the disk.
+    pub fn blob_progress(&self, hash: &Hash) -> Result<blob::Progress> {
+        progress(self.blobs().stat(hash))
+    }
+}
+
+/// Takes a chunk.
+fn receive(blobs: &Blobs, input: &blob::PutInput) -> Result<blob::Progress> {
+    let hash = text::hash("hash", &input.hash)?;
+    let chunk_hash = text::hash("chunk_hash", &input.chunk_hash)?;
+    let bytes = text::decode_base64("chunk_base64", &input.chunk_base64)?;
+    let chunk = Chunk { offset: input.offset, bytes: &bytes, hash: chunk_hash };
+    progress(blobs.receive(&hash, input.size, chunk))
+}
+
+fn progress(received: Result<althing_blobs::Received, BlobError>) -> Result<blob::Progress> {
+    let received = received.map_err(althing_protocol::Error::from)?;
+    Ok(blob::Progress { received: received.received, complete: received.complete })
 }

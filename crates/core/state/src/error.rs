@@ -11,7 +11,7 @@ use std::{
 #[non_exhaustive]
 pub enum StateError {
     /// There is a store already where one was to be created.
-    #[error("state {0}: exists already; open it, or choose an empty directory")]
+    #[error("state {0}: already exists; open it, or choose an empty directory")]
     Exists(PathBuf),
     /// There is no store.
     #[error("state {0}: is missing; run `althing repair`, or `althing restore` with a backup")]

@@ -67,7 +67,7 @@ pub enum SnapshotError {
     Damaged(String),
     /// The pairs are not those the header promises.
     #[error(
-        "snapshot: its state hash is {computed}, its header says {claimed}; take it from another node"
+        "snapshot: its state hash is {computed}, its header says {claimed}; fetch it from another node"
     )]
     StateHash {
         /// Hash of the pairs.
@@ -76,7 +76,9 @@ pub enum SnapshotError {
         claimed: Hash,
     },
     /// The snapshot belongs to another realm.
-    #[error("snapshot: of realm {found}, not of realm {expected}; use this realm's snapshot")]
+    #[error(
+        "snapshot: contains the state of realm {found}, not of realm {expected}; use this realm's snapshot"
+    )]
     OtherRealm {
         /// The snapshot's realm.
         found: althing_protocol::RealmId,
@@ -291,7 +293,7 @@ fn read_pairs<R: BufRead>(
     let mut stored = [0; 32];
     input.inner.read_exact(&mut stored)?;
     if computed.0 != stored {
-        return Err(SnapshotError::Damaged("its bytes do not match their check".to_owned()));
+        return Err(SnapshotError::Damaged("its bytes do not match their checksum".to_owned()));
     }
     if input.inner.read(&mut [0])? != 0 {
         return Err(SnapshotError::Damaged("bytes after its end".to_owned()));

@@ -69,7 +69,7 @@ pub(crate) fn unseal<'a>(table: &str, key: &[u8], row: &'a [u8]) -> Result<&'a [
     match row.split_last_chunk::<CHECK_BYTES>() {
         Some((value, stored)) if check(key, value) == *stored => Ok(value),
         _ => Err(StateError::Corrupt(format!(
-            "row {} of table {table} does not match its check",
+            "row {} of table {table} does not match its checksum",
             shown(key)
         ))),
     }

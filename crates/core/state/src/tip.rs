@@ -9,7 +9,7 @@ use crate::{
     snapshot::{Header, SnapshotError, Unpacking},
     store::Shared,
     tables,
-    view::{Base, Frozen, Kept, Layers, Results},
+    view::{Base, EntryRecord, Frozen, Layers, Results},
     writes::weight,
 };
 use althing_protocol::Hash;
@@ -130,7 +130,7 @@ impl Tip {
         assert!(to >= from, "applied index goes back from {from} to {to}");
         if let Some((index, result, note)) = self.recorded.take() {
             assert!(index == to, "entry {to} ends with the result of entry {index}");
-            let kept = Kept {
+            let kept = EntryRecord {
                 row: Fingerprint::before(&applied, &result),
                 note,
                 dropped: self.dropped.take(),

@@ -13,17 +13,17 @@ use imbl::OrdMap;
 use std::{cell::RefCell, fmt, ops::Bound, sync::Arc};
 
 /// Results by index, not on disk yet.
-pub(crate) type Results = OrdMap<u64, Arc<Kept>>;
+pub(crate) type Results = OrdMap<u64, Arc<EntryRecord>>;
 
 /// A node's record of one entry, outside the state hash.
-pub(crate) struct Kept {
+pub(crate) struct EntryRecord {
     /// The chains, then the result.
     pub(crate) row: Vec<u8>,
     pub(crate) note: Option<Vec<u8>>,
     pub(crate) dropped: Option<Vec<u8>>,
 }
 
-impl Kept {
+impl EntryRecord {
     pub(crate) fn bytes(&self) -> usize {
         self.row.len() + self.note.iter().chain(&self.dropped).map(Vec::len).sum::<usize>()
     }
@@ -242,7 +242,7 @@ impl View {
         Ok(on_disk.or_else(|| in_memory.find_map(|(at, kept)| Some((*at, kept.dropped.clone()?)))))
     }
 
-    fn kept_in_memory(&self, index: u64) -> Option<&Arc<Kept>> {
+    fn kept_in_memory(&self, index: u64) -> Option<&Arc<EntryRecord>> {
         let Layers { base, results, .. } = &*self.0;
         results.get(&index).or_else(|| base.frozen.as_ref()?.results.get(&index))
     }

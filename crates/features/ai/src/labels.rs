@@ -55,12 +55,12 @@ fn check(labels: &[String]) -> Result<()> {
     for (at, label) in labels.iter().enumerate() {
         if label.trim().is_empty() || label.len() > LABEL_BYTES_MAX {
             return Err(Error::invalid(format!(
-                "label {}: wants words of at most {LABEL_BYTES_MAX} bytes",
+                "label {}: must be non-empty text of at most {LABEL_BYTES_MAX} bytes",
                 at + 1
             )));
         }
         if labels[..at].contains(label) {
-            return Err(Error::invalid(format!("label {label:?}: is given twice; leave one out")));
+            return Err(Error::invalid(format!("label {label:?}: is listed twice; remove one")));
         }
     }
     Ok(())

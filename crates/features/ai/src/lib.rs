@@ -99,10 +99,10 @@ impl Feature for Ai {
     fn duties(&self) -> BoxFuture<'_, Result<Vec<Duty>>> {
         Box::pin(async move {
             let models = self.runner.can_run().await.then(|| {
-                Duty::new("models", "no machine runs the models for OCR and for the search")
+                Duty::new("models", "no machine is running the models for OCR and search")
             });
             let prompts = self.prompts.has_endpoint();
-            let prompts = prompts.then(|| Duty::new("prompts", "no machine answers prompts"));
+            let prompts = prompts.then(|| Duty::new("prompts", "no machine is answering prompts"));
             Ok(models.into_iter().chain(prompts).collect())
         })
     }

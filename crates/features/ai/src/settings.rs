@@ -69,24 +69,27 @@ impl Settings {
             return refused(format!("ai.timeout_seconds: use 1 to {TIMEOUT_SECONDS_MAX}"));
         }
         if !(self.program.is_empty() || self.program.starts_with('/')) {
-            return refused("ai.program: is relative; give the whole path, from /".into());
+            return refused("ai.program: is a relative path; use an absolute path".into());
         }
         if self.endpoint.is_empty() {
             return Ok(None);
         }
         let Some(mut url) = http::address(&self.endpoint) else {
             return refused(
-                "ai.endpoint: is no address; write it like http://127.0.0.1:11434/v1".into(),
+                "ai.endpoint: is not a valid address; write it like http://127.0.0.1:11434/v1"
+                    .into(),
             );
         };
         if !url.username().is_empty() || url.password().is_some() {
-            return refused("ai.endpoint: has a user or a password; use ai.credential".into());
+            return refused(
+                "ai.endpoint: contains a user name or password; use ai.credential".into(),
+            );
         }
         let host = url.host_str().unwrap_or_default().to_owned();
         let leaves = !OWN_HOSTS.contains(&host.as_str());
         if leaves && !self.texts_may_leave {
             return refused(format!(
-                "ai.endpoint: texts with prompts, such as receipts and mails, would leave this machine for {host}; \
+                "ai.endpoint: texts with prompts, such as receipts and emails, would leave this machine for {host}; \
                  to allow that, set ai.texts_may_leave = true"
             ));
         }
@@ -130,7 +133,7 @@ mod tests {
     #[test]
     fn each_refusal_names_its_key() {
         for (settings, key) in [
-            (with("localhost:8080"), "is no address"),
+            (with("localhost:8080"), "is not a valid address"),
             (with("http://me:secret@localhost"), "ai.credential"),
             (with("https://localhost.example.com"), "ai.texts_may_leave"),
             (with("http://192.168.1.9:11434"), "ai.texts_may_leave"),

@@ -1,7 +1,7 @@
-//! Who may set alarms, and the grant that keeps their actors to the nodes.
+//! Who may set alarms, and the grant that reserves their actors for the nodes.
 
 use crate::actors::{PROGRAM, UNDER};
-use althing_protocol::{ACTOR, NODE_ROLE, Need, PublicKey, v1};
+use althing_protocol::{ACTOR, NODE_ROLE, PublicKey, RequiredGrant, v1};
 use althing_realm::Realm;
 
 /// The method of `sys` in the grant to set, try and remove alarms. Its path is the alarm's name.
@@ -11,7 +11,7 @@ pub(crate) const MANAGE: &str = "alarm";
 const RESERVED: &str =
     "spawn|send|request|send_at|send_every|cancel|subscribe|unsubscribe|retry|rollback|stop|remove";
 
-/// The grant of a new realm. It names all programs, because spawning needs `actor/spawn` and `alarm/spawn`.
+/// The grant of a new realm. It names all programs, because spawning requires `actor/spawn` and `alarm/spawn`.
 pub fn grants() -> Vec<v1::Grant> {
     vec![v1::Grant {
         subject: format!("role:{NODE_ROLE}"),
@@ -23,18 +23,21 @@ pub fn grants() -> Vec<v1::Grant> {
     }]
 }
 
-/// The command that gives an older realm this grant. There is none if the realm lacks nothing.
+/// The command that gives an older realm this grant. Empty if the realm has it.
 pub fn missing_grants(realm: &Realm, node: &PublicKey) -> Vec<String> {
     let Ok((grants, now_us)) = realm.grants() else { return Vec::new() };
     // An observer has no such role. A node that has just joined has not applied its membership yet.
     if !grants.roles(node).any(|role| role == NODE_ROLE) {
         return Vec::new();
     }
-    let needs = RESERVED.split('|').map(|method| Need::new(ACTOR, method));
-    let mut needs = needs.chain([Need::new(PROGRAM, "spawn")]).map(|need| need.at(UNDER));
-    if needs
-        .all(|need| grants.is_reserved(&need, now_us) && grants.allow(node, &need, now_us).is_ok())
-    {
+    let mut required = Vec::from_iter(
+        RESERVED.split('|').map(|method| RequiredGrant::new(ACTOR, method).at(UNDER)),
+    );
+    required.push(RequiredGrant::new(PROGRAM, "spawn").at(UNDER));
+    let is_in_place = |grant: &RequiredGrant| {
+        grants.is_reserved(grant, now_us) && grants.allow(node, grant, now_us).is_ok()
+    };
+    if required.iter().all(is_in_place) {
         return Vec::new();
     }
     vec![format!("althing grant role:{NODE_ROLE} '*/{RESERVED}' --prefix {UNDER} --exclusive")]

@@ -1,12 +1,13 @@
-//! Reads the actors of all alarms, and tells them things in the name of the node.
+//! Reads the actors of all alarms, and sends them messages on behalf of the node.
 
 use crate::access::missing_grants;
 use crate::data::{Message, State};
-use crate::shown::Hindrance;
-use althing_operations::{Authority, Caller, Context, Need, Op, Operation};
+use crate::shown::Blocker;
+use althing_operations::{Authority, Caller, Context, Op, Operation, RequiredGrant};
 use althing_protocol::{Error, Kind, Result, SecretKey, actor, json::canonical_value, v1};
-use althing_realm::api::{ACTOR_LIST, ACTOR_STATE};
-use althing_realm::{Freshness, Realm, blocking_with, outputs::actors::StateOutput};
+use althing_realm::{Freshness, Realm, blocking_with};
+use althing_realm_api::api::{ACTOR_LIST, ACTOR_STATE};
+use althing_realm_api::{operations, outputs::actors::StateOutput};
 use futures::future::BoxFuture;
 use prost::Message as _;
 use serde::de::DeserializeOwned;
@@ -17,13 +18,13 @@ use v1::image_info::Kind::Actor;
 
 /// The id of the shipped program.
 pub(crate) const PROGRAM: &str = "alarm";
-/// The description in its manifest. Each machine builds another image, so no hash tells the program.
+/// The description in its manifest. Each machine builds a different image, so no hash identifies the program.
 pub(crate) const DESCRIPTION: &str = "Keeps the alarms that people set on readings";
 /// The command that deploys the program.
 pub const INSTALL: &str = "althing packages install alarm";
 /// The actor of the alarm NAME has this id, a slash, and NAME.
 pub(crate) const UNDER: &str = ".althing/alarms";
-/// Alarms of a realm, with the removed ones that still owe a notice.
+/// Alarms in a realm, including removed ones that still have a notice to send.
 pub(crate) const ALARMS_MAX: usize = 256;
 
 /// All alarms at one entry of the log.
@@ -31,16 +32,16 @@ pub(crate) const ALARMS_MAX: usize = 256;
 pub(crate) struct Roster {
     index: u64,
     /// Why the program cannot run alarms.
-    pub(crate) unfit: Option<Hindrance>,
-    pub(crate) alarms: BTreeMap<String, Kept>,
+    pub(crate) program_blocker: Option<Blocker>,
+    pub(crate) alarms: BTreeMap<String, AlarmActor>,
 }
 
 /// The actor of one alarm.
 #[derive(Clone)]
-pub(crate) struct Kept {
+pub(crate) struct AlarmActor {
     hash: String,
     /// False if its removal has begun.
-    pub(crate) runs: bool,
+    pub(crate) is_running: bool,
     /// None if the actor does not run, or another program made its state.
     pub(crate) state: Option<Arc<State>>,
 }
@@ -51,12 +52,12 @@ impl Roster {
     }
 
     pub(crate) fn states(&self) -> impl Iterator<Item = (&String, &Arc<State>)> {
-        self.alarms.iter().filter_map(|(name, kept)| Some((name, kept.state.as_ref()?)))
+        self.alarms.iter().filter_map(|(name, alarm)| Some((name, alarm.state.as_ref()?)))
     }
 }
 
 pub(crate) struct Actors {
-    pub(crate) realm: Arc<Realm>,
+    realm: Arc<Realm>,
     secret: SecretKey,
     /// The realm shows actors only through its queries.
     queries: Vec<Operation>,
@@ -65,83 +66,86 @@ pub(crate) struct Actors {
 
 impl Actors {
     pub(crate) fn new(realm: Arc<Realm>, secret: SecretKey) -> Self {
-        Self { queries: realm.operations(), realm, secret, last: Mutex::default() }
+        Self { queries: operations(&realm), realm, secret, last: Mutex::default() }
     }
 
-    /// The time by the log's clock, which the timers follow.
-    pub(crate) fn now_ms(&self) -> Result<u64> {
-        Ok(self.realm.grants()?.1 / 1_000)
-    }
-
-    /// Why no alarm can work, if that is so.
-    pub(crate) fn hindrance(&self, roster: &Roster) -> Option<Hindrance> {
-        let lacks = missing_grants(&self.realm, &self.secret.public()).pop();
-        let reason = "the realm lacks the grant by which its nodes keep alarms";
-        lacks.map(|command| Hindrance::new(reason, command)).or_else(|| roster.unfit.clone())
+    /// Why no alarm on a series can work, if none can.
+    pub(crate) fn blocker(&self, roster: &Roster) -> Option<Blocker> {
+        let command = missing_grants(&self.realm, &self.secret.public()).pop();
+        let reason = "the realm is missing the grant that lets its nodes manage alarms";
+        command
+            .map(|command| Blocker::new(reason, command))
+            .or_else(|| roster.program_blocker.clone())
     }
 
     /// All alarms. Only the states that have changed since the last call are read.
     pub(crate) async fn roster(&self, read: Freshness) -> Result<Arc<Roster>> {
         let view = self.realm.view(read).await?;
-        let (index, mut last) = (view.applied().index, self.last.lock().await);
+        let index = view.applied().index;
+        let mut last = self.last.lock().await;
         if let Some(roster) = last.as_ref().filter(|roster| roster.index >= index) {
             return Ok(Arc::clone(roster));
         }
         let program = blocking_with(&self.realm, move |it| it.program(&view, PROGRAM)).await?;
-        let mut roster = Roster { index, unfit: unfit(program), alarms: BTreeMap::new() };
-        // Two nodes may each set the last alarm that has room.
+        let mut roster =
+            Roster { index, program_blocker: check_program(program), alarms: BTreeMap::new() };
+        // Two nodes may each set the last alarm that fits, so the limit can be exceeded.
         let input = json!({"program": PROGRAM, "under": UNDER, "limit": 2 * ALARMS_MAX});
-        for info in self.ask(ACTOR_LIST, input).await?.actors {
+        for info in self.query(ACTOR_LIST, input).await?.actors {
             let Some(name) = info.actor.strip_prefix(&id("")) else { continue };
-            let (hash, runs) = (info.state_hash, info.status == "running");
-            let kept = match last.as_ref().and_then(|last| last.alarms.get(name)) {
-                _ if !runs => Kept { hash, runs, state: None },
-                Some(known) if known.runs && known.hash == hash => known.clone(),
+            let hash = info.state_hash;
+            let is_running = info.status == "running";
+            let alarm = match last.as_ref().and_then(|last| last.alarms.get(name)) {
+                _ if !is_running => AlarmActor { hash, is_running, state: None },
+                Some(known) if known.is_running && known.hash == hash => known.clone(),
                 _ => self.read(name).await?,
             };
-            roster.alarms.insert(name.to_owned(), kept);
+            roster.alarms.insert(name.to_owned(), alarm);
         }
-        if roster.alarms.values().any(|kept| kept.runs && kept.state.is_none()) {
-            let reason = "the program alarm keeps states that this version of althing cannot read";
-            roster.unfit.get_or_insert(Hindrance::new(reason, format!("{INSTALL} --replace")));
+        if roster.alarms.values().any(|alarm| alarm.is_running && alarm.state.is_none()) {
+            let reason = "the program alarm stores states that this version of althing cannot read";
+            roster
+                .program_blocker
+                .get_or_insert(Blocker::new(reason, format!("{INSTALL} --replace")));
         }
         Ok(Arc::clone(last.insert(Arc::new(roster))))
     }
 
-    async fn read(&self, name: &str) -> Result<Kept> {
-        match self.ask(ACTOR_STATE, json!({"actor": id(name)})).await {
+    async fn read(&self, name: &str) -> Result<AlarmActor> {
+        match self.query(ACTOR_STATE, json!({"actor": id(name)})).await {
             Ok(StateOutput { hash, state, .. }) => {
                 let state = state.and_then(|state| serde_json::from_value(state).ok());
-                Ok(Kept { hash, runs: true, state: state.map(Arc::new) })
+                Ok(AlarmActor { hash, is_running: true, state: state.map(Arc::new) })
             }
             // An entry after the list has removed the actor.
             Err(error) if matches!(error.kind, Kind::NotFound | Kind::Conflict) => {
-                Ok(Kept { hash: String::new(), runs: false, state: None })
+                Ok(AlarmActor { hash: String::new(), is_running: false, state: None })
             }
             Err(error) => Err(error),
         }
     }
 
-    async fn ask<I, O: DeserializeOwned>(&self, op: Op<I, O>, input: Value) -> Result<O> {
+    async fn query<I, O: DeserializeOwned>(&self, op: Op<I, O>, input: Value) -> Result<O> {
         let query = self.queries.iter().find(|query| query.descriptor().name == op.name());
-        let query = query.ok_or_else(|| Error::internal(format!("{op}: the realm lacks it")))?;
+        let query =
+            query.ok_or_else(|| Error::internal(format!("{op}: the realm has no such query")))?;
         let caller = Caller { key: self.secret.public(), name: "alarms".into() };
         let context = Context { caller, read: Freshness::Local, authority: Arc::new(OwnState) };
         op.decode(&query.run(context, input).await?)
     }
 
-    /// Delivers `message`, and waits until the actor has taken it.
-    pub(crate) async fn tell(&self, name: &str, message: &Message) -> Result<()> {
+    /// Delivers `message`, and waits until the actor has handled it.
+    pub(crate) async fn send(&self, name: &str, message: &Message) -> Result<()> {
         self.submit(vec![actor::request(id(name), encode(message)?)]).await.map(drop)
     }
 
-    /// Makes the actor and delivers `message` in one entry, so no reader sees an alarm without a rule.
+    /// Creates the actor and delivers `message` in one entry, so no reader sees an alarm without a rule.
     pub(crate) async fn spawn(&self, name: &str, message: &Message) -> Result<()> {
         let request = actor::request(id(name), encode(message)?);
         self.submit(vec![actor::spawn(id(name), PROGRAM), request]).await.map(drop)
     }
 
-    /// Has the realm send `due` at `due_ms`. The timer replaces the timer of an earlier wait.
+    /// Makes the realm send `due` at `due_ms`. The timer replaces the timer of an earlier wait.
     pub(crate) async fn set_timer(&self, name: &str, due_ms: u64) -> Result<()> {
         let timer = v1::ActorSendAt {
             actor: id(name),
@@ -153,8 +157,8 @@ impl Actors {
     }
 
     /// Deletes the actor with its history. A long history takes several entries.
-    pub(crate) async fn delete(&self, name: &str, runs: bool) -> Result<()> {
-        let mut stop = runs.then(|| actor::stop(id(name)));
+    pub(crate) async fn delete(&self, name: &str, is_running: bool) -> Result<()> {
+        let mut stop = is_running.then(|| actor::stop(id(name)));
         loop {
             let instructions = stop.take().into_iter().chain([actor::remove(id(name))]).collect();
             let output = match self.submit(instructions).await {
@@ -167,7 +171,7 @@ impl Actors {
         }
     }
 
-    /// Gives the output of the last instruction, or the first failure.
+    /// Returns the output of the last instruction, or the first failure.
     async fn submit(&self, instructions: Vec<v1::Instruction>) -> Result<Vec<u8>> {
         let mut last = Vec::new();
         for outcome in self.realm.submit_as(&self.secret, instructions).await? {
@@ -177,9 +181,10 @@ impl Actors {
     }
 }
 
-fn unfit(program: Option<v1::ProgramInfo>) -> Option<Hindrance> {
+/// Why the deployed program cannot run alarms, if it cannot.
+fn check_program(program: Option<v1::ProgramInfo>) -> Option<Blocker> {
     let Some(v1::ProgramInfo { active, staged, disabled, .. }) = program else {
-        return Some(Hindrance::new("the realm lacks the program alarm", INSTALL));
+        return Some(Blocker::new("the program alarm is not installed", INSTALL));
     };
     let image = active.as_ref().or(staged.as_ref());
     let manifest = image.filter(|it| it.kind() == Actor).and_then(|it| it.manifest.as_ref());
@@ -187,11 +192,11 @@ fn unfit(program: Option<v1::ProgramInfo>) -> Option<Hindrance> {
     if manifest.is_none_or(|it| it.description != DESCRIPTION) {
         let reason = "another program has the name alarm; first deploy that one under another name, with \
                       `althing deploy --as`, and remove it";
-        Some(Hindrance::new(reason, replace))
+        Some(Blocker::new(reason, replace))
     } else if active.is_none() {
-        Some(Hindrance::new("the program alarm is staged, but not active", replace))
+        Some(Blocker::new("the program alarm is staged, but not active", replace))
     } else {
-        disabled.map(|_| Hindrance::new("the program alarm is disabled", "althing enable alarm"))
+        disabled.map(|_| Blocker::new("the program alarm is disabled", "althing enable alarm"))
     }
 }
 
@@ -207,11 +212,11 @@ fn encode(message: &Message) -> Result<Vec<u8>> {
 struct OwnState;
 
 impl Authority for OwnState {
-    fn exempts(&self, _: &Caller, _: &Need) -> bool {
+    fn exempts(&self, _: &Caller, _: &RequiredGrant) -> bool {
         true
     }
 
-    fn allow(&self, _: &Caller, _: &Need) -> Result<()> {
+    fn allow(&self, _: &Caller, _: &RequiredGrant) -> Result<()> {
         Ok(())
     }
 

@@ -1,57 +1,74 @@
-//! Alarms that are on, and alarms that cannot reach a person.
+//! Reports alarms that are on, and alarms that cannot reach anyone, as problems.
 //!
-//! A reader of the house may lack the grant for a series, so only the command shows measured values.
+//! Someone who can read the status may lack the grant for a series, so only `althing alarm` shows measured values.
 
-use crate::{AlarmList, AlarmShown, AlarmState};
-use althing_context::{Need, words};
+use crate::{AlarmList, AlarmShown, AlarmState, Blocker};
+use althing_context::{Problem, words};
 use althing_protocol::Result;
 use althing_realm::{Realm, access::is_private};
 use std::collections::BTreeMap;
 
-/// All readers of the house get the same words, so the words name no private series.
+/// Everyone who can read the status gets the same text, so it must not name a private series.
 pub(crate) fn hide_private(list: &mut AlarmList, realm: &Realm) -> Result<()> {
-    let (table, now_us) = realm.grants()?;
+    let (grants, now_us) = realm.grants()?;
     for alarm in &mut list.alarms {
-        if is_private(&table, &althing_readings::need(&alarm.series).path, now_us) {
+        if is_private(&grants, &althing_readings::need(&alarm.series).path, now_us) {
             alarm.series = "A private series".into();
-            alarm.trouble = alarm.trouble.take().map(|_| "in trouble".into());
+            if let Some(trouble) = &mut alarm.trouble {
+                *trouble = "in trouble".into();
+            }
         }
     }
     Ok(())
 }
 
-pub(crate) fn needs(list: &AlarmList, now_us: u64) -> Vec<Need> {
-    let mut needs: Vec<_> = list.alarms.iter().filter_map(|alarm| on(alarm, now_us)).collect();
-    if let Some(hindrance) = list.hindrance.as_ref().filter(|_| list.stalled > 0) {
-        let (title, reason) = ("No alarm on a series can come", words::said(&hindrance.reason));
-        let remedy = "Mend the cause, or remove the alarms.";
-        needs.push(Need::new("alarms-stalled", title, reason, remedy).command(&hindrance.command));
+pub(crate) fn problems(list: &AlarmList, now_us: u64) -> Vec<Problem> {
+    let mut problems = Vec::from_iter(list.alarms.iter().filter_map(|alarm| firing(alarm, now_us)));
+    if let Some(blocker) = &list.hindrance
+        && list.stalled > 0
+    {
+        problems.push(stalled(blocker));
     }
-    let mut failing = BTreeMap::new();
+    // One problem for each receiver. It names the first alarm that cannot reach it.
+    let mut unreachable = BTreeMap::new();
     for alarm in &list.alarms {
         for delivery in &alarm.failing {
-            failing.entry(&delivery.to).or_insert(&alarm.name);
+            unreachable.entry(&delivery.to).or_insert(&alarm.name);
         }
     }
-    for (to, name) in failing {
-        let (id, title) = (format!("alarms-unsent-{to}"), format!("Alarms do not reach {to}"));
-        let reason = format!("A notice of the alarm {name} waits. The leader keeps trying.");
-        let need = Need::new(id, title, reason, "See why, then mend the receiver or its address.");
-        needs.push(need.command(format!("althing alarm show {name}")));
+    for (receiver, alarm) in unreachable {
+        problems.push(undelivered(receiver, alarm));
     }
-    needs
+    problems
 }
 
-fn on(alarm: &AlarmShown, now_us: u64) -> Option<Need> {
-    let AlarmShown { needs: false, name, series, state: AlarmState::On, trouble, since_us, .. } =
-        alarm
-    else {
+/// None for an alarm on problems, which would otherwise report itself.
+fn firing(alarm: &AlarmShown, now_us: u64) -> Option<Problem> {
+    if alarm.needs || alarm.state != AlarmState::On {
         return None;
-    };
-    let (trouble, since) = (trouble.as_ref()?, words::time((*since_us)?, now_us));
+    }
+    let AlarmShown { name, series, .. } = alarm;
+    let trouble = alarm.trouble.as_ref()?;
+    let since = words::time(alarm.since_us?, now_us);
+    let title = format!("The alarm {name} is on");
     let reason = format!("{series} has been {trouble} since {since}.");
-    let remedy = "Look at the cause. The alarm ends by itself when the series is back.";
-    let need =
-        Need::new(format!("alarm-{name}"), format!("The alarm {name} is on"), reason, remedy);
-    Some(need.since(*since_us).command(format!("althing alarm show {name}")))
+    let remedy = "Check the cause. The alarm ends by itself when the series is back to normal.";
+    let problem = Problem::new(format!("alarm-{name}"), title, reason, remedy);
+    Some(problem.since(alarm.since_us).command(format!("althing alarm show {name}")))
+}
+
+fn stalled(blocker: &Blocker) -> Problem {
+    let title = "No alarm on a series can trigger";
+    let remedy = "Fix the cause, or remove the alarms.";
+    Problem::new("alarms-stalled", title, words::said(&blocker.reason), remedy)
+        .command(&blocker.command)
+}
+
+fn undelivered(receiver: &str, alarm: &str) -> Problem {
+    let title = format!("Alarms do not reach {receiver}");
+    let reason =
+        format!("A notice from the alarm {alarm} is still pending. The leader keeps trying.");
+    let remedy = "Find out why, then fix the receiver or its address.";
+    Problem::new(format!("alarms-unsent-{receiver}"), title, reason, remedy)
+        .command(format!("althing alarm show {alarm}"))
 }

@@ -1,45 +1,42 @@
-//! The input of `action:alarm.set.v1`, and all that can be wrong with it.
+//! The input of `action:alarm.set.v1`, and its validation.
 
 use crate::data::{Condition, Rule};
 use crate::receivers;
+use althing_context::records::{self, NAME_BYTES_MAX};
 use althing_operations::text::on_one_line;
-use althing_outbound::stored;
 use althing_protocol::{Error, Result};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-pub(crate) const NAME_BYTES_MAX: usize = stored::NAME_BYTES_MAX;
 pub(crate) const WEBHOOKS_MAX: usize = 4;
-/// The longest wait, and the longest calm: 31 days.
+/// The longest wait, and the longest calm period: 31 days.
 pub(crate) const SECONDS_MAX: u64 = 31 * 86_400;
 const CALM_SECONDS: u64 = 60;
-/// The wait and the calm for needs. A node restarts within this time, and a notice still comes within a minute.
-const NEEDS_SECONDS: u64 = 20;
-/// Anybody with a grant may write a reading with any unit.
-pub(crate) const UNIT_CHARS_MAX: usize = 32;
+/// The wait and the calm period for problems. A node restarts within this time, and a notice still arrives within a minute.
+const PROBLEM_SECONDS: u64 = 20;
 
-/// An alarm's rule. It replaces the whole rule of an alarm of this name.
+/// An alarm's rule. It replaces any existing rule with this name.
 #[derive(Default, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct SetInput {
-    /// The alarm's name: 1 to 64 of `a-z 0-9 - _`.
+    /// The alarm's name: 1 to 64 characters from `a-z 0-9 - _`.
     pub name: String,
     /// The series to watch, `NODE/PLUGIN/NAME`. It must have a reading. Required without `needs`.
     #[serde(default)]
     pub series: String,
-    /// Whether to send each need of the house. Such an alarm has no series and no limits.
+    /// Whether to send a notice for each problem that `althing status` shows. Such an alarm has no series and no limits.
     #[serde(default)]
     pub needs: bool,
-    /// A greater value is trouble. The unit is the present unit of the series.
+    /// A greater value is trouble. The unit is the current unit of the series.
     pub above: Option<Limit>,
     /// A smaller value is trouble.
     pub below: Option<Limit>,
     /// Whether a series without values is trouble.
     #[serde(default)]
     pub silent: bool,
-    /// Trouble must last so long before the alarm comes on. Default: 0, and 20 for needs.
+    /// Trouble must last this long before the alarm fires. Default: 0, and 20 with `needs`.
     pub for_seconds: Option<u64>,
-    /// The series must be back for so long before the alarm ends. Default: 60, and 20 for needs.
+    /// The series must be back to normal for this long before the alarm ends. Default: 60, and 20 with `needs`.
     pub calm_seconds: Option<u64>,
     /// Names of up to four credentials, each with the address of a webhook.
     #[serde(default)]
@@ -51,7 +48,7 @@ pub struct SetInput {
 
 /// A number, or a number as a person typed it, such as `-15,5`.
 #[derive(Serialize, Deserialize, JsonSchema)]
-#[serde(untagged, expecting = "a limit wants a number")]
+#[serde(untagged, expecting = "expected a number as the limit")]
 pub enum Limit {
     /// The number.
     Number(f64),
@@ -60,8 +57,8 @@ pub enum Limit {
 }
 
 impl Rule {
-    /// Only an alarm on needs has no series.
-    pub(crate) fn is_on_needs(&self) -> bool {
+    /// Only an alarm on problems has no series.
+    pub(crate) fn watches_problems(&self) -> bool {
         self.condition.series.is_empty()
     }
 }
@@ -71,26 +68,34 @@ impl SetInput {
     pub(crate) fn rule(self, by: &str) -> Result<Rule> {
         let Self { name, series, silent, for_seconds, calm_seconds, mut webhooks, mqtt, .. } = self;
         let refused = |why: String| Err(Error::invalid(format!("alarm {name}: {why}")));
-        let (above, below) = (limit("above", self.above)?, limit("below", self.below)?);
-        let (needs, has_condition) = (self.needs, above.is_some() || below.is_some() || silent);
-        if needs != series.is_empty() || (needs && has_condition) {
-            return refused("wants either needs, or a series with its condition".into());
+        let above = limit("above", self.above)?;
+        let below = limit("below", self.below)?;
+        let has_condition = above.is_some() || below.is_some() || silent;
+        let has_series = !series.is_empty();
+        let watches_problems = self.needs;
+        if watches_problems == has_series || (watches_problems && has_condition) {
+            return refused("expected either `needs`, or a series with a condition".into());
         }
-        if !needs && !has_condition {
-            return refused("has no condition; give above, below or silent".into());
+        if has_series && !has_condition {
+            return refused("has no condition; give `above`, `below` or `silent`".into());
         }
-        if let Some((above, below)) = above.zip(below).filter(|(above, below)| above < below) {
+        if let (Some(above), Some(below)) = (above, below)
+            && above < below
+        {
             return refused(format!(
-                "each value is above {above} or below {below}; swap the limits"
+                "every value is above {above} or below {below}; swap the limits"
             ));
         }
-        let for_seconds = for_seconds.unwrap_or(if needs { NEEDS_SECONDS } else { 0 });
-        let calm_seconds = calm_seconds.unwrap_or(if needs { NEEDS_SECONDS } else { CALM_SECONDS });
+        let for_seconds = for_seconds.unwrap_or(if watches_problems { PROBLEM_SECONDS } else { 0 });
+        let calm_seconds =
+            calm_seconds.unwrap_or(if watches_problems { PROBLEM_SECONDS } else { CALM_SECONDS });
         if for_seconds > SECONDS_MAX {
             return refused(format!("a wait of {for_seconds} s is too long; the limit is 31 days"));
         }
         if !(1..=SECONDS_MAX).contains(&calm_seconds) {
-            return refused(format!("a calm of {calm_seconds} s is not between 1 s and 31 days"));
+            return refused(format!(
+                "the time that an alarm must be calm before it ends (--calm) must be between 1 s and 31 days, got {calm_seconds} s"
+            ));
         }
         webhooks.sort();
         webhooks.dedup();
@@ -110,13 +115,13 @@ impl SetInput {
     }
 }
 
-/// A name becomes a part of an actor's id, of a header and of a topic.
-pub(crate) fn check_name<'a>(noun: &str, name: &'a str) -> Result<&'a str> {
-    if stored::check_name(noun, name).is_ok() && !name.starts_with('-') {
+/// Checks a name that becomes part of an actor's id, of a notice's id and of a topic. Returns the name.
+pub fn check_name<'a>(noun: &str, name: &'a str) -> Result<&'a str> {
+    if records::check_name(noun, name).is_ok() && !name.starts_with('-') {
         return Ok(name);
     }
     Err(Error::invalid(format!(
-        "{noun} {:?}: is no name; use 1 to {NAME_BYTES_MAX} of a-z 0-9 - _, such as freezer-cellar",
+        "{noun} {:?}: is not a valid name; use 1 to {NAME_BYTES_MAX} characters from a-z 0-9 - _, such as freezer-cellar",
         on_one_line(name, NAME_BYTES_MAX)
     )))
 }
@@ -131,7 +136,7 @@ fn limit(field: &str, limit: Option<Limit>) -> Result<Option<f64>> {
     }
 }
 
-/// Takes a decimal comma, and the minus sign and the dash of keyboards that correct the writer.
+/// Parses a number. Accepts a decimal comma, and the minus sign and the dash that autocorrect produces.
 pub fn number(text: &str) -> Result<f64, &'static str> {
     let text = text.trim().replace(['\u{2212}', '\u{2013}'], "-");
     if let Some((whole, rest)) = text.trim_start_matches(['-', '+']).split_once(',')
@@ -144,7 +149,7 @@ pub fn number(text: &str) -> Result<f64, &'static str> {
         );
     }
     let number = text.replace(',', ".").parse::<f64>().ok().filter(|number| number.is_finite());
-    number.ok_or("is no number; write it without a unit, such as -15 or 2.5")
+    number.ok_or("is not a number; write it without a unit, such as -15 or 2.5")
 }
 
 #[cfg(test)]

@@ -1,14 +1,16 @@
 //! The operation that sends one notice, without an alarm.
 
 use crate::{Alarms, access::MANAGE, api, receivers, words};
-use althing_operations::{Context, GrantNeeded, Need, Nothing, Operation, text::on_one_line, with};
+use althing_operations::{
+    Context, GrantTemplate, Nothing, Operation, RequiredGrant, text::on_one_line, with,
+};
 use althing_protocol::{Error, Result, SYS};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 use std::sync::Arc;
 
-/// Stands for the name of an alarm: in the grant, the body and the topic.
+/// Takes the place of an alarm's name in the grant, the body and the topic.
 const NAME: &str = "notice";
 const TEXT_CHARS_MAX: usize = 2_000;
 
@@ -16,35 +18,46 @@ const TEXT_CHARS_MAX: usize = 2_000;
 #[derive(Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct NotifyInput {
-    /// One line. It is cut after 2,000 characters.
+    /// One line. It is truncated after 2,000 characters.
     pub text: String,
     /// The name of a credential with the address of a webhook.
     pub webhook: Option<String>,
     /// Whether to publish the notice at the realm's MQTT broker.
     #[serde(default)]
     pub mqtt: bool,
-    /// The id by which a receiver knows a repeated notice.
+    /// The id by which a receiver recognises a repeated notice.
     pub idempotency_key: Option<String>,
 }
 
 pub(crate) fn operation(alarms: &Arc<Alarms>) -> Operation {
-    let need = |input: &NotifyInput| match input.mqtt || input.webhook.is_some() {
-        true => Ok(Need::new(SYS, MANAGE).at(NAME)),
-        false => Err(Error::invalid("notice: has no receiver; give webhook or mqtt")),
+    let required = |input: &NotifyInput| {
+        if !input.mqtt && input.webhook.is_none() {
+            return Err(Error::invalid("notice: has no receiver; give webhook or mqtt"));
+        }
+        Ok(RequiredGrant::new(SYS, MANAGE).at(NAME))
     };
-    let grant = GrantNeeded::new(SYS, format!("{MANAGE} at {NAME}"));
-    Operation::local_action(api::ALARM_NOTIFY, "Sends a notice.", grant, need, with(alarms, notify))
-        .example(json!({"text": "The cellar is wet.", "webhook": "phone"}))
+    let grant = GrantTemplate::new(SYS, format!("{MANAGE} at {NAME}"));
+    Operation::local_action(
+        api::ALARM_NOTIFY,
+        "Sends a notice.",
+        grant,
+        required,
+        with(alarms, notify),
+    )
+    .example(json!({"text": "The cellar is wet.", "webhook": "phone"}))
 }
 
 async fn notify(alarms: Arc<Alarms>, _: Context, input: NotifyInput) -> Result<Nothing> {
-    let (now_ms, text) = (alarms.actors.now_ms()?, on_one_line(&input.text, TEXT_CHARS_MAX));
+    let now_ms = alarms.node.log_time_ms()?;
+    let text = on_one_line(&input.text, TEXT_CHARS_MAX);
     let id = input.idempotency_key.unwrap_or_else(|| format!("{NAME}-{now_ms}"));
     let body =
         json!({"id": id, "alarm": NAME, "event": NAME, "text": text, "time": words::time(now_ms)});
-    let webhook = input.webhook.as_deref().map(receivers::webhook);
-    for to in webhook.into_iter().chain(input.mqtt.then(|| receivers::MQTT.to_owned())) {
-        alarms.receivers.send(&to, &body).await?;
+    if let Some(credential) = &input.webhook {
+        alarms.receivers.send(&receivers::webhook(credential), &body).await?;
+    }
+    if input.mqtt {
+        alarms.receivers.send(receivers::MQTT, &body).await?;
     }
     Ok(Nothing {})
 }

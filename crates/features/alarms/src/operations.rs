@@ -3,30 +3,27 @@
 use crate::access::MANAGE;
 use crate::actors::{ALARMS_MAX, Roster};
 use crate::data::{Message, Rule, State};
-use crate::input::{SetInput, UNIT_CHARS_MAX, check_name};
-use crate::needs::record::{RECORDS_MAX, Record};
+use crate::input::{SetInput, check_name};
+use crate::problems::record::{ProblemAlarm, RECORDS_MAX};
 use crate::shown::{
-    AlarmDetails, AlarmList, AlarmNotice, AlarmRemoved, AlarmShown, AlarmTrial, DeliveryShown,
-    DeliveryState, Hindrance, is_finished,
+    AlarmDetails, AlarmList, AlarmNotice, AlarmRemoved, AlarmShown, AlarmTrial, Blocker,
+    DeliveryShown, DeliveryState, is_finished,
 };
-use crate::{Alarms, api, words};
-use althing_operations::{Context, GrantNeeded, Need, Nothing, Operation, text::on_one_line, with};
+use crate::{Alarms, api, series, words};
+use althing_context::records::NAME_BYTES_MAX;
+use althing_operations::{
+    Context, GrantTemplate, Nothing, Operation, RequiredGrant, text::on_one_line, with,
+};
 use althing_protocol::{Error, Result, SYS};
-use althing_readings::Series;
-use althing_realm::access::ReadCheck;
-use althing_realm::{Freshness, blocking};
+use althing_realm::Freshness;
 use futures::future::join_all;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 use std::sync::Arc;
 
-/// The house shows the names of alarms to each caller with this grant.
-pub(crate) const SEE: &str = "status";
-/// An error names so many series that are near to a misspelt one.
-const NEAR_MAX: usize = 3;
-/// A series is near if it shares this part of its letters.
-const NEAR_SHARE: f64 = 0.5;
+/// The method of `sys` in the grant to see alarms. `althing status` shows their names to the same callers.
+const SEE: &str = "status";
 
 /// Names an alarm or an automation.
 #[derive(Serialize, Deserialize, JsonSchema)]
@@ -37,13 +34,13 @@ pub struct NameInput {
 }
 
 pub(crate) fn operations(alarms: &Arc<Alarms>) -> Vec<Operation> {
-    let managing = || GrantNeeded::new(SYS, MANAGE).at("name");
-    let manage = |name: &str| Ok(Need::new(SYS, MANAGE).at(check_name("alarm", name)?));
+    let managing = || GrantTemplate::new(SYS, MANAGE).at("name");
+    let manage = |name: &str| Ok(RequiredGrant::new(SYS, MANAGE).at(check_name("alarm", name)?));
     let freezer = json!({"name": "freezer"});
     vec![
         Operation::local_action(
             api::ALARM_SET,
-            "Sets an alarm on a series or on the needs of the house, or replaces its rule. Also needs the grant to see those.",
+            "Sets an alarm on a series or on problems, or replaces its rule. Also requires the grant to read what it watches.",
             managing(),
             move |input: &SetInput| manage(&input.name),
             with(alarms, set),
@@ -54,7 +51,7 @@ pub(crate) fn operations(alarms: &Arc<Alarms>) -> Vec<Operation> {
         })),
         Operation::local_action(
             api::ALARM_TRY,
-            "Sends a trial to each receiver of an alarm, and tells which receivers took it.",
+            "Sends a test notice to each receiver of an alarm, and reports which receivers accepted it.",
             managing(),
             move |input: &NameInput| manage(&input.name),
             with(alarms, send_trial),
@@ -62,21 +59,23 @@ pub(crate) fn operations(alarms: &Arc<Alarms>) -> Vec<Operation> {
         .example(freezer.clone()),
         Operation::local_action(
             api::ALARM_REMOVE,
-            "Removes an alarm. If it is on, its receivers get the end. A second removal drops unsent notices.",
+            "Removes an alarm. If it is on, its receivers are notified that it has ended. A second removal drops unsent notices.",
             managing(),
             move |input: &NameInput| manage(&input.name),
             with(alarms, remove),
         )
         .example(freezer.clone()),
-        Operation::needing(api::ALARM_LIST,
-            "Lists the alarms on needs, and those on the series that the caller may see.",
-            Need::new(SYS, SEE),
+        Operation::needing(
+            api::ALARM_LIST,
+            "Lists the alarms on problems, and those on the series that the caller may see.",
+            RequiredGrant::new(SYS, SEE),
             with(alarms, list),
         )
         .example(json!({})),
-        Operation::needing(api::ALARM_SHOW,
-            "Shows an alarm with its last notices. Also needs the grant to see its series.",
-            Need::new(SYS, SEE),
+        Operation::needing(
+            api::ALARM_SHOW,
+            "Shows an alarm with its latest notices. Also requires the grant to read its series.",
+            RequiredGrant::new(SYS, SEE),
             with(alarms, show),
         )
         .example(freezer),
@@ -86,126 +85,112 @@ pub(crate) fn operations(alarms: &Arc<Alarms>) -> Vec<Operation> {
 async fn set(alarms: Arc<Alarms>, context: Context, input: SetInput) -> Result<AlarmShown> {
     check_is_member(&alarms)?;
     let mut rule = input.rule(&context.caller.name)?;
-    if rule.is_on_needs() {
-        context.allow(&Need::new(SYS, SEE)).await?;
+    if rule.watches_problems() {
+        context.allow(&RequiredGrant::new(SYS, SEE)).await?;
     } else {
         let series = rule.condition.series.parse()?;
-        allow_series(&alarms, &context, &rule.condition.series).await?;
-        rule.condition.unit = unit(&alarms, context, series).await?;
+        series::check_readable(&alarms.node.realm, &context, &rule.condition.series).await?;
+        rule.condition.unit = series::current_unit(&alarms.node.realm, &context, series).await?;
     }
     for to in &rule.receivers {
         alarms.receivers.check(to).await?;
     }
     let _changing = alarms.changing.lock().await;
-    let (all, name) = (alarms.list(Freshness::Linearizable).await?.alarms, &rule.name);
-    if let Some(other) = all.iter().find(|it| it.name == *name && it.needs != rule.is_on_needs()) {
-        let kind = if other.needs { "the needs" } else { "a series" };
+    let existing = alarms.list(Freshness::Linearizable).await?.alarms;
+    let name = &rule.name;
+    let is_other_kind = |alarm: &&AlarmShown| alarm.needs != rule.watches_problems();
+    if let Some(other) = existing.iter().filter(is_other_kind).find(|alarm| alarm.name == *name) {
+        let watched = if other.needs { "problems" } else { "a series" };
         return Err(Error::invalid(format!(
-            "alarm {name}: watches {kind}; choose another name, or run `althing alarm remove {name}`"
+            "alarm {name}: watches {watched}; choose another name, or run `althing alarm remove {name}`"
         )));
     }
-    if !rule.is_on_needs() {
-        return set_on_series(&alarms, rule).await;
+    if rule.watches_problems() {
+        set_on_problems(&alarms, rule, &existing).await
+    } else {
+        set_on_series(&alarms, rule).await
     }
-    if all.iter().filter(|it| it.needs && it.name != *name).count() >= RECORDS_MAX {
+}
+
+async fn set_on_problems(
+    alarms: &Alarms,
+    rule: Rule,
+    existing: &[AlarmShown],
+) -> Result<AlarmShown> {
+    let name = &rule.name;
+    let others = existing.iter().filter(|alarm| alarm.needs && alarm.name != *name).count();
+    if others >= RECORDS_MAX {
         return Err(Error::exhausted(format!(
-            "alarm {name}: the realm has {RECORDS_MAX} alarms on needs, which is the limit; `althing alarm remove` \
-             makes room"
+            "alarm {name}: the realm has {RECORDS_MAX} alarms on problems, which is the limit; remove one with \
+             `althing alarm remove`"
         )));
     }
-    let mut plan = |old| Some(Record::with_rule(old, rule.clone()));
-    Ok(alarms.needs.replace(name, &mut plan).await?.ok_or_else(|| unknown(name))?.shown())
+    let mut plan = |old| Some(ProblemAlarm::with_rule(old, rule.clone()));
+    let stored = alarms.problem_alarms.replace(name, &mut plan).await?;
+    Ok(stored.ok_or_else(|| not_found(name))?.shown())
 }
 
 async fn set_on_series(alarms: &Alarms, rule: Rule) -> Result<AlarmShown> {
     let actors = &alarms.actors;
     let roster = actors.roster(Freshness::Linearizable).await?;
-    if let Some(Hindrance { reason, command }) = actors.hindrance(&roster) {
+    if let Some(Blocker { reason, command }) = actors.blocker(&roster) {
         return Err(Error::conflict(format!("alarms: {reason}; run: {command}")));
     }
-    let (roster, name) = (sweep(alarms, &roster).await?, rule.name.clone());
-    let message = Message::Set { rule, at_ms: actors.now_ms()? };
+    let roster = sweep(alarms, &roster).await?;
+    let name = rule.name.clone();
+    let message = Message::Set { rule, at_ms: alarms.node.log_time_ms()? };
     if roster.alarms.contains_key(&name) {
-        actors.tell(&name, &message).await?;
+        actors.send(&name, &message).await?;
     } else if roster.alarms.len() < ALARMS_MAX {
         actors.spawn(&name, &message).await?;
     } else {
         return Err(Error::exhausted(format!(
-            "alarm {name}: the realm has {ALARMS_MAX} alarms, which is the limit; `althing alarm remove` makes room"
+            "alarm {name}: the realm has {ALARMS_MAX} alarms, which is the limit; remove one with `althing alarm remove`"
         )));
     }
-    Ok(find(&*actors.roster(Freshness::Linearizable).await?, &name)?.1)
-}
-
-/// The present unit of `series`, which must have a reading.
-pub(crate) async fn unit(alarms: &Alarms, context: Context, series: Series) -> Result<String> {
-    let view = alarms.actors.realm.view(Freshness::Linearizable).await?;
-    let may_see = series_check(alarms, &context)?;
-    blocking(move || {
-        if let Some(reading) = althing_readings::reading(&view, &series)? {
-            if on_one_line(&reading.unit, UNIT_CHARS_MAX) == reading.unit {
-                return Ok(reading.unit);
-            }
-            return Err(Error::invalid(format!(
-                "series {series}: its unit is no line of up to {UNIT_CHARS_MAX} characters; mend the writer of \
-                 the series"
-            )));
-        }
-        let (wanted, mut near) = (series.to_string(), Vec::new());
-        althing_readings::each_series(&view, |known| {
-            let known = known.to_string();
-            let share = strsim::normalized_damerau_levenshtein(&wanted, &known);
-            if share >= NEAR_SHARE && may_see(&known) {
-                near.push((share, known));
-                near.sort_by(|a, b| b.0.total_cmp(&a.0));
-                near.truncate(NEAR_MAX);
-            }
-        })?;
-        let near = Vec::from_iter(near.into_iter().map(|(_, known)| known)).join(" or ");
-        let hint = if near.is_empty() { near } else { format!("did you mean {near}? ") };
-        Err(Error::not_found(format!(
-            "series {series}: has no reading; {hint}`althing readings list` shows all series"
-        )))
-    })
-    .await
+    let roster = actors.roster(Freshness::Linearizable).await?;
+    let (_, shown) = find(&roster, &name)?;
+    Ok(shown)
 }
 
 async fn remove(alarms: Arc<Alarms>, context: Context, input: NameInput) -> Result<AlarmRemoved> {
-    let (actors, name) = (&alarms.actors, input.name);
+    let actors = &alarms.actors;
+    let name = input.name;
     check_is_member(&alarms)?;
     let _changing = alarms.changing.lock().await;
-    if alarms.needs.is_unreadable(&name, Freshness::Linearizable).await? {
-        alarms.needs.discard(&name).await?;
+    if alarms.problem_alarms.is_unreadable(&name, Freshness::Linearizable).await? {
+        alarms.problem_alarms.remove(&name).await?;
         return Ok(AlarmRemoved { owes: false });
     }
-    if alarms.needs.all(Freshness::Linearizable).await?.contains_key(&name) {
-        let at_ms = actors.now_ms()?;
-        let mut plan = |old: Option<Record>| {
+    if alarms.problem_alarms.get(&name, Freshness::Linearizable).await?.is_some() {
+        let at_ms = alarms.node.log_time_ms()?;
+        let mut plan = |old: Option<ProblemAlarm>| {
             let mut record = old.filter(|old| !old.removed)?;
             record.remove(at_ms);
             Some(record)
         };
-        return Ok(AlarmRemoved { owes: alarms.needs.replace(&name, &mut plan).await?.is_some() });
+        let remaining = alarms.problem_alarms.replace(&name, &mut plan).await?;
+        return Ok(AlarmRemoved { owes: remaining.is_some() });
     }
     let roster = actors.roster(Freshness::Linearizable).await?;
-    let kept = roster.alarms.get(&name).ok_or_else(|| unknown(&name))?;
+    let alarm = roster.alarms.get(&name).ok_or_else(|| not_found(&name))?;
     // A program that is not ours gets no message.
-    if roster.unfit.is_some() || kept.state.as_ref().is_none_or(|state| state.removed) {
-        actors.delete(&name, kept.runs).await?;
+    if roster.program_blocker.is_some() || alarm.state.as_ref().is_none_or(|state| state.removed) {
+        actors.delete(&name, alarm.is_running).await?;
         return Ok(AlarmRemoved { owes: false });
     }
-    let by = on_one_line(&context.caller.name, crate::input::NAME_BYTES_MAX);
-    actors.tell(&name, &Message::Remove { by, at_ms: actors.now_ms()? }).await?;
+    let by = on_one_line(&context.caller.name, NAME_BYTES_MAX);
+    actors.send(&name, &Message::Remove { by, at_ms: alarms.node.log_time_ms()? }).await?;
     let roster = sweep(&alarms, &*actors.roster(Freshness::Linearizable).await?).await?;
     Ok(AlarmRemoved { owes: roster.alarms.contains_key(&name) })
 }
 
-/// Deletes the actors of finished alarms, and gives the rest. The leader does not do this by itself: stopping an actor
-/// takes no condition, so the leader could stop an alarm that a person has just set again.
+/// Deletes the actors of finished alarms, and returns the rest. The leader does not do this by itself: stopping an actor
+/// cannot be made conditional, so the leader could stop an alarm that a person has just set again.
 async fn sweep(alarms: &Alarms, roster: &Roster) -> Result<Arc<Roster>> {
-    for (name, kept) in &roster.alarms {
-        if !kept.runs || kept.state.as_deref().is_some_and(is_finished) {
-            alarms.actors.delete(name, kept.runs).await?;
+    for (name, alarm) in &roster.alarms {
+        if !alarm.is_running || alarm.state.as_deref().is_some_and(is_finished) {
+            alarms.actors.delete(name, alarm.is_running).await?;
         }
     }
     alarms.actors.roster(Freshness::Linearizable).await
@@ -213,46 +198,51 @@ async fn sweep(alarms: &Alarms, roster: &Roster) -> Result<Arc<Roster>> {
 
 async fn send_trial(alarms: Arc<Alarms>, context: Context, input: NameInput) -> Result<AlarmTrial> {
     check_is_member(&alarms)?;
-    let (name, roster) = (input.name, alarms.actors.roster(context.read).await?);
-    alarms.needs.check_is_readable(&name, context.read).await?;
-    let records = alarms.needs.all(context.read).await?;
-    let rule = match records.get(&name) {
-        Some(record) => &record.rule,
-        None => find(&roster, &name)?.0.rule.as_ref().ok_or_else(|| unknown(&name))?,
+    let name = input.name;
+    let roster = alarms.actors.roster(context.read).await?;
+    let rule = match alarms.problem_alarms.get(&name, context.read).await? {
+        Some(alarm) => alarm.rule,
+        None => {
+            let (state, _) = find(&roster, &name)?;
+            state.rule.clone().ok_or_else(|| not_found(&name))?
+        }
     };
-    let body = words::trial(rule, alarms.actors.now_ms()?);
-    let sends = rule.receivers.iter().map(|to| alarms.receivers.send(to, &body));
-    let shown = |(to, sent): (&String, Result<()>)| DeliveryShown {
-        to: to.clone(),
-        state: if sent.is_ok() { DeliveryState::Sent } else { DeliveryState::Failed },
-        reason: sent.err().map(|error| error.message),
-    };
-    let sent = join_all(sends).await;
-    Ok(AlarmTrial { deliveries: rule.receivers.iter().zip(sent).map(shown).collect() })
+    let body = words::trial(&rule, alarms.node.log_time_ms()?);
+    let results = join_all(rule.receivers.iter().map(|to| alarms.receivers.send(to, &body))).await;
+    let mut deliveries = Vec::new();
+    for (to, result) in rule.receivers.into_iter().zip(results) {
+        let state = if result.is_ok() { DeliveryState::Sent } else { DeliveryState::Failed };
+        deliveries.push(DeliveryShown {
+            to,
+            state,
+            reason: result.err().map(|error| error.message),
+        });
+    }
+    Ok(AlarmTrial { deliveries })
 }
 
 async fn list(alarms: Arc<Alarms>, context: Context, _: Nothing) -> Result<AlarmList> {
     let mut list = alarms.list(context.read).await?;
-    let may_see = series_check(&alarms, &context)?;
-    list.alarms.retain(|alarm| alarm.needs || may_see(&alarm.series));
+    let may_read = series::read_filter(&alarms.node.realm, &context)?;
+    list.alarms.retain(|alarm| alarm.needs || may_read(&alarm.series));
     Ok(list)
 }
 
 async fn show(alarms: Arc<Alarms>, context: Context, input: NameInput) -> Result<AlarmDetails> {
     let name = input.name;
-    alarms.needs.check_is_readable(&name, context.read).await?;
-    if let Some(record) = alarms.needs.all(context.read).await?.get(&name) {
-        return Ok(record.details());
+    if let Some(alarm) = alarms.problem_alarms.get(&name, context.read).await? {
+        return Ok(alarm.details());
     }
     let roster = alarms.actors.roster(context.read).await?;
     let (state, alarm) = find(&roster, check_name("alarm", &name)?)?;
-    allow_series(&alarms, &context, &alarm.series).await?;
-    let may_see = series_check(&alarms, &context)?;
+    series::check_readable(&alarms.node.realm, &context, &alarm.series).await?;
+    let may_read = series::read_filter(&alarms.node.realm, &context)?;
     let mut history = Vec::new();
     // An earlier rule may have watched another series.
-    for firing in state.firings.iter().filter(|it| may_see(&it.condition.series)) {
-        history
-            .extend(firing.notices().map(|it| AlarmNotice::of(it, words::text(&name, firing, it))));
+    for firing in state.firings.iter().filter(|firing| may_read(&firing.condition.series)) {
+        for notice in firing.notices() {
+            history.push(AlarmNotice::of(notice, words::text(&name, firing, notice)));
+        }
     }
     history.reverse();
     Ok(AlarmDetails { alarm, history, lost: state.lost })
@@ -260,34 +250,18 @@ async fn show(alarms: Arc<Alarms>, context: Context, input: NameInput) -> Result
 
 fn find<'a>(roster: &'a Roster, name: &str) -> Result<(&'a State, AlarmShown)> {
     let found = roster.state(name).and_then(|state| Some((&**state, AlarmShown::of(state)?)));
-    found.ok_or_else(|| unknown(name))
+    found.ok_or_else(|| not_found(name))
 }
 
-fn unknown(name: &str) -> Error {
-    Error::not_found(format!("alarm {name}: is not set; `althing alarm list` shows all alarms"))
+fn not_found(name: &str) -> Error {
+    Error::not_found(format!("alarm {name}: does not exist; `althing alarm list` shows all alarms"))
 }
 
-pub(crate) fn series_check(
-    alarms: &Alarms,
-    context: &Context,
-) -> Result<impl Fn(&str) -> bool + use<>> {
-    let check = ReadCheck::of(&alarms.actors.realm, context, althing_readings::need(""))?;
-    Ok(move |series: &str| check.present(althing_readings::need(series).path).is_some())
-}
-
-pub(crate) async fn allow_series(alarms: &Alarms, context: &Context, series: &str) -> Result<()> {
-    let need = althing_readings::need(series);
-    context.allow(&need).await?;
-    match series_check(alarms, context)?(series) {
-        true => Ok(()),
-        // The denial names the reserved method.
-        false => context.allow(&Need::new(SYS, "get").at(need.path)).await,
+fn check_is_member(alarms: &Alarms) -> Result<()> {
+    if alarms.node.realm.observes() {
+        return Err(Error::conflict(
+            "alarms: this node only observes the realm; use a node that is a member",
+        ));
     }
-}
-
-pub(crate) fn check_is_member(alarms: &Alarms) -> Result<()> {
-    match alarms.actors.realm.observes() {
-        true => Err(Error::conflict("alarms: this node only observes the realm; ask a member")),
-        false => Ok(()),
-    }
+    Ok(())
 }

@@ -1,4 +1,4 @@
-//! The ways out of the realm. The actor knows a receiver as `mqtt` or `webhook:NAME`.
+//! Where notices go. The actor knows a receiver as `mqtt` or `webhook:NAME`.
 
 use althing_mqtt::Mqtt;
 use althing_outbound::Outbound;
@@ -10,22 +10,25 @@ use std::sync::Arc;
 pub(crate) const MQTT: &str = "mqtt";
 const WEBHOOK: &str = "webhook:";
 
-/// Webhooks and the broker. Each call ends within a bounded time.
-pub(crate) trait Receivers: Send + Sync {
-    /// Fails, and names the remedy, if the realm does not know the way to the receiver.
+/// Webhooks and the broker. `to` is `mqtt` or `webhook:NAME`. Each call ends within a bounded time.
+pub trait Receivers: Send + Sync {
+    /// Fails, and names the remedy, if the receiver is not configured.
     fn check<'a>(&'a self, to: &'a str) -> BoxFuture<'a, Result<()>>;
     /// Succeeds once the receiver has acknowledged the notice `body`.
     fn send<'a>(&'a self, to: &'a str, body: &'a Value) -> BoxFuture<'a, Result<()>>;
 }
 
 /// The receivers of a real node.
-pub(crate) struct WebhooksAndBroker(pub(crate) Arc<Outbound>, pub(crate) Arc<Mqtt>);
+pub(crate) struct WebhooksAndBroker {
+    pub(crate) outbound: Arc<Outbound>,
+    pub(crate) mqtt: Arc<Mqtt>,
+}
 
 impl Receivers for WebhooksAndBroker {
     fn check<'a>(&'a self, to: &'a str) -> BoxFuture<'a, Result<()>> {
         match credential(to) {
-            Some(credential) => Box::pin(self.0.check_webhook(credential)),
-            None => Box::pin(self.1.check_broker()),
+            Some(credential) => Box::pin(self.outbound.check_webhook(credential)),
+            None => Box::pin(self.mqtt.check_broker()),
         }
     }
 
@@ -33,8 +36,8 @@ impl Receivers for WebhooksAndBroker {
         let field = move |name: &str| body[name].as_str().unwrap_or_default();
         Box::pin(async move {
             match credential(to) {
-                Some(credential) => self.0.post(credential, field("id"), body).await,
-                None => self.1.publish(&format!("alarms/{}", field("alarm")), body).await,
+                Some(credential) => self.outbound.post(credential, field("id"), body).await,
+                None => self.mqtt.publish(&format!("alarms/{}", field("alarm")), body).await,
             }
         })
     }

@@ -1,5 +1,5 @@
-//! Brings notices to their receivers. Each pair of alarm and receiver has a task of its own, so a receiver that is down
-//! holds up only its own notices, and gets them in order.
+//! Delivers notices. Each pair of alarm and receiver has its own task, so a receiver that is down holds up only its own
+//! notices, and gets them in order.
 
 use crate::Alarms;
 use crate::data::{Delivery, Fate, Firing, Message, Notice, Rule, State};
@@ -13,26 +13,25 @@ use std::{collections::BTreeMap, sync::Arc, time::Duration};
 use tokio::time::sleep;
 use tokio_util::task::AbortOnDropHandle;
 
-/// The pauses after failures in a row.
-const PAUSES: Backoff = Backoff::new(Duration::from_secs(1), Duration::from_secs(300));
-/// After so many failures in a row, the realm learns the reason, and a person is told.
-pub(crate) const FAILURES_TOLD: u32 = 3;
-/// If the rule no longer names a receiver, a notice for that receiver is tried for so long.
+const RETRY_BACKOFF: Backoff = Backoff::new(Duration::from_secs(1), Duration::from_secs(300));
+/// After this many failures in a row, the error is stored and reported as a problem.
+const FAILURES_BEFORE_REPORT: u32 = 3;
+/// How long a notice is retried for a receiver that the rule no longer names.
 const ORPHAN_MS: u64 = 3_600_000;
 
-/// The place where an alarm keeps its notices.
+/// Where an alarm stores its notices.
 #[derive(Clone, Copy)]
 pub(crate) enum Outbox {
     Actor,
-    Key,
+    Record,
 }
 
-/// The tasks, by alarm and receiver. They end with this value.
+/// The tasks, by alarm and receiver. Dropping this value ends them.
 #[derive(Default)]
 pub(crate) struct NoticeSenders(BTreeMap<(String, String), AbortOnDropHandle<()>>);
 
 impl NoticeSenders {
-    /// Starts a sender from the alarm `name` to the receiver `to`, unless one runs.
+    /// Starts a sender from the alarm `name` to the receiver `to`, unless one is running.
     pub(crate) fn start(&mut self, alarms: &Arc<Alarms>, name: &str, to: &str, outbox: Outbox) {
         let key = (name.to_owned(), to.to_owned());
         if self.0.get(&key).is_some_and(|sender| !sender.is_finished()) {
@@ -43,18 +42,37 @@ impl NoticeSenders {
             NoticeSender { alarms: Arc::clone(alarms), name: name.into(), to: to.into(), outbox };
         let task = alarms.node.tracker().spawn(async move {
             if let Err(error) = sender.run().await {
-                tracing::debug!(%error, "a notice of an alarm waits for the realm");
+                tracing::debug!(%error, "a notice from an alarm is waiting for the realm");
             }
         });
         self.0.insert(key, AbortOnDropHandle::new(task));
     }
 }
 
-/// The deliveries that an alarm owes, oldest first.
-pub(crate) fn owed(state: &State) -> impl Iterator<Item = (&Firing, &Notice, &Delivery)> {
-    let notices =
-        state.firings.iter().flat_map(|firing| firing.notices().map(move |it| (firing, it)));
-    notices.flat_map(|(firing, notice)| notice.owed().map(move |owed| (firing, notice, owed)))
+/// A notice that one receiver has yet to get.
+pub(crate) struct Pending<'a> {
+    firing: &'a Firing,
+    notice: &'a Notice,
+    pub(crate) delivery: &'a Delivery,
+}
+
+/// The pending deliveries of an alarm on a series, oldest first.
+pub(crate) fn pending(state: &State) -> impl Iterator<Item = Pending<'_>> {
+    let mut pending = Vec::new();
+    for firing in &state.firings {
+        for notice in firing.notices() {
+            pending.extend(notice.owed().map(|delivery| Pending { firing, notice, delivery }));
+        }
+    }
+    pending.into_iter()
+}
+
+/// A notice that is ready to be sent.
+struct Outgoing {
+    notice: Notice,
+    body: Value,
+    /// None if the alarm was removed.
+    rule: Option<Rule>,
 }
 
 struct NoticeSender {
@@ -65,74 +83,85 @@ struct NoticeSender {
 }
 
 impl NoticeSender {
-    /// Ends when the receiver is owed nothing.
+    /// Ends when nothing is pending for the receiver.
     async fn run(&self) -> Result<()> {
         let Self { alarms, name, to, .. } = self;
-        let (mut failures, mut pauses) = (0, PAUSES);
-        loop {
-            let Some((notice, body, rule)) = &self.next().await? else { return Ok(()) };
-            let Err(error) = alarms.receivers.send(to, body).await else {
-                self.record(notice, Fate::Sent, None).await;
-                (failures, pauses) = (0, PAUSES);
+        let mut failures = 0;
+        let mut backoff = RETRY_BACKOFF;
+        while let Some(Outgoing { notice, body, rule }) = self.next().await? {
+            let Err(error) = alarms.receivers.send(to, &body).await else {
+                self.record(&notice, Fate::Sent, None).await;
+                failures = 0;
+                backoff = RETRY_BACKOFF;
                 continue;
             };
             failures += 1;
-            let pause = pauses.pause();
+            let pause = backoff.pause();
             let reason = on_one_line(&error.message, REASON_CHARS_MAX);
-            if is_given_up(rule.as_ref(), notice, to, alarms.actors.now_ms()?) {
-                self.record(notice, Fate::Dropped, Some(reason)).await;
+            if is_given_up(rule.as_ref(), &notice, to, alarms.node.log_time_ms()?) {
+                self.record(&notice, Fate::Dropped, Some(reason)).await;
                 continue;
             }
-            // Once for a notice: a receiver that is down for a month must not fill the history.
-            if failures >= FAILURES_TOLD
-                && notice.owed().any(|it| it.to == *to && it.reason.is_none())
-            {
+            // Only once for each notice: a receiver that is down for a month must not fill the history.
+            let is_unreported =
+                notice.owed().any(|delivery| delivery.to == *to && delivery.reason.is_none());
+            if failures >= FAILURES_BEFORE_REPORT && is_unreported {
                 tracing::warn!(
                     alarm = name,
                     to,
                     reason,
                     "a notice was not delivered; the leader keeps trying"
                 );
-                self.record(notice, Fate::Owed, Some(reason)).await;
+                self.record(&notice, Fate::Owed, Some(reason)).await;
             }
             sleep(pause).await;
         }
+        Ok(())
     }
 
-    /// The oldest notice that the receiver is owed, its body, and the rule unless the alarm is removed.
-    async fn next(&self) -> Result<Option<(Notice, Value, Option<Rule>)>> {
+    /// The oldest notice that is pending for the receiver.
+    async fn next(&self) -> Result<Option<Outgoing>> {
         let Self { alarms, name, to, outbox } = self;
-        // A deposed leader with an old state would send a beginning after the next leader sent the end.
+        // With a stale state, a deposed leader could send a start after the next leader has sent the end.
         let read = Freshness::Linearizable;
         Ok(match outbox {
             Outbox::Actor => alarms.actors.roster(read).await?.state(name).and_then(|state| {
-                let (firing, notice, _) = owed(state).find(|(_, _, owed)| owed.to == *to)?;
-                let rule = state.rule.clone().filter(|_| !state.removed);
-                Some((notice.clone(), words::body(name, firing, notice), rule))
+                let next = pending(state).find(|pending| pending.delivery.to == *to)?;
+                Some(Outgoing {
+                    notice: next.notice.clone(),
+                    body: words::body(name, next.firing, next.notice),
+                    rule: state.rule.clone().filter(|_| !state.removed),
+                })
             }),
-            Outbox::Key => alarms.needs.all(read).await?.get(name).and_then(|record| {
-                let (event, _) = record.owed().find(|(_, owed)| owed.to == *to)?;
-                let rule = (!record.removed).then(|| record.rule.clone());
-                Some((event.notice.clone(), event.body(name), rule))
+            Outbox::Record => alarms.problem_alarms.get(name, read).await?.and_then(|alarm| {
+                let (event, _) = alarm.pending().find(|(_, delivery)| delivery.to == *to)?;
+                Some(Outgoing {
+                    notice: event.notice.clone(),
+                    body: event.body(name),
+                    rule: (!alarm.removed).then(|| alarm.rule.clone()),
+                })
             }),
         })
     }
 
-    /// Tries until the alarm knows, or is gone. Giving up would send the notice again.
+    /// Retries until the result is stored or the alarm is gone. Giving up would send the notice again.
     async fn record(&self, notice: &Notice, fate: Fate, reason: Option<String>) {
-        let delivery = Delivery { to: self.to.clone(), fate, reason };
+        let Self { alarms, name, to, outbox } = self;
+        let delivery = Delivery { to: to.clone(), fate, reason };
         let tried = Message::Tried { id: notice.id.clone(), delivery: delivery.clone() };
-        let Self { alarms, name, .. } = self;
-        let mut pauses = PAUSES;
+        let mut backoff = RETRY_BACKOFF;
         loop {
-            let recorded = match self.outbox {
-                Outbox::Actor => alarms.actors.tell(name, &tried).await,
-                Outbox::Key => {
-                    alarms.needs.update(name, |it| it.tried(&notice.id, &delivery)).await
+            let recorded = match outbox {
+                Outbox::Actor => alarms.actors.send(name, &tried).await,
+                Outbox::Record => {
+                    alarms
+                        .problem_alarms
+                        .update(name, |alarm| alarm.record_attempt(&notice.id, &delivery))
+                        .await
                 }
             };
             match recorded {
-                Err(error) if error.kind != Kind::NotFound => sleep(pauses.pause()).await,
+                Err(error) if error.kind != Kind::NotFound => sleep(backoff.pause()).await,
                 _ => return,
             }
         }
@@ -140,7 +169,7 @@ impl NoticeSender {
 }
 
 fn is_given_up(rule: Option<&Rule>, notice: &Notice, to: &String, now_ms: u64) -> bool {
-    let is_named = rule.is_some_and(|it| it.receivers.contains(to));
+    let is_named = rule.is_some_and(|rule| rule.receivers.contains(to));
     !is_named && now_ms.saturating_sub(notice.at_ms) >= ORPHAN_MS
 }
 
@@ -151,7 +180,7 @@ mod tests {
 
     #[test]
     fn pauses_double_up_to_five_minutes() {
-        let mut pauses = PAUSES;
+        let mut pauses = RETRY_BACKOFF;
         let seconds = [(); 11].map(|()| pauses.pause().as_secs());
         assert_eq!(seconds, [1, 2, 4, 8, 16, 32, 64, 128, 256, 300, 300]);
     }

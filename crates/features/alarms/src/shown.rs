@@ -9,21 +9,23 @@ use serde::{Deserialize, Serialize};
 /// The alarms of a realm.
 #[derive(Clone, Debug, Default, Serialize, Deserialize, JsonSchema)]
 pub struct AlarmList {
-    /// The alarms, by name.
+    /// The alarms, sorted by name.
     pub alarms: Vec<AlarmShown>,
     /// Present while no alarm on a series can be set or can fire.
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub hindrance: Option<Hindrance>,
-    /// The number of alarms that the hindrance stops.
+    pub hindrance: Option<Blocker>,
+    /// The number of alarms that cannot fire because of `hindrance`.
     pub stalled: u64,
 }
 
 /// The reason why alarms do not work.
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
-pub struct Hindrance {
-    /// The thing that is missing.
+// The clients' released name of this type.
+#[schemars(rename = "Hindrance")]
+pub struct Blocker {
+    /// What is missing.
     pub reason: String,
-    /// The command that mends it.
+    /// The command that fixes it.
     pub command: String,
 }
 
@@ -32,10 +34,10 @@ pub struct Hindrance {
 pub struct AlarmShown {
     /// Its name.
     pub name: String,
-    /// Whether it sends each need of the house.
+    /// Whether it sends a notice for each problem that `althing status` shows.
     #[serde(default)]
     pub needs: bool,
-    /// The series that it watches. Empty for an alarm on needs.
+    /// The series that it watches. Empty for an alarm on problems.
     pub series: String,
     /// The unit of both limits.
     pub unit: String,
@@ -45,9 +47,9 @@ pub struct AlarmShown {
     pub below: Option<f64>,
     /// Whether a series without values is trouble.
     pub silent: bool,
-    /// Trouble must last so long before the alarm comes on.
+    /// Trouble must last this long before the alarm fires.
     pub for_seconds: u64,
-    /// The series must be back for so long before the alarm ends.
+    /// The series must be back to normal for this long before the alarm ends.
     pub calm_seconds: u64,
     /// The credentials of the webhooks that get its notices.
     pub webhooks: Vec<String>,
@@ -57,17 +59,17 @@ pub struct AlarmShown {
     pub rule: String,
     /// The caller that set the rule.
     pub set_by: String,
-    /// How the alarm is now.
+    /// Its current state.
     pub state: AlarmState,
-    /// While it waits or is on: the trouble in words, such as `above -15 °C`.
+    /// While it is waiting or on: the trouble in words, such as `above -15 °C`.
     pub trouble: Option<String>,
-    /// The beginning of that trouble, in microseconds since the Unix epoch.
+    /// When that trouble started, in microseconds since the Unix epoch.
     pub since_us: Option<u64>,
     /// Deliveries that have failed several times. The leader keeps trying.
     pub failing: Vec<DeliveryShown>,
 }
 
-/// How an alarm is.
+/// The state of an alarm.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "lowercase")]
 pub enum AlarmState {
@@ -76,9 +78,9 @@ pub enum AlarmState {
     Quiet,
     /// There is trouble, which has not lasted long enough.
     Waiting,
-    /// The trouble has lasted.
+    /// The trouble has lasted long enough.
     On,
-    /// A person removed the alarm, and a receiver is still owed a notice.
+    /// A person removed the alarm, and a notice is still pending.
     Removed,
 }
 
@@ -89,11 +91,11 @@ pub struct AlarmDetails {
     pub alarm: AlarmShown,
     /// The notices of its last firings, newest first.
     pub history: Vec<AlarmNotice>,
-    /// Notices that made room for newer ones before each receiver had them.
+    /// The number of notices that were dropped for newer ones before every receiver had them.
     pub lost: u64,
 }
 
-/// The beginning or the end of a firing.
+/// The start or the end of a firing.
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 pub struct AlarmNotice {
     /// The id that receivers get.
@@ -102,23 +104,23 @@ pub struct AlarmNotice {
     pub time_us: u64,
     /// The notice in one line.
     pub text: String,
-    /// Its way to each receiver.
+    /// Its delivery to each receiver.
     pub deliveries: Vec<DeliveryShown>,
 }
 
-/// The way of a notice to one receiver.
+/// The delivery of a notice to one receiver.
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 #[schemars(rename = "AlarmDelivery")]
 pub struct DeliveryShown {
     /// `mqtt` or `webhook:NAME`.
     pub to: String,
-    /// How far the delivery is.
+    /// The state of the delivery.
     pub state: DeliveryState,
     /// Why the receiver did not get the notice.
     pub reason: Option<String>,
 }
 
-/// How far a delivery is.
+/// The state of a delivery.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "lowercase")]
 pub enum DeliveryState {
@@ -126,14 +128,14 @@ pub enum DeliveryState {
     Owed,
     /// The receiver has acknowledged the notice.
     Sent,
-    /// Nobody tries again.
+    /// There will be no further attempt.
     Failed,
 }
 
-/// The result of a trial.
+/// The result of a test notice.
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 pub struct AlarmTrial {
-    /// The way to each receiver. Empty if the alarm has no receiver.
+    /// The delivery to each receiver. Empty if the alarm has no receiver.
     pub deliveries: Vec<DeliveryShown>,
 }
 
@@ -145,15 +147,21 @@ pub struct AlarmRemoved {
 }
 
 impl AlarmList {
-    pub(crate) fn of(roster: &Roster, hindrance: Option<Hindrance>) -> Self {
+    pub(crate) fn of(roster: &Roster, blocker: Option<Blocker>) -> Self {
         let alarms = roster.states().filter_map(|(_, state)| AlarmShown::of(state)).collect();
-        let live = roster.alarms.values().filter(|kept| kept.runs && hindrance.is_some());
-        let stalled = live.filter(|kept| !kept.state.as_deref().is_some_and(is_finished)).count();
-        Self { alarms, hindrance, stalled: stalled as u64 }
+        let mut stalled = 0;
+        if blocker.is_some() {
+            for alarm in roster.alarms.values() {
+                if alarm.is_running && !alarm.state.as_deref().is_some_and(is_finished) {
+                    stalled += 1;
+                }
+            }
+        }
+        Self { alarms, hindrance: blocker, stalled }
     }
 }
 
-impl Hindrance {
+impl Blocker {
     pub(crate) fn new(reason: &str, command: impl Into<String>) -> Self {
         Self { reason: reason.into(), command: command.into() }
     }
@@ -161,7 +169,7 @@ impl Hindrance {
 
 /// Whether the actor has no rule to watch and no notice to send.
 pub(crate) fn is_finished(state: &State) -> bool {
-    (state.removed || state.rule.is_none()) && sender::owed(state).next().is_none()
+    (state.removed || state.rule.is_none()) && sender::pending(state).next().is_none()
 }
 
 impl AlarmShown {
@@ -169,18 +177,18 @@ impl AlarmShown {
     pub(crate) fn of(state: &State) -> Option<Self> {
         let rule = state.rule.as_ref().filter(|_| !is_finished(state))?;
         let condition = &rule.condition;
-        let (now, trouble) = match (state.on(), &state.waiting) {
+        let (alarm_state, trouble) = match (state.on(), &state.waiting) {
             _ if state.removed => (AlarmState::Removed, None),
             (Some(on), _) => (AlarmState::On, Some(&on.trouble)),
             (None, Some(trouble)) => (AlarmState::Waiting, Some(trouble)),
             (None, None) => (AlarmState::Quiet, None),
         };
-        let failing = sender::owed(state).filter(|(_, _, owed)| owed.reason.is_some());
+        let failing = sender::pending(state).filter(|pending| pending.delivery.reason.is_some());
         Some(Self {
-            state: now,
+            state: alarm_state,
             trouble: trouble.map(|trouble| words::cause(condition, trouble.cause)),
             since_us: trouble.map(|trouble| trouble.since_ms.saturating_mul(1_000)),
-            failing: failing.map(|(_, _, owed)| owed.into()).collect(),
+            failing: failing.map(|pending| pending.delivery.into()).collect(),
             ..Self::quiet(rule)
         })
     }
@@ -189,7 +197,7 @@ impl AlarmShown {
         let condition = &rule.condition;
         let webhooks = rule.receivers.iter().filter_map(|to| receivers::credential(to));
         Self {
-            needs: rule.is_on_needs(),
+            needs: rule.watches_problems(),
             name: rule.name.clone(),
             series: condition.series.clone(),
             unit: condition.unit.clone(),

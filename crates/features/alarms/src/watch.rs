@@ -1,83 +1,116 @@
-//! While this node leads: tells the actors the changes of their series, sets their timers, and starts senders.
+//! While this node leads: sends the changes of each series to its actor, sets the actors' timers, and starts senders.
 
 use crate::Alarms;
 use crate::actors::Roster;
-use crate::evaluator::{Now, RuleEvaluator, is_beyond};
-use crate::sender::{NoticeSenders, Outbox, owed};
+use crate::evaluator::RuleEvaluator;
+use crate::sender::{self, NoticeSenders, Outbox};
+use crate::series::{Assessment, Now};
 use althing_protocol::{Error, Kind, Result};
 use althing_readings::Reading;
-use althing_realm::{Freshness, View, blocking};
+use althing_realm::{Freshness, View};
 use futures::future::join_all;
 use std::{collections::BTreeMap, sync::Arc, time::Duration};
 use tokio::time::{Instant, sleep, timeout};
 
-/// From one look at the readings to the next. The cost grows with the alarms, and not with the readings.
-pub(crate) const LOOK: Duration = Duration::from_millis(500);
+/// With polling, the cost grows with the number of alarms and not with the number of readings.
+pub(crate) const POLL_INTERVAL: Duration = Duration::from_millis(500);
 /// A leader hears from a majority within this time.
-const CONFIRM: Duration = Duration::from_secs(5);
-/// A timer that is so late is set again: a deposed leader may have replaced it.
+const MAJORITY_TIMEOUT: Duration = Duration::from_secs(5);
+/// A timer that is this late is set again, because a deposed leader may have replaced it.
 const OVERDUE_MS: u64 = 30_000;
 
 pub(crate) async fn run(alarms: Arc<Alarms>) {
     let watch = || async {
-        let (mut watch_state, mut senders) = (WatchState::new(), NoticeSenders::default());
+        let mut watcher = Watcher::new();
+        let mut senders = NoticeSenders::default();
         loop {
-            // A realm that takes no writes takes no readings either. Their silence says nothing.
-            if let Err(error) = watch_state.look(&alarms, &mut senders).await {
+            if let Err(error) = watcher.poll(&alarms, &mut senders).await {
                 althing_context::note_error(&error);
-                watch_state = WatchState::new();
+                // A realm that accepts no writes accepts no readings either, so their silence means nothing.
+                watcher = Watcher::new();
             }
-            sleep(LOOK).await;
+            sleep(POLL_INTERVAL).await;
         }
     };
     alarms.node.while_leader(watch).await;
 }
 
-/// The memory of one unbroken time of watching.
-struct WatchState {
-    began: Instant,
+/// What this node remembers during one unbroken period of watching.
+struct Watcher {
+    started: Instant,
     evaluators: BTreeMap<String, RuleEvaluator>,
-    /// For each waiting alarm: the time that its timer has, and when this node set the timer.
-    timers: BTreeMap<String, (u64, u64)>,
-    /// For each series: the time of its newest reading at the last look.
-    seen_us: BTreeMap<String, u64>,
+    /// For each waiting alarm.
+    timers: BTreeMap<String, Timer>,
+    /// For each series: the time of its newest reading at the last poll.
+    newest_us: BTreeMap<String, u64>,
 }
 
-impl WatchState {
+/// A timer that this node has set.
+struct Timer {
+    due_ms: u64,
+    set_ms: u64,
+}
+
+/// The result of reading all watched series once.
+#[derive(Default)]
+struct Sample {
+    /// For each alarm whose series has a reading: the reading to evaluate.
+    readings: BTreeMap<String, Reading>,
+    /// For each series: the time of its newest reading.
+    newest_us: BTreeMap<String, u64>,
+}
+
+impl Watcher {
     fn new() -> Self {
-        let (evaluators, timers, seen_us) = Default::default();
-        Self { began: Instant::now(), evaluators, timers, seen_us }
+        Self {
+            started: Instant::now(),
+            evaluators: BTreeMap::new(),
+            timers: BTreeMap::new(),
+            newest_us: BTreeMap::new(),
+        }
     }
 
-    async fn look(&mut self, alarms: &Arc<Alarms>, senders: &mut NoticeSenders) -> Result<()> {
-        let (actors, seen_us) = (&alarms.actors, std::mem::take(&mut self.seen_us));
+    async fn poll(&mut self, alarms: &Arc<Alarms>, senders: &mut NoticeSenders) -> Result<()> {
+        let actors = &alarms.actors;
+        let previous_us = std::mem::take(&mut self.newest_us);
         let roster = actors.roster(Freshness::Local).await?;
         self.evaluators.retain(|name, _| roster.state(name).is_some_and(|state| !state.removed));
-        if roster.alarms.is_empty() || actors.hindrance(&roster).is_some() {
+        if roster.alarms.is_empty() || actors.blocker(&roster).is_some() {
             *senders = NoticeSenders::default();
             return Ok(());
         }
         for (name, state) in roster.states() {
-            owed(state).for_each(|(_, _, it)| senders.start(alarms, name, &it.to, Outbox::Actor));
+            for pending in sender::pending(state) {
+                senders.start(alarms, name, &pending.delivery.to, Outbox::Actor);
+            }
         }
-        let (view, watched) = (actors.realm.view(Freshness::Local).await?, Arc::clone(&roster));
-        let (readings, seen_us) = blocking(move || readings(&view, &watched, &seen_us)).await?;
-        self.seen_us = seen_us;
-        let now =
-            Now { watched_ms: self.began.elapsed().as_millis() as u64, log_ms: actors.now_ms()? };
-        let mut news = Vec::new();
+
+        let watched = Arc::clone(&roster);
+        let sample = alarms
+            .node
+            .read(Freshness::Local, move |view| sample(view, &watched, &previous_us))
+            .await?;
+        self.newest_us = sample.newest_us;
+        let watched_ms = self.started.elapsed().as_millis() as u64;
+        let now = Now { watched_ms, log_ms: alarms.node.log_time_ms()? };
+        let mut messages = Vec::new();
         for (name, state) in roster.states() {
             let evaluator = self.evaluators.entry(name.clone()).or_default();
-            let message = evaluator.look(state, readings.get(name), now);
-            news.extend(message.map(|message| (name, message)));
+            if let Some(message) = evaluator.evaluate(state, sample.readings.get(name), now) {
+                messages.push((name, message));
+            }
         }
-        if !news.is_empty() {
-            // Without a majority the news would wait in the log, and arrive when it is no longer true.
-            let confirmed = timeout(CONFIRM, actors.realm.view(Freshness::Linearizable)).await;
+
+        if !messages.is_empty() {
+            // Without a majority, the messages would wait in the log and arrive when they are no longer true.
+            let confirmed =
+                timeout(MAJORITY_TIMEOUT, alarms.node.realm.view(Freshness::Linearizable)).await;
             confirmed.map_err(|_| Error::unavailable("realm: no majority answers"))??;
-            let told =
-                join_all(news.iter().map(|(name, message)| actors.tell(name, message))).await;
-            told.into_iter().try_for_each(unless_refused)?;
+            let results =
+                join_all(messages.iter().map(|(name, message)| actors.send(name, message))).await;
+            for result in results {
+                ignore_rejection(result)?;
+            }
         }
         self.set_timers(alarms, now).await
     }
@@ -85,51 +118,54 @@ impl WatchState {
     /// A new leader sets each timer again, because the last leader may have died before it did.
     async fn set_timers(&mut self, alarms: &Alarms, now: Now) -> Result<()> {
         let roster = alarms.actors.roster(Freshness::Local).await?;
-        self.timers.retain(|name, (set_due_ms, set_ms)| {
-            let is_overdue = now.log_ms.saturating_sub((*set_due_ms).max(*set_ms)) > OVERDUE_MS;
-            roster.state(name).and_then(|state| state.due_ms()) == Some(*set_due_ms) && !is_overdue
+        self.timers.retain(|name, timer| {
+            let is_current =
+                roster.state(name).and_then(|state| state.due_ms()) == Some(timer.due_ms);
+            let is_overdue = now.log_ms.saturating_sub(timer.due_ms.max(timer.set_ms)) > OVERDUE_MS;
+            is_current && !is_overdue
         });
         for (name, state) in roster.states() {
-            if let Some(due_ms) = state.due_ms().filter(|_| !self.timers.contains_key(name)) {
-                unless_refused(alarms.actors.set_timer(name, due_ms).await)?;
-                self.timers.insert(name.clone(), (due_ms, now.log_ms));
+            if let Some(due_ms) = state.due_ms()
+                && !self.timers.contains_key(name)
+            {
+                ignore_rejection(alarms.actors.set_timer(name, due_ms).await)?;
+                self.timers.insert(name.clone(), Timer { due_ms, set_ms: now.log_ms });
             }
         }
         Ok(())
     }
 }
 
-/// The reading that decides for each alarm whose series has one, and the next `seen_us`. Blocks.
-fn readings(
-    view: &View,
-    roster: &Roster,
-    seen_us: &BTreeMap<String, u64>,
-) -> Result<(BTreeMap<String, Reading>, BTreeMap<String, u64>)> {
-    let (mut readings, mut newest_us) = (BTreeMap::new(), BTreeMap::new());
+/// `previous_us` has the time of each series' newest reading at the last poll. Blocks.
+fn sample(view: &View, roster: &Roster, previous_us: &BTreeMap<String, u64>) -> Result<Sample> {
+    let mut sample = Sample::default();
     for (name, state) in roster.states() {
         let Some(rule) = &state.rule else { continue };
         let Ok(series) = rule.condition.series.parse() else { continue };
         let Some(newest) = althing_readings::reading(view, &series)? else { continue };
-        newest_us.insert(newest.series.clone(), newest.time_us);
-        // Without a wait, a value counts even if the next one came before this look.
-        let brief = match seen_us.get(&newest.series) {
-            Some(&us) if rule.for_ms == 0 && us < newest.time_us => {
-                newest.find_since(view, us, |past| is_beyond(past, &rule.condition))?
+        sample.newest_us.insert(newest.series.clone(), newest.time_us);
+        let is_beyond = |past: &Reading| {
+            matches!(Assessment::of(Some(past), &rule.condition), Assessment::Beyond(..))
+        };
+        // Without a wait, a value counts even if a newer one replaced it before this poll.
+        let brief = match previous_us.get(&newest.series) {
+            Some(&after_us) if rule.for_ms == 0 && after_us < newest.time_us => {
+                newest.find_since(view, after_us, is_beyond)?
             }
             _ => None,
         };
-        readings.insert(name.clone(), brief.unwrap_or(newest));
+        sample.readings.insert(name.clone(), brief.unwrap_or(newest));
     }
-    Ok((readings, newest_us))
+    Ok(sample)
 }
 
-/// An actor refuses news if a person has just changed its rule. That must not disturb the other alarms.
-fn unless_refused(told: Result<()>) -> Result<()> {
-    match told {
+/// An actor rejects a message if a person has just changed its rule. That must not disturb the other alarms.
+fn ignore_rejection(result: Result<()>) -> Result<()> {
+    match result {
         Err(error) if !matches!(error.kind, Kind::Unavailable | Kind::Exhausted) => {
-            tracing::info!(%error, "an alarm did not take the news; the next look decides anew");
+            tracing::info!(%error, "an alarm rejected an update; the next poll decides again");
             Ok(())
         }
-        told => told,
+        result => result,
     }
 }

@@ -10,18 +10,29 @@ const TIME_MS_MAX: u64 = 253_402_300_799_000;
 /// `kitchen/dht22/temperature is above -15 °C or silent for 10m`.
 pub(crate) fn rule(rule: &Rule) -> String {
     let Rule { condition, for_ms, .. } = rule;
-    let limited =
-        [Cause::Above, Cause::Below].into_iter().filter(|it| limit(condition, *it).is_some());
-    let causes = limited.chain(condition.silent.then_some(Cause::Silent));
-    let causes = Vec::from_iter(causes.map(|it| cause(condition, it))).join(" or ");
-    let trouble = match rule.is_on_needs() {
-        true => "something needs you".to_owned(),
-        false => format!("{} is {causes}", condition.series),
+    let trouble = if rule.watches_problems() {
+        "there is a problem".to_owned()
+    } else {
+        format!("{} is {}", condition.series, causes(condition).join(" or "))
     };
     match for_ms {
         0 => trouble,
         ms => format!("{trouble} for {}", humantime::format_duration(Duration::from_millis(*ms))),
     }
+}
+
+fn causes(condition: &Condition) -> Vec<String> {
+    let mut causes = Vec::new();
+    if condition.above.is_some() {
+        causes.push(cause(condition, Cause::Above));
+    }
+    if condition.below.is_some() {
+        causes.push(cause(condition, Cause::Below));
+    }
+    if condition.silent {
+        causes.push(cause(condition, Cause::Silent));
+    }
+    causes
 }
 
 /// `above -15 °C`, or `silent`.
@@ -41,7 +52,8 @@ fn limit(condition: &Condition, cause: Cause) -> Option<f64> {
     }
 }
 
-pub(crate) fn amount(value: f64, unit: &str) -> String {
+/// A value with its unit, rounded to seven significant digits.
+pub fn amount(value: f64, unit: &str) -> String {
     // Sensors and conversions leave digits such as -12.300000190734863.
     let rounded: f64 = format!("{value:.6e}").parse().unwrap_or(value);
     let shown = if value.abs() < 1e7 { rounded } else { value.round() };
@@ -49,7 +61,7 @@ pub(crate) fn amount(value: f64, unit: &str) -> String {
     format!("{number} {unit}").trim_end().to_owned()
 }
 
-/// The end of `firing`, if `notice` tells of the end.
+/// The end of `firing`, if `notice` announces that end.
 fn end<'a>(firing: &'a Firing, notice: &Notice) -> Option<&'a End> {
     firing.off.as_ref().filter(|off| off.notice.id == notice.id).map(|off| &off.why)
 }
@@ -65,7 +77,7 @@ pub(crate) fn text(name: &str, firing: &Firing, notice: &Notice) -> String {
         }
         Some(End::Back { value }) => format!("{series} is back at {}", amount(*value, unit)),
         Some(End::Superseded) => {
-            format!("{series} has other trouble now, and another alarm follows")
+            format!("{series} has a different problem now, and another alarm follows")
         }
         Some(End::Changed { by }) => format!("{by} changed its rule"),
         Some(End::Removed { by }) => format!("{by} removed it"),
@@ -73,7 +85,7 @@ pub(crate) fn text(name: &str, firing: &Firing, notice: &Notice) -> String {
     format!("Alarm {name} is over: {over}.")
 }
 
-/// The notice for a receiver. It depends on the state alone, so each leader sends the same.
+/// The notice for a receiver. It depends on the state alone, so every leader sends the same one.
 pub(crate) fn body(name: &str, firing: &Firing, notice: &Notice) -> Value {
     let Firing { id, condition, trouble, .. } = firing;
     let (event, end, value) = match end(firing, notice) {
@@ -91,12 +103,14 @@ pub(crate) fn body(name: &str, firing: &Firing, notice: &Notice) -> Value {
     })
 }
 
-/// A trial for a receiver.
+/// A test notice for a receiver.
 pub(crate) fn trial(tried: &Rule, at_ms: u64) -> Value {
     let name = &tried.name;
     let id = format!("{name}-{at_ms}-trial");
-    let text =
-        format!("This is a trial of the alarm {name}. The real one comes when {}.", rule(tried));
+    let text = format!(
+        "This is a test of the alarm {name}. The real alarm triggers when {}.",
+        rule(tried)
+    );
     json!({
         "id": id, "alarm": name, "event": "trial", "text": text, "time": time(at_ms),
         "series": tried.condition.series,

@@ -7,7 +7,7 @@ use crate::{
     unpack::LIST_BYTES_MAX,
 };
 use althing_capsules::{Archived, backup::CHUNK_BYTES_MAX};
-use althing_protocol::{Error, Hash, Kind, Result, SecretKey};
+use althing_protocol::{Error, Hash, Kind, MessageParts, Result, SecretKey};
 use bytes::Bytes;
 use std::{
     collections::{HashMap, HashSet},
@@ -62,15 +62,15 @@ impl Extraction {
 fn realm_keys(picker: &Picker) -> Result<Option<Vec<u8>>> {
     let found = picker.find(&Stream::Keys.to_string());
     let read = found.and_then(|it| it.map(|keys| picker.bytes(&keys, LIST_BYTES_MAX)).transpose());
-    read.map_err(|error| match error.message.split_once("; ") {
-        Some((fault, _)) if error.kind == Kind::Invalid => no_keys(fault),
+    read.map_err(|error| match error.kind {
+        Kind::Invalid => no_keys(MessageParts::of(&error.message).reason),
         _ => error,
     })
 }
 
 fn no_keys(fault: &str) -> Error {
     Error::invalid(format!(
-        "{fault}; it gives no realm keys, so none of its capsules opens. Name another backup with --id"
+        "{fault}; it provides no realm keys, so none of its files can be decrypted. Choose another backup with --id"
     ))
 }
 
@@ -81,6 +81,7 @@ fn locate(picker: &Picker, capsules: &[Archived]) -> Result<HashMap<String, Loca
 }
 
 fn stored(picker: &Picker, chunks: &HashMap<String, Located>, name: Hash) -> Result<Vec<u8>> {
-    let missing = || Error::invalid("the backup lacks a chunk of it; try an older backup");
+    let missing =
+        || Error::invalid("one of its chunks is missing from the backup; try an older backup");
     picker.bytes(chunks.get(&Stream::Chunk(name).to_string()).ok_or_else(missing)?, CHUNK_BYTES_MAX)
 }

@@ -24,7 +24,7 @@ pub(crate) fn list(dir: &Path, with_secrets: bool) -> (Vec<String>, Vec<String>)
     let mut open = Vec::from(ALWAYS.map(String::from));
     open.extend(SECRET.into_iter().filter(|_| with_secrets).map(String::from));
     while let Some(path) = open.pop() {
-        match look(dir, &path) {
+        match children(dir, &path) {
             Ok(Some(inside)) => open.extend(inside),
             Ok(None) => paths.push(path),
             Err(error) if error.kind() == io::ErrorKind::NotFound => {}
@@ -37,7 +37,7 @@ pub(crate) fn list(dir: &Path, with_secrets: bool) -> (Vec<String>, Vec<String>)
 }
 
 /// The paths in a folder. None for a file.
-fn look(dir: &Path, path: &str) -> io::Result<Option<Vec<String>>> {
+fn children(dir: &Path, path: &str) -> io::Result<Option<Vec<String>>> {
     let found = fs::metadata(dir.join(path))?;
     if found.is_file() && found.len() <= FILE_BYTES_MAX as u64 {
         return Ok(None);
@@ -46,11 +46,11 @@ fn look(dir: &Path, path: &str) -> io::Result<Option<Vec<String>>> {
         return Err(io::Error::other(format!("it has more than {FILE_BYTES_MAX} bytes")));
     }
     if path.split('/').count() > DEPTH_MAX {
-        return Err(io::Error::other(format!("it lies more than {DEPTH_MAX} folders deep")));
+        return Err(io::Error::other(format!("it is more than {DEPTH_MAX} folders deep")));
     }
     let inside = |entry: io::Result<fs::DirEntry>| match entry?.file_name().to_str() {
         Some(name) => Ok(format!("{path}/{name}")),
-        None => Err(io::Error::other("it holds a name that is not UTF-8")),
+        None => Err(io::Error::other("it contains a name that is not UTF-8")),
     };
     fs::read_dir(dir.join(path))?.map(inside).collect::<io::Result<_>>().map(Some)
 }
@@ -77,7 +77,7 @@ pub(crate) fn check_path(path: &str) -> Result<()> {
         return Ok(());
     }
     Err(Error::invalid(format!(
-        "backup: holds the file {path:?}, which is no file of a data directory; use another backup"
+        "backup: contains the file {path:?}, which does not belong in a data directory; use another backup"
     )))
 }
 

@@ -18,7 +18,7 @@ impl Backups {
         let mut pauses = PAUSES.into_iter();
         while let Err(error) = self.outbound.post(&self.webhook, &backup.id, &body).await {
             let Some(pause) = pauses.next().filter(|_| error.kind == Kind::Unavailable) else {
-                return Err(error.at("the backup is good, but backup.heartbeat has failed"));
+                return Err(error.at("the backup succeeded, but backup.heartbeat failed"));
             };
             tokio::time::sleep(pause).await;
         }

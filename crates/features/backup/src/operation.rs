@@ -5,7 +5,7 @@ use crate::{
     archive::{Backup, Place, RETRY_TIME, S3},
     schedule,
 };
-use althing_operations::{Context, Need, Operation, with};
+use althing_operations::{Context, Operation, RequiredGrant, with};
 use althing_protocol::{Error, Kind, Result, SYS};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -21,9 +21,9 @@ pub struct TakeInput {
     /// The absolute path of a file or a folder on the node's machine, or `s3://BUCKET/FOLDER`. Default: `backup.to`
     /// of the node's settings. Only the caller `local` may name a place.
     pub to: Option<String>,
-    /// The way to the bucket. Default: the section `[backup]` of the node's settings. Only for the caller `local`.
+    /// How to reach the bucket. Default: `[backup]` in the node's settings. Only for the caller `local`.
     pub s3: Option<S3>,
-    /// Leave out the chunks of capsules.
+    /// Leave out file contents.
     #[serde(default)]
     pub no_capsules: bool,
     /// Add the secret keys of the node and of its callers. Only for the caller `local`.
@@ -39,8 +39,8 @@ pub fn operation(
 ) -> Operation {
     Operation::needing(
         api::BACKUP_TAKE,
-        "Writes a backup of the realm to a file or folder of this node's machine, or to a bucket.",
-        Need::new(SYS, METHOD),
+        "Writes a backup of the realm to a file or folder on this node's machine, or to a bucket.",
+        RequiredGrant::new(SYS, METHOD),
         with(backups, move |backups, context: Context, input: TakeInput| {
             let (to, s3) = usual();
             take(backups, input.request(context.caller.name == operator, &to, &s3))
@@ -56,7 +56,7 @@ async fn take(backups: Arc<Backups>, request: Result<Request>) -> Result<Taken> 
         let (mut unwritten, gaps) = (Backup::default(), [full.message.clone()]);
         unwritten.header.capsules = request.capsules;
         if let Err(error) = schedule::record(&backups, &request.place, &unwritten, &gaps).await {
-            tracing::warn!(%error, "the realm has not noted the failed backup");
+            tracing::warn!(%error, "could not record the failed backup in the realm");
         }
     }
     let mut taken = taken?;
@@ -78,12 +78,14 @@ impl TakeInput {
         }
         let is_relative = |to: &&str| !to.contains("://") && Path::new(to).is_relative();
         if let Some(to) = self.to.as_deref().filter(is_relative) {
-            return Err(Error::invalid(format!("to {to:?}: is relative; give the whole path")));
+            return Err(Error::invalid(format!(
+                "to {to:?}: is a relative path; use an absolute path"
+            )));
         }
         let to = self.to.as_deref().unwrap_or(usual);
         if to.is_empty() {
             return Err(Error::invalid(
-                "backup: has no place; name a file, a folder or a bucket, or set backup.to",
+                "backup: has no destination; name a file, a folder or a bucket, or set backup.to",
             ));
         }
         let place = Place::parse(to, self.s3.as_ref().unwrap_or(s3))?;

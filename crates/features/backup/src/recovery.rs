@@ -28,7 +28,7 @@ impl Cache {
         if let Some((_, key)) = known.filter(|(then, _)| Arc::ptr_eq(then, &table)) {
             return Ok(key);
         }
-        let key = capsules.look(Freshness::Local, |it, view| of(it.realm(), view)).await?;
+        let key = capsules.inspect(Freshness::Local, |it, view| of(it.realm(), view)).await?;
         *self.0.lock() = Some((table, key));
         Ok(key)
     }

@@ -32,7 +32,7 @@ impl Stream {
         };
         known.ok_or_else(|| {
             Error::invalid(format!(
-                "backup: holds {name:?}, which this program does not know; use a newer program"
+                "backup: contains {name:?}, which this version does not recognise; use a newer althing"
             ))
         })
     }

@@ -124,7 +124,7 @@ impl Source {
         let rebuild = self.state(realm)?;
         let id = rebuild.realm();
         if id.to_string() != self.backup.header.realm {
-            return Err(damaged(&format!("its state is of realm {id}")));
+            return Err(damaged(&format!("its state belongs to realm {id}")));
         }
         let verified = self.read(&Stream::Log, |log| rebuild.log(log))?;
         let refill = capsules.filter(|_| self.backup.header.capsules).map(Refill::begin);
@@ -155,7 +155,9 @@ impl Source {
             self.advance()?;
         };
         let gaps = gaps.map(|list| serde_json::from_slice::<Vec<String>>(&list)).transpose();
-        let mut gaps = gaps.map_err(|_| damaged("its end is no list"))?.unwrap_or_default();
+        let mut gaps = gaps
+            .map_err(|_| damaged("its final list of missing items is invalid"))?
+            .unwrap_or_default();
         refill.as_mut().map_or(Ok(()), Refill::finish)?;
         let lost = match capsules.filter(|_| self.skipped.is_some()) {
             Some(dir) => althing_capsules::inventory(dir, &rebuild.view())?.incomplete,
@@ -197,7 +199,7 @@ fn left_out(stream: &Stream) -> Option<String> {
     match stream {
         Stream::File(path) => Some(format!("the file {path} is damaged in the backup; write it again")),
         Stream::Keys => Some(
-            "the realm keys are damaged in the backup, so no capsule opens on a new machine; run `althing realm-keys \
+            "the realm keys are damaged in the backup, so a new machine cannot decrypt files; run `althing realm-keys \
              import`, or restore another backup"
                 .into(),
         ),

@@ -28,28 +28,31 @@ const ADDRESS_MAX: u8 = 0x7F;
 pub fn i2c(address: u8, steps: &[Step]) -> Result<(), Fault> {
     if address > ADDRESS_MAX {
         return invalid(format!(
-            "{address:#04x} is no I²C address: they end at {ADDRESS_MAX:#04x}"
+            "{address:#04x} is not an I²C address: the highest is {ADDRESS_MAX:#04x}"
         ));
     }
     if steps.len() > I2C_STEPS_MAX {
-        return invalid(format!("{} steps at once: at most {I2C_STEPS_MAX}", steps.len()));
+        return invalid(format!("{} steps at once: the limit is {I2C_STEPS_MAX}", steps.len()));
     }
-    let (mut bytes, mut waits_us) = (0_usize, 0_u32);
+    let mut bytes = 0_usize;
+    let mut waits_us = 0_u32;
     for step in steps {
         match step {
             Step::Write(data) => bytes = bytes.saturating_add(data.len()),
             Step::Read(len) => bytes = bytes.saturating_add(*len),
             Step::Delay(us) if *us > DELAY_US_MAX => {
-                return invalid(format!("a delay of {us} µs: at most {DELAY_US_MAX} µs"));
+                return invalid(format!("a delay of {us} µs: the limit is {DELAY_US_MAX} µs"));
             }
             Step::Delay(us) => waits_us = waits_us.saturating_add(*us),
         }
     }
     if waits_us > DELAYS_US_MAX {
-        return invalid(format!("delays of {waits_us} µs in all: at most {DELAYS_US_MAX} µs"));
+        return invalid(format!(
+            "delays of {waits_us} µs in total: the limit is {DELAYS_US_MAX} µs"
+        ));
     }
     if bytes > I2C_BYTES_MAX {
-        return invalid(format!("{bytes} bytes at once: at most {I2C_BYTES_MAX}"));
+        return invalid(format!("{bytes} bytes at once: the limit is {I2C_BYTES_MAX}"));
     }
     Ok(())
 }
@@ -59,14 +62,18 @@ pub fn baud(rate: u32) -> Result<(), Fault> {
     if BAUD.contains(&rate) {
         return Ok(());
     }
-    invalid(format!("{rate} bits a second: a serial line has {} to {}", BAUD.start(), BAUD.end()))
+    invalid(format!(
+        "{rate} bits per second: a serial line supports {} to {}",
+        BAUD.start(),
+        BAUD.end()
+    ))
 }
 
 /// Recording the changes of a line.
 pub fn edges(low_us: u32, window_us: u32) -> Result<(), Fault> {
     let longest = low_us.max(window_us);
     if longest > EDGES_US_MAX {
-        return invalid(format!("{longest} µs for a line: at most {EDGES_US_MAX} µs"));
+        return invalid(format!("{longest} µs for a line: the limit is {EDGES_US_MAX} µs"));
     }
     Ok(())
 }
@@ -74,7 +81,7 @@ pub fn edges(low_us: u32, window_us: u32) -> Result<(), Fault> {
 /// Switching a line in a fixed rhythm.
 pub fn pwm(frequency_hz: u32, duty: f64) -> Result<(), Fault> {
     if frequency_hz == 0 {
-        return invalid("a line cannot be switched at 0 Hz: write its level instead".into());
+        return invalid("PWM cannot run at 0 Hz: set the pin high or low instead".into());
     }
     share("the duty", duty)
 }
@@ -85,7 +92,7 @@ pub fn beep(frequency_hz: u32, duration_ms: u32) -> Result<(), Fault> {
         return invalid("a sound of 0 Hz cannot be heard".into());
     }
     if duration_ms > BEEP_MS_MAX {
-        return invalid(format!("a sound of {duration_ms} ms: at most {BEEP_MS_MAX} ms"));
+        return invalid(format!("a sound of {duration_ms} ms: the limit is {BEEP_MS_MAX} ms"));
     }
     Ok(())
 }
@@ -104,11 +111,11 @@ pub fn leds(colours: &[Colour], count: usize) -> Result<(), Fault> {
 }
 
 fn share(name: &str, value: f64) -> Result<(), Fault> {
-    // Not a number is in no range.
+    // NaN is outside every range.
     if (0.0..=1.0).contains(&value) {
         return Ok(());
     }
-    invalid(format!("{name} is {value}: it goes from 0 to 1"))
+    invalid(format!("{name} is {value}: expected 0 to 1"))
 }
 
 fn invalid(reason: String) -> Result<(), Fault> {

@@ -20,9 +20,9 @@ use std::time::Duration;
 pub enum Step {
     /// Sends these bytes.
     Write(Vec<u8>),
-    /// Receives so many bytes.
+    /// Receives this many bytes.
     Read(usize),
-    /// Waits so many microseconds. It ends the transaction.
+    /// Waits this many microseconds. This ends the transaction.
     Delay(u32),
 }
 
@@ -35,7 +35,7 @@ pub struct Edge {
     pub at_us: u32,
 }
 
-/// The changes of a line for which somebody waits.
+/// Which changes of a line to wait for.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub enum Slope {
@@ -79,10 +79,10 @@ pub enum Fault {
     /// The board has no such bus, pin or LED.
     #[error("{0}")]
     Absent(String),
-    /// The request cannot be right.
+    /// The request is invalid.
     #[error("{0}")]
     Invalid(String),
-    /// Anything else the system said.
+    /// Any other system error.
     #[error("{0}")]
     Broken(String),
 }
@@ -96,13 +96,13 @@ fn absent<T>(what: &str) -> Result<T, Fault> {
 pub trait Board: Send + Sync {
     /// The same board, with the bus `name` in place of the first bus of its kind.
     fn on_bus(&self, name: &str) -> Result<Arc<dyn Board>, Fault> {
-        Err(Fault::Absent(format!("bus {name:?}: this board names no buses")))
+        Err(Fault::Absent(format!("bus {name:?}: this board has no named buses")))
     }
-    /// Does all steps with the device at the 7-bit `address`. The bytes that were read, in a row.
+    /// Runs all steps on the device at the 7-bit `address`. Returns the bytes read, concatenated.
     fn i2c(&self, _address: u8, _steps: &[Step]) -> Result<Vec<u8>, Fault> {
         absent("I²C bus")
     }
-    /// Sends `data`; as many bytes come in meanwhile.
+    /// Sends `data`, and receives the same number of bytes.
     fn spi(&self, _data: &[u8]) -> Result<Vec<u8>, Fault> {
         absent("SPI bus")
     }
@@ -110,7 +110,7 @@ pub trait Board: Send + Sync {
     fn uart_read(&self, _len_max: usize) -> Result<Vec<u8>, Fault> {
         absent("serial line")
     }
-    /// Sends `data`. How many bytes of it were taken.
+    /// Sends `data`. Returns how many bytes were accepted.
     fn uart_write(&self, _data: &[u8]) -> Result<usize, Fault> {
         absent("serial line")
     }
@@ -130,8 +130,8 @@ pub trait Board: Send + Sync {
     fn gpio_edges(&self, _pin: u8, _low_us: u32, _window_us: u32) -> Result<Vec<Edge>, Fault> {
         absent("pins")
     }
-    /// Waits for a change of the line, at most for `within`. Whether a change came. From the first
-    /// call on, a change between two calls counts for the second call.
+    /// Waits up to `within` for the line to change, and returns whether it did. After the first call, a change
+    /// between two calls counts for the later one.
     fn gpio_wait(&self, pin: u8, _slope: Slope, _within: Duration) -> Result<bool, Fault> {
         Err(Fault::Absent(format!("pin {pin}: this board reports no edges")))
     }

@@ -1,11 +1,11 @@
-//! What the system says of the machine itself: the files of Linux below `/proc` and `/sys`.
+//! Information about the machine itself, from the Linux files below `/proc` and `/sys`.
 
 use std::fs;
 use std::path::{Path, PathBuf};
 
 use crate::{Board, Fault};
 
-/// Zones and chips whose names begin so measure a processor: those of Arm boards, Intel and AMD.
+/// Zones and chips with these prefixes measure a processor, on Arm boards, Intel and AMD.
 const PROCESSOR_SENSORS: [&str; 8] =
     ["cpu", "soc", "x86_pkg_temp", "bigcore", "littlecore", "coretemp", "k10temp", "zenpower"];
 
@@ -20,7 +20,7 @@ pub struct Memory {
 
 /// The computer itself. As a board, it lets plugins reach what the system says, and nothing else.
 pub struct Machine {
-    /// The system files lie below it.
+    /// The system files are below this path.
     root: PathBuf,
 }
 
@@ -37,9 +37,8 @@ impl Machine {
         let zones = self.sensors("sys/class/thermal", "type");
         let chips = self.sensors("sys/class/hwmon", "name");
         let hottest = zones.chain(chips).flat_map(|sensor| temperatures(&sensor)).reduce(f64::max);
-        hottest.ok_or_else(|| {
-            Fault::Absent("this machine has no sensor for the temperature of its processor".into())
-        })
+        hottest
+            .ok_or_else(|| Fault::Absent("this machine has no processor temperature sensor".into()))
     }
 
     /// Processes that ran or waited to run, on average over the last minute.
@@ -71,7 +70,7 @@ impl Machine {
 
     fn read(&self, path: &str) -> Result<String, Fault> {
         fs::read_to_string(self.root.join(path)).map_err(|error| {
-            Fault::Absent(format!("the system does not tell it: /{path}: {error}"))
+            Fault::Absent(format!("the system does not provide this value: /{path}: {error}"))
         })
     }
 
@@ -85,8 +84,8 @@ impl Machine {
     }
 }
 
-/// What a sensor's folder tells, in degrees Celsius. A zone has the file `temp`, a chip
-/// `temp1_input` and more.
+/// The temperatures in a sensor's folder, in degrees Celsius. A zone has the file `temp`, and a chip has
+/// `temp1_input` and so on.
 fn temperatures(sensor: &Path) -> Vec<f64> {
     let files = fs::read_dir(sensor).into_iter().flatten().flatten();
     let measured = files.filter(|file| {
@@ -101,7 +100,7 @@ fn temperatures(sensor: &Path) -> Vec<f64> {
 }
 
 fn unreadable(path: &str) -> Fault {
-    Fault::Broken(format!("/{path} does not have the form that is known of it"))
+    Fault::Broken(format!("/{path} has an unexpected format"))
 }
 
 #[cfg(test)]

@@ -1,4 +1,4 @@
-//! What a person tells the buzzer, the fan or an LED. A command holds against plugins.
+//! A user's commands for the buzzer, the fan and the LEDs. A command overrides the plugins.
 
 use crate::drivers::{Drivers, Shared};
 use althing_board::{Colour, Fault};
@@ -52,7 +52,7 @@ pub(crate) struct Fan {
 }
 
 impl Shared {
-    /// Takes a plugin's speed. While a command holds the fan, the speed waits.
+    /// Records a plugin's speed. While a command holds the fan, the speed is not applied.
     pub(crate) fn wish_fan(&self, speed: f64) -> Result<(), Fault> {
         althing_board::check::fan(speed)?;
         let mut fan = self.fan.lock();

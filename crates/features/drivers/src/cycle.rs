@@ -1,5 +1,5 @@
-//! The clock of the plugins. A cycle polls the drivers, hands their readings on together, updates the
-//! displays, and shows the LEDs. This thread only gives orders and takes answers, so no plugin can hold it up.
+//! Schedules the plugins. A cycle polls the drivers, records their readings together, updates the displays, and shows
+//! the LEDs. This thread only sends orders and receives events, so no plugin can block it.
 
 use crate::{
     drivers::Shared,
@@ -19,16 +19,16 @@ use std::{
 
 /// A message to the cycle.
 pub(crate) enum Event {
-    Of(Rank, News),
-    /// The node stops.
+    Plugin(Rank, PluginEvent),
+    /// The node is shutting down.
     Stop,
 }
 
-/// The word of a plugin.
-pub(crate) enum News {
+/// What a plugin's thread reports.
+pub(crate) enum PluginEvent {
     /// A new version has taken over.
     Started,
-    /// The plugin wants a poll before its interval ends.
+    /// The plugin should be polled before its interval ends.
     Due,
     Polled(Vec<Measurement>),
     Updated,
@@ -45,7 +45,7 @@ pub(crate) struct Cycle<R> {
     epoch: Instant,
     ticked: Instant,
     next_tick: Instant,
-    next_look: Instant,
+    next_scan: Instant,
     /// Readings that wait for those of other plugins, and the end of that wait.
     readings: Vec<Measurement>,
     readings_until: Option<Instant>,
@@ -66,7 +66,7 @@ impl<R: Fn(Vec<Measurement>)> Cycle<R> {
             epoch: now,
             ticked: now,
             next_tick: now,
-            next_look: now,
+            next_scan: now,
             readings: Vec::new(),
             readings_until: None,
             is_in_cycle: false,
@@ -78,35 +78,35 @@ impl<R: Fn(Vec<Measurement>)> Cycle<R> {
         loop {
             self.step(Instant::now());
             let waits = self.readings_until.into_iter().chain(self.leds_until);
-            let wake = waits.fold(self.next_tick.min(self.next_look), Instant::min);
+            let wake = waits.fold(self.next_tick.min(self.next_scan), Instant::min);
             let first = events.recv_timeout(wake.saturating_duration_since(Instant::now()));
             for event in first.into_iter().chain(events.try_iter()) {
-                let Event::Of(rank, news) = event else { return self.end(events) };
-                self.take(&rank, news);
+                let Event::Plugin(rank, news) = event else { return self.end(events) };
+                self.handle(&rank, news);
             }
         }
     }
 
     fn step(&mut self, now: Instant) {
-        let looks = now >= self.next_look;
-        if looks {
-            self.roster.look(&self.shared);
-            self.next_look = Instant::now() + limits::LOOK_EVERY;
+        let is_scan_due = now >= self.next_scan;
+        if is_scan_due {
+            self.roster.refresh(&self.shared);
+            self.next_scan = Instant::now() + limits::LOOK_EVERY;
         }
         // A reload may have brought a shorter interval.
-        if looks || now >= self.next_tick {
+        if is_scan_due || now >= self.next_tick {
             self.tick(now);
         }
         let gathered = Instant::now() + self.shared.gather();
         for plugin in self.roster.staying() {
-            if plugin.poll.begin(&plugin.card, Order::Poll) {
+            if plugin.poll.begin(&plugin.handle, Order::Poll) {
                 self.readings_until.get_or_insert(gathered);
             }
         }
         if self.is_over(self.readings_until, now, |plugin| &mut plugin.poll) {
-            self.hand_on();
+            self.flush_readings();
             for plugin in self.roster.staying() {
-                plugin.update.begin(&plugin.card, Order::Update);
+                plugin.update.begin(&plugin.handle, Order::Update);
             }
             if std::mem::take(&mut self.is_in_cycle) {
                 self.leds_until.get_or_insert(gathered);
@@ -123,12 +123,13 @@ impl<R: Fn(Vec<Measurement>)> Cycle<R> {
 
     /// Finds the plugins whose interval has ended since the last tick.
     fn tick(&mut self, now: Instant) {
-        let (epoch, ticked) = (self.epoch, std::mem::replace(&mut self.ticked, now));
+        let epoch = self.epoch;
+        let ticked = std::mem::replace(&mut self.ticked, now);
         let common = self.shared.options.interval;
         self.is_in_cycle |= end_of(common, epoch, ticked) <= now;
         self.next_tick = end_of(common, epoch, now);
         for plugin in self.roster.plugins.values_mut() {
-            let status = plugin.card.status.lock();
+            let status = plugin.handle.status.lock();
             self.next_tick = self.next_tick.min(end_of(status.interval, epoch, now));
             if end_of(status.interval, epoch, ticked) <= now {
                 plugin.poll.is_due |= !plugin.poll.is_under_way && plugin.rests_until <= now;
@@ -152,41 +153,41 @@ impl<R: Fn(Vec<Measurement>)> Cycle<R> {
         true
     }
 
-    /// A cycle is handed on even without readings: the recorder notices silent sensors then.
-    fn hand_on(&mut self) {
+    /// A cycle is recorded even without readings, so that the recorder can detect silent sensors.
+    fn flush_readings(&mut self) {
         self.readings_until = None;
         if self.is_in_cycle || !self.readings.is_empty() {
             (self.record)(std::mem::take(&mut self.readings));
         }
     }
 
-    /// Ends the wait of the readings if some are of `plugin`.
-    fn hand_on_those_of(&mut self, plugin: &str) {
+    /// Records the pending readings at once if any of them come from `plugin`.
+    fn flush_readings_of(&mut self, plugin: &str) {
         if self.readings.iter().any(|reading| reading.plugin == plugin) {
             (self.record)(std::mem::take(&mut self.readings));
         }
     }
 
-    fn take(&mut self, rank: &Rank, news: News) {
+    fn handle(&mut self, rank: &Rank, news: PluginEvent) {
         let Some(plugin) = self.roster.plugins.get_mut(rank) else { return };
         match news {
-            News::Started => {
-                let status = plugin.card.status.lock();
+            PluginEvent::Started => {
+                let status = plugin.handle.status.lock();
                 plugin.poll.is_due = true;
                 plugin.update.is_due = status.is_display;
                 plugin.rests_until = Instant::now() + status.interval / 2;
             }
-            News::Due => plugin.poll.is_due = true,
-            News::Polled(readings) => {
+            PluginEvent::Due => plugin.poll.is_due = true,
+            PluginEvent::Polled(readings) => {
                 plugin.poll.end();
                 // The recorder takes one reading of a series at a time.
-                self.hand_on_those_of(&rank.1);
+                self.flush_readings_of(&rank.name);
                 self.readings.extend(readings);
             }
-            News::Updated => plugin.update.end(),
-            News::Ended => {
+            PluginEvent::Updated => plugin.update.end(),
+            PluginEvent::Ended => {
                 // `althing plugins remove` deletes the readings once the plugin has left the list.
-                self.hand_on_those_of(&rank.1);
+                self.flush_readings_of(&rank.name);
                 self.roster.plugins.remove(rank);
             }
         }
@@ -199,19 +200,20 @@ impl<R: Fn(Vec<Measurement>)> Cycle<R> {
         while !self.roster.plugins.is_empty()
             && let Ok(event) = events.recv_timeout(until.saturating_duration_since(Instant::now()))
         {
-            let Event::Of(rank, news) = event else { continue };
-            self.take(&rank, news);
+            let Event::Plugin(rank, news) = event else { continue };
+            self.handle(&rank, news);
         }
-        for (_, plugin) in self.roster.plugins.keys() {
-            tracing::warn!(plugin, "a plugin does not end in time; its newest state is not saved");
+        for rank in self.roster.plugins.keys() {
+            let plugin = &rank.name;
+            tracing::warn!(plugin, "a plugin did not stop in time; its latest state was not saved");
         }
-        self.hand_on();
-        // The cards refer to what holds them.
-        *self.shared.told.lock() = Default::default();
+        self.flush_readings();
+        // The handles refer back to `shared`, so this breaks a reference cycle.
+        *self.shared.overview.lock() = Default::default();
     }
 }
 
-/// The end of the interval in which `time` lies.
+/// The end of the interval that contains `time`.
 fn end_of(interval: Duration, epoch: Instant, time: Instant) -> Instant {
     let passed_ns = (time - epoch).as_nanos() % interval.as_nanos().max(1);
     time + interval - Duration::from_nanos(u64::try_from(passed_ns).unwrap_or_default())

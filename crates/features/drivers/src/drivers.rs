@@ -1,16 +1,16 @@
-//! The threads of the plugins, and what others may ask of them.
+//! The plugin threads, and their public interface.
 
 use crate::{
     command::Fan,
-    cycle::{Cycle, Event, News},
-    latest::Latest,
+    cycle::{Cycle, Event, PluginEvent},
+    latest::LatestReadings,
     lights::Lights,
     limits,
     loader::Loader,
     permissions::Permissions,
     plan::{Rank, rank},
     settings::Settings,
-    shown::{Card, PluginShown},
+    shown::{PluginHandle, PluginShown},
 };
 use althing_board::{Board, simulated::Simulated};
 use althing_plugins::Engine;
@@ -28,7 +28,7 @@ use std::{
     time::Duration,
 };
 
-/// What the machine's owner chose.
+/// The machine's configuration.
 #[derive(Clone)]
 pub struct Options {
     /// The folder of plugins.
@@ -62,19 +62,19 @@ pub(crate) struct Shared {
     pub(crate) options: Options,
     pub(crate) loader: Loader,
     pub(crate) permissions: Permissions,
-    pub(crate) latest: Latest,
+    pub(crate) latest: LatestReadings,
     pub(crate) lights: Lights,
-    /// Locked while the board is told, so that no plugin overtakes a command.
+    /// Locked while the board is written, so that no plugin overtakes a command.
     pub(crate) fan: Mutex<Fan>,
     /// After the last cycle, nobody listens.
     events: Sender<Event>,
-    pub(crate) told: Mutex<Told>,
+    pub(crate) overview: Mutex<Overview>,
 }
 
-/// What the last look into the folder found.
+/// The plugins and notices as of the last scan of the folder.
 #[derive(Clone, Default)]
-pub(crate) struct Told {
-    pub(crate) cards: BTreeMap<Rank, Arc<Card>>,
+pub(crate) struct Overview {
+    pub(crate) handles: BTreeMap<Rank, Arc<PluginHandle>>,
     pub(crate) off: BTreeMap<Rank, PluginShown>,
     pub(crate) notices: Vec<String>,
 }
@@ -89,15 +89,15 @@ impl Drivers {
         options: Options,
         record: impl Fn(Vec<Measurement>) + Send + 'static,
     ) -> Result<Self> {
-        let (events, taken) = mpsc::channel();
+        let (events, receiver) = mpsc::channel();
         let shared = Arc::new(Shared::new(options, events)?);
         // The owner finds the file as soon as the node answers.
-        shared.permissions.look();
+        shared.permissions.refresh();
         let (leds, wakes) = mpsc::sync_channel(1);
         let of_leds = Arc::clone(&shared);
         spawn("leds", move || wakes.iter().for_each(|()| of_leds.lights.show()))?;
         let cycle = Cycle::new(Arc::clone(&shared), record, leds);
-        let thread = spawn("plugins", move || cycle.run(&taken))?;
+        let thread = spawn("plugins", move || cycle.run(&receiver))?;
         Ok(Self { shared, thread: Mutex::new(Some(thread)) })
     }
 
@@ -106,7 +106,7 @@ impl Drivers {
         let _ = self.shared.events.send(Event::Stop);
         let thread = self.thread.lock().take();
         if let Some(Err(_)) = thread.map(JoinHandle::join) {
-            tracing::error!("the thread of the plugins panicked");
+            tracing::error!("the plugins thread panicked");
         }
     }
 
@@ -124,7 +124,7 @@ impl Drop for Drivers {
 
 fn spawn(name: &str, run: impl FnOnce() + Send + 'static) -> Result<JoinHandle<()>> {
     let thread = thread::Builder::new().name(name.into()).spawn(run);
-    thread.map_err(|error| Error::unavailable(format!("thread of the {name}: {error}")))
+    thread.map_err(|error| Error::unavailable(format!("cannot start the {name} thread: {error}")))
 }
 
 impl Shared {
@@ -134,12 +134,12 @@ impl Shared {
         Ok(Self {
             loader,
             permissions: Permissions::new(options.permission_file.clone()),
-            latest: Latest::default(),
+            latest: LatestReadings::default(),
             lights: Lights::new(Arc::clone(&options.board)),
             fan: Mutex::default(),
             options,
             events,
-            told: Mutex::default(),
+            overview: Mutex::default(),
         })
     }
 
@@ -148,7 +148,7 @@ impl Shared {
         limits::GATHER_MAX.min(self.options.interval / 2)
     }
 
-    pub(crate) fn tell(&self, plugin: &str, news: News) {
-        let _ = self.events.send(Event::Of(rank(plugin), news));
+    pub(crate) fn notify(&self, plugin: &str, news: PluginEvent) {
+        let _ = self.events.send(Event::Plugin(rank(plugin), news));
     }
 }

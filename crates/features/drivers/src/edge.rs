@@ -1,6 +1,6 @@
 //! Watches a line of the board for a plugin that is polled when the line changes.
 
-use crate::{cycle::News, limits::EDGE_PAUSE, loader::Version, permit::Access};
+use crate::{cycle::PluginEvent, limits::EDGE_PAUSE, loader::Version, permit::Access};
 use althing_board::Slope;
 use std::{
     sync::{
@@ -20,11 +20,12 @@ pub(crate) type Watch = Sender<()>;
 /// Starts the thread. None if the settings of `version` name no edge.
 pub(crate) fn watch(version: &Arc<Version>) -> Result<Option<Watch>, String> {
     let Some((pin, slope)) = version.plan.settings.watched()? else { return Ok(None) };
-    let (version, (watch, ended)) = (Arc::clone(version), mpsc::channel());
+    let version = Arc::clone(version);
+    let (watch, ended) = mpsc::channel();
     thread::Builder::new()
         .name(format!("{} edges", version.reach.name))
         .spawn(move || run(&version, pin, slope, &ended))
-        .map_err(|error| format!("no thread to watch pin {pin}: {error}"))?;
+        .map_err(|error| format!("cannot start a thread to watch pin {pin}: {error}"))?;
     Ok(Some(watch))
 }
 
@@ -36,7 +37,7 @@ fn run(Version { board, reach, .. }: &Version, pin: u8, slope: Slope, ended: &Re
         let waited = is_allowed.then(|| board.gpio_wait(pin, slope, WAIT));
         pause = match waited {
             Some(Ok(true)) => {
-                reach.shared.tell(name, News::Due);
+                reach.shared.notify(name, PluginEvent::Due);
                 EDGE_PAUSE
             }
             Some(Ok(false)) => Duration::ZERO,
@@ -44,6 +45,6 @@ fn run(Version { board, reach, .. }: &Version, pin: u8, slope: Slope, ended: &Re
         };
         let fault = waited.and_then(Result::err);
         *reach.edge_fault.lock() =
-            fault.map(|fault| format!("{name} gets no edges of pin {pin}: {fault}"));
+            fault.map(|fault| format!("{name} cannot watch pin {pin} for edges: {fault}"));
     }
 }

@@ -21,18 +21,30 @@ const EXPECTED: [&str; 4] = ["interpreters", SAVED, "installed-once", "__pycache
 /// A plugin's name becomes a part of its series, so the rule for series holds.
 pub(crate) const NAME_RULE: &str = "use 1 to 64 of the characters a-z, 0-9, - and _";
 
-/// A file as it was at one look.
+/// A file as one scan found it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct File {
     pub(crate) path: PathBuf,
-    /// Tells another content. A file that is written anew has another time, size or inode.
-    stamp: (Option<SystemTime>, u64, u64),
+    stamp: Stamp,
+}
+
+/// Reveals a change of content: a rewritten file differs in at least one of these.
+#[derive(Clone, Debug, PartialEq, Eq)]
+struct Stamp {
+    modified: Option<SystemTime>,
+    bytes: u64,
+    inode: u64,
 }
 
 impl File {
     pub(crate) fn at(path: PathBuf) -> Option<Self> {
         let metadata = fs::metadata(&path).ok().filter(fs::Metadata::is_file)?;
-        Some(Self { path, stamp: (metadata.modified().ok(), metadata.len(), metadata.ino()) })
+        let stamp = Stamp {
+            modified: metadata.modified().ok(),
+            bytes: metadata.len(),
+            inode: metadata.ino(),
+        };
+        Some(Self { path, stamp })
     }
 
     pub(crate) fn is_python(&self) -> bool {
@@ -46,7 +58,7 @@ pub(crate) struct Listing {
     pub(crate) programs: BTreeMap<String, File>,
     pub(crate) settings: BTreeMap<String, PathBuf>,
     pub(crate) interpreter: Option<File>,
-    /// Says for each other file why the node passes over it.
+    /// Why each of the other files is ignored.
     pub(crate) notices: Vec<String>,
 }
 
@@ -73,17 +85,17 @@ pub(crate) fn list(dir: &Path) -> io::Result<Listing> {
 impl Listing {
     fn add(&mut self, path: &Path, whole: &str) -> Result<(), String> {
         let Some((name, ending @ ("wasm" | "py" | "toml"))) = whole.rsplit_once('.') else {
-            return Err("is no plugin; the node takes NAME.wasm, NAME.py and NAME.toml".into());
+            return Err("is not a plugin; expected NAME.wasm, NAME.py or NAME.toml".into());
         };
         if !is_name(name) {
-            return Err(format!("is passed over for its name; {NAME_RULE}"));
+            return Err(format!("is ignored because of its name; {NAME_RULE}"));
         }
-        let file = File::at(path.into()).ok_or("is no file, or a link to no file")?;
+        let file = File::at(path.into()).ok_or("is not a file, or is a broken link")?;
         if ending == "toml" {
             self.settings.insert(name.into(), file.path);
         } else if self.programs.insert(name.into(), file).is_some() {
             // The paths are sorted, so the component comes second.
-            return Err(format!("runs in place of {name}.py; remove one of the two"));
+            return Err(format!("runs instead of {name}.py; remove one of the two"));
         }
         Ok(())
     }
@@ -98,10 +110,11 @@ pub(crate) fn read(path: &Path, bytes_max: u64) -> Result<Vec<u8>, String> {
     let metadata = fs::metadata(path).map_err(failed)?;
     // Opening a pipe would wait for ever.
     if !metadata.is_file() {
-        return Err(format!("{}: is no file", path.display()));
+        return Err(format!("{}: is not a file", path.display()));
     }
     if metadata.len() > bytes_max {
-        let (path, bytes) = (path.display(), metadata.len());
+        let path = path.display();
+        let bytes = metadata.len();
         return Err(format!("{path}: has {bytes} bytes, and the limit is {bytes_max}"));
     }
     let mut bytes = Vec::with_capacity(usize::try_from(metadata.len()).unwrap_or_default());

@@ -3,7 +3,7 @@
 //! Each function calls its counterpart of `wit/driver`, so the same permissions and limits hold.
 
 use crate::world::{
-    Fault, Of,
+    Fault, HostState,
     althing::driver::{i2c, spi, uart},
 };
 use althing_plugins::interface_name;
@@ -11,7 +11,7 @@ use data_encoding::HEXUPPER_PERMISSIVE as HEX;
 use wasmtime::component::Linker;
 
 /// Defines `import`, if it is such a bus.
-pub(crate) fn define(linker: &mut Linker<Of>, import: &str) -> wasmtime::Result<()> {
+pub(crate) fn define(linker: &mut Linker<HostState>, import: &str) -> wasmtime::Result<()> {
     match interface_name(import) {
         _ if import.starts_with("althing:driver/") => Ok(()),
         "i2c" => linker.instance(import)?.func_wrap("transfer", |mut store, arguments| {
@@ -38,9 +38,12 @@ pub(crate) fn define(linker: &mut Linker<Of>, import: &str) -> wasmtime::Result<
     }
 }
 
-fn transfer(state: &mut Of, (address, text, len): (u8, String, u32)) -> Result<String, Fault> {
+fn transfer(
+    state: &mut HostState,
+    (address, text, len): (u8, String, u32),
+) -> Result<String, Fault> {
     let data = HEX.decode(text.as_bytes()).map_err(|error| {
-        Fault::Invalid(format!("write-data: is no hex text ({error}); write two digits a byte"))
+        Fault::Invalid(format!("write-data: is not valid hex ({error}); write two digits per byte"))
     })?;
     let write = (!data.is_empty()).then_some(i2c::Step::Write(data));
     let steps = write.into_iter().chain((len > 0).then_some(i2c::Step::Read(len)));

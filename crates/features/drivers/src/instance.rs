@@ -20,8 +20,8 @@ use std::{
     time::{Duration, Instant},
 };
 
-/// What a call gave, beside the answer.
-pub(crate) struct Done<T> {
+/// The answer to a call, with its side effects and its cost.
+pub(crate) struct CallOutput<T> {
     pub(crate) answer: T,
     pub(crate) lights: Colours,
     pub(crate) is_simulated: bool,
@@ -29,8 +29,8 @@ pub(crate) struct Done<T> {
     pub(crate) took: Duration,
 }
 
-/// None if the plugin lacks the export. After an error, the instance is of no more use.
-pub(crate) type Called<T> = Option<Result<Done<T>, Ended>>;
+/// None if the plugin lacks the export. After an error, the instance is unusable.
+pub(crate) type CallResult<T> = Option<Result<CallOutput<T>, Ended>>;
 
 /// A plugin that runs.
 pub(crate) struct Instance {
@@ -63,13 +63,13 @@ impl Instance {
             memory: Memory::new(linked).ok(),
             world: None,
         };
-        // Only a call tells whether the instance came to be, and an old instance must not go before that.
+        // Only a call shows whether instantiation succeeded, and the old instance must stay until then.
         instance.guest.call(limits::START_MAX, |_, _| Ok(())).map_err(|ended| ended.to_string())?;
         if let Some(source) = source {
             instance.interpret(source.clone())?;
         }
         if instance.kinds().is_empty() {
-            let reason = "is no plugin: it exports none of driver, display and page; a sensor exports \
+            let reason = "is not a plugin: it exports none of driver, display and page; a sensor exports \
                           `poll` in althing:driver/driver; see docs/if-you-come-from.md";
             return Err(reason.into());
         }
@@ -79,7 +79,7 @@ impl Instance {
     /// Runs a program in the interpreter, and keeps to its world and its kinds.
     fn interpret(&mut self, source: String) -> Result<(), String> {
         let interpreter = Interpreter::new(self.version.program.linked())
-            .map_err(|error| format!("the interpreter is none: {error:#}"))?;
+            .map_err(|error| format!("the interpreter is not valid: {error:#}"))?;
         let loaded = self.guest.call(limits::START_MAX, move |store, instance| {
             let interpreter = interpreter.load(&mut *store, instance)?;
             let loaded = interpreter.call_load(&mut *store, &source);
@@ -101,35 +101,47 @@ impl Instance {
 
     /// The kinds of plugin that it is.
     pub(crate) fn kinds(&self) -> Vec<&'static str> {
-        let has = [self.driver.is_some(), self.is_display(), self.page.is_some()];
-        let kinds = ["driver", "display", "page"].into_iter().zip(has);
-        kinds.filter_map(|(kind, is_one)| is_one.then_some(kind)).collect()
+        let mut kinds = Vec::new();
+        if self.driver.is_some() {
+            kinds.push("driver");
+        }
+        if self.display.is_some() {
+            kinds.push("display");
+        }
+        if self.page.is_some() {
+            kinds.push("page");
+        }
+        kinds
     }
 
     pub(crate) fn is_display(&self) -> bool {
         self.display.is_some()
     }
 
-    pub(crate) fn poll(&self) -> Called<Vec<Reading>> {
+    pub(crate) fn poll(&self) -> CallResult<Vec<Reading>> {
         let driver = self.driver.clone()?;
         let done =
             self.call(move |store, instance| driver.load(&mut *store, instance)?.call_poll(store));
-        Some(done.and_then(|done| match (done.answer.len(), limits::READINGS_MAX) {
-            (count, max) if count > max => Err(Ended::Failed(format!(
-                "returned {count} readings at once, and the limit is {max}"
-            ))),
-            _ => Ok(done),
+        Some(done.and_then(|done| {
+            let count = done.answer.len();
+            let max = limits::READINGS_MAX;
+            if count > max {
+                return Err(Ended::Failed(format!(
+                    "returned {count} readings at once, and the limit is {max}"
+                )));
+            }
+            Ok(done)
         }))
     }
 
-    pub(crate) fn update(&self, readings: Vec<Measured>) -> Called<()> {
+    pub(crate) fn update(&self, readings: Vec<Measured>) -> CallResult<()> {
         let display = self.display.clone()?;
         Some(self.call(move |store, instance| {
             display.load(&mut *store, instance)?.call_update(store, &readings)
         }))
     }
 
-    pub(crate) fn render(&self, json: String) -> Called<String> {
+    pub(crate) fn render(&self, json: String) -> CallResult<String> {
         let page = self.page.clone()?;
         Some(self.call(move |store, instance| {
             page.load(&mut *store, instance)?.call_render(store, &json)
@@ -137,30 +149,34 @@ impl Instance {
     }
 
     /// Asks for the state that the plugin wants to keep.
-    pub(crate) fn save(&self) -> Called<String> {
+    pub(crate) fn save(&self) -> CallResult<String> {
         let memory = self.memory.clone()?;
         Some(self.call(move |store, instance| memory.load(&mut *store, instance)?.call_save(store)))
     }
 
     /// Gives the plugin the state that an earlier instance saved.
-    pub(crate) fn restore(&self, saved: String) -> Called<()> {
+    pub(crate) fn restore(&self, saved: String) -> CallResult<()> {
         let memory = self.memory.clone()?;
         Some(self.call(move |store, instance| {
             memory.load(&mut *store, instance)?.call_restore(store, &saved)
         }))
     }
 
-    fn call<R: Send + 'static>(&self, run: impl Run<InstanceHost, R>) -> Result<Done<R>, Ended> {
+    fn call<R: Send + 'static>(
+        &self,
+        run: impl Run<InstanceHost, R>,
+    ) -> Result<CallOutput<R>, Ended> {
         let begun_us = now_us();
         let own = self.version.plan.settings.call_ms_max.map(Duration::from_millis);
         let done = self.guest.call(own.unwrap_or(limits::CALL_MAX), move |store, instance| {
             let begun = Instant::now();
             let answer = run(&mut *store, instance);
-            let (took, state) = (begun.elapsed(), store.data_mut());
+            let took = begun.elapsed();
+            let state = store.data_mut();
             if let Err(flood) = count_calls(&mut state.data) {
                 return Ok(Err(flood));
             }
-            Ok(Ok(Done {
+            Ok(Ok(CallOutput {
                 answer: answer?,
                 lights: std::mem::take(&mut state.data.lights),
                 is_simulated: std::mem::take(&mut state.data.is_simulated),
@@ -180,7 +196,7 @@ impl Instance {
 
     fn said_since(&self, begun_us: u64) -> Vec<Line> {
         let lines = &self.version.reach.lines;
-        // After the clock was set back, older lines lie in the future.
+        // If the clock was set back, older lines have times in the future.
         let is_new = |line: &Line| (begun_us..=now_us()).contains(&line.time_us);
         if !lines.last(1).iter().any(is_new) {
             return Vec::new();
@@ -192,10 +208,10 @@ impl Instance {
 /// Fails if the call that has just ended flooded the board. The next call counts from 0.
 fn count_calls(instance_host: &mut InstanceHost) -> Result<(), String> {
     let max = limits::BOARD_CALLS_MAX;
-    match std::mem::take(&mut instance_host.calls) > max {
-        true => Err(format!("flooded the board with more than {max} requests in one call")),
-        false => Ok(()),
+    if std::mem::take(&mut instance_host.calls) > max {
+        return Err(format!("flooded the board with more than {max} requests in one call"));
     }
+    Ok(())
 }
 
 /// The guest's last words say more than the engine does: SDKs log an error, and Python writes a traceback
@@ -249,7 +265,8 @@ mod tests {
         let start = || Instance::start(&version).unwrap();
         let mut instance = start();
         let poll = |instance: &Instance| instance.poll().unwrap().unwrap();
-        let (first, begun) = (poll(&instance).memory_bytes, Instant::now());
+        let first = poll(&instance).memory_bytes;
+        let begun = Instant::now();
         for number in 0..polls {
             if number % limits::POLLS_MAX == limits::POLLS_MAX - 1 {
                 instance = start();

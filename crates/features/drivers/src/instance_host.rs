@@ -27,7 +27,7 @@ const BOARD: &[&str] =
 
 pub(crate) type Answer<T> = Result<T, Fault>;
 
-/// What the host keeps for an instance: what it can reach, and what came of it since the last look.
+/// The host's state for an instance: what it can access, and the effects of its current call.
 pub(crate) struct InstanceHost {
     pub(crate) version: Arc<Version>,
     /// A row of [`WORLDS`].
@@ -42,9 +42,10 @@ pub(crate) struct InstanceHost {
 }
 
 impl InstanceHost {
-    /// The hands of a component, which can call no more than it imports.
+    /// Allows every interface, because a component can only call what it imports.
     pub(crate) fn new(version: Arc<Version>) -> Self {
-        let (world, lights) = (("driver-plugin", BOARD), Colours::new());
+        let world = ("driver-plugin", BOARD);
+        let lights = Colours::new();
         Self { version, world, replaced_pin: None, lights, is_simulated: false, calls: 0 }
     }
 
@@ -55,7 +56,7 @@ impl InstanceHost {
     pub(crate) fn limit_to(&mut self, name: &str) -> Result<(), String> {
         self.world = *WORLDS.iter().find(|(world, _)| *world == name).ok_or_else(|| {
             let all: Vec<_> = WORLDS.iter().map(|(name, _)| *name).collect();
-            format!("world {name:?}: does not exist; there are {}", all.join(", "))
+            format!("world {name:?}: does not exist; expected one of {}", all.join(", "))
         })?;
         Ok(())
     }
@@ -71,7 +72,7 @@ impl InstanceHost {
         }
         // An instance that was ended must leave the board to its successor.
         if state.stop.is_told() {
-            return Err(Fault::Broken("the plugin is being ended".into()));
+            return Err(Fault::Broken("the plugin is being stopped".into()));
         }
         let (world, interfaces) = instance_host.world;
         if !interfaces.contains(&interface) {

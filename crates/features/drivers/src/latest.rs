@@ -14,12 +14,12 @@ const INTERVALS_MISSED: u64 = 3;
 
 /// The newest reading of each series.
 #[derive(Debug, Default)]
-pub(crate) struct Latest {
+pub(crate) struct LatestReadings {
     /// By plugin and name.
     readings: Mutex<BTreeMap<String, BTreeMap<String, Measurement>>>,
 }
 
-impl Latest {
+impl LatestReadings {
     /// Takes the readings of one poll of `plugin`. If it has too many series, the oldest go.
     pub(crate) fn add(&self, plugin: &str, poll: &[Measurement]) {
         let mut readings = self.readings.lock();

@@ -1,5 +1,5 @@
-//! Plugins that measure, show and render: found in a folder, polled in cycles, reloaded when they change,
-//! started anew when they fail.
+//! Plugins that measure, display and render. They are found in a folder, polled in cycles, reloaded when they change,
+//! and restarted when they fail.
 //!
 //! ```text
 //!   folder, settings, plan   the files of plugins and the sections of host.toml; which plugins they ask for
@@ -7,7 +7,7 @@
 //!   world, instance_host, reach  the interfaces of `wit/driver`; what a plugin reaches through them; its denials
 //!   foreign_buses            `i2c`, `spi` and `uart` of other packages, over ours
 //!   loader, instance         a plugin's file, compiled; a plugin that runs
-//!   plugin                   the thread of one plugin: poll, fail, wait, start anew, hand over to a new version
+//!   plugin                   the thread of one plugin: poll, fail, wait, restart, hand over to a new version
 //!   roster                   starts and ends those threads as the folder changes
 //!   cycle, edge              when plugins are polled; hands their readings on together
 //!   lights, command          the LEDs and the fan, which plugins share with commands
@@ -56,7 +56,7 @@ pub mod limits {
     pub const FILE_BYTES_MAX: u64 = 64 << 20;
     /// Size of `permission.toml`, and of a plugin's `NAME.toml`.
     pub const TOML_BYTES_MAX: u64 = 64 << 10;
-    /// Time between two looks at the files. A change counts once two looks agree.
+    /// Time between two scans of the files. A change takes effect once two scans agree.
     pub const LOOK_EVERY: Duration = Duration::from_millis(250);
     /// A plugin must have started within this time.
     pub const START_MAX: Duration = Duration::from_secs(20);
@@ -86,17 +86,17 @@ pub mod limits {
     pub const NOTICES_MAX: usize = 20;
     /// Characters of a notice, or of the reason for a failure.
     pub const REASON_CHARS_MAX: usize = 2_000;
-    /// What a plugin may save.
+    /// Size of a plugin's saved state.
     pub const SAVED_BYTES_MAX: usize = 64 << 10;
     /// What a plugin saves is on disk after this time, also if the machine loses its power.
     pub const SAVED_EVERY: Duration = Duration::from_secs(600);
-    /// Lines among which the reason of a failure is.
+    /// How many of the last log lines are searched for the reason for a failure.
     pub const LAST_WORDS: usize = 10;
     /// HTML of a page.
     pub const PAGE_BYTES_MAX: usize = 1 << 20;
-    /// Calls after which a plugin starts anew with its saved state: runtimes of languages lose some bytes at
-    /// each call.
+    /// A plugin restarts from its saved state after this many calls, because language runtimes leak a few bytes per
+    /// call.
     pub const POLLS_MAX: u64 = 20_000;
-    /// A plugin that keeps failing is started anew after this time at the latest.
+    /// The longest pause before a failing plugin is restarted.
     pub const BACK_OFF_MAX: Duration = Duration::from_secs(300);
 }

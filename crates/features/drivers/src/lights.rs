@@ -39,7 +39,8 @@ impl Lights {
 
     /// Leaves `plugin` only the LEDs that `keeps` names.
     pub(crate) fn retain(&self, plugin: &str, keeps: impl Fn(usize) -> bool) {
-        let (mut row, rank) = (self.row.lock(), rank(plugin));
+        let mut row = self.row.lock();
+        let rank = rank(plugin);
         let mut colours = row.wishes.remove(&rank).unwrap_or_default();
         colours.retain(|at, _| keeps(*at));
         if !colours.is_empty() {
@@ -99,22 +100,24 @@ impl Lights {
         colours.iter().map(|c| format!("#{:02x}{:02x}{:02x}", c.red, c.green, c.blue)).collect()
     }
 
-    /// Tells the owner of a row that fails, and of each plugin that loses an LED to another.
+    /// Reports a failing row, and each plugin that loses an LED to another.
     pub(crate) fn notices(&self) -> Vec<String> {
         let row = self.row.lock();
-        let failed = |fault| format!("the LEDs do not show their colours: {fault}");
+        let failed = |fault| format!("cannot set the LEDs: {fault}");
         let mut notices: Vec<_> = row.fault.iter().map(failed).collect();
         let mut winners = BTreeMap::new();
-        for ((_, plugin), colours) in row.wishes.iter().rev() {
+        for (Rank { name: plugin, .. }, colours) in row.wishes.iter().rev() {
             let mut lost = None;
             for at in colours.keys() {
                 let winner = *winners.entry(at).or_insert(plugin);
-                lost = lost.or((winner != plugin).then_some((at, winner)));
+                if winner != plugin {
+                    lost.get_or_insert((at, winner));
+                }
             }
             notices.extend(lost.map(|(at, winner)| {
                 format!(
-                    "{plugin} and {winner} both set LED {at}, and {winner} wins; take the LED out of \
-                     allow_leds of one of them"
+                    "{plugin} and {winner} both set LED {at}, and {winner} wins; remove the LED from allow_leds \
+                     for one of them"
                 )
             }));
         }

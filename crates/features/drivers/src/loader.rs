@@ -7,7 +7,7 @@ use crate::{
     limits::FILE_BYTES_MAX,
     plan::Plan,
     reach::Reach,
-    world::{Of, PythonPlugin},
+    world::{HostState, PythonPlugin},
 };
 use althing_board::Board;
 use althing_plugins::{Engine, Program};
@@ -26,10 +26,10 @@ pub(crate) struct Version {
     pub(crate) reach: Arc<Reach>,
 }
 
-/// Makes versions of plans.
+/// Loads a [`Version`] from a [`Plan`].
 pub(crate) struct Loader {
     engine: Engine,
-    linker: Linker<Of>,
+    linker: Linker<HostState>,
     /// The interpreter for Python. The first plugin that needs it compiles it, and the others wait.
     python: Mutex<Option<(File, Program<InstanceHost>)>>,
 }
@@ -39,7 +39,7 @@ impl Loader {
     pub(crate) fn new(engine: Engine) -> wasmtime::Result<Self> {
         let mut linker = engine.linker();
         // The world of the interpreter imports each interface.
-        PythonPlugin::add_to_linker::<_, HasSelf<Of>>(&mut linker, |state| state)?;
+        PythonPlugin::add_to_linker::<_, HasSelf<HostState>>(&mut linker, |state| state)?;
         Ok(Self { linker, engine, python: Mutex::default() })
     }
 
@@ -56,7 +56,7 @@ impl Loader {
         }
         let Some(interpreter) = &plan.interpreter else {
             return Err(format!(
-                "needs the interpreter for Python, {}; `althing plugins install python` builds it",
+                "requires the Python interpreter, {}; `althing plugins install python` builds it",
                 options.dir.join(folder::INTERPRETER).display()
             ));
         };
@@ -69,18 +69,59 @@ impl Loader {
         if let Some((_, program)) = python.as_ref().filter(|(loaded, _)| loaded == file) {
             return Ok(program.clone());
         }
-        Ok(python.insert((file.clone(), self.compile(file)?)).1.clone())
+        let program = self.compile(file)?;
+        *python = Some((file.clone(), program.clone()));
+        Ok(program)
     }
 
     fn compile(&self, file: &File) -> Result<Program<InstanceHost>, String> {
         let bytes = folder::read(&file.path, FILE_BYTES_MAX)?;
         self.engine.load_with(&bytes, &self.linker, foreign_buses::define).map_err(|error| {
             let path = file.path.display();
-            // The parser has two ways to say so: at the head of a section, and within a module.
-            let cut = ["unexpected end", "is out of bounds (bound"];
-            let is_cut = bytes.is_empty() || cut.iter().any(|words| error.message.contains(words));
-            let early = format!("ends too early, after {} bytes; copy it again", bytes.len());
-            format!("{path}: {}", if is_cut { early } else { error.message })
+            if is_truncated(&bytes) {
+                format!("{path}: is truncated after {} bytes; copy it again", bytes.len())
+            } else {
+                format!("{path}: {}", error.message)
+            }
         })
+    }
+}
+
+/// Whether `bytes` are the beginning of a WebAssembly binary that ends inside its header or a section.
+fn is_truncated(bytes: &[u8]) -> bool {
+    const MAGIC: &[u8] = b"\0asm";
+    /// The magic number and the version.
+    const HEADER_BYTES: usize = 8;
+
+    if !bytes.starts_with(MAGIC) {
+        return MAGIC.starts_with(bytes);
+    }
+    let Some(mut rest) = bytes.get(HEADER_BYTES..) else { return true };
+    while let [_section_id, after_id @ ..] = rest {
+        // The size is a LEB128 number: its last byte is the first one without the high bit.
+        let Some(last) = after_id.iter().position(|byte| byte & 0x80 == 0) else { return true };
+        let (size, contents) = after_id.split_at(last + 1);
+        let size = size.iter().rev().fold(0_usize, |size, byte| {
+            size.saturating_mul(0x80).saturating_add(usize::from(byte & 0x7F))
+        });
+        let Some(after_section) = contents.get(size..) else { return true };
+        rest = after_section;
+    }
+    false
+}
+
+#[cfg(test)]
+mod tests {
+    use super::is_truncated;
+
+    #[test]
+    fn a_binary_is_truncated_unless_it_ends_between_sections() {
+        // A header, and a section of 130 bytes.
+        let mut binary = b"\0asm\x0d\0\x01\0\0\x82\x01".to_vec();
+        binary.extend([7; 130]);
+        for len in 0..=binary.len() {
+            assert_eq!(is_truncated(&binary[..len]), len != 8 && len != binary.len(), "{len}");
+        }
+        assert!(!is_truncated(b"print('hello')"));
     }
 }

@@ -2,12 +2,12 @@
 
 use crate::{
     api,
-    drivers::{Drivers, Shared, Told},
+    drivers::{Drivers, Overview, Shared},
     latest::micros,
     shown::PluginShown,
 };
 use althing_board::simulated::{Device, DeviceFault};
-use althing_operations::{Need, Operation, with};
+use althing_operations::{Operation, RequiredGrant, with};
 use althing_protocol::{Error, Result, SYS};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -20,13 +20,13 @@ const PROGRAM: &str = "node";
 /// The board of a machine, and its plugins.
 #[derive(Debug, Default, Serialize, Deserialize, JsonSchema)]
 pub struct Devices {
-    /// The machine's name, with which its series begin.
+    /// The machine's name, which is the first part of its series' names.
     pub node: String,
     /// `simulated`, `linux`, or `machine` for the computer alone. Null if no plugin can run here.
     pub board: Option<String>,
     /// Time from one poll to the next, in microseconds.
     pub interval_us: u64,
-    /// All plugins, in their order. Of two plugins that set one LED, the later one wins.
+    /// All plugins, in order. If two plugins set the same LED, the later one wins.
     pub plugins: Vec<PluginShown>,
     /// Devices of a simulated board.
     pub devices: Vec<Device>,
@@ -36,9 +36,9 @@ pub struct Devices {
     pub screen: bool,
     /// The path of permission.toml on the machine.
     pub permission_file: Option<String>,
-    /// The mistake for which that file is not in force.
+    /// The error that keeps that file from taking effect.
     pub permission_error: Option<String>,
-    /// What the owner should look at, such as a file that is passed over, or two plugins for one LED.
+    /// Things that need attention, such as an ignored file, or two plugins that set the same LED.
     #[serde(default)]
     pub notices: Vec<String>,
 }
@@ -49,14 +49,14 @@ pub fn operations(drivers: Option<&Arc<Drivers>>) -> Vec<Operation> {
     vec![
         Operation::needing(
             api::DEVICE_LIST,
-            "Shows the board of the machine that answers, its devices and its plugins.",
-            Need::new(SYS, "status"),
+            "Shows the responding machine's board, devices and plugins.",
+            RequiredGrant::new(SYS, "status"),
             with(&shared, |it, _, _| ready(Ok(it.as_deref().map(devices).unwrap_or_default()))),
         ),
         Operation::needing(
             api::BOARD_FAULT,
-            "Makes a device of the simulated board fail, or mends it.",
-            Need::new(PROGRAM, "board_fault"),
+            "Makes a device of the simulated board fail, or repairs it.",
+            RequiredGrant::new(PROGRAM, "board_fault"),
             with(&shared, |shared, _, input| ready(fault(shared.as_deref(), input))),
         )
         .example(json!({"device": "bme680", "fault": "unplugged"})),
@@ -67,8 +67,8 @@ fn devices(shared: &Shared) -> Devices {
     let options = &shared.options;
     let simulated = options.simulated.as_ref();
     // Copied: the cycle waits for this lock.
-    let Told { cards, off: mut plugins, notices } = shared.told.lock().clone();
-    plugins.extend(cards.into_iter().map(|(rank, card)| (rank, card.shown())));
+    let Overview { handles, off: mut plugins, notices } = shared.overview.lock().clone();
+    plugins.extend(handles.into_iter().map(|(rank, handle)| (rank, handle.shown())));
     Devices {
         node: options.node.clone(),
         board: Some(options.board_kind.clone()),
@@ -83,28 +83,28 @@ fn devices(shared: &Shared) -> Devices {
     }
 }
 
-/// A device of the simulated board, and the fault that it is to show.
+/// A device of the simulated board, and the fault to simulate.
 #[derive(Default, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct FaultInput {
-    /// Name of the device, as the list of devices has it.
+    /// The device's name, as shown in the list of devices.
     pub device: String,
-    /// `unplugged`, `no-answer`, `stuck`, `bad-checksum` or `noise`. Null mends the device.
+    /// `unplugged`, `no-answer`, `stuck`, `bad-checksum` or `noise`. Null repairs the device.
     pub fault: Option<String>,
 }
 
-/// A device after a change of its fault.
+/// A device after its fault was changed.
 #[derive(Debug, Serialize, Deserialize, JsonSchema)]
 pub struct FaultOutput {
     /// Name of the device.
     pub device: String,
-    /// The fault that it shows now.
+    /// Its current fault.
     pub fault: Option<String>,
 }
 
 fn fault(shared: Option<&Shared>, FaultInput { device, fault }: FaultInput) -> Result<FaultOutput> {
     let board = shared.and_then(|shared| shared.options.simulated.as_ref()).ok_or_else(|| {
-        Error::not_found("board: this machine has no simulated one; set board.kind = \"simulated\"")
+        Error::not_found("board: is not simulated on this machine; set board.kind = \"simulated\"")
     })?;
     let parsed = fault.as_deref().map(str::parse::<DeviceFault>).transpose();
     let set = parsed.and_then(|parsed| board.set_fault(&device, parsed));

@@ -26,14 +26,14 @@ impl Drivers {
     pub fn render(&self, name: &str) -> Result<String> {
         let missing = || Error::not_found("no page plugin of this name runs on this machine");
         let named = |error: Error| error.at(format_args!("plugin {name}"));
-        let card = self.shared.told.lock().cards.get(&rank(name)).cloned();
-        let card = card.ok_or_else(missing).map_err(named)?;
+        let handle = self.shared.overview.lock().handles.get(&rank(name)).cloned();
+        let handle = handle.ok_or_else(missing).map_err(named)?;
         let node = &self.shared.options.node;
         let readings: Vec<Value> = self.shared.latest.all(node).iter().map(shown).collect();
         let json = json!({ "node": node, "now_us": now_us(), "readings": readings }).to_string();
         let (html, rendered) = mpsc::channel();
-        card.order(Order::Render { json, until: Instant::now() + RENDER_MAX, html });
-        Err(named(match rendered.recv_timeout(RENDER_MAX) {
+        handle.order(Order::Render { json, until: Instant::now() + RENDER_MAX, html });
+        let error = match rendered.recv_timeout(RENDER_MAX) {
             Ok(Ok(html)) if html.len() <= PAGE_BYTES_MAX => return Ok(html),
             Ok(Ok(html)) => Error::exhausted(format!(
                 "its page has {} bytes, the limit is {PAGE_BYTES_MAX}",
@@ -41,10 +41,12 @@ impl Drivers {
             )),
             Ok(Err(ended)) => Error::guest_failed(ended.to_string()),
             Err(RecvTimeoutError::Disconnected) => missing(),
-            Err(RecvTimeoutError::Timeout) => {
-                Error::guest_failed(format!("gave no page within {} s", RENDER_MAX.as_secs()))
-            }
-        }))
+            Err(RecvTimeoutError::Timeout) => Error::guest_failed(format!(
+                "did not render a page within {} s",
+                RENDER_MAX.as_secs()
+            )),
+        };
+        Err(named(error))
     }
 }
 

@@ -70,10 +70,10 @@ impl fmt::Display for Access {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize)]
 #[serde(deny_unknown_fields, default, expecting = "a section [plugins.NAME]")]
 pub(crate) struct Permit {
-    allow_i2c: Allowed<Address>,
-    allow_gpio: Allowed<u8>,
-    allow_leds: Allowed<usize>,
-    allow_buses: Allowed<String>,
+    allow_i2c: AllowList<Address>,
+    allow_gpio: AllowList<u8>,
+    allow_leds: AllowList<usize>,
+    allow_buses: AllowList<String>,
     allow_spi: bool,
     allow_uart: bool,
     allow_sensors: bool,
@@ -117,37 +117,37 @@ impl Permit {
 
 /// A list, or `true` for everything, or `false` for nothing.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-struct Allowed<T> {
+struct AllowList<T> {
     is_all: bool,
     listed: BTreeSet<T>,
 }
 
-impl<T: Ord> Allowed<T> {
+impl<T: Ord> AllowList<T> {
     fn has(&self, item: &T) -> bool {
         self.is_all || self.listed.contains(item)
     }
 }
 
-impl<'de, T: Deserialize<'de> + Ord> Deserialize<'de> for Allowed<T> {
+impl<'de, T: Deserialize<'de> + Ord> Deserialize<'de> for AllowList<T> {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
         deserializer.deserialize_any(Self { is_all: false, listed: BTreeSet::new() })
     }
 }
 
 /// An untagged enum would hide which item of a list is wrong.
-impl<'de, T: Deserialize<'de> + Ord> Visitor<'de> for Allowed<T> {
-    type Value = Allowed<T>;
+impl<'de, T: Deserialize<'de> + Ord> Visitor<'de> for AllowList<T> {
+    type Value = AllowList<T>;
 
     fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str("a list in square brackets, or true for all")
     }
 
-    fn visit_bool<E>(self, is_all: bool) -> Result<Allowed<T>, E> {
+    fn visit_bool<E>(self, is_all: bool) -> Result<AllowList<T>, E> {
         Ok(Self { is_all, ..self })
     }
 
-    fn visit_seq<A: SeqAccess<'de>>(self, mut items: A) -> Result<Allowed<T>, A::Error> {
+    fn visit_seq<A: SeqAccess<'de>>(self, mut items: A) -> Result<AllowList<T>, A::Error> {
         let listed = std::iter::from_fn(|| items.next_element().transpose());
-        Ok(Allowed { is_all: false, listed: listed.collect::<Result<_, _>>()? })
+        Ok(AllowList { is_all: false, listed: listed.collect::<Result<_, _>>()? })
     }
 }

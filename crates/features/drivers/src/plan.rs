@@ -15,14 +15,19 @@ use std::{
 /// These come first in the order of plugins. The others follow by name.
 const FIRST: [&str; 3] = ["dht22", "bme680", "pi-monitor"];
 
-/// A plugin's place in the order, and its name. Of two plugins that set one LED, the later one wins.
-pub(crate) type Rank = (usize, String);
-
-pub(crate) fn rank(name: &str) -> Rank {
-    (FIRST.iter().position(|first| *first == name).unwrap_or(FIRST.len()), name.into())
+/// Orders the plugins. If two plugins set the same LED, the later one wins.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) struct Rank {
+    position: usize,
+    pub(crate) name: String,
 }
 
-/// Everything of which an instance is made. If any of it changes, the plugin reloads.
+pub(crate) fn rank(name: &str) -> Rank {
+    let position = FIRST.iter().position(|first| *first == name).unwrap_or(FIRST.len());
+    Rank { position, name: name.into() }
+}
+
+/// Everything that an instance is built from. If any of it changes, the plugin reloads.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Plan {
     pub(crate) file: File,
@@ -33,38 +38,41 @@ pub(crate) struct Plan {
     pub(crate) foreign_bus: Option<String>,
 }
 
-/// What the owner wants of a plugin.
+/// Whether a plugin should run, and how.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) enum Wanted {
+pub(crate) enum DesiredState {
     Off,
     /// The error says why its settings give no plan.
     On(Result<Box<Plan>, String>),
 }
 
-/// What one look found.
+/// The result of one scan.
 #[derive(Debug)]
 pub(crate) struct Plans {
-    pub(crate) plugins: BTreeMap<Rank, Wanted>,
+    pub(crate) plugins: BTreeMap<Rank, DesiredState>,
     /// Files and sections that lead to no plugin, each with the reason.
     pub(crate) notices: Vec<String>,
 }
 
-/// Looks into the folder `dir`. `sections` are those of `host.toml`.
-pub(crate) fn look(dir: &Path, sections: &BTreeMap<String, Settings>) -> io::Result<Plans> {
+/// Scans the folder `dir`. `sections` come from `host.toml`.
+pub(crate) fn scan(dir: &Path, sections: &BTreeMap<String, Settings>) -> io::Result<Plans> {
     let mut listing = folder::list(dir)?;
     let mut plans =
         Plans { plugins: BTreeMap::new(), notices: std::mem::take(&mut listing.notices) };
     let names = listing.programs.keys().chain(listing.settings.keys()).chain(sections.keys());
     for rank in names.map(|name| rank(name)).collect::<BTreeSet<_>>() {
-        let name = &rank.1;
+        let name = &rank.name;
         if plans.plugins.len() == PLUGINS_MAX {
-            let limit = format!("a machine has {PLUGINS_MAX} plugins at most");
+            let limit = format!("a machine can run at most {PLUGINS_MAX} plugins");
             plans.notices.push(format!("{limit}; {name} and those after it are left out"));
             break;
         }
         let section = sections.get(name).cloned().unwrap_or_default();
-        match wanted(name, section, &listing) {
-            Ok(wanted) => plans.plugins.extend(wanted.map(|wanted| (rank, wanted))),
+        match desired_state(name, section, &listing) {
+            Ok(Some(desired)) => {
+                plans.plugins.insert(rank, desired);
+            }
+            Ok(None) => {}
             Err(notice) => plans.notices.push(notice),
         }
     }
@@ -73,14 +81,18 @@ pub(crate) fn look(dir: &Path, sections: &BTreeMap<String, Settings>) -> io::Res
 
 /// The name of the first plugin in the folder `dir` that is not switched off.
 pub fn first_enabled(dir: &Path, sections: &BTreeMap<String, Settings>) -> Option<String> {
-    let mut plugins = look(dir, sections).ok()?.plugins.into_iter();
-    plugins.find(|(_, wanted)| *wanted != Wanted::Off).map(|(rank, _)| rank.1)
+    let mut plugins = scan(dir, sections).ok()?.plugins.into_iter();
+    plugins.find(|(_, desired)| *desired != DesiredState::Off).map(|(rank, _)| rank.name)
 }
 
 /// None for a plugin that is switched off and has no file. The error is a notice.
-fn wanted(name: &str, section: Settings, listing: &Listing) -> Result<Option<Wanted>, String> {
+fn desired_state(
+    name: &str,
+    section: Settings,
+    listing: &Listing,
+) -> Result<Option<DesiredState>, String> {
     let path = listing.settings.get(name);
-    let (beside, mistake) = match path.map(|path| beside(name, path)).transpose() {
+    let (beside, mistake) = match path.map(|path| read_settings(name, path)).transpose() {
         Ok(beside) => (beside.unwrap_or_default(), None),
         Err(mistake) => (Settings::default(), Some(mistake)),
     };
@@ -89,29 +101,33 @@ fn wanted(name: &str, section: Settings, listing: &Listing) -> Result<Option<Wan
     let stem = settings.plugin.as_deref().unwrap_or(name);
     let file = listing.programs.get(stem).cloned();
     if !settings.is_enabled() {
-        return Ok(file.map(|_| Wanted::Off));
+        return Ok(file.map(|_| DesiredState::Off));
     }
     // A file with a mistake may have named another program, so the plugin stays if it runs.
     if let Some(mistake) = mistake.or_else(|| settings.watched().err()) {
-        return Ok(Some(Wanted::On(Err(mistake))));
+        return Ok(Some(DesiredState::On(Err(mistake))));
     }
     let Some(file) = file else {
         let origin = path.map_or(format!("[plugins.{name}]"), |path| path.display().to_string());
         return Err(format!(
-            "{origin}: waits for {stem}.wasm or {stem}.py in the folder of plugins"
+            "{origin}: waiting for {stem}.wasm or {stem}.py in the plugins folder"
         ));
     };
     let interpreter = listing.interpreter.clone().filter(|_| file.is_python());
-    Ok(Some(Wanted::On(Ok(Box::new(Plan { file, interpreter, settings, foreign_bus })))))
+    Ok(Some(DesiredState::On(Ok(Box::new(Plan { file, interpreter, settings, foreign_bus })))))
 }
 
-fn beside(name: &str, path: &Path) -> Result<Settings, String> {
+/// Reads `NAME.toml`.
+fn read_settings(name: &str, path: &Path) -> Result<Settings, String> {
     let text = folder::read_text(path, TOML_BYTES_MAX)?;
-    let settings: Settings =
-        toml_file::parse(path, &text).map_err(|error| match error.contains("(`allow_") {
-            true => format!("{error}; only permission.toml grants permissions"),
-            false => error,
-        })?;
+    let settings: Settings = toml_file::parse(path, &text).map_err(|error| {
+        let sets_permission = error.source_line.starts_with("allow_");
+        if sets_permission {
+            format!("{}; only permission.toml grants permissions", error.message)
+        } else {
+            error.message
+        }
+    })?;
     settings.check(name).map_err(|error| format!("{}: {error}", path.display()))?;
     Ok(settings)
 }
@@ -125,11 +141,13 @@ mod tests {
     fn plans(files: &[(&str, &str)], host: &str) -> Plans {
         let dir = tempfile::tempdir().unwrap();
         files.iter().for_each(|(name, text)| fs::write(dir.path().join(name), text).unwrap());
-        look(dir.path(), &toml::from_str(host).unwrap()).unwrap()
+        scan(dir.path(), &toml::from_str(host).unwrap()).unwrap()
     }
 
     fn plan(plans: &Plans, name: &str) -> Result<Box<Plan>, String> {
-        let Wanted::On(plan) = plans.plugins[&rank(name)].clone() else { panic!("{name} is off") };
+        let DesiredState::On(plan) = plans.plugins[&rank(name)].clone() else {
+            panic!("{name} is off")
+        };
         plan
     }
 
@@ -139,15 +157,15 @@ mod tests {
         let quiet = [".x.py", "oled.py~", "installed-once"];
         let files: Vec<_> = files.iter().chain(&quiet).map(|name| (*name, "")).collect();
         let plans = plans(&files, "[gone]\nenabled = false\n[typo]\npin = 4");
-        let names: Vec<_> = plans.plugins.keys().map(|(_, name)| name).collect();
+        let names: Vec<_> = plans.plugins.keys().map(|rank| &rank.name).collect();
         assert_eq!(names, ["dht22", "bme680", "oled"]);
         assert!(!plan(&plans, "bme680").unwrap().file.is_python());
         let expected = [
-            "b.PY: is no plugin",
-            "bme680.wasm: runs in place of bme680.py",
-            "Ä.py: is passed over for its name",
-            "a.toml: waits for a.wasm or a.py",
-            "[plugins.typo]: waits for typo.wasm",
+            "b.PY: is not a plugin",
+            "bme680.wasm: runs instead of bme680.py",
+            "Ä.py: is ignored because of its name",
+            "a.toml: waiting for a.wasm or a.py",
+            "[plugins.typo]: waiting for typo.wasm",
         ];
         assert_eq!(plans.notices.len(), expected.len(), "{plans:#?}");
         for (notice, words) in plans.notices.iter().zip(expected) {
@@ -171,7 +189,7 @@ mod tests {
             ("allow_i2c = [1]", "only permission.toml grants"),
             ("edge = 'raising'", "did you mean rising?"),
             ("edge = 'both'", "set edge_pin"),
-            ("plugin = '../b'", "without its ending"),
+            ("plugin = '../b'", "without its extension"),
             ("interval_seconds = 0", "use 1 to"),
             ("memory_bytes_max = 67108865", "to 67108864"),
             ("call_ms_max = 60001", "to 60000"),

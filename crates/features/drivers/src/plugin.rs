@@ -1,28 +1,28 @@
-//! The life of a plugin: polled, failed, and started anew. Each plugin has a thread for this, so a plugin
-//! that hangs holds up only itself.
+//! The life cycle of a plugin: polling, failing and restarting. Each plugin has its own thread, so one that hangs
+//! blocks only itself.
 
 mod reload;
 mod report;
 mod saved;
 
 use crate::{
-    cycle::News,
+    cycle::PluginEvent,
     drivers::Shared,
     edge::Watch,
-    instance::{Called, Instance},
+    instance::{CallResult, Instance},
     latest::micros,
     limits,
     loader::Version,
     permit::Access,
     plan::Plan,
-    shown::{Card, PluginShown, Status},
+    shown::{PluginHandle, PluginShown, Status},
 };
 use althing_operations::text::on_one_line;
 use althing_plugins::{Ended, Level, now_us};
 use althing_readings::Measurement;
-use reload::{Loaded, Next};
+use reload::{LoadResult, PendingVersion};
 use report::Report;
-use saved::Saved;
+use saved::SavedState;
 use std::{
     io,
     sync::{
@@ -33,28 +33,28 @@ use std::{
     time::{Duration, Instant},
 };
 
-/// What a plugin's thread is told.
+/// A message to a plugin's thread.
 pub(crate) enum Order {
-    /// Answered with [`News::Polled`], also by a plugin that is no driver or does not run.
+    /// Answered with [`PluginEvent::Polled`], even if the plugin is not a driver or is not running.
     Poll,
-    /// Answered with [`News::Updated`].
+    /// Answered with [`PluginEvent::Updated`].
     Update,
-    /// A plugin that is no page drops `html`. Nobody waits after `until`.
+    /// A plugin that is not a page drops `html`. Nobody waits after `until`.
     Render { json: String, until: Instant, html: Sender<Result<String, Ended>> },
     /// The file or the settings have changed.
     Change(Result<Box<Plan>, String>),
     /// From the thread that loads a version.
-    Loaded(Box<Loaded>),
+    Loaded(Box<LoadResult>),
     /// The permissions have changed.
     Permit,
-    /// Answered with [`News::Ended`].
+    /// Answered with [`PluginEvent::Ended`].
     End,
 }
 
 pub(crate) struct Plugin {
     name: String,
     shared: Arc<Shared>,
-    card: Arc<Card>,
+    handle: Arc<PluginHandle>,
     shown: PluginShown,
     /// The last version that took over. It stays until another one does.
     version: Option<Arc<Version>>,
@@ -62,30 +62,30 @@ pub(crate) struct Plugin {
     instance: Option<Instance>,
     watch: Option<Watch>,
     /// What the folder has, if that is not `version`.
-    next: Option<Next>,
+    next: Option<PendingVersion>,
     is_loading: bool,
     /// The owner was told that `version` cannot hand over its state.
     is_state_given_up: bool,
-    /// When a plugin without an instance starts anew.
+    /// When to restart a plugin that has no instance.
     retry: Option<Instant>,
-    /// Failures since it last did all that it should.
+    /// Consecutive failures.
     failures: u32,
     /// Calls since the instance started.
     age: u64,
     is_poll_slow: bool,
-    saved: Saved,
+    saved: SavedState,
     report: Report,
 }
 
 impl Plugin {
     /// Starts the thread of the plugin `name`. The plugin waits for its first [`Order::Change`].
-    pub(crate) fn spawn(name: &str, shared: &Arc<Shared>) -> io::Result<Arc<Card>> {
-        let (orders, taken) = mpsc::channel();
-        let card = Arc::new(Card::new(orders));
+    pub(crate) fn spawn(name: &str, shared: &Arc<Shared>) -> io::Result<Arc<PluginHandle>> {
+        let (orders, receiver) = mpsc::channel();
+        let handle = Arc::new(PluginHandle::new(orders));
         let plugin = Self {
             name: name.into(),
             shared: Arc::clone(shared),
-            card: Arc::clone(&card),
+            handle: Arc::clone(&handle),
             shown: PluginShown::new(name, "starting"),
             version: None,
             instance: None,
@@ -97,13 +97,15 @@ impl Plugin {
             failures: 0,
             age: 0,
             is_poll_slow: false,
-            saved: Saved::new(&shared.options.dir, name),
+            saved: SavedState::new(&shared.options.dir, name),
             report: Report::new(shared, name),
         };
-        // The cycle reads the card before the thread runs.
+        // The cycle may read the handle before the thread runs.
         plugin.publish();
-        thread::Builder::new().name(format!("{name} lives")).spawn(move || plugin.live(&taken))?;
-        Ok(card)
+        thread::Builder::new()
+            .name(format!("{name} lives"))
+            .spawn(move || plugin.live(&receiver))?;
+        Ok(handle)
     }
 
     fn live(mut self, orders: &Receiver<Order>) {
@@ -111,22 +113,25 @@ impl Plugin {
             self.tend();
             self.publish();
             let wait = self.retry.map(|at| at.saturating_duration_since(Instant::now()));
-            // The card keeps the channel open, so an error is the end of the wait.
+            // The handle keeps the channel open, so an error is a timeout.
             let Ok(order) = orders.recv_timeout(wait.unwrap_or(limits::SAVED_EVERY)) else {
                 continue;
             };
             match order {
                 Order::Poll => {
                     let readings = self.poll();
-                    self.answer(News::Polled(readings));
+                    self.answer(PluginEvent::Polled(readings));
                 }
                 Order::Update => {
                     self.update();
-                    self.answer(News::Updated);
+                    self.answer(PluginEvent::Updated);
                 }
                 Order::Render { json, until, html } if Instant::now() < until => {
                     let page = self.call(|instance| instance.render(json));
-                    page.into_iter().for_each(|page| drop(html.send(page.map(|done| done.answer))));
+                    if let Some(page) = page {
+                        // The reader may have given up.
+                        let _ = html.send(page.map(|done| done.answer));
+                    }
                 }
                 Order::Render { .. } => {}
                 Order::Change(plan) => self.change(plan),
@@ -172,15 +177,20 @@ impl Plugin {
         self.shown.world.clone_from(&instance.world);
         self.shown.start_us = micros(took);
         self.enter("running", None);
-        (self.instance, self.retry, self.age) = (Some(instance), None, 0);
+        self.instance = Some(instance);
+        self.retry = None;
+        self.age = 0;
     }
 
     fn enter(&mut self, state: &str, error: Option<String>) {
-        (self.shown.state, self.shown.error, self.shown.since_us) = (state.into(), error, now_us());
+        self.shown.state = state.into();
+        self.shown.error = error;
+        self.shown.since_us = now_us();
     }
 
     fn poll(&mut self) -> Vec<Measurement> {
-        let (done, interval) = (self.call(Instance::poll), self.interval());
+        let done = self.call(Instance::poll);
+        let interval = self.interval();
         if let Some(reason) = &self.shown.error {
             return self.report.failed(reason, interval);
         }
@@ -201,7 +211,7 @@ impl Plugin {
     }
 
     /// Makes a call of the instance, and notes what came of it.
-    fn call<T>(&mut self, call: impl FnOnce(&Instance) -> Called<T>) -> Called<T> {
+    fn call<T>(&mut self, call: impl FnOnce(&Instance) -> CallResult<T>) -> CallResult<T> {
         let mut called = call(self.instance.as_ref()?)?;
         match &mut called {
             Ok(done) => {
@@ -232,21 +242,22 @@ impl Plugin {
         }
     }
 
-    /// The plugin starts anew after a pause, which is longer each time.
+    /// The plugin restarts after a pause, which grows with each failure.
     fn fail(&mut self, reason: &str) {
         let reason = self.in_short(reason);
         self.failures = self.failures.saturating_add(1);
         let pause = back_off(self.failures);
-        self.card.lines.add(Level::Error, &reason);
-        tracing::warn!(plugin = self.name, reason, ?pause, "a plugin failed; it starts anew");
-        // A green LED must not outlast the plugin that stands behind it.
+        self.handle.lines.add(Level::Error, &reason);
+        tracing::warn!(plugin = self.name, reason, ?pause, "a plugin failed and will be restarted");
+        // A green LED must not stay lit after its plugin has failed.
         self.shared.lights.retain(&self.name, |_| false);
         self.enter("failed", Some(reason));
-        (self.instance, self.retry) = (None, Some(Instant::now() + pause));
+        self.instance = None;
+        self.retry = Some(Instant::now() + pause);
     }
 
     fn warn(&self, text: &str) {
-        self.card.lines.add(Level::Warn, text);
+        self.handle.lines.add(Level::Warn, text);
         tracing::warn!(plugin = self.name, "{text}");
     }
 
@@ -260,13 +271,13 @@ impl Plugin {
         on_one_line(&reason, limits::REASON_CHARS_MAX)
     }
 
-    /// A plugin that gets a permission which it lacked waits for no pause and no interval.
+    /// A plugin that is granted a missing permission runs at once, without waiting for its pause or interval.
     fn permit(&mut self) {
         let permit = self.shared.permissions.of(&self.name);
         self.shared.lights.retain(&self.name, |at| permit.allows(&Access::Led(at)));
         if self.version.as_ref().is_some_and(|it| it.reach.forget_granted()) {
             self.retry = self.instance.is_none().then(Instant::now);
-            self.shared.tell(&self.name, News::Due);
+            self.shared.notify(&self.name, PluginEvent::Due);
         }
         if !self.is_loading && self.next.as_ref().is_some_and(|next| next.reach.forget_granted()) {
             self.load();
@@ -277,10 +288,11 @@ impl Plugin {
         if let Err(reason) = self.save() {
             self.warn(&reason);
         }
-        (self.instance, self.watch) = (None, None);
+        self.instance = None;
+        self.watch = None;
         self.shared.lights.retain(&self.name, |_| false);
         self.shared.latest.forget(&self.name);
-        self.answer(News::Ended);
+        self.answer(PluginEvent::Ended);
     }
 
     fn interval(&self) -> Duration {
@@ -289,15 +301,15 @@ impl Plugin {
     }
 
     /// The list is up to date before anybody hears the `news`.
-    fn answer(&self, news: News) {
+    fn answer(&self, news: PluginEvent) {
         self.publish();
-        self.shared.tell(&self.name, news);
+        self.shared.notify(&self.name, news);
     }
 
     fn publish(&self) {
         let reaches = self.version.iter().map(|version| &version.reach);
         let reaches = reaches.chain(self.next.iter().map(|next| &next.reach));
-        *self.card.status.lock() = Status {
+        *self.handle.status.lock() = Status {
             shown: self.shown.clone(),
             interval: self.interval(),
             is_slow: self.instance.is_some() && (self.is_poll_slow || self.failures > 0),

@@ -1,4 +1,4 @@
-//! What one version of a plugin reaches: its permissions, and what it was denied.
+//! What one version of a plugin can access: its permissions, and what it was denied.
 
 use crate::{drivers::Shared, limits::DENIALS_MAX, permit::Access, shown::Denial};
 use althing_plugins::{Level, Lines};
@@ -11,7 +11,7 @@ pub(crate) struct Reach {
     pub(crate) name: String,
     pub(crate) shared: Arc<Shared>,
     pub(crate) lines: Arc<Lines>,
-    /// Tells the owner why no edge can come.
+    /// Why edges cannot be watched.
     pub(crate) edge_fault: Mutex<Option<String>>,
     foreign_bus: Option<Access>,
     denied: Mutex<BTreeSet<Access>>,
@@ -24,10 +24,14 @@ impl Reach {
         lines: &Arc<Lines>,
         foreign_bus: Option<String>,
     ) -> Self {
-        let (shared, lines) = (Arc::clone(shared), Arc::clone(lines));
-        let foreign_bus = foreign_bus.map(Access::Bus);
-        let (edge_fault, denied) = Default::default();
-        Self { name: name.into(), shared, lines, edge_fault, foreign_bus, denied }
+        Self {
+            name: name.into(),
+            shared: Arc::clone(shared),
+            lines: Arc::clone(lines),
+            edge_fault: Mutex::default(),
+            foreign_bus: foreign_bus.map(Access::Bus),
+            denied: Mutex::default(),
+        }
     }
 
     pub(crate) fn allows(&self, access: &Access) -> bool {
@@ -39,7 +43,10 @@ impl Reach {
         let is_on_bus =
             matches!(access, Access::I2c(_) | Access::Gpio(_) | Access::Spi | Access::Uart);
         let mut needed = self.foreign_bus.iter().filter(|_| is_on_bus).chain([access]);
-        needed.find(|access| !self.allows(access)).map_or(Ok(()), |access| Err(self.deny(access)))
+        match needed.find(|access| !self.allows(access)) {
+            Some(missing) => Err(self.deny(missing)),
+            None => Ok(()),
+        }
     }
 
     fn deny(&self, access: &Access) -> String {

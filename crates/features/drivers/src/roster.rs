@@ -1,11 +1,11 @@
 //! Keeps the plugins that run in step with the folder and with `permission.toml`.
 
 use crate::{
-    drivers::{Shared, Told},
+    drivers::{Overview, Shared},
     limits::NOTICES_MAX,
-    plan::{self, Rank, Wanted},
+    plan::{self, DesiredState, Rank},
     plugin::{Order, Plugin},
-    shown::{Card, PluginShown},
+    shown::{PluginHandle, PluginShown},
 };
 use althing_operations::text::on_one_line;
 use std::{
@@ -16,7 +16,7 @@ use std::{
 
 /// A plugin that has a thread, as the cycle sees it.
 pub(crate) struct RunningPlugin {
-    pub(crate) card: Arc<Card>,
+    pub(crate) handle: Arc<PluginHandle>,
     /// It was told to end. A plugin of the same name waits, because it needs the saved state.
     pub(crate) is_leaving: bool,
     pub(crate) poll: Call,
@@ -37,35 +37,45 @@ pub(crate) struct Call {
 #[derive(Default)]
 pub(crate) struct Roster {
     pub(crate) plugins: BTreeMap<Rank, RunningPlugin>,
-    /// What the last look found, and what the plugins were told.
-    seen: Option<BTreeMap<Rank, Wanted>>,
-    taken: BTreeMap<Rank, Wanted>,
+    /// What the last scan found.
+    seen: Option<BTreeMap<Rank, DesiredState>>,
+    /// What the plugins were last given.
+    applied: BTreeMap<Rank, DesiredState>,
     off: BTreeMap<Rank, PluginShown>,
-    /// The notices of the last look, and those that the owner was told.
+    /// The notices of the last scan.
     noticed: BTreeSet<String>,
+    /// The notices that are shown and have been logged.
     notices: Vec<String>,
 }
 
 impl Roster {
     /// Looks for plugins and permissions that came, changed or went.
-    pub(crate) fn look(&mut self, shared: &Arc<Shared>) {
-        if shared.permissions.look() {
-            self.plugins.values().for_each(|plugin| plugin.card.order(Order::Permit));
+    pub(crate) fn refresh(&mut self, shared: &Arc<Shared>) {
+        if shared.permissions.refresh() {
+            self.plugins.values().for_each(|plugin| plugin.handle.order(Order::Permit));
         }
         let options = &shared.options;
-        let mut notices = match plan::look(&options.dir, &options.settings) {
-            Ok(plans) => [self.take(shared, plans.plugins), plans.notices].concat(),
-            Err(error) => vec![format!("{}: {error}; no plugin changes", options.dir.display())],
+        let folder_notices = match plan::scan(&options.dir, &options.settings) {
+            Ok(plans) => [self.apply(shared, plans.plugins), plans.notices].concat(),
+            Err(error) => vec![format!(
+                "{}: {error}; the plugins are left as they are",
+                options.dir.display()
+            )],
         };
-        let names: Vec<_> = self.taken.keys().map(|(_, name)| name.as_str()).collect();
-        notices.splice(..0, shared.permissions.notices(&names));
-        notices.splice(..0, shared.lights.notices());
-        notices.splice(..0, self.plugins.values().filter_map(|plugin| plugin.card.notice()));
+        let names: Vec<_> = self.applied.keys().map(|rank| rank.name.as_str()).collect();
+        let mut notices: Vec<_> =
+            self.plugins.values().filter_map(|plugin| plugin.handle.notice()).collect();
+        notices.extend(shared.lights.notices());
+        notices.extend(shared.permissions.notices(&names));
+        notices.extend(folder_notices);
         self.notice(notices);
-        let cards =
-            self.plugins.iter().map(|(rank, plugin)| (rank.clone(), Arc::clone(&plugin.card)));
-        *shared.told.lock() =
-            Told { cards: cards.collect(), off: self.off.clone(), notices: self.notices.clone() };
+        let handles =
+            self.plugins.iter().map(|(rank, plugin)| (rank.clone(), Arc::clone(&plugin.handle)));
+        *shared.overview.lock() = Overview {
+            handles: handles.collect(),
+            off: self.off.clone(),
+            notices: self.notices.clone(),
+        };
     }
 
     /// The plugins that still take calls.
@@ -73,17 +83,20 @@ impl Roster {
         self.plugins.values_mut().filter(|plugin| !plugin.is_leaving)
     }
 
-    /// Acts on each change that two looks in a row agree on: a file that is being written is left alone.
-    /// Returns notices.
-    fn take(&mut self, shared: &Arc<Shared>, found: BTreeMap<Rank, Wanted>) -> Vec<String> {
+    /// Applies each change that two consecutive scans agree on, so that a file is left alone while it is being
+    /// written. Returns notices.
+    fn apply(&mut self, shared: &Arc<Shared>, found: BTreeMap<Rank, DesiredState>) -> Vec<String> {
         let seen = self.seen.take();
         let is_settled =
             |rank: &Rank| seen.as_ref().is_none_or(|it| it.get(rank) == found.get(rank));
-        let is_news = |rank: &&Rank| self.taken.get(rank) != found.get(rank) && is_settled(rank);
-        let news: BTreeSet<_> =
-            found.keys().chain(self.taken.keys()).filter(is_news).cloned().collect();
-        let notices =
-            news.iter().filter_map(|rank| self.set(shared, rank, found.get(rank)).err()).collect();
+        let has_changed =
+            |rank: &&Rank| self.applied.get(rank) != found.get(rank) && is_settled(rank);
+        let changed: BTreeSet<_> =
+            found.keys().chain(self.applied.keys()).filter(has_changed).cloned().collect();
+        let notices = changed
+            .iter()
+            .filter_map(|rank| self.set(shared, rank, found.get(rank)).err())
+            .collect();
         self.seen = Some(found);
         notices
     }
@@ -92,44 +105,42 @@ impl Roster {
         &mut self,
         shared: &Arc<Shared>,
         rank: &Rank,
-        wanted: Option<&Wanted>,
+        desired: Option<&DesiredState>,
     ) -> Result<(), String> {
-        let name = &rank.1;
-        match (wanted, self.plugins.get_mut(rank)) {
+        let name = &rank.name;
+        match (desired, self.plugins.get_mut(rank)) {
             (_, Some(plugin)) if plugin.is_leaving => return Ok(()),
-            (Some(Wanted::On(plan)), Some(plugin)) => {
-                plugin.card.order(Order::Change(plan.clone()))
+            (Some(DesiredState::On(plan)), Some(plugin)) => {
+                plugin.handle.order(Order::Change(plan.clone()))
             }
-            (Some(Wanted::On(plan)), None) => {
-                let card = Plugin::spawn(name, shared)
-                    .map_err(|error| format!("{name} waits for a thread: {error}"))?;
-                card.order(Order::Change(plan.clone()));
-                let ((poll, update), rests_until) = (Default::default(), Instant::now());
-                let plugin = RunningPlugin { card, is_leaving: false, poll, update, rests_until };
-                self.plugins.insert(rank.clone(), plugin);
+            (Some(DesiredState::On(plan)), None) => {
+                let handle = Plugin::spawn(name, shared)
+                    .map_err(|error| format!("cannot start a thread for {name}: {error}"))?;
+                handle.order(Order::Change(plan.clone()));
+                self.plugins.insert(rank.clone(), RunningPlugin::new(handle));
             }
-            (Some(Wanted::Off) | None, Some(plugin)) => {
-                tracing::info!(plugin = name, "a plugin is unloaded");
+            (Some(DesiredState::Off) | None, Some(plugin)) => {
+                tracing::info!(plugin = name, "a plugin was unloaded");
                 plugin.leave();
             }
-            (Some(Wanted::Off) | None, None) => {}
+            (Some(DesiredState::Off) | None, None) => {}
         }
-        match wanted {
-            Some(Wanted::Off) => self.off.insert(rank.clone(), PluginShown::new(name, "off")),
+        match desired {
+            Some(DesiredState::Off) => self.off.insert(rank.clone(), PluginShown::new(name, "off")),
             _ => self.off.remove(rank),
         };
-        match wanted {
-            Some(wanted) => self.taken.insert(rank.clone(), wanted.clone()),
-            None => self.taken.remove(rank),
+        match desired {
+            Some(desired) => self.applied.insert(rank.clone(), desired.clone()),
+            None => self.applied.remove(rank),
         };
         Ok(())
     }
 
-    /// Logs each notice once. A notice that lasts for one look only is about a file on its way.
+    /// Logs each notice once. A notice that appears in only one scan is about a file that is still being written.
     fn notice(&mut self, mut found: Vec<String>) {
         let more = found.len().saturating_sub(NOTICES_MAX);
         found.truncate(NOTICES_MAX);
-        found.extend((more > 0).then(|| format!("{more} more notices are left out")));
+        found.extend((more > 0).then(|| format!("{more} more notices are not shown")));
         let shorten = |text: &String| on_one_line(text, crate::limits::REASON_CHARS_MAX);
         let mut notices: Vec<_> = found.iter().map(shorten).collect();
         let before = std::mem::replace(&mut self.noticed, notices.iter().cloned().collect());
@@ -142,25 +153,36 @@ impl Roster {
 }
 
 impl RunningPlugin {
+    fn new(handle: Arc<PluginHandle>) -> Self {
+        Self {
+            handle,
+            is_leaving: false,
+            poll: Call::default(),
+            update: Call::default(),
+            rests_until: Instant::now(),
+        }
+    }
+
     pub(crate) fn leave(&mut self) {
         self.is_leaving = true;
-        self.card.order(Order::End);
+        self.handle.order(Order::End);
     }
 }
 
 impl Call {
     /// Gives `order` if the call is due and can begin. Returns whether it did.
-    pub(crate) fn begin(&mut self, card: &Card, order: Order) -> bool {
+    pub(crate) fn begin(&mut self, handle: &PluginHandle, order: Order) -> bool {
         let begins = self.is_due && !self.is_under_way;
         if begins {
-            let is_awaited = !card.status.lock().is_slow;
+            let is_awaited = !handle.status.lock().is_slow;
             *self = Self { is_due: false, is_under_way: true, is_awaited };
-            card.order(order);
+            handle.order(order);
         }
         begins
     }
 
     pub(crate) fn end(&mut self) {
-        (self.is_under_way, self.is_awaited) = (false, false);
+        self.is_under_way = false;
+        self.is_awaited = false;
     }
 }

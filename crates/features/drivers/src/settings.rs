@@ -1,4 +1,4 @@
-//! What the owner chooses for one plugin: `[plugins.NAME]` of `host.toml`, or `NAME.toml` in the folder.
+//! One plugin's settings: `[plugins.NAME]` in `host.toml`, or `NAME.toml` in the folder.
 
 use crate::{folder::NAME_RULE, limits};
 use althing_board::Slope;
@@ -42,15 +42,17 @@ impl TryFrom<toml::Value> for Address {
 
     fn try_from(value: toml::Value) -> Result<Self, String> {
         let number = value.as_integer().ok_or_else(|| {
-            format!("{value} is no I²C address; write a number without quotes, such as 0x3C or 60")
+            format!(
+                "{value} is not an I²C address; write a number without quotes, such as 0x3C or 60"
+            )
         })?;
         match u8::try_from(number) {
             Ok(address @ ..0x80) => Ok(Self(address)),
             Ok(wide) => Err(format!(
-                "0x{wide:02X} is no I²C address of 7 bits; if the data sheet counts 8 bits, write 0x{:02X}",
+                "0x{wide:02X} is not a 7-bit I²C address; if the data sheet uses 8-bit addresses, write 0x{:02X}",
                 wide >> 1
             )),
-            Err(_) => Err(format!("{number} is no I²C address; use 0x00 to 0x7F")),
+            Err(_) => Err(format!("{number} is not an I²C address; use 0x00 to 0x7F")),
         }
     }
 }
@@ -67,11 +69,11 @@ impl Settings {
     /// Names the key, the reason and the remedy.
     pub fn check(&self, name: &str) -> Result<(), String> {
         if !is_name(name) {
-            return Err(format!("{name:?} is no name of a plugin; {NAME_RULE}"));
+            return Err(format!("{name:?} is not a valid plugin name; {NAME_RULE}"));
         }
         if let Some(file) = self.plugin.as_ref().filter(|file| !is_name(file)) {
             return Err(format!(
-                "plugin = {file:?}: name the file without its ending, and {NAME_RULE}"
+                "plugin = {file:?}: name the file without its extension, and {NAME_RULE}"
             ));
         }
         let ranges = [
@@ -103,7 +105,7 @@ impl Settings {
         if self.edge.is_none() && self.edge_pin.is_none() {
             return Ok(None);
         }
-        let pin = self.edge_pin.or(self.pin).ok_or("edge: has no line to watch; set edge_pin")?;
+        let pin = self.edge_pin.or(self.pin).ok_or("edge: has no pin to watch; set edge_pin")?;
         Ok(Some((pin, self.edge.unwrap_or(Slope::Both))))
     }
 }

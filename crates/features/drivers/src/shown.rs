@@ -22,28 +22,28 @@ const LINES_SHOWN: usize = 50;
 pub struct PluginShown {
     /// Its name.
     pub name: String,
-    /// Its file in the folder of plugins.
+    /// Its file in the plugins folder.
     pub file: Option<String>,
     /// What it does: driver, display, page.
     pub kinds: Vec<String>,
-    /// The world that it is in. A component imports what it needs, and names none.
+    /// The world that it declares. A component declares none, and simply imports what it needs.
     pub world: Option<String>,
     /// `starting`, `running`, `failed` or `off`.
     pub state: String,
     /// Why it failed.
     pub error: Option<String>,
-    /// Why its changed file or settings are not in force. The old version goes on.
+    /// Why its changed file or settings have not taken effect. The old version keeps running.
     pub reload_error: Option<String>,
-    /// How often a new version has taken over since the node started.
+    /// How many times it has been reloaded since the node started.
     #[serde(default)]
     pub reloads: u64,
-    /// The permissions that it asked for and lacks.
+    /// The permissions that it tried to use and does not have.
     #[serde(default)]
     pub denials: Vec<Denial>,
-    /// Time from one of its polls to the next, in microseconds.
+    /// Time between its polls, in microseconds.
     #[serde(default)]
     pub interval_us: u64,
-    /// Since when it is in this state, in microseconds since the Unix epoch.
+    /// When it entered this state, in microseconds since the Unix epoch.
     pub since_us: u64,
     /// Calls that it answered.
     pub polls: u64,
@@ -53,7 +53,7 @@ pub struct PluginShown {
     pub poll_us: u64,
     /// Duration of its last start, in microseconds. The first start on a machine compiles the plugin.
     pub start_us: u64,
-    /// Its memory.
+    /// Its memory use, in bytes.
     pub memory_bytes: usize,
     /// The last lines of its log.
     pub log: Vec<LineShown>,
@@ -64,7 +64,7 @@ pub struct PluginShown {
 pub struct Denial {
     /// What the plugin asked for, such as `the I²C address 0x48`.
     pub what: String,
-    /// The head of the plugin's section in permission.toml.
+    /// The header of the plugin's section in permission.toml.
     pub section: String,
     /// The line that grants it. It replaces a line with the same key.
     pub line: String,
@@ -87,8 +87,8 @@ impl PluginShown {
     }
 }
 
-/// The way to a plugin's thread, and what the thread said last.
-pub(crate) struct Card {
+/// The channel to a plugin's thread, and the status that the thread last published.
+pub(crate) struct PluginHandle {
     orders: Sender<Order>,
     pub(crate) lines: Arc<Lines>,
     pub(crate) status: Mutex<Status>,
@@ -105,12 +105,12 @@ pub(crate) struct Status {
     pub(crate) reaches: Vec<Arc<Reach>>,
 }
 
-impl Card {
+impl PluginHandle {
     pub(crate) fn new(orders: Sender<Order>) -> Self {
         Self { orders, lines: Arc::default(), status: Mutex::default() }
     }
 
-    /// A plugin that has ended takes no order.
+    /// An order to a plugin that has ended is dropped.
     pub(crate) fn order(&self, order: Order) {
         let _ = self.orders.send(order);
     }

@@ -9,41 +9,62 @@ use std::path::Path;
 const QUOTE_CHARS_MAX: usize = 80;
 /// Characters of the parser's own words. They repeat keys and values, which may be long.
 const CAUSE_CHARS_MAX: usize = 300;
-/// A name that differs in more characters is no slip of the finger.
-const SLIPS_MAX: usize = 2;
+/// A name that differs in more characters is probably not a typo.
+const TYPO_DISTANCE_MAX: usize = 2;
 
-/// Reads `text`. The error names the file, the line and the mistake.
-pub(crate) fn parse<T: DeserializeOwned>(path: &Path, text: &str) -> Result<T, String> {
+/// A mistake in a file.
+pub(crate) struct ParseError {
+    /// Names the file, the line and the mistake.
+    pub(crate) message: String,
+    /// The line of the file that has the mistake, trimmed.
+    pub(crate) source_line: String,
+}
+
+pub(crate) fn parse<T: DeserializeOwned>(path: &Path, text: &str) -> Result<T, ParseError> {
     toml::from_str(text).map_err(|error| {
         let line = line_at(text, error.span().map_or(0, |span| span.start));
-        let quote = text.lines().nth(line - 1).unwrap_or_default().trim().replace('\t', " ");
-        let quote = on_one_line(&quote, QUOTE_CHARS_MAX);
-        let cause = on_one_line(&cause(error.message()), CAUSE_CHARS_MAX);
-        parser_words(text, format!("{}, line {line} (`{quote}`): {cause}", path.display()))
+        let source_line = text.lines().nth(line - 1).unwrap_or_default().trim().replace('\t', " ");
+        let quote = on_one_line(&source_line, QUOTE_CHARS_MAX);
+        let cause = on_one_line(&cause(&error), CAUSE_CHARS_MAX);
+        let message = format!("{}, line {line} (`{quote}`): {cause}", path.display());
+        ParseError { message: parser_words(text, message), source_line }
     })
 }
 
-/// The number of the line that has the byte `at`.
+/// The number of the line that contains the byte `at`.
 pub(crate) fn line_at(text: &str, at: usize) -> usize {
     1 + text.bytes().take(at).filter(|byte| *byte == b'\n').count()
 }
 
-fn cause(message: &str) -> String {
-    // serde quotes the unknown name first, and then the known ones.
-    let mut names = message.split('`').skip(1).step_by(2);
-    let (true, Some(typo)) = (message.starts_with("unknown "), names.next()) else {
-        return message.trim().replace('\n', "; ");
+fn cause(error: &toml::de::Error) -> String {
+    let Some(UnknownName { name, expected }) = unknown_name(error) else {
+        return error.message().trim().replace('\n', "; ");
     };
-    let known: Vec<_> = names.collect();
-    match nearest(typo, known.iter().copied()) {
-        Some(near) => format!("{typo} is not known; did you mean {near}?"),
-        None => format!("{typo} is not known here; use one of: {}", known.join(", ")),
+    match nearest(name, expected.iter().copied()) {
+        Some(near) => format!("{name} is not known; did you mean {near}?"),
+        None => format!("{name} is not known here; use one of: {}", expected.join(", ")),
     }
+}
+
+/// A key or an enum value that the type does not have.
+struct UnknownName<'a> {
+    name: &'a str,
+    expected: Vec<&'a str>,
+}
+
+/// serde reports an unknown field or variant only as text: "unknown field `a`, expected `b` or `c`". If that
+/// wording changes, the user sees serde's own message instead of a suggestion.
+fn unknown_name(error: &toml::de::Error) -> Option<UnknownName<'_>> {
+    let rest = error.message().strip_prefix("unknown ")?;
+    let mut quoted = rest.split('`').skip(1).step_by(2);
+    let name = quoted.next()?;
+    Some(UnknownName { name, expected: quoted.collect() })
 }
 
 /// The name that was probably meant.
 pub(crate) fn nearest<'a>(typo: &str, names: impl Iterator<Item = &'a str>) -> Option<&'a str> {
     let typo = typo.to_lowercase();
-    let near = names.map(|name| (strsim::damerau_levenshtein(&typo, name), name)).min()?;
-    (near.0 <= SLIPS_MAX.min(near.1.len() / 2)).then_some(near.1)
+    let (distance, name) =
+        names.map(|name| (strsim::damerau_levenshtein(&typo, name), name)).min()?;
+    (distance <= TYPO_DISTANCE_MAX.min(name.len() / 2)).then_some(name)
 }

@@ -19,7 +19,7 @@ use althing::driver::{
     uart,
 };
 
-pub(crate) type Of = State<InstanceHost>;
+pub(crate) type HostState = State<InstanceHost>;
 
 pub(crate) fn fault(fault: board::Fault) -> Fault {
     match fault {
@@ -35,9 +35,9 @@ fn colour(colour: Colour) -> board::Colour {
     board::Colour { red: colour.red, green: colour.green, blue: colour.blue }
 }
 
-impl types::Host for Of {}
+impl types::Host for HostState {}
 
-impl i2c::Host for Of {
+impl i2c::Host for HostState {
     fn run(&mut self, address: u8, steps: Vec<i2c::Step>) -> Answer<Vec<u8>> {
         let step = |step| match step {
             i2c::Step::Write(bytes) => board::Step::Write(bytes),
@@ -51,13 +51,13 @@ impl i2c::Host for Of {
     }
 }
 
-impl spi::Host for Of {
+impl spi::Host for HostState {
     fn transfer(&mut self, data: Vec<u8>) -> Answer<Vec<u8>> {
         InstanceHost::of(self, "spi")?.measures(&Access::Spi)?.spi(&data).map_err(fault)
     }
 }
 
-impl uart::Host for Of {
+impl uart::Host for HostState {
     fn read(&mut self, max_len: u32) -> Answer<Vec<u8>> {
         let board = InstanceHost::of(self, "uart")?.measures(&Access::Uart)?;
         board.uart_read(max_len as usize).map_err(fault)
@@ -73,7 +73,7 @@ impl uart::Host for Of {
     }
 }
 
-impl gpio::Host for Of {
+impl gpio::Host for HostState {
     fn read(&mut self, pin: u8) -> Answer<bool> {
         let (instance_host, pin) = InstanceHost::at_pin(self, pin)?;
         instance_host.measures(&Access::Gpio(pin))?.gpio_read(pin).map_err(fault)
@@ -104,7 +104,7 @@ impl gpio::Host for Of {
     }
 }
 
-impl leds::Host for Of {
+impl leds::Host for HostState {
     fn set(&mut self, index: u8, shown: Colour) -> Answer<()> {
         InstanceHost::of(self, "leds")?.light(index.into(), colour(shown))
     }
@@ -124,7 +124,7 @@ impl leds::Host for Of {
     }
 }
 
-impl system::Host for Of {
+impl system::Host for HostState {
     fn cpu_temperature(&mut self) -> Answer<f64> {
         let board = InstanceHost::of(self, "system")?.may(&Access::System)?;
         let temperature = board.cpu_temperature().map_err(fault);
@@ -149,14 +149,14 @@ impl system::Host for Of {
     }
 }
 
-impl buzzer::Host for Of {
+impl buzzer::Host for HostState {
     fn beep(&mut self, frequency_hz: u32, duration_ms: u32) -> Answer<()> {
         let board = InstanceHost::of(self, "buzzer")?.may(&Access::Buzzer)?;
         board.beep(frequency_hz, duration_ms).map_err(fault)
     }
 }
 
-impl fan::Host for Of {
+impl fan::Host for HostState {
     fn set(&mut self, speed: f64) -> Answer<()> {
         let instance_host = InstanceHost::of(self, "fan")?;
         instance_host.may(&Access::Fan)?;
@@ -164,7 +164,7 @@ impl fan::Host for Of {
     }
 }
 
-impl sensors::Host for Of {
+impl sensors::Host for HostState {
     fn latest(&mut self) -> Vec<Measured> {
         // The interface has no fault. The owner still sees the denial.
         let may =
@@ -174,7 +174,7 @@ impl sensors::Host for Of {
     }
 }
 
-impl log::Host for Of {
+impl log::Host for HostState {
     fn log(&mut self, level: log::Level, message: String) {
         let level = match level {
             log::Level::Debug => Level::Debug,

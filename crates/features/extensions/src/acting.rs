@@ -3,7 +3,11 @@
 use crate::{fence, record::Version};
 use althing_capsules::attached;
 use althing_operations::{Authority, Caller, Freshness, text::shell_word};
-use althing_protocol::{Error, Kind, Need, Result, SecretKey, v1};
+use althing_protocol::{
+    Error, Kind, RequiredGrant, Result, SecretKey,
+    released::{self, Holder},
+    v1,
+};
 use althing_realm::Realm;
 use futures::future::BoxFuture;
 use std::sync::{
@@ -20,7 +24,7 @@ pub(crate) struct Acting {
 }
 
 /// Names the grant as the manifest asked for it, so that one command helps for the whole folder.
-pub(crate) fn denial(version: &Version, need: &Need) -> Error {
+pub(crate) fn denial(version: &Version, need: &RequiredGrant) -> Error {
     let (name, path) = (&version.manifest.name, String::from_utf8_lossy(&need.path));
     let path = attached::split(&path).map_or(&*path, |(entry, _)| entry);
     let asked = version.permits().find(|permit| permit.covers(need));
@@ -38,7 +42,7 @@ pub(crate) fn denial(version: &Version, need: &Need) -> Error {
 }
 
 impl Authority for Acting {
-    fn allow(&self, caller: &Caller, need: &Need) -> Result<()> {
+    fn allow(&self, caller: &Caller, need: &RequiredGrant) -> Result<()> {
         fence::check(need)?;
         let (grants, now_us) = self.realm.grants()?;
         grants.allow(&caller.key, need, now_us).map_err(|_| match grants.is_reserved(need, now_us) {
@@ -76,24 +80,24 @@ impl Acting {
             fence::needs(instruction)?.iter().try_for_each(|need| self.allow(caller, need))?;
             // The intake would refuse the session of such a key, and not name the grant.
             if !grants.knows(&caller.key, now_us) {
-                let need = Need::new(&instruction.program_id, &instruction.method);
+                let need = RequiredGrant::new(&instruction.program_id, &instruction.method);
                 return Err(denial(&self.version, &need));
             }
         }
         // The node would forward the write, though the next leader may run its own instance by now.
         if self.version.manifest.placement == crate::Placement::Leader && !self.realm.leads() {
-            return Err(Error::unavailable("node: no longer leads; the next leader goes on"));
+            return Err(Error::unavailable(
+                "this node is no longer the leader; the next leader will continue",
+            ));
         }
         Ok(())
     }
 
-    fn by_name(&self, mut error: Error) -> Error {
-        let (name, key) = (&self.version.manifest.name, self.key.public());
-        if error.kind == Kind::Denied {
-            let named = error.message.replace(&format!("key {key}"), &format!("extension {name}"));
-            error.message =
-                named.replace(&format!("grant key:{key}"), &format!("extension grant {name}"));
+    fn by_name(&self, error: Error) -> Error {
+        if error.kind != Kind::Denied {
+            return error;
         }
-        error
+        let holder = Holder::Extension(&self.version.manifest.name);
+        released::naming_holder(error, &self.key.public(), holder)
     }
 }

@@ -17,7 +17,7 @@ use std::{num::NonZeroU32, sync::Arc};
 use tokio::sync::OwnedSemaphorePermit;
 use wasmtime::component::ComponentExportIndex;
 
-const REMEDY: &str = "build it with althing-sdk: `althing extension new NAME` makes a project";
+const REMEDY: &str = "build it with althing-sdk: `althing extension new NAME` creates a project";
 
 /// A function that the host calls.
 #[derive(Clone)]
@@ -71,7 +71,11 @@ impl Code {
 
     pub(crate) fn take_call(&self) -> Result<()> {
         self.rate.check(&PublicKey::default(), 1).map_err(|refused| Error {
-            message: format!("calls: limits.calls_per_minute is {}, and they are used up; wait, or raise the limit", self.limits().calls_per_minute),
+            message: format!(
+                "calls: the limit of {} per minute (limits.calls_per_minute) has been reached; \
+                wait, or raise the limit",
+                self.limits().calls_per_minute
+            ),
             ..refused
         })
     }
@@ -100,14 +104,14 @@ impl Extensions {
             if bytes.starts_with(b"\0asm\x01") {
                 return raw::link(&engine, &bytes).map_err(|error| error.at("module"));
             }
-            link(&engine, &bytes).map_err(|error| {
-                Error::new(error.kind, format!("component: {}; {REMEDY}", error.message))
-            })
+            link(&engine, &bytes)
+                .map_err(|error| error.reworded(format!("component: {}; {REMEDY}", error.message)))
         });
         let compiled = compiled.await?;
         if compiled.on_event.is_none() && !Interests::of(manifest).is_empty() {
             return Err(Error::invalid(
-                "extension: does not export on-event, or as a core module plugin_on_event; add it, or take events and topics out of the manifest",
+                "extension: does not export on-event (plugin_on_event in a core module); add it, or remove \
+                 `events` and `topics` from the manifest",
             ));
         }
         Ok(compiled)

@@ -1,15 +1,16 @@
 //! The handle of the extensions on one node.
 
 use crate::{
-    needs, operations,
+    operations,
     peer_service::{TOPIC, Trials},
     placement::PlacementFacts,
+    problems,
     queue::Queues,
     shared_state::SharedState,
     supervisor,
 };
 use althing_capsules::Capsules;
-use althing_context::{Feature, NeedKinds, Needs, NodeContext, RunningNode, Urgency};
+use althing_context::{Feature, NodeContext, ProblemKinds, Problems, RunningNode, Urgency};
 use althing_operations::Operation;
 use althing_plugins::Engine;
 use althing_protocol::{Error, Result};
@@ -75,19 +76,19 @@ impl Extensions {
     }
 
     /// Lets `find` read about the extension `name`, in a state that is as fresh as `read`. `find` may block.
-    pub(crate) fn look<T: Send + 'static>(
+    pub(crate) fn inspect<T: Send + 'static>(
         &self,
         read: Freshness,
         name: &str,
         find: impl FnOnce(&Capsules, &View, &str) -> Result<T> + Send + 'static,
     ) -> BoxFuture<'static, Result<T>> {
         let (capsules, name) = (Arc::clone(&self.capsules), name.to_owned());
-        Box::pin(async move { capsules.look(read, move |it, view| find(it, view, &name)).await })
+        Box::pin(async move { capsules.inspect(read, move |it, view| find(it, view, &name)).await })
     }
 
     pub(crate) fn running_node(&self) -> Result<Arc<dyn RunningNode>> {
         let node = self.running_node.get().and_then(Weak::upgrade);
-        node.ok_or_else(|| Error::unavailable("node: starts or stops; try again"))
+        node.ok_or_else(|| Error::unavailable("this node is starting or shutting down; try again"))
     }
 }
 
@@ -109,14 +110,17 @@ impl Feature for Extensions {
         }
     }
 
-    fn need_kinds(&self) -> NeedKinds {
-        NeedKinds { ids: &["extension-*"], urgency: Urgency::Data, are_found_late: true }
+    fn problem_kinds(&self) -> ProblemKinds {
+        ProblemKinds { ids: &["extension-*"], urgency: Urgency::Data, are_found_late: true }
     }
 
-    fn needs(&self, _: u64) -> BoxFuture<'_, Result<Needs>> {
+    fn problems(&self, _: u64) -> BoxFuture<'_, Result<Problems>> {
         Box::pin(async {
             let all = self.list(Freshness::Local, None).await?;
-            Ok(Needs { present: all.iter().filter_map(needs::need).collect(), pending: Vec::new() })
+            Ok(Problems {
+                present: all.iter().filter_map(problems::most_urgent).collect(),
+                pending: Vec::new(),
+            })
         })
     }
 }

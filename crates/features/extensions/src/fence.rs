@@ -4,7 +4,9 @@
 
 use althing_capsules::path::{RESERVED, SCRATCH};
 use althing_outbound::http::place;
-use althing_protocol::{ACTOR, Error, Need, Result, SYS, capsules, decode, is_prefix, jobs, v1};
+use althing_protocol::{
+    ACTOR, Error, RequiredGrant, Result, SYS, capsules, decode, is_prefix, jobs, v1,
+};
 use v1::op::Op;
 
 /// The program in grants for the things that one node does.
@@ -12,7 +14,7 @@ pub(crate) const NODE: &str = "node";
 pub(crate) const ARGS: &str = "args of sys";
 
 /// Refuses a need that would change the rules of the realm.
-pub(crate) fn check(need: &Need) -> Result<()> {
+pub(crate) fn check(need: &RequiredGrant) -> Result<()> {
     let is_open = match (need.program.as_str(), need.method.as_str()) {
         (SYS, "get" | "get_raw" | "list" | "events") => true,
         (SYS, "status" | "programs" | "members" | "grants" | "log_read" | "sessions") => true,
@@ -31,8 +33,10 @@ pub(crate) fn check(need: &Need) -> Result<()> {
     is_open.then_some(()).ok_or_else(|| closed(need))
 }
 
-fn closed(need: &Need) -> Error {
-    Error::denied(format!("{need}: no grant opens this to an extension; a person must do it"))
+fn closed(need: &RequiredGrant) -> Error {
+    Error::denied(format!(
+        "{need}: no grant can allow an extension to do this; a person must do it"
+    ))
 }
 
 /// An extension could write a package itself, and so define a job type. An empty name would grant all types.
@@ -46,9 +50,9 @@ pub(crate) fn check_job_type(name: &str) -> Result<()> {
 }
 
 /// The needs of an instruction. The name of an operation proves nothing, so each instruction passes here.
-pub(crate) fn needs(instruction: &v1::Instruction) -> Result<Vec<Need>> {
+pub(crate) fn needs(instruction: &v1::Instruction) -> Result<Vec<RequiredGrant>> {
     let v1::Instruction { program_id, method, args, .. } = instruction;
-    let at = |method: &str, key: Vec<u8>| Need::new(SYS, method).at(key);
+    let at = |method: &str, key: Vec<u8>| RequiredGrant::new(SYS, method).at(key);
     let of_op = |op: v1::Op| {
         op.op.map(|op| match op {
             Op::Put(put) => at("put", put.key),
@@ -71,18 +75,18 @@ pub(crate) fn needs(instruction: &v1::Instruction) -> Result<Vec<Need>> {
         (SYS, capsules::CALL) => {
             // The machine refuses an inner instruction that calls no contract.
             let inner = decode::<v1::CapsulesCall>(ARGS, args)?.instruction.unwrap_or_default();
-            vec![Need::new(inner.program_id, inner.method)]
+            vec![RequiredGrant::new(inner.program_id, inner.method)]
         }
         (SYS, jobs::REQUEST) => {
             let spec = decode::<v1::JobRequest>(ARGS, args)?.spec.unwrap_or_default();
             check_job_type(&spec.job_type)?;
             spec.needs()
         }
-        (SYS, jobs::CANCEL | jobs::RETRY) => vec![Need::new(SYS, method)],
-        (SYS, _) => return Err(closed(&Need::new(SYS, method))),
+        (SYS, jobs::CANCEL | jobs::RETRY) => vec![RequiredGrant::new(SYS, method)],
+        (SYS, _) => return Err(closed(&RequiredGrant::new(SYS, method))),
         // No actor reaches `sys`. The intake knows the paths of these needs.
         (ACTOR, _) => Vec::new(),
-        _ => vec![Need::new(program_id, method)],
+        _ => vec![RequiredGrant::new(program_id, method)],
     })
 }
 
@@ -105,6 +109,6 @@ mod tests {
         };
         assert!(passes(&call("wc", "count")) && passes(&delete("/zfs/photos/a.jpg")));
         assert!(!passes(&call(SYS, "grant")) && !passes(&delete("/.althing/mounts/zfs")));
-        assert!(check(&Need::new(SYS, althing_capsules::GET_KEYS).at("/")).is_err());
+        assert!(check(&RequiredGrant::new(SYS, althing_capsules::GET_KEYS).at("/")).is_err());
     }
 }

@@ -57,7 +57,9 @@ type Texts = (WasmStr, Option<WasmStr>, WasmStr);
 pub(crate) fn define(linker: &mut Linker<State<Gate>>) -> wasmtime::Result<()> {
     let mut host = linker.instance("althing:extension/host@1.0.0")?;
     host.func_wrap("call", |store: Store<'_>, (method, realm, payload): Texts| {
-        let fault = |_| Error::invalid("call: has a text that is no Unicode; send bytes in base64");
+        let fault = |_| {
+            Error::invalid("call: contains text that is not valid Unicode; send bytes in base64")
+        };
         let (text, state) = (|text: &WasmStr| text.to_str(&store).map_err(fault), store.data());
         let reply = text(&method).and_then(|method| {
             let realm = realm.as_ref().map(text).transpose()?;
@@ -71,9 +73,11 @@ pub(crate) fn define(linker: &mut Linker<State<Gate>>) -> wasmtime::Result<()> {
     })
 }
 
-pub(crate) fn error_json(Error { kind, message, retry_after_ms }: Error) -> String {
-    json!({"error": {"kind": kind, "message": message, "retry_after_ms": retry_after_ms}})
-        .to_string()
+pub(crate) fn error_json(error: Error) -> String {
+    let mut document = error.to_json();
+    // Released extensions get this field also when it is null.
+    document["error"]["retry_after_ms"] = json!(error.retry_after_ms);
+    document.to_string()
 }
 
 impl Gate {
@@ -126,14 +130,14 @@ impl Gate {
         // After a long sleep of the node, the guest may wake before the keeper of the lease ends it.
         if self.code.version.manifest.single && !self.shared_state.has_lease() {
             return Err(Error::unavailable(
-                "node: no longer has the lease; the next holder goes on",
+                "this node no longer holds the lease; the next holder will continue",
             ));
         }
         self.code.take_call()?;
         let own = self.extensions.realm().id();
         if realm.is_some_and(|realm| !realm.eq_ignore_ascii_case(&own.to_string())) {
             return Err(Error::not_found(format!(
-                "realm: is not on this node; name no realm, or {own}"
+                "realm: is not on this node; omit the realm, or use {own}"
             )));
         }
         let (bytes, most) = (payload.len(), self.code.limits().payload_bytes_max);
@@ -177,7 +181,7 @@ impl Gate {
         if let Some(acting) = self.acting.borrow().clone().filter(is_current) {
             return Ok(acting);
         }
-        let signer = self.extensions.look(Freshness::Local, &self.shared_state.name, Signer::of);
+        let signer = self.extensions.inspect(Freshness::Local, &self.shared_state.name, Signer::of);
         let acting = Acting {
             realm: Arc::clone(realm),
             version: Arc::clone(&self.code.version),
@@ -201,6 +205,8 @@ impl Gate {
             }
         };
         let done = self.runtime.block_on(self.ended.run_until_cancelled(work)).flatten();
-        done.ok_or_else(|| Error::unavailable("instance: was ended; the next instance goes on"))?
+        done.ok_or_else(|| {
+            Error::unavailable("instance: was stopped; the next instance will continue")
+        })?
     }
 }

@@ -43,7 +43,7 @@ pub(crate) async fn run(extensions: Arc<Extensions>, shared_state: Arc<SharedSta
             _ => Box::pin(instance_loop.serve(duty, None)).await,
         };
         if let Err(error) = served {
-            tracing::debug!(extension = instance_loop.shared_state.name, %error, "an extension does not run here");
+            tracing::debug!(extension = instance_loop.shared_state.name, %error, "an extension is not running here");
             if error.kind != Kind::Conflict {
                 althing_context::note_error(&error);
             }
@@ -116,7 +116,7 @@ impl InstanceLoop {
         let serve = serve.inspect(|_| *self.shared_state.lease.lock() = Weak::new());
         lease.hold(serve).await.inspect_err(|lost| {
             self.shared_state
-                .note(Level::Warn, &format!("the instance was ended: {}", lost.message));
+                .note(Level::Warn, &format!("the instance was stopped: {}", lost.message));
         })?
     }
 
@@ -134,7 +134,7 @@ impl InstanceLoop {
     async fn resume(&self, duty: Duty) -> Result<Progress> {
         let own = (duty == Duty::Each).then(|| self.extensions.realm().me());
         let name = &self.shared_state.name;
-        let both = self.extensions.look(Freshness::Linearizable, name, move |_, view, name| {
+        let both = self.extensions.inspect(Freshness::Linearizable, name, move |_, view, name| {
             Ok((Record::require(view, name)?, Progress::resumed(view, name, own)?))
         });
         let (newest, progress) = both.await?;

@@ -16,13 +16,13 @@ use serde::{Deserialize, Serialize};
 pub struct InstanceShown {
     /// The id of the member.
     pub member: u64,
-    /// The member's last word about it.
+    /// The state that the member last reported.
     pub state: State,
     /// If it is failing, the reason.
     pub trouble: Option<String>,
     /// Events that it has skipped since the last reload.
     pub skipped: u64,
-    /// Only `query:extension.list.v1` asks the member for this. None if the member does not answer.
+    /// Only `query:extension.list.v1` asks the member for this. None if the member is not responding.
     pub lag: Option<Lag>,
 }
 
@@ -76,12 +76,18 @@ fn words(
 /// The reason why no member can start the extension.
 fn obstacle(node: &NodeContext, manifest: &Manifest, suitable: &[&v1::Member]) -> Option<String> {
     if suitable.is_empty() {
-        return Some("placement: no member has its labels; add them to node.labels in the configuration of a member".into());
+        return Some(
+            "placement: no member has the labels that the extension requires; add them \
+            to node.labels in the configuration of a member"
+                .into(),
+        );
     }
     let asks = manifest.single && !node.realm.observes();
     let command =
         asks.then(|| lease::missing_grant(node, &lease_name(&manifest.name))).flatten()?;
-    Some(format!("a single instance needs a lease, and the nodes may hold none; run: {command}"))
+    Some(format!(
+        "a single instance requires a lease, but the nodes are not allowed to hold one; run: {command}"
+    ))
 }
 
 impl InstanceShown {

@@ -3,7 +3,7 @@
 use crate::{Extensions, acting::Acting, fence, signer::Signer};
 use althing_operations::{Context, Freshness};
 use althing_protocol::{
-    Error, Kind, Need, Result, SYS, decode, jobs, limits::BATCH_PAYLOADS_MAX, v1,
+    Error, Kind, RequiredGrant, Result, SYS, decode, jobs, limits::BATCH_PAYLOADS_MAX, v1,
 };
 
 /// A guest at its limit asks again after this time.
@@ -19,7 +19,7 @@ impl Acting {
                 let v1::JobId { id } = decode(fence::ARGS, args)?;
                 // Only the state tells that a job is another key's. A grant for `any` must not open such a job.
                 if !self.realm.is_job_of(self.key.public(), id).await? {
-                    fence::check(&Need::new(SYS, jobs::MANAGE))?;
+                    fence::check(&RequiredGrant::new(SYS, jobs::MANAGE))?;
                 }
             }
             new += u64::from(matches!(called, (SYS, jobs::REQUEST | jobs::RETRY)));
@@ -40,7 +40,7 @@ impl Acting {
             return Ok(());
         }
         let full = Error::exhausted(format!(
-            "extension {name}: has {open} open jobs and asks for {new} more, and limits.jobs_max is {most}; `althing job list` says why jobs wait"
+            "extension {name}: has {open} open jobs and asks for {new} more, and limits.jobs_max is {most}; `althing job list` shows why jobs are waiting"
         ));
         Err(full.retry_after_ms(RETRY_AFTER_MS))
     }
@@ -53,7 +53,7 @@ impl Extensions {
         if authors.is_empty() {
             return Ok(());
         }
-        let signer = self.look(Freshness::Linearizable, name, Signer::of).await?;
+        let signer = self.inspect(Freshness::Linearizable, name, Signer::of).await?;
         authors.retain(|author, _| signer.is_own(author));
         for author in authors.into_keys() {
             for ids in self.realm().open_jobs_of(author).await?.chunks(BATCH_PAYLOADS_MAX) {

@@ -10,7 +10,7 @@ use std::collections::VecDeque;
 /// The last calls of an extension on one node, since that node started.
 #[derive(Debug, Serialize, Deserialize, JsonSchema)]
 pub struct Audit {
-    /// The calls, the oldest first.
+    /// The calls, oldest first.
     pub calls: Vec<Called>,
 }
 
@@ -57,7 +57,7 @@ impl Journal {
 /// The last lines of an extension on one node, since that node started.
 #[derive(Debug, Serialize, Deserialize, JsonSchema)]
 pub struct Logs {
-    /// The lines, the oldest first.
+    /// The lines, oldest first.
     pub lines: Vec<LogLine>,
 }
 

@@ -3,14 +3,14 @@
 use crate::{Manifest, topic};
 use althing_capsules::{Capsules, path::MODELS};
 use althing_outbound::events::{self, Announcement};
-use althing_protocol::{Need, PublicKey, Result, SYS, decode, is_prefix, v1};
+use althing_protocol::{PublicKey, RequiredGrant, Result, SYS, decode, is_prefix, v1};
 use althing_realm::{ChangedKey, LogEntry, View};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use std::{collections::BTreeMap, sync::Arc};
 
-/// An event that was published at a topic.
+/// An event that was published to a topic.
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 pub struct Published {
     /// The topic, like `orders/new`.
@@ -19,7 +19,7 @@ pub struct Published {
     pub payload: Value,
     /// `node`, `extension:NAME` or `key:HEX`.
     pub publisher: String,
-    /// Index of the entry of the log. Several events may share an entry.
+    /// The index of the log entry. Several events may share an entry.
     pub index: u64,
     /// The time of that entry, in microseconds since the Unix epoch.
     pub time_us: u64,
@@ -35,8 +35,8 @@ pub(crate) struct Letter {
 
 /// A `need` is the grant that a hearer must have. Its path is the path of the entry, or the topic.
 pub(crate) enum Cause {
-    Entry { need: Need, author: PublicKey },
-    Published { need: Need, publisher: String },
+    Entry { need: RequiredGrant, author: PublicKey },
+    Published { need: RequiredGrant, publisher: String },
     Resync(Reason),
 }
 
@@ -105,14 +105,14 @@ impl Interests {
     }
 
     /// The grants that open these events.
-    pub(crate) fn needs(&self) -> impl Iterator<Item = Need> {
+    pub(crate) fn needs(&self) -> impl Iterator<Item = RequiredGrant> {
         let topics = self.topics.iter().map(|name| topic::need(topic::SUBSCRIBE, name));
         self.paths.iter().map(|path| to_list(path)).chain(topics)
     }
 }
 
-fn to_list(path: &str) -> Need {
-    Need::new(SYS, "list").at(path)
+fn to_list(path: &str) -> RequiredGrant {
+    RequiredGrant::new(SYS, "list").at(path)
 }
 
 pub(crate) fn is_model(key: &[u8]) -> bool {

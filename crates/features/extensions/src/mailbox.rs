@@ -36,7 +36,7 @@ impl Mailbox {
         let (name, interests) = (&version.manifest.name, Interests::of(&version.manifest));
         let signer = match self.signer.take().and_then(|kept| kept.renewed(extensions.realm())) {
             Some(kept) => kept,
-            None => extensions.look(Freshness::Local, name, Signer::of).await?,
+            None => extensions.inspect(Freshness::Local, name, Signer::of).await?,
         };
         let (signer, writer) = (&*self.signer.insert(signer), signer::writer(name));
         let may = signer.asker();

@@ -10,28 +10,28 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use std::{collections::BTreeMap, iter::zip};
 
-/// The name of an extension, and its wishes.
+/// The name of an extension, and what it asks for.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Manifest {
-    /// Small letters, digits, `-` and `_`, a letter first.
+    /// Lowercase letters, digits, `-` and `_`, starting with a letter.
     pub name: String,
-    /// For people.
+    /// For display only.
     #[serde(default)]
     pub version: String,
-    /// For people.
+    /// For display only.
     #[serde(default)]
     pub description: String,
-    /// The extension hears of changes at these paths and below them. It needs `sys/list` there.
+    /// The extension is notified of changes at these paths and below them. It requires `sys/list` there.
     #[serde(default)]
     pub events: Vec<String>,
-    /// The extension hears the events that are published at these topics and below them.
+    /// The extension receives the events that are published to these topics and below them.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub topics: Vec<String>,
     /// The nodes on which it may run. Default: the leader.
     #[serde(default, skip_serializing_if = "is_default")]
     pub placement: Placement,
-    /// Exactly one instance lives, on one of the nodes that `placement` names.
+    /// Exactly one instance runs, on one of the nodes that `placement` names.
     #[serde(default, skip_serializing_if = "is_default")]
     pub single: bool,
     /// The grants that it asks for.
@@ -49,7 +49,7 @@ pub struct Manifest {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
 pub enum Placement {
-    /// The member that leads.
+    /// The leader.
     #[default]
     Leader,
     /// Each member.
@@ -63,13 +63,13 @@ fn is_default<T: Default + PartialEq>(value: &T) -> bool {
     *value == T::default()
 }
 
-/// One question to the owner.
+/// One request for the owner to approve.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Request {
-    /// Names of operations. A name that ends with `*` stands for all names that begin so: `query:vdfs.*`.
+    /// Names of operations. A name that ends with `*` stands for all names with that prefix: `query:vdfs.*`.
     pub operations: Vec<String>,
-    /// The folder, or the id of an actor. Operations on the tree need a path. Downloads and fetched mails go there.
+    /// The folder, or the id of an actor. Operations on the tree need a path. Downloads and fetched emails go there.
     pub path: Option<String>,
     /// The program, for operations that call one.
     pub program: Option<String>,
@@ -108,15 +108,15 @@ pub struct Limits {
     pub calls_per_minute: u32,
     /// Linear memory.
     pub memory_bytes_max: u32,
-    /// Time on the processor for one call of an export.
+    /// CPU time for one call of an export.
     pub cpu_ms_max: u32,
-    /// Time on the clock for one call of an export, with all waiting.
+    /// Elapsed time for one call of an export, including any waiting.
     pub wall_ms_max: u32,
     /// The input of an operation.
     pub payload_bytes_max: u32,
     /// The output of an operation.
     pub reply_bytes_max: u32,
-    /// Jobs of the extension that wait or run at one time.
+    /// The number of its jobs that may be waiting or running at once.
     #[serde(skip_serializing_if = "is_default_jobs_max")]
     pub jobs_max: u32,
 }
@@ -152,8 +152,8 @@ impl Limits {
         [
             count("calls_per_minute", self.calls_per_minute, u32::MAX, "calls a minute"),
             size("memory_bytes_max", self.memory_bytes_max, most_memory, "of memory"),
-            time("cpu_ms_max", self.cpu_ms_max, 60_000, "of computing for an event"),
-            time("wall_ms_max", self.wall_ms_max, 3_600_000, "in all for an event"),
+            time("cpu_ms_max", self.cpu_ms_max, 60_000, "of CPU time for an event"),
+            time("wall_ms_max", self.wall_ms_max, 3_600_000, "in total for an event"),
             size("payload_bytes_max", self.payload_bytes_max, 4 << 20, "for a payload"),
             size("reply_bytes_max", self.reply_bytes_max, 16 << 20, "for a reply"),
             count("jobs_max", self.jobs_max, 10_000, "jobs at one time"),
@@ -196,9 +196,7 @@ impl Manifest {
         }
         let is_bare = |it: &Request| it.operations.is_empty() || it.reason.trim().is_empty();
         if self.grants.iter().any(is_bare) {
-            return refuse(
-                "an item of grants is incomplete; give it operations and a reason".into(),
-            );
+            return refuse("an item of grants is incomplete; add operations and a reason".into());
         }
         Ok(())
     }
@@ -211,6 +209,6 @@ pub(crate) fn check_name(name: &str) -> Result<()> {
         return Ok(());
     }
     Err(Error::invalid(format!(
-        "extension {name:?}: is no name; use 1 to {BYTES_MAX} of a-z 0-9 - _, a letter first"
+        "extension {name:?}: is not a valid name; use 1 to {BYTES_MAX} of a-z 0-9 - _, starting with a letter"
     )))
 }

@@ -75,7 +75,7 @@ impl Extensions {
         let message = Bytes::from(encode(&Message::About(name.to_owned(), question)));
         if let Some(member) = chosen.filter(|member| !members.contains(member)) {
             return Err(Error::not_found(format!(
-                "extension {name}: does not run on member {member}; `althing extension list {name}` shows its members"
+                "extension {name}: is not running on member {member}; `althing extension list {name}` shows its members"
             )));
         }
         let is_placed = |it: VersionShown| it.placement != Placement::Leader || it.single;
@@ -183,7 +183,7 @@ impl PeerService for Extensions {
                 Message::Lags => return Ok(encode(&self.lags()).into()),
                 Message::About(name, question) => (name, question),
             };
-            let message = format!("extension {name}: the node has not taken it up; try again");
+            let message = format!("extension {name}: the node has not loaded it yet; try again");
             let unseated = || Error::unavailable(&message).retry_after_ms(50);
             let shared_state =
                 self.shared_states.lock().get(&name).cloned().ok_or_else(unseated)?;

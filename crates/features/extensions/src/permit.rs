@@ -11,11 +11,11 @@ use crate::{
     topic,
 };
 use althing_capsules::path::{self, SCRATCH};
-use althing_operations::{Descriptor, GrantNeeded, Registry, text::steers};
+use althing_operations::{Descriptor, GrantTemplate, Registry, text::steers};
 use althing_outbound::http::place;
 use althing_protocol::{
-    ACTOR, Error, Need, ProgramId, Result, SYS, is_prefix, jobs, limits::METHOD_BYTES_MAX, prefix,
-    v1,
+    ACTOR, Error, ProgramId, RequiredGrant, Result, SYS, is_prefix, jobs, limits::METHOD_BYTES_MAX,
+    prefix, v1,
 };
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -29,14 +29,14 @@ pub struct Permit {
     pub program: String,
     /// The method, like `put`. Several have `|` between them.
     pub method: String,
-    /// The grant holds at this path and below it. Default: everywhere.
+    /// The grant applies at this path and below it. Default: everywhere.
     #[serde(default)]
     pub prefix: String,
 }
 
 /// A request of a manifest, as grants.
 #[derive(Clone, Serialize, Deserialize)]
-pub(crate) struct Asked {
+pub(crate) struct GrantRequest {
     pub(crate) reason: String,
     pub(crate) permits: BTreeSet<Permit>,
 }
@@ -50,12 +50,12 @@ impl Permit {
         Self::new(&grant.program, &grant.method, &String::from_utf8_lossy(&grant.prefix))
     }
 
-    pub(crate) fn need(&self) -> Need {
-        Need::new(&self.program, &self.method).at(self.prefix.as_str())
+    pub(crate) fn need(&self) -> RequiredGrant {
+        RequiredGrant::new(&self.program, &self.method).at(self.prefix.as_str())
     }
 
-    pub(crate) fn covers(&self, need: &Need) -> bool {
-        let reaches = |need: &Need| is_prefix(self.prefix.as_bytes(), &need.path);
+    pub(crate) fn covers(&self, need: &RequiredGrant) -> bool {
+        let reaches = |need: &RequiredGrant| is_prefix(self.prefix.as_bytes(), &need.path);
         (self.program == "*" || self.program == need.program)
             && self.method.split('|').any(|method| method == "*" || method == need.method)
             && (reaches(need) || place::wider(need).iter().any(reaches))
@@ -66,7 +66,8 @@ impl Permit {
     pub(crate) fn singles(&self) -> Vec<Self> {
         let singles =
             self.method.split('|').map(|method| Self::new(&self.program, method, &self.prefix));
-        let reads_files = ["ocr", "mail_parse"].iter().any(|it| self.covers(&Need::new(NODE, *it)));
+        let reads_files =
+            ["ocr", "mail_parse"].iter().any(|it| self.covers(&RequiredGrant::new(NODE, *it)));
         let uploads = reads_files.then(|| Self::new(SYS, "seal", SCRATCH));
         singles.chain(uploads).collect()
     }
@@ -99,7 +100,7 @@ impl Permit {
             _ => format!("under {prefix}"),
         };
         let everything = format!("everything {place}");
-        let originals = format!("originals {place}, past their transforms");
+        let originals = format!("originals {place}, bypassing their transforms");
         match (program.as_str(), method.as_str()) {
             (SYS, "get") => ("read", everything),
             (SYS, "put") => ("write", everything),
@@ -162,7 +163,7 @@ fn listed(words: impl IntoIterator<Item = impl Into<String>>) -> String {
 }
 
 /// All that `manifest` asks for, with the grants for its events.
-pub(crate) fn resolve(manifest: &Manifest, registry: &Registry) -> Result<Vec<Asked>> {
+pub(crate) fn resolve(manifest: &Manifest, registry: &Registry) -> Result<Vec<GrantRequest>> {
     let mut all = Vec::new();
     for request in &manifest.grants {
         let types = request.job_types.iter().try_for_each(|name| fence::check_job_type(name));
@@ -177,7 +178,7 @@ pub(crate) fn resolve(manifest: &Manifest, registry: &Registry) -> Result<Vec<As
             })?);
         }
         outside::check_is_used(request, &permits)?;
-        all.push(Asked { reason: request.reason.clone(), permits });
+        all.push(GrantRequest { reason: request.reason.clone(), permits });
     }
     let topics = manifest.topics.iter().try_for_each(|name| topic::check(name));
     topics.map_err(|error| error.at("manifest"))?;
@@ -187,12 +188,15 @@ pub(crate) fn resolve(manifest: &Manifest, registry: &Registry) -> Result<Vec<As
     for (permit, news) in of_paths.chain(of_topics) {
         if !all.iter().flat_map(|asked| &asked.permits).any(|asked| asked.covers(&permit.need())) {
             permit.check()?;
-            all.push(Asked { reason: format!("To hear of {news}."), permits: [permit].into() });
+            all.push(GrantRequest {
+                reason: format!("To hear of {news}."),
+                permits: [permit].into(),
+            });
         }
     }
     if all.iter().map(|asked| asked.permits.len()).sum::<usize>() > PERMITS_MAX {
         return Err(Error::invalid(format!(
-            "manifest: comes to more than {PERMITS_MAX} grants; ask for fewer"
+            "manifest: adds up to more than {PERMITS_MAX} grants; ask for fewer"
         )));
     }
     Ok(all)
@@ -221,7 +225,7 @@ fn of_pattern(
         return Ok(results.into_iter().flatten().flatten().collect());
     }
     let unknown =
-        || Err(Error::invalid("no operation has such a name; `althing ops list` shows all"));
+        || Err(Error::invalid("no operation has this name; `althing ops list` lists them"));
     results.into_iter().next().unwrap_or_else(unknown)
 }
 
@@ -245,7 +249,7 @@ fn of_dispatch(request: &Request) -> Result<Vec<Permit>> {
     Ok(prefixes.map(|prefix| Permit::new(SYS, jobs::REQUEST, prefix)).collect())
 }
 
-fn of_grant(grant: &GrantNeeded, request: &Request) -> Result<Vec<Permit>> {
+fn of_grant(grant: &GrantTemplate, request: &Request) -> Result<Vec<Permit>> {
     if grant.method == jobs::REQUEST {
         return of_dispatch(request);
     }

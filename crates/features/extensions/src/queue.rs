@@ -24,7 +24,7 @@ pub(crate) type Listening = Option<Arc<Interests>>;
 /// How far an instance is behind.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
 pub struct Lag {
-    /// The events in its queue, with the event under way.
+    /// The events in its queue, including the one being handled.
     pub events: u64,
     /// The entries of the log that the node has not yet searched for its events.
     pub entries: u64,
@@ -51,7 +51,7 @@ impl Queues {
     pub(crate) fn open(&self, listening: watch::Receiver<Listening>, cursor: u64) -> Arc<Queue> {
         let queue = Arc::new(Queue {
             listening,
-            held: Mutex::new(Held { read_to: cursor, ..Held::default() }),
+            held: Mutex::new(Backlog { read_to: cursor, ..Backlog::default() }),
             changed: Notify::new(),
             hungry: Arc::clone(&self.hungry),
         });
@@ -73,13 +73,13 @@ impl Queues {
 
 pub(crate) struct Queue {
     listening: watch::Receiver<Listening>,
-    held: Mutex<Held>,
+    held: Mutex<Backlog>,
     changed: Notify,
     hungry: Arc<Notify>,
 }
 
 #[derive(Default)]
-struct Held {
+struct Backlog {
     letters: VecDeque<Arc<Letter>>,
     bytes: usize,
     /// The last entry of the log whose letters were put here.
@@ -88,7 +88,7 @@ struct Held {
     mark: u64,
 }
 
-impl Held {
+impl Backlog {
     fn is_full(&self) -> bool {
         self.letters.len() >= QUEUE_LETTERS_MAX || self.bytes >= QUEUE_BYTES_MAX
     }
@@ -235,7 +235,7 @@ impl Queue {
         })
     }
 
-    fn shrink<T>(&self, change: impl FnOnce(&mut Held) -> T) -> T {
+    fn shrink<T>(&self, change: impl FnOnce(&mut Backlog) -> T) -> T {
         let mut held = self.held.lock();
         let (was_roomy, result) = (held.is_roomy(), change(&mut held));
         if !was_roomy && held.is_roomy() {

@@ -120,13 +120,13 @@ fn instance(state: &State<Gate>) -> OrTrap<(Instance, Memory)> {
 
 fn bytes<'a>(memory: &'a [u8], name: &str, at: u32, count: u32) -> Result<&'a [u8]> {
     memory.get(at as usize..).and_then(|rest| rest.get(..count as usize)).ok_or_else(|| {
-        Error::invalid(format!("{name}: {count} bytes at {at} lie outside the memory; check both"))
+        Error::invalid(format!("{name}: {count} bytes at {at} are outside the memory; check both"))
     })
 }
 
 fn text<'a>(memory: &'a [u8], name: &str, at: u32, count: u32) -> Result<&'a str> {
     str::from_utf8(bytes(memory, name, at, count)?)
-        .map_err(|_| Error::invalid(format!("{name}: is no UTF-8; send bytes in base64")))
+        .map_err(|_| Error::invalid(format!("{name}: is not valid UTF-8; send bytes in base64")))
 }
 
 /// Calls the export `name`. A missing export and a missing result count as 0.
@@ -165,7 +165,9 @@ fn give(store: &mut Store<'_>, text: &str) -> OrTrap<u32> {
     };
     let place = memory.data_mut(store).get_mut(at..).and_then(|rest| rest.get_mut(..count));
     let Some([place @ .., end]) = place.filter(|_| at != 0) else {
-        wasmtime::bail!("its allocator gave the address {at}, which has no room for {count} bytes");
+        wasmtime::bail!(
+            "its allocator returned the address {at}, which has no room for {count} bytes"
+        );
     };
     place.copy_from_slice(text.as_bytes());
     *end = 0;

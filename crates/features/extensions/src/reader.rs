@@ -45,7 +45,7 @@ impl Extensions {
             Ok(woken.map(u32::from).sum())
         };
         let look = |entries: Vec<_>| {
-            self.capsules.look(Freshness::Local, move |_, view| fill(view, &entries))
+            self.capsules.inspect(Freshness::Local, move |_, view| fill(view, &entries))
         };
         FOLLOWER.follow(self.realm(), first, last, look).await
     }

@@ -3,7 +3,7 @@
 use crate::{
     Limits, Manifest, Permit,
     limits::MANIFEST_BYTES_MAX,
-    permit::{self, Asked},
+    permit::{self, GrantRequest},
 };
 use althing_capsules::{Change, path::NODES};
 use althing_protocol::{Error, Hash, Result, limits::PROGRAM_VERSIONS_MAX};
@@ -23,7 +23,7 @@ pub(crate) struct Version {
     pub(crate) image: String,
     pub(crate) publisher: Option<String>,
     /// As the node that staged it resolved the manifest. Later operations add nothing to the owner's answer.
-    pub(crate) asked: Vec<Asked>,
+    pub(crate) asked: Vec<GrantRequest>,
 }
 
 impl Version {
@@ -54,13 +54,13 @@ impl Version {
     pub(crate) fn cautions(&self, old: Option<&Self>) -> Vec<String> {
         let before = old.map_or_else(Limits::default, |old| old.manifest.limits);
         let limits = self.manifest.limits.beyond(before).join(", ");
-        let higher = (!limits.is_empty()).then(|| format!("It wants higher limits: {limits}."));
+        let higher = (!limits.is_empty()).then(|| format!("It asks for higher limits: {limits}."));
         let mut news = Vec::from_iter(higher);
         if let Some(old) = old.filter(|old| old.publisher != self.publisher) {
             let [new, old] =
                 [self, old].map(|version| version.publisher.as_deref().unwrap_or("nobody"));
             news.push(format!(
-                "It has another publisher: {new} signed it, and {old} signed the active version."
+                "It has a different publisher: {new} signed it, and {old} signed the active version."
             ));
         }
         news
@@ -108,7 +108,7 @@ impl Record {
         crate::manifest::check_name(name)?;
         Self::get(view, name)?.ok_or_else(|| {
             Error::not_found(format!(
-                "extension {name}: is not installed; `althing extension list` shows all"
+                "extension {name}: is not installed; `althing extension list` shows the installed ones"
             ))
         })
     }
@@ -155,7 +155,7 @@ impl Record {
         }
         if encode(&self.settings).len() > MANIFEST_BYTES_MAX {
             return Err(Error::invalid(format!(
-                "settings: have more than {MANIFEST_BYTES_MAX} bytes; shorten them"
+                "settings: are larger than {MANIFEST_BYTES_MAX} bytes; shorten them"
             )));
         }
         Ok(())
@@ -239,6 +239,6 @@ pub(crate) fn encode(value: &impl Serialize) -> Vec<u8> {
 
 pub(crate) fn decode<T: DeserializeOwned>(name: &str, bytes: &[u8]) -> Result<T> {
     serde_json::from_slice(bytes).map_err(|error| {
-        Error::conflict(format!("{name}: cannot be read ({error}); run the same version on all nodes, or undo a change by hand"))
+        Error::conflict(format!("{name}: cannot be read ({error}); run the same version on all nodes, or undo any manual change"))
     })
 }

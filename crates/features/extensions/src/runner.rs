@@ -127,7 +127,7 @@ impl Runner {
         let stepped = select! {
             stepped = Box::pin(self.step(&record)) => stepped,
             () = drained => {
-                shared_state.note(Level::Warn, "the old instance was ended; its event comes again");
+                shared_state.note(Level::Warn, "the old instance was stopped; its event will be delivered again");
                 Ok(Step::Worked)
             }
         };
@@ -247,7 +247,7 @@ impl Runner {
         if self.crashes == CRASHES_MAX && !matches!(letter.cause, Cause::Resync(_)) {
             self.finish(1);
             self.progress.skipped += 1;
-            event += " is skipped";
+            event += " was skipped";
         }
         Error::guest_failed(format!("{event}: {}", error.message))
     }
@@ -264,7 +264,7 @@ impl Runner {
         }
         self.progress.trouble = Some(error.message);
         if let Err(error) = self.save(Duration::ZERO).await {
-            tracing::warn!(extension = self.shared_state.name, %error, "the progress was not written");
+            tracing::warn!(extension = self.shared_state.name, %error, "could not save the extension's progress");
         }
         self.backoff.pause()
     }

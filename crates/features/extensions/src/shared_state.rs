@@ -33,7 +33,7 @@ pub(crate) struct SharedState {
 impl SharedState {
     pub(crate) fn new(name: String, record: Record, ended: CancellationToken) -> Arc<Self> {
         let shared_state = Self { name, ended, ..Self::default() };
-        shared_state.tell(record);
+        shared_state.set_record(record);
         Arc::new(shared_state)
     }
 
@@ -42,7 +42,7 @@ impl SharedState {
     }
 
     /// The record has changed.
-    pub(crate) fn tell(&self, record: Record) {
+    pub(crate) fn set_record(&self, record: Record) {
         let interests = record.running().map(|version| Interests::of(&version.manifest));
         self.listening.send_replace(interests.map(Arc::new));
         self.record.send_replace(Arc::new(record));

@@ -2,7 +2,7 @@
 
 use crate::{
     Extensions, InstanceShown, Limits, Manifest, Permit, Placement, instances,
-    permit::{Asked, words},
+    permit::{GrantRequest, words},
     record::{Record, Version},
     signer::{Grants, Signer, grants_of},
 };
@@ -21,22 +21,22 @@ pub struct Extension {
     pub name: String,
     /// The public key with which it signs.
     pub key: String,
-    /// The last word of its nodes. If one instance is failing, the extension is.
+    /// The state that its nodes last reported. If one instance is failing, so is the extension.
     pub state: State,
     /// If it is failing, the reason.
     pub trouble: Option<String>,
-    /// Events that were skipped since the last reload, because the guest trapped or passed a limit.
+    /// Events that were skipped since the last reload, because the guest trapped or exceeded a limit.
     pub skipped: u64,
-    /// The members that run it, or are to run it.
+    /// The members that run it, or should run it.
     #[serde(default)]
     pub instances: Vec<InstanceShown>,
     /// Whether a key from before the last rotation still has its grants.
     pub needs_rekey: bool,
-    /// The version that runs.
+    /// The version that is running.
     pub active: Option<VersionShown>,
-    /// The version that waits to be activated.
+    /// The version that is waiting to be activated.
     pub staged: Option<VersionShown>,
-    /// The things to which the owner must agree before the staged version runs, a sentence each.
+    /// What the owner must approve before the staged version can run, one sentence each.
     pub waits_for: Vec<String>,
     /// The sentences of `waits_for` that are about limits or the publisher, and not about grants.
     pub cautions: Vec<String>,
@@ -56,18 +56,18 @@ pub enum State {
     Waiting,
     /// No node has started the active version yet.
     Starting,
-    /// It runs.
+    /// It is running.
     Running,
-    /// Its start or an event fails, or no member can run it. The nodes try again.
+    /// It fails to start or to handle an event, or no member can run it. The nodes keep trying.
     Failing,
     /// The owner has disabled it.
     Disabled,
 }
 
-/// A package that the realm keeps.
+/// A package that is stored in the realm.
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 pub struct VersionShown {
-    /// Names component, manifest and publisher together.
+    /// Identifies the component, manifest and publisher together.
     pub id: String,
     /// The version in the manifest.
     pub version: String,
@@ -77,7 +77,7 @@ pub struct VersionShown {
     pub image: String,
     /// The public key that signed the component.
     pub publisher: Option<String>,
-    /// The paths of which it hears.
+    /// The paths that it watches.
     pub events: Vec<String>,
     /// The topics to which it subscribes.
     #[serde(default)]
@@ -95,7 +95,7 @@ pub struct VersionShown {
     pub requests: Vec<RequestShown>,
 }
 
-/// One question to the owner.
+/// One request for the owner to approve.
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 pub struct RequestShown {
     /// The purpose, in the author's words.
@@ -124,7 +124,7 @@ impl Extensions {
     /// `not-found` for `name`; the reason why this node lacks the realm keys.
     pub async fn list(&self, read: Freshness, name: Option<String>) -> Result<Vec<Extension>> {
         let node = self.node.clone();
-        let all = self.capsules.look(read, move |capsules, view| {
+        let all = self.capsules.inspect(read, move |capsules, view| {
             let names = name.map_or_else(|| Record::names(view), |name| Ok(vec![name]))?;
             if names.is_empty() {
                 return Ok(Vec::new());
@@ -180,7 +180,7 @@ impl Extension {
 impl VersionShown {
     fn of(kept: &Version, signer: &Signer) -> Self {
         let may = signer.asker();
-        let request = |Asked { reason, permits }| RequestShown {
+        let request = |GrantRequest { reason, permits }| RequestShown {
             reason,
             words: words(&permits),
             granted: permits.iter().all(|permit| may(&permit.need())),

@@ -6,7 +6,8 @@
 use crate::Permit;
 use althing_capsules::Capsules;
 use althing_protocol::{
-    EXTENSION_ROLE, Error, Need, PublicKey, Result, SecretKey, grant::reservations, sys, v1,
+    EXTENSION_ROLE, Error, PublicKey, RequiredGrant, Result, SecretKey, grant::reservations, sys,
+    v1,
 };
 use althing_realm::{GrantTable, Realm, View, access::is_shown};
 use std::sync::Arc;
@@ -69,7 +70,7 @@ impl Signer {
     }
 
     /// Tells whether the extension has a grant.
-    pub(crate) fn asker(&self) -> impl Fn(&Need) -> bool {
+    pub(crate) fn asker(&self) -> impl Fn(&RequiredGrant) -> bool {
         let key = self.key().public();
         move |need| is_shown(&self.table, &key, need, self.now_us)
     }

@@ -46,7 +46,7 @@ pub(crate) async fn run(extensions: Arc<Extensions>) {
             Ok(true) => {}
             Ok(false) => drop(stopping.run_until_cancelled(supervisor.wait()).await),
             Err(error) => {
-                tracing::debug!(%error, "the extensions wait for the log");
+                tracing::debug!(%error, "the extensions are waiting for the log");
                 althing_context::note_error(&error);
                 stopping.run_until_cancelled(sleep(LOOK)).await;
             }
@@ -101,7 +101,8 @@ impl Supervisor {
             }
         }
         let this = Arc::clone(&self.extensions);
-        let scan = self.extensions.capsules.look(Freshness::Local, move |_, view| this.scan(view));
+        let scan =
+            self.extensions.capsules.inspect(Freshness::Local, move |_, view| this.scan(view));
         self.position = scan.await?;
         Ok(())
     }
@@ -154,16 +155,16 @@ impl Extensions {
         }
         // One damaged record must not stop the other extensions.
         let record = Record::get(view, name)
-            .inspect_err(|error| tracing::warn!(%error, "an extension does not run"))
+            .inspect_err(|error| tracing::warn!(%error, "an extension is not running"))
             .unwrap_or_default();
         let mut shared_states = self.shared_states.lock();
-        // Since the last look, the extension may have been removed, and another one installed under its name.
+        // Since the last scan, the extension may have been removed, and another one installed under its name.
         if record.as_ref().map(|it| it.created) != known.map(|it| it.created) {
             shared_states.remove(name).iter().for_each(|shared_state| shared_state.ended.cancel());
         }
         match (record, shared_states.get(name)) {
             (None, _) => {}
-            (Some(record), Some(shared_state)) => shared_state.tell(record),
+            (Some(record), Some(shared_state)) => shared_state.set_record(record),
             (Some(record), None) => {
                 let shared_state =
                     SharedState::new(name.to_owned(), record, self.node.stopping().child_token());

@@ -2,7 +2,7 @@
 
 use crate::fence::NODE;
 use althing_operations::text::on_one_line;
-use althing_protocol::{Error, Need, Result};
+use althing_protocol::{Error, RequiredGrant, Result};
 
 /// A topic, in bytes.
 pub(crate) const TOPIC_BYTES_MAX: usize = 200;
@@ -23,12 +23,12 @@ pub(crate) fn check(topic: &str) -> Result<()> {
     )))
 }
 
-pub(crate) fn need(method: &str, topic: &str) -> Need {
-    Need::new(NODE, method).at(topic)
+pub(crate) fn need(method: &str, topic: &str) -> RequiredGrant {
+    RequiredGrant::new(NODE, method).at(topic)
 }
 
 /// The need at a topic that a caller has named. Without a topic, the need is at all topics.
-pub(crate) fn checked_need(method: &str, topic: Option<&str>) -> Result<Need> {
+pub(crate) fn checked_need(method: &str, topic: Option<&str>) -> Result<RequiredGrant> {
     topic.map_or(Ok(()), check).map(|()| need(method, topic.unwrap_or_default()))
 }
 

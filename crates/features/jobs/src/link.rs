@@ -41,7 +41,9 @@ struct Current {
 impl Link {
     pub(crate) fn new(endpoints: Vec<Endpoint>, key: SecretKey, lease: Duration) -> Result<Self> {
         if endpoints.is_empty() {
-            return Err(Error::invalid("worker: knows no node; give the address of a node"));
+            return Err(Error::invalid(
+                "worker: has no node to connect to; give the address of a node",
+            ));
         }
         let patience = (lease / 6).clamp(Duration::from_secs(2), Duration::from_secs(10));
         let (current, is_outage_told) = Default::default();
@@ -60,7 +62,7 @@ impl Link {
                 Err(error) if is_of_node(&error) || error.retry_after_ms.is_some() => error,
                 decided => {
                     if self.is_outage_told.swap(false, Relaxed) {
-                        tracing::info!("the worker reaches the realm again");
+                        tracing::info!("the worker can reach the realm again");
                     }
                     return decided;
                 }
@@ -70,7 +72,7 @@ impl Link {
                 return Err(error);
             }
             if outage >= OUTAGE_TOLD && !self.is_outage_told.swap(true, Relaxed) {
-                tracing::warn!("the worker waits for the realm: {}", error.message);
+                tracing::warn!("the worker is waiting for the realm: {}", error.message);
             }
             let asked = Duration::from_millis(error.retry_after_ms.unwrap_or(0));
             sleep(backoff.pause().max(asked)).await;

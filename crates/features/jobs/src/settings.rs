@@ -154,7 +154,7 @@ impl CommandSettings {
         ])?;
         if let Some(name) = self.environment.keys().find(|n| n.is_empty() || n.contains('=')) {
             return Err(Error::invalid(format!(
-                "environment: {name:?} is no name of a variable; write NAME = \"value\""
+                "environment: {name:?} is not a valid variable name; write NAME = \"value\""
             )));
         }
         Template::parse(self).map(drop)
@@ -195,5 +195,7 @@ fn check_type_name(name: &str) -> Result<()> {
     if name.starts_with(|c: char| c.is_ascii_alphanumeric()) && name.chars().all(is_inner) {
         return Ok(());
     }
-    Err(Error::invalid("is no name; use a-z A-Z 0-9 - _ and dots, a letter or a digit first"))
+    Err(Error::invalid(
+        "is not a valid name; use a-z A-Z 0-9 - _ and dots, starting with a letter or digit",
+    ))
 }

@@ -52,7 +52,7 @@ impl Tasks {
     pub(crate) async fn run(&self, attempt: &Arc<Attempt>) -> Result<Product, Failure> {
         // The owner's configuration decides, whatever offer the realm has under this name.
         if !attempt.worker.settings.tasks {
-            let refusal = "worker: runs no tasks; give each worker its own name";
+            let refusal = "worker: does not run tasks; give each worker its own name";
             return Err(Failure::Passing(refusal.into()));
         }
         let path = jobs::package_path(&attempt.spec.job_type);
@@ -93,7 +93,7 @@ impl Tasks {
             attempt.query("query:capsule.stat.v1".into(), &json!({ "path": path })).await?;
         if stat.capsule.size > limits::IMAGE_BYTES_MAX as u64 {
             return Err(Error::invalid(format!(
-                "package {path}: has more than {} bytes; name the package of a task",
+                "package {path}: has more than {} bytes; give the path of a task package",
                 limits::IMAGE_BYTES_MAX
             )));
         }

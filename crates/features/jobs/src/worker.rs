@@ -29,7 +29,7 @@ impl WorkerState {
     /// The standing of a worker whose `key` lacks the role, with the one command that gives all its grants.
     pub fn without_role(key: &PublicKey) -> Self {
         Self::Waits(Error::denied(format!(
-            "its key lacks grants. Run this once, on the machine that made the realm:\n  \
+            "its key lacks grants. Run this once, on the machine that created the realm:\n  \
              althing role add worker {key}"
         )))
     }
@@ -39,8 +39,8 @@ impl fmt::Display for WorkerState {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Starts => f.write_str("starts"),
-            Self::Works => f.write_str("takes jobs"),
-            Self::Waits(cause) => write!(f, "takes no jobs: {}", cause.message),
+            Self::Works => f.write_str("is accepting jobs"),
+            Self::Waits(cause) => write!(f, "is not accepting jobs: {}", cause.message),
         }
     }
 }

@@ -77,7 +77,7 @@ pub(crate) async fn run(worker: Worker, machine: watch::Receiver<Labels>, stop: 
     };
     tokio::select! {
         () = worker_loop.work() => {}
-        () = overdue => tracing::warn!("the worker stops unheard; its jobs return when their leases end"),
+        () = overdue => tracing::warn!("stopping without reaching the realm; jobs return when their leases end"),
     }
 }
 
@@ -90,7 +90,7 @@ impl WorkerLoop {
                 if let Some(job_type) = &failing_type {
                     tracing::warn!(
                         job_type,
-                        "each job of this type fails here, so the worker takes few of them"
+                        "every job of this type fails here, so the worker claims fewer of them"
                     );
                 }
                 (self.failing_type, self.next_offer) = (failing_type, Instant::now());
@@ -198,8 +198,8 @@ impl WorkerLoop {
     /// Ends the claims until the realm accepts the next offer.
     async fn pause(&mut self, error: &Error) {
         // A denial that names no grant is about the token. The role would bring a revoked token back.
-        self.worker.stand(match error.kind {
-            Kind::Denied if error.message.contains("althing grant") => {
+        self.worker.stand(match error.cause {
+            Some(cause) if cause.is_lack_of_grant() => {
                 WorkerState::without_role(&self.worker.link.key.public())
             }
             _ => WorkerState::Waits(error.clone()),

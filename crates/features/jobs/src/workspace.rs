@@ -1,6 +1,6 @@
 //! The worker's directory, with a private directory for each attempt.
 
-use althing_protocol::{Error, Result, v1};
+use althing_protocol::{Cause, Error, Result, v1};
 use std::{
     fs::{self, DirBuilder, File, Permissions, TryLockError},
     io::{self, ErrorKind},
@@ -33,7 +33,7 @@ impl Workspace {
         handle.try_lock().map_err(|error| match error {
             TryLockError::Error(error) => failed(error),
             TryLockError::WouldBlock => named(Error::conflict(
-                "another worker has this directory; stop it, or choose another --name or --dir",
+                "another worker is using this directory; stop it, or choose another --name or --dir",
             )),
         })?;
         let entries = fs::read_dir(dir).into_iter().flatten().flatten();
@@ -61,7 +61,8 @@ impl Workspace {
             "disk of the worker: is full, with no more than {needed} bytes free at {}; free some \
              space, or lower worker.reserve_bytes",
             self.dir.display()
-        )))
+        ))
+        .because(Cause::DiskFull))
     }
 }
 
@@ -105,10 +106,11 @@ pub(crate) fn size_of(dir: &Path) -> u64 {
 /// The kind says that no other node helps, but that another attempt may.
 pub(crate) fn disk_error(error: impl Into<io::Error>) -> Error {
     let error = error.into();
-    Error::exhausted(match error.kind() {
+    match error.kind() {
         ErrorKind::StorageFull | ErrorKind::QuotaExceeded => {
-            "disk of the worker: is full; free some space".to_owned()
+            Error::exhausted("disk of the worker: is full; free some space")
+                .because(Cause::DiskFull)
         }
-        _ => format!("directory of the worker: {error}"),
-    })
+        _ => Error::exhausted(format!("directory of the worker: {error}")),
+    }
 }

@@ -11,7 +11,7 @@ use althing_operations::{Nothing, Op};
 
 /// Stores the new messages of a mailbox.
 pub const MAIL_FETCH: Op<FetchInput, Fetched> = Op::new("action:mail.fetch.v1");
-/// Lets one node follow a mailbox.
+/// Has one node follow a mailbox.
 pub const MAIL_CONNECT: Op<ConnectInput, Concluded> = Op::new("action:mail.connect.v1");
 /// Forgets an account.
 pub const MAIL_DISCONNECT: Op<DisconnectInput, Concluded> = Op::new("action:mail.disconnect.v1");

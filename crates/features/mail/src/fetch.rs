@@ -22,13 +22,13 @@ const FAILED_MAX: usize = 500;
 #[derive(Debug, Default, Serialize, Deserialize, JsonSchema)]
 #[schemars(rename = "MailFetched")]
 pub struct Fetched {
-    /// The paths of the new capsules.
+    /// The paths of the new files.
     pub stored: Vec<String>,
-    /// Messages with a new UID that the folder of the capsules has had before.
+    /// Messages with a new UID that were already stored in the destination folder.
     pub known: u64,
-    /// Messages that were passed over for their size.
+    /// Messages that were skipped because of their size.
     pub too_large: u64,
-    /// Whether the fetch has stopped at its limit. The next fetch goes on.
+    /// Whether the fetch has stopped at its limit. The next fetch continues from there.
     pub more: bool,
 }
 
@@ -124,7 +124,7 @@ impl<'a> Fetcher<'a> {
         cursor.last = cursor.last.max(listed.last().map_or(0, |last| last.uid));
         cursor.failed.extend(uids.iter().filter(|uid| !sent.contains_key(*uid)));
         if cursor.failed.len() > FAILED_MAX {
-            let reason = format!("the server fails to send many messages of {folder:?}");
+            let reason = format!("the server failed to send many messages in {folder:?}");
             return Err(Error::unavailable(format!("{reason}; move them to another folder")));
         }
         let cut = sent.values().filter(|bytes| bytes.is_none()).count();

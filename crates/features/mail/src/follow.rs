@@ -4,7 +4,7 @@ use crate::{
     Account, Mail, State,
     fetch::Fetcher,
     mail::Turn,
-    source::{ACCOUNTS, Followed, lease_name},
+    source::{ACCOUNTS, ACCOUNTS_MAX, Followed, lease_name},
     status::{self, Fault, Report},
 };
 use althing_context::lease::{Lease, LeaseTerms};
@@ -17,7 +17,7 @@ use tokio::time::{Instant, sleep};
 use tokio_util::sync::{CancellationToken, DropGuard};
 
 /// Between two looks at the accounts.
-const LOOK: Duration = Duration::from_millis(500);
+const POLL_INTERVAL: Duration = Duration::from_millis(500);
 /// The pause after a failure doubles, from the first of these times to the second.
 const PAUSE_MIN: Duration = Duration::from_secs(1);
 const PAUSE_MAX: Duration = Duration::from_secs(60);
@@ -41,7 +41,7 @@ pub(crate) async fn run(mail: Arc<Mail>) {
     let mut running: BTreeMap<String, (Order, DropGuard)> = BTreeMap::new();
     loop {
         applied.mark_unchanged();
-        if let Ok(orders) = mail.capsules.look(Freshness::Local, |_, view| orders(view)).await {
+        if let Ok(orders) = mail.node.read(Freshness::Local, orders).await {
             running.retain(|_, (order, _)| orders.contains(order));
             for order in orders {
                 running.entry(order.name.clone()).or_insert_with(|| {
@@ -52,7 +52,7 @@ pub(crate) async fn run(mail: Arc<Mail>) {
                 });
             }
         }
-        sleep(LOOK).await;
+        sleep(POLL_INTERVAL).await;
         if applied.changed().await.is_err() {
             return;
         }
@@ -62,7 +62,7 @@ pub(crate) async fn run(mail: Arc<Mail>) {
 /// Leaves out an account with damaged settings, which `status` shows. Blocks.
 fn orders(view: &View) -> Result<Vec<Order>> {
     let mut orders = Vec::new();
-    for name in status::names_below(view, ACCOUNTS)? {
+    for name in ACCOUNTS.names(view, ACCOUNTS_MAX)? {
         let Ok(Some((followed, revision))) = Followed::read(view, &name) else { continue };
         let credential = credentials::key(&followed.source.credential)?;
         let credential_revision = kv::revision(view, &credential)?;
@@ -98,8 +98,8 @@ async fn hold(mail: &Arc<Mail>, order: &Order, fence: u64) -> Infallible {
         althing_context::note_error(&fault.error);
         let pause = backoff.pause_after(begun.elapsed());
         let account = Account::of(&order.name, &order.followed.source).failing(&fault);
-        let is_told = tell(mail, order, fence, account).await.is_ok();
-        sleep(if fault.needs_login && is_told { LOGIN_PAUSE } else { pause }).await;
+        let is_reported = write_report(mail, order, fence, account).await.is_ok();
+        sleep(if fault.needs_login && is_reported { LOGIN_PAUSE } else { pause }).await;
     }
 }
 
@@ -111,13 +111,14 @@ async fn talk(mail: &Arc<Mail>, order: &Order, fence: u64) -> Result<Infallible,
     loop {
         let more = fetcher.pass(PASS_MESSAGES_MAX).await?.more;
         let (account, is_pushed) = (Account::of(&order.name, source), fetcher.session.can_idle);
-        tell(mail, order, fence, Account { state: State::Connected, is_pushed, ..account }).await?;
+        write_report(mail, order, fence, Account { state: State::Connected, is_pushed, ..account })
+            .await?;
         if !more {
             fetcher.wait(Duration::from_secs((*poll_s).into())).await?;
         }
     }
 }
 
-async fn tell(mail: &Mail, order: &Order, fence: u64, account: Account) -> Result<()> {
+async fn write_report(mail: &Mail, order: &Order, fence: u64, account: Account) -> Result<()> {
     Report { fence, revision: order.revision, account }.write(mail).await
 }

@@ -1,8 +1,8 @@
 //! The handle of mail on one node.
 
-use crate::{follow, needs, operations, status};
+use crate::{follow, operations, problems, status};
 use althing_capsules::Capsules;
-use althing_context::{Feature, NeedKinds, Needs, NodeContext, RunningNode};
+use althing_context::{Feature, NodeContext, ProblemKinds, Problems, RunningNode};
 use althing_operations::Operation;
 use althing_outbound::Outbound;
 use althing_protocol::{Error, Result};
@@ -59,13 +59,13 @@ impl Feature for Mail {
         }
     }
 
-    fn need_kinds(&self) -> NeedKinds {
-        NeedKinds { ids: &["mail-*"], are_found_late: true, ..NeedKinds::default() }
+    fn problem_kinds(&self) -> ProblemKinds {
+        ProblemKinds { ids: &["mail-*"], are_found_late: true, ..ProblemKinds::default() }
     }
 
-    fn needs(&self, now_us: u64) -> BoxFuture<'_, Result<Needs>> {
+    fn problems(&self, now_us: u64) -> BoxFuture<'_, Result<Problems>> {
         let accounts = status::read(self, Freshness::Local);
-        Box::pin(async move { Ok(needs::all(&accounts.await?, now_us)) })
+        Box::pin(async move { Ok(problems::all(&accounts.await?, now_us)) })
     }
 }
 
@@ -76,5 +76,7 @@ impl Drop for Turn {
 }
 
 pub(crate) fn occupied(name: &str) -> Error {
-    Error::conflict(format!("account {name}: another fetch runs; try again when it has ended"))
+    Error::conflict(format!(
+        "account {name}: another fetch is running; try again when it has finished"
+    ))
 }

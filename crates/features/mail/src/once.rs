@@ -51,7 +51,9 @@ impl Once {
             let fetch = self.report(checked.as_deref()).boxed();
             let held = lease.hold(mail.node.stopping().run_until_cancelled(fetch)).await;
             let fetched = held.map_err(|lost| Error::unavailable(lost.message))?;
-            fetched.unwrap_or_else(|| Err(Error::unavailable("node: stops; fetch again later")))
+            fetched.unwrap_or_else(|| {
+                Err(Error::unavailable("this node is shutting down; fetch again later"))
+            })
         });
         task.await.map_err(|error| Error::internal(format!("fetching mail: {error}")))?
     }
@@ -67,7 +69,9 @@ impl Once {
             context.allow(&write_need(&credentials::key(&source.credential)?, false)).await?;
         }
         if mail.node.realm.observes() {
-            return Err(Error::conflict("node: only observes, and fetches no mail; ask a member"));
+            return Err(Error::conflict(
+                "this node is an observer and cannot fetch mail; try a member",
+            ));
         }
         let (view, name) = (mail.node.realm.view(Freshness::Linearizable).await?, account.clone());
         status::check_realm(mail, &view, account).await?;
@@ -77,7 +81,7 @@ impl Once {
         });
         if is_followed.await? {
             return Err(Error::conflict(format!(
-                "account {account}: a node follows it, so its mail comes by itself; see `althing mail`, or choose another name"
+                "account {account}: a node follows it, so its mail arrives automatically; see `althing mail`, or choose another name"
             )));
         }
         // A look-up carries the name out of the machine, so the credential must name the host first.
@@ -96,7 +100,8 @@ impl Once {
         let fetched = timeout(FETCH_TIME_MAX + self.wait, self.fetch(checked)).await;
         let fetched = fetched.unwrap_or_else(|_| {
             let seconds = FETCH_TIME_MAX.as_secs();
-            let slow = format!("the fetch has taken {seconds} s; the next fetch goes on");
+            let slow =
+                format!("the fetch has taken {seconds} s; the next fetch continues from there");
             Err(Error::unavailable(slow).into())
         });
         let account = Account::of(&self.account, &self.source);
@@ -106,7 +111,7 @@ impl Once {
         };
         // The caller must learn of the stored messages in any case.
         if let Err(error) = (Report { fence: 0, revision: 0, account }).write(&self.mail).await {
-            tracing::warn!(%error, "the state of the mail account {} is not written", self.account);
+            tracing::warn!(%error, "the state of the mail account {} could not be written", self.account);
         }
         fetched.map_err(|fault| fault.error.at(format!("account {}", self.account)))
     }

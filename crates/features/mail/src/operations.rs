@@ -8,11 +8,9 @@ use crate::{
     status::{self, REPORTS},
 };
 use althing_capsules::{Change, Concluded, write_need};
-use althing_operations::{Context, GrantNeeded, Need, Operation, with};
-use althing_outbound::{
-    credentials,
-    stored::{delete_need, encode},
-};
+use althing_context::records::encode;
+use althing_operations::{Context, GrantTemplate, Operation, RequiredGrant, with};
+use althing_outbound::{credentials, stored::delete_need};
 use althing_protocol::{Error, Result, SYS, limits::within};
 use althing_realm::Freshness;
 use schemars::JsonSchema;
@@ -33,19 +31,19 @@ pub(crate) fn operations(mail: &Arc<Mail>) -> Vec<Operation> {
     vec![
         Operation::local_action(
             api::MAIL_FETCH,
-            "Stores the new messages of an IMAP mailbox as capsules, each once.",
-            GrantNeeded::new("node", "mail_fetch"),
+            "Stores the new messages of an IMAP mailbox as files, each only once.",
+            GrantTemplate::new("node", "mail_fetch"),
             |input: &FetchInput| {
                 source::key(&input.account)?;
-                Ok(Need::new("node", "mail_fetch").at(input.account.as_str()))
+                Ok(RequiredGrant::new("node", "mail_fetch").at(input.account.as_str()))
             },
             with(mail, fetch),
         )
         .example(example.clone()),
         Operation::local_action(
             api::MAIL_CONNECT,
-            "Lets one node follow an IMAP mailbox from now on. Replaces an account of that name.",
-            GrantNeeded::new(SYS, "put at /.althing/mail/ACCOUNT"),
+            "Has one node follow an IMAP mailbox from now on. Replaces an account of that name.",
+            GrantTemplate::new(SYS, "put at /.althing/mail/ACCOUNT"),
             |input: &ConnectInput| Ok(write_need(&source::key(&input.account)?, input.sign)),
             with(mail, connect),
         )
@@ -53,7 +51,7 @@ pub(crate) fn operations(mail: &Arc<Mail>) -> Vec<Operation> {
         Operation::local_action(
             api::MAIL_DISCONNECT,
             "Forgets a mail account. Its messages and its credential stay.",
-            GrantNeeded::new(SYS, "delete at /.althing/mail/ACCOUNT"),
+            GrantTemplate::new(SYS, "delete at /.althing/mail/ACCOUNT"),
             |input: &DisconnectInput| Ok(delete_need(&source::key(&input.account)?, input.sign)),
             with(mail, disconnect),
         )
@@ -61,7 +59,7 @@ pub(crate) fn operations(mail: &Arc<Mail>) -> Vec<Operation> {
         Operation::needing(
             api::MAIL_ACCOUNTS,
             "Lists the mail accounts, with their states and the time when mail was last seen.",
-            Need::new(SYS, "list").at("/.althing/mail"),
+            RequiredGrant::new(SYS, "list").at("/.althing/mail"),
             with(mail, |mail, context, _| async move { status::read(&mail, context.read).await }),
         ),
         parse::operation(&mail.capsules),
@@ -72,11 +70,11 @@ pub(crate) fn operations(mail: &Arc<Mail>) -> Vec<Operation> {
 #[derive(Default, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct FetchInput {
-    /// A name for the mailbox, 1 to 64 of `a-z 0-9 - _`. A fetch goes on where the last one of this name ended.
+    /// A name for the mailbox, 1 to 64 of `a-z 0-9 - _`. A fetch continues where the last one of this name ended.
     pub account: String,
-    /// The mailbox, and the folder of the capsules.
+    /// The mailbox, and the folder in which its messages are stored.
     pub source: Source,
-    /// Look at this many new messages at most: 1 to 1000. Default: 1000.
+    /// The maximum number of new messages to process: 1 to 1000. Default: 1000.
     pub limit: Option<u32>,
     /// If no message is new, wait this many seconds for one: 0 to 300.
     #[serde(default)]
@@ -89,13 +87,13 @@ pub struct FetchInput {
 pub struct ConnectInput {
     /// A name for the mailbox, 1 to 64 of `a-z 0-9 - _`.
     pub account: String,
-    /// The mailbox, and the folder of the capsules.
+    /// The mailbox, and the folder in which its messages are stored.
     pub source: Source,
-    /// Seconds between two looks at all folders, which also test the connection: 1 to 1500. Default: 60.
+    /// Seconds between two polls of all folders, which also test the connection: 1 to 1500. Default: 60.
     pub poll_s: Option<u32>,
     /// If the connected node dies, another takes over after at most this many seconds: 3 to 3600. Default: 300.
     pub lease_s: Option<u32>,
-    /// Return the transaction for the client's own signature.
+    /// Return the transaction for the client to sign.
     #[serde(default)]
     pub sign: bool,
 }
@@ -106,7 +104,7 @@ pub struct ConnectInput {
 pub struct DisconnectInput {
     /// The name of the account.
     pub account: String,
-    /// Return the transaction for the client's own signature.
+    /// Return the transaction for the client to sign.
     #[serde(default)]
     pub sign: bool,
 }
@@ -127,7 +125,7 @@ async fn connect(mail: Arc<Mail>, context: Context, input: ConnectInput) -> Resu
     let Source { credential, address, .. } = &followed.source;
     credentials::check_receiver(&mail.outbound, credential, address).await?;
     let change = Change::default().put(&source::key(&account)?, encode(&followed)?);
-    mail.capsules.look(context.read, move |_, view| status::check_room(view, &account)).await?;
+    mail.node.read(context.read, move |view| status::check_room(view, &account)).await?;
     mail.capsules.conclude(&context, change, sign).await
 }
 
@@ -136,14 +134,13 @@ async fn disconnect(
     context: Context,
     input: DisconnectInput,
 ) -> Result<Concluded> {
-    let (DisconnectInput { account, sign }, capsules) = (input, &mail.capsules);
-    let names = capsules.look(Freshness::Linearizable, |_, view| status::names(view)).await?;
+    let DisconnectInput { account, sign } = input;
+    let names = mail.node.read(Freshness::Linearizable, status::names).await?;
     if !names.contains(&account) {
         return Err(Error::not_found(format!(
             "account {account}: does not exist; `althing mail` lists the accounts"
         )));
     }
-    let change =
-        Change::default().delete(&source::key(&account)?).delete(&format!("{REPORTS}{account}"));
-    capsules.conclude(&context, change, sign).await
+    let change = Change::default().delete(&source::key(&account)?).delete(&REPORTS.key(&account));
+    mail.capsules.conclude(&context, change, sign).await
 }

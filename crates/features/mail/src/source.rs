@@ -1,19 +1,17 @@
 //! The settings of a fetch, and the stored form of an account that a node follows.
 
 use althing_capsules::path;
+use althing_context::records::{Folder, Record, check_name};
 use althing_operations::{Context, text::shell_word};
+use althing_outbound::credentials::{self, Receiver};
 use althing_outbound::tls::check_certificates;
-use althing_outbound::{
-    credentials::{self, Receiver},
-    stored::check_name,
-};
-use althing_protocol::{Error, Kind, NODE_ROLE, Need, Result, SYS, limits::within};
+use althing_protocol::{Error, Kind, NODE_ROLE, RequiredGrant, Result, SYS, limits::within};
 use althing_realm::{View, kv};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use std::time::Duration;
 
-pub(crate) const ACCOUNTS: &str = "/.althing/mail/";
+pub(crate) const ACCOUNTS: Folder<Followed> = Folder::new("/.althing/mail/");
 /// Accounts of a realm, followed or fetched.
 pub(crate) const ACCOUNTS_MAX: usize = 64;
 /// Folders of one account.
@@ -37,17 +35,17 @@ pub struct Source {
     /// The folders on the server. The server announces new mail of the first one only.
     #[serde(default = "inbox")]
     pub folders: Vec<String>,
-    /// The folder of the capsules. Default: `/receipts/mail/ACCOUNT`.
+    /// The folder in which the messages are stored. Default: `/receipts/mail/ACCOUNT`.
     #[serde(default)]
     pub path: String,
-    /// Pass over messages that arrived before this day: `YYYY-MM-DD`.
+    /// Skip messages that arrived before this day: `YYYY-MM-DD`.
     pub since: Option<String>,
     /// Mark the fetched messages as read. Otherwise, nothing changes in the mailbox.
     #[serde(default)]
     pub mark_read: bool,
-    /// The certificates of the issuers to trust, in PEM. Default: those of each machine.
+    /// The CA certificates to trust, in PEM. Default: those of each machine.
     pub ca: Option<String>,
-    /// If the server owes an answer and is silent for this many seconds, the connection is dead: 1 to 300.
+    /// The connection counts as dead if the server does not respond for this many seconds: 1 to 300.
     #[serde(default = "timeout_s")]
     pub timeout_s: u32,
 }
@@ -98,7 +96,7 @@ pub fn folder_of(account: &str, path: Option<&str>) -> Result<String> {
 }
 
 pub(crate) fn key(account: &str) -> Result<String> {
-    check_name("account", account).map(|()| format!("{ACCOUNTS}{account}"))
+    check_name("account", account).map(|()| ACCOUNTS.key(account))
 }
 
 pub(crate) fn lease_name(account: &str) -> String {
@@ -107,7 +105,7 @@ pub(crate) fn lease_name(account: &str) -> String {
 
 /// The revision of a followed account; 0 if no node follows it. Blocks.
 pub(crate) fn revision(view: &View, account: &str) -> Result<u64> {
-    kv::revision(view, &format!("{ACCOUNTS}{account}"))
+    kv::revision(view, &ACCOUNTS.key(account))
 }
 
 impl Source {
@@ -119,7 +117,7 @@ impl Source {
         within("number of folders", self.folders.len(), 1..=FOLDERS_MAX)?;
         self.folders.iter().try_for_each(|folder| check_text("folder", folder))?;
         if !self.since.as_deref().is_none_or(is_day) {
-            return Err(Error::invalid("since: is no day; give YYYY-MM-DD, like 2025-01-31"));
+            return Err(Error::invalid("since: is not a date; give YYYY-MM-DD, like 2025-01-31"));
         }
         self.ca.iter().try_for_each(|pem| check_certificates(pem, CERTIFICATES_BYTES_MAX))?;
         within("timeout_s", self.timeout_s, 1..=300).map(|_| self)
@@ -128,7 +126,7 @@ impl Source {
     /// The address may have a password in it, so the error does not repeat the address.
     pub(crate) fn server(&self) -> Result<Receiver> {
         self.address.parse().ok().filter(|it: &Receiver| it.scheme.starts_with("imap")).ok_or_else(|| {
-            Error::invalid("address: is no address of a mail server; give imaps://HOST[:PORT], or imap://HOST[:PORT] for STARTTLS")
+            Error::invalid("address: is not the address of a mail server; give imaps://HOST[:PORT], or imap://HOST[:PORT] for STARTTLS")
         })
     }
 
@@ -139,7 +137,7 @@ impl Source {
     /// Whether the caller may write the capsules and their marks.
     pub(crate) async fn allow_writing(&self, context: &Context) -> Result<()> {
         for method in WRITER_METHODS.split('|') {
-            context.allow(&Need::new(SYS, method).at(self.path.as_str())).await?;
+            context.allow(&RequiredGrant::new(SYS, method).at(self.path.as_str())).await?;
         }
         Ok(())
     }
@@ -176,6 +174,11 @@ fn is_day(text: &str) -> bool {
         [year, month, day] if has_digits(year, 4, 9999) && has_digits(month, 2, 12) && has_digits(day, 2, 31))
 }
 
+impl Record for Followed {
+    const NOUN: &str = "account";
+    const VERSION: u32 = 1;
+}
+
 impl Followed {
     pub(crate) fn checked(self, account: &str) -> Result<Self> {
         // Servers and routers drop a connection that is silent for half an hour.
@@ -186,12 +189,13 @@ impl Followed {
 
     /// The account and its revision. An owner can write any bytes at its key, so they pass the checks again. Blocks.
     pub(crate) fn read(view: &View, account: &str) -> Result<Option<(Self, u64)>> {
-        let Some(stored) = kv::get(view, &key(account)?)? else { return Ok(None) };
-        let followed = serde_json::from_slice::<Self>(&stored.value).ok();
+        check_name("account", account)?;
+        let Some(entry) = ACCOUNTS.get(view, account)? else { return Ok(None) };
+        let followed = entry.record.ok();
         let followed = followed.and_then(|it| it.checked(account).ok()).ok_or_else(|| {
             Error::invalid("its settings are damaged; give them again with `althing mail connect`")
         })?;
-        Ok(Some((followed, stored.modify)))
+        Ok(Some((followed, entry.revision)))
     }
 }
 

@@ -7,14 +7,14 @@ use crate::{
 };
 use althing_capsules::Change;
 use althing_context::lease;
-use althing_outbound::stored;
-use althing_protocol::{Error, Kind, Result};
-use althing_realm::{Freshness, View, blocking, kv, now_us};
+use althing_context::records::{self, Folder, Record};
+use althing_protocol::{Error, Kind, MessageParts, Result};
+use althing_realm::{Freshness, View, blocking, now_us};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
 
-pub(crate) const REPORTS: &str = "/.althing/nodes/mail/";
+pub(crate) const REPORTS: Folder<Report> = Folder::new("/.althing/nodes/mail/");
 
 /// The mail accounts of the realm.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
@@ -40,14 +40,14 @@ pub struct Account {
     pub credential: String,
     /// The folders on the server.
     pub folders: Vec<String>,
-    /// The folder of the capsules.
+    /// The folder in which the messages are stored.
     pub path: String,
     /// Whether the server announces new mail (IDLE). Otherwise, the node polls.
     pub is_pushed: bool,
     /// The number of the member that made the last connection.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub member: Option<u64>,
-    /// The beginning of this state, in microseconds since the Unix epoch.
+    /// When this state began, in microseconds since the Unix epoch.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub since_us: Option<u64>,
     /// When a node last stored a new message, in microseconds since the Unix epoch.
@@ -55,14 +55,17 @@ pub struct Account {
     pub last_mail_us: Option<u64>,
     /// Messages that were stored.
     pub mails: u64,
-    /// Messages that were passed over for their size.
+    /// Messages that were skipped because of their size.
     pub too_large: u64,
-    /// Messages that the server has not sent, each as `UID 7 of INBOX`. Each look tries them again.
+    /// Messages that the server has not sent, each as `UID 7 of INBOX`. Each poll tries them again.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub failed: Vec<String>,
     /// If the state is `failing` or `reconnect`: the fault, a semicolon, and the remedy.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub trouble: Option<String>,
+    /// The command that fixes the fault, if the remedy in `trouble` is a command.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub command: Option<String>,
     /// Whether the fault may end without a person, as when the server restarts.
     pub may_pass: bool,
 }
@@ -122,13 +125,25 @@ impl Account {
     }
 }
 
+/// The command in a trouble of the form ``reason; run `COMMAND` ``.
+///
+/// Only the last clause counts, because the reason may quote the server, semicolons included.
+pub(crate) fn remedy_command(trouble: &str) -> Option<&str> {
+    MessageParts::with_last_clause(trouble).remedy?.strip_prefix("run `")?.strip_suffix('`')
+}
+
+impl Record for Report {
+    const NOUN: &str = "mail report";
+    const VERSION: u32 = 1;
+}
+
 impl Report {
     /// Writes the report, unless the realm has the same news. A failure keeps its beginning if its reason changes.
     pub(crate) async fn write(mut self, mail: &Mail) -> Result<()> {
         (self.account.member, self.account.since_us) = (Some(mail.node.realm.me()), Some(now_us()));
         let name = self.account.name.clone();
-        let key = format!("{REPORTS}{name}");
-        let read = mail.capsules.look(Freshness::Local, move |_, view| {
+        let key = REPORTS.key(&name);
+        let read = mail.node.read(Freshness::Local, move |view| {
             Ok((report(view, &name)?, source::revision(view, &name)?))
         });
         let (last, revision) = read.await?;
@@ -147,24 +162,20 @@ impl Report {
         if let Some(trouble) = &self.account.trouble {
             tracing::warn!("mail account {}: {trouble}", self.account.name);
         }
-        mail.capsules.commit_as_node(Change::default().put(&key, stored::encode(&self)?)).await
+        mail.capsules.commit_as_node(Change::default().put(&key, records::encode(&self)?)).await
     }
 }
 
+/// An unreadable report counts as missing, because the next report replaces it. Blocks.
 fn report(view: &View, name: &str) -> Result<Option<Report>> {
-    let stored = kv::get(view, &format!("{REPORTS}{name}"))?;
-    Ok(stored.and_then(|stored| serde_json::from_slice(&stored.value).ok()))
+    Ok(REPORTS.get(view, name)?.and_then(|entry| entry.record.ok()))
 }
 
 /// The accounts that are followed, or were fetched. Blocks.
 pub(crate) fn names(view: &View) -> Result<BTreeSet<String>> {
-    let both = [names_below(view, ACCOUNTS)?, names_below(view, REPORTS)?];
-    Ok(both.into_iter().flatten().collect())
-}
-
-/// Blocks.
-pub(crate) fn names_below(view: &View, prefix: &str) -> Result<Vec<String>> {
-    Ok(stored::below(view, prefix, ACCOUNTS_MAX)?.into_iter().map(|(name, _)| name).collect())
+    let mut names = BTreeSet::from_iter(ACCOUNTS.names(view, ACCOUNTS_MAX)?);
+    names.extend(REPORTS.names(view, ACCOUNTS_MAX)?);
+    Ok(names)
 }
 
 /// Fails if `name` would be one account too many. Blocks.
@@ -230,6 +241,10 @@ pub(crate) async fn read(mail: &Mail, read: Freshness) -> Result<AccountList> {
         if let Err(error) = check_realm(mail, &view, &account.name).await {
             *account = Account { may_pass: false, ..account.clone().failing(&error.into()) };
         }
+    }
+    // Reports do not store the command, so it is also shown for those of older nodes.
+    for account in &mut accounts {
+        account.command = account.trouble.as_deref().and_then(remedy_command).map(str::to_owned);
     }
     Ok(AccountList { accounts })
 }

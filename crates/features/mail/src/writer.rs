@@ -81,8 +81,8 @@ impl MessageWriter {
     ) -> Result<Self> {
         let Source { address, folders, path, since, .. } = source;
         let (key, own) = (progress_key(path, account), (path.to_owned(), account.to_owned()));
-        let read =
-            capsules.look(Freshness::Linearizable, move |_, view| progress(view, &own.0, &own.1));
+        let read = capsules
+            .inspect(Freshness::Linearizable, move |_, view| progress(view, &own.0, &own.1));
         let (mut progress, revision) = read.await?;
         // Older versions let cursors pass mail on a server with a limit. Another hash makes those cursors begin anew.
         let (since, limit) =

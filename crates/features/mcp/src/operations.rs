@@ -8,7 +8,7 @@ use crate::{
 };
 use althing_capsules::{Capsules, Change, Concluded, write_need};
 use althing_operations::{
-    Context, Descriptor, GrantNeeded, Need, Operation, text::on_one_line, with,
+    Context, Descriptor, GrantTemplate, Operation, RequiredGrant, text::on_one_line, with,
 };
 use althing_protocol::{Error, Result, SYS};
 use althing_realm::View;
@@ -31,16 +31,16 @@ pub fn operations(
     vec![
         Operation::query(
             api::MCP_TOOLS,
-            "Lists the tools for assistants that the owner has picked and the caller's grants reach.",
-            GrantNeeded::none(),
-            |_: &ToolsInput| Ok(None::<Need>),
+            "Lists the tools for assistants that the owner has picked and the caller's grants allow.",
+            GrantTemplate::none(),
+            |_: &ToolsInput| Ok(None::<RequiredGrant>),
             with(&toolbox, tools),
         )
         .example(json!({"name": "kv_get"})),
         Operation::local_action(
             api::MCP_PICK,
             "Picks the tools that the realm offers to assistants. Replaces the earlier picks.",
-            GrantNeeded::new(SYS, format!("put at {KEY}")),
+            GrantTemplate::new(SYS, format!("put at {KEY}")),
             |input: &PickInput| Ok(write_need(KEY, input.sign)),
             with(&toolbox, pick),
         )
@@ -48,7 +48,7 @@ pub fn operations(
     ]
 }
 
-/// A choice among the tools.
+/// Which tools to list.
 #[derive(Default, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct ToolsInput {
@@ -65,7 +65,7 @@ pub struct ToolsInput {
 pub struct Tools {
     /// The tools, by name.
     pub tools: Vec<Tool>,
-    /// The picks in force.
+    /// The current picks.
     pub picks: Picks,
 }
 
@@ -87,9 +87,9 @@ pub struct Tool {
 #[derive(Default, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct PickInput {
-    /// Names of tools. `vdfs_*` stands for all names that begin so. Default: the tools of a new realm.
+    /// Names of tools. `vdfs_*` stands for all names with that prefix. Default: the tools of a new realm.
     pub tools: Option<Vec<String>>,
-    /// Of these tools, offer only the reading ones.
+    /// Of these tools, offer only the read-only ones.
     #[serde(default)]
     pub read_only: bool,
     /// Return the transaction for the client's own signature.
@@ -99,7 +99,8 @@ pub struct PickInput {
 
 impl Toolbox {
     fn catalog(&self) -> Result<Catalog<'_>> {
-        let listed = self.listed.get().ok_or_else(|| Error::unavailable("node: starts; try again"));
+        let listed =
+            self.listed.get().ok_or_else(|| Error::unavailable("this node is starting; try again"));
         Ok(names::catalog(listed?))
     }
 
@@ -134,7 +135,7 @@ fn not_offered(name: &str) -> Error {
 
 async fn tools(toolbox: Arc<Toolbox>, context: Context, input: ToolsInput) -> Result<Tools> {
     let capsules = Arc::clone(&toolbox.capsules);
-    capsules.look(context.read, move |_, view| toolbox.tools(&context, view, &input)).await
+    capsules.inspect(context.read, move |_, view| toolbox.tools(&context, view, &input)).await
 }
 
 async fn pick(toolbox: Arc<Toolbox>, context: Context, input: PickInput) -> Result<Concluded> {

@@ -46,14 +46,14 @@ pub(crate) fn only_reads(operation: &Descriptor) -> bool {
     operation.kind == OperationKind::Query && !STORING_QUERIES.contains(&operation.name.as_str())
 }
 
-/// The tools that the realm offers to each token whose grants reach them.
+/// The tools that the realm offers to each token whose grants allow them.
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 #[schemars(rename = "McpPicks")]
 pub struct Picks {
-    /// Names of tools. A name that ends with `*` stands for all names that begin so.
+    /// Names of tools. A name that ends with `*` stands for all names with that prefix.
     pub tools: Vec<String>,
-    /// Of these tools, the realm offers only the reading ones.
+    /// Of these tools, the realm offers only the read-only ones.
     #[serde(default)]
     pub read_only: bool,
 }
@@ -89,13 +89,13 @@ impl Picks {
 pub(crate) fn check(picks: &[String], catalog: &Catalog<'_>) -> Result<()> {
     if picks.len() > PICKS_MAX {
         return Err(Error::invalid(format!(
-            "tools: are more than {PICKS_MAX}; use patterns like vdfs_*"
+            "tools: more than {PICKS_MAX} were given; use patterns like vdfs_*"
         )));
     }
     let is_unknown = |pick: &&String| !catalog.keys().any(|name| fits(pick, name));
     let Some(unknown) = picks.iter().find(is_unknown) else { return Ok(()) };
     let remedy = match catalog.iter().find(|(_, operation)| operation.name == *unknown) {
-        Some((name, _)) => format!("the tool of this operation is {name}"),
+        Some((name, _)) => format!("the tool for this operation is {name}"),
         None => "`althing mcp tools --all` shows all tools".to_owned(),
     };
     let unknown = on_one_line(unknown, SHOWN_CHARS_MAX);

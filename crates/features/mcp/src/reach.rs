@@ -2,11 +2,11 @@
 //!
 //! The answer only chooses the tools that a list shows. Each call is checked again, with its real paths.
 
-use althing_operations::{Context, GrantNeeded, Need};
+use althing_operations::{Context, GrantTemplate, RequiredGrant};
 use althing_protocol::{ACTOR, Result, SYS, v1};
 use althing_realm::{Realm, View};
 
-/// In a [`GrantNeeded`], these stand for fields of the input.
+/// In a [`GrantTemplate`], these stand for fields of the input.
 const ANY_PROGRAM: &str = "{program}";
 const ANY_METHOD: &str = "{method}";
 /// Methods in grants that show things about a program, and call none of its code.
@@ -31,7 +31,7 @@ impl<'a> Reach<'a> {
         Ok(Self { context, grants })
     }
 
-    pub(crate) fn has(&self, needed: &GrantNeeded) -> bool {
+    pub(crate) fn has(&self, needed: &GrantTemplate) -> bool {
         let mut methods = needed.methods();
         if needed.path.as_deref() == Some(EACH_KEY) {
             methods.any(|method| method != "get" && self.has_method(needed, method))
@@ -44,8 +44,9 @@ impl<'a> Reach<'a> {
     }
 
     /// The grants only suggest needs. The authority decides, because it knows expiry and exclusive grants.
-    fn has_method(&self, needed: &GrantNeeded, method: &str) -> bool {
-        let plain = Need::new(&needed.program, method).at(needed.fixed_path().unwrap_or_default());
+    fn has_method(&self, needed: &GrantTemplate, method: &str) -> bool {
+        let plain =
+            RequiredGrant::new(&needed.program, method).at(needed.fixed_path().unwrap_or_default());
         let suggested = self.grants.iter().filter_map(|grant| within(grant, needed, method));
         let Context { authority, caller, .. } = self.context;
         [plain].into_iter().chain(suggested).any(|need| authority.allow(caller, &need).is_ok())
@@ -53,7 +54,7 @@ impl<'a> Reach<'a> {
 }
 
 /// A need that the operation can have, and that lies within `grant`.
-fn within(grant: &v1::Grant, needed: &GrantNeeded, method: &str) -> Option<Need> {
+fn within(grant: &v1::Grant, needed: &GrantTemplate, method: &str) -> Option<RequiredGrant> {
     let program = match needed.program.as_str() {
         ANY_PROGRAM if [SYS, ACTOR, "node"].contains(&grant.program.as_str()) => return None,
         ANY_PROGRAM => grant.program.as_str(),
@@ -70,5 +71,5 @@ fn within(grant: &v1::Grant, needed: &GrantNeeded, method: &str) -> Option<Need>
         Some(fixed) => grant.prefix.starts_with(fixed.trim_end_matches("NAME").as_bytes()),
         None => grant.prefix.is_empty() || program != SYS || is_on_tree || needed.path.is_some(),
     };
-    takes_prefix.then(|| Need::new(program, method).at(grant.prefix.clone()))
+    takes_prefix.then(|| RequiredGrant::new(program, method).at(grant.prefix.clone()))
 }

@@ -134,7 +134,7 @@ impl Receiver {
         // A flood must leave time for the sending half and the lease, which run in the same task.
         tokio::task::yield_now().await;
         let polled = althing_operations::task::confined("node", Box::pin(self.0.poll())).await;
-        let unread = |_| Trouble::passing("The node cannot read a packet of the broker.", LOOK);
+        let unread = |_| Trouble::passing("The node cannot read a packet from the broker.", REMEDY);
         polled.map_err(unread)?.map_err(|error| in_words(&error))
     }
 }
@@ -143,27 +143,27 @@ async fn in_time<T>(step: impl Future<Output = Result<T, Trouble>>) -> Result<T,
     timeout(ANSWER_WAIT, step).await.map_err(|_| silent())?
 }
 
-const LOOK: &str =
-    "Look whether the broker runs, and whether each member reaches it at this address.";
+const REMEDY: &str =
+    "Check that the broker is running, and that every member can reach it at this address.";
 
 fn silent() -> Trouble {
     let seconds = ANSWER_WAIT.as_secs();
-    Trouble::passing(format!("The broker has not answered within {seconds} s."), LOOK)
+    Trouble::passing(format!("The broker has not answered within {seconds} s."), REMEDY)
 }
 
 pub(crate) fn refused(filter: &str) -> Trouble {
-    let filter = althing_outbound::stored::quoted(filter);
+    let filter = althing_context::words::quoted(filter);
     let remedy = "Let the user read this topic, then run `althing mqtt set` again.";
     Trouble::lasting(format!("The broker refuses the subscription to {filter}."), remedy)
 }
 
 fn closed() -> Trouble {
-    let remedy = "Read the broker's log. If its port wants TLS, write mqtts://.";
+    let remedy = "Read the broker's log. If its port requires TLS, use mqtts://.";
     Trouble::passing("The broker has closed the connection.", remedy)
 }
 
 fn broken(error: impl std::fmt::Display) -> Trouble {
-    Trouble::passing(format!("The connection has failed: {error}."), LOOK)
+    Trouble::passing(format!("The connection has failed: {error}."), REMEDY)
 }
 
 fn in_words(error: &ConnectionError) -> Trouble {
@@ -189,7 +189,7 @@ fn in_words(error: &ConnectionError) -> Trouble {
             format!(
                 "The broker has sent a message of {bytes} bytes; the limit is {PACKET_BYTES_MAX}."
             ),
-            "Remove the input with such messages.",
+            "Remove the input whose topic receives these large messages.",
         ),
         NetworkTimeout | FlushTimeout | MqttState(StateError::AwaitPingResp) => silent(),
         Io(error) | MqttState(StateError::Deserialization(mqttbytes::Error::Io(error))) => {
@@ -198,8 +198,8 @@ fn in_words(error: &ConnectionError) -> Trouble {
         MqttState(StateError::ConnectionAborted) => closed(),
         // The library's words would repeat the whole packet.
         NotConnAck(_) | MqttState(StateError::Deserialization(_)) => Trouble::passing(
-            "The answer is not MQTT.",
-            "Check the port. If it wants TLS, write mqtts://.",
+            "The response is not MQTT.",
+            "Check the port. If it requires TLS, use mqtts://.",
         ),
         other => broken(other),
     }

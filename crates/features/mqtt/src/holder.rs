@@ -8,9 +8,9 @@ use crate::{
     status::{LEASE, REPORT, Report},
 };
 use althing_context::lease::{Lease, LeaseTerms};
-use althing_outbound::stored;
+use althing_context::records;
 use althing_protocol::{Backoff, Result};
-use althing_realm::{Freshness, kv, now_us};
+use althing_realm::{Freshness, now_us};
 use futures::FutureExt as _;
 use std::{
     convert::Infallible,
@@ -20,12 +20,10 @@ use std::{
 use tokio::{sync::watch, time::sleep};
 
 /// Between two looks at the settings, and between two reports.
-const LOOK: Duration = Duration::from_millis(500);
+const POLL_INTERVAL: Duration = Duration::from_millis(500);
 /// The pause after a failure doubles, from the first of these times to the second.
 const PAUSES: Backoff = Backoff::new(Duration::from_millis(500), Duration::from_secs(30));
-/// The folder in which the crate `alarms` keeps the automations.
-pub const AUTOMATIONS: &str = "/.althing/nodes/automations/";
-/// With an election and a new connection, an automation then has readings again within ten seconds.
+/// With an election and a new connection, the inputs are then recorded again within ten seconds.
 const SHORT_LEASE: Duration = Duration::from_secs(5);
 
 /// The things that outlast a connection while this node has the lease.
@@ -43,7 +41,7 @@ pub(crate) async fn run(mqtt: Arc<Mqtt>) {
 
 /// None unless a broker is set. `status` tells people why no node gets the lease.
 async fn terms(mqtt: &Mqtt) -> Result<Option<(LeaseTerms, Settings)>> {
-    let Some(settings) = Settings::look(mqtt, Freshness::Local).await? else { return Ok(None) };
+    let Some(settings) = Settings::load(mqtt, Freshness::Local).await? else { return Ok(None) };
     let view = mqtt.node.realm.view(Freshness::Local).await?;
     if mqtt.obstacle(&view).await.is_some() {
         return Ok(None);
@@ -53,12 +51,11 @@ async fn terms(mqtt: &Mqtt) -> Result<Option<(LeaseTerms, Settings)>> {
     Ok(Some((terms, settings)))
 }
 
-/// A short lease costs many entries. It pays only if an automation may wait for an input, and a node may die.
+/// A short lease costs many entries. It pays only if another feature is waiting for an input, and a node may die.
 async fn ttl(mqtt: &Mqtt, settings: &Settings) -> Result<Duration> {
     let usual = Duration::from_secs(settings.broker.lease_s.into());
-    let first = |_: &_, view: &_| kv::first(view, AUTOMATIONS, AUTOMATIONS.as_bytes());
     let is_urgent = !settings.inputs.is_empty()
-        && mqtt.capsules.look(Freshness::Local, first).await?.is_some()
+        && mqtt.is_short_lease_preferred().await?
         && mqtt.node.realm.standing()?.members.voters.len() >= 3;
     Ok(if is_urgent { usual.min(SHORT_LEASE) } else { usual })
 }
@@ -78,12 +75,12 @@ async fn hold(mqtt: &Mqtt, lease: &Lease, first: Settings) {
 
 async fn follow(mqtt: &Mqtt, lease: &Lease, changes: &watch::Sender<Settings>) {
     let mut applied = mqtt.node.realm.applied();
-    while let Ok(Some(settings)) = Settings::look(mqtt, Freshness::Local).await {
+    while let Ok(Some(settings)) = Settings::load(mqtt, Freshness::Local).await {
         if ttl(mqtt, &settings).await.is_ok_and(|ttl| ttl != lease.ttl) {
             return;
         }
         changes.send_replace(settings);
-        sleep(LOOK).await;
+        sleep(POLL_INTERVAL).await;
         let _ = applied.changed().await;
     }
 }
@@ -93,7 +90,7 @@ async fn talk(holder: &Holder<'_>, reports: &watch::Sender<Option<Report>>) -> I
     let Holder { mqtt, settings, .. } = holder;
     loop {
         let (mut later, revision) = (settings.clone(), settings.borrow().revision);
-        let tell = |is_connected: bool, trouble: Option<Trouble>| {
+        let publish_state = |is_connected: bool, trouble: Option<Trouble>| {
             let (member, since_us) = (mqtt.node.realm.me(), now_us());
             let report = Report { member, revision, is_connected, trouble, since_us };
             reports.send_if_modified(|last| report.replace(last));
@@ -103,8 +100,8 @@ async fn talk(holder: &Holder<'_>, reports: &watch::Sender<Option<Report>>) -> I
             let mut backoff = PAUSES;
             loop {
                 let begun = Instant::now();
-                let Err(trouble) = session::run(holder, |rest| tell(true, rest)).await;
-                tell(false, Some(trouble));
+                let Err(trouble) = session::run(holder, |rest| publish_state(true, rest)).await;
+                publish_state(false, Some(trouble));
                 sleep(backoff.pause_after(begun.elapsed())).await;
             }
         };
@@ -120,10 +117,12 @@ async fn talk(holder: &Holder<'_>, reports: &watch::Sender<Option<Report>>) -> I
 async fn write_reports(lease: &Lease, mut reported: watch::Receiver<Option<Report>>) -> Infallible {
     loop {
         let _ = reported.changed().await;
-        let value = stored::encode(&*reported.borrow_and_update());
-        if async { lease.put(REPORT, value?).await }.await.is_err() {
+        let value = reported.borrow_and_update().as_ref().map(records::encode);
+        if let Some(value) = value
+            && async { lease.put(REPORT, value?).await }.await.is_err()
+        {
             reported.mark_changed();
         }
-        sleep(LOOK).await;
+        sleep(POLL_INTERVAL).await;
     }
 }

@@ -10,7 +10,7 @@ use crate::{
     payload::{self, Fault, PAYLOAD_BYTES_MAX},
 };
 use althing_capsules::Change;
-use althing_outbound::stored::{self, quoted};
+use althing_context::{records, words::quoted};
 use althing_protocol::Result;
 use althing_readings::{Measurement, NODE_SERIES_MAX, Quality, Recorder};
 use althing_realm::{Freshness, now_us};
@@ -99,7 +99,7 @@ pub(crate) async fn record(holder: &Holder<'_>) -> Infallible {
         let _ = timeout(IDLE_CYCLE, inbox.arrived.notified()).await;
         let told = cycle(holder, &recorder).await.err();
         if let Some(error) = told.as_ref().filter(|_| told != was_told) {
-            tracing::warn!(%error, "messages of the broker are not recorded as they should be");
+            tracing::warn!(%error, "some messages from the broker could not be recorded");
         }
         was_told = told;
         sleep(CYCLE).await;
@@ -111,10 +111,9 @@ async fn cycle(Holder { mqtt, settings, inbox }: &Holder<'_>, recorder: &Recorde
     let messages = inbox.take();
     let prefix = format!("/readings/{NODE}/");
     let below = prefix.clone();
-    let read = mqtt
-        .capsules
-        .look(Freshness::Local, move |_, view| stored::below(view, &below, NODE_SERIES_MAX));
-    let known: BTreeSet<String> = read.await?.into_iter().map(|(name, _)| name).collect();
+    let names =
+        mqtt.node.read(Freshness::Local, move |view| records::names(view, &below, NODE_SERIES_MAX));
+    let known = BTreeSet::from_iter(names.await?);
     // A realm without inputs needs no grants for readings.
     if inputs.is_empty() && known.is_empty() {
         return Ok(());

@@ -1,7 +1,7 @@
 //! The topics that become series.
 
 use crate::topic::check_topic;
-use althing_outbound::stored::{self, check_name};
+use althing_context::records::{Entry, Folder, Record, check_name};
 use althing_protocol::{Error, Result};
 use althing_readings::PLUGIN_SERIES_MAX;
 use althing_realm::View;
@@ -11,7 +11,7 @@ use std::{collections::BTreeMap, ops::RangeInclusive};
 
 /// The series of inputs begin with this name, whichever node records them.
 pub const NODE: &str = althing_readings::MQTT_IN;
-const INPUTS: &str = "/.althing/mqtt/inputs/";
+const INPUTS: Folder<Input> = Folder::new("/.althing/mqtt/inputs/");
 const INPUTS_MAX: usize = 256;
 const FIELD_BYTES_MAX: usize = 128;
 const WORDS_MAX: usize = 32;
@@ -40,6 +40,11 @@ pub struct Input {
     pub map: BTreeMap<String, f64>,
 }
 
+impl Record for Input {
+    const NOUN: &str = "input";
+    const VERSION: u32 = 1;
+}
+
 impl Input {
     pub(crate) fn check(&self, name: &str) -> Result<()> {
         key(name)?;
@@ -47,15 +52,17 @@ impl Input {
         let is_plain = |text: &str, most| text.len() <= most && !text.contains(char::is_control);
         let is_field = |field: &str| !field.is_empty() && is_plain(field, FIELD_BYTES_MAX);
         let fault = if !self.field.as_deref().is_none_or(is_field) {
-            format!("the field wants 1 to {FIELD_BYTES_MAX} bytes of plain text")
+            format!("the field must be 1 to {FIELD_BYTES_MAX} bytes of plain text")
         } else if !is_plain(&self.unit, UNIT_BYTES_MAX) {
-            format!("the unit wants at most {UNIT_BYTES_MAX} bytes of plain text")
+            format!("the unit must be at most {UNIT_BYTES_MAX} bytes of plain text")
         } else if self.map.len() > WORDS_MAX
             || !self.map.keys().all(|word| is_plain(word, FIELD_BYTES_MAX))
         {
-            format!("the map wants at most {WORDS_MAX} words of {FIELD_BYTES_MAX} plain bytes")
+            format!(
+                "the map may have at most {WORDS_MAX} words, each up to {FIELD_BYTES_MAX} bytes of plain text"
+            )
         } else if !INTERVAL_S.contains(&self.interval_s) {
-            "the interval wants 5 s to 31 days".to_owned()
+            "the interval must be 5 s to 31 days".to_owned()
         } else {
             return Ok(());
         };
@@ -72,28 +79,37 @@ pub(crate) fn short(name: &str) -> &str {
 /// The key of the input `DEVICE/NAME`.
 pub(crate) fn key(name: &str) -> Result<String> {
     let (device, measurement) = name.split_once('/').ok_or_else(|| {
-        Error::invalid("name of the input: wants DEVICE/NAME, such as freezer/temperature")
+        Error::invalid("name of the input: expected DEVICE/NAME, such as freezer/temperature")
     })?;
     check_name("device", device)?;
     check_name("measurement", measurement)?;
-    Ok(format!("{INPUTS}{name}"))
+    Ok(INPUTS.key(name))
 }
 
 /// The valid inputs. Blocks.
 pub(crate) fn read(view: &View) -> Result<Inputs> {
-    let valid = |(name, value): (String, Vec<u8>)| decode(&name, &value).map(|input| (name, input));
-    Ok(stored::below(view, INPUTS, INPUTS_MAX)?.into_iter().filter_map(valid).collect())
+    let mut inputs = Inputs::new();
+    for (name, entry) in INPUTS.list(view, INPUTS_MAX)? {
+        if let Some(input) = validated(&name, entry) {
+            inputs.insert(name, input);
+        }
+    }
+    Ok(inputs)
 }
 
 /// The name of the first key among the inputs that holds no valid input. Blocks.
 pub(crate) fn unreadable(view: &View) -> Result<Option<String>> {
-    let mut all = stored::below(view, INPUTS, INPUTS_MAX)?.into_iter();
-    Ok(all.find(|(name, value)| decode(name, value).is_none()).map(|(name, _)| name))
+    for (name, entry) in INPUTS.list(view, INPUTS_MAX)? {
+        if validated(&name, entry).is_none() {
+            return Ok(Some(name));
+        }
+    }
+    Ok(None)
 }
 
-/// A newer version may have written the key, or anybody with a grant.
-fn decode(name: &str, value: &[u8]) -> Option<Input> {
-    serde_json::from_slice::<Input>(value).ok().filter(|input| input.check(name).is_ok())
+/// Anybody with a grant may have written the key, so the input is checked again.
+fn validated(name: &str, entry: Entry<Input>) -> Option<Input> {
+    entry.record.ok().filter(|input| input.check(name).is_ok())
 }
 
 pub(crate) fn check_room(inputs: &Inputs, name: &str) -> Result<()> {
@@ -105,7 +121,8 @@ pub(crate) fn check_room(inputs: &Inputs, name: &str) -> Result<()> {
         () => return Ok(()),
     };
     Err(Error::exhausted(format!(
-        "input {name}: the {owner} has {most} inputs; remove one with `althing mqtt remove`"
+        "input {name}: the {owner} has reached its limit of {most} inputs; remove one with \
+         `althing mqtt remove`"
     )))
 }
 
@@ -119,8 +136,18 @@ mod tests {
         let input = Input { topic: "t".into(), interval_s: 5, ..Input::default() };
         let named = |n: usize| (format!("d{}/m{n}", n / PLUGIN_SERIES_MAX), input.clone());
         let full: Inputs = (0..INPUTS_MAX).map(named).collect();
-        assert!(check_room(&full, "d0/more").unwrap_err().message.contains("device has 64"));
-        assert!(check_room(&full, "new/more").unwrap_err().message.contains("realm has 256"));
+        assert!(
+            check_room(&full, "d0/more")
+                .unwrap_err()
+                .message
+                .contains("device has reached its limit of 64")
+        );
+        assert!(
+            check_room(&full, "new/more")
+                .unwrap_err()
+                .message
+                .contains("realm has reached its limit of 256")
+        );
         check_room(&full, "d0/m0").unwrap();
     }
 }

@@ -19,7 +19,7 @@
 //!
 //! Start at [`Mqtt`].
 //!
-//! Does not know: alarms, plugins, tokens.
+//! Does not know: alarms, automations, plugins, tokens.
 
 pub mod api;
 mod connection;
@@ -29,18 +29,17 @@ mod holder;
 mod inbox;
 mod input;
 mod mqtt;
-mod needs;
 mod operations;
 mod outbox;
 mod payload;
+mod problems;
 mod session;
 mod settings;
 mod status;
 mod topic;
 
-pub use holder::AUTOMATIONS;
 pub use input::{Input, NODE};
-pub use mqtt::Mqtt;
+pub use mqtt::{Mqtt, ShortLeaseTest};
 pub use settings::{Broker, CERTIFICATES_BYTES_MAX};
 pub use status::{State, Status, Trouble};
 

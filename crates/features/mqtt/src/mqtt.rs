@@ -1,15 +1,16 @@
 //! The handle of MQTT on one node.
 
 use crate::{
-    State, Status, connection::Message, holder, needs, operations, parse_broker,
+    State, Status, connection::Message, holder, operations, parse_broker, problems,
     settings::Settings, topic::check_topic,
 };
 use althing_capsules::Capsules;
-use althing_context::{Duty, Feature, NeedKinds, Needs, NodeContext, RunningNode};
+use althing_context::{Duty, Feature, NodeContext, ProblemKinds, Problems, RunningNode};
 use althing_operations::Operation;
 use althing_protocol::Result;
-use althing_realm::Freshness;
+use althing_realm::{Freshness, View};
 use futures::future::BoxFuture;
+use parking_lot::Mutex;
 use serde_json::Value;
 use std::{
     net::UdpSocket,
@@ -21,16 +22,39 @@ use tokio::{net::lookup_host, time::timeout};
 /// For the addresses of the broker's name.
 const LOOKUP_WAIT: Duration = Duration::from_millis(500);
 
+/// Tests whether a feature needs the short lease in this state. It may block.
+pub type ShortLeaseTest = fn(&View) -> Result<bool>;
+
 /// Talks to the broker. While a broker is set, each member competes for the lease on it. No method checks a grant.
 pub struct Mqtt {
     pub(crate) node: NodeContext,
     pub(crate) capsules: Arc<Capsules>,
+    short_lease_tests: Mutex<Vec<ShortLeaseTest>>,
 }
 
 impl Mqtt {
     /// Starts nothing yet.
     pub fn new(node: NodeContext, capsules: &Arc<Capsules>) -> Arc<Self> {
-        Arc::new(Self { node, capsules: Arc::clone(capsules) })
+        Arc::new(Self { node, capsules: Arc::clone(capsules), short_lease_tests: Mutex::default() })
+    }
+
+    /// Asks for a quick takeover when the connected node dies, whenever `is_needed` holds. This is for features that
+    /// react to the inputs. The test reads the replicated state, so all members choose the same lease.
+    pub fn prefer_short_lease(&self, is_needed: ShortLeaseTest) {
+        self.short_lease_tests.lock().push(is_needed);
+    }
+
+    pub(crate) async fn is_short_lease_preferred(&self) -> Result<bool> {
+        let tests = self.short_lease_tests.lock().clone();
+        let any_holds = move |view: &View| {
+            for is_needed in tests {
+                if is_needed(view)? {
+                    return Ok(true);
+                }
+            }
+            Ok(false)
+        };
+        self.node.read(Freshness::Local, any_holds).await
     }
 
     /// Publishes `body` at `topic` below the realm's base topic, and waits for the broker's acknowledgement. The
@@ -84,12 +108,12 @@ impl Feature for Mqtt {
         }
     }
 
-    fn need_kinds(&self) -> NeedKinds {
-        NeedKinds { ids: &[needs::ID], are_found_late: true, ..NeedKinds::default() }
+    fn problem_kinds(&self) -> ProblemKinds {
+        ProblemKinds { ids: &[problems::ID], are_found_late: true, ..ProblemKinds::default() }
     }
 
-    fn needs(&self, now_us: u64) -> BoxFuture<'_, Result<Needs>> {
-        Box::pin(async move { Ok(needs::all(&self.status(Freshness::Local).await?, now_us)) })
+    fn problems(&self, now_us: u64) -> BoxFuture<'_, Result<Problems>> {
+        Box::pin(async move { Ok(problems::all(&self.status(Freshness::Local).await?, now_us)) })
     }
 
     fn duties(&self) -> BoxFuture<'_, Result<Vec<Duty>>> {

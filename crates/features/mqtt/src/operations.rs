@@ -8,11 +8,9 @@ use crate::{
     topic::check_topic,
 };
 use althing_capsules::{Change, Concluded, write_need};
-use althing_operations::{Context, GrantNeeded, Need, Nothing, Operation, with};
-use althing_outbound::{
-    credentials,
-    stored::{self, delete_need, quoted},
-};
+use althing_context::{records, words::quoted};
+use althing_operations::{Context, GrantTemplate, Nothing, Operation, RequiredGrant, with};
+use althing_outbound::{credentials, stored::delete_need};
 use althing_protocol::{Error, Result, SYS};
 use althing_realm::{Freshness, kv};
 use schemars::JsonSchema;
@@ -31,19 +29,19 @@ pub(crate) fn all(mqtt: &Arc<Mqtt>) -> Vec<Operation> {
         Operation::needing(
             api::MQTT_SHOW,
             "Shows the MQTT broker of the realm, the inputs, and the state of the connection.",
-            Need::new(SYS, "list").at("/.althing/mqtt"),
+            RequiredGrant::new(SYS, "list").at("/.althing/mqtt"),
             with(mqtt, |mqtt, context, _: Nothing| async move { mqtt.status(context.read).await }),
         ),
         Operation::needing(
             api::MQTT_DISCOVER,
-            "Lists the devices that announce themselves at the MQTT broker, with the inputs that would record them.",
-            Need::new(SYS, "list").at("/.althing/mqtt"),
+            "Lists the devices that announce themselves to the MQTT broker, and suggests inputs for recording their values.",
+            RequiredGrant::new(SYS, "list").at("/.althing/mqtt"),
             with(mqtt, |mqtt: Arc<Mqtt>, _, _: Nothing| async move { devices::discover(&mqtt).await }),
         ),
         Operation::local_action(
             api::MQTT_SET,
-            "Names the MQTT broker that gets all readings of the realm. Replaces all earlier settings.",
-            GrantNeeded::new(SYS, "put at /.althing/mqtt/broker"),
+            "Sets the MQTT broker that receives all readings of the realm. Replaces all earlier settings.",
+            GrantTemplate::new(SYS, "put at /.althing/mqtt/broker"),
             |input: &SetInput| Ok(write_need(BROKER, input.sign)),
             with(mqtt, set),
         )
@@ -51,14 +49,14 @@ pub(crate) fn all(mqtt: &Arc<Mqtt>) -> Vec<Operation> {
         Operation::local_action(
             api::MQTT_OFF,
             "Ends the connection to the MQTT broker, and forgets the broker. The inputs stay.",
-            GrantNeeded::new(SYS, "delete at /.althing/mqtt/broker"),
+            GrantTemplate::new(SYS, "delete at /.althing/mqtt/broker"),
             |input: &OffInput| Ok(delete_need(BROKER, input.sign)),
             with(mqtt, off),
         ),
         Operation::local_action(
             api::MQTT_ADD,
-            "Makes the messages of a topic the series mqtt-in/DEVICE/NAME. Replaces an input of that name.",
-            GrantNeeded::new(SYS, "put at /.althing/mqtt/inputs/NAME"),
+            "Records the messages of a topic as the series mqtt-in/DEVICE/NAME. Replaces an input of that name.",
+            GrantTemplate::new(SYS, "put at /.althing/mqtt/inputs/NAME"),
             |input: &AddInput| Ok(write_need(&input::key(input::short(&input.name))?, input.sign)),
             with(mqtt, add),
         )
@@ -66,7 +64,7 @@ pub(crate) fn all(mqtt: &Arc<Mqtt>) -> Vec<Operation> {
         Operation::local_action(
             api::MQTT_REMOVE,
             "Removes an input. The history of its series stays.",
-            GrantNeeded::new(SYS, "delete at /.althing/mqtt/inputs/NAME"),
+            GrantTemplate::new(SYS, "delete at /.althing/mqtt/inputs/NAME"),
             |input: &RemoveInput| Ok(delete_need(&input::key(input::short(&input.name))?, input.sign)),
             with(mqtt, remove),
         )
@@ -74,10 +72,10 @@ pub(crate) fn all(mqtt: &Arc<Mqtt>) -> Vec<Operation> {
         Operation::local_action(
             api::MQTT_PUBLISH,
             "Sends one message to the MQTT broker, and waits for its acknowledgement. Never repeats it.",
-            GrantNeeded::new(SYS, "mqtt.publish").at("topic"),
+            GrantTemplate::new(SYS, "mqtt.publish").at("topic"),
             |input: &PublishInput| {
                 check_topic(&input.topic)?;
-                Ok(Need::new(SYS, "mqtt.publish").at(input.topic.as_str()))
+                Ok(RequiredGrant::new(SYS, "mqtt.publish").at(input.topic.as_str()))
             },
             with(mqtt, publish),
         )
@@ -95,15 +93,15 @@ pub struct SetInput {
     pub user: Option<String>,
     /// The credential with the user's password. It must be stored for `address`.
     pub credential: Option<String>,
-    /// The certificates of the issuers to trust, in PEM. Default: those of each machine.
+    /// The CA certificates to trust, in PEM. Default: those of each machine.
     pub ca: Option<String>,
     /// The base topic. Default: `althing/` and the first eight digits of the realm's id.
     pub topic: Option<String>,
     /// The topic below which Home Assistant looks for sensors. Default: `homeassistant`.
     pub discovery: Option<String>,
-    /// If the holder dies, another node takes over after at most this many seconds: 3 to 3600. Default: 90.
+    /// If the connected node dies, another node takes over after at most this many seconds: 3 to 3600. Default: 90.
     pub lease_s: Option<u32>,
-    /// Return the transaction for the client's own signature.
+    /// Return the transaction for the client to sign.
     #[serde(default)]
     pub sign: bool,
 }
@@ -112,7 +110,7 @@ pub struct SetInput {
 #[derive(Default, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct OffInput {
-    /// Return the transaction for the client's own signature.
+    /// Return the transaction for the client to sign.
     #[serde(default)]
     pub sign: bool,
 }
@@ -135,7 +133,7 @@ pub struct AddInput {
     /// The numbers that words stand for, in any letter case, such as `{"single": 1}`.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub map: BTreeMap<String, f64>,
-    /// Return the transaction for the client's own signature.
+    /// Return the transaction for the client to sign.
     #[serde(default)]
     pub sign: bool,
 }
@@ -146,7 +144,7 @@ pub struct AddInput {
 pub struct RemoveInput {
     /// `DEVICE/NAME`.
     pub name: String,
-    /// Return the transaction for the client's own signature.
+    /// Return the transaction for the client to sign.
     #[serde(default)]
     pub sign: bool,
 }
@@ -168,7 +166,7 @@ pub struct PublishInput {
 async fn publish(mqtt: Arc<Mqtt>, _: Context, input: PublishInput) -> Result<Nothing> {
     let PublishInput { topic, payload, retain } = input;
     if payload.len() > MESSAGE_BYTES_MAX {
-        return Err(Error::invalid(format!("payload: wants at most {MESSAGE_BYTES_MAX} bytes")));
+        return Err(Error::invalid(format!("payload: must be at most {MESSAGE_BYTES_MAX} bytes")));
     }
     let Settings { broker, .. } = Settings::now(&mqtt).await?;
     Message { topic, payload }.publish(&mqtt, &broker, retain).await?;
@@ -192,9 +190,9 @@ async fn set(mqtt: Arc<Mqtt>, context: Context, input: SetInput) -> Result<Concl
     if let Some(name) = &broker.credential {
         credentials::password(&mqtt.capsules, name, &address).await?;
     }
-    let inputs = mqtt.capsules.look(Freshness::Linearizable, |_, view| input::read(view)).await?;
+    let inputs = mqtt.node.read(Freshness::Linearizable, input::read).await?;
     inputs.iter().try_for_each(|(name, input)| check_is_no_loop(&broker, name, input))?;
-    let change = Change::default().put(BROKER, stored::encode(&broker)?);
+    let change = Change::default().put(BROKER, records::encode(&broker)?);
     mqtt.capsules.conclude(&context, change, sign).await
 }
 
@@ -203,7 +201,7 @@ fn check_is_no_loop(broker: &Broker, name: &str, input: &Input) -> Result<()> {
         return Ok(());
     }
     Err(Error::invalid(format!(
-        "input {name}: the realm itself publishes below {}, so values would circle; choose another topic",
+        "input {name}: the realm itself publishes below {}, so values would loop; choose another topic",
         quoted(&broker.topic)
     )))
 }
@@ -220,13 +218,13 @@ async fn add(mqtt: Arc<Mqtt>, context: Context, input: AddInput) -> Result<Concl
     let Settings { broker, inputs, .. } = Settings::now(&mqtt).await?;
     check_is_no_loop(&broker, name, &input)?;
     input::check_room(&inputs, name)?;
-    let change = Change::default().put(&input::key(name)?, stored::encode(&input)?);
+    let change = Change::default().put(&input::key(name)?, records::encode(&input)?);
     mqtt.capsules.conclude(&context, change, sign).await
 }
 
 async fn remove(mqtt: Arc<Mqtt>, context: Context, input: RemoveInput) -> Result<Concluded> {
     let (key, name) = (input::key(input::short(&input.name))?, input.name);
-    let change = mqtt.capsules.look(Freshness::Linearizable, move |_, view| {
+    let change = mqtt.node.read(Freshness::Linearizable, move |view| {
         kv::get(view, &key)?.map(|_| Change::default().delete(&key)).ok_or_else(|| {
             Error::not_found(format!("input {name}: does not exist; `althing mqtt` shows all"))
         })

@@ -1,12 +1,12 @@
 //! The number in a message.
 
-use althing_outbound::stored::quoted;
+use althing_context::words::quoted;
 use serde_json::Value;
 use std::{collections::BTreeMap, mem};
 
 /// Messages of sensors have a few hundred bytes.
 pub(crate) const PAYLOAD_BYTES_MAX: usize = 16 << 10;
-const MAP: &str = "--map gives a word its number";
+const MAP: &str = "use --map to turn a word into a number";
 
 /// Why a message gives no number.
 #[derive(Debug, PartialEq, Eq)]
@@ -31,17 +31,22 @@ pub(crate) fn number(
     let text = text.trim_start_matches('\u{feff}').trim_end_matches('\0').trim();
     let Some(field) = field else {
         let flag = if text.starts_with('{') { "name a field with --field" } else { MAP };
-        let fault = |()| Fault::Bad(format!("the message {} is no number; {flag}", quoted(text)));
+        let fault =
+            |()| Fault::Bad(format!("the message {} is not a number; {flag}", quoted(text)));
         return of_text(text, map).map_err(fault);
     };
     let json: Value = serde_json::from_str(text)
         .or_else(|_| serde_json::from_str(&quote_bare_words(text)))
-        .map_err(|_| Fault::Bad(format!("the message {} is no JSON", quoted(text))))?;
+        .map_err(|_| Fault::Bad(format!("the message {} is not JSON", quoted(text))))?;
     let value = find(&json, field).map(text_of).ok_or_else(|| {
         Fault::Absent(format!("the message {} has no field {}", quoted(text), quoted(field)))
     })?;
     of_text(value.trim(), map).map_err(|()| {
-        Fault::Bad(format!("the field {} has no number: {}; {MAP}", quoted(field), quoted(&value)))
+        Fault::Bad(format!(
+            "the field {} is not a number: {}; {MAP}",
+            quoted(field),
+            quoted(&value)
+        ))
     })
 }
 
@@ -156,13 +161,13 @@ mod tests {
     fn anything_else_gives_a_reason() {
         let (deep, long) = ("[".repeat(10_000), "1".repeat(PAYLOAD_BYTES_MAX + 1));
         for (payload, field, words) in [
-            ("nan", None, "no number"),
-            ("1e999", None, "no number"),
-            ("21,5", None, "no number"),
+            ("nan", None, "not a number"),
+            ("1e999", None, "not a number"),
+            ("21,5", None, "not a number"),
             (TASMOTA, None, "--field"),
-            (TASMOTA, Some("AM2301"), "has no number"),
-            (r#"{"t":null}"#, Some("t"), "has no number"),
-            (&deep, Some("t"), "no JSON"),
+            (TASMOTA, Some("AM2301"), "not a number"),
+            (r#"{"t":null}"#, Some("t"), "not a number"),
+            (&deep, Some("t"), "not JSON"),
             (&long, None, "more than 16384 bytes"),
         ] {
             let found = number(payload.as_bytes(), field);

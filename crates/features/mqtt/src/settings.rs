@@ -1,4 +1,4 @@
-//! The settings of the broker, as they lie in the realm.
+//! The settings of the broker, as they are stored in the realm.
 
 use crate::{
     Mqtt,
@@ -6,7 +6,9 @@ use crate::{
     parse_broker,
     topic::check_topic,
 };
-use althing_outbound::{credentials, stored::quoted, tls::check_certificates};
+use althing_context::records::{self, Record};
+use althing_context::words::quoted;
+use althing_outbound::{credentials, tls::check_certificates};
 use althing_protocol::{Error, Result, is_prefix};
 use althing_realm::{Freshness, View, kv};
 use schemars::JsonSchema;
@@ -30,7 +32,7 @@ pub struct Broker {
     /// The credential with the user's password.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub credential: Option<String>,
-    /// The certificates of the issuers to trust, in PEM. Without them, a node trusts the issuers of its machine.
+    /// The CA certificates to trust, in PEM. Without them, a node trusts the CAs of its machine.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub ca: Option<String>,
     /// The base topic: the realm publishes below it.
@@ -39,6 +41,11 @@ pub struct Broker {
     pub discovery: String,
     /// If the holder of the lease dies, another node takes over after at most this many seconds.
     pub lease_s: u32,
+}
+
+impl Record for Broker {
+    const NOUN: &str = "broker";
+    const VERSION: u32 = 1;
 }
 
 impl Broker {
@@ -50,15 +57,16 @@ impl Broker {
         self.ca.iter().try_for_each(|pem| check_certificates(pem, CERTIFICATES_BYTES_MAX))?;
         let is_bad = |user: &str| user.len() > USER_BYTES_MAX || user.contains(char::is_control);
         let fault = if self.user.as_deref().is_some_and(is_bad) {
-            format!("the user wants at most {USER_BYTES_MAX} bytes of plain text")
+            format!("the user must be at most {USER_BYTES_MAX} bytes of plain text")
         } else if self.credential.is_some() && self.user.is_none() {
-            "MQTT sends no password without a user; add --user".to_owned()
+            "MQTT cannot send a password without a user; add --user".to_owned()
         } else if self.ca.is_some() && address.scheme != "mqtts" {
-            "certificates are for TLS; write mqtts://".to_owned()
+            "certificates require TLS; use mqtts://".to_owned()
         } else if self.topic == self.discovery {
-            "the realm and Home Assistant would share one status; choose another --topic".to_owned()
+            "the realm and Home Assistant would share one status topic; choose another --topic"
+                .to_owned()
         } else if !LEASE_S.contains(&self.lease_s) {
-            format!("the lease wants {} to {} s", LEASE_S.start(), LEASE_S.end())
+            format!("the lease must be {} to {} s", LEASE_S.start(), LEASE_S.end())
         } else {
             return Ok(());
         };
@@ -94,27 +102,28 @@ impl Settings {
     /// The settings, for a caller that needs a broker.
     pub(crate) async fn now(mqtt: &Mqtt) -> Result<Self> {
         let none = || Error::not_found("broker: none is set; run `althing mqtt set mqtt://HOST`");
-        Self::look(mqtt, Freshness::Linearizable).await?.ok_or_else(none)
+        Self::load(mqtt, Freshness::Linearizable).await?.ok_or_else(none)
     }
 
-    pub(crate) async fn look(mqtt: &Mqtt, read: Freshness) -> Result<Option<Self>> {
-        mqtt.capsules.look(read, |_, view| Self::read(view)).await
+    pub(crate) async fn load(mqtt: &Mqtt, read: Freshness) -> Result<Option<Self>> {
+        mqtt.node.read(read, Self::read).await
     }
 
     /// None if no broker is set. Blocks.
     ///
     /// # Errors
-    /// `invalid` when somebody has written the key by hand, and wrongly.
+    /// `invalid` when the record is malformed, or was stored by a newer version.
     pub(crate) fn read(view: &View) -> Result<Option<Self>> {
-        let Some(stored) = kv::get(view, BROKER)? else { return Ok(None) };
-        let broker: Broker = serde_json::from_slice(&stored.value)
-            .map_err(|_| Error::invalid(format!("key {BROKER}: has no settings of a broker")))?;
+        let Some(entry) = records::get::<Broker>(view, BROKER)? else { return Ok(None) };
+        let broker = entry.record.map_err(|_| {
+            Error::invalid(format!("key {BROKER}: does not contain broker settings"))
+        })?;
         broker.check()?;
         let credential = match &broker.credential {
             Some(name) => kv::revision(view, &credentials::key(name)?)?,
             None => 0,
         };
-        let revision = [stored.modify, credential];
+        let revision = [entry.revision, credential];
         let mut inputs = input::read(view)?;
         inputs.retain(|_, input| !broker.is_own(&input.topic));
         Ok(Some(Self { broker, revision, inputs }))

@@ -1,13 +1,16 @@
 //! The state of the connection in words. The holder writes a report into the realm, so all nodes say the same.
 
 use crate::{
-    Broker, Input, Mqtt, input, needs,
+    Broker, Input, Mqtt, input, problems,
     settings::{Revision, Settings},
 };
-use althing_context::{Need, NodeContext, lease, words::said};
-use althing_outbound::stored;
-use althing_protocol::{Error, Kind, Result};
-use althing_realm::{Freshness, View, blocking, kv};
+use althing_context::records::{self, Record};
+use althing_context::{
+    NodeContext, Problem, lease,
+    words::{quoted, said},
+};
+use althing_protocol::{Error, Kind, MessageParts, Result};
+use althing_realm::{Freshness, View, blocking};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
@@ -29,10 +32,10 @@ pub struct Status {
     /// The number of the member that has the lease.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub member: Option<u64>,
-    /// The beginning of this state, in microseconds since the Unix epoch.
+    /// When this state began, in microseconds since the Unix epoch.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub since_us: Option<u64>,
-    /// Why the connection fails, or does only a part of its work.
+    /// Why the connection fails, or is only partly working.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub trouble: Option<Trouble>,
 }
@@ -58,7 +61,7 @@ pub struct Trouble {
     pub reason: String,
     /// The remedy, as a sentence.
     pub remedy: String,
-    /// The command that mends the fault, where there is one.
+    /// The command that fixes the fault, if there is one.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub command: Option<String>,
     /// Whether the fault may end without a person, as when the broker restarts.
@@ -75,8 +78,8 @@ impl Trouble {
     }
 
     fn of_unreadable_input(name: &str) -> Self {
-        let Need { title, reason, remedy, command, .. } =
-            Need::unreadable(needs::ID, &format!("The input {}", stored::quoted(name)));
+        let Problem { title, reason, remedy, command, .. } =
+            Problem::unreadable(problems::ID, &format!("The input {}", quoted(name)));
         Self { command, ..Self::lasting(format!("{title}. {reason}"), &remedy) }
     }
 
@@ -87,10 +90,9 @@ impl Trouble {
 }
 
 impl From<Error> for Trouble {
-    /// An error has its remedy behind the first semicolon.
     fn from(error: Error) -> Self {
-        let parts = error.message.split_once("; ");
-        let (reason, remedy) = parts.unwrap_or((&error.message, "run `althing mqtt set` again"));
+        let MessageParts { reason, remedy } = MessageParts::of(&error.message);
+        let remedy = remedy.unwrap_or("run `althing mqtt set` again");
         let may_pass = error.kind == Kind::Unavailable;
         Self { may_pass, ..Self::lasting(said(reason), &said(remedy)) }
     }
@@ -105,6 +107,11 @@ pub(crate) struct Report {
     pub(crate) is_connected: bool,
     pub(crate) trouble: Option<Trouble>,
     pub(crate) since_us: u64,
+}
+
+impl Record for Report {
+    const NOUN: &str = "MQTT report";
+    const VERSION: u32 = 1;
 }
 
 impl Report {
@@ -148,7 +155,8 @@ impl Mqtt {
         let view = realm.view(read).await?;
         let at = view.clone();
         let (settings, report) =
-            blocking(move || Ok((Settings::read(&at), kv::get(&at, REPORT)?))).await?;
+            blocking(move || Ok((Settings::read(&at), records::get::<Report>(&at, REPORT)?)))
+                .await?;
         let Settings { broker, revision, inputs } = match settings.map_err(Trouble::from) {
             Ok(Some(settings)) => settings,
             failed => {
@@ -158,7 +166,7 @@ impl Mqtt {
         };
         let mut status =
             Status { state: State::Connecting, broker: Some(broker), inputs, ..Status::default() };
-        let report = report.and_then(|stored| serde_json::from_slice::<Report>(&stored.value).ok());
+        let report = report.and_then(|entry| entry.record.ok());
         if let Some(report) = report.filter(|report| report.revision == revision) {
             status.state = if report.is_connected { State::Connected } else { State::Failing };
             (status.member, status.since_us) = (Some(report.member), Some(report.since_us));

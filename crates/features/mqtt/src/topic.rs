@@ -1,6 +1,6 @@
 //! The names of topics.
 
-use althing_outbound::stored::quoted;
+use althing_context::words::quoted;
 use althing_protocol::{Error, Result};
 
 const TOPIC_BYTES_MAX: usize = 256;
@@ -10,7 +10,7 @@ pub(crate) fn check_topic(topic: &str) -> Result<()> {
     let is_no_character =
         |c: char| matches!(c, '\u{fdd0}'..='\u{fdef}') || c as u32 & 0xfffe == 0xfffe;
     let fault = if topic.is_empty() || topic.len() > TOPIC_BYTES_MAX {
-        format!("wants 1 to {TOPIC_BYTES_MAX} bytes")
+        format!("must be 1 to {TOPIC_BYTES_MAX} bytes")
     } else if topic.contains(['+', '#']) {
         "has a wildcard; name one topic".to_owned()
     } else if topic.contains(char::is_control) || topic.contains(is_no_character) {

@@ -17,13 +17,13 @@ const OVERHEAD_BYTES: usize = 256;
 /// The results of one kind of work.
 pub struct Cache<K> {
     work: &'static str,
-    kept: Arc<Mutex<Kept<K>>>,
+    kept: Arc<Mutex<Entries<K>>>,
 }
 
 impl<K: Copy + Eq + Hash + Send + 'static> Cache<K> {
     /// Errors name the `work`. On a small machine, the cache has a share of `bytes_max`.
     pub fn new(work: &'static str, bytes_max: usize) -> Self {
-        Self { work, kept: Arc::new(Mutex::new(Kept::new(memory::share(bytes_max)))) }
+        Self { work, kept: Arc::new(Mutex::new(Entries::new(memory::share(bytes_max)))) }
     }
 
     /// The result for `key`. If the cache lacks it, `make` runs after `turn` has come.
@@ -54,14 +54,14 @@ impl<K: Copy + Eq + Hash + Send + 'static> Cache<K> {
 }
 
 /// If there is no room, the oldest result goes.
-struct Kept<K> {
+struct Entries<K> {
     results: HashMap<K, Bytes>,
     order: VecDeque<K>,
     bytes: usize,
     bytes_max: usize,
 }
 
-impl<K: Copy + Eq + Hash> Kept<K> {
+impl<K: Copy + Eq + Hash> Entries<K> {
     fn new(bytes_max: usize) -> Self {
         Self { results: HashMap::new(), order: VecDeque::new(), bytes: 0, bytes_max }
     }
@@ -92,7 +92,7 @@ mod tests {
 
     #[test]
     fn a_full_cache_drops_the_oldest_results() {
-        let mut cache = Kept::new(3 * (100 + OVERHEAD_BYTES));
+        let mut cache = Entries::new(3 * (100 + OVERHEAD_BYTES));
         for (key, size) in [(1, 100), (2, 100), (3, 100), (3, 100), (4, 101)] {
             cache.insert(key, vec![0; size].into());
         }

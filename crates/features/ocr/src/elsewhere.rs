@@ -38,11 +38,14 @@ impl Others {
         let members = realm.members()?.into_iter().map(|member| member.id);
         let others: Vec<u64> = members.filter(|id| *id != realm.me()).collect();
         if realm.observes() {
-            return Err(Error::conflict(format!("{}; an observer asks no member", self.lack)));
+            return Err(Error::conflict(format!(
+                "{}; an observer does not forward requests to members",
+                self.lack
+            )));
         }
         if !others.is_empty() && realm.grants()?.0.semantics() < SERVICES_SINCE {
             return Err(Error::conflict(format!(
-                "{}; nodes ask each other only after `althing semantics {SERVICES_SINCE}`",
+                "{}; nodes forward requests to each other only after `althing semantics {SERVICES_SINCE}`",
                 self.lack
             )));
         }
@@ -63,7 +66,7 @@ impl Others {
         }
         first.ok_or_else(|| match silent {
             Some(id) => Error::unavailable(format!(
-                "member {id} does not answer, and apart from that member {}",
+                "member {id} is not responding, and apart from that member {}",
                 self.lack
             )),
             None => hindered.unwrap_or_else(|| Error::conflict(self.lack)),
@@ -101,7 +104,7 @@ pub fn encode(value: &impl Serialize) -> Result<Bytes> {
 pub fn decode<T: DeserializeOwned>(bytes: &[u8]) -> Result<T> {
     serde_json::from_slice(bytes).map_err(|error| {
         Error::conflict(format!(
-            "message of a member: cannot be read ({error}); run the same version on all nodes"
+            "message from a member: cannot be read ({error}); run the same version on all nodes"
         ))
     })
 }

@@ -34,7 +34,10 @@ impl Origin {
         if from.starts_with("http://") || from.starts_with("https://") {
             Ok(Self::Mirror(folder.trim_end_matches('/').to_owned()))
         } else if Path::new(folder).is_file() {
-            Err(Error::invalid(format!("{from}: is no file of the model; {}", by_hand(model))))
+            Err(Error::invalid(format!(
+                "{from}: is not one of the model's files; {}",
+                by_hand(model)
+            )))
         } else {
             Ok(Self::Folder(folder.into()))
         }

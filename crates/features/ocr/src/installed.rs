@@ -18,7 +18,7 @@ impl Model {
         capsules: &Arc<Capsules>,
         read: Freshness,
     ) -> Result<bool> {
-        let look = capsules.look(read, move |_, view| {
+        let look = capsules.inspect(read, move |_, view| {
             let has = |file| kv::get(view, &self.path(file)).map(|stored| stored.is_some());
             self.files.iter().try_fold(true, |all, file| Ok(all && has(file)?))
         });

@@ -135,7 +135,7 @@ impl Model {
     pub fn broken(&self, error: Error) -> Error {
         let Self { noun, name, .. } = self;
         let kind = if error.kind == Kind::Invalid { Kind::Conflict } else { error.kind };
-        let remedy = format!("if that lasts, run `althing models install {name} --force`");
-        Error::new(kind, format!("the {noun} does not load ({}); {remedy}", error.message))
+        let remedy = format!("if this persists, run `althing models install {name} --force`");
+        Error::new(kind, format!("the {noun} failed to load ({}); {remedy}", error.message))
     }
 }

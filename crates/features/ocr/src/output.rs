@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 /// The text of a picture or PDF.
 #[derive(Debug, Default, Serialize, Deserialize, JsonSchema)]
 pub struct OcrOutput {
-    /// The rows as printed. One space joins the lines of a row. An empty row parts two pages.
+    /// The rows as printed. One space joins the lines of a row. An empty row separates two pages.
     pub text: String,
     /// The pieces of the rows, in the order of `text`.
     pub lines: Vec<OcrLine>,

@@ -25,14 +25,14 @@ impl Queue {
     pub(crate) fn enter(&self, name: &str, size: u64) -> Result<Place> {
         if size > FILE_BYTES_MAX as u64 {
             return Err(Error::invalid(format!(
-                "{name}: has more than {} MiB; scan with fewer dpi, or split the file",
+                "{name}: has more than {} MiB; scan at a lower resolution, or split the file",
                 FILE_BYTES_MAX >> 20
             )));
         }
         // A small file takes a whole share, so one counter bounds both calls and bytes.
         let room = (size as usize).max(QUEUE_BYTES_MAX / QUEUE_CALLS_MAX);
         self.0.clone().try_acquire_many_owned(room as u32).map_err(|_| {
-            Error::exhausted(format!("{name}: the queue of OCR is full; try again later"))
+            Error::exhausted(format!("{name}: the OCR queue is full; try again later"))
                 .retry_after_ms(RETRY_AFTER_MS)
         })
     }

@@ -65,7 +65,7 @@ impl Ocr {
             size += sheet.len();
             if size > OUTPUT_BYTES_MAX {
                 return Err(Error::invalid(format!(
-                    "{page}: the output grows beyond {} MiB; read fewer pages in one call",
+                    "{page}: the output exceeds {} MiB; read fewer pages in one call",
                     OUTPUT_BYTES_MAX >> 20
                 )));
             }

@@ -55,7 +55,7 @@ impl Runner {
 
     /// Checks that this node takes work of other members.
     pub fn check_offered(&self) -> Result<()> {
-        let refusal = || Error::unavailable("the member runs no models any more; try again");
+        let refusal = || Error::unavailable("the member no longer runs models; try again");
         self.runs_models.then_some(()).ok_or_else(refusal)
     }
 }

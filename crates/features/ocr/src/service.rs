@@ -11,7 +11,7 @@ use crate::{
 };
 use althing_capsules::{WHOLE, collect};
 use althing_models_wire::Request;
-use althing_operations::{Context, Need};
+use althing_operations::{Context, RequiredGrant};
 use althing_protocol::{Error, Hash, Result};
 use althing_realm::{Freshness, PeerService};
 use bytes::Bytes;
@@ -42,8 +42,8 @@ pub(crate) struct Question {
     pub(crate) read: Freshness,
 }
 
-pub(crate) fn need() -> Need {
-    Need::new("node", "ocr")
+pub(crate) fn need() -> RequiredGrant {
+    RequiredGrant::new("node", "ocr")
 }
 
 impl Ocr {
@@ -85,7 +85,7 @@ impl Ocr {
         let (_place, bytes) = file;
         if bytes.len() > SENT_BYTES_MAX {
             return Err(Error::invalid(format!(
-                "{}: has more than {} MiB, and this node runs no models; ask a node that runs them",
+                "{}: has more than {} MiB, and this node does not run models; use a node that does",
                 question.name,
                 SENT_BYTES_MAX >> 20
             )));

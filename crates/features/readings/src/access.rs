@@ -1,6 +1,6 @@
-//! What a node needs to be granted, so that it can record.
+//! The grants that a node requires to record readings.
 
-use althing_protocol::{NODE_ROLE, Need, PublicKey, SYS, v1};
+use althing_protocol::{NODE_ROLE, PublicKey, RequiredGrant, SYS, v1};
 use althing_realm::Realm;
 
 const METHODS: [&str; 3] = ["get", "put", "delete"];
@@ -11,7 +11,7 @@ pub fn grants() -> Vec<v1::Grant> {
     PREFIXES.map(grant_at).to_vec()
 }
 
-/// The commands that give `node` what it lacks to record readings. There are none if it lacks nothing.
+/// The commands that give `node` the grants it is missing to record readings, if any.
 pub fn missing_grants(realm: &Realm, node: &PublicKey) -> Vec<String> {
     PREFIXES.iter().filter_map(|prefix| missing_grant_at(realm, node, prefix)).collect()
 }
@@ -29,7 +29,8 @@ pub fn grant_at(prefix: &str) -> v1::Grant {
 
 /// The command that gives [`grant_at`], if `node` lacks that grant.
 pub fn missing_grant_at(realm: &Realm, node: &PublicKey, prefix: &str) -> Option<String> {
-    let lacks = |method: &&str| realm.allow(node, &Need::new(SYS, *method).at(prefix)).is_err();
+    let lacks =
+        |method: &&str| realm.allow(node, &RequiredGrant::new(SYS, *method).at(prefix)).is_err();
     METHODS.iter().any(lacks).then(|| {
         format!("althing grant role:{NODE_ROLE} '{SYS}/{}' --prefix {prefix}", METHODS.join("|"))
     })

@@ -9,11 +9,11 @@ use althing_operations::{Nothing, Op};
 
 /// Lists the newest readings.
 pub const READINGS_LIST: Op<ListInput, Readings> = Op::new("query:readings.list.v1");
-/// Gives the history of a series.
+/// Returns the history of a series.
 pub const READINGS_HISTORY: Op<HistoryInput, HistoryOutput> = Op::new("query:readings.history.v1");
 /// Adds past values to a history.
 pub const READINGS_IMPORT: Op<ImportInput, Imported> = Op::new("action:readings.import.v1");
 /// Sets how long the history is kept.
 pub const READINGS_KEEP: Op<Keep, KeepOutput> = Op::new("action:readings.keep.v1");
-/// Tells how long the history is kept.
+/// Returns how long the history is kept.
 pub const READINGS_KEEP_QUERY: Op<Nothing, Keep> = Op::new("query:readings.keep.v1");

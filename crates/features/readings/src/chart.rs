@@ -1,10 +1,10 @@
-//! A chart: so many values of a series as a picture has room for.
+//! Reduces a series to as many values as a chart can show.
 
 use crate::history::HistoryOutput;
 use crate::run::{Head, Row};
 use crate::unit::Conversion;
 
-/// After so many intervals without a value there is a gap.
+/// This many intervals without a value make a gap.
 pub(crate) const MISSED_INTERVALS: u64 = 3;
 
 /// Rows of one unit, each of which stands for `width_us`; 0 if each is one measured value.
@@ -44,7 +44,7 @@ impl HistoryOutput {
     }
 }
 
-/// A conversion may leave the range of numbers, so that nothing is there to be shown.
+/// A conversion can overflow, which leaves nothing to show.
 fn converted(row: &Row, conversion: Conversion) -> Row {
     let of = |value: f64| conversion.of(value).clamp(f64::MIN, f64::MAX);
     Row { mean: of(row.mean), min: of(row.min), max: of(row.max), ..*row }
@@ -53,11 +53,11 @@ fn converted(row: &Row, conversion: Conversion) -> Row {
 struct Pen {
     chart: HistoryOutput,
     step_us: u64,
-    drawn: Option<Drawn>,
+    drawn: Option<Bucket>,
 }
 
 /// The value that is being drawn, and what is known of the last row in it.
-struct Drawn {
+struct Bucket {
     row: Row,
     /// The end of what the last row stands for.
     until_us: u64,
@@ -72,12 +72,12 @@ impl Pen {
         self.lift();
         let drawn = same.map_or(*row, |drawn| both(&drawn.row, row));
         let until_us = row.time_us.saturating_add(of.width_us);
-        self.drawn = Some(Drawn { row: drawn, until_us, interval_us: of.head.interval_us });
+        self.drawn = Some(Bucket { row: drawn, until_us, interval_us: of.head.interval_us });
     }
 
     /// A gap that is shorter than a step cannot be seen.
     fn gap_until(&mut self, next_us: u64) {
-        let Some(Drawn { until_us, interval_us, .. }) = self.drawn else { return };
+        let Some(Bucket { until_us, interval_us, .. }) = self.drawn else { return };
         let missed_us = interval_us.saturating_mul(MISSED_INTERVALS).max(self.step_us);
         if next_us.saturating_sub(until_us) > missed_us {
             self.lift();
@@ -93,7 +93,7 @@ impl Pen {
     }
 }
 
-/// One row for two. Their counts are the weights, so that a mean of means is the mean of all.
+/// Merges two rows, weighted by their counts, so that the mean of means is the overall mean.
 pub(crate) fn both(a: &Row, b: &Row) -> Row {
     let count = a.count.saturating_add(b.count);
     let share = b.count as f64 / count as f64;

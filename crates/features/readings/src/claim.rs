@@ -1,16 +1,16 @@
-//! The name under which a node records: its own for good, whatever its machine is called later.
+//! The name under which a node records. The node keeps it even if its machine is renamed.
 //!
-//! The key `/readings-history/NODE/.machine` holds the public key of the node that has the name. Whoever
-//! wants another one's name gets a number behind it. When a member is gone for good, its name is free: the
-//! machine that replaces it goes on with its series.
+//! The key `/readings-history/NODE/.machine` holds the public key of the node that owns the name. A node that asks
+//! for a taken name gets a number appended. When a member is removed for good, its name becomes free, so that its
+//! replacement can continue its series.
 //!
-//! A spoke is no member. The key `.spoke` beside the claim marks its name, and its grant holds the name.
+//! A spoke is not a member. The key `.spoke` beside the claim marks its name, and its grant reserves the name.
 
 use crate::series::{HISTORY, NAME_BYTES_MAX, READINGS};
 use crate::store::{self, Write};
 use crate::submit::submit;
 use althing_operations::Freshness;
-use althing_protocol::{Error, Kind, Need, PublicKey, Result, SYS, SecretKey, v1};
+use althing_protocol::{Error, Kind, PublicKey, RequiredGrant, Result, SYS, SecretKey, v1};
 use althing_realm::Realm;
 use althing_state::View;
 use std::collections::BTreeMap;
@@ -24,8 +24,8 @@ const TRIES_MAX: usize = 8;
 /// The room for a number behind a name, in bytes.
 const NUMBER_BYTES: usize = 5;
 
-/// The name with which the series of `node` begin. If it has none yet, it is the one that it will get, which
-/// is like `wish`; unless another machine is quicker.
+/// The name that the series of `node` begin with. If it has none yet, returns the name it would get, based on `wish`,
+/// unless another machine claims that first.
 ///
 /// # Errors
 /// `unavailable` when the realm has stopped.
@@ -36,7 +36,7 @@ pub async fn node_name(realm: &Arc<Realm>, node: &PublicKey, wish: &str) -> Resu
 /// The same, but from now on the name belongs to the node that signs with `secret`.
 ///
 /// # Errors
-/// When the realm does not take the claim.
+/// When the realm rejects the claim.
 pub async fn claim(realm: &Arc<Realm>, secret: &SecretKey, wish: &str) -> Result<String> {
     let node = secret.public();
     for _ in 0..TRIES_MAX {
@@ -48,7 +48,9 @@ pub async fn claim(realm: &Arc<Realm>, secret: &SecretKey, wish: &str) -> Result
             submitted => return submitted.map(|()| name),
         }
     }
-    Err(Error::unavailable(format!("name {wish:?} for readings: others take it all the time")))
+    Err(Error::unavailable(format!(
+        "name {wish:?} for readings: other nodes keep claiming it first; try again"
+    )))
 }
 
 struct Choice {
@@ -58,7 +60,8 @@ struct Choice {
 }
 
 async fn choose(realm: &Realm, node: &PublicKey, wish: &str, read: Freshness) -> Result<Choice> {
-    let (claims, own) = (claims(&realm.view(read).await?)?, node.to_string());
+    let claims = claims(&realm.view(read).await?)?;
+    let own = node.to_string();
     if let Some((name, _)) = claims.iter().find(|(_, claim)| claim.machine == own) {
         return Ok(Choice { name: name.clone(), claimed: None });
     }
@@ -81,8 +84,8 @@ pub(crate) fn spoke_key(name: &str) -> String {
 }
 
 /// The grant that admits a spoke under `name`.
-pub fn spoke_need(name: &str) -> Need {
-    Need::new(SYS, "put").at(format!("{READINGS}{name}"))
+pub fn spoke_need(name: &str) -> RequiredGrant {
+    RequiredGrant::new(SYS, "put").at(format!("{READINGS}{name}"))
 }
 
 pub(crate) struct Claim {
@@ -115,7 +118,7 @@ impl Claim {
     }
 }
 
-/// The names that are taken. It looks at one key of each node.
+/// The names that are taken. Reads one key per node.
 pub(crate) fn claims(view: &View) -> Result<BTreeMap<String, Claim>> {
     let mut claims = BTreeMap::new();
     for name in store::folders(view, HISTORY)? {

@@ -1,4 +1,4 @@
-//! Moves the points of hours that are over from the keys of cycles to the keys of their series.
+//! Moves the points of finished hours from the cycle keys to the keys of their series.
 
 use crate::cycle;
 use crate::draft::{Draft, Read};
@@ -26,8 +26,8 @@ impl Read for View {
 
 /// Moves the cycles of `node` before the number `until`, and deletes what is too old at `now_us`.
 ///
-/// First the points are written where they belong, then the cycles are deleted. If it ends between the two,
-/// the next time does both again, with the same result.
+/// The points are written first, and then the cycles are deleted. If this is interrupted in between, the next run
+/// repeats both steps with the same result.
 pub(crate) async fn run(
     realm: Arc<Realm>,
     secret: SecretKey,
@@ -36,10 +36,11 @@ pub(crate) async fn run(
     now_us: u64,
 ) -> Result<()> {
     loop {
-        // Not a view of now: what this node wrote an hour ago must be in it.
+        // The view must include everything that this node has written.
         let view = realm.view(Freshness::Linearizable).await?;
-        let (of, before) = (node.clone(), cycle::key(&node, until));
-        let Moved { points, cycles, more } =
+        let of = node.clone();
+        let before = cycle::key(&node, until);
+        let MovePlan { points, cycles, more } =
             store::blocking(move || plan(&view, &of, &before)).await?;
         submit(&realm, &secret, points).await?;
         submit(&realm, &secret, cycles).await?;
@@ -52,8 +53,8 @@ pub(crate) async fn run(
     submit(&realm, &secret, expired).await
 }
 
-/// What moving some cycles takes.
-struct Moved {
+/// The writes that move some cycles.
+struct MovePlan {
     /// Writes the points where they belong.
     points: Vec<Write>,
     /// Deletes the cycles.
@@ -62,9 +63,11 @@ struct Moved {
     more: bool,
 }
 
-fn plan(view: &View, node: &str, before: &str) -> Result<Moved> {
+fn plan(view: &View, node: &str, before: &str) -> Result<MovePlan> {
     let mut series: BTreeMap<Series, Vec<Run<Point>>> = BTreeMap::new();
-    let (mut cycles, mut bytes, mut more) = (Vec::new(), 0, false);
+    let mut cycles = Vec::new();
+    let mut bytes = 0;
+    let mut more = false;
     store::each(view, &cycle::prefix(node), None, |key, stored| {
         let key = String::from_utf8_lossy(&key).into_owned();
         let is_over = key.as_str() < before;
@@ -88,5 +91,5 @@ fn plan(view: &View, node: &str, before: &str) -> Result<Moved> {
     for (series, points) in series {
         draft.add(&series, points)?;
     }
-    Ok(Moved { points: draft.writes(), cycles, more })
+    Ok(MovePlan { points: draft.writes(), cycles, more })
 }

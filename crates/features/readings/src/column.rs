@@ -2,14 +2,14 @@
 
 use crate::varint::{self, Damaged, Input};
 
-/// Decimals that are looked for. Sensors have fewer.
+/// The most decimal places to try. Sensors have fewer.
 const DECIMALS_MAX: u8 = 9;
 /// Whole numbers up to this one are exact as a double.
 const EXACT_MAX: f64 = 9_007_199_254_740_992.0;
 /// Stands for values that are not decimal numbers.
 const BINARY: u8 = 0xff;
 
-/// Writes times that rise, each as its distance from where `step` would put it.
+/// Writes ascending times, each as its distance from where `step` would put it.
 pub(crate) fn put_times(out: &mut Vec<u8>, step: u64, times: impl IntoIterator<Item = u64>) {
     let mut times = times.into_iter();
     let Some(mut last) = times.next() else { return };
@@ -18,11 +18,12 @@ pub(crate) fn put_times(out: &mut Vec<u8>, step: u64, times: impl IntoIterator<I
     for time in times {
         let passed = time.wrapping_sub(last) as i64;
         varint::put_signed(out, passed.wrapping_sub(step));
-        (last, step) = (time, passed);
+        last = time;
+        step = passed;
     }
 }
 
-/// Reads `count` times, which must rise.
+/// Reads `count` times, which must be ascending.
 pub(crate) fn times(input: &mut Input<'_>, step: u64, count: usize) -> Result<Vec<u64>, Damaged> {
     let mut times: Vec<u64> = Vec::with_capacity(count);
     let mut step = step as i64;
@@ -89,14 +90,16 @@ pub(crate) fn values(input: &mut Input<'_>, count: usize) -> Result<Vec<f64>, Da
     let mut values = Vec::with_capacity(count);
     match input.byte()? {
         BINARY => {
-            let (shift, mut last) = (u32::from(input.byte()?), 0);
+            let shift = u32::from(input.byte()?);
+            let mut last = 0;
             for _ in 0..count {
                 last ^= input.number()?.checked_shl(shift).ok_or(Damaged)?;
                 values.push(f64::from_bits(last));
             }
         }
         decimals if decimals <= DECIMALS_MAX => {
-            let (power, mut last) = (power(decimals), 0_i64);
+            let power = power(decimals);
+            let mut last = 0_i64;
             for _ in 0..count {
                 last = last.wrapping_add(input.signed()?);
                 values.push(last as f64 / power);

@@ -1,8 +1,8 @@
 //! What a node measured in one cycle, as one key.
 //!
-//! Each cycle adds one small key below `/readings-history/NODE/.open/`, and changes no other key of the
-//! history. An hour later, `close.rs` moves the points to the keys of their series. So a memory card has to
-//! take few pages a cycle, however many series there are.
+//! Each cycle adds one small key below `/readings-history/NODE/.open/`, and changes no other key of the history. An
+//! hour later, `close.rs` moves the points to the keys of their series. This way a memory card writes only a few
+//! pages per cycle, however many series there are.
 //!
 //! ```text
 //! value   version (1 byte, now 1) ‖ series ‖ series ‖ ...
@@ -48,7 +48,8 @@ pub(crate) fn decode(
         return Err(Damaged);
     }
     while !input.is_empty() {
-        let (name, run) = (input.text()?, input.bytes()?);
+        let name = input.text()?;
+        let run = input.bytes()?;
         if only.is_none_or(|only| only == name) {
             take(name, run::read(&mut Input(run))?);
         }

@@ -26,8 +26,8 @@ impl<R: Read> Draft<R> {
         Self { from, changed: BTreeMap::new() }
     }
 
-    /// Adds measured values to a series, and makes the values of their minutes and hours anew from all that
-    /// was measured in these hours. So it does no harm to add the same values again.
+    /// Adds measured values to a series, and recomputes their minutes and hours from everything measured in those
+    /// hours. Adding the same values twice is therefore harmless.
     pub(crate) fn add(&mut self, series: &Series, points: Vec<Run<Point>>) -> Result<()> {
         let mut hours: BTreeMap<u64, Vec<Run<Point>>> = BTreeMap::new();
         for run in points {
@@ -72,14 +72,14 @@ impl<R: Read> Draft<R> {
         Ok(())
     }
 
-    /// The changes. Each depends on the value that it was made of.
+    /// The changes. Each is conditional on the value it was derived from.
     pub(crate) fn writes(self) -> Vec<Write> {
         let write = |(key, (modify, value))| Write { key, value: Some(value), after: Some(modify) };
         self.changed.into_iter().map(write).collect()
     }
 }
 
-/// `rows` in the place of those that were there for this hour.
+/// Replaces this hour's rows with `rows`.
 pub(crate) fn replace_hour<T: Item>(
     older: Vec<Run<T>>,
     begin_us: u64,
@@ -161,7 +161,8 @@ mod tests {
 
     #[test]
     fn adding_in_parts_or_twice_is_adding_once() {
-        let (whole, parts) = (Keys::default(), Keys::default());
+        let whole = Keys::default();
+        let parts = Keys::default();
         whole.add(points(0..7_200, "°C"));
         for seconds in [0..1_000, 1_000..7_200, 500..4_000, 0..7_200] {
             parts.add(points(seconds, "°C"));

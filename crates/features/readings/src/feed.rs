@@ -11,19 +11,19 @@ use althing_realm::{Realm, View, access::ReadCheck, changed_keys};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-/// With more than a page since the last look, all readings are looked at instead.
+/// If more than a page of entries is new since the last poll, all readings are scanned instead.
 const FOLLOWER: Follower = Follower { entries_max: 256, bytes_max: 1 << 20 };
 
 /// Follows the readings for one reader.
 pub struct Feed {
     realm: Arc<Realm>,
-    /// The entry up to which the reader knows all.
+    /// The last entry that the reader has seen.
     told: u64,
     /// When each reading that is fresh becomes stale.
     stale_us: BTreeMap<Series, u64>,
 }
 
-/// The news of a [`Feed`]. No grant is checked yet.
+/// An update from a [`Feed`]. No grants have been checked yet.
 #[derive(Debug)]
 pub struct NewReadings {
     /// This machine's time, in microseconds since the Unix epoch.
@@ -52,7 +52,8 @@ impl Feed {
     /// `unavailable` when the realm has stopped.
     pub async fn next(&mut self) -> Result<NewReadings> {
         let view = self.realm.view(Freshness::Local).await?;
-        let (index, now_us) = (view.applied().index, store::now_us());
+        let index = view.applied().index;
+        let now_us = store::now_us();
         let changed = changed_series(&self.realm, self.told, index).await;
         let told = std::mem::replace(&mut self.told, index);
         // These readings are stale by now, unless newer ones have come.
@@ -62,7 +63,8 @@ impl Feed {
             changed.map(|changed| changed.into_iter().chain(due.iter().cloned()).collect());
         let mut readings = Vec::new();
         for (series, newest, modify) in store::blocking(move || read(&view, wanted)).await? {
-            let (stale_us, is_news) = (newest.stale_us(), modify > told || due.contains(&series));
+            let stale_us = newest.stale_us();
+            let is_news = modify > told || due.contains(&series);
             if stale_us >= now_us {
                 self.stale_us.insert(series.clone(), stale_us);
             }

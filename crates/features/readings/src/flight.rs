@@ -19,9 +19,11 @@ pub(crate) struct Flight {
 }
 
 impl Flight {
-    /// Sends `load` off. The first flight finds out which name `node` has.
+    /// Submits `load`. The first flight also finds out the name of `node`.
     pub(crate) fn start(of: &Recorder, node: Option<String>, load: Waiting, now_us: u64) -> Self {
-        let (realm, secret, wish) = (Arc::clone(&of.realm), of.secret.clone(), of.wish.clone());
+        let realm = Arc::clone(&of.realm);
+        let secret = of.secret.clone();
+        let wish = of.wish.clone();
         let mut taken = load.clone();
         let task = spawn(async move {
             let (node, known) = match node {

@@ -7,7 +7,7 @@ use crate::run::{self, Item, Point, Row, Run};
 use crate::series::{DAY_US, HISTORY, HOUR_US, Level, MINUTE_US, Series};
 use crate::store;
 use crate::varint::Damaged;
-use althing_operations::{Context, GrantNeeded, Need, Operation, with};
+use althing_operations::{Context, GrantTemplate, Operation, RequiredGrant, with};
 use althing_protocol::{Error, Result, SYS};
 use althing_realm::{
     Realm,
@@ -23,24 +23,24 @@ use std::sync::Arc;
 
 const POINTS_DEFAULT: u64 = 600;
 const POINTS_MAX: u64 = 5_000;
-/// Values that one chart is made of. Those of the hours of a century are fewer.
+/// The most values that one chart is computed from. A century has fewer hours than this.
 const ROWS_MAX: usize = 1_000_000;
 
-/// Which part of which series.
+/// A series and a time range.
 #[derive(Clone, Default, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct HistoryInput {
     /// `NODE/PLUGIN/NAME`.
     pub series: String,
-    /// The beginning, in microseconds since the Unix epoch. Default: a day before the end.
+    /// The start, in microseconds since the Unix epoch. Default: one day before the end.
     pub from_us: Option<u64>,
     /// The end. Default: now.
     pub to_us: Option<u64>,
-    /// Values at most, up to 5,000, without those that mark a gap. Default: 600.
+    /// The maximum number of values, up to 5,000, not counting those that mark a gap. Default: 600.
     pub points: Option<u64>,
 }
 
-/// Values of a series over time. The four lists have one length. A row of nulls marks the beginning of a gap.
+/// Values of a series over time. The four lists have the same length. A row of nulls marks the start of a gap.
 #[derive(Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
 pub struct HistoryOutput {
     /// `NODE/PLUGIN/NAME`.
@@ -49,26 +49,27 @@ pub struct HistoryOutput {
     pub unit: String,
     /// Whether some of the values come from a simulated device.
     pub simulated: bool,
-    /// The time that one value stands for, at most.
+    /// The longest period that one value covers.
     pub step_us: u64,
     /// The time of each row, in microseconds since the Unix epoch.
     pub times_us: Vec<u64>,
     /// The mean of each row.
     pub mean: Vec<Option<f64>>,
-    /// The least value of each row.
+    /// The minimum of each row.
     pub min: Vec<Option<f64>>,
-    /// The greatest value of each row.
+    /// The maximum of each row.
     pub max: Vec<Option<f64>>,
 }
 
 pub(crate) fn operation(realm: &Arc<Realm>) -> Operation {
     Operation::query(
         api::READINGS_HISTORY,
-        "Gives the history of a series as so many values as a chart has room for.",
-        GrantNeeded::new(SYS, "list").at("series"),
+        "Returns the history of a series, reduced to as many values as a chart can show.",
+        GrantTemplate::new(SYS, "list").at("series"),
         |input: &HistoryInput| Ok(need("list", &input.series.parse()?)),
         with(realm, |realm, context, input: HistoryInput| async move {
-            let (view, series) = (realm.view(context.read).await?, input.series.parse()?);
+            let view = realm.view(context.read).await?;
+            let series = input.series.parse()?;
             check_is_open(&realm, &context, &series)?;
             store::blocking(move || history(&view, &series, &input)).await
         }),
@@ -77,8 +78,8 @@ pub(crate) fn operation(realm: &Arc<Realm>) -> Operation {
 }
 
 /// The grant for `method` on the history of `series`.
-pub(crate) fn need(method: &str, series: &Series) -> Need {
-    Need::new(SYS, method).at(series.history().trim_end_matches('/'))
+pub(crate) fn need(method: &str, series: &Series) -> RequiredGrant {
+    RequiredGrant::new(SYS, method).at(series.history().trim_end_matches('/'))
 }
 
 /// The history of a series is as private as its newest reading.
@@ -120,13 +121,15 @@ impl Span {
         let from_us = input.from_us.unwrap_or(to_us.saturating_sub(DAY_US));
         let points = input.points.unwrap_or(POINTS_DEFAULT);
         if from_us >= to_us {
-            return Err(Error::invalid(format!("from_us {from_us}: wants a time before {to_us}")));
+            return Err(Error::invalid(format!(
+                "from_us {from_us}: expected a time before {to_us}"
+            )));
         }
         if !(1..=POINTS_MAX).contains(&points) {
-            return Err(Error::invalid(format!("points {points}: wants 1 to {POINTS_MAX}")));
+            return Err(Error::invalid(format!("points {points}: expected 1 to {POINTS_MAX}")));
         }
-        // Steps begin at whole multiples, so that a chart which goes on keeps its values. One more may be
-        // cut at each end.
+        // Steps begin at whole multiples, so that a live chart keeps its values. There may be a partial step at each
+        // end.
         let step_us = (to_us - from_us).div_ceil(points.saturating_sub(1).max(1)).max(1);
         let (level, step_us) = match step_us {
             0..MINUTE_US => (Level::Raw, step_us),
@@ -150,7 +153,7 @@ impl Reader<'_> {
     /// All values of the span, in order of time, each from the finest level that still has them.
     fn read(mut self, span: &Span) -> Result<Vec<Stretch>> {
         let mut from_us = span.from_us;
-        // In the hours of cycles that are not moved yet, only the cycles know all.
+        // For hours whose cycles have not been moved yet, only the cycles are complete.
         for (hour, newer) in self.open(span)? {
             let begin_us = hour * HOUR_US;
             if from_us < begin_us {
@@ -204,7 +207,8 @@ impl Reader<'_> {
                 return Ok(ControlFlow::Break(()));
             }
             let failed = |Damaged| damaged(&String::from_utf8_lossy(&key));
-            let (value, times) = (&stored.value, from_us..to_us);
+            let value = &stored.value;
+            let times = from_us..to_us;
             match level {
                 Level::Raw => self.add(level, run::decode::<Point>(value).map_err(failed)?, times),
                 _ => self.add(level, run::decode::<Row>(value).map_err(failed)?, times),
@@ -220,7 +224,7 @@ impl Reader<'_> {
             self.rows += rows.len();
             if self.rows > ROWS_MAX {
                 return Err(Error::exhausted(format!(
-                    "history of {}: has more than {ROWS_MAX} values in this time; ask for a shorter time",
+                    "history of {}: has more than {ROWS_MAX} values in this period; request a shorter period",
                     self.series
                 )));
             }
@@ -234,7 +238,7 @@ impl Reader<'_> {
 
 fn damaged(key: &str) -> Error {
     Error::internal(format!(
-        "history at {key}: is damaged; who may delete it runs: althing kv del '{HISTORY}{}'",
+        "history at {key}: is damaged; to delete it, run: althing kv del '{HISTORY}{}'",
         key.strip_prefix(HISTORY).unwrap_or(key)
     ))
 }

@@ -1,4 +1,4 @@
-//! Takes the measurements of a cycle in: those that keep to the rules.
+//! Validates the measurements of a cycle.
 
 use crate::measurement::Measurement;
 use crate::newest::Newest;
@@ -7,8 +7,8 @@ use crate::sensors::Sensors;
 use althing_protocol::{Error, Result};
 use std::collections::BTreeMap;
 
-/// What becomes of a cycle. Names are `PLUGIN/NAME`.
-pub(crate) struct Taken {
+/// The accepted measurements of a cycle. Names are `PLUGIN/NAME`.
+pub(crate) struct Intake {
     /// For the history.
     pub(crate) points: Vec<(String, Run<Point>)>,
     /// The readings that are newer than what the realm has.
@@ -17,28 +17,31 @@ pub(crate) struct Taken {
     pub(crate) refused: Result<()>,
 }
 
-/// Takes `cycle` in. It may have several measurements of a series, in order of time.
-/// `exists` tells whether the realm still has a series.
+/// Validates `cycle`, which may have several measurements of a series, in order of time. `exists` returns whether the
+/// realm still has a series.
 pub(crate) fn take(
     sensors: &mut Sensors,
     cycle: Vec<Measurement>,
     now_us: u64,
     exists: impl Fn(&str) -> bool,
-) -> Taken {
+) -> Intake {
     let mut points: Vec<(String, Run<Point>)> = Vec::new();
-    let (mut newest, mut last_us) = (BTreeMap::new(), BTreeMap::<String, u64>::new());
-    let (mut refusal, mut others, mut is_pruned) = (None::<Error>, 0_usize, false);
+    let mut newest = BTreeMap::new();
+    let mut last_us = BTreeMap::<String, u64>::new();
+    let mut refusal = None::<Error>;
+    let mut others = 0_usize;
+    let mut is_pruned = false;
     for measured in cycle {
         let name = format!("{}/{}", measured.plugin, measured.name);
         let checked = measured.check(now_us).and_then(|()| {
             if last_us.get(&name).is_some_and(|us| *us >= measured.time_us) {
-                return Err(Error::invalid(format!("measurement {name}: is there twice")));
+                return Err(Error::invalid(format!("measurement {name}: appears twice")));
             }
             let room = sensors.check_room(&measured.plugin, &measured.name);
             if room.is_ok() || is_pruned {
                 return room;
             }
-            // Before a series is refused, those are forgotten that somebody deleted.
+            // Before rejecting a series, forget those that have been deleted.
             is_pruned = true;
             sensors.retain(|known| last_us.contains_key(known) || exists(known));
             sensors.check_room(&measured.plugin, &measured.name)
@@ -64,7 +67,7 @@ pub(crate) fn take(
         last_us.insert(name, measured.time_us);
     }
     if let Some(error) = refusal.as_mut().filter(|_| others > 0) {
-        error.message += &format!("; {others} more are refused");
+        error.message += &format!("; {others} more were rejected");
     }
-    Taken { points, newest, refused: refusal.map_or(Ok(()), Err) }
+    Intake { points, newest, refused: refusal.map_or(Ok(()), Err) }
 }

@@ -1,9 +1,9 @@
-//! How long the history is kept: what the owner chose, and the keys whose time is over.
+//! How long the history is kept: the owner's setting, and the deletion of expired keys.
 
 use crate::api;
 use crate::series::{DAY_US, HISTORY, Level, Series, is_name};
 use crate::store::{self, Write};
-use althing_operations::{GrantNeeded, Need, Nothing, Operation, with};
+use althing_operations::{GrantTemplate, Nothing, Operation, RequiredGrant, with};
 use althing_protocol::{Error, Result, SYS, sys, v1};
 use althing_realm::Realm;
 use althing_state::View;
@@ -12,23 +12,22 @@ use serde::{Deserialize, Serialize};
 use serde_json::json;
 use std::sync::Arc;
 
-/// Where the owner's choice lies, as JSON.
+/// Where the setting is stored, as JSON.
 const KEY: &str = "/readings-history/.keep";
 /// Keys that are deleted at once.
 const DELETED_MAX: usize = 2_000;
 /// A hundred years.
 const DAYS_MAX: u32 = 36_500;
 
-/// How long the history is kept, in days. Null keeps it for ever. What is left out gets its default: 7, 90
-/// and null.
+/// How long the history is kept, in days. Null keeps it forever. Omitted fields get their defaults: 7, 90 and null.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields, default)]
 pub struct Keep {
     /// Measured values.
     pub raw_days: Option<u32>,
-    /// Mean, least and greatest value of each minute.
+    /// The mean, minimum and maximum of each minute.
     pub minute_days: Option<u32>,
-    /// Mean, least and greatest value of each hour.
+    /// The mean, minimum and maximum of each hour.
     pub hour_days: Option<u32>,
 }
 
@@ -38,7 +37,7 @@ impl Default for Keep {
     }
 }
 
-/// The answer to a change.
+/// The result of a change.
 #[derive(Debug, Serialize, Deserialize, JsonSchema)]
 pub struct KeepOutput {
     /// Index of the log entry.
@@ -49,8 +48,8 @@ pub(crate) fn operations(realm: &Arc<Realm>) -> Vec<Operation> {
     vec![
         Operation::action(
             api::READINGS_KEEP,
-            "Says for how many days the history of readings is kept.",
-            GrantNeeded::new(SYS, "put"),
+            "Sets how many days the history of readings is kept.",
+            GrantTemplate::new(SYS, "put"),
             plan,
             |outcomes: &[v1::Outcome]| {
                 Ok(KeepOutput { index: outcomes.first().map_or(0, |outcome| outcome.index) })
@@ -59,9 +58,9 @@ pub(crate) fn operations(realm: &Arc<Realm>) -> Vec<Operation> {
         .example(json!({"raw_days": 7, "minute_days": 90, "hour_days": null})),
         Operation::query(
             api::READINGS_KEEP_QUERY,
-            "Tells for how many days the history of readings is kept.",
-            GrantNeeded::new(SYS, "get"),
-            |_: &Nothing| Ok(Need::new(SYS, "get").at(KEY)),
+            "Returns how many days the history of readings is kept.",
+            GrantTemplate::new(SYS, "get"),
+            |_: &Nothing| Ok(RequiredGrant::new(SYS, "get").at(KEY)),
             with(
                 realm,
                 |realm, context, _| async move { Keep::read(&realm.view(context.read).await?) },
@@ -77,7 +76,7 @@ fn plan(keep: Keep) -> Result<Vec<v1::Instruction>> {
     for (name, days) in all {
         if let Some(days) = days.filter(|days| !(1..=DAYS_MAX).contains(days)) {
             return Err(Error::invalid(format!(
-                "{name} {days}: wants 1 to {DAYS_MAX}, or null for ever"
+                "{name} {days}: expected 1 to {DAYS_MAX}, or null to keep it forever"
             )));
         }
     }
@@ -85,13 +84,14 @@ fn plan(keep: Keep) -> Result<Vec<v1::Instruction>> {
 }
 
 impl Keep {
-    /// The owner's choice. A value that cannot be read is an error: the defaults would delete what the owner may want kept.
+    /// The owner's setting. An unreadable value is an error, because the defaults could delete history that the owner
+    /// wants to keep.
     pub(crate) fn read(view: &View) -> Result<Self> {
         let Some(stored) = store::get(view, KEY)? else { return Ok(Self::default()) };
         serde_json::from_slice(&stored.value).map_err(|error| {
             Error::conflict(format!(
                 "{KEY}: cannot be read ({error}), so no history is deleted; upgrade this machine if another one \
-                 runs a newer version, or delete that key and choose the times again with `althing readings keep`"
+                 runs a newer version, or delete that key and set the periods again with `althing readings keep`"
             ))
         })
     }
@@ -122,7 +122,7 @@ impl Keep {
     }
 }
 
-/// The series that have a history of `node`. It looks at one key of each.
+/// The series of `node` that have a history. Reads one key per series.
 pub(crate) fn series_of(view: &View, node: &str) -> Result<Vec<Series>> {
     let mut found = Vec::new();
     let plugins = store::folders(view, &format!("{HISTORY}{node}/"))?;

@@ -10,12 +10,12 @@
 //!                                                          /hour/...    rows of thirty days
 //! ```
 //!
-//! The node that measures writes, closes hours and deletes what is too old. Every node answers queries. A
-//! chart takes the coarsest values that still fill it, so its cost does not grow with the history.
+//! The measuring node writes readings, closes hours and deletes expired history. Every node answers queries. A chart
+//! uses the coarsest values that still fill it, so its cost does not grow with the history.
 //!
-//! [`transfer`] takes the keys of one node from its own realm to a hub's.
+//! [`transfer`] copies one node's keys from its own realm to a hub's.
 //!
-//! `run` has the bytes of the history, `draft` the rule by which its keys change. Both know no realm.
+//! `run` defines the history's encoding, and `draft` how its keys change. Neither depends on the realm.
 
 mod access;
 pub mod api;

@@ -4,7 +4,7 @@ use crate::api;
 use crate::newest::{Newest, Reading};
 use crate::series::{READINGS, Series, is_name, shown};
 use crate::store;
-use althing_operations::{Freshness, GrantNeeded, Need, Operation, with};
+use althing_operations::{Freshness, GrantTemplate, Operation, RequiredGrant, with};
 use althing_protocol::{Error, Result, SYS};
 use althing_realm::{
     Realm,
@@ -17,36 +17,36 @@ use serde_json::json;
 use std::ops::ControlFlow;
 use std::sync::Arc;
 
-/// Readings of one answer.
+/// The most readings in one response.
 const READINGS_MAX: usize = 10_000;
 
-/// Which readings.
+/// Selects readings.
 #[derive(Default, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct ListInput {
-    /// Only those of this node, of this plugin (`NODE/PLUGIN`), or of this series. Default: all.
+    /// Only readings of this node, plugin (`NODE/PLUGIN`) or series. Default: all.
     pub prefix: Option<String>,
 }
 
-/// Readings at one time.
+/// A snapshot of the newest readings.
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 pub struct Readings {
-    /// Time of the machine that answers, in microseconds since the Unix epoch.
+    /// The time on the responding machine, in microseconds since the Unix epoch.
     pub now_us: u64,
     /// The readings, by series.
     pub readings: Visible<Reading>,
 }
 
-/// The grant that a reading takes: `sys/list` at its key.
-pub fn need(series: &str) -> Need {
-    Need::new(SYS, "list").at(format!("{READINGS}{series}").trim_end_matches('/'))
+/// The grant required to see a reading: `sys/list` at its key.
+pub fn need(series: &str) -> RequiredGrant {
+    RequiredGrant::new(SYS, "list").at(format!("{READINGS}{series}").trim_end_matches('/'))
 }
 
 pub(crate) fn operation(realm: &Arc<Realm>) -> Operation {
     Operation::query(
         api::READINGS_LIST,
         "Lists the newest reading of each series.",
-        GrantNeeded::new(SYS, "list").at("prefix"),
+        GrantTemplate::new(SYS, "list").at("prefix"),
         |input: &ListInput| input.prefix().map(need),
         with(realm, |realm, context, input: ListInput| async move {
             let view = realm.view(context.read).await?;
@@ -65,7 +65,7 @@ impl ListInput {
             return Ok(prefix);
         }
         Err(Error::invalid(format!(
-            "prefix {}: is no NODE, NODE/PLUGIN or NODE/PLUGIN/NAME",
+            "prefix {}: expected NODE, NODE/PLUGIN or NODE/PLUGIN/NAME",
             shown(prefix)
         )))
     }
@@ -78,7 +78,8 @@ impl ListInput {
 pub async fn current(realm: &Realm, check: ReadCheck) -> Result<Visible<Reading>> {
     let view = realm.view(Freshness::Local).await?;
     store::blocking(move || {
-        let (now_us, mut readings) = (store::now_us(), Visible::default());
+        let now_us = store::now_us();
+        let mut readings = Visible::default();
         each(&view, "", |series, newest, _| {
             let Some(clearance) = check.present(series.newest_key()) else { return Ok(()) };
             let reading = Reading::new(series, newest, now_us);
@@ -100,7 +101,7 @@ fn all(view: &View, check: &ReadCheck, prefix: &str) -> Result<Readings> {
         let Some(clearance) = check.present(series.newest_key()) else { return Ok(()) };
         if readings.len() == READINGS_MAX {
             return Err(Error::exhausted(format!(
-                "readings: there are more than {READINGS_MAX}; ask for those of one node"
+                "readings: there are more than {READINGS_MAX}; request them one node at a time"
             )));
         }
         readings.push(clearance, Reading::new(series, newest, now_us));
@@ -117,7 +118,7 @@ pub(crate) fn each(
 ) -> Result<()> {
     let whole = format!("{READINGS}{prefix}");
     store::each(view, &whole, None, |key, stored| {
-        // `kitchen` is no part of `kitchen-2`.
+        // The prefix `kitchen` must not match `kitchen-2`.
         let rest = key.get(whole.len()..).unwrap_or_default();
         let is_below = prefix.is_empty() || rest.is_empty() || rest.starts_with(b"/");
         if let (true, Some(series)) = (is_below, Series::of_newest(&key))

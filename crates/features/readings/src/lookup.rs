@@ -31,15 +31,17 @@ impl Reading {
         after_us: u64,
         is_wanted: impl Fn(&Self) -> bool,
     ) -> Result<Option<Self>> {
-        let (name, mut found) = (format!("{}/{}", self.plugin, self.name), None);
+        let name = format!("{}/{}", self.plugin, self.name);
+        let mut found = None;
         let mut past = Self { quality: QualityShown::Good, stale: false, ..self.clone() };
         let start = cycle::key(&self.node, after_us);
         store::each(view, &cycle::prefix(&self.node), Some(&start), |_, stored| {
-            // A damaged cycle must not stop the alarms. The history's query names it.
+            // A damaged cycle must not stop the alarms. The history query reports it.
             let _ = cycle::decode(&stored.value, Some(&name), |_, run| {
                 past.unit = run.head.unit;
                 for point in run.items.iter().filter(|point| point.time_us > after_us) {
-                    (past.value, past.time_us) = (Some(point.value), point.time_us);
+                    past.value = Some(point.value);
+                    past.time_us = point.time_us;
                     found = is_wanted(&past).then(|| past.clone()).or(found.take());
                 }
             });

@@ -1,4 +1,4 @@
-//! What a plugin measured, and what a measurement has to be like.
+//! Measurements, and the rules they must follow.
 
 use crate::run::{Head, Point, Run};
 use crate::series::{HOUR_US, MINUTE_US, NAME_BYTES_MAX, is_name, shown};
@@ -6,21 +6,21 @@ use althing_protocol::{Error, Result};
 
 /// A unit, in bytes.
 pub(crate) const UNIT_BYTES_MAX: usize = 16;
-/// Between two measurements: so often that an hour of them fits into one key, and at least once a month.
+/// The time between two measurements: long enough for an hour of them to fit into one key, and at most a month.
 pub(crate) const INTERVAL_US: std::ops::RangeInclusive<u64> = 100_000..=31 * 24 * HOUR_US;
 /// A measurement that is older comes too late.
 const AGE_US_MAX: u64 = HOUR_US;
 /// Two clocks of one machine never differ by more.
 pub(crate) const AHEAD_US_MAX: u64 = 10_000_000;
 
-/// A value that a plugin measured, or the reason for which it has none.
+/// A value that a plugin measured, or the reason why there is none.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Measurement {
     /// The plugin, such as `bme680`.
     pub plugin: String,
     /// The name within the plugin, such as `temperature`.
     pub name: String,
-    /// The value. A bad measurement has none, whatever stands here.
+    /// The value. It is ignored if the quality is bad.
     pub value: Option<f64>,
     /// The unit, such as `°C`.
     pub unit: String,
@@ -49,8 +49,10 @@ impl Measurement {
     /// The good measurement that gave `point`.
     pub(crate) fn of(plugin: &str, name: &str, head: &Head, point: Point) -> Self {
         let Head { unit, interval_us, simulated } = head.clone();
-        let (plugin, name) = (plugin.into(), name.into());
-        let (value, time_us) = (Some(point.value), point.time_us);
+        let plugin = plugin.into();
+        let name = name.into();
+        let value = Some(point.value);
+        let time_us = point.time_us;
         Self { plugin, name, value, unit, quality: Quality::Good, time_us, interval_us, simulated }
     }
 
@@ -61,20 +63,23 @@ impl Measurement {
 
     /// What the history keeps of it.
     pub(crate) fn point(&self) -> Option<Run<Point>> {
-        let (unit, interval_us) = (self.unit.clone(), self.interval_us);
+        let unit = self.unit.clone();
+        let interval_us = self.interval_us;
         let head = Head { unit, interval_us, simulated: self.simulated };
         Some(Run { head, items: vec![Point { time_us: self.time_us, value: self.present()? }] })
     }
 
-    /// Checks everything that can be told without the realm.
+    /// Checks everything that does not depend on the realm.
     ///
     /// # Errors
     /// `invalid`, naming the measurement and the rule that it breaks.
     pub(crate) fn check(&self, now_us: u64) -> Result<()> {
         if !is_name(&self.plugin) || !is_name(&self.name) {
-            let (plugin, name) = (shown(&self.plugin), shown(&self.name));
+            let plugin = shown(&self.plugin);
+            let name = shown(&self.name);
             return Err(Error::invalid(format!(
-                "measurement {name} of plugin {plugin}: names have 1 to {NAME_BYTES_MAX} of a-z 0-9 - _"
+                "measurement {name} of plugin {plugin}: names must have 1 to {NAME_BYTES_MAX} characters from \
+                 a-z 0-9 - _"
             )));
         }
         self.fault(now_us).map_or(Ok(()), |fault| {
@@ -89,7 +94,7 @@ impl Measurement {
         if !INTERVAL_US.contains(&self.interval_us) {
             let (least, most) = INTERVAL_US.into_inner();
             let us = self.interval_us;
-            return Some(format!("interval of {us} µs: wants {least} to {most}"));
+            return Some(format!("interval of {us} µs: expected {least} to {most}"));
         }
         if self.time_us > now_us.saturating_add(AHEAD_US_MAX) {
             return Some("its time is ahead of this machine's clock".into());
@@ -103,7 +108,7 @@ impl Measurement {
         match (&self.quality, self.value) {
             (Quality::Bad(_), _) => None,
             (_, Some(value)) if value.is_finite() => None,
-            (_, Some(value)) => Some(format!("the value {value} is no number that can be stored")),
+            (_, Some(value)) => Some(format!("the value {value} is not a finite number")),
             (_, None) => Some("it has no value, but its quality is not `bad`".into()),
         }
     }
@@ -133,8 +138,8 @@ pub(crate) mod tests {
     fn a_measurement_that_breaks_a_rule_is_refused_with_a_reason() {
         type Change = fn(&mut Measurement);
         let cases: [(Change, &str); 10] = [
-            (|m| m.name = "Luft".into(), "names have"),
-            (|m| m.plugin = "a/b".into(), "names have"),
+            (|m| m.name = "Luft".into(), "names must have"),
+            (|m| m.plugin = "a/b".into(), "names must have"),
             (|m| m.unit = "x".repeat(17), "16 bytes"),
             (|m| m.unit = "\u{7}".into(), "plain text"),
             (|m| m.time_us = 0, "too late"),

@@ -1,4 +1,4 @@
-//! The newest reading of a series, as it lies in the realm and as operations show it.
+//! The newest reading of a series, as it is stored in the realm and as operations return it.
 
 use crate::chart::MISSED_INTERVALS;
 use crate::measurement::{Measurement, Quality};
@@ -28,9 +28,9 @@ pub(crate) struct Newest {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "lowercase")]
 pub enum QualityShown {
-    /// It can.
+    /// The value can be trusted.
     Good,
-    /// It may be off.
+    /// The value may be inaccurate.
     Uncertain,
     /// There is no value.
     Bad,
@@ -73,11 +73,12 @@ impl Newest {
             QualityShown::Uncertain => Quality::Uncertain(reason.unwrap_or_default()),
             QualityShown::Bad => Quality::Bad(reason.unwrap_or_default()),
         };
-        let (plugin, name) = (plugin.into(), name.into());
+        let plugin = plugin.into();
+        let name = name.into();
         Measurement { plugin, name, value, unit, quality, time_us, interval_us, simulated }
     }
 
-    /// The time from which on the reading is stale, if no other comes.
+    /// When the reading becomes stale, unless a newer one arrives.
     pub(crate) fn stale_us(&self) -> u64 {
         self.time_us.saturating_add(self.interval_us.saturating_mul(MISSED_INTERVALS))
     }
@@ -88,7 +89,7 @@ impl Newest {
 pub struct Reading {
     /// `NODE/PLUGIN/NAME`.
     pub series: String,
-    /// The machine that measures.
+    /// The machine that took the measurement.
     pub node: String,
     /// Its plugin.
     pub plugin: String,
@@ -107,9 +108,9 @@ pub struct Reading {
     pub time_us: u64,
     /// Time between two measurements, in microseconds.
     pub interval_us: u64,
-    /// Whether a simulated device gave the value.
+    /// Whether the value comes from a simulated device.
     pub simulated: bool,
-    /// Whether three measurements are missing since.
+    /// Whether three measurements have been missed since this one.
     pub stale: bool,
 }
 

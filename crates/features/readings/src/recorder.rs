@@ -51,8 +51,8 @@ struct State {
 }
 
 impl Recorder {
-    /// A recorder for the node that signs with `secret`. Its series begin with a name like `node`: the one
-    /// that it got at first, even if its machine is called otherwise by now.
+    /// A recorder for the node that signs with `secret`. Its series begin with a name based on `node`. It keeps the
+    /// first name it got, even if the machine is renamed.
     pub fn open(realm: Arc<Realm>, secret: SecretKey, node: String) -> Self {
         Self { realm, secret, wish: node, state: Mutex::default() }
     }
@@ -64,8 +64,8 @@ impl Recorder {
         Self { realm, secret, wish: name, state }
     }
 
-    /// Records the measurements of one cycle. If it gives no error, they are durable. Call it each cycle,
-    /// also if nothing was measured: it notices which sensors are silent.
+    /// Records the measurements of one cycle. On success they are durable. Call it every cycle, even if nothing was
+    /// measured, because it also detects silent sensors.
     ///
     /// # Errors
     /// `invalid` or `exhausted` names a measurement that breaks a rule; the others are recorded. With any
@@ -74,10 +74,10 @@ impl Recorder {
         self.record_at(cycle, store::now_us()).await
     }
 
-    /// As [`record`](Self::record), but the measurements only wait in memory for the next call of that.
+    /// Like [`record`](Self::record), but only queues the measurements in memory until its next call.
     ///
     /// # Errors
-    /// As there.
+    /// As for [`record`](Self::record).
     pub async fn add(&self, cycle: Vec<Measurement>) -> Result<()> {
         self.add_at(cycle, store::now_us()).await?
     }
@@ -90,7 +90,8 @@ impl Recorder {
         let state = &mut *self.state.lock().await;
         // The clock was ahead, and is set back. Cycles with numbers of the future would stay open until then.
         if state.last > now_us.saturating_add(HOUR_US) {
-            (state.last, state.closed) = (0, 0);
+            state.last = 0;
+            state.closed = 0;
         }
         let node = state.node.as_deref();
         let exists = |it: Series| store::get(&view, &it.newest_key()).is_ok_and(|it| it.is_some());
@@ -118,13 +119,13 @@ impl Recorder {
         refused
     }
 
-    /// Writes all that waits.
+    /// Writes everything that is pending.
     async fn write(&self, state: &mut State, now_us: u64) -> Result<()> {
         let until = Instant::now() + ANSWER_WAIT;
         while state.flight.is_some() || !state.waiting.is_empty() {
             let start = || Flight::start(self, state.node.clone(), state.waiting.take(), now_us);
             let flight = state.flight.get_or_insert_with(start);
-            // It stays where it is while it is waited for: who calls may go away.
+            // The flight stays in the state while it is awaited, because the caller may be cancelled.
             let landed = match timeout_at(until, &mut flight.task).await {
                 Ok(Ok(landed)) => landed,
                 Ok(Err(error)) => Err(Error::internal(format!("recording: {error}"))),
@@ -143,7 +144,7 @@ impl Recorder {
         if let Some(closing) = state.closing.take_if(|closing| closing.is_finished()) {
             let ended = closing.await.map_err(|e| Error::internal(e.to_string()));
             if let Err(error) = ended.and_then(|ended| ended) {
-                tracing::warn!(%error, "readings stay where they are until the next cycle");
+                tracing::warn!(%error, "could not move readings to the history; retrying in the next cycle");
                 state.closed = 0;
             }
         }
@@ -151,25 +152,27 @@ impl Recorder {
         let until = if is_full { state.last } else { now_us / HOUR_US * HOUR_US };
         let Some(node) = state.node.clone() else { return };
         if until > state.closed && state.closing.is_none() {
-            let (realm, secret) = (Arc::clone(&self.realm), self.secret.clone());
+            let realm = Arc::clone(&self.realm);
+            let secret = self.secret.clone();
             // If only this machine's clock is ahead, the history is not old.
             let now_us = now_us.min(realm.earliest_now_us());
             let closing = spawn(close::run(realm, secret, node, until, now_us));
             state.closing = Some(AbortOnDropHandle::new(closing));
-            (state.closed, state.open_bytes) = (until, 0);
+            state.closed = until;
+            state.open_bytes = 0;
         }
     }
 }
 
 impl State {
-    /// What could not be written waits; unless it is still on its way, or can never be written.
+    /// Queues what could not be written, unless it is still in flight or can never be written.
     fn wait(&mut self, error: Error) -> Error {
         let flight = self.flight.take_if(|flight| flight.task.is_finished());
         if error.kind == Kind::Invalid {
             return error;
         }
         report_lost(flight.map_or(0, |flight| self.waiting.put_back(flight.load)));
-        // The text stays the same while the reason does: who logs it says it once.
+        // The text only changes with the reason, so that the caller can log it once.
         let message = format!("{}; until then, readings wait in memory", error.message);
         Error { message, ..error }
     }
@@ -188,8 +191,8 @@ fn check_clock(now_us: u64, lead: Lead) -> Result<()> {
         return Ok(());
     }
     Err(Error::unavailable(
-        "clock of this machine: is not set, or behind the realm's; readings are recorded once it is set; \
-         `althing doctor` says more",
+        "clock of this machine: is not set, or is behind the realm's; readings will be recorded once it is set; \
+         run `althing doctor` for details",
     ))
 }
 

@@ -92,7 +92,8 @@ impl Item for Row {
     fn read(input: &mut Input<'_>, _: &Head, count: usize) -> Result<Vec<Self>, Damaged> {
         let times = column::times(input, 0, count)?;
         let means = column::values(input, count)?;
-        let (mins, maxs) = (column::values(input, count)?, column::values(input, count)?);
+        let mins = column::values(input, count)?;
+        let maxs = column::values(input, count)?;
         let fields = times.into_iter().zip(means).zip(mins).zip(maxs);
         let row = |(((time_us, mean), min), max)| {
             Ok(Self { time_us, mean, min, max, count: input.number()?.max(1) })
@@ -152,8 +153,8 @@ pub(crate) fn push<T>(runs: &mut Vec<Run<T>>, head: &Head, item: T) {
     }
 }
 
-/// The points of both, in order of time. Where both have a point of one time, that of `newer` counts: so a
-/// point that was written twice is there once.
+/// Merges the points of both, in order of time. If both have a point at the same time, `newer` wins, so a point that
+/// was written twice appears once.
 pub(crate) fn merge(older: Vec<Run<Point>>, newer: Vec<Run<Point>>) -> Vec<Run<Point>> {
     let runs = newer.iter().chain(&older);
     let mut points =

@@ -10,19 +10,24 @@ pub const PLUGIN_SERIES_MAX: usize = 64;
 /// Series of one node.
 pub const NODE_SERIES_MAX: usize = 1_024;
 
-/// The series of a node, by `PLUGIN/NAME`: the newest reading, and whether the series is silent.
+/// The series of a node, by `PLUGIN/NAME`.
 #[derive(Default)]
-pub(crate) struct Sensors(BTreeMap<String, (Newest, bool)>);
+pub(crate) struct Sensors(BTreeMap<String, Sensor>);
+
+struct Sensor {
+    newest: Newest,
+    is_silent: bool,
+}
 
 impl Sensors {
     /// Adds what the realm knows from before this node was started.
     pub(crate) fn remember(&mut self, known: impl IntoIterator<Item = (String, Newest)>) {
         for (name, newest) in known {
-            self.0.entry(name).or_insert((newest, false));
+            self.0.entry(name).or_insert(Sensor { newest, is_silent: false });
         }
     }
 
-    /// Forgets the series that `exists` no longer.
+    /// Forgets each series for which `exists` returns false.
     pub(crate) fn retain(&mut self, exists: impl Fn(&str) -> bool) {
         self.0.retain(|name, _| exists(name));
     }
@@ -35,41 +40,46 @@ impl Sensors {
         if self.0.contains_key(&format!("{plugin}/{name}")) {
             return Ok(());
         }
-        // The sign after a slash ends what begins with the plugin's name.
+        // `0` is the character after `/`, so this range has exactly the plugin's series.
         let of_plugin = self.0.range(format!("{plugin}/")..format!("{plugin}0")).count();
-        let (who, most) = match () {
-            () if of_plugin >= PLUGIN_SERIES_MAX => ("the plugin", PLUGIN_SERIES_MAX),
-            () if self.0.len() >= NODE_SERIES_MAX => ("the node", NODE_SERIES_MAX),
-            () => return Ok(()),
+        let (who, most) = if of_plugin >= PLUGIN_SERIES_MAX {
+            ("the plugin", PLUGIN_SERIES_MAX)
+        } else if self.0.len() >= NODE_SERIES_MAX {
+            ("the node", NODE_SERIES_MAX)
+        } else {
+            return Ok(());
         };
         Err(Error::exhausted(format!(
-            "measurement {plugin}/{}: {who} has {most} series already; delete the keys of old ones below \
+            "measurement {plugin}/{}: {who} already has {most} series; delete the keys of old ones below \
              /readings",
             shown(name)
         )))
     }
 
-    /// Whether `newest` is the newest reading of the series: a late one makes no reading fresh. A time
-    /// that lies in the future is that of a clock which was wrong, and counts for nothing.
+    /// Whether `newest` is newer than the known reading, so that a late one cannot make a series look fresh. A known
+    /// time in the future came from a wrong clock, and is ignored.
     pub(crate) fn is_newest(&self, name: &str, newest: &Newest, now_us: u64) -> bool {
-        let known = self.0.get(name);
-        known.is_none_or(|(known, _)| newest.time_us > known.time_us || known.time_us > now_us)
+        let known = self.0.get(name).map(|sensor| &sensor.newest);
+        known.is_none_or(|known| newest.time_us > known.time_us || known.time_us > now_us)
     }
 
     /// Notes a newest reading. True if the series was silent before.
     pub(crate) fn hear(&mut self, name: &str, newest: &Newest) -> bool {
-        let before = self.0.insert(name.to_owned(), (newest.clone(), false));
-        before.is_some_and(|(_, is_silent)| is_silent)
+        let before =
+            self.0.insert(name.to_owned(), Sensor { newest: newest.clone(), is_silent: false });
+        before.is_some_and(|sensor| sensor.is_silent)
     }
 
     /// The series that fell silent since the last time, each with the time of its last reading.
     pub(crate) fn fallen_silent(&mut self, now_us: u64) -> Vec<(String, u64)> {
-        let fell = |(name, (newest, is_silent)): (&String, &mut (Newest, bool))| {
-            let fell = !*is_silent && newest.stale_us() < now_us;
-            *is_silent |= fell;
-            fell.then(|| (name.clone(), newest.time_us))
-        };
-        self.0.iter_mut().filter_map(fell).collect()
+        let mut fallen = Vec::new();
+        for (name, sensor) in &mut self.0 {
+            if !sensor.is_silent && sensor.newest.stale_us() < now_us {
+                sensor.is_silent = true;
+                fallen.push((name.clone(), sensor.newest.time_us));
+            }
+        }
+        fallen
     }
 }
 

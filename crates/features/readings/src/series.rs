@@ -1,11 +1,11 @@
-//! Names of series, and the keys below which their readings and history lie.
+//! Names of series, and the keys under which their readings and history are stored.
 
 use althing_protocol::{Error, Result};
 use std::{fmt, str::FromStr};
 
-/// The newest reading of each series lies at `/readings/NODE/PLUGIN/NAME`.
+/// The newest reading of each series is stored at `/readings/NODE/PLUGIN/NAME`.
 pub(crate) const READINGS: &str = "/readings/";
-/// Its history lies below `/readings-history/NODE/PLUGIN/NAME/`.
+/// Its history is stored below `/readings-history/NODE/PLUGIN/NAME/`.
 pub(crate) const HISTORY: &str = "/readings-history/";
 
 /// The name of a node, a plugin or a measurement, in bytes.
@@ -38,7 +38,7 @@ impl Series {
         format!("{HISTORY}{self}/")
     }
 
-    /// The series whose newest reading lies at `key`, if it is such a key.
+    /// The series whose newest reading is stored at `key`, if any.
     pub(crate) fn of_newest(key: &[u8]) -> Option<Self> {
         std::str::from_utf8(key).ok()?.strip_prefix(READINGS)?.parse().ok()
     }
@@ -60,7 +60,7 @@ impl FromStr for Series {
                 Ok(Self { node: node.into(), plugin: plugin.into(), name: name.into() })
             }
             _ => Err(Error::invalid(format!(
-                "series {}: is no NODE/PLUGIN/NAME; `althing readings list` names the series",
+                "series {}: expected NODE/PLUGIN/NAME; `althing readings list` shows all series",
                 shown(text)
             ))),
         }
@@ -109,7 +109,7 @@ impl Level {
         }
     }
 
-    /// The time whose values lie at one key.
+    /// The period that one key covers.
     pub(crate) fn key_us(self) -> u64 {
         match self {
             Self::Raw => HOUR_US,
@@ -118,7 +118,7 @@ impl Level {
         }
     }
 
-    /// The level whose values stand for more time.
+    /// The next coarser level.
     pub(crate) fn coarser(self) -> Option<Self> {
         match self {
             Self::Raw => Some(Self::Minute),

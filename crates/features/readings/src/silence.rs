@@ -18,11 +18,11 @@ pub struct Silence {
     pub plugin: String,
     /// Time of the last reading, in microseconds since the Unix epoch.
     pub since_us: u64,
-    /// Why it has no value, if it goes on saying so.
+    /// Why it has no value, if it is still reporting a reason.
     pub reason: Option<String>,
 }
 
-/// Finds the silent plugins. It follows the log, so a question reads only the changes from the disk.
+/// Finds the silent plugins. It follows the log, so each query reads only the changes from disk.
 #[derive(Default)]
 pub struct Silences {
     /// The last entry that the map includes.
@@ -39,7 +39,7 @@ impl Silences {
     pub async fn now(&mut self, realm: &Realm) -> Result<Vec<Silence>> {
         let view = realm.view(Freshness::Local).await?;
         let changed = feed::changed_series(realm, self.index, view.applied().index).await;
-        // After a failure, the next question begins anew.
+        // After a failure, the next query starts from scratch.
         let mut this = std::mem::take(self);
         let found = store::blocking(move || {
             this.update(&view, changed)?;
@@ -63,7 +63,8 @@ impl Silences {
             self.readings.remove(series);
         }
         for (series, newest, _) in feed::read(view, changed)? {
-            let (stale_us, reading) = (newest.stale_us(), Reading::new(series.clone(), newest, 0));
+            let stale_us = newest.stale_us();
+            let reading = Reading::new(series.clone(), newest, 0);
             if !reading.is_imported() {
                 self.readings.insert(series, (stale_us, reading));
             }
@@ -83,7 +84,8 @@ impl Silences {
                 None if own.iter().any(|(_, reading)| reading.value.is_some()) => return None,
                 None => (first.time_us, Some(first.reason.clone().unwrap_or_default())),
             };
-            let (node, plugin) = (first.node.clone(), first.plugin.clone());
+            let node = first.node.clone();
+            let plugin = first.plugin.clone();
             Some(Silence { node, machine: None, plugin, since_us, reason })
         });
         silences.collect()

@@ -9,20 +9,21 @@ pub(crate) use althing_realm::{
     now_us,
 };
 
-/// Writes of one transaction, in bytes: what is around them has room, too.
+/// The most bytes of writes in one transaction. This leaves room for the envelope.
 const TXN_BYTES_MAX: usize = limits::INSTRUCTION_BYTES_MAX - (32 << 10);
-/// What a write takes beside its key and value, in bytes.
+/// The overhead of a write beyond its key and value, in bytes.
 const OP_BYTES: usize = 64;
 
-/// The names that lie between `prefix` and the next slash. It looks at one key of each.
+/// The names between `prefix` and the next slash. Reads one key per name.
 pub(crate) fn folders(view: &View, prefix: &str) -> Result<Vec<String>> {
-    let (mut names, mut start) = (Vec::new(), prefix.to_owned());
+    let mut names = Vec::new();
+    let mut start = prefix.to_owned();
     while let Some(key) = first(view, prefix, start.as_bytes())? {
         let key = String::from_utf8_lossy(&key);
         let name = key[prefix.len()..].split_once('/').map(|(name, _)| name);
-        // The sign after a slash begins the first key of another name.
+        // `0` is the character after `/`, so this skips to the next name.
         let next = name.map_or(format!("{key}\0"), |name| format!("{prefix}{name}0"));
-        // A key that is no text may not lead any further.
+        // A key that is not UTF-8 might not advance the scan.
         if std::mem::replace(&mut start, next) >= start {
             break;
         }
@@ -70,7 +71,8 @@ pub(crate) fn changing(view: &View, writes: Vec<Write>) -> Result<Vec<Write>> {
 /// The writes as few transactions, in order. Each is done as a whole or not at all.
 pub(crate) fn transactions(writes: Vec<Write>) -> Vec<v1::Instruction> {
     let mut transactions = Vec::new();
-    let (mut txn, mut bytes) = (v1::Txn::default(), 0);
+    let mut txn = v1::Txn::default();
+    let mut bytes = 0;
     for write in writes {
         let is_full = txn.success.len() == limits::TXN_OPS_MAX;
         if is_full || bytes + write.bytes() > TXN_BYTES_MAX {

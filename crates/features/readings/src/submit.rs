@@ -5,7 +5,7 @@ use althing_protocol::{Error, Result, SecretKey, limits, v1};
 use althing_realm::Realm;
 use prost::Message;
 
-/// Transactions of one entry, in bytes: the envelope around them has room, too.
+/// The most bytes of transactions in one entry. This leaves room for the envelope.
 const ENTRY_BYTES_MAX: usize = limits::ENVELOPE_BYTES_MAX - (64 << 10);
 
 /// Writes all of `writes`, in as few entries as there is room for.
@@ -15,7 +15,8 @@ const ENTRY_BYTES_MAX: usize = limits::ENVELOPE_BYTES_MAX - (64 << 10);
 pub(crate) async fn submit(realm: &Realm, secret: &SecretKey, writes: Vec<Write>) -> Result<()> {
     let mut left = transactions(writes).into_iter().peekable();
     while let Some(first) = left.next() {
-        let (mut bytes, mut entry) = (first.args.len(), vec![first]);
+        let mut bytes = first.args.len();
+        let mut entry = vec![first];
         while entry.len() < limits::BATCH_PAYLOADS_MAX
             && let Some(next) = left.next_if(|next| bytes + next.args.len() <= ENTRY_BYTES_MAX)
         {
@@ -31,7 +32,7 @@ pub(crate) fn check(outcome: &v1::Outcome) -> Result<()> {
     match v1::TxnResult::decode(outcome.clone().into_output()?.as_slice()) {
         Ok(result) if result.succeeded => Ok(()),
         Ok(_) => Err(Error::conflict(
-            "history: was changed meanwhile; only one node may record under one name",
+            "history: was changed by another writer; only one node may record under each name",
         )),
         Err(error) => Err(Error::internal(format!("output of entry {}: {error}", outcome.index))),
     }

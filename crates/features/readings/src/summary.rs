@@ -3,7 +3,7 @@
 use crate::column;
 use crate::run::{self, Point, Row, Run};
 
-/// A mean has so many decimals more than what it is the mean of.
+/// A mean has this many more decimal places than its values.
 const MEAN_DECIMALS: i32 = 2;
 
 /// A row for each stretch of `width_us` that has points. Points of another unit have rows of their own.
@@ -21,7 +21,7 @@ pub(crate) fn summarise(runs: &[Run<Point>], width_us: u64) -> Vec<Run<Row>> {
 fn row(points: &[Point], width_us: u64) -> Option<Row> {
     let values: Vec<f64> = points.iter().map(|point| point.value).collect();
     let count = values.len() as f64;
-    // Divided before they are added: the sum of large values may be none.
+    // Divide before adding, because a sum of large values could overflow.
     let mean = values.iter().map(|value| value / count).sum::<f64>();
     let min = values.iter().copied().reduce(f64::min)?;
     let max = values.iter().copied().reduce(f64::max)?;

@@ -43,7 +43,7 @@ pub fn holders(realm: &Realm, view: &View) -> Result<Vec<Holder>> {
     Ok(holders.collect())
 }
 
-/// The names of all spokes that have a history, also of those that are admitted no more. Reads the disk.
+/// The names of all spokes that have a history, including those that are no longer admitted. Reads the disk.
 pub fn spoke_names(view: &View) -> Result<Vec<String>> {
     let claims = names::claims(view)?.into_iter();
     Ok(claims.filter(|(_, claim)| claim.note.is_some()).map(|(name, _)| name).collect())

@@ -28,7 +28,7 @@ impl Unit {
         UNITS.iter().find(|unit| unit.names.contains(&name))
     }
 
-    /// The unit that a person means. The case of letters counts only if it tells units apart: mW and MW.
+    /// Looks up a unit as a person would type it. Case only matters where it distinguishes units: mW and MW.
     pub(crate) fn meant(text: &str) -> Option<&'static Self> {
         let text = text.replace(' ', "");
         let is_like = |unit: &&Self| unit.names.iter().any(|name| name.eq_ignore_ascii_case(&text));
@@ -40,7 +40,7 @@ impl Unit {
 /// Why `unit` cannot be stored.
 pub(crate) fn fault(unit: &str) -> Option<String> {
     (unit.len() > UNIT_BYTES_MAX || unit.contains(char::is_control)).then(|| {
-        format!("unit {}: wants {UNIT_BYTES_MAX} bytes of plain text at most", shown(unit))
+        format!("unit {}: expected at most {UNIT_BYTES_MAX} bytes of plain text", shown(unit))
     })
 }
 

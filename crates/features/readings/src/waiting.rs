@@ -1,4 +1,4 @@
-//! What was measured and is not written yet.
+//! Measurements that have not been written yet.
 
 use crate::cycle;
 use crate::newest::Newest;
@@ -28,7 +28,7 @@ impl Waiting {
         self.cycles.is_empty() && self.newest.is_empty()
     }
 
-    /// Adds a cycle. Gives how many old ones had to go for it.
+    /// Adds a cycle. Returns how many old ones were dropped to make room.
     pub(crate) fn push(&mut self, cycle: Option<Cycle>, newest: BTreeMap<String, Newest>) -> usize {
         self.newest.extend(newest);
         self.bytes += cycle.as_ref().map_or(0, |(_, value)| value.len());
@@ -54,7 +54,7 @@ impl Waiting {
         load
     }
 
-    /// Takes back what could not be written. Gives how many cycles had to go for it.
+    /// Puts back what could not be written. Returns how many cycles were dropped to make room.
     pub(crate) fn put_back(&mut self, load: Self) -> usize {
         let later = std::mem::replace(self, load);
         self.bytes += later.bytes;

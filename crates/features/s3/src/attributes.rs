@@ -1,7 +1,7 @@
 //! The headers of an object, as the attributes of a capsule.
 
 use crate::{
-    dispatch::{KEPT, Kept},
+    dispatch::{ResponseHeaders, STORED_HEADERS},
     refusal::Answer,
     screen::{header_of, text},
     tags,
@@ -18,15 +18,16 @@ use std::{
     time::{Duration, UNIX_EPOCH},
 };
 
-/// Marks a standard header in the metadata. No name behind `x-amz-meta-` has a colon.
+/// Marks a standard header in the metadata. A name after `x-amz-meta-` cannot contain a colon.
 const STANDARD: &str = "http:";
 
-/// The attributes that a put, a copy or an upload names.
+/// The attributes that a put, a copy or an upload specifies.
 pub(crate) fn of(headers: &HeaderMap, metadata: Option<dto::Metadata>) -> Answer<Attributes> {
     let mut metadata = BTreeMap::from_iter(metadata.unwrap_or_default());
     let standard = |name| Some((format!("{STANDARD}{name}"), text(headers, name)?.to_owned()));
-    metadata
-        .extend(KEPT.split(' ').filter(|name| *name != "content-encoding").filter_map(standard));
+    metadata.extend(
+        STORED_HEADERS.into_iter().filter(|name| *name != "content-encoding").filter_map(standard),
+    );
     // `aws-chunked` describes the request, not the object.
     let values = headers.get_all("content-encoding").iter().filter_map(|value| value.to_str().ok());
     let codings = values.flat_map(|value| value.split(',')).map(str::trim);
@@ -40,7 +41,7 @@ pub(crate) fn of(headers: &HeaderMap, metadata: Option<dto::Metadata>) -> Answer
     Ok(attributes)
 }
 
-/// The headers of a capsule. The command line can write metadata that fits no header; that is counted and left out.
+/// The headers of a capsule. The command line can write metadata that is invalid in a header, which is only counted.
 pub(crate) fn headers(capsule: &Capsule) -> dto::GetObjectOutput {
     let fits = |value: &String| !value.contains(char::is_control);
     let custom =
@@ -58,10 +59,12 @@ pub(crate) fn headers(capsule: &Capsule) -> dto::GetObjectOutput {
 }
 
 /// Adds the standard headers and the number of tags to the response of the request that has these extensions.
-pub(crate) fn give(capsule: &Capsule, extensions: &Extensions) {
-    let Some(Kept(headers)) = extensions.get() else { return };
+pub(crate) fn add_response_headers(capsule: &Capsule, extensions: &Extensions) {
+    let Some(ResponseHeaders(headers)) = extensions.get() else { return };
     let value = |name| capsule.metadata.get(&format!("{STANDARD}{name}"));
-    headers.lock().extend(KEPT.split(' ').filter_map(|name| header_of(name, value(name)?).ok()));
+    headers
+        .lock()
+        .extend(STORED_HEADERS.into_iter().filter_map(|name| header_of(name, value(name)?).ok()));
     // s3s has no field for this header in the answer to a HEAD.
     let count = Some(tags::of(capsule).len()).filter(|count| *count > 0);
     headers.lock().extend(count.map(|count| (X_AMZ_TAGGING_COUNT, HeaderValue::from(count))));
@@ -72,7 +75,7 @@ pub(crate) fn encryption(is_encrypted: bool) -> Option<dto::ServerSideEncryption
     is_encrypted.then(|| dto::ServerSideEncryption::from_static(dto::ServerSideEncryption::AES256))
 }
 
-/// rclone and s3cmd note the MD5 of a file in its metadata. They would take a result of transforms for damage.
+/// rclone and s3cmd store a file's MD5 in its metadata, and would mistake a transformed file for a corrupt one.
 pub(crate) fn drop_md5(metadata: &mut BTreeMap<String, String>) {
     metadata.remove("md5chksum");
     if let Some(fields) = metadata.get_mut("s3cmd-attrs") {

@@ -12,7 +12,7 @@ use std::sync::{
     atomic::{AtomicUsize, Ordering},
 };
 
-/// s3s wants a stream that is `Sync`. The mutex makes it so, and is never locked.
+/// s3s requires a stream that is `Sync`. The mutex makes it so, and is never locked.
 pub(crate) fn blob(body: Body) -> StreamingBlob {
     let mut body = Mutex::new(body.fuse());
     StreamingBlob::wrap(stream::poll_fn(move |context| body.get_mut().poll_next_unpin(context)))
@@ -45,7 +45,9 @@ impl Backlog {
         let pieces = stream::iter(decoded).flatten().map(move |piece| {
             self.0.store(0, Ordering::Relaxed);
             piece.map_err(|error| {
-                Error::invalid(format!("body: did not arrive as signed ({error}); send it again"))
+                Error::invalid(format!(
+                    "body: does not match what was signed ({error}); send it again"
+                ))
             })
         });
         let next = |mut pieces: Body| async move {

@@ -13,7 +13,7 @@ use crate::{
     settings, versions,
 };
 use althing_capsules::{Attributes, Capsule, Selection, Versioning, mount};
-use althing_protocol::{Kind, Need, Result, SYS};
+use althing_protocol::{Kind, RequiredGrant, Result, SYS};
 use futures::{StreamExt, stream};
 use s3s::{
     S3ErrorCode as Code,
@@ -26,7 +26,7 @@ use s3s::{
     path::check_bucket_name,
 };
 
-/// The first capsule of a bucket, behind the path `after`. Without `after`, the mark comes first.
+/// The first capsule of a bucket, after the path `after`. Without `after`, the mark comes first.
 pub(crate) async fn first(
     call: &Call,
     bucket: &str,
@@ -38,14 +38,14 @@ pub(crate) async fn first(
     Ok(listing.capsules.first().map(|found| found.show(&call.context)))
 }
 
-/// Whether a contract keeps the bucket. Such a bucket always exists, and has no mark.
+/// Whether a contract manages the bucket. Such a bucket always exists, and has no mark.
 async fn is_mount(call: &Call, bucket: &str) -> Result<bool> {
     let path = Place::of_bucket(bucket).path;
-    call.capsules.look(call.context.read, move |_, view| mount::is_mounted(view, &path)).await
+    call.capsules.inspect(call.context.read, move |_, view| mount::is_mounted(view, &path)).await
 }
 
-/// Refuses a missing bucket. For a token that may not list the whole bucket, the bucket always seems to exist:
-/// clients ask before they put.
+/// Rejects a missing bucket. For a token that may not list the whole bucket, the bucket always seems to exist:
+/// clients check that before they put.
 pub(crate) async fn require(call: &Call, bucket: &str) -> Answer<()> {
     match except(Kind::Denied, first(call, bucket, None).await)? {
         Some(None) if !is_mount(call, bucket).await? => Err(Refusal::new(
@@ -61,7 +61,8 @@ pub(crate) async fn mark(call: &Call, bucket: &str) -> Answer<()> {
     let mark = Place::of_bucket(bucket);
     let found = except(Kind::Denied, first(call, bucket, None).await)?.flatten();
     if found.is_none_or(|capsule| capsule.path != mark.path) && !is_mount(call, bucket).await? {
-        let (attributes, empty) = (Attributes::default(), stream::empty().boxed());
+        let attributes = Attributes::default();
+        let empty = stream::empty().boxed();
         let (change, _) = put::store(call, &mark, attributes, Payload::default(), empty).await?;
         call.capsules.commit(&call.context, change).await?;
     }
@@ -74,14 +75,13 @@ pub(crate) async fn create(call: Call, input: CreateBucketInput) -> Answer<Creat
     Ok(CreateBucketOutput { location: Some(format!("/{}", input.bucket)) })
 }
 
-/// Succeeds for a missing bucket too: a bucket without a mark has gone with its last object.
+/// Succeeds for a missing bucket too: a bucket without a mark disappears with its last object.
 pub(crate) async fn delete(call: Call, input: DeleteBucketInput) -> Answer<()> {
     let bucket = input.bucket;
     let mark = Place::of_bucket(&bucket);
-    call.context.allow(&Need::new(SYS, "delete").at(mark.path.as_str())).await?;
+    call.context.allow(&RequiredGrant::new(SYS, "delete").at(mark.path.as_str())).await?;
     let is_empty = first(&call, &bucket, Some(mark.path.clone())).await?.is_none();
-    let ended = call.capsules.set_versioning(Place::name_of(&bucket), None);
-    if !is_empty || except(Kind::Conflict, ended.await)?.is_none() {
+    if !is_empty || !try_disable_versioning(&call, &bucket).await? {
         return Err(Refusal::new(
             Code::BucketNotEmpty,
             format!(
@@ -94,11 +94,17 @@ pub(crate) async fn delete(call: Call, input: DeleteBucketInput) -> Answer<()> {
     Ok(())
 }
 
+/// Returns false if the bucket still has objects, old versions or delete markers.
+async fn try_disable_versioning(call: &Call, bucket: &str) -> Answer<bool> {
+    let disabled = call.capsules.set_versioning(Place::name_of(bucket), None).await;
+    Ok(except(Kind::Conflict, disabled)?.is_some())
+}
+
 pub(crate) async fn head(call: Call, input: HeadBucketInput) -> Answer<()> {
     require(&call, &input.bucket).await
 }
 
-/// An empty location means us-east-1. The node takes signatures for any region.
+/// An empty location means us-east-1. The node accepts signatures for any region.
 pub(crate) async fn location(call: Call, input: GetBucketLocationInput) -> Answer<()> {
     require(&call, &input.bucket).await
 }
@@ -118,17 +124,17 @@ pub(crate) async fn versioning(
 }
 
 pub(crate) async fn put_versioning(call: Call, input: PutBucketVersioningInput) -> Answer<()> {
-    let PutBucketVersioningInput { bucket, versioning_configuration: asked, .. } = input;
-    let state = match asked.status.as_ref().map(Status::as_str) {
+    let PutBucketVersioningInput { bucket, versioning_configuration: requested, .. } = input;
+    let state = match requested.status.as_ref().map(Status::as_str) {
         Some(Status::ENABLED) => Versioning::Enabled,
         Some(Status::SUSPENDED) => Versioning::Suspended,
-        _ => return Err(Refusal::new(Code::MalformedXML, "status: wants Enabled or Suspended")),
+        _ => return Err(Refusal::new(Code::MalformedXML, "status: must be Enabled or Suspended")),
     };
-    if asked.mfa_delete.is_some_and(|it| it.as_str() != MFADelete::DISABLED) {
-        return Err(Refusal::missing("MFA delete"));
+    if requested.mfa_delete.is_some_and(|it| it.as_str() != MFADelete::DISABLED) {
+        return Err(Refusal::unsupported("MFA delete"));
     }
     if is_mount(&call, &bucket).await? {
-        return Err(Refusal::missing("versioning of a bucket that a contract keeps"));
+        return Err(Refusal::unsupported("versioning of a bucket that a contract manages"));
     }
     settings::prepare(&call, &bucket).await?;
     Ok(call.capsules.set_versioning(Place::name_of(&bucket), Some(state)).await?)
@@ -149,8 +155,8 @@ pub(crate) async fn list(call: Call, input: ListBucketsInput) -> Answer<ListBuck
     let mut buckets = Vec::new();
     for name in page {
         // A broken contract must not break the list of all buckets.
-        let is_asked = !is_mount(&call, name).await?;
-        let found = if is_asked { first(&call, name, None).await? } else { None };
+        let found =
+            if is_mount(&call, name).await? { None } else { first(&call, name, None).await? };
         let creation_date = Some(timestamp(found.map_or(0, |capsule| capsule.modified_us)));
         buckets.push(Bucket { name: Some((*name).into()), creation_date, bucket_region: None });
     }

@@ -22,7 +22,7 @@ pub(crate) struct Conditions {
 
 impl Conditions {
     pub(crate) fn of(headers: &HeaderMap) -> Self {
-        Self::behind("", headers)
+        Self::with_prefix("", headers)
     }
 
     pub(crate) fn matching(etag: Option<String>) -> Self {
@@ -30,7 +30,7 @@ impl Conditions {
     }
 
     /// The conditions in the headers whose names begin with `prefix`.
-    pub(crate) fn behind(prefix: &str, headers: &HeaderMap) -> Self {
+    pub(crate) fn with_prefix(prefix: &str, headers: &HeaderMap) -> Self {
         let text = |name: &str| {
             let value = headers.get(format!("{prefix}{name}"))?;
             Some(String::from_utf8_lossy(value.as_bytes()).into_owned())
@@ -46,19 +46,20 @@ impl Conditions {
 
     /// For GET and HEAD. As in RFC 9110, an ETag overrules a time.
     pub(crate) fn check_read(&self, object: &Object) -> Answer<()> {
-        let (etag, time) = (&object.measure.etag, timestamp(object.capsule.modified_us));
+        let etag = &object.measure.etag;
+        let time = timestamp(object.capsule.modified_us);
         let is_expected = match &self.matches {
-            Some(etags) => names(etags, etag),
+            Some(etags) => lists_etag(etags, etag),
             None => self.unmodified_since.as_ref().is_none_or(|since| time <= *since),
         };
-        let is_known = match &self.matches_none {
-            Some(etags) => names(&etags.replace("W/", ""), etag),
+        let client_has_it = match &self.matches_none {
+            Some(etags) => lists_etag(&etags.replace("W/", ""), etag),
             None => self.modified_since.as_ref().is_some_and(|since| time <= *since),
         };
         if !is_expected {
             return Err(failed(&object.capsule.path));
         }
-        if is_known {
+        if client_has_it {
             let etag = object.etag().to_http_header().ok();
             let headers = HeaderMap::from_iter(etag.map(|etag| (ETAG, etag)));
             return Err(Refusal {
@@ -74,14 +75,14 @@ impl Conditions {
         self.check_read(object).map_err(|_| failed(&object.capsule.path))
     }
 
-    /// Whether a write has a condition.
-    pub(crate) fn binds_write(&self) -> bool {
+    /// Whether any of the conditions can make a write fail.
+    pub(crate) fn apply_to_writes(&self) -> bool {
         self.matches.is_some() || self.matches_none.is_some() || self.unmodified_since.is_some()
     }
 
     /// The revision at which the conditions hold. None if a write has no condition.
     async fn revision(&self, call: &Call, place: &Place) -> Answer<Option<u64>> {
-        if !self.binds_write() {
+        if !self.apply_to_writes() {
             return Ok(None);
         }
         let opened = call.capsules.open(&call.context, &place.path, place.is_raw).await;
@@ -92,7 +93,8 @@ impl Conditions {
             return Err(failed(&place.path));
         }
         let object = Object::of(call, found).await?;
-        self.check(&object).map(|()| Some(object.capsule.revision))
+        self.check(&object)?;
+        Ok(Some(object.capsule.revision))
     }
 }
 
@@ -108,7 +110,7 @@ impl Write {
         Ok(Self { revision: conditions.revision(call, &place).await?, place, conditions })
     }
 
-    /// Gives the index of the entry.
+    /// Returns the index of the log entry.
     pub(crate) async fn commit(&self, call: &Call, change: Change) -> Answer<u64> {
         let change = change.expect(&self.place.path, self.revision);
         let committed = call.capsules.commit(&call.context, change).await;
@@ -120,12 +122,13 @@ impl Write {
     }
 }
 
-fn names(etags: &str, etag: &str) -> bool {
+fn lists_etag(etags: &str, etag: &str) -> bool {
     etags == "*" || etags.split(',').any(|named| named.trim().trim_matches('"') == etag)
 }
 
 fn failed(path: &str) -> Refusal {
-    let message =
-        format!("capsule {path}: does not meet the condition of the request; look at it again");
+    let message = format!(
+        "capsule {path}: does not meet the request's precondition; check its current state"
+    );
     Refusal::new(Code::PreconditionFailed, message)
 }

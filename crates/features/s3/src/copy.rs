@@ -1,4 +1,4 @@
-//! Copying an object. A GET of the copy gives the same bytes as a GET of the source, unless the copy has other
+//! Copying an object. A GET of the copy returns the same bytes as a GET of the source, unless the copy has other
 //! transforms.
 
 use crate::{
@@ -20,11 +20,11 @@ use std::time::SystemTime;
 /// Opens the source of a copy, if its conditions hold.
 pub(crate) async fn source(call: &Call, source: &dto::CopySource) -> Answer<(Place, Object)> {
     let dto::CopySource::Bucket { bucket, key, version_id } = source else {
-        return Err(Refusal::missing("access point"));
+        return Err(Refusal::unsupported("access point"));
     };
     let place = Place::new(bucket, key);
     let object = Object::open(call, &place, version_id.as_deref()).await?;
-    Conditions::behind("x-amz-copy-source-", &call.headers).check(&object)?;
+    Conditions::with_prefix("x-amz-copy-source-", &call.headers).check(&object)?;
     Ok((place, object))
 }
 
@@ -34,7 +34,8 @@ pub(crate) async fn copy(call: Call, input: dto::CopyObjectInput) -> Answer<dto:
     plan.check(&call, &place).await?;
     let write = Write::begin(&call, place, Conditions::of(&call.headers)).await?;
     let (from, object) = source(&call, &input.copy_source).await?;
-    let (etag, notes) = (object.measure.etag.clone(), Notes::of(&object.capsule));
+    let etag = object.measure.etag.clone();
+    let notes = Notes::of(&object.capsule);
     plan.attributes.etag = Some(etag.clone());
     if input.metadata_directive.is_none_or(|directive| directive.as_str() != "REPLACE") {
         plan.attributes.content_type = Some(object.capsule.content_type.clone());
@@ -50,7 +51,7 @@ pub(crate) async fn copy(call: Call, input: dto::CopyObjectInput) -> Answer<dto:
         payload.compute(plan.algorithm);
         let mut body = payload.watch(read().await?);
         while body.try_next().await?.is_some() {}
-        plan.notes.keep(&payload.verify()?.checksum, &etag);
+        plan.notes.set_checksum(&payload.verify()?.checksum, &etag);
     }
     let to = &write.place;
     let linked = link(&call, &from, &object, to, plan.attributes.clone()).await?;
@@ -69,10 +70,12 @@ pub(crate) async fn copy(call: Call, input: dto::CopyObjectInput) -> Answer<dto:
     if is_linked && !object.found.is_lossless(&object.measure) {
         call.capsules.mark_copy(&object.found, false).await?;
     }
-    let (e_tag, checksum_type) = (put.e_tag, put.checksum_type);
-    let last_modified = Some(SystemTime::now().into());
-    let result =
-        dto::CopyObjectResult { e_tag, checksum_type, last_modified, ..Default::default() };
+    let result = dto::CopyObjectResult {
+        e_tag: put.e_tag,
+        checksum_type: put.checksum_type,
+        last_modified: Some(SystemTime::now().into()),
+        ..Default::default()
+    };
     Ok(dto::CopyObjectOutput {
         copy_object_result: Some(with_checksum!(put => result)),
         server_side_encryption: put.server_side_encryption,
@@ -107,8 +110,8 @@ async fn link(
     }
 }
 
-/// Comes before a copy stores a result. If the result lacks something, the copy must not cost the original: clients
-/// rename, touch and move by a copy. Under the same policy the copy is refused, and elsewhere the next delete.
+/// Runs before a copy stores a transformed file. Clients rename, touch and move by copying, so a lossy copy must not
+/// cost the original. Under the same policy the copy is rejected; elsewhere, the next delete of the source is.
 pub(crate) async fn guard_result(call: &Call, source: &Object, to: &Place) -> Answer<()> {
     if source.found.is_lossless(&source.measure) {
         return Ok(());
@@ -116,19 +119,18 @@ pub(crate) async fn guard_result(call: &Call, source: &Object, to: &Place) -> An
     if !call.capsules.has_policy_of(&source.found, &to.path).await? {
         return Ok(call.capsules.mark_copy(&source.found, true).await?);
     }
-    let reason = "the copy would have the result in place of the original; copy";
+    let reason = "the copy would contain the transformed file instead of the original; copy";
     Err(refusal(&source.capsule.path, reason))
 }
 
-/// Refuses the second half of a move whose copy lacks something. A delete in the raw bucket means the original.
+/// Rejects the second half of a move whose copy was lossy. A delete in the raw bucket is meant for the original.
 pub(crate) async fn guard_delete(call: &Call, place: &Place) -> Answer<()> {
     if place.is_raw || !call.capsules.has_lossy_copy(&place.path).await? {
         return Ok(());
     }
     // A caller that may not delete learns nothing about the capsule.
     drop(call.capsules.remove(&call.context, &place.path).await?);
-    let reason =
-        "its recent copy has only the result of the transforms; move or delete the original";
+    let reason = "the copy just made has only the transformed file; move or delete the original";
     Err(refusal(&place.path, reason))
 }
 

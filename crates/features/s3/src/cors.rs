@@ -1,10 +1,10 @@
-//! The rules by which a browser lets a page of another origin use a bucket. Without a rule, no origin is let in.
+//! The rules by which a browser lets a page of another origin use a bucket. Without a rule, no origin is allowed.
 
 use crate::{
     functions::Call,
     limits::{CORS_BYTES_MAX, CORS_RULES_MAX},
     refusal::{Answer, Refusal},
-    screen::{has, text},
+    screen::text,
     service, settings,
 };
 use althing_capsules::Capsules;
@@ -14,13 +14,16 @@ use s3s::{HttpResponse, S3ErrorCode as Code, dto, path::check_bucket_name};
 use std::sync::Arc;
 
 const METHOD: &str = "access-control-request-method";
+const ALLOWED_METHODS: [&str; 5] = ["GET", "PUT", "POST", "DELETE", "HEAD"];
 
 pub(crate) async fn put(call: Call, input: dto::PutBucketCorsInput) -> Answer<()> {
-    let (bucket, rules) = (input.bucket, input.cors_configuration.cors_rules);
+    let bucket = input.bucket;
+    let rules = input.cors_configuration.cors_rules;
     let bytes = text(&call.headers, "content-length").and_then(|length| length.parse().ok());
     if !(1..=CORS_RULES_MAX).contains(&rules.len()) || bytes > Some(CORS_BYTES_MAX) {
-        let message =
-            format!("CORS: wants 1 to {CORS_RULES_MAX} rules, in at most {CORS_BYTES_MAX} bytes");
+        let message = format!(
+            "CORS: expected 1 to {CORS_RULES_MAX} rules, in at most {CORS_BYTES_MAX} bytes"
+        );
         return Err(Refusal::new(Code::MalformedXML, message));
     }
     if let Some(fault) = rules.iter().find_map(fault) {
@@ -32,14 +35,16 @@ pub(crate) async fn put(call: Call, input: dto::PutBucketCorsInput) -> Answer<()
 fn fault(rule: &dto::CORSRule) -> Option<&'static str> {
     let mut patterns = rule.allowed_origins.iter().chain(rule.allowed_headers.iter().flatten());
     let is_name = |name: &String| name != "*" && name.parse::<header::HeaderName>().is_ok();
-    if !rule.allowed_methods.iter().all(|method| has("GET PUT POST DELETE HEAD", method)) {
+    if !rule.allowed_methods.iter().all(|method| ALLOWED_METHODS.contains(&method.as_str())) {
         Some("has an unknown method; use GET, PUT, POST, DELETE or HEAD")
     } else if patterns.any(|pattern| pattern.matches('*').count() > 1) {
         Some("has an origin or a header with several *; use at most one")
     } else if !rule.expose_headers.iter().flatten().all(is_name) {
-        Some("exposes something that is no header; name each header in full")
+        Some("exposes an invalid header name; spell out each header in full")
+    } else if rule.id.as_ref().is_some_and(|id| id.len() > 255) {
+        Some("its ID is too long; use at most 255 bytes")
     } else {
-        rule.id.as_ref().filter(|id| id.len() > 255).map(|_| "has a long ID; use at most 255 bytes")
+        None
     }
 }
 
@@ -50,7 +55,7 @@ pub(crate) async fn get(
     let bucket = input.bucket;
     let rules = settings::show(&call, &bucket).await?.cors;
     if rules.is_empty() {
-        let message = format!("bucket {bucket}: has no rules for CORS; put some");
+        let message = format!("bucket {bucket}: has no CORS rules; set some first");
         return Err(Refusal::new(Code::NoSuchCORSConfiguration, message));
     }
     Ok(dto::GetBucketCorsOutput { cors_rules: Some(rules) })
@@ -69,15 +74,9 @@ pub(crate) async fn headers(
     let origin = text(&head.headers, "origin").filter(|_| check_bucket_name(bucket));
     let Some(origin) = origin else { return Ok(HeaderMap::new()) };
     let method = text(&head.headers, METHOD).unwrap_or(head.method.as_str());
-    let asked = text(&head.headers, "access-control-request-headers").unwrap_or_default();
+    let requested = text(&head.headers, "access-control-request-headers").unwrap_or_default();
     let rules = settings::read(capsules, bucket).await?.cors;
-    let Some(rule) = rules.into_iter().find(|rule| {
-        let allowed = rule.allowed_headers.as_deref().unwrap_or_default();
-        let mut asked = asked.split(',').map(str::trim).filter(|name| !name.is_empty());
-        matches(&rule.allowed_origins, origin)
-            && rule.allowed_methods.iter().any(|allowed| allowed == method)
-            && asked.all(|name| matches(allowed, name))
-    }) else {
+    let Some(rule) = rules.into_iter().find(|rule| allows(rule, origin, method, requested)) else {
         return Ok(HeaderMap::new());
     };
     let is_for_all = rule.allowed_origins.iter().any(|allowed| allowed == "*");
@@ -85,7 +84,7 @@ pub(crate) async fn headers(
         (header::ACCESS_CONTROL_ALLOW_ORIGIN, if is_for_all { "*" } else { origin }.to_owned()),
         (header::ACCESS_CONTROL_ALLOW_CREDENTIALS, if is_for_all { "" } else { "true" }.into()),
         (header::ACCESS_CONTROL_ALLOW_METHODS, rule.allowed_methods.join(", ")),
-        (header::ACCESS_CONTROL_ALLOW_HEADERS, asked.into()),
+        (header::ACCESS_CONTROL_ALLOW_HEADERS, requested.into()),
         (header::ACCESS_CONTROL_EXPOSE_HEADERS, rule.expose_headers.unwrap_or_default().join(", ")),
         (header::ACCESS_CONTROL_MAX_AGE, rule.max_age_seconds.iter().map(i32::to_string).collect()),
     ];
@@ -93,16 +92,25 @@ pub(crate) async fn headers(
     Ok(headers.filter_map(|(name, value)| Some((name, value.parse().ok()?))).collect())
 }
 
-/// The answer to `OPTIONS`, which has no signature. `allowed` is the result of [`headers`].
+/// `headers` is a list of names with commas between them.
+fn allows(rule: &dto::CORSRule, origin: &str, method: &str, headers: &str) -> bool {
+    let allowed_headers = rule.allowed_headers.as_deref().unwrap_or_default();
+    let mut headers = headers.split(',').map(str::trim).filter(|name| !name.is_empty());
+    matches(&rule.allowed_origins, origin)
+        && rule.allowed_methods.iter().any(|allowed| allowed == method)
+        && headers.all(|name| matches(allowed_headers, name))
+}
+
+/// The response to `OPTIONS`, which has no signature. `allowed` is the result of [`headers`].
 pub(crate) fn preflight(head: &Parts, allowed: &HeaderMap) -> Answer<HttpResponse> {
     if !head.headers.contains_key(header::ORIGIN) || !head.headers.contains_key(METHOD) {
-        let message = format!("OPTIONS: wants the headers origin and {METHOD}");
+        let message = format!("OPTIONS: requires the headers origin and {METHOD}");
         return Err(Error::invalid(message).into());
     }
     if !allowed.is_empty() {
         return Ok(HttpResponse::default());
     }
-    let message = "CORS: no rule of the bucket allows this origin, method and headers; put one";
+    let message = "CORS: no rule of the bucket allows this origin, method and headers; add one";
     let mut response =
         service::respond(Refusal::new(Code::Custom("AccessForbidden".into()), message));
     *response.status_mut() = StatusCode::FORBIDDEN;

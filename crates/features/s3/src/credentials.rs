@@ -8,7 +8,7 @@ use crate::{
     refusal::{Answer, Refusal},
 };
 use althing_capsules::{Capsules, Concluded, path::SECRETS, write_need};
-use althing_operations::{Context, Freshness, GrantNeeded, Operation, with};
+use althing_operations::{Context, Freshness, GrantTemplate, Operation, with};
 use althing_protocol::{AccessToken, BEARER_PREFIX, Error, PublicKey, Result, SYS};
 use s3s::{
     S3ErrorCode as Code, S3Result,
@@ -21,8 +21,15 @@ use std::{collections::HashMap, sync::Arc};
 
 const SECRET_BYTES_MAX: usize = 128;
 
-/// Unsealed secrets by their access keys. Any entry may remove a secret, so each holds only at the index beside it.
-pub(crate) type Secrets = parking_lot::Mutex<HashMap<String, (u64, SecretKey)>>;
+/// Unsealed secrets by their access keys.
+pub(crate) type Secrets = parking_lot::Mutex<HashMap<String, CachedSecret>>;
+
+#[derive(Clone)]
+pub(crate) struct CachedSecret {
+    secret: SecretKey,
+    /// Any log entry may remove a secret, so it is valid only at this index.
+    index: u64,
+}
 
 /// A token that is to work over S3 too.
 #[derive(Default, Serialize, Deserialize, JsonSchema)]
@@ -39,8 +46,8 @@ pub struct SealInput {
 pub(crate) fn operations(capsules: &Arc<Capsules>) -> Vec<Operation> {
     vec![Operation::local_action(
         api::TOKEN_SEAL,
-        "Keeps the secret of a token in the realm, sealed, so that every node takes it as credentials for S3.",
-        GrantNeeded::new(SYS, "put at /.althing"),
+        "Stores a token's secret in the realm, sealed, so that every node accepts it as S3 credentials.",
+        GrantTemplate::new(SYS, "put at /.althing"),
         |input: &SealInput| Ok(write_need(SECRETS, input.sign)),
         with(capsules, seal),
     ).example(json!({"token": "althing_..."}))]
@@ -49,7 +56,7 @@ pub(crate) fn operations(capsules: &Arc<Capsules>) -> Vec<Operation> {
 async fn seal(capsules: Arc<Capsules>, context: Context, input: SealInput) -> Result<Concluded> {
     let secret = AccessToken::secret_in(&input.token);
     if !secret.starts_with(BEARER_PREFIX) || secret.len() > SECRET_BYTES_MAX {
-        return Err(Error::invalid("token: has the wrong form; `althing token new` makes one"));
+        return Err(Error::invalid("token: is malformed; create one with `althing token new`"));
     }
     let name = AccessToken::key_of(secret).public().to_string();
     let change = capsules.seal_secret(&name, secret.as_bytes()).await?;
@@ -67,18 +74,21 @@ impl Api {
     /// The secret with which a signature is checked.
     pub(crate) async fn secret(&self, access_key: &str) -> Answer<SecretKey> {
         let index = self.capsules.realm().view(Freshness::Local).await?.applied().index;
-        let known = self.secrets.lock().get(access_key).filter(|(at, _)| *at == index).cloned();
-        if let Some((_, secret)) = known.filter(|(_, it)| self.gate.caller(it.expose()).is_some()) {
-            return Ok(secret);
+        let cached = self.secrets.lock().get(access_key).cloned();
+        if let Some(cached) = cached
+            && cached.index == index
+            && self.gate.caller(cached.secret.expose()).is_some()
+        {
+            return Ok(cached.secret);
         }
         let name = access_key.parse::<PublicKey>().map_err(|_| unknown())?.to_string();
         // Another node may have made the token a moment ago.
         for read in [Freshness::Local, Freshness::Linearizable] {
-            let kept = self.capsules.secret(&name, read).await?;
-            let secret = kept.as_ref().and_then(|bytes| str::from_utf8(bytes).ok());
+            let stored = self.capsules.secret(&name, read).await?;
+            let secret = stored.as_ref().and_then(|bytes| str::from_utf8(bytes).ok());
             if let Some(secret) = secret.filter(|secret| self.gate.caller(secret).is_some()) {
-                self.secrets.lock().retain(|_, (at, _)| *at >= index);
-                self.secrets.lock().insert(name, (index, secret.into()));
+                self.secrets.lock().retain(|_, cached| cached.index >= index);
+                self.secrets.lock().insert(name, CachedSecret { secret: secret.into(), index });
                 return Ok(secret.into());
             }
         }
@@ -89,6 +99,6 @@ impl Api {
 pub(crate) fn unknown() -> Refusal {
     Refusal::new(
         Code::InvalidAccessKeyId,
-        "access key: is unknown, or its token was revoked or has no grant; `althing token new NAME --s3` makes one",
+        "access key: is unknown, or its token was revoked or has no grant; create one with `althing token new NAME --s3`",
     )
 }

@@ -21,41 +21,47 @@ use s3s::{
     },
 };
 
-/// Each key has a transaction and an outcome of its own. This many share a flush of the log.
+/// Each key has its own transaction and outcome. This many run at once, so that they share a flush of the log.
 const KEYS_AT_ONCE: usize = 16;
 
-/// Deletes the present object. Under versioning, gives the id of the delete marker.
+/// Deletes the current object. Under versioning, returns the id of the delete marker.
 pub(crate) async fn remove(
     call: &Call,
     place: Place,
     conditions: Conditions,
 ) -> Answer<Option<VersionId>> {
-    let (Call { capsules, context, .. }, mut removed) = (call, None);
+    let Call { capsules, context, .. } = call;
     let write = Write::begin(call, place, conditions).await?;
-    if let Some(change) = except(Kind::NotFound, capsules.remove(context, &write.place.path).await)?
-    {
+    let removal = except(Kind::NotFound, capsules.remove(context, &write.place.path).await)?;
+    let mut removed = None;
+    if let Some(change) = removal {
         copy::guard_delete(call, &write.place).await?;
         removed = Some(write.commit(call, change).await?);
     }
     Ok(capsules.mark_deleted(context, &write.place.path, removed).await?)
 }
 
-/// Deletes the version `id`, or else the present object. Gives the id of the marker that came or went.
+/// Deletes the version `id`, or else the current object. Returns the id of the delete marker that this added or removed.
 pub(crate) async fn object(
     call: &Call,
     place: Place,
     id: Option<&str>,
     conditions: Conditions,
 ) -> Answer<Option<VersionId>> {
-    let version = match id.map(versions::parse).transpose()? {
-        Some(id) if !id.is_null() || versions::state(call, &place.path).await?.is_some() => id,
-        _ => return remove(call, place, conditions).await,
+    let Some(version) = id.map(versions::parse).transpose()? else {
+        return remove(call, place, conditions).await;
     };
-    if conditions.binds_write() {
-        conditions.check(&Object::of(call, versions::open(call, &place, id).await?).await?)?;
+    // Without versioning, the version `null` is simply the current object.
+    if version.is_null() && versions::state(call, &place.path).await?.is_none() {
+        return remove(call, place, conditions).await;
+    }
+    if conditions.apply_to_writes() {
+        let found = versions::open(call, &place, id).await?;
+        conditions.check(&Object::of(call, found).await?)?;
     }
     let path = place.path.clone();
-    let present = call.capsules.look(call.context.read, move |this, view| this.find(view, &path));
+    let present =
+        call.capsules.inspect(call.context.read, move |this, view| this.find(view, &path));
     if present.await?.is_some_and(|found| found.version_id() == version) {
         copy::guard_delete(call, &place).await?;
     }
@@ -65,7 +71,8 @@ pub(crate) async fn object(
 
 pub(crate) async fn one(call: Call, input: DeleteObjectInput) -> Answer<DeleteObjectOutput> {
     let DeleteObjectInput { bucket, key, version_id, .. } = input;
-    let (place, conditions) = (Place::new(&bucket, &key), Conditions::of(&call.headers));
+    let place = Place::new(&bucket, &key);
+    let conditions = Conditions::of(&call.headers);
     let marker = object(&call, place, version_id.as_deref(), conditions).await?;
     Ok(DeleteObjectOutput {
         delete_marker: marker.map(|_| true),
@@ -77,16 +84,19 @@ pub(crate) async fn one(call: Call, input: DeleteObjectInput) -> Answer<DeleteOb
 pub(crate) async fn many(call: Call, input: DeleteObjectsInput) -> Answer<DeleteObjectsOutput> {
     let DeleteObjectsInput { bucket, delete, .. } = input;
     if delete.objects.len() > DELETE_KEYS_MAX {
-        let message = format!("keys: are too many; delete at most {DELETE_KEYS_MAX} in a request");
+        let message = format!("too many keys; delete at most {DELETE_KEYS_MAX} per request");
         return Err(Refusal::new(Code::MalformedXML, message));
     }
-    let (call, bucket) = (&call, &bucket);
+    let call = &call;
+    let bucket = &bucket;
     let mut outcomes = stream::iter(delete.objects)
-        .map(|object| async move { (named(call, bucket, &object).await, object) })
+        .map(|object| async move { (delete_listed(call, bucket, &object).await, object) })
         .buffered(KEYS_AT_ONCE);
-    let (mut deleted, mut errors) = (Vec::new(), Vec::new());
+    let mut deleted = Vec::new();
+    let mut errors = Vec::new();
     while let Some((outcome, object)) = outcomes.next().await {
-        let (key, version_id) = (Some(object.key), object.version_id);
+        let key = Some(object.key);
+        let version_id = object.version_id;
         match outcome {
             Ok(marker) => deleted.push(DeletedObject {
                 key,
@@ -95,7 +105,8 @@ pub(crate) async fn many(call: Call, input: DeleteObjectsInput) -> Answer<Delete
                 delete_marker_version_id: marker.map(|id| id.to_string()),
             }),
             Err(Refusal { code, error, .. }) => {
-                let (code, message) = (Some(code.as_str().into()), Some(error.message));
+                let code = Some(code.as_str().into());
+                let message = Some(error.message);
                 errors.push(dto::Error { code, key, message, version_id });
             }
         }
@@ -104,13 +115,17 @@ pub(crate) async fn many(call: Call, input: DeleteObjectsInput) -> Answer<Delete
     Ok(DeleteObjectsOutput { deleted, errors: Some(errors), ..DeleteObjectsOutput::default() })
 }
 
-async fn named(call: &Call, bucket: &str, named: &ObjectIdentifier) -> Answer<Option<VersionId>> {
-    if named.size.is_some() || named.last_modified_time.is_some() {
-        return Err(Refusal::missing("size or time of a key"));
+async fn delete_listed(
+    call: &Call,
+    bucket: &str,
+    listed: &ObjectIdentifier,
+) -> Answer<Option<VersionId>> {
+    if listed.size.is_some() || listed.last_modified_time.is_some() {
+        return Err(Refusal::unsupported("deleting on condition of size or time"));
     }
-    if named.key.is_empty() {
-        return Err(Refusal::argument("key: is empty; name an object"));
+    if listed.key.is_empty() {
+        return Err(Refusal::argument("key: is empty; specify an object"));
     }
-    let conditions = Conditions::matching(named.e_tag.clone().map(ETag::into_value));
-    object(call, Place::new(bucket, &named.key), named.version_id.as_deref(), conditions).await
+    let conditions = Conditions::matching(listed.e_tag.clone().map(ETag::into_value));
+    object(call, Place::new(bucket, &listed.key), listed.version_id.as_deref(), conditions).await
 }

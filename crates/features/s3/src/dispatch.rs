@@ -1,17 +1,17 @@
-//! From a request whose signature holds to its function.
+//! Routes a request with a valid signature to its operation.
 //!
-//! s3s reads a request twice: first for the signature, then for the function. In between, the request gets one form,
-//! whether it came with signed headers, as a presigned URL or as a form, in host style or in path style.
+//! s3s parses a request twice: first to verify the signature, then to run the operation. In between, the request is
+//! normalised, whether it came with signed headers, as a presigned URL or as a form, in host style or in path style.
 
 use crate::{
     body::{self, Backlog},
-    functions::Call,
+    functions::{Call, S3Operation},
     host::Address,
     keep_alive,
     limits::XML_BYTES_MAX,
     payload::Payload,
     refusal::{Answer, Refusal},
-    screen::{self, has, text},
+    screen::{self, text},
     service,
 };
 use futures::FutureExt;
@@ -28,35 +28,41 @@ use s3s::{
 };
 use std::sync::Arc;
 
-/// The standard headers that an object keeps. They go past s3s, which takes only ASCII, and only a date for `Expires`.
-pub(crate) const KEPT: &str =
-    "cache-control content-disposition content-encoding content-language expires";
+/// The standard headers that are stored with an object. They bypass s3s, which accepts only ASCII, and only a date
+/// for `Expires`.
+pub(crate) const STORED_HEADERS: [&str; 5] =
+    ["cache-control", "content-disposition", "content-encoding", "content-language", "expires"];
+/// The parameters that select an operation whose checksums cover its XML body.
+const CHECKSUMMED_XML: [&str; 5] = ["cors", "delete", "lifecycle", "tagging", "versioning"];
 
-/// A read leaves the [`KEPT`] headers of its response in this extension of its request.
+/// A request extension through which a read adds headers to its response, such as the [`STORED_HEADERS`].
 #[derive(Clone, Default)]
-pub(crate) struct Kept(pub(crate) Arc<Mutex<HeaderMap>>);
+pub(crate) struct ResponseHeaders(pub(crate) Arc<Mutex<HeaderMap>>);
 
-/// The request, as far as the second reading does not see it.
+/// The parts of a signed request that are hidden from the second parse.
 #[derive(Clone)]
 pub(crate) struct Signed {
     pub(crate) secret: SecretKey,
     pub(crate) head: Parts,
     pub(crate) trailers: Option<TrailingHeaders>,
     address: Address,
-    /// The claims about a body of XML, which s3s reads without a look at them.
+    /// The declared length and checksums of an XML body, which s3s does not verify.
     xml: Option<Payload>,
 }
 
 impl Signed {
-    /// The checks that must know the function or the caller.
-    pub(crate) async fn check(self, function: &str, call: &Call) -> Answer<()> {
+    /// The checks that depend on the operation or the caller.
+    pub(crate) async fn check(self, operation: S3Operation, call: &Call) -> Answer<()> {
         self.address.check_host(call).await?;
-        screen::check_function(function, &self.head)?;
-        self.xml.map(Payload::verify).transpose().map(|_| ())
+        screen::check_operation(operation, &self.head)?;
+        if let Some(xml) = self.xml {
+            xml.verify()?;
+        }
+        Ok(())
     }
 }
 
-/// Has the s3s that calls the functions, and checks no signature.
+/// Wraps the s3s service that runs the operations. It verifies no signatures.
 #[derive(Clone)]
 pub(crate) struct Dispatcher(pub(crate) S3Service);
 
@@ -69,8 +75,10 @@ impl S3Route for Dispatcher {
     async fn call(&self, request: S3Request<s3s::Body>) -> S3Result<S3Response<s3s::Body>> {
         let secret = request.credentials.ok_or(Code::AccessDenied)?.secret_key;
         let (mut head, body) = Request::new(request.input).into_parts();
-        (head.method, head.uri) = (request.method, request.uri);
-        (head.headers, head.extensions) = (request.headers, request.extensions);
+        head.method = request.method;
+        head.uri = request.uri;
+        head.headers = request.headers;
+        head.extensions = request.extensions;
         let response = self.dispatch(secret, head, body, request.trailing_headers).await?;
         let (head, body) = response.into_parts();
         Ok(S3Response { headers: head.headers, ..S3Response::with_status(body, head.status) })
@@ -89,63 +97,67 @@ impl Dispatcher {
         let overrides = rewrite_uri(&mut head, &address)?;
         screen::check(&head)?;
         let xml = watch_xml(&head, &mut body)?;
-        let (may_last, kept) = (keep_alive::applies_to(&head), Kept::default());
+        let may_be_slow = keep_alive::applies_to(&head);
+        let response_headers = ResponseHeaders::default();
         let signed = Signed { secret, head: head.clone(), trailers, address, xml };
         head.extensions.insert(signed);
-        head.extensions.insert(kept.clone());
-        for name in KEPT.split(' ').chain([AUTHORIZATION.as_str()]) {
+        head.extensions.insert(response_headers.clone());
+        for name in STORED_HEADERS.into_iter().chain([AUTHORIZATION.as_str()]) {
             head.headers.remove(name);
         }
-        let pending = service::ask(self.0.clone(), Request::from_parts(head, body));
+        let pending = service::send(self.0.clone(), Request::from_parts(head, body));
         let mut response =
-            if may_last { keep_alive::during(pending.boxed()).await } else { pending.await };
+            if may_be_slow { keep_alive::during(pending.boxed()).await } else { pending.await };
         if response.status().is_success() || response.status() == StatusCode::NOT_MODIFIED {
-            response.headers_mut().extend(std::mem::take(&mut *kept.0.lock()));
+            response.headers_mut().extend(std::mem::take(&mut *response_headers.0.lock()));
             response.headers_mut().extend(overrides);
         }
         Ok(response)
     }
 }
 
-/// Leaves a URI in path style, without signature and headers. Returns the headers that `response-` parameters ask for.
+/// Rewrites the URI to path style, without signature and headers. Returns the headers that `response-` parameters set.
 fn rewrite_uri(head: &mut Parts, address: &Address) -> Answer<HeaderMap> {
-    let (mut overrides, mut rest) = (HeaderMap::new(), Vec::new());
+    let mut overrides = HeaderMap::new();
+    let mut rest = Vec::new();
     for (name, value) in screen::parameters(&head.uri) {
         let lower = name.to_ascii_lowercase();
         let header = name.strip_prefix("response-").filter(|_| head.method.is_safe());
-        if let Some(header) = header.filter(|it| has(KEPT, it) || *it == "content-type") {
+        if let Some(header) =
+            header.filter(|it| STORED_HEADERS.contains(it) || *it == "content-type")
+        {
             overrides.extend([screen::header_of(header, &value)?]);
-        } else if !lower.starts_with("x-amz-") && !screen::is_of_signature(&lower) {
+        } else if !lower.starts_with("x-amz-") && !screen::is_signature_parameter(&lower) {
             rest.push((name, value));
         }
     }
-    address.check_root(head.method == Method::GET, &rest)?;
+    address.check_root(&head.method, &rest)?;
     let query = Vec::from_iter(rest.iter().map(|(it, value)| encode(it) + "=" + &encode(value)));
     let uri = format!("{}?{}", address.path, query.join("&")).parse::<Uri>();
     head.uri = uri.map_err(|_| Refusal::new(Code::InvalidURI, "URL: is too long; shorten it"))?;
     Ok(overrides)
 }
 
-/// Bounds a body of XML, and hashes it if the request's checksums are about it.
+/// Limits the size of an XML body, and hashes it if the request's checksums cover it.
 fn watch_xml(head: &Parts, body: &mut s3s::Body) -> Answer<Option<Payload>> {
     let is_hashed = !head.method.is_safe()
-        && screen::parameters(&head.uri)
-            .any(|(name, _)| has("cors delete lifecycle tagging versioning", &name));
-    // s3s keeps this limit too, but calls the excess an internal error.
+        && screen::parameters(&head.uri).any(|(name, _)| CHECKSUMMED_XML.contains(&name.as_str()));
+    // s3s enforces this limit too, but reports it as an internal error.
     let length = text(&head.headers, "content-length").and_then(|length| length.parse().ok());
     if (is_hashed || head.method == Method::POST) && length > Some(XML_BYTES_MAX) {
         let message = format!("body: is too long; send at most {XML_BYTES_MAX} bytes of XML");
         return Err(Refusal::new(Code::MaxMessageLengthExceeded, message));
     }
-    let payload = is_hashed.then(|| Payload::new(&head.headers, None)).transpose()?;
-    if let Some(payload) = &payload {
-        let decoded = Backlog::default().drain(Some(std::mem::take(body).into()));
-        *body = body::blob(payload.watch(decoded)).into();
+    if !is_hashed {
+        return Ok(None);
     }
-    Ok(payload)
+    let payload = Payload::new(&head.headers, None)?;
+    let decoded = Backlog::default().drain(Some(std::mem::take(body).into()));
+    *body = body::blob(payload.watch(decoded)).into();
+    Ok(Some(payload))
 }
 
-/// For a part of a URL.
+/// Percent-encodes a component of a URL.
 pub(crate) fn encode(text: &str) -> String {
     const RESERVED: &percent_encoding::AsciiSet =
         &NON_ALPHANUMERIC.remove(b'-').remove(b'.').remove(b'_').remove(b'~');

@@ -6,7 +6,7 @@ use crate::{
     place::Place,
     settings::{self, Settings},
 };
-use althing_context::{Feature, Need, NeedKinds, Needs, Urgency};
+use althing_context::{Feature, Problem, ProblemKinds, Problems, Urgency};
 use althing_realm::access::is_private;
 use futures::future::BoxFuture;
 use std::sync::Arc;
@@ -23,11 +23,11 @@ impl Feature for S3 {
         credentials::operations(&self.0)
     }
 
-    fn need_kinds(&self) -> NeedKinds {
-        NeedKinds { ids: &["s3-*"], urgency: Urgency::Data, are_found_late: false }
+    fn problem_kinds(&self) -> ProblemKinds {
+        ProblemKinds { ids: &["s3-*"], urgency: Urgency::Data, are_found_late: false }
     }
 
-    fn needs(&self, _: u64) -> BoxFuture<'_, althing_protocol::Result<Needs>> {
+    fn problems(&self, _: u64) -> BoxFuture<'_, althing_protocol::Result<Problems>> {
         Box::pin(async {
             let (grants, now_us) = self.0.realm().grants()?;
             let all = settings::all(&self.0).await?;
@@ -42,18 +42,20 @@ impl Feature for S3 {
             };
             let mut present = Vec::new();
             if let Some((bucket, _)) = all.iter().find(|(_, it)| it.as_ref().is_ok_and(has_ended)) {
-                let reason =
-                    format!("The token that put the rules of {} has ended.", shown(bucket));
-                let remedy = "Put the lifecycle again with a valid token, or delete it.";
-                let title = "Nothing expires in an S3 bucket";
-                present.push(Need::new("s3-lifecycle", title, reason, remedy));
+                let reason = format!(
+                    "The token that set the lifecycle rules of {} is no longer valid.",
+                    shown(bucket)
+                );
+                let remedy = "Set the rules again with a valid token, or delete them.";
+                let title = "An S3 bucket's lifecycle rules have stopped running";
+                present.push(Problem::new("s3-lifecycle", title, reason, remedy));
             }
             if let Some((bucket, _)) = all.iter().find(|(_, settings)| settings.is_err()) {
                 let subject = format!("The S3 configuration of {}", shown(bucket));
                 let remedy = "Upgrade this machine to the newest version in the house.".into();
-                present.push(Need { remedy, ..Need::unreadable("s3-unreadable", &subject) });
+                present.push(Problem { remedy, ..Problem::unreadable("s3-unreadable", &subject) });
             }
-            Ok(Needs { present, pending: Vec::new() })
+            Ok(Problems { present, pending: Vec::new() })
         })
     }
 }

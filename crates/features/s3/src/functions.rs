@@ -1,4 +1,4 @@
-//! The functions of S3 that Althing has. s3s answers all others with `NotImplemented`.
+//! The S3 operations that Althing supports. s3s answers all others with `NotImplemented`.
 
 use crate::{
     Gate, Work, buckets, copy, cors, credentials, delete,
@@ -33,66 +33,101 @@ pub(crate) struct Call {
     pub(crate) context: Context,
     pub(crate) permit: OwnedSemaphorePermit,
     pub(crate) uri: Uri,
-    /// As the client sent them. s3s has not seen all of them.
+    /// The headers as the client sent them. Some are hidden from s3s.
     pub(crate) headers: HeaderMap,
     pub(crate) trailers: Option<TrailingHeaders>,
     pub(crate) extensions: Extensions,
 }
 
-type Function<I, O> = fn(Call, I) -> BoxFuture<'static, Answer<O>>;
+type Handler<I, O> = fn(Call, I) -> BoxFuture<'static, Answer<O>>;
 
 impl Api {
-    /// A call without anything of HTTP.
+    /// A call that does not come from an HTTP request.
     pub(crate) fn call(&self, context: Context, permit: OwnedSemaphorePermit) -> Call {
-        let (capsules, uploads) = (Arc::clone(&self.capsules), Arc::clone(&self.uploads));
-        let (uri, headers, extensions) = Default::default();
-        Call { capsules, uploads, context, permit, uri, headers, trailers: None, extensions }
+        Call {
+            capsules: Arc::clone(&self.capsules),
+            uploads: Arc::clone(&self.uploads),
+            context,
+            permit,
+            uri: Uri::default(),
+            headers: HeaderMap::new(),
+            trailers: None,
+            extensions: Extensions::new(),
+        }
     }
 
-    /// Runs `function` in the name of the token that signed the request.
+    /// Runs `handler` on behalf of the token that signed the request.
     async fn run<I: Send, O: Send>(
         &self,
-        name: &str,
+        operation: S3Operation,
         request: S3Request<I>,
-        function: Function<I, O>,
+        handler: Handler<I, O>,
     ) -> S3Result<S3Response<O>> {
         let S3Request { input, uri, mut extensions, .. } = request;
         let signed = extensions.remove::<Signed>().ok_or_else(credentials::unknown)?;
         let caller = self.gate.caller(signed.secret.expose()).ok_or_else(credentials::unknown)?;
-        let (headers, trailers) = (signed.head.headers.clone(), signed.trailers.clone());
-        // The gate knows no type of S3, so the answer goes past it.
+        let headers = signed.head.headers.clone();
+        let trailers = signed.trailers.clone();
+        // The gate knows nothing about S3 types, so the answer bypasses it.
         let mut answer = None;
         let slot = &mut answer;
         let work: Work<'_> = Box::new(move |context, permit| {
             Box::pin(async move {
                 let call =
                     Call { uri, headers, trailers, extensions, ..self.call(context, permit) };
-                let answer = match signed.check(name.trim_start_matches("s3."), &call).await {
-                    Ok(()) => function(call, input).await,
+                let answer = match signed.check(operation, &call).await {
+                    Ok(()) => handler(call, input).await,
                     Err(refusal) => Err(refusal),
                 };
-                slot.insert(answer).as_ref().map(|_| ()).map_err(|refusal| refusal.error.clone())
+                match slot.insert(answer) {
+                    Ok(_) => Ok(()),
+                    Err(refusal) => Err(refusal.error.clone()),
+                }
             })
         });
+        let name = operation.qualified_name();
         let admitted = Arc::clone(&self.gate).admit(name, caller, work).await;
         let refusal = match (answer, admitted) {
             (Some(Ok(output)), _) => return Ok(S3Response::new(output)),
             // The gate has put the token's name into the message.
             (Some(Err(refusal)), Err(error)) => Refusal { error, ..refusal },
             (None, Err(error)) => error.into(),
-            (_, Ok(())) => Error::internal(format!("{name}: has no answer")).into(),
+            (_, Ok(())) => Error::internal(format!("{name}: finished without a response")).into(),
         };
         Err(refusal.into())
     }
 }
 
-/// The output of a function that has nothing to tell but its success.
+/// The output of an operation that reports only success.
 fn empty<O: Default>((): ()) -> O {
     O::default()
 }
 
-macro_rules! functions {
-    ($($name:ident($input:ident) -> $output:ident = $function:path $(=> $output_of:path)?;)*) => {
+/// Defines [`S3Operation`], and connects each operation of s3s to its handler.
+macro_rules! operations {
+    ($($variant:ident: $name:ident($input:ident) -> $output:ident = $function:path $(=> $output_of:path)?;)*) => {
+        /// An S3 operation that Althing supports.
+        #[derive(Clone, Copy, PartialEq, Eq)]
+        pub(crate) enum S3Operation {
+            $($variant,)*
+        }
+
+        impl S3Operation {
+            /// For example `put_object`.
+            pub(crate) fn name(self) -> &'static str {
+                match self {
+                    $(Self::$variant => stringify!($name),)*
+                }
+            }
+
+            /// The name under which the node counts requests, for example `s3.put_object`.
+            fn qualified_name(self) -> &'static str {
+                match self {
+                    $(Self::$variant => concat!("s3.", stringify!($name)),)*
+                }
+            }
+        }
+
         #[async_trait::async_trait]
         impl S3 for Api {
             $(async fn $name(&self, request: S3Request<dto::$input>) -> S3Result<S3Response<dto::$output>> {
@@ -101,44 +136,44 @@ macro_rules! functions {
                 fn boxed(call: Call, input: dto::$input) -> BoxFuture<'static, Answer<dto::$output>> {
                     Box::pin($function(call, input)$(.map_ok($output_of))?)
                 }
-                self.run(concat!("s3.", stringify!($name)), request, boxed).await
+                self.run(S3Operation::$variant, request, boxed).await
             })*
         }
     };
 }
 
-functions! {
-    list_buckets(ListBucketsInput) -> ListBucketsOutput = buckets::list;
-    create_bucket(CreateBucketInput) -> CreateBucketOutput = buckets::create;
-    delete_bucket(DeleteBucketInput) -> DeleteBucketOutput = buckets::delete => empty;
-    head_bucket(HeadBucketInput) -> HeadBucketOutput = buckets::head => empty;
-    get_bucket_location(GetBucketLocationInput) -> GetBucketLocationOutput = buckets::location => empty;
-    get_bucket_versioning(GetBucketVersioningInput) -> GetBucketVersioningOutput = buckets::versioning;
-    put_bucket_versioning(PutBucketVersioningInput) -> PutBucketVersioningOutput = buckets::put_versioning => empty;
-    put_bucket_lifecycle_configuration(PutBucketLifecycleConfigurationInput) -> PutBucketLifecycleConfigurationOutput = lifecycle::put => empty;
-    get_bucket_lifecycle_configuration(GetBucketLifecycleConfigurationInput) -> GetBucketLifecycleConfigurationOutput = lifecycle::get;
-    delete_bucket_lifecycle(DeleteBucketLifecycleInput) -> DeleteBucketLifecycleOutput = lifecycle::delete => empty;
-    list_object_versions(ListObjectVersionsInput) -> ListObjectVersionsOutput = list::versions;
-    get_bucket_cors(GetBucketCorsInput) -> GetBucketCorsOutput = cors::get;
-    put_bucket_cors(PutBucketCorsInput) -> PutBucketCorsOutput = cors::put => empty;
-    delete_bucket_cors(DeleteBucketCorsInput) -> DeleteBucketCorsOutput = cors::delete => empty;
-    list_objects(ListObjectsInput) -> ListObjectsOutput = list::v1;
-    list_objects_v2(ListObjectsV2Input) -> ListObjectsV2Output = list::v2;
-    get_object(GetObjectInput) -> GetObjectOutput = get::get;
-    head_object(HeadObjectInput) -> HeadObjectOutput = get::head;
-    get_object_tagging(GetObjectTaggingInput) -> GetObjectTaggingOutput = tags::get;
-    put_object_tagging(PutObjectTaggingInput) -> PutObjectTaggingOutput = tags::put;
-    delete_object_tagging(DeleteObjectTaggingInput) -> DeleteObjectTaggingOutput = tags::delete;
-    get_object_attributes(GetObjectAttributesInput) -> GetObjectAttributesOutput = get::summary;
-    put_object(PutObjectInput) -> PutObjectOutput = put::put;
-    copy_object(CopyObjectInput) -> CopyObjectOutput = copy::copy;
-    delete_object(DeleteObjectInput) -> DeleteObjectOutput = delete::one;
-    delete_objects(DeleteObjectsInput) -> DeleteObjectsOutput = delete::many;
-    create_multipart_upload(CreateMultipartUploadInput) -> CreateMultipartUploadOutput = multipart::create;
-    upload_part(UploadPartInput) -> UploadPartOutput = multipart::put_part;
-    upload_part_copy(UploadPartCopyInput) -> UploadPartCopyOutput = multipart::copy_part;
-    complete_multipart_upload(CompleteMultipartUploadInput) -> CompleteMultipartUploadOutput = multipart::complete;
-    abort_multipart_upload(AbortMultipartUploadInput) -> AbortMultipartUploadOutput = multipart::abort => empty;
-    list_parts(ListPartsInput) -> ListPartsOutput = multipart::list::parts;
-    list_multipart_uploads(ListMultipartUploadsInput) -> ListMultipartUploadsOutput = multipart::list::uploads;
+operations! {
+    ListBuckets: list_buckets(ListBucketsInput) -> ListBucketsOutput = buckets::list;
+    CreateBucket: create_bucket(CreateBucketInput) -> CreateBucketOutput = buckets::create;
+    DeleteBucket: delete_bucket(DeleteBucketInput) -> DeleteBucketOutput = buckets::delete => empty;
+    HeadBucket: head_bucket(HeadBucketInput) -> HeadBucketOutput = buckets::head => empty;
+    GetBucketLocation: get_bucket_location(GetBucketLocationInput) -> GetBucketLocationOutput = buckets::location => empty;
+    GetBucketVersioning: get_bucket_versioning(GetBucketVersioningInput) -> GetBucketVersioningOutput = buckets::versioning;
+    PutBucketVersioning: put_bucket_versioning(PutBucketVersioningInput) -> PutBucketVersioningOutput = buckets::put_versioning => empty;
+    PutBucketLifecycleConfiguration: put_bucket_lifecycle_configuration(PutBucketLifecycleConfigurationInput) -> PutBucketLifecycleConfigurationOutput = lifecycle::put => empty;
+    GetBucketLifecycleConfiguration: get_bucket_lifecycle_configuration(GetBucketLifecycleConfigurationInput) -> GetBucketLifecycleConfigurationOutput = lifecycle::get;
+    DeleteBucketLifecycle: delete_bucket_lifecycle(DeleteBucketLifecycleInput) -> DeleteBucketLifecycleOutput = lifecycle::delete => empty;
+    ListObjectVersions: list_object_versions(ListObjectVersionsInput) -> ListObjectVersionsOutput = list::versions;
+    GetBucketCors: get_bucket_cors(GetBucketCorsInput) -> GetBucketCorsOutput = cors::get;
+    PutBucketCors: put_bucket_cors(PutBucketCorsInput) -> PutBucketCorsOutput = cors::put => empty;
+    DeleteBucketCors: delete_bucket_cors(DeleteBucketCorsInput) -> DeleteBucketCorsOutput = cors::delete => empty;
+    ListObjects: list_objects(ListObjectsInput) -> ListObjectsOutput = list::v1;
+    ListObjectsV2: list_objects_v2(ListObjectsV2Input) -> ListObjectsV2Output = list::v2;
+    GetObject: get_object(GetObjectInput) -> GetObjectOutput = get::get;
+    HeadObject: head_object(HeadObjectInput) -> HeadObjectOutput = get::head;
+    GetObjectTagging: get_object_tagging(GetObjectTaggingInput) -> GetObjectTaggingOutput = tags::get;
+    PutObjectTagging: put_object_tagging(PutObjectTaggingInput) -> PutObjectTaggingOutput = tags::put;
+    DeleteObjectTagging: delete_object_tagging(DeleteObjectTaggingInput) -> DeleteObjectTaggingOutput = tags::delete;
+    GetObjectAttributes: get_object_attributes(GetObjectAttributesInput) -> GetObjectAttributesOutput = get::summary;
+    PutObject: put_object(PutObjectInput) -> PutObjectOutput = put::put;
+    CopyObject: copy_object(CopyObjectInput) -> CopyObjectOutput = copy::copy;
+    DeleteObject: delete_object(DeleteObjectInput) -> DeleteObjectOutput = delete::one;
+    DeleteObjects: delete_objects(DeleteObjectsInput) -> DeleteObjectsOutput = delete::many;
+    CreateMultipartUpload: create_multipart_upload(CreateMultipartUploadInput) -> CreateMultipartUploadOutput = multipart::create;
+    UploadPart: upload_part(UploadPartInput) -> UploadPartOutput = multipart::put_part;
+    UploadPartCopy: upload_part_copy(UploadPartCopyInput) -> UploadPartCopyOutput = multipart::copy_part;
+    CompleteMultipartUpload: complete_multipart_upload(CompleteMultipartUploadInput) -> CompleteMultipartUploadOutput = multipart::complete;
+    AbortMultipartUpload: abort_multipart_upload(AbortMultipartUploadInput) -> AbortMultipartUploadOutput = multipart::abort => empty;
+    ListParts: list_parts(ListPartsInput) -> ListPartsOutput = multipart::list::parts;
+    ListMultipartUploads: list_multipart_uploads(ListMultipartUploadsInput) -> ListMultipartUploadsOutput = multipart::list::uploads;
 }

@@ -18,7 +18,7 @@ use s3s::{
 };
 use std::ops::Range;
 
-/// A capsule, with size and ETag of the bytes that a read gives.
+/// A capsule, with the size and ETag of the bytes that a read returns.
 pub(crate) struct Object {
     pub(crate) found: Found,
     pub(crate) capsule: Capsule,
@@ -36,7 +36,7 @@ impl Object {
     pub(crate) async fn of(call: &Call, found: Found) -> Answer<Self> {
         let measure = call.capsules.measure(&found).await?;
         let mut capsule = found.show(&call.context);
-        // An ETag with a dash comes from a put, so the read gives back the bytes of that put.
+        // An ETag with a dash comes from a put, so the read returns the bytes of that put.
         if !found.is_lossless(&measure) && !measure.etag.contains('-') {
             attributes::drop_md5(&mut capsule.metadata);
         }
@@ -52,9 +52,11 @@ impl Object {
     }
 
     pub(crate) fn cut(&self, range: dto::Range) -> Answer<Range<u64>> {
-        let (path, size) = (&self.capsule.path, self.measure.size);
+        let path = &self.capsule.path;
+        let size = self.measure.size;
         range.check(size).ok().filter(|range| !range.is_empty()).ok_or_else(|| {
-            let message = format!("capsule {path}: has {size} bytes; ask for a range within them");
+            let message =
+                format!("capsule {path}: is {size} bytes long; request a range within that size");
             Refusal::new(Code::InvalidRange, message)
         })
     }
@@ -65,7 +67,7 @@ impl Object {
         call: &Call,
         range: Option<dto::Range>,
     ) -> Answer<(dto::GetObjectOutput, Range<u64>)> {
-        attributes::give(&self.capsule, &call.extensions);
+        attributes::add_response_headers(&self.capsule, &call.extensions);
         let headers = &call.headers;
         Conditions::of(headers).check_read(self)?;
         let is_unchanged = text(headers, "if-range").is_none_or(|known| {
@@ -74,11 +76,12 @@ impl Object {
                 || time == Some(attributes::timestamp(self.capsule.modified_us))
         });
         let range = range.filter(|_| is_unchanged).map(|range| self.cut(range)).transpose()?;
-        let (size, part) = (self.measure.size, range.as_ref());
-        let is_asked = part.is_none()
+        let size = self.measure.size;
+        let part = range.as_ref();
+        let sends_checksum = part.is_none()
             && text(headers, "x-amz-checksum-mode")
                 .is_some_and(|mode| mode.eq_ignore_ascii_case("ENABLED"));
-        let checksum = self.checksum().filter(|_| is_asked).unwrap_or_default();
+        let checksum = self.checksum().filter(|_| sends_checksum).unwrap_or_default();
         let output = dto::GetObjectOutput {
             checksum_type: checksum.checksum_type,
             accept_ranges: Some("bytes".into()),

@@ -1,19 +1,18 @@
-//! Whether the bucket stands in the host name or in the path.
+//! Works out whether the bucket is in the host name or in the path.
 
-use crate::{
-    buckets,
-    functions::Call,
-    refusal::Answer,
-    screen::{has, text},
-};
+use crate::{buckets, functions::Call, refusal::Answer, screen::text};
 use althing_protocol::Error;
-use hyper::http::request::Parts;
+use hyper::{Method, http::request::Parts};
 use s3s::{
     S3Result,
     host::{S3Host, VirtualHost},
     path::check_bucket_name,
 };
 use std::net::IpAddr;
+
+/// The parameters that `ListBuckets` accepts.
+const LIST_BUCKETS_PARAMETERS: [&str; 5] =
+    ["bucket-region", "continuation-token", "max-buckets", "prefix", "x-id"];
 
 /// The names by which clients call the node, in lower case and without a port.
 #[derive(Clone, Default)]
@@ -35,7 +34,8 @@ pub(crate) struct Address {
 
 impl Hosts {
     pub(crate) fn address(&self, head: &Parts) -> Address {
-        let (host, path) = (bare(text(&head.headers, "host").unwrap_or_default()), head.uri.path());
+        let host = bare(text(&head.headers, "host").unwrap_or_default());
+        let path = head.uri.path();
         if let Some(bucket) = self.bucket(&host) {
             return Address { path: format!("/{bucket}{path}"), unknown_host: None };
         }
@@ -47,7 +47,7 @@ impl Hosts {
             || self.domains.iter().chain(&self.names).any(|it| it == host)
     }
 
-    /// The longest domain counts.
+    /// The longest matching domain wins.
     fn bucket<'a>(&self, host: &'a str) -> Option<&'a str> {
         let domains = self.domains.iter().map(String::as_str).chain(["localhost"]);
         let buckets = domains.filter_map(|domain| host.strip_suffix(domain)?.strip_suffix('.'));
@@ -55,7 +55,7 @@ impl Hosts {
     }
 }
 
-/// A signature of version 2 covers the bucket of the host name.
+/// A version 2 signature covers the bucket in the host name.
 impl S3Host for Hosts {
     fn parse_host_header<'a>(&'a self, host: &'a str) -> S3Result<VirtualHost<'a>> {
         Ok(match self.bucket(&bare(host)) {
@@ -66,35 +66,48 @@ impl S3Host for Hosts {
 }
 
 impl Address {
-    /// The bucket, and the key behind it.
-    pub(crate) fn split(&self) -> (&str, &str) {
+    pub(crate) fn bucket(&self) -> &str {
+        self.bucket_and_key().0
+    }
+
+    pub(crate) fn key(&self) -> &str {
+        self.bucket_and_key().1
+    }
+
+    fn bucket_and_key(&self) -> (&str, &str) {
         let path = self.path.strip_prefix('/').unwrap_or_default();
         path.split_once('/').unwrap_or((path, ""))
     }
 
-    /// Refuses a request for `/` that is no list of buckets. Its client has put the bucket into the host name.
-    pub(crate) fn check_root(&self, is_get: bool, parameters: &[(String, String)]) -> Answer<()> {
-        let fits = |name| has("bucket-region continuation-token max-buckets prefix x-id", name);
-        if self.path != "/" || (is_get && parameters.iter().all(|(name, _)| fits(name))) {
+    /// Rejects a request for `/` other than `ListBuckets`. Its client has put the bucket into the host name.
+    pub(crate) fn check_root(
+        &self,
+        method: &Method,
+        parameters: &[(String, String)],
+    ) -> Answer<()> {
+        let lists_buckets = method == Method::GET
+            && parameters.iter().all(|(name, _)| LIST_BUCKETS_PARAMETERS.contains(&name.as_str()));
+        if self.path != "/" || lists_buckets {
             return Ok(());
         }
         Err(Error::invalid(
-            "path /: names no bucket; set the client to path style, or add the domain of its endpoint to s3.domains of the node",
+            "path /: no bucket given; set the client to path style, or add its endpoint's domain to the node's s3.domains",
         )
         .into())
     }
 
-    /// Refuses a request whose host name begins with one bucket, and whose path begins with something else.
+    /// Rejects a request whose host name begins with one bucket, and whose path begins with something else.
     pub(crate) async fn check_host(&self, call: &Call) -> Answer<()> {
         let Some(host) = &self.unknown_host else { return Ok(()) };
         for (dot, _) in host.match_indices('.') {
-            let (bucket, domain) = (&host[..dot], &host[dot + 1..]);
-            if !check_bucket_name(bucket) || bucket == self.split().0 {
+            let bucket = &host[..dot];
+            let domain = &host[dot + 1..];
+            if !check_bucket_name(bucket) || bucket == self.bucket() {
                 continue;
             }
             if buckets::first(call, bucket, None).await.is_ok_and(|first| first.is_some()) {
                 return Err(Error::invalid(format!(
-                    "host {host}: may or may not name the bucket {bucket}; add to s3.domains of the node either {domain} for host style, or {host} for path style"
+                    "host {host}: might refer to the bucket {bucket}; in the node's s3.domains, add either {domain} for host style, or {host} for path style"
                 ))
                 .into());
             }

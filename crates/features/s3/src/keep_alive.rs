@@ -20,7 +20,7 @@ const DECLARATION: &[u8] = br#"<?xml version="1.0" encoding="UTF-8"?>"#;
 
 type Pending = BoxFuture<'static, HttpResponse>;
 
-/// Whether the client of this request looks for an error behind the status 200.
+/// Whether the client of this request checks the body of a 200 response for an error.
 pub(crate) fn applies_to(head: &Parts) -> bool {
     match head.method {
         Method::PUT => head.headers.contains_key(X_AMZ_COPY_SOURCE),
@@ -29,7 +29,7 @@ pub(crate) fn applies_to(head: &Parts) -> bool {
     }
 }
 
-/// The response itself if it comes soon, else a response that begins without it.
+/// The response itself if it is ready soon, otherwise a response that is padded until it is.
 pub(crate) async fn during(mut pending: Pending) -> HttpResponse {
     timeout(SILENCE_MAX, &mut pending).await.unwrap_or_else(|_| padded(pending, SILENCE_MAX))
 }

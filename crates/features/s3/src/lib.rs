@@ -4,9 +4,9 @@
 //!   request ─> service, host, cors ─> s3s: signature ─> dispatch, screen ─> s3s: XML ─> functions ─> capsules
 //!                └─> form: signature, policy ───────────┘
 //!
-//!   buckets, list, get, put, copy, delete, multipart/    the functions of S3
-//!   settings, versions, lifecycle/                       the state of a bucket beside its objects
-//!   place, attributes, conditions, payload, refusal      their words, in terms of capsules
+//!   buckets, list, get, put, copy, delete, multipart/    the S3 operations
+//!   settings, versions, lifecycle/                       a bucket's state, apart from its objects
+//!   place, attributes, conditions, payload, refusal      S3 concepts, in terms of capsules
 //! ```
 //!
 //! Does not know: sockets, TLS, how a node checks a token.

@@ -8,7 +8,7 @@ pub(crate) const XML_BYTES_MAX: usize = 4 << 20;
 pub(crate) const BODY_CHUNK_BYTES_MAX: usize = 32 << 20;
 /// The part of a form before its file, as in S3. The node holds it before it knows the sender.
 pub(crate) const FORM_FIELDS_BYTES_MAX: usize = 20 << 10;
-/// The rules for CORS of a bucket.
+/// The CORS rules of a bucket.
 pub(crate) const CORS_RULES_MAX: usize = 100;
 /// The XML of these rules.
 pub(crate) const CORS_BYTES_MAX: usize = 64 << 10;
@@ -24,9 +24,9 @@ pub(crate) const PART_NUMBER_MAX: i32 = 10_000;
 pub(crate) const PARTS_MAX: usize = 50_000;
 /// A node forgets a multipart upload that nobody touches for this long.
 pub(crate) const UPLOAD_IDLE_MAX: Duration = Duration::from_hours(24);
-/// A node repeats the answer to a completion for this long.
+/// A node can repeat its response to a completion for this long.
 pub(crate) const COMPLETION_AGE_MAX: Duration = Duration::from_hours(1);
-/// Completions whose answers a node keeps.
+/// Completions whose responses a node keeps.
 pub(crate) const COMPLETIONS_MAX: usize = 4_096;
 /// Tags of an object.
 pub(crate) const TAGS_MAX: usize = 10;
@@ -34,11 +34,11 @@ pub(crate) const TAGS_MAX: usize = 10;
 pub(crate) const TAG_KEY_CHARS_MAX: usize = 128;
 /// The value of a tag.
 pub(crate) const TAG_VALUE_CHARS_MAX: usize = 256;
-/// Rules of a lifecycle.
+/// Rules in a lifecycle.
 pub(crate) const LIFECYCLE_RULES_MAX: usize = 1_000;
-/// The id of a rule of a lifecycle.
+/// The id of a lifecycle rule.
 pub(crate) const RULE_ID_CHARS_MAX: usize = 255;
-/// Old versions that a rule of a lifecycle spares.
+/// Old versions that a lifecycle rule can keep.
 pub(crate) const NEWER_VERSIONS_MAX: i32 = 100;
 /// A list waits this long for the sizes of results. Then it answers `SlowDown`.
 pub(crate) const MEASURE_WAIT_MAX: Duration = Duration::from_secs(5);

@@ -1,4 +1,4 @@
-//! Lists of objects, in both versions of the function, and lists of their versions.
+//! Lists of objects, in both versions of the operation, and lists of their versions.
 
 use crate::{
     attributes::timestamp,
@@ -27,30 +27,36 @@ const ESCAPED: &AsciiSet = &NON_ALPHANUMERIC.remove(b'/').remove(b'-').remove(b'
 
 /// The form of keys in a response.
 #[derive(Clone, Copy)]
-pub(crate) struct Encoding {
-    is_url: bool,
+pub(crate) enum Encoding {
+    Plain,
+    Url,
 }
 
 impl Encoding {
-    pub(crate) fn of(asked: Option<&EncodingType>) -> Answer<Self> {
-        match asked.map(EncodingType::as_str) {
-            None | Some(EncodingType::URL) => Ok(Self { is_url: asked.is_some() }),
+    pub(crate) fn of(requested: Option<&EncodingType>) -> Answer<Self> {
+        match requested.map(EncodingType::as_str) {
+            None => Ok(Self::Plain),
+            Some(EncodingType::URL) => Ok(Self::Url),
             Some(_) => Err(Refusal::argument("encoding-type: is unknown; use url")),
         }
     }
 
     pub(crate) fn apply(self, key: &str) -> String {
-        if self.is_url { utf8_percent_encode(key, ESCAPED).to_string() } else { key.to_owned() }
+        match self {
+            Self::Plain => key.to_owned(),
+            Self::Url => utf8_percent_encode(key, ESCAPED).to_string(),
+        }
     }
 }
 
-pub(crate) fn page_size(asked: Option<i32>) -> Answer<usize> {
-    let size = asked.map_or(Ok(PAGE_ITEMS_MAX), usize::try_from);
-    size.map(|size| size.min(PAGE_ITEMS_MAX))
-        .map_err(|_| Refusal::argument("size of the page: is negative; leave it out"))
+pub(crate) fn page_size(requested: Option<i32>) -> Answer<usize> {
+    let Some(requested) = requested else { return Ok(PAGE_ITEMS_MAX) };
+    let size = usize::try_from(requested)
+        .map_err(|_| Refusal::argument("page size: is negative; leave it out"))?;
+    Ok(size.min(PAGE_ITEMS_MAX))
 }
 
-/// Grants do the work of owners, so all buckets and objects have the same one.
+/// Grants control access, so all buckets and objects report the same owner.
 pub(crate) fn owner() -> Owner {
     Owner { id: Some("althing".into()), display_name: Some("althing".into()) }
 }
@@ -79,7 +85,8 @@ pub(crate) async fn v2(call: Call, input: ListObjectsV2Input) -> Answer<ListObje
     let encoding = Encoding::of(input.encoding_type.as_ref())?;
     let token = input.continuation_token.as_deref().filter(|token| !token.is_empty());
     let marker = token.map(key_in).transpose()?.or(input.start_after.clone()).unwrap_or_default();
-    let (prefix, limit) = (input.prefix.unwrap_or_default(), page_size(input.max_keys)?);
+    let prefix = input.prefix.unwrap_or_default();
+    let limit = page_size(input.max_keys)?;
     let delimiter = input.delimiter.filter(|it| !it.is_empty());
     let mut selection = selection(&input.bucket, &prefix, &marker, limit);
     selection.delimiter.clone_from(&delimiter);
@@ -90,7 +97,8 @@ pub(crate) async fn v2(call: Call, input: ListObjectsV2Input) -> Answer<ListObje
     }
     let root = Place::of_bucket(&input.bucket).path;
     let key = |path: &str| Some(encoding.apply(&path[root.len()..]));
-    let (mut contents, until) = (Vec::new(), Instant::now() + MEASURE_WAIT_MAX);
+    let until = Instant::now() + MEASURE_WAIT_MAX;
+    let mut contents = Vec::new();
     for found in &capsules {
         let capsule = found.show(&call.context);
         let measure = measure(&call, found, &capsule, until).await?;
@@ -127,7 +135,7 @@ fn key_in(token: &str) -> Answer<String> {
     let key =
         BASE64URL_NOPAD.decode(token.as_bytes()).ok().and_then(|key| String::from_utf8(key).ok());
     key.ok_or_else(|| {
-        Refusal::argument("continuation-token: comes from no list; begin the list anew")
+        Refusal::argument("continuation-token: is not valid; start the listing again")
     })
 }
 
@@ -142,13 +150,14 @@ pub(crate) async fn versions(
     call: Call,
     input: ListObjectVersionsInput,
 ) -> Answer<ListObjectVersionsOutput> {
-    let (encoding, limit) =
-        (Encoding::of(input.encoding_type.as_ref())?, page_size(input.max_keys)?);
-    let (prefix, marker) = (input.prefix.unwrap_or_default(), input.key_marker.unwrap_or_default());
+    let encoding = Encoding::of(input.encoding_type.as_ref())?;
+    let limit = page_size(input.max_keys)?;
+    let prefix = input.prefix.unwrap_or_default();
+    let marker = input.key_marker.unwrap_or_default();
     let after_id = input.version_id_marker.as_deref().filter(|id| !id.is_empty());
     let after_id = after_id.map(versions::parse).transpose()?;
     if after_id.is_some() && marker.is_empty() {
-        return Err(Refusal::argument("version-id-marker: needs a key-marker"));
+        return Err(Refusal::argument("version-id-marker: requires a key-marker"));
     }
     let delimiter = input.delimiter.filter(|it| !it.is_empty());
     let mut selection = selection(&input.bucket, &prefix, &marker, limit);
@@ -157,13 +166,18 @@ pub(crate) async fn versions(
     if page.versions.is_empty() && page.folders.is_empty() && marker.is_empty() {
         buckets::require(&call, &input.bucket).await?;
     }
-    let (root, until) = (Place::of_bucket(&input.bucket).path, Instant::now() + MEASURE_WAIT_MAX);
+    let root = Place::of_bucket(&input.bucket).path;
+    let until = Instant::now() + MEASURE_WAIT_MAX;
     let key = |path: &str| Some(encoding.apply(&path[root.len()..]));
-    let (mut versions, mut markers) = (Vec::new(), Vec::new());
-    for it in &page.versions {
-        let (key, version_id, owner) = (key(&it.path), Some(it.id.to_string()), Some(owner()));
-        let (is_latest, last_modified) = (Some(it.newer == 0), Some(timestamp(it.modified_us)));
-        let Some(found) = &it.found else {
+    let mut versions = Vec::new();
+    let mut markers = Vec::new();
+    for version in &page.versions {
+        let key = key(&version.path);
+        let version_id = Some(version.id.to_string());
+        let owner = Some(owner());
+        let is_latest = Some(version.newer == 0);
+        let last_modified = Some(timestamp(version.modified_us));
+        let Some(found) = &version.found else {
             markers.push(DeleteMarkerEntry { is_latest, key, last_modified, owner, version_id });
             continue;
         };

@@ -1,4 +1,4 @@
-//! The facts about an object that are no metadata: its tags and its checksum.
+//! What is stored about an object apart from its metadata: its tags and its checksum.
 
 use crate::{payload::Algorithm, tags::Tags};
 use althing_capsules::Capsule;
@@ -8,8 +8,31 @@ use serde::{Deserialize, Serialize};
 #[derive(Clone, Default, PartialEq, Serialize, Deserialize)]
 pub(crate) struct Notes {
     pub(crate) tags: Tags,
-    /// The algorithm, the checksum, and the ETag of the bytes that have this checksum.
-    pub(crate) checksum: Option<(Algorithm, String, String)>,
+    pub(crate) checksum: Option<ObjectChecksum>,
+}
+
+#[derive(Clone, PartialEq, Serialize, Deserialize)]
+#[serde(from = "StoredChecksum", into = "StoredChecksum")]
+pub(crate) struct ObjectChecksum {
+    pub(crate) algorithm: Algorithm,
+    pub(crate) value: String,
+    /// The ETag of the bytes that have this checksum.
+    pub(crate) etag: String,
+}
+
+/// An [`ObjectChecksum`] is stored as a JSON array of its fields.
+type StoredChecksum = (Algorithm, String, String);
+
+impl From<StoredChecksum> for ObjectChecksum {
+    fn from((algorithm, value, etag): StoredChecksum) -> Self {
+        Self { algorithm, value, etag }
+    }
+}
+
+impl From<ObjectChecksum> for StoredChecksum {
+    fn from(checksum: ObjectChecksum) -> Self {
+        (checksum.algorithm, checksum.value, checksum.etag)
+    }
 }
 
 impl Notes {
@@ -21,15 +44,18 @@ impl Notes {
         if *self == Self::default() { serde_json::Value::Null } else { serde_json::json!(self) }
     }
 
-    /// Keeps one checksum of the bytes that have `etag`.
-    pub(crate) fn keep(&mut self, computed: &Checksum, etag: &str) {
-        let kept = |it: Algorithm| Some((it, it.value(computed)?.to_owned(), etag.to_owned()));
-        self.checksum = Algorithm::ALL.into_iter().find_map(kept);
+    /// Records one checksum of the bytes that have `etag`.
+    pub(crate) fn set_checksum(&mut self, computed: &Checksum, etag: &str) {
+        self.checksum = Algorithm::ALL.into_iter().find_map(|algorithm| {
+            let value = algorithm.value(computed)?.to_owned();
+            Some(ObjectChecksum { algorithm, value, etag: etag.to_owned() })
+        });
     }
 
     /// The checksum of the bytes that have `etag`. Bytes that a transform has changed have another ETag.
     pub(crate) fn checksum(&self, etag: &str) -> Option<Checksum> {
-        let (algorithm, value, _) = self.checksum.as_ref().filter(|(.., of)| of == etag)?;
+        let ObjectChecksum { algorithm, value, .. } =
+            self.checksum.as_ref().filter(|checksum| checksum.etag == etag)?;
         let of = |wanted| (*algorithm == wanted).then(|| value.clone());
         Some(Checksum {
             checksum_crc32: of(Algorithm::Crc32),
@@ -58,7 +84,7 @@ mod tests {
         assert!(notes.encode().is_null());
         for (value, is_composite) in [("y/Q5Jg==", false), ("y/Q5Jg==-2", true)] {
             let sent = Checksum { checksum_crc32c: Some(value.into()), ..Checksum::default() };
-            notes.keep(&sent, "sent");
+            notes.set_checksum(&sent, "sent");
             let stored = Notes::deserialize(notes.encode()).unwrap();
             let checksum_type = Some(checksum_type(is_composite));
             assert_eq!(stored.checksum("sent"), Some(Checksum { checksum_type, ..sent }));

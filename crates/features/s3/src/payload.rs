@@ -1,4 +1,4 @@
-//! The length and the checksums of a body: the client's claims, and the truth.
+//! Verifies the length and the checksums that a client declares for a body.
 
 use crate::{
     body::Backlog,
@@ -103,12 +103,19 @@ pub(crate) struct Payload(Arc<Mutex<State>>);
 struct State {
     claimed_length: Option<u64>,
     claimed_md5: Option<Vec<u8>>,
-    /// Each with its name and value. A checksum without a value comes in a trailer.
-    claimed_checksums: Vec<(Algorithm, String, Option<String>)>,
+    claimed_checksums: Vec<ClaimedChecksum>,
     trailers: Option<TrailingHeaders>,
     length: u64,
     md5: Md5,
     hasher: ChecksumHasher,
+}
+
+struct ClaimedChecksum {
+    algorithm: Algorithm,
+    /// The name of the header or trailer.
+    name: String,
+    /// None if the value comes in a trailer.
+    value: Option<String>,
 }
 
 impl Payload {
@@ -120,7 +127,7 @@ impl Payload {
         if let Some(md5) = headers.get("content-md5") {
             let md5 = BASE64.decode(md5.as_bytes()).ok().filter(|md5| md5.len() == 16);
             let refused = || {
-                Refusal::new(Code::InvalidDigest, "header content-md5: wants 16 bytes in base64")
+                Refusal::new(Code::InvalidDigest, "header content-md5: expected 16 bytes in base64")
             };
             state.claimed_md5 = Some(md5.ok_or_else(refused)?);
         }
@@ -131,7 +138,7 @@ impl Payload {
         }
         for name in text(headers, "x-amz-trailer").into_iter().flat_map(|names| names.split(',')) {
             let name = name.trim().to_ascii_lowercase();
-            let refused = || Refusal::missing(format!("trailer {name}"));
+            let refused = || Refusal::unsupported(format!("trailer {name}"));
             state.claim(Algorithm::of_header(&name).ok_or_else(refused)?, &name, None);
         }
         Ok(Self(Arc::new(Mutex::new(state))))
@@ -169,9 +176,10 @@ impl Payload {
     /// Checks all claims, after the last byte.
     pub(crate) fn verify(self) -> Answer<Digests> {
         let state = std::mem::take(&mut *self.0.lock());
-        // s3s takes a body that is cut between two chunks for a whole one.
+        // s3s does not notice if a body is truncated between two chunks.
         if let Some(claimed) = state.claimed_length.filter(|claimed| *claimed != state.length) {
-            let message = format!("body: has {} bytes, not {claimed}; send it again", state.length);
+            let message =
+                format!("body: expected {claimed} bytes, got {}; send it again", state.length);
             return Err(Refusal::new(Code::IncompleteBody, message));
         }
         let digests = Digests { md5: state.md5.finalize(), checksum: state.hasher.finalize() };
@@ -179,8 +187,9 @@ impl Payload {
             return Err(mismatch("content-md5"));
         }
         let trailers = state.trailers.and_then(|trailers| trailers.take()).unwrap_or_default();
-        for (algorithm, name, claimed) in &state.claimed_checksums {
-            if claimed.as_deref().or(text(&trailers, name)) != algorithm.value(&digests.checksum) {
+        for ClaimedChecksum { algorithm, name, value } in &state.claimed_checksums {
+            let claimed = value.as_deref().or(text(&trailers, name));
+            if claimed != algorithm.value(&digests.checksum) {
                 return Err(mismatch(name));
             }
         }
@@ -191,7 +200,11 @@ impl Payload {
 impl State {
     fn claim(&mut self, algorithm: Algorithm, name: &str, value: Option<&str>) {
         algorithm.enable(&mut self.hasher);
-        self.claimed_checksums.push((algorithm, name.to_owned(), value.map(str::to_owned)));
+        self.claimed_checksums.push(ClaimedChecksum {
+            algorithm,
+            name: name.to_owned(),
+            value: value.map(str::to_owned),
+        });
     }
 }
 

@@ -2,7 +2,7 @@
 
 pub(crate) const RAW_SUFFIX: &str = "--raw";
 
-/// A path, and the way in which a request sees it.
+/// A path, and whether the request goes through the raw bucket.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Place {
     pub(crate) path: String,
@@ -21,7 +21,7 @@ impl Place {
         bucket.strip_suffix(RAW_SUFFIX).unwrap_or(bucket)
     }
 
-    /// The folder of a bucket. An empty capsule at this path keeps an empty bucket in being.
+    /// The folder of a bucket. An empty capsule at this path lets an empty bucket exist.
     pub(crate) fn of_bucket(bucket: &str) -> Self {
         Self::new(bucket, "")
     }

@@ -15,7 +15,7 @@ use althing_capsules::{Announced, Attributes, Body, Change};
 use hyper::HeaderMap;
 use s3s::{S3ErrorCode as Code, dto};
 
-/// The things that a put, a copy or an upload asks for.
+/// The options of a put, a copy or an upload.
 #[derive(Clone, Default)]
 pub(crate) struct Plan {
     pub(crate) attributes: Attributes,
@@ -30,7 +30,7 @@ impl Plan {
     pub(crate) fn of(headers: &HeaderMap, metadata: Option<dto::Metadata>) -> Answer<Self> {
         let encryption = text(headers, "x-amz-server-side-encryption");
         if let Some(other) = encryption.filter(|name| *name != dto::ServerSideEncryption::AES256) {
-            return Err(Refusal::missing(format!("encryption {other}")));
+            return Err(Refusal::unsupported(format!("encryption {other}")));
         }
         let tags =
             headers.get("x-amz-tagging").map(|tags| String::from_utf8_lossy(tags.as_bytes()));
@@ -44,7 +44,7 @@ impl Plan {
         })
     }
 
-    /// Refuses a place that would store the bytes in the clear. Comes before the first byte.
+    /// Rejects a place that would store the bytes unencrypted against the client's wish. Runs before the first byte.
     pub(crate) async fn check(&self, call: &Call, place: &Place) -> Answer<()> {
         if self.must_encrypt && !call.capsules.encrypts(&call.context, &place.path).await? {
             return Err(in_the_clear(place));
@@ -52,7 +52,7 @@ impl Plan {
         Ok(())
     }
 
-    /// Commits `change` with the notes. Gives the answer to a put of the bytes that have `etag`.
+    /// Commits `change` with the notes. Returns the response to a put of the bytes that have `etag`.
     pub(crate) async fn commit(
         &self,
         call: &Call,
@@ -60,7 +60,8 @@ impl Plan {
         change: Change,
         etag: String,
     ) -> Answer<dto::PutObjectOutput> {
-        let (place, checksum) = (&write.place, self.notes.checksum(&etag).unwrap_or_default());
+        let place = &write.place;
+        let checksum = self.notes.checksum(&etag).unwrap_or_default();
         let (change, is_encrypted) = change.annotate(self.notes.encode())?;
         // The policy may have changed since the check.
         if self.must_encrypt && !is_encrypted {
@@ -73,7 +74,8 @@ impl Plan {
             version_id: (!change.version_id.is_null()).then(|| change.version_id.to_string()),
             ..dto::PutObjectOutput::default()
         };
-        write.commit(call, change).await.map(|_| with_checksum!(checksum => put))
+        write.commit(call, change).await?;
+        Ok(with_checksum!(checksum => put))
     }
 }
 
@@ -91,7 +93,7 @@ pub(crate) async fn put(call: Call, input: dto::PutObjectInput) -> Answer<dto::P
     let write = Write::begin(&call, place, Conditions::of(&call.headers)).await?;
     let (change, digests) =
         store(&call, &write.place, plan.attributes.clone(), payload, body).await?;
-    plan.notes.keep(&digests.checksum, &digests.etag());
+    plan.notes.set_checksum(&digests.checksum, &digests.etag());
     plan.commit(&call, &write, change, digests.etag()).await
 }
 
@@ -104,7 +106,8 @@ pub(crate) async fn store(
     body: Body,
 ) -> Answer<(Change, Digests)> {
     let Call { capsules, context, .. } = call;
-    let (size, body) = (payload.claimed_length(), payload.watch(body));
+    let size = payload.claimed_length();
+    let body = payload.watch(body);
     let announced = Announced { size, attributes: attributes.clone(), upload: None };
     let received = capsules.receive(context, &place.path, place.is_raw, announced, body).await?;
     let digests = payload.verify()?;

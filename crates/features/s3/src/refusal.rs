@@ -1,4 +1,4 @@
-//! Errors, with the codes that clients of S3 act on.
+//! Errors, with the codes that S3 clients act on.
 
 use althing_protocol::{Error, Kind};
 use hyper::{HeaderMap, StatusCode};
@@ -12,7 +12,7 @@ pub(crate) type Answer<T> = Result<T, Refusal>;
 pub(crate) struct Refusal {
     pub(crate) code: Code,
     pub(crate) error: Error,
-    /// Headers of the response, in place of the usual ones.
+    /// Response headers that replace the usual ones.
     pub(crate) headers: Option<Box<HeaderMap>>,
 }
 
@@ -28,14 +28,14 @@ impl Refusal {
         Self { code, error: Error::new(kind, message), headers: None }
     }
 
-    /// For a parameter, header or field that has a wrong value.
+    /// For a parameter, header or field with an invalid value.
     pub(crate) fn argument(message: impl Into<String>) -> Self {
         Self::new(Code::InvalidArgument, message)
     }
 
-    /// For a feature of S3 that Althing lacks.
-    pub(crate) fn missing(feature: impl Display) -> Self {
-        let message = format!("{feature}: Althing does not have this feature; leave it out");
+    /// For an S3 feature that Althing does not support.
+    pub(crate) fn unsupported(feature: impl Display) -> Self {
+        let message = format!("{feature}: Althing does not support this; leave it out");
         Self::new(Code::NotImplemented, message)
     }
 }
@@ -73,7 +73,7 @@ impl From<Refusal> for S3Error {
     }
 }
 
-/// None in place of an error of this kind.
+/// Turns an error of this kind into None.
 pub(crate) fn except<T>(kind: Kind, result: Result<T, Error>) -> Answer<Option<T>> {
     match result {
         Err(error) if error.kind == kind => Ok(None),

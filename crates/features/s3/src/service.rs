@@ -1,4 +1,4 @@
-//! From a request of HTTP to its response.
+//! Turns an HTTP request into its response.
 
 use crate::{
     body::{self, Backlog},
@@ -85,7 +85,8 @@ impl Service {
         Box::pin(async move {
             let awaits_continue =
                 head.version == Version::HTTP_11 && head.headers.contains_key(header::EXPECT);
-            let (is_empty, is_head) = (body.is_none(), head.method == Method::HEAD);
+            let is_empty = body.is_none();
+            let is_head = head.method == Method::HEAD;
             let mut response = self.route(head, body).await.unwrap_or_else(respond);
             let status = response.status();
             if is_head || matches!(status, StatusCode::NO_CONTENT | StatusCode::NOT_MODIFIED) {
@@ -105,7 +106,7 @@ impl Service {
         })
     }
 
-    /// Forgets idle multipart uploads and follows the lifecycles, until the future is dropped.
+    /// Forgets idle multipart uploads and applies the lifecycles, until the future is dropped.
     pub async fn expire(&self) -> Infallible {
         let uploads = async {
             loop {
@@ -125,7 +126,7 @@ impl Service {
             head.headers.entry(header::HOST).or_insert(host);
         }
         let address = self.hosts.address(&head);
-        let allowed = cors::headers(&self.api.capsules, address.split().0, &head).await?;
+        let allowed = cors::headers(&self.api.capsules, address.bucket(), &head).await?;
         head.extensions.insert(address);
         let answer = match head.method {
             Method::OPTIONS => cors::preflight(&head, &allowed),
@@ -149,16 +150,16 @@ impl Service {
             return form::post(&self.api, &self.dispatcher, head, body).await;
         }
         let body = body.map_or_else(s3s::Body::empty, |body| body::blob(body).into());
-        Ok(ask(self.signatures.clone(), Request::from_parts(head, body)).await)
+        Ok(send(self.signatures.clone(), Request::from_parts(head, body)).await)
     }
 }
 
-pub(crate) async fn ask(s3s: S3Service, request: HttpRequest) -> HttpResponse {
+pub(crate) async fn send(s3s: S3Service, request: HttpRequest) -> HttpResponse {
     let called = s3s.call(request).await;
     called.unwrap_or_else(|error| refuse(Error::internal(format!("response: {error:?}"))))
 }
 
-/// The response of S3 for an error.
+/// The S3 response for an error.
 pub fn refuse(error: Error) -> HttpResponse {
     respond(error.into())
 }

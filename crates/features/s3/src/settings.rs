@@ -1,4 +1,4 @@
-//! The settings of a bucket. They lie in the corner of the nodes, which no put reaches.
+//! The settings of a bucket. They are stored below the prefix of the nodes, which no put can reach.
 
 use crate::{
     buckets,
@@ -8,15 +8,16 @@ use crate::{
     refusal::Answer,
 };
 use althing_capsules::{Capsules, Change};
+use althing_context::records::{self, Entry, Folder, Record};
 use althing_operations::Freshness;
-use althing_protocol::{Error, Need, Result, SYS, limits::VALUE_BYTES_MAX};
-use althing_realm::kv;
+use althing_protocol::{Error, RequiredGrant, Result, SYS, limits::VALUE_BYTES_MAX};
+use althing_realm::blocking;
 use s3s::dto::CORSRule;
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 
-/// The settings of each bucket lie at this path and its name.
-const BUCKETS: &str = "/.althing/nodes/buckets/";
+/// The settings of each bucket are stored under its name.
+const BUCKETS: Folder<Settings> = Folder::new("/.althing/nodes/buckets/");
 /// The method of `sys` that changes the settings of a bucket.
 const CONFIGURE: &str = "configure";
 
@@ -30,21 +31,29 @@ pub(crate) struct Settings {
     revision: u64,
 }
 
+impl Record for Settings {
+    const NOUN: &str = "bucket";
+    const VERSION: u32 = 1;
+}
+
 fn key(bucket: &str) -> String {
-    format!("{BUCKETS}{}", Place::name_of(bucket))
+    BUCKETS.key(Place::name_of(bucket))
 }
 
 async fn load(capsules: &Arc<Capsules>, bucket: &str, read: Freshness) -> Result<Settings> {
-    let at = key(bucket);
-    let stored = capsules.look(read, move |_, view| kv::get(view, &at)).await?;
-    stored.map_or(Ok(Settings::default()), |it| decode(bucket, &it.value, it.modify))
+    let view = capsules.realm().view(read).await?;
+    let key = key(bucket);
+    match blocking(move || records::get(&view, &key)).await? {
+        Some(entry) => from_entry(bucket, entry),
+        None => Ok(Settings::default()),
+    }
 }
 
-fn decode(bucket: &str, value: &[u8], revision: u64) -> Result<Settings> {
-    let settings = serde_json::from_slice(value).map_err(|error| {
-        Error::conflict(format!("{}: cannot be read ({error}); upgrade this node", key(bucket)))
+fn from_entry(bucket: &str, entry: Entry<Settings>) -> Result<Settings> {
+    let settings = entry.record.map_err(|reason| {
+        Error::conflict(format!("{}: cannot be read ({reason}); upgrade this node", key(bucket)))
     })?;
-    Ok(Settings { revision, ..settings })
+    Ok(Settings { revision: entry.revision, ..settings })
 }
 
 /// The settings that this node knows now. No grant is checked, and a missing bucket has the defaults.
@@ -60,7 +69,7 @@ pub(crate) async fn show(call: &Call, bucket: &str) -> Answer<Settings> {
 
 /// Refuses a caller that may not use `method` on the bucket, and a missing bucket.
 async fn allow(call: &Call, method: &str, bucket: &str) -> Answer<()> {
-    call.context.allow(&Need::new(SYS, method).at(Place::of_bucket(bucket).path)).await?;
+    call.context.allow(&RequiredGrant::new(SYS, method).at(Place::of_bucket(bucket).path)).await?;
     buckets::require(call, bucket).await
 }
 
@@ -85,23 +94,25 @@ pub(crate) async fn change(
 
 /// Replaces the settings, unless they have changed since they were read. No grant is checked.
 pub(crate) async fn store(capsules: &Capsules, bucket: &str, settings: &Settings) -> Result<()> {
-    let (key, value) = (key(bucket), serde_json::to_vec(settings).ok());
-    let value = value.filter(|value| value.len() <= VALUE_BYTES_MAX).ok_or_else(|| {
-        Error::invalid(format!(
+    let value = records::encode(settings)?;
+    if value.len() > VALUE_BYTES_MAX {
+        return Err(Error::invalid(format!(
             "bucket {bucket}: its settings do not fit into {VALUE_BYTES_MAX} bytes; use fewer rules"
-        ))
-    })?;
+        )));
+    }
+    let key = key(bucket);
     let change = Change::default().expect(&key, Some(settings.revision)).put(&key, value);
     capsules.commit_as_node(change).await
 }
 
 /// Each bucket that has settings, with these or with the reason why they cannot be read. No grant is checked.
 pub(crate) async fn all(capsules: &Arc<Capsules>) -> Result<Vec<(String, Result<Settings>)>> {
-    let stored = capsules.look(Freshness::Local, |_, view| kv::below(view, BUCKETS)).await?;
-    let all = stored.into_iter().map(|(name, it)| {
+    let view = capsules.realm().view(Freshness::Local).await?;
+    let stored = blocking(move || BUCKETS.list(&view, usize::MAX)).await?;
+    let all = stored.into_iter().map(|(name, entry)| {
         // Alone, the name of such a folder means the originals of another folder.
         let bucket = if name.ends_with(RAW_SUFFIX) { name + RAW_SUFFIX } else { name };
-        let settings = decode(&bucket, &it.value, it.modify);
+        let settings = from_entry(&bucket, entry);
         (bucket, settings)
     });
     Ok(all.collect())

@@ -24,29 +24,37 @@ pub(crate) fn parse(header: &str) -> Answer<Tags> {
 }
 
 fn checked(pairs: impl Iterator<Item = (String, String)>) -> Answer<Tags> {
-    let is_allowed = |it: char| it.is_alphanumeric() || " +-=._:/@".contains(it);
-    let fits = |text: &str, max| text.encode_utf16().count() <= max && text.chars().all(is_allowed);
     let mut tags = Tags::new();
     for (key, value) in pairs {
-        let fault: &str = if key.is_empty()
-            || !fits(&key, TAG_KEY_CHARS_MAX)
-            || !fits(&value, TAG_VALUE_CHARS_MAX)
-        {
-            &format!(
-                "wants a key of 1 to {TAG_KEY_CHARS_MAX} and a value of at most {TAG_VALUE_CHARS_MAX} letters, digits, spaces or +-=._:/@"
-            )
-        } else if key.starts_with("aws:") || tags.contains_key(&key) {
-            "begins with aws:, or comes twice; choose another key"
-        } else if tags.len() == TAGS_MAX {
-            &format!("is one too many; use at most {TAGS_MAX} tags")
-        } else {
-            tags.insert(key, value);
-            continue;
-        };
-        let message = format!("tag {key:.TAG_KEY_CHARS_MAX$}: {fault}");
-        return Err(Refusal::new(Code::InvalidTag, message));
+        if let Err(reason) = check_next(&tags, &key, &value) {
+            let message = format!("tag {key:.TAG_KEY_CHARS_MAX$}: {reason}");
+            return Err(Refusal::new(Code::InvalidTag, message));
+        }
+        tags.insert(key, value);
     }
     Ok(tags)
+}
+
+/// Checks a tag that is about to be added to `tags`.
+fn check_next(tags: &Tags, key: &str, value: &str) -> Result<(), String> {
+    if key.is_empty() || !is_valid(key, TAG_KEY_CHARS_MAX) || !is_valid(value, TAG_VALUE_CHARS_MAX)
+    {
+        return Err(format!(
+            "expected a key of 1 to {TAG_KEY_CHARS_MAX} and a value of at most {TAG_VALUE_CHARS_MAX} letters, digits, spaces or +-=._:/@"
+        ));
+    }
+    if key.starts_with("aws:") || tags.contains_key(key) {
+        return Err("starts with aws: or appears twice; choose another key".into());
+    }
+    if tags.len() == TAGS_MAX {
+        return Err(format!("is one too many; use at most {TAGS_MAX} tags"));
+    }
+    Ok(())
+}
+
+fn is_valid(text: &str, chars_max: usize) -> bool {
+    let is_allowed = |it: char| it.is_alphanumeric() || " +-=._:/@".contains(it);
+    text.encode_utf16().count() <= chars_max && text.chars().all(is_allowed)
 }
 
 pub(crate) async fn get(
@@ -82,7 +90,7 @@ pub(crate) async fn delete(
     Ok(dto::DeleteObjectTaggingOutput { version_id })
 }
 
-/// Gives the id of the version that has the tags now.
+/// Returns the id of the version that was tagged.
 async fn replace(
     call: &Call,
     place: Place,
@@ -92,11 +100,12 @@ async fn replace(
     let Call { capsules, context, .. } = call;
     let found = versions::open(call, &place, version.as_deref()).await?;
     if found.is_old() {
-        return Err(Refusal::missing("change of the tags of an old version"));
+        return Err(Refusal::unsupported("changing the tags of an old version"));
     }
     let version = versions::id_of(call, &place, &found).await?;
     let notes = Notes { tags, ..Notes::of(&found.show(context)) };
-    capsules.commit(context, capsules.replace_notes(context, found, notes.encode()).await?).await?;
+    let change = capsules.replace_notes(context, found, notes.encode()).await?;
+    capsules.commit(context, change).await?;
     Ok(version)
 }
 

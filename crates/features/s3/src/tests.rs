@@ -28,7 +28,7 @@ const BUCKET: &str = "box";
 const WRITER: u8 = 2;
 const DAY_SECONDS: u64 = 24 * 60 * 60;
 
-/// Takes each secret for the owner's.
+/// Treats every secret as the owner's.
 struct OwnerGate(Arc<Realm>);
 
 impl Gate for OwnerGate {
@@ -102,7 +102,7 @@ impl Server {
         code(buckets::put_versioning(self.call(caller), input).await)
     }
 
-    /// Gives the id of the version.
+    /// Returns the id of the version.
     async fn put(&self, key: &str, text: &str) -> String {
         let (call, place) = (self.call(OWNER), Place::new(BUCKET, key));
         let stored = put::store(
@@ -129,7 +129,7 @@ impl Server {
         String::from_utf8(body.try_collect::<Vec<_>>().await.unwrap().concat()).unwrap()
     }
 
-    /// Gives the id of the marker.
+    /// Returns the id of the marker.
     async fn delete(&self, key: &str, id: Option<&str>) -> Option<String> {
         let (call, place) = (self.call(OWNER), Place::new(BUCKET, key));
         let marker = delete::object(&call, place, id, Conditions::default()).await.unwrap();
@@ -372,10 +372,10 @@ async fn a_lifecycle_whose_token_has_no_grant_is_a_need() {
     settings::store(capsules, BUCKET, &settings).await.unwrap();
 
     let feature = S3(Arc::clone(capsules));
-    let needs = feature.needs(0).await.unwrap().present;
+    let needs = feature.problems(0).await.unwrap().present;
     assert!(needs.len() == 1 && needs[0].reason.contains(BUCKET), "{needs:?}");
     server.admit_writer().await;
-    assert_eq!(feature.needs(0).await.unwrap().present.len(), 0);
+    assert_eq!(feature.problems(0).await.unwrap().present.len(), 0);
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -430,7 +430,7 @@ async fn settings_that_cannot_be_read_are_a_need() {
     let of_newer_version = br#"{"cors": "newer"}"#.to_vec();
     let change = Change::default().put("/.althing/nodes/buckets/box", of_newer_version);
     capsules.commit_as_node(change).await.unwrap();
-    let needs = S3(capsules).needs(0).await.unwrap().present;
+    let needs = S3(capsules).problems(0).await.unwrap().present;
     let titles = Vec::from_iter(needs.iter().map(|need| need.title.as_str()));
     assert_eq!(titles, ["The S3 configuration of box cannot be read"]);
 }

@@ -1,4 +1,4 @@
-//! Versioning, and the versions of objects. The trash keeps them.
+//! Bucket versioning and object versions. Old versions are stored in the trash.
 
 use crate::{
     functions::Call,
@@ -13,57 +13,75 @@ use s3s::S3ErrorCode as Code;
 
 pub(crate) fn parse(id: &str) -> Answer<VersionId> {
     id.parse().map_err(|_| {
-        Refusal::argument("version id: has the wrong form; take one from a list of versions")
+        Refusal::argument("version id: is malformed; use one from a listing of versions")
     })
 }
 
-/// The versioning of the bucket that has `path`.
+/// The versioning state of the bucket that contains `path`.
 pub(crate) async fn state(call: &Call, path: &str) -> Result<Option<Versioning>> {
     let name = path.split('/').nth(1).unwrap_or_default().to_owned();
-    call.capsules.look(Freshness::Local, move |_, view| Versioning::of_folder(view, &name)).await
+    call.capsules.inspect(Freshness::Local, move |_, view| Versioning::of_folder(view, &name)).await
 }
 
-/// The capsule of the version `id`, or else the present one.
+/// Opens the version `id`, or the current object if there is no `id`.
 pub(crate) async fn open(call: &Call, place: &Place, id: Option<&str>) -> Answer<Found> {
-    let (Call { capsules, context, .. }, Place { path, is_raw }) = (call, place);
-    let id = id.map(parse).transpose()?;
-    let missing = match id {
-        Some(id) => Refusal::new(
-            Code::NoSuchVersion,
-            format!("capsule {path}: has no version {id}; list its versions"),
-        ),
-        None => match capsules.open(context, path, *is_raw).await {
-            Err(error) if error.kind == Kind::NotFound && state(call, path).await?.is_some() => {
-                error.into()
-            }
-            opened => return Ok(opened?),
-        },
+    match id {
+        Some(id) => open_by_id(call, place, parse(id)?).await,
+        None => open_current(call, place).await,
+    }
+}
+
+async fn open_by_id(call: &Call, place: &Place, id: VersionId) -> Answer<Found> {
+    let path = &place.path;
+    let version = call.capsules.open_version(&call.context, path, Some(id), place.is_raw).await?;
+    let Some(version) = version else {
+        let message = format!("capsule {path}: has no version {id}; list its versions");
+        return Err(Refusal::new(Code::NoSuchVersion, message));
     };
-    let Some(version) = capsules.open_version(context, path, id, *is_raw).await? else {
-        return Err(missing);
+    version.found.ok_or_else(|| {
+        let message =
+            format!("capsule {path}: version {id} is a delete marker; choose another version");
+        with_marker_headers(Refusal::new(Code::MethodNotAllowed, message), version.id)
+    })
+}
+
+async fn open_current(call: &Call, place: &Place) -> Answer<Found> {
+    let Call { capsules, context, .. } = call;
+    let path = &place.path;
+    let not_found = match capsules.open(context, path, place.is_raw).await {
+        Err(error) if error.kind == Kind::NotFound => Refusal::from(error),
+        opened => return Ok(opened?),
     };
-    let mut refusal = match (version.found, id) {
-        (Some(found), None) if found.is_old() => return Err(missing),
-        (Some(found), _) => return Ok(found),
-        (None, None) => missing,
-        (None, Some(id)) => Refusal::new(
-            Code::MethodNotAllowed,
-            format!("capsule {path}: its version {id} is a delete marker; name another version"),
-        ),
+    if state(call, path).await?.is_none() {
+        return Err(not_found);
+    }
+    // Under versioning, the response must say whether the newest version is a delete marker.
+    let Some(newest) = capsules.open_version(context, path, None, place.is_raw).await? else {
+        return Err(not_found);
     };
+    match newest.found {
+        None => Err(with_marker_headers(not_found, newest.id)),
+        Some(found) if found.is_old() => Err(not_found),
+        // The object was written between the two reads.
+        Some(found) => Ok(found),
+    }
+}
+
+/// Adds the headers that tell the client that it has hit the delete marker `id`.
+fn with_marker_headers(mut refusal: Refusal, id: VersionId) -> Refusal {
     let mut headers = HeaderMap::new();
     headers.insert("content-type", HeaderValue::from_static("application/xml"));
     headers.insert("x-amz-delete-marker", HeaderValue::from_static("true"));
-    if let Ok(id) = version.id.to_string().try_into() {
+    if let Ok(id) = id.to_string().try_into() {
         headers.insert("x-amz-version-id", id);
     }
     refusal.headers = Some(Box::new(headers));
-    Err(refusal)
+    refusal
 }
 
-/// The `x-amz-version-id` of a read. A bucket that never had versioning names none.
+/// The `x-amz-version-id` of a read. A bucket that never had versioning sends none.
 pub(crate) async fn id_of(call: &Call, place: &Place, found: &Found) -> Answer<Option<String>> {
-    let is_named = !found.version_id().is_null()
+    let has_id = !found.version_id().is_null()
         || (!found.is_unversioned && state(call, &place.path).await?.is_some());
-    Ok(is_named.then(|| found.version_id().to_string()))
+    Ok(has_id.then(|| found.version_id().to_string()))
 }

@@ -112,7 +112,8 @@ class Bodies(Case):
             self.put("a", b"123456789", **{name: value})
             with self.refused("BadDigest"):
                 self.put("a", b"123456780", **{name: value})
-        self.assertIn(b"as signed", self.signed(b"other", {"x-amz-content-sha256": "0" * 64}))
+        answer = self.signed(b"other", {"x-amz-content-sha256": "0" * 64})
+        self.assertIn(b"does not match what was signed", answer)
         self.assertEqual(self.get("a"), b"123456789")
 
     def test_chunks_and_trailers(self) -> None:

@@ -9,7 +9,7 @@ pub(crate) use operations::operations;
 pub use operations::{
     BeepInput, CommandShown, Commands, FanInput, LedInput, ListInput, Sent, ShowInput, Target,
 };
-pub(crate) use store::{CommandStore, Taken};
+pub(crate) use store::{ClaimedCommand, CommandStore};
 
 use althing_protocol::{Error, PublicKey, Result, v1};
 use althing_realm::Realm;
@@ -73,7 +73,7 @@ impl Command {
                 within("duration_ms", duration_ms.into(), DURATION_MS)
             }
             Self::Fan { speed: Some(speed) } if !(0.0..=1.0).contains(&speed) => {
-                Err(Error::invalid(format!("speed {speed}: wants 0 to 1")))
+                Err(Error::invalid(format!("speed {speed}: must be between 0 and 1")))
             }
             Self::Fan { .. } | Self::Led { .. } => Ok(()),
         }
@@ -81,7 +81,8 @@ impl Command {
 }
 
 fn within(name: &str, value: u64, range: RangeInclusive<u64>) -> Result<()> {
-    let refused = || format!("{name} {value}: wants {} to {}", range.start(), range.end());
+    let refused =
+        || format!("{name} {value}: must be between {} and {}", range.start(), range.end());
     range.contains(&value).then_some(()).ok_or_else(|| Error::invalid(refused()))
 }
 
@@ -101,7 +102,7 @@ impl fmt::Display for Command {
     }
 }
 
-/// How far a command has come.
+/// The progress of a command.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "lowercase")]
 #[allow(missing_docs, reason = "with comments on the variants, the schema is no plain enum")]

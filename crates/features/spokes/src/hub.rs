@@ -6,7 +6,7 @@
 mod body;
 mod refusals;
 
-use crate::commands::{CommandStore, Report, Taken};
+use crate::commands::{ClaimedCommand, CommandStore, Report};
 use crate::letter::{self, Answer, Greeting, Mark, ORDERS_MAX, Opened, Order, Push};
 use crate::{Refused, grant_command};
 use althing_operations::Freshness;
@@ -60,7 +60,7 @@ struct HubSession {
     /// The run of the spoke that was given `handed`.
     run: u64,
     /// Commands without a report. If an answer is lost, the next answer to the same run has them again.
-    handed: Vec<Taken>,
+    handed: Vec<ClaimedCommand>,
 }
 
 /// The record of a spoke in the hub's realm, as JSON.
@@ -107,7 +107,7 @@ impl Hub {
     ) -> Result<Vec<u8>> {
         let mut body = Body::new(body.fuse());
         let permit = self.heads.try_acquire().map_err(|_| {
-            Error::unavailable(format!("hub: reads {HEADS_MAX} pushes already"))
+            Error::unavailable(format!("hub: is already reading {HEADS_MAX} pushes"))
                 .retry_after_ms(1_000)
         })?;
         let sealed = body.head(HEAD_WAIT).await?;
@@ -140,7 +140,7 @@ impl Hub {
         let admitted = self.note(spoke, name, Freshness::Local).await.and_then(|_| {
             realm.allow(spoke, &spoke_need(name)).map_err(|error| match error.kind {
                 Kind::Denied => Error::denied(format!(
-                    "spoke {name}: the hub does not admit its key yet; run on the hub: {command}"
+                    "spoke {name}: the hub has not admitted its key yet; run on the hub: {command}"
                 )),
                 _ => error,
             })
@@ -168,7 +168,7 @@ impl Hub {
         let mut spoke_states = self.spoke_states.lock();
         if spoke_states.len() >= SPOKES_MAX && !spoke_states.contains_key(&push.name) {
             return Err(Error::exhausted(format!(
-                "hub: serves {SPOKES_MAX} spokes already; if some are gone, start the hub again"
+                "hub: is already serving {SPOKES_MAX} spokes; if some are gone, restart the hub"
             )));
         }
         let spoke_state = spoke_states.entry(push.name.clone()).or_insert_with(|| {
@@ -203,7 +203,7 @@ impl Hub {
         }
         let Some(note) = self.note(spoke, &push.name, Freshness::Linearizable).await? else {
             inbox.open(*spoke, Note::of(push, None)).await?;
-            tracing::info!(spoke = push.name, "a new spoke is admitted");
+            tracing::info!(spoke = push.name, "admitted a new spoke");
             return Ok(None);
         };
         if push.sent_us <= note.sent_us {
@@ -232,11 +232,11 @@ impl Hub {
                 // In an older realm the hub lacks the grant for commands, and readings must arrive anyway.
                 match self.store.take(waiting).await {
                     Ok(taken) => session.handed.extend(taken),
-                    Err(error) => tracing::debug!(%error, "a command for a spoke waits"),
+                    Err(error) => tracing::debug!(%error, "a command for a spoke is waiting"),
                 }
             }
         }
-        let order = |Taken { id, command, until }: &Taken| {
+        let order = |ClaimedCommand { id, command, until }: &ClaimedCommand| {
             let within_ms = until.saturating_duration_since(Instant::now()).as_millis() as u64;
             Order { id: *id, command: command.clone(), within_ms }
         };
@@ -250,7 +250,7 @@ impl Hub {
         loop {
             // If only this machine's clock is ahead, the history is not old.
             if let Err(error) = self.tidy(&mut absent, self.store.realm.earliest_now_us()).await {
-                tracing::warn!(%error, "the history of spokes stays as it is for a minute");
+                tracing::warn!(%error, "could not tidy the old readings that spokes have sent to this hub; retrying in a minute");
                 althing_context::note_error(&error);
             }
             tokio::time::sleep(TIDY_EVERY).await;
@@ -315,5 +315,5 @@ fn check(push: &Push, now_us: u64) -> Result<()> {
 
 /// It passes by itself: a spoke whose clock was set back catches up within the skew.
 fn replayed() -> Error {
-    Error::unavailable("push: is replayed; the hub has had this push or a later one")
+    Error::unavailable("push: is replayed; the hub has already received this push or a later one")
 }

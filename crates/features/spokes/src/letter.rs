@@ -145,6 +145,6 @@ pub(crate) fn hash(bytes: &[u8]) -> String {
 
 pub(crate) fn no_letter() -> Error {
     Error::invalid(
-        "body: is no signed message of a hub or spoke; run the same version of `althing up` on both machines",
+        "body: is not a signed message from a hub or spoke; run the same version of `althing up` on both machines",
     )
 }

@@ -16,7 +16,7 @@ mod commands;
 mod hub;
 mod letter;
 mod list;
-mod needs;
+mod problems;
 mod spoke;
 
 pub use commands::{
@@ -25,11 +25,11 @@ pub use commands::{
 pub use hub::Hub;
 pub use letter::{Greeting, PUSH};
 pub use list::{Link, LinkState, Refused, SpokeList, SpokeShown, grant_command};
-pub use needs::away;
+pub use problems::away;
 pub use spoke::{HubAddress, HubOptions};
 
-use althing_context::{Feature, NeedKinds, Needs, NodeContext, Urgency};
-use althing_operations::{Freshness, Need, Nothing, Operation};
+use althing_context::{Feature, NodeContext, ProblemKinds, Problems, Urgency};
+use althing_operations::{Freshness, Nothing, Operation, RequiredGrant};
 use althing_protocol::{Result, SYS};
 use althing_readings::transfer;
 use althing_realm::{Realm, blocking};
@@ -140,8 +140,8 @@ impl Feature for Spokes {
     fn operations(self: Arc<Self>) -> Vec<Operation> {
         let list = Operation::needing(
             api::SPOKE_LIST,
-            "Lists the spokes of this realm, and tells how this node reaches its own hub.",
-            Need::new(SYS, "status"),
+            "Lists the spokes of this realm, and shows how this node reaches its own hub.",
+            RequiredGrant::new(SYS, "status"),
             althing_operations::with(&self, |spokes, context, _: Nothing| async move {
                 spokes.standing(context.read).await
             }),
@@ -151,12 +151,12 @@ impl Feature for Spokes {
         all
     }
 
-    fn need_kinds(&self) -> NeedKinds {
-        NeedKinds { ids: &["hub@*", "spoke-*"], urgency: Urgency::Data, are_found_late: true }
+    fn problem_kinds(&self) -> ProblemKinds {
+        ProblemKinds { ids: &["hub@*", "spoke-*"], urgency: Urgency::Data, are_found_late: true }
     }
 
-    fn needs(&self, now_us: u64) -> BoxFuture<'_, Result<Needs>> {
-        Box::pin(ok(needs::all(self.link().as_ref(), &self.refused(), now_us)))
+    fn problems(&self, now_us: u64) -> BoxFuture<'_, Result<Problems>> {
+        Box::pin(ok(problems::all(self.link().as_ref(), &self.refused(), now_us)))
     }
 }
 

@@ -11,11 +11,11 @@ use serde::{Deserialize, Serialize};
 pub struct SpokeList {
     /// The public key of the node that answers, in hexadecimal.
     pub key: String,
-    /// Whether this node takes pushes.
+    /// Whether this node accepts pushes.
     pub is_hub: bool,
-    /// If this node is a spoke, the way to its hub.
+    /// If this node is a spoke, its connection to its hub.
     pub hub: Option<Link>,
-    /// The spokes that the realm admits and has heard, by name.
+    /// The spokes that the realm admits and has heard from, by name.
     pub spokes: Vec<SpokeShown>,
     /// Machines that this node has refused within the last minute.
     pub refused: Vec<Refused>,
@@ -47,7 +47,7 @@ pub struct Refused {
     pub since_us: u64,
 }
 
-/// The way from a spoke to its hub.
+/// The connection from a spoke to its hub.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
 pub struct Link {
     /// The hub's address.
@@ -56,15 +56,15 @@ pub struct Link {
     pub name: String,
     /// `starting`; `delivering` a backlog; `delivered`; `away` if no hub answers; or `refused`.
     pub state: LinkState,
-    /// Since when it is in this state, in microseconds since the Unix epoch.
+    /// When it entered this state, in microseconds since the Unix epoch.
     pub since_us: u64,
-    /// Why nothing is delivered.
+    /// Why nothing is being delivered.
     pub reason: Option<String>,
     /// If only a grant is missing, the command that gives it on the hub.
     pub command: Option<String>,
 }
 
-/// Whether the hub gets the readings.
+/// Whether the hub is receiving the readings.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "lowercase")]
 #[allow(missing_docs, reason = "with comments on the variants, the schema is no plain enum")]

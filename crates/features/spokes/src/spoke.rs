@@ -4,14 +4,14 @@ mod hub;
 
 pub use hub::{HubAddress, HubOptions};
 
-use crate::commands::{self, CommandStore, Obey, Report, Taken};
+use crate::commands::{self, ClaimedCommand, CommandStore, Obey, Report};
 use crate::letter::{self, Answer, Delivery, HEAD_BYTES_MAX, Mark, ORDERS_MAX, Opened, PUSH, Push};
 use crate::{Link, LinkState, grant_command, time_of_entry};
 use althing_operations::text::on_one_line;
 use althing_protocol::{Backoff, Error, Kind, Result};
 use althing_readings::transfer::{Outbox, Packed, plain};
 use althing_realm::now_us;
-use hub::Known;
+use hub::HubIdentity;
 use parking_lot::Mutex;
 use std::convert::Infallible;
 use std::sync::Arc;
@@ -67,7 +67,10 @@ impl Spoke {
         loop {
             let Err(error) = self.converse().await;
             let is_away = matches!(error.kind, Kind::Unavailable | Kind::Internal);
-            self.tell(if is_away { LinkState::Away } else { LinkState::Refused }, Some(error));
+            self.set_link_state(
+                if is_away { LinkState::Away } else { LinkState::Refused },
+                Some(error),
+            );
             sleep(self.retry.pause()).await;
             // A clock that was far ahead may have been set since.
             self.sent_us = self.sent_us.min(now_us());
@@ -85,7 +88,7 @@ impl Spoke {
             let (delivery, bytes) = match outbox.next().await? {
                 Some(packed) => (Some(self.delivery(mark.clone(), &packed).await), packed.bytes),
                 None => {
-                    self.tell(LinkState::Delivered, None);
+                    self.set_link_state(LinkState::Delivered, None);
                     self.retry.reset();
                     if self.reports.is_empty() && Instant::now() < due {
                         sleep(LOOK_EVERY).await;
@@ -104,7 +107,7 @@ impl Spoke {
                 outbox = self.outbox(mark.as_ref()).await?;
             }
             if mark != expected || self.link.lock().state != LinkState::Delivered {
-                self.tell(LinkState::Delivering, None);
+                self.set_link_state(LinkState::Delivering, None);
             }
         }
     }
@@ -136,7 +139,7 @@ impl Spoke {
     /// Sends one push, and carries out the commands of the answer. Gives the hub's mark.
     async fn push(
         &mut self,
-        hub: &Known,
+        hub: &HubIdentity,
         delivery: Option<Delivery>,
         parcel: &[u8],
     ) -> Result<Option<Mark>> {
@@ -154,37 +157,39 @@ impl Spoke {
         let Opened { realm, author, content: answer } = letter::open::<Answer>(&answer)?;
         if author != hub.key || realm != hub.realm || answer.push != letter::hash(&sealed) {
             return Err(Error::denied(
-                "answer: is not the hub's answer to this push; look which machine answers at cluster.hub_url",
+                "answer: is not the hub's answer to this push; check which machine answers at cluster.hub_url",
             ));
         }
         self.reports.clear();
         for order in answer.orders.into_iter().take(ORDERS_MAX) {
             let until = sent + Duration::from_millis(order.within_ms.min(commands::WITHIN_MS_MAX));
-            let taken = Taken { id: order.id, command: order.command, until };
+            let taken = ClaimedCommand { id: order.id, command: order.command, until };
             self.reports.push(commands::carry_out(self.obey.as_ref(), taken).await);
         }
         Ok(answer.mark)
     }
 
     /// Notes the state for the owner, and logs each change once.
-    fn tell(&self, state: LinkState, error: Option<Error>) {
-        let reason = error.map(|error| on_one_line(&error.message, REASON_CHARS_MAX));
+    fn set_link_state(&self, state: LinkState, error: Option<Error>) {
+        let reason = error.as_ref().map(|error| on_one_line(&error.message, REASON_CHARS_MAX));
         let mut link = self.link.lock();
         if (link.state, &link.reason) == (state, &reason) {
             return;
         }
         match (&reason, state) {
             (Some(reason), _) => {
-                tracing::warn!(hub = link.url, "readings wait for the hub: {reason}")
+                tracing::warn!(hub = link.url, "readings are waiting for the hub: {reason}")
             }
             (None, LinkState::Delivered) => {
                 tracing::info!(hub = link.url, "the hub has all readings")
             }
-            (None, _) => tracing::info!(hub = link.url, "the hub gets the readings that it lacks"),
+            (None, _) => {
+                tracing::info!(hub = link.url, "sending the hub the readings that it is missing")
+            }
         }
         // People copy this command, so it never comes from the network.
         let command = grant_command(&self.store.secret.public(), &link.name);
-        link.command = reason.as_ref().is_some_and(|it| it.ends_with(&command)).then_some(command);
+        link.command = error.is_some_and(|error| error.mentions(&command)).then_some(command);
         if link.state != state {
             link.since_us = now_us();
         }

@@ -2,7 +2,7 @@
 
 use crate::path::{NODES, RESERVED};
 use althing_operations::Context;
-use althing_protocol::{NODE_ROLE, Need, PublicKey, Result, SYS, v1};
+use althing_protocol::{NODE_ROLE, PublicKey, RequiredGrant, Result, SYS, v1};
 use althing_realm::Realm;
 
 pub(crate) use althing_protocol::capsules::GET_RAW;
@@ -16,12 +16,12 @@ const OF_NODES: &str = "get|put|delete";
 const OF_OWNERS: &str = "put|delete";
 
 /// The grant for `method` of `sys` at `path`.
-pub fn need(method: &str, path: &str) -> Need {
-    Need::new(SYS, method).at(path)
+pub fn need(method: &str, path: &str) -> RequiredGrant {
+    RequiredGrant::new(SYS, method).at(path)
 }
 
 /// The grant for a write at `path`. If the client signs, the realm checks the signer's grant later.
-pub fn write_need(path: &str, client_signs: bool) -> Need {
+pub fn write_need(path: &str, client_signs: bool) -> RequiredGrant {
     need(if client_signs { SEAL } else { "put" }, path)
 }
 
@@ -43,7 +43,7 @@ pub(crate) async fn allow_preparing(
     // The denial advises a grant for the write, which would undo the reservation.
     context.allow(&need(method, path)).await.map_err(|error| match realm.grants() {
         Ok((grants, now_us)) if grants.is_reserved(&need(SEAL, path), now_us) => {
-            error.at("if another key signs, a grant for sys/seal here is enough; otherwise")
+            error.at("if another key signs the write, a grant for sys/seal on this path is enough; otherwise")
         }
         _ => error,
     })

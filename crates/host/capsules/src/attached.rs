@@ -70,8 +70,8 @@ impl Capsules {
                 return Ok(change);
             }
             return Err(Error::conflict(format!(
-                "capsule {from}: has an entry with metadata or sidecars, which {to} cannot have; \
-                 `althing capsule cp` copies only the file"
+                "file {from}: has an entry with metadata or sidecars, which {to} cannot have; \
+                 `althing file cp` copies only the file"
             )));
         }
         for name in names {

@@ -45,7 +45,7 @@ impl Capsules {
     /// The realm keys in the clear. None in a realm that never had a capsule. Blocks.
     ///
     /// # Errors
-    /// `conflict` when no member has the keys, `unavailable` while this node waits for them.
+    /// `conflict` when no member has the keys, `unavailable` while this node is waiting for them.
     pub fn exposed_keys(&self, view: &View) -> Result<Option<Zeroizing<Vec<u8>>>> {
         Ok(self.keyring.get(view)?.map(|keys| keys.expose()))
     }

@@ -122,12 +122,12 @@ impl Capsules {
     }
 
     /// Reads a state that is as fresh as `read`, off the reactor.
-    pub async fn look<T: Send + 'static>(
+    pub async fn inspect<T: Send + 'static>(
         self: &Arc<Self>,
         read: Freshness,
-        look: impl FnOnce(&Self, &View) -> Result<T> + Send + 'static,
+        reader: impl FnOnce(&Self, &View) -> Result<T> + Send + 'static,
     ) -> Result<T> {
-        self.records.look_with(self, read, look).await
+        self.records.inspect_with(self, read, reader).await
     }
 }
 

@@ -131,7 +131,7 @@ impl Change {
         let paths =
             Vec::from_iter(self.expected.iter().map(|(path, _)| path.as_str())).join(" or ");
         Err(Error::conflict(format!(
-            "{paths}: does not have the expected revision; look at it, and try again"
+            "{paths}: does not have the expected revision; check it and try again"
         )))
     }
 
@@ -146,7 +146,7 @@ impl Change {
     }
 }
 
-/// The fate of a change. One field is present, or none if there was nothing to change.
+/// The result of a change. One field is present, or none if there was nothing to change.
 #[derive(Debug, Default, Serialize, Deserialize, JsonSchema)]
 pub struct Concluded {
     /// Index of the entry that made the change.
@@ -157,7 +157,7 @@ pub struct Concluded {
     pub unsigned: Option<Unsigned>,
 }
 
-/// A change that waits for the client's own signature.
+/// A change that is waiting for the client's signature.
 #[derive(Debug, Serialize, Deserialize, JsonSchema)]
 pub struct Unsigned {
     /// The input for `action:kv.txn.v1`.
@@ -178,7 +178,7 @@ impl Pending {
         let mut all = self.0.lock();
         if all.len() >= UNSIGNED_MAX {
             return Err(Error::exhausted(format!(
-                "transactions: {UNSIGNED_MAX} wait for a signature; confirm them, or try again later"
+                "transactions: {UNSIGNED_MAX} are waiting for a signature; confirm them, or try again later"
             )));
         }
         let ticket = Hash(rand::random()).to_string();
@@ -189,7 +189,10 @@ impl Pending {
     /// Ends the hold of a change. Success proves that no collection took the chunks before the record was written.
     pub(crate) async fn confirm(&self, realm: &Realm, ticket: &str) -> Result<()> {
         let (_, change) = self.0.lock().remove(ticket).ok_or_else(|| {
-            Error::not_found("ticket: has expired, or the node started anew, so chunks may be gone; repeat the command")
+            Error::not_found(
+                "ticket: has expired, or the node was restarted, so chunks may be gone; \
+                 repeat the command",
+            )
         })?;
         change.check_holds(realm).await
     }
@@ -258,7 +261,7 @@ impl Capsules {
         if let Some(target) = change.target.as_deref().filter(is_alone) {
             return Ok(target.is_mounted);
         }
-        let any = self.look(Freshness::Local, move |_, view| {
+        let any = self.inspect(Freshness::Local, move |_, view| {
             paths.iter().try_fold(false, |any, path| Ok(any || mount::is_mounted(view, path)?))
         });
         any.await

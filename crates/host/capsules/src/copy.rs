@@ -60,7 +60,9 @@ impl Capsules {
         }
         let (path, id) = (&source.path, source.version_id());
         self.open_version(context, path, Some(id), false).await?.map(|_| change).ok_or_else(|| {
-            Error::conflict(format!("capsule {path}: has just lost its version {id}; copy another"))
+            Error::conflict(format!(
+                "file {path}: version {id} was just removed; copy another version"
+            ))
         })
     }
 
@@ -70,7 +72,7 @@ impl Capsules {
     /// When the policy cannot be read.
     pub async fn has_policy_of(self: &Arc<Self>, found: &Found, path: &str) -> Result<bool> {
         let path = path::parse(path)?;
-        let rule = self.look(Freshness::Local, move |_, view| Rule::of(view, &path)).await?;
+        let rule = self.inspect(Freshness::Local, move |_, view| Rule::of(view, &path)).await?;
         Ok(rule.policy.transform == found.rule.policy.transform)
     }
 
@@ -85,11 +87,11 @@ impl Capsules {
         path::check_is_free(&from)?;
         if from == to {
             return Err(Error::invalid(format!(
-                "capsule {from}: is at this path already; name another path"
+                "file {from}: is already at this path; choose another path"
             )));
         }
         let moved = self.copy(context, &from, &to, None).await?.delete(&from);
-        let attached = self.look(Freshness::Local, move |this, view| {
+        let attached = self.inspect(Freshness::Local, move |this, view| {
             mount::check_is_writable(view, &from)?;
             this.reattach(view, &from, &to)
         });
@@ -104,7 +106,7 @@ impl Capsules {
         let path = path::parse(path)?;
         path::check_is_for_capsules(&path)?;
         access::allow_preparing(&self.realm, context, "delete", &path).await?;
-        let removal = self.look(Freshness::Linearizable, move |this, view| {
+        let removal = self.inspect(Freshness::Linearizable, move |this, view| {
             this.records.require(view, &path)?;
             mount::check_is_writable(view, &path)?;
             Ok(attached::removal(view, &path)?.delete(&path))

@@ -28,18 +28,18 @@ macro_rules! counters {
 }
 
 counters! {
-    put_bytes: "Bytes that puts brought",
-    shared_bytes: "Bytes of puts that the store had already",
+    put_bytes: "Bytes received by puts",
+    shared_bytes: "Bytes of puts that were already stored",
     stored_bytes: "Bytes of chunks that this node wrote",
     read_bytes: "Bytes of originals that were read",
-    peer_sent_bytes: "Bytes that went to other nodes",
-    peer_received_bytes: "Bytes that came from other nodes",
+    peer_sent_bytes: "Bytes sent to other nodes",
+    peer_received_bytes: "Bytes received from other nodes",
     mended_chunks: "Missing or damaged chunks that other nodes replaced",
     repaired_bytes: "Bytes of chunks from which repairs and moves made copies and shards",
     surplus_parts: "Copies and shards that were deleted because other members keep their chunks",
     freed_bytes: "Bytes of chunks that collections deleted",
     placement_decisions: "Decisions of placement programs",
-    placement_warnings: "Decisions for which the default had to stand in",
+    placement_warnings: "Decisions that fell back to the default",
     chain_runs: "Runs of a chain of transforms",
-    cache_hits: "Reads that the run of another read served",
+    cache_hits: "Reads that reused the result of another read",
 }

@@ -28,29 +28,29 @@ pub const WHOLE: Range<u64> = 0..u64::MAX;
 pub struct Capsule {
     /// The path.
     pub path: String,
-    /// The UUID. A copy or move keeps it, unless the policy of the new path stores the bytes anew.
+    /// The UUID. A copy or move keeps it, unless the policy of the new path stores the bytes again.
     pub id: String,
-    /// Bytes of the original.
+    /// The size of the original, in bytes.
     pub size: u64,
     /// BLAKE3 of the original. Absent if the caller may not read the original.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub hash: Option<String>,
     /// The media type, like `image/jpeg`.
     pub content_type: String,
-    /// Names and values that the writer gave.
+    /// Names and values set by the writer.
     pub metadata: BTreeMap<String, String>,
-    /// The time of the put, in microseconds since the Unix epoch.
+    /// When the file was written, in microseconds since the Unix epoch.
     pub modified_us: u64,
     /// Index of the entry that wrote the record.
     pub revision: u64,
     /// Whether the chunks are encrypted.
     pub encrypted: bool,
-    /// The prefix of the policy that holds. Absent where no policy is set.
+    /// The prefix of the policy that applies. Absent where no policy is set.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub policy: Option<String>,
     /// Names of the transforms that a read runs.
     pub transforms: Vec<String>,
-    /// Size and ETag of the bytes that a read gives. Absent until the transforms have run, and if they fail.
+    /// Size and ETag of the bytes that a read returns. Absent until the transforms have run, and if they fail.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub result: Option<Measure>,
     /// The error of the transforms, if they failed on this capsule.
@@ -188,7 +188,7 @@ impl Capsules {
     pub async fn open(self: &Arc<Self>, context: &Context, path: &str, raw: bool) -> Result<Found> {
         let path = path::parse(path)?;
         context.allow(&need("get", &path)).await?;
-        let looked = self.look(context.read, move |this, view| {
+        let looked = self.inspect(context.read, move |this, view| {
             let live = mount::of(view, &path)?.and_then(|mount| mount::live(&mount, &path));
             let folder = path.split('/').nth(1).unwrap_or_default();
             let is_unversioned = Versioning::of_folder(view, folder)?.is_none();
@@ -231,7 +231,7 @@ impl Capsules {
             context.allow(need).await?;
         }
         self.care.reads.note(&found.record);
-        let named = move |error: Error| error.at(format_args!("capsule {path}"));
+        let named = move |error: Error| error.at(format_args!("file {path}"));
         let body = self.results.bytes(found, range).await.map_err(&named)?.map_err(named);
         // A token that is revoked ends its downloads.
         let allowed = body.map(move |piece| {
@@ -241,7 +241,7 @@ impl Capsules {
         started(allowed.boxed()).await
     }
 
-    /// Size and ETag of the bytes that a read gives. If they are not known, the transforms run.
+    /// Size and ETag of the bytes that a read returns. If they are not known, the transforms run.
     ///
     /// # Errors
     /// `guest-failed` when the transforms fail on this capsule.
@@ -259,7 +259,7 @@ impl Capsules {
 pub fn download(body: Body, permit: tokio::sync::OwnedSemaphorePermit) -> Body {
     let logged = body.inspect_err(move |error| {
         let _until_the_stream_ends = &permit;
-        tracing::warn!(reason = error.message, "a download broke off");
+        tracing::warn!(reason = error.message, "a download was interrupted");
     });
     logged.boxed()
 }

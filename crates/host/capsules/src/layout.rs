@@ -7,24 +7,24 @@ use std::{collections::BTreeSet, fmt};
 /// Members of one layout. A read asks all of them side by side.
 pub(crate) const MEMBERS_MAX: usize = 32;
 
-/// Any `data` of the `data + parity` shards of a chunk give the chunk back.
+/// Any `data` of the `data + parity` shards of a chunk are enough to rebuild it.
 #[derive(
     Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize, Deserialize, JsonSchema,
 )]
 pub struct Stripe {
     /// Shards that hold a part of the chunk.
     pub data: u8,
-    /// Further shards. So many nodes may be lost.
+    /// Extra shards. This many nodes can be lost without losing data.
     pub parity: u8,
 }
 
 /// The members that keep the chunks of a capsule.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize, JsonSchema)]
 pub struct Layout {
-    /// Absent if each of the members has whole copies.
+    /// Absent if each of the members has full copies.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub stripe: Option<Stripe>,
-    /// No member stands here twice. With a stripe, the first member has the first shard of each chunk, and so on.
+    /// No member is listed twice. With a stripe, the first member has the first shard of each chunk, and so on.
     pub members: Vec<u64>,
 }
 

@@ -45,5 +45,5 @@ pub(crate) fn check_size(bytes: u64) -> Result<()> {
         return Ok(());
     }
     let limit = CAPSULE_BYTES_MAX >> 40;
-    Err(Error::invalid(format!("capsule: has more than {limit} TiB; split the file")))
+    Err(Error::invalid(format!("capsule: is larger than {limit} TiB; split the file")))
 }

@@ -54,7 +54,7 @@ pub struct Listing {
     pub capsules: Visible<Found>,
     /// The folders.
     pub folders: Visible<String>,
-    /// If there is another page, its `after`.
+    /// The `after` value for the next page, if there is one.
     pub next: Option<String>,
 }
 
@@ -73,7 +73,7 @@ impl Capsules {
         let has_catalog = self.records.try_catch_up(context.read).await?;
         let (is_raw, caller) = (selection.raw, context.clone());
         let page = move |this: &Self, view: &_| this.page(&caller, view, &selection, has_catalog);
-        let mut listing = self.look(Freshness::Local, page).await?;
+        let mut listing = self.inspect(Freshness::Local, page).await?;
         if is_raw {
             for (clearance, found) in std::mem::take(&mut listing.capsules).into_cleared() {
                 listing.capsules.push(clearance, found.raw(context).await?);
@@ -89,7 +89,7 @@ impl Capsules {
     pub async fn top_folders(self: &Arc<Self>, context: &Context) -> Result<Vec<String>> {
         let has_catalog = self.records.try_catch_up(context.read).await?;
         let context = context.clone();
-        let all = self.look(Freshness::Local, move |this, view| {
+        let all = self.inspect(Freshness::Local, move |this, view| {
             let (prefix, delimiter, limit) = ("/".into(), Some("/".into()), PAGE_ITEMS_MAX);
             let mut selection =
                 Selection { prefix, delimiter, after: Some(String::new()), limit, raw: false };

@@ -20,7 +20,7 @@ impl Capsules {
     /// Marks `found` after a copy of its result. A copy of its original removes the mark.
     pub async fn mark_copy(self: &Arc<Self>, found: &Found, is_lossy: bool) -> Result<()> {
         let keys = keys(found);
-        let change = self.look(Freshness::Local, move |_, view| {
+        let change = self.inspect(Freshness::Local, move |_, view| {
             let mut change = Change::default();
             // Each new mark clears expired ones away, so the marks of two hours bound their number.
             kv::each(view, MARKS, None, |key, _| {
@@ -40,7 +40,7 @@ impl Capsules {
     /// Whether the capsule at `path` has a mark. A capsule that replaces a marked one has none.
     pub async fn has_lossy_copy(self: &Arc<Self>, path: &str) -> Result<bool> {
         let path = crate::path::parse(path)?;
-        let marked = self.look(Freshness::Linearizable, move |this, view| {
+        let marked = self.inspect(Freshness::Linearizable, move |this, view| {
             let mut keys = this.find(view, &path)?.into_iter().flat_map(|found| keys(&found));
             keys.try_fold(false, |any, key| Ok(any || kv::get(view, &key)?.is_some()))
         });

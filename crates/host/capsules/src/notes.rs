@@ -33,7 +33,7 @@ impl Capsules {
         check_is_free(&path)?;
         // A seal for this path would free the capsule from the transforms of its first path.
         if first_path.is_some() {
-            let reason = "has the transforms of another path; put it again first";
+            let reason = "still uses the transforms of its original path; upload it again first";
             return Err(Error::invalid(format!("capsule {path}: {reason}")));
         }
         record.details.notes = notes;

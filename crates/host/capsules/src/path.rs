@@ -53,7 +53,8 @@ pub(crate) fn fault(path: &str) -> Option<&'static str> {
         Some("has a control character; leave it out")
     } else if path.split('/').any(|part| matches!(part, "." | "..")) {
         Some(
-            "has a part . or .., which browsers and file systems take for another path; write the path out",
+            "has a part . or .., which browsers and file systems would resolve to another path; write the path \
+             out in full",
         )
     } else {
         None

@@ -57,7 +57,7 @@ impl Capsules {
             let publisher = transform.publisher(&trusted)?;
             if publisher.is_none() && rule.policy.require_signature {
                 let unsigned =
-                    "has no signature, and the policy demands one; `althing sign` makes one";
+                    "has no signature, but the policy requires one; `althing sign` makes one";
                 return Err(named(Error::denied(unsigned)));
             }
             let path = rule.image(&transform);
@@ -116,7 +116,7 @@ impl Capsules {
             (None, None) => {
                 return Err(Error::invalid(format!(
                     "image {image:?}: a node reads only capsule://PATH and capsule://UUID; `althing policy set` \
-                     sends a file:// image"
+                     can upload a file:// image for you"
                 )));
             }
         };

@@ -45,7 +45,7 @@ impl Attributes {
         };
         if !self.content_type.as_ref().is_none_or(fits_header) {
             return Err(Error::invalid(format!(
-                "type: wants at most {TYPE_BYTES_MAX} printable characters of ASCII, like image/jpeg"
+                "type: expected at most {TYPE_BYTES_MAX} printable ASCII characters, like image/jpeg"
             )));
         }
         let bytes: usize = self.metadata.iter().map(|(name, value)| name.len() + value.len()).sum();

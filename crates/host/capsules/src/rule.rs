@@ -13,7 +13,8 @@ use serde::{Deserialize, Serialize};
 /// A policy at its prefix.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
 pub struct Rule {
-    /// The policy holds at this path and below it. Empty for the defaults, which hold where no policy is set.
+    /// The policy applies to this path and everything below it. Empty for the defaults, which apply where no policy is
+    /// set.
     pub prefix: String,
     /// The policy. Each transform has the SHA-256 that its module had when the policy was set.
     pub policy: Policy,

@@ -25,7 +25,7 @@ impl Capsules {
         read: Freshness,
     ) -> Result<Option<Zeroizing<Vec<u8>>>> {
         let key = format!("{SECRETS}{name}");
-        let secret = self.look(read, move |this, view| match kv::get(view, &key)? {
+        let secret = self.inspect(read, move |this, view| match kv::get(view, &key)? {
             Some(stored) => this.unseal_value(view, &key, &stored.value),
             None => Ok(None),
         });

@@ -41,7 +41,7 @@ impl Tasks {
 pub(crate) async fn turn(room: &Arc<Semaphore>, work: &str) -> Result<OwnedSemaphorePermit> {
     let place = timeout(STALL_MAX, Arc::clone(room).acquire_owned()).await;
     place.ok().and_then(Result::ok).ok_or_else(|| {
-        Error::exhausted(format!("{work}: too many run on this node; try again"))
+        Error::exhausted(format!("{work}: too many are running on this node; try again"))
             .retry_after_ms(1_000)
     })
 }
@@ -49,7 +49,10 @@ pub(crate) async fn turn(room: &Arc<Semaphore>, work: &str) -> Result<OwnedSemap
 /// Fails if `step` takes longer than [`STALL_MAX`]. `party` names the other side.
 pub(crate) async fn in_time<T>(party: &str, step: impl Future<Output = Result<T>>) -> Result<T> {
     timeout(STALL_MAX, step).await.map_err(|_| {
-        Error::unavailable(format!("{party}: was silent for {} s; try again", STALL_MAX.as_secs()))
+        Error::unavailable(format!(
+            "{party}: did not respond for {} s; try again",
+            STALL_MAX.as_secs()
+        ))
     })?
 }
 

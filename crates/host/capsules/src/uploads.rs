@@ -39,7 +39,7 @@ impl UploadId {
     pub fn new(context: &Context, path: &str, name: &str) -> Result<Self> {
         if !(1..=NAME_BYTES_MAX).contains(&name.len()) {
             return Err(Error::invalid(format!(
-                "upload: wants a name of 1 to {NAME_BYTES_MAX} bytes"
+                "upload: expected a name of 1 to {NAME_BYTES_MAX} bytes"
             )));
         }
         Ok(Self { caller: context.caller.key, path: path::parse(path)?, name: name.to_owned() })
@@ -83,7 +83,7 @@ impl Uploads {
             return Ok(());
         }
         let full = format!(
-            "uploads: the caller has {UPLOADS_EACH_MAX} on this node; finish one, or try again"
+            "uploads: the caller already has {UPLOADS_EACH_MAX} in progress on this node; finish one, or try again"
         );
         Err(Error::exhausted(full).retry_after_ms(1_000))
     }
@@ -104,7 +104,7 @@ impl Uploads {
         let has = upload.offset;
         if has != offset {
             return Err(id.conflict(&format!(
-                "this node has {has} bytes of it, not {offset}; go on at offset {has}"
+                "this node has {has} bytes of it, not {offset}; resume at offset {has}"
             )));
         }
         Ok(upload)
@@ -145,7 +145,7 @@ impl Uploads {
 }
 
 impl Capsules {
-    /// Adds `body` to an upload at `offset`, and gives the next offset. Offset 0 begins the upload anew; only there
+    /// Adds `body` to an upload at `offset`, and gives the next offset. Offset 0 restarts the upload; only there
     /// do `raw` and `announced` count. If `body` breaks, the bytes before the break stay.
     ///
     /// # Errors
@@ -175,7 +175,7 @@ impl Capsules {
             if id.path == path::SCRATCH && offset + length > SCRATCH_BYTES_MAX {
                 self.uploads.forget(id);
                 return Err(Error::invalid(format!(
-                    "upload: has more than {} MiB; use a smaller file",
+                    "upload: is larger than {} MiB; use a smaller file",
                     SCRATCH_BYTES_MAX >> 20
                 )));
             }
@@ -193,12 +193,13 @@ impl Capsules {
             all.retain(|_, upload| upload.touched.elapsed() < STALL_MAX);
         }
         if all.len() >= UPLOADS_MAX {
-            let full = format!("uploads: {UPLOADS_MAX} run on this node; try again");
+            let full =
+                format!("uploads: {UPLOADS_MAX} are already running on this node; try again");
             return Err(Error::exhausted(full).retry_after_ms(1_000));
         }
         let (pieces, received) = mpsc::channel(PIECES_MAX);
         let next = |mut received: mpsc::Receiver<Option<Bytes>>| async move {
-            let given_up = || Error::unavailable("upload: was given up");
+            let given_up = || Error::unavailable("upload: was abandoned");
             Ok(received.recv().await.ok_or_else(given_up)?.map(|piece| (piece, received)))
         };
         let (this, body) = (Arc::clone(self), stream::try_unfold(received, next).boxed());

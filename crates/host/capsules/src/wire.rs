@@ -73,7 +73,9 @@ impl Line {
 
     /// The next frame of work that may take hours.
     async fn awaited(&mut self) -> Result<Bytes> {
-        self.next().await?.ok_or_else(|| Error::unavailable(format!("{PEER}: hung up; try again")))
+        self.next()
+            .await?
+            .ok_or_else(|| Error::unavailable(format!("{PEER}: closed the connection; try again")))
     }
 
     pub(crate) async fn frame(&mut self) -> Result<Bytes> {

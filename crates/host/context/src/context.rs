@@ -1,9 +1,10 @@
 //! The things of a node that one feature gets, and the tasks of that feature.
 
+use crate::records::{Record, Records};
 use crate::task::{self, TaskStatus};
 use althing_operations::{Authority, Caller, Context};
-use althing_protocol::{Need, Result, SecretKey, v1};
-use althing_realm::{Freshness, Realm};
+use althing_protocol::{RequiredGrant, Result, SecretKey, v1};
+use althing_realm::{Freshness, Realm, View, blocking};
 use futures::{FutureExt as _, future::BoxFuture};
 use parking_lot::Mutex;
 use std::{sync::Arc, time::Duration};
@@ -35,6 +36,28 @@ impl NodeContext {
     pub fn as_caller(&self, read: Freshness) -> Context {
         let caller = Caller { key: self.key.public(), name: "node".into() };
         Context { caller, read, authority: Arc::new(self.clone()) }
+    }
+
+    /// The store for the records that this node writes below `prefix`. Call this once: each store has its own cache
+    /// and its own lock.
+    pub fn records<T: Record + Clone>(&self, prefix: &'static str) -> Records<T> {
+        Records::new(self.clone(), prefix)
+    }
+
+    /// Runs `work`, which may block, on a state that is as fresh as `read`.
+    pub async fn read<T: Send + 'static>(
+        &self,
+        read: Freshness,
+        work: impl FnOnce(&View) -> Result<T> + Send + 'static,
+    ) -> Result<T> {
+        let view = self.realm.view(read).await?;
+        blocking(move || work(&view)).await
+    }
+
+    /// The current time by the log's clock, in milliseconds since the Unix epoch. Timers and grants follow this clock.
+    pub fn log_time_ms(&self) -> Result<u64> {
+        let (_, now_us) = self.realm.grants()?;
+        Ok(now_us / 1_000)
     }
 
     /// Starts a background task, and drops it when the feature stops. `althing doctor` lists it by its name.
@@ -107,7 +130,7 @@ impl NodeContext {
 }
 
 impl Authority for NodeContext {
-    fn allow(&self, caller: &Caller, need: &Need) -> Result<()> {
+    fn allow(&self, caller: &Caller, need: &RequiredGrant) -> Result<()> {
         self.realm.allow(&caller.key, need)
     }
 

@@ -1,8 +1,8 @@
 //! The trait of a feature, and the list that starts and stops all features of a node.
 
-use crate::{Duty, NeedKinds, NeedReport, Needs, NodeContext, TaskStatus};
+use crate::{Duty, NodeContext, ProblemKinds, ProblemReport, Problems, TaskStatus};
 use althing_operations::{Context, Operation, Registry};
-use althing_protocol::{Result, SecretKey};
+use althing_protocol::{PublicKey, Result, SecretKey};
 use althing_realm::Realm;
 use futures::future::{BoxFuture, ok};
 use serde_json::Value;
@@ -19,14 +19,14 @@ pub trait Feature: Send + Sync + 'static {
     /// Spawns its tasks, once the registry exists. The reference is weak, because the node holds its features.
     fn start(self: Arc<Self>, _node: Weak<dyn RunningNode>) {}
 
-    /// Describes the needs that [`Self::needs`] can give.
-    fn need_kinds(&self) -> NeedKinds {
-        NeedKinds::default()
+    /// Describes the needs that [`Self::problems`] can give.
+    fn problem_kinds(&self) -> ProblemKinds {
+        ProblemKinds::default()
     }
 
     /// Its needs in this node's state, for the page and `althing status`.
-    fn needs(&self, _now_us: u64) -> BoxFuture<'_, Result<Needs>> {
-        Box::pin(ok(Needs::default()))
+    fn problems(&self, _now_us: u64) -> BoxFuture<'_, Result<Problems>> {
+        Box::pin(ok(Problems::default()))
     }
 
     /// The work that this machine does for the realm, and that not every machine can do. `althing status --without`
@@ -35,10 +35,26 @@ pub trait Feature: Send + Sync + 'static {
         Box::pin(ok(Vec::new()))
     }
 
+    /// The keys that it signs with, so that the log and the grants can show a name for each.
+    fn named_keys(&self) -> BoxFuture<'_, Result<Vec<NamedKey>>> {
+        Box::pin(ok(Vec::new()))
+    }
+
     /// Ends the work that is no task of its context. These tasks have been told to end already.
     fn stop(&self) -> BoxFuture<'_, Result<()>> {
         Box::pin(ok(()))
     }
+}
+
+/// A key that a feature signs with.
+#[derive(Clone, Debug)]
+pub struct NamedKey {
+    /// The public key.
+    pub key: PublicKey,
+    /// The name that people see in place of the key.
+    pub name: String,
+    /// The kind of owner, as one word. It becomes the field `is` of `query:name.list.v1`.
+    pub kind: &'static str,
 }
 
 /// The node as a whole, as a feature reaches it.
@@ -55,7 +71,7 @@ pub trait RunningNode: Send + Sync {
     ) -> BoxFuture<'static, Result<Value>>;
 
     /// All needs that the node sees. Fails if the node cannot judge the house now.
-    fn need_report(&self) -> BoxFuture<'_, Result<NeedReport>>;
+    fn problem_report(&self) -> BoxFuture<'_, Result<ProblemReport>>;
 }
 
 /// The features of one node. A feature stands behind the features that it uses.

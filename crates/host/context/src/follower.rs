@@ -42,7 +42,9 @@ impl Follower {
     ) -> Result<Followed<T>> {
         let followed = async {
             let page = self.page(realm, first, last).await?;
-            let last = page.last().ok_or_else(|| Error::not_found("entries: are in a snapshot"))?;
+            let last = page
+                .last()
+                .ok_or_else(|| Error::not_found("entries: only available in a snapshot"))?;
             Ok::<_, Error>(Followed::Entries(last.index, work(page).await?))
         };
         match followed.await {

@@ -73,7 +73,7 @@ impl NodeContext {
             Some(own) if own.holder == self.key.public().0 => {
                 leases::renew(&v1::LeaseHeld { name: name.into(), fence: own.fence })
             }
-            Some(_) => return Err(Error::conflict(format!("lease {name}: another node has it"))),
+            Some(_) => return Err(Error::conflict(format!("lease {name}: another node holds it"))),
         };
         let asked = uptime::now();
         let named: v1::NamedLease = decode("lease", &submit(self, instruction).await?)?;
@@ -122,7 +122,7 @@ impl NodeContext {
             let Some((lease, value)) = stop.run_until_cancelled(wait).await else { return };
             let work = stop.run_until_cancelled(work(Arc::clone(&lease), value).boxed());
             if let Err(error) = lease.hold(work).await {
-                tracing::warn!(%error, "this node leaves the work of a lease");
+                tracing::warn!(%error, "this node is giving up the work under a lease");
                 note_error(&error);
             }
         }

@@ -5,6 +5,7 @@
 //!                          │
 //!                          └─> NodeContext    the realm, the node's key, tasks, leases, the leader's work
 //!
+//!   records                              the JSON that a feature stores, with a version
 //!   Follower                             reads the log, a page at a time
 //! ```
 //!
@@ -15,14 +16,15 @@ mod duty;
 mod feature;
 mod follower;
 pub mod lease;
-mod need;
+mod problem;
+pub mod records;
 mod task;
 pub mod words;
 pub mod zone;
 
 pub use context::NodeContext;
 pub use duty::Duty;
-pub use feature::{Feature, Features, RunningNode};
+pub use feature::{Feature, Features, NamedKey, RunningNode};
 pub use follower::{Followed, Follower};
-pub use need::{Need, NeedKinds, NeedReport, Needs, ReportedNeed, Urgency};
+pub use problem::{Problem, ProblemKinds, ProblemReport, Problems, ReportedProblem, Urgency};
 pub use task::{TaskError, TaskStatus, note_error};

@@ -13,15 +13,15 @@ pub(crate) const RUNS: &str = "runs";
 /// A background task of a node.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct TaskStatus {
-    /// The feature that has the task.
+    /// The feature that owns the task.
     pub feature: String,
     /// Its name within that feature.
     pub name: String,
     /// Its state in a few words, like `runs` or `waits for its lease`.
     pub state: String,
-    /// Whether a panic has ended it. Only a new start of the node brings it back.
+    /// Whether a panic has ended it. Only restarting the node brings it back.
     pub has_crashed: bool,
-    /// The task has gone on since this error.
+    /// The last error, after which the task continued.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub last_error: Option<TaskError>,
 }

@@ -1,5 +1,6 @@
 //! Numbers, times and sentences, as people read them.
 
+use althing_operations::text::on_one_line;
 use std::time::{Duration, UNIX_EPOCH};
 
 /// A small number as a word.
@@ -14,6 +15,11 @@ pub fn count(n: u64) -> String {
 pub fn capital(text: &str) -> String {
     let mut chars = text.chars();
     chars.next().map_or_else(String::new, |first| first.to_uppercase().chain(chars).collect())
+}
+
+/// The start of a text that somebody else chose, in quotes.
+pub fn quoted(text: &str) -> String {
+    format!("\"{}\"", on_one_line(text, 60))
 }
 
 /// Makes a sentence of the message of an error.

@@ -42,7 +42,7 @@ impl Zone {
         let upper = text.to_ascii_uppercase();
         if ["UTC+", "UTC-", "GMT+", "GMT-"].iter().any(|start| upper.starts_with(start)) {
             return Err(Error::invalid(format!(
-                "zone {text:?}: is ambiguous, because POSIX counts hours to the west; {REMEDY}"
+                "zone {text:?}: is ambiguous, because POSIX reverses the sign of the offset; {REMEDY}"
             )));
         }
         Self::find(text)
@@ -70,7 +70,7 @@ impl Zone {
                 .and_then(|it| it.take(FILE_BYTES_MAX).read_to_end(&mut bytes))
                 .map_err(|error| file_error(&file, &error))?;
             let zone = Self::decode(&bytes).ok_or_else(|| {
-                Error::invalid(format!("{}: has no rule of a time zone; {REMEDY}", file.display()))
+                Error::invalid(format!("{}: contains no time zone rule; {REMEDY}", file.display()))
             })?;
             let name = if text.starts_with('/') { name_of(&file) } else { Some(spelt) };
             return Ok(Self { name, ..zone });

@@ -3,7 +3,7 @@
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-/// Words that stand together, like a label or an amount.
+/// Words that belong together, like a label or an amount.
 #[derive(Debug, Serialize, Deserialize, JsonSchema)]
 pub struct OcrLine {
     /// The words, without control characters.

@@ -7,8 +7,10 @@ use std::net::Ipv6Addr;
 /// Reads `mqtt://HOST[:PORT]` or `mqtts://HOST[:PORT]`. The text may have a password in it, so no error repeats it.
 pub fn parse_broker(text: &str) -> Result<Receiver> {
     let fault = match text.contains('@') {
-        true => "has a user in it; use --user, and `althing credentials store` for the password",
-        false => "wants mqtt://HOST[:PORT], or mqtts://HOST[:PORT] for TLS",
+        true => {
+            "must not contain a user; use --user, and `althing credentials store` for the password"
+        }
+        false => "expected mqtt://HOST[:PORT], or mqtts://HOST[:PORT] for TLS",
     };
     parse(&text.to_ascii_lowercase())
         .ok_or_else(|| Error::invalid(format!("address of the broker: {fault}")))

@@ -2,7 +2,7 @@
 
 use crate::{credentials, http};
 use althing_capsules::Capsules;
-use althing_context::{Feature, NeedKinds, Needs, NodeContext, RunningNode};
+use althing_context::{Feature, NodeContext, ProblemKinds, Problems, RunningNode};
 use althing_operations::Operation;
 use althing_protocol::Result;
 use althing_realm::Freshness;
@@ -63,13 +63,13 @@ impl Feature for Outbound {
         }
     }
 
-    fn need_kinds(&self) -> NeedKinds {
-        NeedKinds { ids: &["credential-*"], ..NeedKinds::default() }
+    fn problem_kinds(&self) -> ProblemKinds {
+        ProblemKinds { ids: &["credential-*"], ..ProblemKinds::default() }
     }
 
-    fn needs(&self, now_us: u64) -> BoxFuture<'_, Result<Needs>> {
+    fn problems(&self, now_us: u64) -> BoxFuture<'_, Result<Problems>> {
         Box::pin(async move {
-            Ok(credentials::needs(&credentials::list(self, Freshness::Local).await?, now_us))
+            Ok(credentials::problems(&credentials::list(self, Freshness::Local).await?, now_us))
         })
     }
 

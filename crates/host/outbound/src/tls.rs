@@ -21,9 +21,9 @@ pub fn check_certificates(pem: &str, bytes_max: usize) -> Result<()> {
     let fault = if pem.len() > bytes_max {
         format!("has more than {bytes_max} bytes")
     } else if pem.contains("PRIVATE KEY") {
-        "has a private key, which would lie in the realm in the clear".to_owned()
+        "has a private key, which would be stored in the realm unencrypted".to_owned()
     } else if RootCertStore::empty().add_parsable_certificates(certificates(pem)).0 == 0 {
-        "has no certificate in PEM".to_owned()
+        "contains no PEM certificate".to_owned()
     } else {
         return Ok(());
     };

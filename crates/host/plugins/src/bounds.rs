@@ -59,7 +59,7 @@ impl Cpu {
 
     pub(crate) fn begin(&mut self) {
         if self.max.is_some() {
-            self.begun = self.look();
+            self.begun = self.poll_cpu_time();
             if self.window.0.elapsed() > WINDOW {
                 self.window = (Instant::now(), self.begun);
             }
@@ -68,7 +68,7 @@ impl Cpu {
 
     pub(crate) fn check(&mut self) -> wasmtime::Result<()> {
         if let Some(max) = self.max
-            && self.look().saturating_sub(self.begun) > max
+            && self.poll_cpu_time().saturating_sub(self.begun) > max
         {
             wasmtime::bail!("computed for more than {} ms (limits.cpu_ms_max)", max.as_millis());
         }
@@ -76,7 +76,7 @@ impl Cpu {
     }
 
     /// Gives the thread's time, and lowers the priority of an eager guest.
-    fn look(&mut self) -> Duration {
+    fn poll_cpu_time(&mut self) -> Duration {
         let now = of_thread();
         // On other systems, the priority would be the priority of the whole process.
         if now.saturating_sub(self.window.1) > EAGER_MAX

@@ -38,7 +38,9 @@ impl Clock {
             let clock = Arc::clone(self);
             let started =
                 thread::Builder::new().name("althing-clock".into()).spawn(move || clock.run());
-            started.map_err(|error| Error::unavailable(format!("thread of the clock: {error}")))?;
+            started.map_err(|error| {
+                Error::unavailable(format!("cannot start the clock thread: {error}"))
+            })?;
             state.has_thread = true;
         }
         state.guests += 1;

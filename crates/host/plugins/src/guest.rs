@@ -38,10 +38,10 @@ pub enum Ended {
     #[error("{0}")]
     Failed(String),
     /// It ran into its deadline.
-    #[error("did not end within {} ms", .0.as_millis())]
+    #[error("did not finish within {} ms", .0.as_millis())]
     Late(Duration),
     /// It ended at an earlier call.
-    #[error("does not run")]
+    #[error("is not running")]
     Gone,
 }
 
@@ -76,7 +76,9 @@ impl<T: Send + 'static> Guest<T> {
             .name(name.into())
             .stack_size(THREAD_STACK_BYTES)
             .spawn(move || serve(&program, state, bounds, starting, &taken))
-            .map_err(|error| Error::unavailable(format!("thread for {name}: {error}")))?;
+            .map_err(|error| {
+                Error::unavailable(format!("cannot start a thread for {name}: {error}"))
+            })?;
         Ok(Self { calls, stop, clock })
     }
 
@@ -158,7 +160,7 @@ fn serve<T: 'static>(
     store.set_max_component_handles(limits::HANDLES_MAX);
     store.set_epoch_deadline(1);
     store.epoch_deadline_callback(|mut store| match store.data().stop.is_told() {
-        true => Err(wasmtime::Error::msg("was ended")),
+        true => Err(wasmtime::Error::msg("was stopped")),
         false => store.data_mut().cpu.check().map(|()| UpdateDeadline::Continue(1)),
     });
     let instance = refuel(&mut store).and_then(|()| program.pre.instantiate(&mut store));
@@ -168,7 +170,7 @@ fn serve<T: 'static>(
         Err(error) => {
             store.data_mut().flush();
             if let Ok(call) = calls.recv() {
-                call(Err(format!("does not start: {}", reason(&store, &error))));
+                call(Err(format!("failed to start: {}", reason(&store, &error))));
             }
             return;
         }

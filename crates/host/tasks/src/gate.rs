@@ -115,7 +115,7 @@ impl host::Host for Gate {
         self.check_room(1)?;
         let index = self.inputs.iter().position(|own| *own == input).ok_or_else(|| {
             Error::invalid(format!(
-                "{input:?}: is no input of the job; submit the job with it as --input"
+                "{input:?}: is not an input of the job; submit the job with it as --input"
             ))
         })?;
         let source = self.ask(move |host| host.open(index))?;

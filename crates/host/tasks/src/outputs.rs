@@ -32,7 +32,7 @@ impl Outputs {
         let refused = |fault: &str| Error::invalid(format!("output {name:?}: {fault}"));
         let place = self.places.first();
         let place =
-            place.ok_or_else(|| refused("the job has no place; submit it with --to PATH"))?;
+            place.ok_or_else(|| refused("the job has no destination; submit it with --to PATH"))?;
         let path = match (place.trim_end_matches('/'), self.folder.as_str()) {
             _ if name.starts_with('/') => name.to_owned(),
             (place, "") => format!("{place}/{name}"),
@@ -47,13 +47,13 @@ impl Outputs {
         } else if name.strip_prefix('/').unwrap_or(name).split('/').any(is_odd) {
             "has a control character, or a part that is empty, . or ..; choose another name"
         } else if !self.places.iter().any(|place| is_prefix(place.as_bytes(), path.as_bytes())) {
-            "lies outside the job's places; add one with --to PATH"
+            "is outside the job's destinations; add one with --to PATH"
         } else if self.paths.len() >= TXN_OPS_MAX {
             &format!(
-                "a result has at most {TXN_OPS_MAX} files and keys; divide the work into more jobs"
+                "a result can have at most {TXN_OPS_MAX} files and keys; divide the work into more jobs"
             )
         } else if !self.paths.insert(path.clone()) {
-            "the result has this name already; give each output its own name"
+            "this name is already used in the result; give each output its own name"
         } else {
             return Ok(path);
         };

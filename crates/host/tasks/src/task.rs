@@ -38,11 +38,11 @@ impl Engine {
     pub fn load(&self, bytes: &[u8]) -> Result<Task> {
         let no_task = |reason: &str| {
             Error::invalid(format!(
-                "package: is no task ({reason}); `althing new task NAME` makes one"
+                "package: is not a task ({reason}); `althing new task NAME` makes one"
             ))
         };
         if !bytes.starts_with(b"\0asm") {
-            return Err(no_task("no WebAssembly"));
+            return Err(no_task("not WebAssembly"));
         }
         let mut linker = self.0.linker::<Gate>();
         wit::Task::add_to_linker::<_, HasSelf<_>>(&mut linker, |state| &mut state.data)

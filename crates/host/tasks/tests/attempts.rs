@@ -124,7 +124,7 @@ fn a_failure_says_whether_another_attempt_may_help() {
     worker.fails(r#"{"fail_until": 2}"#, "Passing", "attempt 1 fails");
     worker.fails(r#"{"end": "refuse"}"#, "Permanent", "refuses");
     worker.fails(r#"{"stepps": 1}"#, "Permanent", "stepps");
-    worker.fails(r#"{"put": "/elsewhere"}"#, "Permanent", "outside the job's places");
+    worker.fails(r#"{"put": "/elsewhere"}"#, "Permanent", "outside the job's destinations");
 }
 
 #[test]
@@ -137,7 +137,7 @@ fn each_bound_holds() {
     worker.fails(r#"{"hold": 65}"#, "Permanent", "at most 64");
     for time_ms in [0, 100] {
         worker.bounds.time_max = Duration::from_millis(time_ms);
-        worker.fails(r#"{"end": "loop"}"#, "Passing", "did not end within");
+        worker.fails(r#"{"end": "loop"}"#, "Passing", "did not finish within");
     }
 }
 

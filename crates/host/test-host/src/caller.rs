@@ -1,6 +1,6 @@
 //! The callers of a test, by number.
 
-use althing_operations::{Authority, Caller, Context, Freshness, Need};
+use althing_operations::{Authority, Caller, Context, Freshness, RequiredGrant};
 use althing_protocol::{Result, SecretKey, v1};
 use althing_realm::Realm;
 use futures::future::BoxFuture;
@@ -24,7 +24,7 @@ pub fn context(realm: &Arc<Realm>, caller: u8) -> Context {
 struct Signer(Arc<Realm>, SecretKey);
 
 impl Authority for Signer {
-    fn allow(&self, caller: &Caller, need: &Need) -> Result<()> {
+    fn allow(&self, caller: &Caller, need: &RequiredGrant) -> Result<()> {
         self.0.allow(&caller.key, need)
     }
 

@@ -2,7 +2,7 @@
 
 use crate::{OWNER, TestHost, context, key, until};
 use althing_capsules::{Capsules, KEEPS, LABEL};
-use althing_context::{Feature, Features, NeedReport, NodeContext, RunningNode};
+use althing_context::{Feature, Features, NodeContext, ProblemReport, RunningNode};
 use althing_operations::{Context, Freshness, Operation, Registry};
 use althing_protocol::{Error, Result, SecretKey, v1};
 use althing_realm::{Realm, kv};
@@ -165,7 +165,7 @@ struct Operations(Registry);
 
 impl Operations {
     fn of<'a>(realm: &Arc<Realm>, lists: impl IntoIterator<Item = &'a Features>) -> Arc<Self> {
-        let mut all = realm.operations();
+        let mut all = althing_realm_api::operations(realm);
         all.extend(lists.into_iter().flat_map(Features::operations));
         Arc::new(Self(Registry::new(all).unwrap()))
     }
@@ -185,7 +185,7 @@ impl RunningNode for Operations {
         Box::pin(async move { self.0.dispatch(context, &operation, input).await })
     }
 
-    fn need_report(&self) -> BoxFuture<'_, Result<NeedReport>> {
+    fn problem_report(&self) -> BoxFuture<'_, Result<ProblemReport>> {
         Box::pin(err(Error::unavailable("test host: has no house; test needs with a whole node")))
     }
 }

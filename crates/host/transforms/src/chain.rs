@@ -49,7 +49,7 @@ impl Chain {
             let Program { transform, image: Image::V0(module), .. } = &**program else {
                 return None;
             };
-            let note = "its args are dropped, because its module has no export `configure`";
+            let note = "its args are ignored, because its module has no export `configure`";
             (!transform.args.is_empty() && module.get_export("configure").is_none())
                 .then(|| (transform, format!("transform {}: {note}", transform.name)))
         })
@@ -73,7 +73,7 @@ impl Chain {
     fn start(&self, input: Body) -> Result<Run> {
         let places = self.programs.iter().map(|_| Arc::clone(&self.places).try_acquire_owned());
         let places = places.collect::<Result<Vec<_>, _>>().map_err(|_| {
-            let text = format!("transforms: {RUNNING_MAX} may run at once; try again later");
+            let text = format!("transforms: only {RUNNING_MAX} may run at once; try again later");
             Error::exhausted(text).retry_after_ms(1_000)
         })?;
         let (first, output) = pipe::new();

@@ -14,7 +14,7 @@ use std::{collections::BTreeMap, fmt};
 pub struct Placement {
     /// The id of a program of the realm. Its active image decides.
     pub program: String,
-    /// Its arguments. Each value is a text, exactly as it is written.
+    /// Its arguments. Each value is a string, exactly as it is written.
     #[serde(default)]
     pub args: BTreeMap<String, String>,
 }

@@ -30,10 +30,10 @@ pub struct Policy {
     pub dedupe: bool,
     /// Whether each transform needs the signature of a trusted publisher.
     pub require_signature: bool,
-    /// The program that decides where capsules lie. Without one, up to 3 nodes have copies.
+    /// The program that decides where files are stored. Without one, up to 3 nodes have copies.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub placement: Option<Placement>,
-    /// How long a deleted or replaced capsule stays in the trash, like `7d`, or `off`. Default: `30d`.
+    /// How long a deleted or replaced file stays in the trash, like `7d`, or `off`. Default: `30d`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub trash: Option<String>,
 }
@@ -91,7 +91,7 @@ pub struct Transform {
     /// When it runs.
     #[serde(default)]
     pub trigger: Trigger,
-    /// Its arguments. Each value is a text, exactly as it is written: `007` stays `007`.
+    /// Its arguments. Each value is a string, exactly as it is written: `007` stays `007`.
     #[serde(default)]
     pub args: BTreeMap<String, String>,
     /// Its limits.
@@ -110,7 +110,7 @@ pub enum Trigger {
     #[default]
     #[serde(alias = "OnRead")]
     OnRead,
-    /// Once, before the file is kept. An input may also say `OnWrite`.
+    /// Once, before the file is stored. An input may also say `OnWrite`.
     #[serde(alias = "OnWrite")]
     OnWrite,
 }
@@ -121,7 +121,7 @@ pub enum Trigger {
 pub struct Resources {
     /// Memory, in pages of 64 KiB.
     pub max_memory_pages: u32,
-    /// Fuel for each call; none is as much as a call can use in its time.
+    /// Fuel for each call. If absent, only the time limit applies.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub fuel_limit: Option<u64>,
 }
@@ -158,7 +158,7 @@ impl Policy {
     pub fn check(&self) -> Result<()> {
         if self.transform.len() > TRANSFORMS_MAX {
             return Err(Error::invalid(format!(
-                "transform: there are {}; {TRANSFORMS_MAX} are the most",
+                "transform: there are {}; the limit is {TRANSFORMS_MAX}",
                 self.transform.len()
             )));
         }
@@ -229,7 +229,7 @@ impl Transform {
         }
         if !(1..=ADDRESS_BYTES_MAX).contains(&self.image.len()) {
             return refused(&format!(
-                "image: wants 1 to {ADDRESS_BYTES_MAX} bytes, like file://resize.wasm"
+                "image: expected 1 to {ADDRESS_BYTES_MAX} bytes, like file://resize.wasm"
             ));
         }
         if self.args_json().len() > ARGS_BYTES_MAX {
@@ -237,11 +237,11 @@ impl Transform {
         }
         if !(1..=MEMORY_PAGES_MAX).contains(&self.resources.max_memory_pages) {
             return refused(&format!(
-                "resources.max_memory_pages: wants 1 to {MEMORY_PAGES_MAX} pages of 64 KiB"
+                "resources.max_memory_pages: expected 1 to {MEMORY_PAGES_MAX} pages of 64 KiB"
             ));
         }
         if self.resources.fuel_limit == Some(0) {
-            return refused("resources.fuel_limit: wants 1 or more; leave it out for no limit");
+            return refused("resources.fuel_limit: must be at least 1; leave it out for no limit");
         }
         self.verification.check().or_else(|error| refused(&error.message))
     }

@@ -52,7 +52,7 @@ impl Verification {
 
     fn hash(&self) -> Result<Option<Hash>> {
         let hash = self.sha256.as_deref().map(str::parse::<Hash>).transpose();
-        hash.map_err(|_| Error::invalid("verification.sha256: wants 64 hexadecimal digits"))
+        hash.map_err(|_| Error::invalid("verification.sha256: expected 64 hexadecimal digits"))
     }
 
     fn publisher(&self, trusted: &[PublicKey]) -> Result<Option<PublicKey>> {
@@ -86,7 +86,7 @@ impl Transform {
         let found = digest(image);
         if self.verification.hash()?.is_some_and(|wanted| wanted != found) {
             return Err(Error::denied(format!(
-                "image {}: has the SHA-256 {found}, and verification.sha256 wants another one; \
+                "image {}: has the SHA-256 {found}, which does not match verification.sha256; \
                  restore the image, or put the new hash into the policy",
                 self.image
             )));
@@ -99,7 +99,7 @@ impl Transform {
 fn signer(signature: &str, sha256: &Hash) -> Result<PublicKey> {
     claim(sha256).verify(&decode(signature)?).map_err(|_| {
         Error::denied(format!(
-            "verification.signature: is no signature of the image with the SHA-256 {sha256}; sign \
+            "verification.signature: is not a valid signature for the image with the SHA-256 {sha256}; sign \
              this image with `althing sign`, with a key that the realm knows from `althing trust add`"
         ))
     })
@@ -112,7 +112,7 @@ fn decode(text: &str) -> Result<ImageSignature> {
     });
     decoded.ok_or_else(|| {
         Error::invalid(
-            "verification.signature: wants KEY:SIGNATURE, 64 and 128 hexadecimal digits; \
+            "verification.signature: expected KEY:SIGNATURE, 64 and 128 hexadecimal digits; \
              `althing sign IMAGE --key NAME` prints it",
         )
     })

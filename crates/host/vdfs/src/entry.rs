@@ -33,7 +33,7 @@ pub type Metadata = BTreeMap<String, Map<String, Value>>;
 pub struct Entry {
     /// The UUID. New content and `move_entry` keep it.
     pub id: String,
-    /// The name for people. Default: the last part of the path.
+    /// The display name. Default: the last part of the path.
     pub name: String,
     /// The path.
     pub path: String,
@@ -43,7 +43,7 @@ pub struct Entry {
     pub metadata: Metadata,
     /// Bytes of the content.
     pub size: u64,
-    /// Names the bytes that a read gives.
+    /// Identifies the bytes that a read returns.
     pub hash: String,
     /// Index of the log entry that wrote the content.
     pub revision: u64,
@@ -152,7 +152,7 @@ impl Loaded {
         }
     }
 
-    /// Names the bytes that a read gives.
+    /// Identifies the bytes that a read returns.
     pub(crate) fn hash(&self) -> String {
         self.capsule
             .as_ref()
@@ -198,6 +198,6 @@ pub(crate) fn check_name(field: &str, name: &str) -> Result<()> {
         return Ok(());
     }
     Err(Error::invalid(format!(
-        "{field}: wants 1 to {NAME_BYTES_MAX} bytes, without control characters"
+        "{field}: expected 1 to {NAME_BYTES_MAX} bytes, without control characters"
     )))
 }

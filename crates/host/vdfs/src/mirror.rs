@@ -69,7 +69,7 @@ impl<T: Facts> State<T> {
         if self.position > 0 && log_is_shorter {
             let (realm, first, folder) = (capsules.realm(), self.position + 1, Arc::clone(&folder));
             let note = |entries: Vec<_>| {
-                capsules.look(Freshness::Local, move |capsules, view| {
+                capsules.inspect(Freshness::Local, move |capsules, view| {
                     self.follow(capsules, view, &folder, &entries)
                 })
             };
@@ -80,7 +80,7 @@ impl<T: Facts> State<T> {
             }
         }
         capsules
-            .look(Freshness::Local, move |capsules, view| Self::scan(capsules, view, &folder))
+            .inspect(Freshness::Local, move |capsules, view| Self::scan(capsules, view, &folder))
             .await
     }
 

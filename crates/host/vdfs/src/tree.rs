@@ -59,23 +59,23 @@ impl Tree {
         // The usual denial would tell the path.
         context.allow(&need("get", &path)).await.map_err(|error| match error.kind {
             Kind::Denied => Error::denied(format!(
-                "entry {id}: the caller lacks a grant for sys/get at its path; name the entry by its path"
+                "entry {id}: the caller lacks a grant for sys/get at its path; give the path instead of the UUID"
             )),
             _ => error,
         })?;
         Ok(Place { id: Some(id), ..Place::at(context, &path, methods).await? })
     }
 
-    /// Hands the entry at `place` to `look`, off the reactor.
-    pub(crate) async fn look<T: Send + 'static>(
+    /// Hands the entry at `place` to `reader`, off the reactor.
+    pub(crate) async fn inspect<T: Send + 'static>(
         &self,
         place: &Place,
         read: Freshness,
-        look: impl FnOnce(&Capsules, &View, Loaded) -> Result<T> + Send + 'static,
+        reader: impl FnOnce(&Capsules, &View, Loaded) -> Result<T> + Send + 'static,
     ) -> Result<T> {
         let place = place.clone();
-        let seen = self.capsules.look(read, move |capsules, view| {
-            look(capsules, view, place.load(capsules, view)?.ok_or_else(|| place.missing())?)
+        let seen = self.capsules.inspect(read, move |capsules, view| {
+            reader(capsules, view, place.load(capsules, view)?.ok_or_else(|| place.missing())?)
         });
         seen.await
     }
@@ -134,7 +134,7 @@ impl Place {
         }
         if !renames {
             return Err(Error::conflict(format!(
-                "entry {path}: exists; choose another path, or set on_conflict to \"rename\""
+                "entry {path}: already exists; choose another path, or set on_conflict to \"rename\""
             )));
         }
         // A caller may use one path for all its entries. So double and halve, and do not count.
@@ -161,7 +161,8 @@ fn numbered(path: &str, number: u64) -> String {
 
 fn missing(entry: &str) -> Error {
     Error::not_found(format!(
-        "entry {entry}: does not exist; `althing capsule list FOLDER` shows the files, and query:vdfs.list_entries.v1 the entries"
+        "entry {entry}: does not exist; `althing file list FOLDER` shows the files, and \
+         query:vdfs.list_entries.v1 the entries"
     ))
 }
 

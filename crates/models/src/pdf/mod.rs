@@ -45,7 +45,7 @@ pub(crate) struct Drawing {
 pub(crate) fn open(bytes: Vec<u8>) -> Result<Pdf> {
     // The parser would recover the first pages, and say nothing about the lost ones.
     if !bytes.windows(5).rev().any(|window| window == b"%%EOF") {
-        return Err(Error::invalid("the PDF is cut short; copy the file again"));
+        return Err(Error::invalid("the PDF is truncated; copy the file again"));
     }
     match Pdf::new(bytes) {
         Ok(pdf) if !pdf.pages().is_empty() => Ok(pdf),

@@ -25,7 +25,7 @@ impl Picture {
 
     pub(crate) fn decode(bytes: &[u8], format: ImageFormat) -> Result<Self> {
         if format == ImageFormat::Jpeg && !is_whole_jpeg(bytes) {
-            return Err(Error::invalid("the JPEG is cut short; copy the file again"));
+            return Err(Error::invalid("the JPEG is truncated; copy the file again"));
         }
         let reader = ImageReader::with_format(Cursor::new(bytes), format);
         let mut decoder = reader.into_decoder().map_err(damaged)?;

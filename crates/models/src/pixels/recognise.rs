@@ -36,7 +36,7 @@ impl Recogniser {
         let output = self.model.run_one(input.into(), None).map_err(failed)?;
         let output: NdTensor<f32, 3> = output.try_into().map_err(failed)?;
         if output.size(2) != self.alphabet.len() {
-            return Err(failed("the alphabet does not fit the output"));
+            return Err(failed("its output size does not match its alphabet"));
         }
         let steps: Vec<_> = output.into_data().chunks(self.alphabet.len()).map(likeliest).collect();
         let (mut text, mut sum, mut count) = (String::new(), 0.0, 0);

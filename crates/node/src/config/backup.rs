@@ -56,18 +56,19 @@ impl Backup {
         let parsed = humantime::parse_duration(interval).ok();
         let interval = parsed.filter(|it| (INTERVAL_MIN..=INTERVAL_MAX).contains(it)).ok_or_else(|| {
             Error::invalid(format!(
-                "backup.interval {interval:?}: wants a time from 1s to 366d; write it like \"30min\" or \"24h\""
+                "backup.interval {interval:?}: expected a duration from 1s to 366d; write it like \"30min\" or \"24h\""
             ))
         })?;
         let at = (!self.at.is_empty()).then(|| TimeOfDay::parse(&self.at, &self.zone, interval));
         let at = at.transpose()?;
         if self.heartbeat.contains("://") {
             return Err(Error::invalid(
-                "backup.heartbeat: is an address, which is a secret; run `althing credentials store NAME`, and give NAME",
+                "backup.heartbeat: is a URL, which must be kept secret; run `althing credentials store NAME`, and \
+                 give NAME",
             ));
         }
         if self.keep_last == 0 {
-            return Err(Error::invalid("backup.keep_last: is 0; use 1 or more"));
+            return Err(Error::invalid("backup.keep_last: must be at least 1"));
         }
         if to.is_empty() {
             return Ok(None);
@@ -75,7 +76,8 @@ impl Backup {
         // A service has another working directory than the person who wrote the path.
         if !to.starts_with('/') && !to.contains("://") {
             return Err(Error::invalid(format!(
-                "backup.to {to:?}: is no absolute path; write it like \"/mnt/disk/althing\" or \"s3://BUCKET/FOLDER\""
+                "backup.to {to:?}: is not an absolute path; write it like \"/mnt/disk/althing\" or \
+                 \"s3://BUCKET/FOLDER\""
             )));
         }
         let place = match Place::parse(to, &self.s3())? {

@@ -105,7 +105,7 @@ impl TryFrom<toml::Value> for Pin {
     fn try_from(value: toml::Value) -> Result<Self, String> {
         match value.as_integer().and_then(|number| u8::try_from(number).ok()) {
             None if value.as_str() != Some("none") => {
-                Err(format!("{value} is no pin; use a number from 0 to 255, or \"none\""))
+                Err(format!("{value} is not a pin; use a number from 0 to 255, or \"none\""))
             }
             pin => Ok(Self(pin)),
         }
@@ -184,10 +184,12 @@ impl Board {
             let key = format!("board.pwm.{name}");
             let refuse = |reason: &str| Err(Error::invalid(format!("{key}: {reason}")));
             let Ok(pin) = name.parse::<u8>() else {
-                return refuse("names no pin; use a number from 0 to 255");
+                return refuse("is not a pin number; use a number from 0 to 255");
             };
             if !folder.is_absolute() || linux::pwm_channel(folder).is_none() {
-                return refuse("is no channel; use a folder like /sys/class/pwm/pwmchip0/pwm0");
+                return refuse(
+                    "is not a PWM channel; use a folder like /sys/class/pwm/pwmchip0/pwm0",
+                );
             }
             if channels.iter().any(|(other, taken)| *other == pin || taken == folder) {
                 return refuse("repeats a pin or a channel; give each pin one channel of its own");
@@ -213,7 +215,9 @@ fn file(key: &str, path: &Path) -> Result<PathBuf> {
     if path.is_absolute() {
         return Ok(path.to_owned());
     }
-    Err(Error::invalid(format!("{key} {path:?}: is no full path; name the device's file in /dev")))
+    Err(Error::invalid(format!(
+        "{key} {path:?}: is not an absolute path; name the device's file in /dev"
+    )))
 }
 
 #[cfg(test)]

@@ -67,7 +67,7 @@ impl Cluster {
             || self.node_id.contains(char::is_control)
         {
             return Err(Error::invalid(format!(
-                "cluster.node_id: wants {} bytes of plain text at most, like \"kitchen-pi\"",
+                "cluster.node_id: must be at most {} bytes of plain text, like \"kitchen-pi\"",
                 limits::LABEL_VALUE_BYTES_MAX
             )));
         }

@@ -14,7 +14,9 @@ pub(crate) fn with_line(text: &str, section: &str, line: &str) -> Result<String>
         None if line.starts_with('#') => text.to_owned(),
         None => with_new_key(text, section, name, line),
     };
-    let refusal = format!("{section}.{name}: is no plain line of the file; use an editor for it");
+    let refusal = format!(
+        "{section}.{name}: is not on a simple line of its own in the file; change it with an editor"
+    );
     if DeTable::parse(&changed).is_ok() { Ok(changed) } else { Err(Error::invalid(refusal)) }
 }
 

@@ -71,7 +71,7 @@ impl Name {
     fn read(text: &str) -> Result<Self, String> {
         let refused = || {
             format!(
-                "{text:?} is no name of a node; wants a name like pi.lan, or a name and a port like \
+                "{text:?} is not a valid host name; use a name like pi.lan, or a name and a port like \
                  pi.example.org:8443"
             )
         };
@@ -120,8 +120,8 @@ impl Http {
             return Ok(());
         }
         Err(Error::invalid(
-            "http.certificate and http.certificate_key: one of them is missing; set both, or none for a \
-             certificate that the node makes itself",
+            "http.certificate and http.certificate_key: one of them is missing; set both, or neither to let the node \
+             make its own certificate",
         ))
     }
 }

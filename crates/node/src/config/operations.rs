@@ -5,7 +5,7 @@ use super::{
 };
 use crate::{LOCAL, api, data_dir};
 use althing_backup::schedule::Schedule;
-use althing_operations::{Context, GrantNeeded, Need, Operation, with};
+use althing_operations::{Context, GrantTemplate, Operation, RequiredGrant, with};
 use althing_protocol::{Error, Result};
 use althing_realm::{Realm, blocking};
 use parking_lot::{Mutex, MutexGuard};
@@ -34,16 +34,16 @@ pub struct ConfigSetInput {
     pub value: Option<String>,
 }
 
-/// A setting of one node, as its next start finds it.
+/// A setting of one node, as it will be at the next start.
 #[derive(Debug, Serialize, Deserialize, JsonSchema)]
 pub struct Setting {
     /// Its section, a dot, and its name.
     pub key: String,
     /// A text without quotes, or a TOML value. A secret is `(hidden)`.
     pub value: String,
-    /// Whether the node has another value until it starts again.
+    /// Whether the node uses a different value until it is restarted.
     pub needs_restart: bool,
-    /// The flag or the variable that gives the value in place of the file.
+    /// The flag or the variable that overrides the value in the file.
     pub overridden_by: Option<String>,
 }
 
@@ -79,7 +79,7 @@ impl Config {
         // A node that has such a place already must still start, so `check` lets it pass.
         if key == "backup.to" && value.as_deref().is_some_and(|to| is_inside(to, &self.dir)) {
             return Err(Error::invalid(
-                "backup.to: lies in the data directory, and would be lost with it; name a folder on another disk",
+                "backup.to: is inside the data directory, and would be lost with it; name a folder on another disk",
             ));
         }
         // The check must see the value even behind a flag: a later start may lack the flag.
@@ -118,15 +118,15 @@ impl Live {
             Operation::query(
                 api::CONFIG_GET,
                 "Shows a setting of this node. Only for the caller local.",
-                GrantNeeded::none(),
-                |_| Ok(None::<Need>),
+                GrantTemplate::none(),
+                |_| Ok(None::<RequiredGrant>),
                 with(self, |it, context, input| blocking(move || it.open(&context)?.get(input))),
             ),
             Operation::local_action(
                 api::CONFIG_SET,
                 "Checks a setting, and writes it into this node's file. Only for the caller local.",
-                GrantNeeded::none(),
-                |_| Ok(None::<Need>),
+                GrantTemplate::none(),
+                |_| Ok(None::<RequiredGrant>),
                 with(self, Self::change),
             ),
         ]

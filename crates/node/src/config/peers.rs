@@ -26,8 +26,7 @@ impl TryFrom<String> for Listen {
         let address = (!text.is_empty()).then(|| text.parse()).transpose();
         address.map(Self).map_err(|_| {
             format!(
-                "{text:?} is no address to listen on; wants IP:PORT, like 0.0.0.0:3001, or an \
-                 empty text"
+                "{text:?} is not an address to listen on; use IP:PORT, like 0.0.0.0:3001, or an empty string"
             )
         })
     }
@@ -49,8 +48,8 @@ impl Peers {
         match (self.listen.0, self.advertise.as_str()) {
             (None, "") => Ok(String::new()),
             (None, advertise) => Err(Error::invalid(format!(
-                "peers.advertise {advertise:?}: this node listens to no other node, so they would \
-                 dial in vain; set peers.listen too, like 0.0.0.0:3001"
+                "peers.advertise {advertise:?}: this node does not listen for other nodes, so they could not \
+                 connect; set peers.listen too, like 0.0.0.0:3001"
             ))),
             (Some(listen), "") => Ok(listen.to_string()),
             (Some(_), advertise) => {

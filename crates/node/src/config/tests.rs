@@ -210,7 +210,7 @@ fn a_change_keeps_the_owners_lines() {
         assert_eq!(with_setting(before, key, value).unwrap(), after);
     }
     let refusal = with_setting("[node.labels]\na = 'b'\n", "node.labels", Some("{}")).unwrap_err();
-    assert!(refusal.message.contains("use an editor"), "{refusal}");
+    assert!(refusal.message.contains("with an editor"), "{refusal}");
 }
 
 #[test]
@@ -229,7 +229,7 @@ fn a_dotted_key_changes_one_entry_of_a_map() {
     let labels = [("gpu".into(), "yes".into()), ("name".into(), "2".into())];
     assert_eq!(settings.node.labels, BTreeMap::from(labels));
     assert_eq!(settings.limits.subjects["role:guest"], 5);
-    assert!(refusal("", &[], &[("http.listen.port", "1")]).contains("http.listen.port: not known"));
+    assert!(refusal("", &[], &[("http.listen.port", "1")]).contains("http.listen.port: unknown"));
 
     let dir = tempfile::tempdir().unwrap();
     let path = dir.path().join("host.toml");

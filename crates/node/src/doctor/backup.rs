@@ -1,9 +1,9 @@
 //! The last good backup.
 
-use super::{date, diagnosis::Notes, span, told};
+use super::{as_sentence, date, diagnosis::Notes, span};
 use althing_backup::{
     archive::{Archive, Place},
-    schedule::{LastBackup, Status, needs},
+    schedule::{LastBackup, Status, problems},
 };
 use althing_protocol::Result;
 use std::path::Path;
@@ -15,7 +15,8 @@ pub(super) fn check(status: Result<Status>, to: &str, is_running: bool, now_us: 
     let status = match status {
         Ok(status) => status,
         Err(error) => {
-            let finding = format!("The note of the last backup cannot be read: {}", told(&error));
+            let finding =
+                format!("The record of the last backup cannot be read: {}", as_sentence(&error));
             notes.find("backup", finding, "Stop the node, and check again.", None);
             return notes;
         }
@@ -48,11 +49,11 @@ pub(super) fn check(status: Result<Status>, to: &str, is_running: bool, now_us: 
         let interval = span(schedule.interval_seconds.saturating_mul(super::SECOND_US));
         notes.see(format!("A schedule writes to {} every {interval}.", schedule.to));
     } else {
-        notes.see("No schedule takes backups. The setting backup.to starts one.");
+        notes.see("No backups are scheduled. Set backup.to to schedule them.");
     }
-    // The house of a running node has these needs, and knows faults that the state lacks.
+    // The house of a running node has these problems, and knows faults that the state lacks.
     if !is_running {
-        needs(&status, now_us).present.iter().for_each(|need| notes.need(need));
+        problems(&status, now_us).present.iter().for_each(|problem| notes.add_problem(problem));
     }
     notes
 }

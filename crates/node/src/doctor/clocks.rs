@@ -6,7 +6,7 @@ use althing_realm::{CLOCK_US_MIN, Lead, MemberShown};
 /// The difference at which a leader hands over.
 pub(super) const DIFFERENCE_US_MAX: u64 = 5_000_000;
 
-const SET: &str = "Let the machine take its time from the network.";
+const SET: &str = "Turn on network time on that machine.";
 const SET_COMMAND: Option<&str> = Some("timedatectl set-ntp true");
 const ACCEPT_COMMAND: Option<&str> = Some("althing doctor --accept-clock");
 
@@ -60,10 +60,10 @@ fn of_members(notes: &mut Notes, members: &Members) -> bool {
         let (ahead, behind) = (members.name(last), members.name(first));
         let finding = format!(
             "The clock of {ahead} is {} ahead of the clock of {behind}. No majority tells which clock \
-             is right, so a wrong clock may lead.",
+             is right, so a machine with a wrong clock may become the leader.",
             span(spread_us)
         );
-        let remedy = "Let each machine take its time from the network.";
+        let remedy = "Turn on network time on each machine.";
         notes.find("clocks-differ", finding, remedy, SET_COMMAND);
         return false;
     }
@@ -81,13 +81,14 @@ fn of_log(notes: &mut Notes, lead: Lead) {
     let ahead = format!("The log's clock is {} ahead of this machine's clock.", span(lead.us));
     if lead.is_unexplained() {
         let finding = format!(
-            "{ahead} This machine records no readings. If a clock that was ahead has led the realm, then \
-             grants, tokens, invitations and leases have ended early, timers have fired, and old readings \
-             and ended jobs may be deleted. Schedules come early for as long as the lead lasts."
+            "{ahead} This machine records no readings. If a leader's clock was ever ahead, then \
+             grants, tokens, invitations and leases have expired early, timers have fired, and old readings \
+             and ended jobs may be deleted. Schedules fire early for as long as the log's clock \
+             is ahead."
         );
-        let remedy = "If this machine's clock is behind, set it. If the clock is right, give the ended \
-                      grants and tokens again, and accept the clock. The log's clock never goes back: only \
-                      a backup from before the leap undoes the leap.";
+        let remedy = "If this machine's clock is behind, set it. If the clock is right, give the expired grants and \
+                      tokens again, and accept the clock. The log's clock never goes back: only a backup from before \
+                      the jump can undo it.";
         notes.find("log-clock-ahead", finding, remedy, ACCEPT_COMMAND);
     } else if lead.us > 0 {
         notes.see(ahead);

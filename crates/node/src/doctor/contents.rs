@@ -11,7 +11,7 @@ pub(super) fn images(examined: &Examined) -> Notes {
     let Examined { programs, without_image, .. } = examined;
     let whole = programs - without_image.len() as u64;
     let mut notes =
-        Notes::new(format!("Programs whose image is here and whole: {whole} of {programs}."));
+        Notes::new(format!("Programs whose image is here and intact: {whole} of {programs}."));
     for program in without_image {
         notes.find(
             format!("image-{program}"),
@@ -19,14 +19,14 @@ pub(super) fn images(examined: &Examined) -> Notes {
                 "The image of the program {program} is missing on this machine, or damaged. If no other \
                  member has the image, a call of the program may hold up all writes."
             ),
-            "Deploy the same package again on this machine, while the node runs.",
+            "Deploy the same package again on this machine, while the node is running.",
             Some("althing deploy FILE"),
         );
     }
     notes
 }
 
-/// The needs of the house name the capsules that are degraded, damaged or lost.
+/// The problems of the house name the capsules that are degraded, damaged or lost.
 pub(super) fn capsules(report: &Report) -> Notes {
     let mut notes = Notes::new(format!("The realm has {}.", counted(report.paths, "capsule")));
     if report.left_bytes > 0 {
@@ -41,11 +41,12 @@ pub(super) fn capsules_at_rest(found: &Inventory, is_only_place: bool) -> Notes 
     let Inventory { capsules, incomplete: paths } = found;
     let incomplete = paths.len() as u64;
     let complete = capsules - incomplete;
-    notes
-        .see(format!("Capsules with a file of each chunk on this disk: {complete} of {capsules}."));
+    notes.see(format!(
+        "Files with a copy or shard of each chunk on this disk: {complete} of {capsules}."
+    ));
     match (incomplete, is_only_place) {
         (0, _) => {}
-        (_, false) => notes.see("The rest may lie on other members or in a bucket. A running node checks that."),
+        (_, false) => notes.see("The rest may be stored on other members or in a bucket. A running node checks that."),
         (_, true) => notes.find(
             "capsules-damaged",
             format!(
@@ -53,9 +54,9 @@ pub(super) fn capsules_at_rest(found: &Inventory, is_only_place: bool) -> Notes 
                 counted(incomplete, "capsule"),
                 paths[..paths.len().min(NAMED_MAX)].join(", ")
             ),
-            "If the folder capsules lies on another disk, mount that disk. Otherwise restore a backup, \
+            "If the folder capsules is on another disk, mount that disk. Otherwise restore a backup, \
              or start the node and put these files again.",
-            Some("althing capsule verify"),
+            Some("althing file verify"),
         ),
     }
     notes

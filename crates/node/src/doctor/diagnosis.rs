@@ -1,6 +1,6 @@
 //! The output of `query:doctor.check.v1` and of `althing doctor`.
 
-use althing_context::{Need, TaskStatus};
+use althing_context::{Problem, TaskStatus};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -35,7 +35,7 @@ pub struct Checked {
 pub struct Finding {
     /// The check that found the problem.
     pub check: String,
-    /// Stays the same for as long as the problem lasts. A need of the house keeps its id.
+    /// Stays the same for as long as the problem lasts. A problem from the house's status keeps its id.
     pub id: String,
     /// The problem and its consequence, in whole sentences.
     pub finding: String,
@@ -85,9 +85,9 @@ impl Notes {
         });
     }
 
-    pub(super) fn need(&mut self, need: &Need) {
-        let finding = format!("{}. {}", need.title, need.reason);
-        self.find(&need.id, finding, &need.remedy, need.command.as_deref());
+    pub(super) fn add_problem(&mut self, problem: &Problem) {
+        let finding = format!("{}. {}", problem.title, problem.reason);
+        self.find(&problem.id, finding, &problem.remedy, problem.command.as_deref());
     }
 
     pub(super) fn has(&self, id: &str) -> bool {

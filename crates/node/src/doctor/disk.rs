@@ -42,7 +42,7 @@ pub(super) fn check(free_bytes: Option<u64>, low_water_bytes: u64, probe: &Probe
         Ok(times) => latency(&mut notes, times),
         Err(why) => notes.find(
             "disk-fails",
-            format!("The disk takes no write: {why}."),
+            format!("The disk cannot be written to: {why}."),
             "Check that the file system has room and is not read-only. The kernel's log names faults of the disk.",
             None,
         ),
@@ -53,17 +53,16 @@ pub(super) fn check(free_bytes: Option<u64>, low_water_bytes: u64, probe: &Probe
 fn space(notes: &mut Notes, free_bytes: u64, low_water_bytes: u64) {
     let (free, mark) = (size(free_bytes), size(low_water_bytes));
     notes.see(format!("{free} are free."));
-    let remedy =
-        "Delete or move other files on this disk, or remove capsules and free their space.";
+    let remedy = "Delete or move other files on this disk, or remove files from the realm and free their space.";
     let (id, finding) = if free_bytes < low_water_bytes {
         ("disk-full", format!("Only {free} are free. Below {mark}, the node refuses writes."))
     } else if free_bytes < low_water_bytes.saturating_mul(2) {
-        let then = format!("The node cuts its log short. Below {mark}, it will refuse writes.");
+        let then = format!("The node keeps a shorter log. Below {mark}, it will refuse writes.");
         ("disk-short", format!("Only {free} are free. {then}"))
     } else {
         return;
     };
-    notes.find(id, finding, remedy, Some("althing capsule gc"));
+    notes.find(id, finding, remedy, Some("althing file gc"));
 }
 
 fn latency(notes: &mut Notes, times: &[Duration]) {
@@ -74,7 +73,7 @@ fn latency(notes: &mut Notes, times: &[Duration]) {
         notes.find(
             "disk-slow",
             format!("The fastest flush took {}. Each write waits for a flush.", ms(fastest)),
-            "Stop other programs that write much to this disk, or move the data directory to a faster \
+            "Stop other programs that write heavily to this disk, or move the data directory to a faster \
              disk. A memory card that has become slow may be worn out.",
             None,
         );

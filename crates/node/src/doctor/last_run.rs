@@ -68,6 +68,6 @@ pub(super) fn forget(dir: &Path) -> Result<()> {
 fn note(dir: &Path) {
     let text = format!("{}\n", now_us());
     if let Err(error) = data_dir::write_private(&dir.join(FILE), text.as_bytes()) {
-        tracing::warn!(%error, "the time of this run is not noted");
+        tracing::warn!(%error, "cannot record the time of this run");
     }
 }

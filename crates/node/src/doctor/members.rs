@@ -29,11 +29,11 @@ impl Members {
     }
 }
 
-/// The needs of the house name the members that are away.
+/// The problems of the house name the members that are away.
 pub(super) fn quorum(house: &House) -> Notes {
     let House { voters, answering, spare, .. } = *house;
     let mut notes = Notes::new(format!(
-        "Voters that answer: {answering} of {voters}. Voters that may fail before writes stop: {spare}."
+        "Voters responding: {answering} of {voters}. Voters that may fail before writes stop: {spare}."
     ));
     two_voters(&mut notes, voters);
     notes
@@ -122,7 +122,7 @@ pub(super) fn grants(notes: &mut Notes, commands: &[String]) {
     if !commands.is_empty() {
         notes.find(
             "grants-missing",
-            "The realm is older than capsules, and lacks their grants.",
+            "The realm was created before file storage existed, and lacks the grants for it.",
             "Give the grants once, on the machine that made the realm.",
             Some(&commands.join(" && ")),
         );

@@ -47,7 +47,7 @@ fn counted(count: u64, thing: &str) -> String {
 }
 
 /// An error as a sentence. Its first word may be a path or a setting, so it keeps its case.
-fn told(error: &althing_protocol::Error) -> String {
+fn as_sentence(error: &althing_protocol::Error) -> String {
     // An error of TOML draws the faulty line, which would be unreadable on one line.
     let is_drawing = |line: &&str| {
         line.trim_start_matches(|c: char| c == ' ' || c.is_ascii_digit()).starts_with('|')

@@ -1,6 +1,6 @@
 //! Ports and certificates.
 
-use super::{DAY_US, SECOND_US, date, diagnosis::Notes, members::Members, span, told};
+use super::{DAY_US, SECOND_US, as_sentence, date, diagnosis::Notes, members::Members, span};
 use crate::{config::Settings, reach::Validity};
 use althing_protocol::Result;
 use futures::future::join_all;
@@ -107,7 +107,7 @@ impl Maker {
         match self {
             Self::Owner => {
                 "Put a valid certificate and its key into the files of http.certificate and \
-                 http.certificate_key. A running node takes them within an hour."
+                 http.certificate_key. A running node loads them within an hour."
             }
             Self::RunningNode => {
                 "Check this machine's clock. Then start the node again: it renews its certificate."
@@ -125,7 +125,7 @@ pub(super) fn certificate(found: Result<Option<Validity>>, maker: Maker, now_us:
         Ok(Some(validity)) => dates(&mut notes, validity, maker, now_us),
         Ok(None) => notes.see("The node has no certificate. It needs none on loopback."),
         Err(error) => {
-            let finding = format!("The certificate cannot be used: {}", told(&error));
+            let finding = format!("The certificate cannot be used: {}", as_sentence(&error));
             notes.find("certificate-unreadable", finding, maker.remedy(), None);
         }
     }
@@ -138,12 +138,15 @@ fn dates(notes: &mut Notes, validity: Validity, maker: Maker, now_us: u64) {
     notes.see(format!("The certificate is valid from {} until {}.", date(from_us), date(until_us)));
     let (id, finding) = if now_us < from_us {
         let wait = span(from_us - now_us);
-        ("certificate-early", format!("The certificate begins only in {wait}. Browsers refuse it."))
+        (
+            "certificate-early",
+            format!("The certificate is not valid for another {wait}. Browsers refuse it."),
+        )
     } else if until_us < now_us {
         let age = span(now_us - until_us);
-        ("certificate-ended", format!("The certificate ended {age} ago. Browsers refuse it."))
+        ("certificate-ended", format!("The certificate expired {age} ago. Browsers refuse it."))
     } else if until_us - now_us < LEFT_US_MIN {
-        ("certificate-ends", format!("The certificate ends in {}.", span(until_us - now_us)))
+        ("certificate-ends", format!("The certificate expires in {}.", span(until_us - now_us)))
     } else {
         return;
     };

@@ -18,7 +18,7 @@ use crate::{
     tokens::PROGRAM,
 };
 use althing_backup::schedule::Status;
-use althing_operations::{Context, Need, Nothing, Operation, with};
+use althing_operations::{Context, Nothing, Operation, RequiredGrant, with};
 use althing_protocol::{PublicKey, Result, SYS};
 use althing_realm::{Examined, Freshness, Realm, blocking, now_us};
 use schemars::JsonSchema;
@@ -73,13 +73,13 @@ pub(crate) fn operations(
         Operation::needing(
             api::DOCTOR_CHECK,
             "Checks quorum, clocks, disk, versions, ports, certificates, images, capsules and backup.",
-            house::need(),
+            house::required_grant(),
             with(&doctor, Doctor::diagnose),
         ),
         Operation::needing(
             api::NODE_ACCEPT_CLOCK,
-            "Notes that this machine's clock is right, though the log's clock is ahead of it.",
-            Need::new(PROGRAM, ACCEPT),
+            "Records that this machine's clock is right, though the log's clock is ahead of it.",
+            RequiredGrant::new(PROGRAM, ACCEPT),
             with(realm, |realm: Arc<Realm>, _, _: Nothing| {
                 blocking(move || Ok(ClockAccepted { lead_us: realm.accept_clock()? }))
             }),
@@ -90,7 +90,7 @@ pub(crate) fn operations(
 impl Doctor {
     async fn diagnose(self: Arc<Self>, context: Context, _: Nothing) -> Result<Diagnosis> {
         let house = self.house.now().await?;
-        let mut node = Notes::new("The node runs.");
+        let mut node = Notes::new("The node is running.");
         let mut tasks = self.features.all.tasks();
         for task in tasks.iter().filter(|task| task.has_crashed) {
             let finding =
@@ -98,7 +98,7 @@ impl Doctor {
             let remedy = "Start the node again. Its diagnostics have the cause; please report it.";
             node.find("task-crashed", finding, remedy, None);
         }
-        if context.allow(&Need::new(SYS, "log_read")).await.is_err() {
+        if context.allow(&RequiredGrant::new(SYS, "log_read")).await.is_err() {
             let errors = tasks.iter_mut().filter_map(|task| task.last_error.as_mut());
             errors.for_each(|error| error.message = None);
         }
@@ -107,7 +107,7 @@ impl Doctor {
         if self.realm.stopped().is_none() {
             checks.extend(self.checks(&house).await?);
         }
-        Ok(Diagnosis { tasks, ..with_needs(checks, &house) })
+        Ok(Diagnosis { tasks, ..with_problems(checks, &house) })
     }
 
     async fn checks(&self, house: &House) -> Result<Vec<(&'static str, Notes)>> {
@@ -124,12 +124,12 @@ impl Doctor {
         if !self.realm.observes() {
             let missing = althing_capsules::missing_grants(&self.realm, &self.node);
             members::grants(&mut versions, &missing);
-            let status = self.features.capsules.look(Freshness::Local, |capsules, view| {
+            let status = self.features.capsules.inspect(Freshness::Local, |capsules, view| {
                 Status::of(view, &capsules.realm().grant_list(view)?)
             });
             let (status, to) =
                 (status.await, self.features.live.config.lock().settings.backup.to.clone());
-            let is_orphaned = house.needs.iter().any(|need| need.id == "backup-orphaned");
+            let is_orphaned = house.needs.iter().any(|problem| problem.id == "backup-orphaned");
             let status =
                 status.map(|it| Status { schedule: it.schedule.filter(|_| !is_orphaned), ..it });
             let backup = blocking(move || Ok(backup::check(status, &to, true, now_us)));
@@ -167,15 +167,15 @@ impl Doctor {
     }
 }
 
-/// Adds each need of the house to its check, unless that check has said the same.
-pub(super) fn with_needs(mut checks: Vec<(&'static str, Notes)>, house: &House) -> Diagnosis {
+/// Adds each problem of the house to its check, unless that check has said the same.
+pub(super) fn with_problems(mut checks: Vec<(&'static str, Notes)>, house: &House) -> Diagnosis {
     let mut rest = Notes::new(format!("{} {}", house.sentence, house.rest));
     let own_disk = format!("member-{}-disk", house.member);
-    for need in &house.needs {
-        let check = checks.iter_mut().find(|(name, _)| *name == check_of(&need.id));
+    for problem in &house.needs {
+        let check = checks.iter_mut().find(|(name, _)| *name == check_of(&problem.id));
         let notes = check.map_or(&mut rest, |(_, notes)| notes);
-        if !notes.has(if need.id == own_disk { "disk-full" } else { &need.id }) {
-            notes.need(need);
+        if !notes.has(if problem.id == own_disk { "disk-full" } else { &problem.id }) {
+            notes.add_problem(problem);
         }
     }
     let mut diagnosis = Diagnosis { is_running: true, ..Diagnosis::default() };
@@ -185,7 +185,7 @@ pub(super) fn with_needs(mut checks: Vec<(&'static str, Notes)>, house: &House) 
     diagnosis
 }
 
-/// The check to which a need belongs.
+/// The check to which a problem belongs.
 fn check_of(id: &str) -> &'static str {
     match Vec::from_iter(id.split('-'))[..] {
         ["stopped" | "refused"] => "node",

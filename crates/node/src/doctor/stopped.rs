@@ -1,14 +1,13 @@
 //! The checks of a data directory whose node is stopped.
 
 use super::{
-    ClockAccepted, Diagnosis, backup,
+    ClockAccepted, Diagnosis, as_sentence, backup,
     clocks::{self, Clocks},
     contents,
     diagnosis::Notes,
     disk, last_run,
     members::{self, Members},
     ports::{self, Maker},
-    told,
 };
 use crate::{
     config::{Config, Overrides, Settings},
@@ -21,7 +20,7 @@ use althing_realm::{AtRest, Examined, now_us};
 use std::path::Path;
 
 /// The realm in a data directory, if its state can be read.
-struct Found {
+struct StoredRealm {
     realm: AtRest,
     examined: Examined,
     members: Members,
@@ -100,23 +99,23 @@ pub fn accept_disk(dir: &Path) -> Result<()> {
 
 fn settings(notes: &mut Notes, dir: &Path, overrides: &Overrides) -> Option<Settings> {
     let refused = |error: &Error| {
-        let finding = format!("The node refuses its configuration: {}", told(error));
+        let finding = format!("The node refuses its configuration: {}", as_sentence(error));
         notes.find("configuration", finding, "Correct the configuration, then check again.", None);
     };
     Config::load(dir, overrides).map(|config| config.settings).inspect_err(refused).ok()
 }
 
-fn open(notes: &mut Notes, dir: &Path) -> Option<Found> {
-    const RESTORE: &str = "If the realm has other members, remove this member there, and let the machine \
-                           join anew. Otherwise restore a backup.";
+fn open(notes: &mut Notes, dir: &Path) -> Option<StoredRealm> {
+    const RESTORE: &str = "If the realm has other members, remove this member there, and let the machine join again. \
+                           Otherwise restore a backup.";
     if let Err(error) = data_dir::node_key(dir) {
-        let finding = format!("The node's key cannot be read: {}", told(&error));
+        let finding = format!("The node's key cannot be read: {}", as_sentence(&error));
         notes.find("key", finding, RESTORE, None);
     }
     let read = AtRest::open(&data_dir::realm(dir))
         .and_then(|realm| Ok((realm.examine()?, Members::new(0, realm.members()?), realm)));
     let unreadable = |error: &Error| {
-        let finding = format!("The state cannot be read: {}", told(error));
+        let finding = format!("The state cannot be read: {}", as_sentence(error));
         let remedy = "If the realm has other members, take the state from one of them. Otherwise restore a backup.";
         notes.find("state", finding, remedy, Some("althing repair"));
     };
@@ -124,35 +123,35 @@ fn open(notes: &mut Notes, dir: &Path) -> Option<Found> {
     let ahead = realm.check_start();
     let is_behind = matches!(ahead, Ok(1..));
     match ahead {
-        Ok(0) => notes.see("Its state and its log are whole."),
+        Ok(0) => notes.see("Its state and its log are intact."),
         Ok(_) => notes.see(
-            "Its state and its log are whole. The log is ahead of the state, so the other checks may lack the newest \
+            "Its state and its log are intact. The log is ahead of the state, so the other checks may lack the newest \
              members, capsules and backups. The next start catches up.",
         ),
         Err(error) => {
-            let remedy = "If the realm has other members, `althing repair` mends this node or says how it \
-                          joins anew. Otherwise restore a backup.";
-            let finding = format!("The node cannot start: {}", told(&error));
+            let remedy = "If the realm has other members, `althing repair` fixes this node or explains how to \
+                          rejoin. Otherwise restore a backup.";
+            let finding = format!("The node cannot start: {}", as_sentence(&error));
             notes.find("start", finding, remedy, Some("althing repair --dry-run"));
         }
     }
-    Some(Found { realm, examined, members, is_behind })
+    Some(StoredRealm { realm, examined, members, is_behind })
 }
 
-fn capsules(dir: &Path, settings: &Settings, found: &Found) -> Notes {
+fn capsules(dir: &Path, settings: &Settings, found: &StoredRealm) -> Notes {
     let counted = settings.for_capsules(dir).and_then(|options| {
         let is_only_place = found.members.all.len() == 1 && options.bucket.is_none();
         let inventory = althing_capsules::inventory(&options.dir, &found.realm.view())?;
         let mut notes = contents::capsules_at_rest(&inventory, is_only_place);
         if althing_capsules::is_other_disk(&options.dir) {
-            notes.need(&crate::house::capsules::other_disk());
+            notes.add_problem(&crate::house::capsules::other_disk());
         }
         Ok(notes)
     });
     counted.unwrap_or_else(|error| {
         let mut notes = Notes::default();
-        let finding = format!("The capsules cannot be read: {}", told(&error));
-        let remedy = "Check the disk and the rights of the folder.";
+        let finding = format!("The capsules cannot be read: {}", as_sentence(&error));
+        let remedy = "Check the disk and the permissions of the folder.";
         notes.find("capsules-unreadable", finding, remedy, None);
         notes
     })

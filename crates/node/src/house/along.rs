@@ -1,6 +1,6 @@
 //! The house as an observer shows it: the words of a member, and how fresh they are.
 
-use super::{House, Need, Reads, State};
+use super::{House, Problem, Reads, State};
 use althing_protocol::{Error, Kind};
 use std::time::Duration;
 
@@ -34,7 +34,7 @@ impl House {
         let Some(source) = source.as_ref().filter(|_| is_heard) else {
             return self.without_news(along);
         };
-        self.rest = format!("{} This machine only reads along from {source}.", self.rest);
+        self.rest = format!("{} This machine is an observer, and reads from {source}.", self.rest);
         self
     }
 
@@ -45,7 +45,7 @@ impl House {
             (machine.leads, machine.state, machine.without) = (false, State::Away, None);
             machine.says = "not heard from here".into();
         }
-        self.needs = vec![along.need()];
+        self.needs = vec![along.problem()];
         self.sentence = "One thing needs you.".into();
         self.rest = format!("This machine shows what it read last, up to entry {}.", along.index);
         self
@@ -53,7 +53,7 @@ impl House {
 }
 
 impl ReadAlong {
-    fn need(&self) -> Need {
+    fn problem(&self) -> Problem {
         let why = self.trouble.as_ref().map(|why| format!(" The last answer: {}", why.message));
         let reason = format!(
             "The voters vouch for what is here up to entry {}.{}",
@@ -64,12 +64,12 @@ impl ReadAlong {
             let title = "The realm no longer lets this machine read";
             let remedy = "Run the command on a member of the realm. Then run what it prints here, with the data \
                           directory that this machine has.";
-            let need = Need::new("observed", title, reason, remedy);
-            return need.command("althing invite --role observer");
+            let problem = Problem::new("observed", title, reason, remedy);
+            return problem.command("althing invite --role observer");
         }
         let remedy =
-            "Look whether the machines of the realm run, and whether this one reaches them.";
-        Need::new("observed", "No machine of the realm answers", reason, remedy)
+            "Check that the machines of the realm are running, and that this one can reach them.";
+        Problem::new("observed", "No machine of the realm is responding", reason, remedy)
     }
 }
 
@@ -79,12 +79,12 @@ mod tests {
 
     #[test]
     fn a_refusal_takes_another_remedy_than_silence() {
-        let need = |trouble: Error| {
+        let problem = |trouble: Error| {
             let trouble = Some(trouble);
-            ReadAlong { index: 9, vouched_to: 7, silent: None, source: None, trouble }.need()
+            ReadAlong { index: 9, vouched_to: 7, silent: None, source: None, trouble }.problem()
         };
-        assert_eq!(need(Error::unavailable("gone")).command, None);
-        let refused = need(Error::denied("token: was revoked"));
+        assert_eq!(problem(Error::unavailable("gone")).command, None);
+        let refused = problem(Error::denied("token: was revoked"));
         assert!(
             refused.command.is_some() && refused.reason.ends_with("was revoked"),
             "{refused:?}"

@@ -1,12 +1,12 @@
 //! A machine that is meant to measure, and has no board. A node that only keeps files needs none.
 
-use super::Need;
+use super::Problem;
 use crate::config::{Board, BoardKind, ClusterRole, DASHBOARD, Polling, Settings};
 use crate::data_dir;
 use std::path::Path;
 
-/// The need of the node in the data directory `dir`. Reads the folder of plugins.
-pub(crate) fn need(dir: &Path, settings: &Settings) -> Option<Need> {
+/// The problem, if any, of the node in the data directory `dir`. Reads the folder of plugins.
+pub(crate) fn problem(dir: &Path, settings: &Settings) -> Option<Problem> {
     let Settings { board, cluster, plugins, polling, .. } = settings;
     if board.kind != BoardKind::None {
         return None;
@@ -21,6 +21,9 @@ pub(crate) fn need(dir: &Path, settings: &Settings) -> Option<Need> {
         .or((*board != Board::default()).then(|| "the rest of [board] has no effect".into()))?;
     let reason = format!("Its board.kind is \"none\", so {effect}.");
     let remedy = "Write kind = \"linux\" under [board] in its configuration, or \"machine\" if it has no \
-                  sensors. Start the node again, and install the plugins that it lacks.";
-    Some(Need::new("board", "This machine has no board", reason, remedy).command("althing plugins"))
+                  sensors. Restart the node, and install any missing plugins.";
+    Some(
+        Problem::new("board", "This machine has no board", reason, remedy)
+            .command("althing plugins"),
+    )
 }

@@ -1,6 +1,6 @@
-//! Things about capsules that need a person, and the repairs that need nobody.
+//! Problems with capsules, and the repairs that need nobody.
 
-use super::{Facts, House, Need, counted};
+use super::{Facts, House, Problem, counted};
 use althing_capsules::{Capsules, Presence, Report};
 use althing_operations::Freshness;
 use std::{
@@ -14,7 +14,7 @@ const ANSWERS_SHARED: Duration = Duration::from_secs(2);
 /// A member may wait a second for its checks before it answers.
 const ANSWER_WAIT: Duration = Duration::from_millis(1_500);
 
-const PROGRESS: &str = "Nothing needs you. `althing capsule health` shows the progress.";
+const PROGRESS: &str = "Nothing needs you. `althing file health` shows the progress.";
 
 /// The work on capsules that goes on without a person.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -36,7 +36,7 @@ impl Repairs {
     /// Adds the damage that other members have found to `facts`.
     pub(super) async fn work(&mut self, capsules: &Arc<Capsules>, facts: &mut Facts) -> Work {
         let here = Work { moving: facts.capsules.moving, ..Work::default() };
-        // A silent member would cost each reader a wait, and it is a need already.
+        // A silent member would cost each reader a wait, and it is a problem already.
         let is_silent = facts.members.iter().any(|member| member.silent_since_us.is_some());
         if facts.capsules.paths == 0 || facts.members.len() < 2 || is_silent {
             return here;
@@ -66,13 +66,13 @@ async fn ask(capsules: &Arc<Capsules>) -> Option<Work> {
 
 impl Work {
     /// A house whose capsules lack copies needs nobody, but it is not well.
-    pub(super) fn tell(self, mut house: House) -> House {
+    pub(super) fn add_to(self, mut house: House) -> House {
         let (count, how, then) = match (self.stuck, self.repairing) {
             (0, 0) => (self.moving, "being moved", PROGRESS),
             (0, repairing) => (repairing, "being repaired", PROGRESS),
-            (stuck, _) => (stuck, "short of a copy", "`althing capsule health` says why."),
+            (stuck, _) => (stuck, "short of a copy", "`althing file health` says why."),
         };
-        let Some(some) = counted(count, "capsule is", "capsules are") else { return house };
+        let Some(some) = counted(count, "file is", "files are") else { return house };
         let work = format!("{some} {how}.");
         if house.needs.is_empty() {
             house.sentence = work;
@@ -84,83 +84,83 @@ impl Work {
     }
 }
 
-pub(crate) fn other_disk() -> Need {
-    Need::new(
+pub(crate) fn other_disk() -> Problem {
+    Problem::new(
         "capsules-disk",
-        "The disk of this machine's capsules is missing",
-        "The folder capsules is not the one that the node had, so it takes no chunks.",
+        "The disk with this machine's files is missing",
+        "The `capsules` folder is not the one that the node used before, so the node does not accept chunks.",
         "Mount the disk, and start the node again. If a new disk has taken its place, run `althing doctor --accept-disk` on this machine.",
     )
 }
 
-/// The needs in the report of this node, the most urgent first.
-pub(super) fn needs(report: &Report) -> impl Iterator<Item = Need> {
+/// The problems in the report of this node, the most urgent first.
+pub(super) fn problems(report: &Report) -> impl Iterator<Item = Problem> {
     let locked = report.needs_import.then(|| {
-        Need::new(
+        Problem::new(
             "keys-missing",
-            "No capsule can be read",
+            "No file can be read",
             "No machine has the realm keys.",
             "Import the keys that you exported.",
         )
         .command("althing realm-keys import FILE")
     });
     let damaged = (report.damaged > 0).then(|| {
-        Need::new(
+        Problem::new(
             "capsules-damaged",
-            "Capsules are damaged",
-            "No machine has a whole copy of them.",
-            "If the disk of a machine's capsules is missing, mount it. If a former member had them, keep its disk: \
-             docs/operate/repair.md says how its files come back. Otherwise see which they are, and get them \
+            "Files are damaged",
+            "No machine has an intact copy of them.",
+            "If the disk with a machine's files is missing, mount it. If a former member had them, keep its disk: \
+             docs/operate/repair.md explains how to recover its files. Otherwise see which they are, and get them \
              from a backup with `althing restore --path`, or put these files again.",
         )
-        .command("althing capsule verify")
+        .command("althing file verify")
     });
     let lost = (report.lost > 0).then(|| {
-        Need::new(
+        Problem::new(
             "capsules-lost",
-            "Capsules cannot be read",
-            "Too many of the machines that keep them are away or gone.",
+            "Files cannot be read",
+            "Too many of the machines that keep them are offline or gone.",
             "See which they are. Start these machines. If one is gone for good, keep its disk: \
-             docs/operate/repair.md says how its files come back.",
+             docs/operate/repair.md explains how to recover its files.",
         )
-        .command("althing capsule health")
+        .command("althing file health")
     });
     let degraded = (report.degraded > 0).then(|| {
-        Need::new(
+        Problem::new(
             "capsules-degraded",
-            "Capsules lack copies",
+            "Files are missing copies",
             "A machine that keeps them is gone, and no other machine can take its place.",
             "Start that machine, or let another one join.",
         )
-        .command("althing capsule health")
+        .command("althing file health")
     });
     let full = (report.full && report.paths > 0).then(|| {
-        Need::new(
+        Problem::new(
             "capsules-full",
-            "This machine takes no more capsules",
+            "This machine cannot store more files",
             "Its disk is nearly full.",
-            "Remove capsules that you do not need, empty the trash, and then free their space.",
+            "Remove files that you do not need, empty the trash, and then free their space.",
         )
-        .command("althing capsule gc")
+        .command("althing file gc")
     });
     let known = report.needs_rotation.then(|| {
-        Need::new(
+        Problem::new(
             "keys-rotate",
             "A former member knows the realm keys",
-            "New capsules are encrypted with a key that has left with the machine.",
-            "Make a new key. No data is written anew.",
+            "A machine that was removed still has the key that encrypts new files, so it could decrypt them if it got a copy.",
+            "Make a new key. No data is rewritten.",
         )
         .command("althing realm-keys rotate")
     });
     let cut = report.trash_cut_us.map(|cut_us| {
-        Need::new(
+        Problem::new(
             "trash-cut",
             "Files left the trash early",
-            "Room was short, so the oldest deleted files are gone for good.",
+            "Space ran low, so the oldest deleted files are gone for good.",
             "Make room on the fullest machine, or switch the trash off for folders that change often.",
         )
         .since(cut_us)
-        .command("althing capsule status")
+        .command("althing file status")
     });
     [report.is_other_disk.then(other_disk), locked, lost, damaged, degraded, full, cut, known]
         .into_iter()

@@ -46,7 +46,7 @@ fn condition<'a>(facts: &Facts, member: &'a MemberFacts, leads: bool) -> (State,
             (State::Unfit, "has stopped")
         }
         Some(why) => (State::Unfit, why),
-        None if is_new || is_behind || is_stalled => (State::CatchingUp, "catches up"),
+        None if is_new || is_behind || is_stalled => (State::CatchingUp, "catching up"),
         None if leads => (State::Well, "leads"),
         None if member.is_voter() => (State::Well, "votes"),
         None => (State::Well, "follows"),

@@ -8,9 +8,9 @@ pub(crate) mod board;
 pub(crate) mod capsules;
 mod jobs;
 mod machines;
-mod needs;
 mod outlook;
 mod private;
+mod problems;
 mod read;
 mod recover;
 mod report;
@@ -25,12 +25,13 @@ mod votes;
 mod without;
 
 pub(crate) use along::ReadAlong;
-pub use althing_context::Need;
+pub use althing_context::Problem;
 pub use outlook::{Effect, EffectKind};
-pub(crate) use read::{Reader, need, operations};
+pub(crate) use read::{Reader, operations, required_grant};
 pub use without::{Outlook, WithoutInput};
 
-use althing_context::{Needs, Urgency, words};
+use althing_context::{Problems, Urgency, words};
+use althing_protocol::UnfitCause;
 use althing_readings::Silence;
 use althing_realm::MemberShown;
 use schemars::JsonSchema;
@@ -48,24 +49,24 @@ pub struct House {
     pub member: u64,
     /// Index of the last entry applied here.
     pub index: u64,
-    /// Whether anything needs a person, in one sentence.
+    /// Whether anything needs attention, in one sentence.
     pub sentence: String,
-    /// How it is apart from that.
+    /// The rest of the summary.
     pub rest: String,
-    /// Things that need a person, the most urgent first.
-    pub needs: Vec<Need>,
+    /// Problems that need attention, the most urgent first.
+    pub needs: Vec<Problem>,
     /// Machines that vote.
     pub voters: u64,
-    /// Those of them that answer.
+    /// Those of them that are responding.
     pub answering: u64,
     /// Voters that may still fail before nothing can be written.
     pub spare: u64,
-    /// Machines that may still fail, whichever they are, while writes, files and puts go on: 0, 1 or 2.
+    /// Machines that may still fail, whichever they are, while writes, files and puts continue: 0, 1 or 2.
     #[serde(default)]
     pub may_fail: u64,
     /// All members, by number.
     pub machines: Vec<Machine>,
-    /// If this node is no member and only reads along: how far it is.
+    /// If this node is an observer: how far it has read.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub reads: Option<Reads>,
     /// The last good backup, if the realm has had one.
@@ -73,10 +74,10 @@ pub struct House {
     pub last_backup: Option<althing_backup::schedule::LastBackup>,
 }
 
-/// How far an observer is.
+/// How far an observer has read.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
 pub struct Reads {
-    /// The node that it reads from. Null if none answers.
+    /// The node that it reads from. Null if none is responding.
     pub from: Option<String>,
     /// The last entry that it has read.
     pub read_to: u64,
@@ -97,7 +98,7 @@ pub struct Machine {
     pub role: String,
     /// Whether it leads.
     pub leads: bool,
-    /// Whether it is the one that says all this.
+    /// Whether it is the machine that gives this report.
     pub here: bool,
     /// `well`, `catching-up`, `away` or `unfit`.
     pub state: State,
@@ -121,7 +122,7 @@ pub struct Machine {
     pub without: Option<Vec<Effect>>,
 }
 
-/// How a machine is.
+/// The state of a machine.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
 #[allow(missing_docs, reason = "with comments on the variants, the schema is no plain enum")]
@@ -160,13 +161,13 @@ pub(crate) struct Facts {
     pub(crate) private_silences: Vec<u64>,
     pub(crate) capsules: althing_capsules::Report,
     pub(crate) redundancy: althing_capsules::Redundancy,
-    pub(crate) jobs: althing_realm::JobTroubles,
+    pub(crate) jobs: althing_realm_api::JobTroubles,
     /// The spokes of this realm, if a sensor is silent.
     pub(crate) spokes: Vec<althing_spokes::SpokeShown>,
     pub(crate) last_backup: Option<althing_backup::schedule::LastBackup>,
     pub(crate) schedule: Option<althing_backup::schedule::Scheduled>,
     pub(crate) has_recovery_key: bool,
-    pub(crate) of_features: Vec<(Urgency, Needs)>,
+    pub(crate) of_features: Vec<(Urgency, Problems)>,
     pub(crate) histories: Vec<althing_realm::OtherHistory>,
     pub(crate) unknown: unknown::Unknown,
     pub(crate) leader: Option<u64>,
@@ -237,9 +238,14 @@ impl MemberFacts {
         !self.is_voter() && self.shown.labels.contains_key(althing_capsules::OFTEN_OFF)
     }
 
-    /// A member says so in words only.
     fn has_stopped(&self) -> bool {
-        self.unfit().is_some_and(|why| why.contains("stopped"))
+        self.unfit_cause() == Some(UnfitCause::Stopped)
+    }
+
+    fn unfit_cause(&self) -> Option<UnfitCause> {
+        let live = self.shown.live.as_ref()?;
+        let name = live.unfit_cause.as_deref().unwrap_or_default();
+        Some(UnfitCause::received(name, live.unfit.as_deref()?))
     }
 
     fn unfit(&self) -> Option<&str> {
@@ -250,7 +256,7 @@ impl MemberFacts {
 impl House {
     pub(crate) fn of(facts: &Facts) -> Self {
         let quorum = Quorum::of(facts);
-        let needs = needs::all(facts, quorum);
+        let problems = problems::all(facts, quorum);
         let machines =
             Vec::from_iter(facts.members.iter().map(|member| Machine::of(facts, member)));
         let may_fail = if facts.is_in_touch() { outlook::may_fail(facts) } else { 0 };
@@ -259,9 +265,9 @@ impl House {
             realm: facts.realm.clone(),
             member: facts.me,
             index: facts.index,
-            sentence: summary::sentence(needs.len(), facts, &machines),
+            sentence: summary::sentence(problems.len(), facts, &machines),
             rest: summary::rest(quorum, facts, &machines, may_fail),
-            needs,
+            needs: problems,
             voters: quorum.voters,
             answering: quorum.answering,
             spare: votes::Votes::of(facts).spare(),

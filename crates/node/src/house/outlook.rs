@@ -68,7 +68,7 @@ impl Effect {
 /// The effects if the `absent` members never came back, the worst first. Members that are away stay away.
 pub(super) fn without(facts: &Facts, absent: &BTreeSet<u64>) -> Vec<Effect> {
     if facts.members.iter().all(|member| absent.contains(&member.shown.id)) {
-        let text = "everything is lost that no backup has";
+        let text = "everything that is not in a backup is lost";
         return vec![Effect::new(EffectKind::Lost, Effect::FILES, text)];
     }
     let (gone, left): (Vec<_>, Vec<_>) =
@@ -78,7 +78,7 @@ pub(super) fn without(facts: &Facts, absent: &BTreeSet<u64>) -> Vec<Effect> {
     effects.extend(owner(facts, &gone, &left));
     effects.extend(duties(facts, &gone, &left));
     effects.extend(apart(&left));
-    effects.extend(untold(facts));
+    effects.extend(unreported(facts));
     effects.sort_by_key(|effect| (!effect.is_vital(), effect.kind));
     effects
 }
@@ -127,7 +127,7 @@ fn files(exposure: Exposure) -> impl Iterator<Item = Effect> {
     let closed = unreadable.saturating_sub(lost + at_risk);
     let puts = match (refuses_puts, refuses_placed_puts) {
         (true, _) => Some("no file can be stored"),
-        (_, true) => Some("a folder with a placement program takes no files"),
+        (_, true) => Some("a folder with a placement program cannot store files"),
         _ => None,
     };
     let all = [
@@ -154,7 +154,7 @@ fn owner(facts: &Facts, gone: &[&MemberFacts], left: &[&MemberFacts]) -> Option<
     let text = match facts.has_recovery_key {
         true => "no machine is an owner until you run `althing own` with the 24 words",
         false => {
-            "no machine is an owner, and there are no 24 words to make one: run `althing key recovery` now"
+            "no machine is an owner, and there is no recovery key to make one: run `althing key recovery` now"
         }
     };
     (has_owner(gone) && !has_owner(left))
@@ -180,14 +180,14 @@ fn apart(left: &[&MemberFacts]) -> Option<Effect> {
     Some(Effect::new(EffectKind::Unknown, Effect::MEMBERS, text))
 }
 
-fn untold(facts: &Facts) -> Option<Effect> {
+fn unreported(facts: &Facts) -> Option<Effect> {
     if facts.capsules.needs_import || !facts.unknown.is_empty() {
         let text = "this machine cannot read all of the realm";
         return Some(Effect::new(EffectKind::Unknown, Effect::MEMBERS, text));
     }
     let member = facts.answering().find(|member| !facts.reports.contains_key(&member.shown.id))?;
     let text = format!(
-        "{} does not say what it has. It may be busy, out of reach, or of an older version",
+        "{} does not report what it stores. It may be busy, unreachable, or running an older version",
         member.name
     );
     Some(Effect::new(EffectKind::Unknown, Effect::MEMBERS, text))

@@ -1,6 +1,6 @@
 //! All readers of the house get the same words, so the words name no private series.
 
-use super::{Facts, Need};
+use super::{Facts, Problem};
 use althing_protocol::Result;
 use althing_realm::{Realm, access::is_private};
 
@@ -14,13 +14,13 @@ pub(super) fn hide(facts: &mut Facts, realm: &Realm) -> Result<()> {
     Ok(())
 }
 
-/// The need of the private plugins that have given no values for `silence_us_max`.
-pub(super) fn need(facts: &Facts, silence_us_max: u64) -> Option<Need> {
+/// The problem of the private plugins that have given no values for `silence_us_max`.
+pub(super) fn problem(facts: &Facts, silence_us_max: u64) -> Option<Problem> {
     let since_us = facts.private_silences.iter().min()?;
     (facts.now_us.saturating_sub(*since_us) >= silence_us_max).then(|| {
-        let title = "A private sensor gives no values";
-        let reason = "Only its holders see which one it is.";
-        let remedy = "Ask a holder to look for stale readings.";
-        Need::new("failing-private", title, reason, remedy).command("althing readings list")
+        let title = "A private sensor has no values";
+        let reason = "Only those with access to its readings can see which sensor it is.";
+        let remedy = "Ask one of them to check for stale readings.";
+        Problem::new("failing-private", title, reason, remedy).command("althing readings list")
     })
 }

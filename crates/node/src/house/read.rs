@@ -8,11 +8,12 @@ use crate::api;
 use crate::features::NodeFeatures;
 use crate::observer::Observer;
 use crate::{labels, names};
-use althing_context::{NeedReport, Urgency};
-use althing_operations::{Freshness, Need, Nothing, Operation, with};
+use althing_context::{ProblemReport, Urgency};
+use althing_operations::{Freshness, Nothing, Operation, RequiredGrant, with};
 use althing_protocol::{Error, Result, SYS};
 use althing_readings::{Silence, Silences};
 use althing_realm::{MemberList, Realm, Status, blocking, now_us};
+use althing_realm_api::job_troubles;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
@@ -22,7 +23,7 @@ use tokio::{sync::Mutex, time::timeout};
 const SHARED: Duration = Duration::from_millis(900);
 /// Two times of one beginning differ by less: an answer travels, and clocks are read twice.
 const SAME_US: u64 = 2_000_000;
-/// Nothing ends and begins again between two looks that are no further apart.
+/// Nothing ends and begins again between two polls that are no further apart.
 const UNSEEN_US_MAX: u64 = 4_000_000;
 /// Within this time after its start, a node has tried its connections and its extensions.
 const START: Duration = Duration::from_secs(30);
@@ -30,23 +31,23 @@ const START: Duration = Duration::from_secs(30);
 /// For the latest entry of the realm.
 const LATEST_WAIT: Duration = Duration::from_secs(2);
 
-/// The grant that seeing the house takes: the one for the realm's status.
-pub(crate) fn need() -> Need {
-    Need::new(SYS, names::METHOD)
+/// The grant that seeing the house requires: the one for the realm's status.
+pub(crate) fn required_grant() -> RequiredGrant {
+    RequiredGrant::new(SYS, names::METHOD)
 }
 
 pub(crate) fn operations(reader: &Arc<Reader>) -> Vec<Operation> {
     vec![
         Operation::needing(
             api::HOUSE_SHOW,
-            "Says in words whether anything needs a person, and how the machines are.",
-            need(),
+            "Summarises the problems that need attention, and the state of each machine.",
+            required_grant(),
             with(reader, |reader: Arc<Reader>, _, _: Nothing| async move { reader.now().await }),
         ),
         Operation::needing(
             api::HOUSE_WITHOUT,
             "Says what would stop, and what would be lost, without some machines.",
-            need(),
+            required_grant(),
             with(reader, |reader: Arc<Reader>, _, input: WithoutInput| async move {
                 reader.without(&input).await
             }),
@@ -70,7 +71,7 @@ pub(crate) struct Reader {
 /// The last reading.
 #[derive(Default)]
 struct Last {
-    seen: Option<(Instant, Seen)>,
+    seen: Option<(Instant, HouseRevision)>,
     silences: Beginnings,
     faults: Beginnings,
     sensors: Silences,
@@ -82,7 +83,7 @@ struct Last {
 
 /// A house, and whether it is another one than before.
 #[derive(Clone)]
-pub(crate) struct Seen {
+pub(crate) struct HouseRevision {
     pub(crate) house: Arc<House>,
     /// Another number whenever a person would notice a difference.
     pub(crate) revision: u64,
@@ -106,7 +107,7 @@ impl Reader {
 
     /// The house as it was less than a second ago. Whoever asks first reads it for all others, so many
     /// streams cost as much as one, and none costs nothing.
-    pub(crate) async fn lately(&self) -> Result<Seen> {
+    pub(crate) async fn lately(&self) -> Result<HouseRevision> {
         let mut last = self.last.lock().await;
         match &last.seen {
             Some((at, seen)) if at.elapsed() < SHARED => Ok(seen.clone()),
@@ -118,7 +119,7 @@ impl Reader {
     async fn without(&self, input: &WithoutInput) -> Result<Outlook> {
         if self.realm.observes() {
             return Err(Error::conflict(
-                "node: only reads along, and asks no member; ask a member",
+                "this node is an observer, and cannot query the members; try a member",
             ));
         }
         // Without a majority, this node's own state is the best there is.
@@ -132,15 +133,15 @@ impl Reader {
         Outlook::of(&facts, input)
     }
 
-    async fn read(&self, last: &mut Last) -> Result<Seen> {
-        let told = self.observer.as_ref().filter(|_| self.realm.stopped().is_none());
-        let house = match told.and_then(|told| told.house(*self.realm.applied().borrow())) {
+    async fn read(&self, last: &mut Last) -> Result<HouseRevision> {
+        let observer = self.observer.as_ref().filter(|_| self.realm.stopped().is_none());
+        let house = match observer.and_then(|it| it.house(*self.realm.applied().borrow())) {
             Some(house) => house,
             None => {
                 let mut facts = self.facts(last, self.realm.members_now().await?).await?;
                 let work = last.repairs.work(&self.features.capsules, &mut facts).await;
                 facts.reports = last.survey.lately(&self.realm, &facts).await;
-                work.tell(House::of(&facts))
+                work.add_to(House::of(&facts))
             }
         };
         let revision = match &last.seen {
@@ -148,7 +149,7 @@ impl Reader {
             Some((_, seen)) => seen.revision + 1,
             None => 1,
         };
-        let seen = Seen { house: Arc::new(house), revision };
+        let seen = HouseRevision { house: Arc::new(house), revision };
         last.seen = Some((Instant::now(), seen.clone()));
         Ok(seen)
     }
@@ -168,22 +169,22 @@ impl Reader {
         let of_capsules = async { Ok((capsules.report().await?, capsules.redundancy().await?)) };
         let (capsules, redundancy) =
             unknown.unless("capsules", of_capsules.await, &["capsules-*", "keys-*", "trash-*"]);
-        let jobs = unknown.unless("jobs", self.realm.job_troubles().await, &["jobs-*"]);
+        let jobs = unknown.unless("jobs", job_troubles(&self.realm).await, &["jobs-*"]);
         let spokes = match silences.is_empty() {
             true => Ok(Vec::new()),
             false => spokes.standing(local).await.map(|list| list.spokes),
         };
         let spokes = unknown.unless("spokes", spokes, &["spoke-away-*"]);
-        let stars = unknown.unless("prefixes", stars::needs(&self.realm).await, &[stars::ID]);
+        let stars = unknown.unless("prefixes", stars::problems(&self.realm).await, &[stars::ID]);
         let mut of_features = vec![(Urgency::Data, stars)];
         for feature in all.iter() {
-            let (kinds, needs) = (feature.need_kinds(), feature.needs(now_us()).await);
-            of_features.push((kinds.urgency, unknown.unless(feature.name(), needs, kinds.ids)));
+            let (kinds, problems) = (feature.problem_kinds(), feature.problems(now_us()).await);
+            of_features.push((kinds.urgency, unknown.unless(feature.name(), problems, kinds.ids)));
         }
-        // If the status cannot be read, the needs of the backups are unknown too, and say so.
+        // If the status cannot be read, the problems of the backups are unknown too, and say so.
         let backups = live.schedule.status(local).await.unwrap_or_default();
         let histories = self.realm.other_histories();
-        // After a recovery, a refusal has a need of its own. Beside a leader, it is the other node that is wrong.
+        // After a recovery, a refusal has a problem of its own. Beside a leader, it is the other node that is wrong.
         let refusal = self.realm.refusal().or_else(|| self.realm.refusal_as_copy());
         let refusal = refusal.filter(|_| histories.is_empty() && members.leader.is_none());
         let mut facts = Facts {
@@ -206,25 +207,26 @@ impl Reader {
         };
         for member in &mut facts.members {
             let local = member.shown.labels.get(labels::LOCAL).and_then(|key| key.parse().ok());
-            member.is_owner =
-                local.is_some_and(|key| self.realm.allow(&key, &Need::new(SYS, "grant")).is_ok());
+            member.is_owner = local.is_some_and(|key| {
+                self.realm.allow(&key, &RequiredGrant::new(SYS, "grant")).is_ok()
+            });
         }
         private::hide(&mut facts, &self.realm)?;
         Ok(facts)
     }
 
-    /// The needs that this node sees. Fails if this node cannot judge the house now.
-    pub(crate) async fn report(&self) -> Result<NeedReport> {
+    /// The problems that this node sees. Fails if this node cannot judge the house now.
+    pub(crate) async fn report(&self) -> Result<ProblemReport> {
         let members = self.realm.members_now().await?;
         // Only the leader hears all members.
         if members.leader.is_none() || members.seen_by != members.leader {
-            return Err(Error::unavailable("leader: does not answer; try again"));
+            return Err(Error::unavailable("the leader is not responding; try again"));
         }
         let mut facts = self.facts(&mut *self.last.lock().await, members).await?;
         if self.started.elapsed() < START {
-            let kinds = self.features.all.iter().map(|feature| feature.need_kinds());
+            let kinds = self.features.all.iter().map(|feature| feature.problem_kinds());
             let late = kinds.filter(|kinds| kinds.are_found_late).flat_map(|kinds| kinds.ids);
-            facts.unknown.needs.extend(late.chain(&report::FOUND_AFTER_START));
+            facts.unknown.problem_ids.extend(late.chain(&report::FOUND_AFTER_START));
         }
         Ok(report::of(&facts))
     }
@@ -288,14 +290,14 @@ struct Beginnings(BTreeMap<u64, Beginning>);
 #[derive(Clone, Copy)]
 struct Beginning {
     at_us: u64,
-    looked_us: u64,
+    polled_us: u64,
 }
 
 impl Beginnings {
     /// The time at which this began, if it lasted a moment ago.
     fn known(&self, id: u64, now_us: u64) -> Option<u64> {
         let known = self.0.get(&id)?;
-        (now_us.saturating_sub(known.looked_us) <= UNSEEN_US_MAX).then_some(known.at_us)
+        (now_us.saturating_sub(known.polled_us) <= UNSEEN_US_MAX).then_some(known.at_us)
     }
 
     /// The time at which this began. It stays for as long as the thing lasts, though a new leader knows
@@ -309,7 +311,7 @@ impl Beginnings {
         let same = self.0.get(&id).map(|known| known.at_us);
         let same = same.filter(|at_us| at_us.abs_diff(began_us) <= SAME_US);
         let at_us = lasting.or(same).unwrap_or(began_us);
-        self.0.insert(id, Beginning { at_us, looked_us: now_us });
+        self.0.insert(id, Beginning { at_us, polled_us: now_us });
         Some(at_us)
     }
 }

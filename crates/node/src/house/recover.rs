@@ -1,9 +1,9 @@
 //! A machine that goes on with another history of the realm, since a recovery or a restore.
 
-use super::{Need, words};
+use super::{Problem, words};
 use althing_realm::OtherHistory;
 
-pub(super) fn need(other: &OtherHistory) -> Need {
+pub(super) fn problem(other: &OtherHistory) -> Problem {
     let OtherHistory { member, address, says, is_former } = other;
     let former = if *is_former { "Former member" } else { "Member" };
     let place = if address.is_empty() { String::new() } else { format!(" at {address}") };
@@ -14,5 +14,6 @@ pub(super) fn need(other: &OtherHistory) -> Need {
         format!("Since a recovery or a restore, the two machines share no writes.{refusal}");
     let remedy = "Choose the history that you keep. Stop the machines of the other history, and let them \
                   join with empty data directories. Keep their old ones: they may have the only copy of some files.";
-    Need::new(format!("history-{member}"), title, reason, remedy).command("althing recover --help")
+    Problem::new(format!("history-{member}"), title, reason, remedy)
+        .command("althing recover --help")
 }

@@ -1,34 +1,36 @@
-//! This node's needs for the leader, which sends them to people. It must tell a need that has ended from one that this node cannot see now.
+//! This node's problems for the leader, which sends them to people. The leader must be able to tell a problem that has
+//! ended from one that this node cannot see now.
 
-use super::{Facts, Need, Quorum, needs};
-use althing_context::{NeedReport, ReportedNeed};
+use super::{Facts, Problem, Quorum, problems};
+use althing_context::{ProblemReport, ReportedProblem};
 
-/// Each machine may have these needs for itself, and their words name no machine.
+/// Each machine may have these problems for itself, and their words name no machine.
 pub(super) const OF_ONE_MACHINE: [&str; 4] = ["board", "capsules-disk", "capsules-full", "hub"];
-/// A node keeps these needs in its memory, and finds them again a while after its start.
+/// A node keeps these problems in its memory, and finds them again a while after its start.
 pub(super) const FOUND_AFTER_START: [&str; 2] = ["capsules-*", "history-*"];
 
-pub(super) fn of(facts: &Facts) -> NeedReport {
-    let needs = needs::all(facts, Quorum::of(facts));
-    let needs = needs.into_iter().map(|need| reported(facts, need)).collect();
-    NeedReport { needs, unknown: unknown(facts) }
+pub(super) fn of(facts: &Facts) -> ProblemReport {
+    let problems = problems::all(facts, Quorum::of(facts));
+    let problems = problems.into_iter().map(|problem| reported(facts, problem)).collect();
+    ProblemReport { needs: problems, unknown: unknown(facts) }
 }
 
-fn reported(facts: &Facts, need: Need) -> ReportedNeed {
-    let Need { mut id, mut title, reason, remedy, command, .. } = need;
+fn reported(facts: &Facts, problem: Problem) -> ReportedProblem {
+    let Problem { mut id, mut title, reason, remedy, command, .. } = problem;
     if OF_ONE_MACHINE.contains(&id.as_str()) {
         id = format!("{id}@{}", facts.me);
-        title = format!("{title} ({})", needs::name(facts, facts.me));
+        title = format!("{title} ({})", problems::name(facts, facts.me));
     } else if id.starts_with("silent-") {
         // The id names a plugin only while no other plugin of the node is silent.
         id.truncate(id.find('/').unwrap_or(id.len()));
     }
-    ReportedNeed { id, title, reason, remedy, command }
+    ReportedProblem { id, title, reason, remedy, command }
 }
 
-/// Beside unread facts: the needs that another need hides, and the faults whose time of grace may have begun anew.
+/// Beside unread facts: the problems that another problem hides, and the faults whose time of grace may have
+/// begun anew.
 fn unknown(facts: &Facts) -> Vec<String> {
-    let mut ids: Vec<String> = facts.unknown.needs.iter().map(|&id| id.into()).collect();
+    let mut ids: Vec<String> = facts.unknown.problem_ids.iter().map(|&id| id.into()).collect();
     for member in &facts.members {
         let id = member.shown.id;
         let is_heard = member.shown.live.as_ref().is_some_and(|live| live.heard_ms_ago.is_some());
@@ -49,7 +51,7 @@ fn unknown(facts: &Facts) -> Vec<String> {
         ids.push(format!("failing-{}/{}", silence.node, silence.plugin));
         ids.extend(silence.reason.is_none().then(|| format!("silent-{}", silence.node)));
     }
-    ids.extend(facts.of_features.iter().flat_map(|(_, needs)| needs.pending.iter().cloned()));
+    ids.extend(facts.of_features.iter().flat_map(|(_, problems)| problems.pending.iter().cloned()));
     ids.extend((facts.capsules.to_fill > 0).then(|| "capsules-damaged".into()));
     ids
 }

@@ -1,6 +1,6 @@
-//! Needs of a house that works now, and that the next failure would hurt.
+//! Problems of a house that works now, and that the next failure would hurt.
 
-use super::{Facts, MemberFacts, Need, Quorum, needs::name, votes, words};
+use super::{Facts, MemberFacts, Problem, Quorum, problems::name, votes, words};
 use althing_backup::schedule::{DUTY, SCHEDULE};
 use althing_realm::Elections;
 
@@ -11,46 +11,46 @@ const CLOCKS_APART_US_MAX: u64 = 60_000_000;
 /// A snapshot for a small realm arrives within this time.
 const STALL_MS_MAX: u64 = 30_000;
 
-pub(super) fn needs(facts: &Facts) -> impl Iterator<Item = Need> {
+pub(super) fn problems(facts: &Facts) -> impl Iterator<Item = Problem> {
     let single = [single_copy(facts), elections(facts), clocks(facts), schedule(facts)];
     apart(facts).into_iter().chain(stalled(facts)).chain(single.into_iter().flatten())
 }
 
-/// One need for all pairs, because they usually have one cause.
-fn apart(facts: &Facts) -> Option<Need> {
+/// One problem for all pairs, because they usually have one cause.
+fn apart(facts: &Facts) -> Option<Problem> {
     let answering = Vec::from_iter(facts.answering());
     let [one, other] = votes::apart(&answering).next()?;
-    let title = format!("{} and {} do not reach each other", one.name, other.name);
-    let reason = "They work only through the machine that leads, so one cannot follow the other.";
-    let remedy = "On each, run the command. If it says so, start the node again. Open the port in the firewall.";
-    let need = Need::new("members-apart", title, reason, remedy);
-    Some(need.command("althing config set peers.listen 0.0.0.0:3001"))
+    let title = format!("{} and {} cannot reach each other", one.name, other.name);
+    let reason = "They communicate only through the leader, so one cannot follow the other.";
+    let remedy = "Run the command on both machines, and restart the node if it asks you to. \
+                  Open the port in the firewall.";
+    let problem = Problem::new("members-apart", title, reason, remedy);
+    Some(problem.command("althing config set peers.listen 0.0.0.0:3001"))
 }
 
-/// A member that says why it waits has another need.
-fn stalled(facts: &Facts) -> impl Iterator<Item = Need> {
+/// A member that says why it waits has another problem.
+fn stalled(facts: &Facts) -> impl Iterator<Item = Problem> {
     facts.answering().filter(|member| member.unfit().is_none()).filter_map(|member| {
         member.shown.live.as_ref()?.stalled_ms.filter(|ms| *ms >= STALL_MS_MAX)?;
-        let (id, title) = (member.shown.id, format!("{} takes no entries", member.name));
-        let reason = "It answers, but does not catch up. So it cannot stand in for another machine.";
-        let remedy = "If its node is receiving a snapshot, wait. Otherwise start that node again, and then the \
-                      one that leads.";
-        Some(Need::new(format!("member-{id}-stalled"), title, reason, remedy).command("althing members"))
+        let (id, title) = (member.shown.id, format!("{} is not accepting log entries", member.name));
+        let reason = "It responds, but is not catching up, so it cannot stand in for another machine.";
+        let remedy = "If its node is receiving a snapshot, wait. Otherwise restart that node, and then the leader.";
+        Some(Problem::new(format!("member-{id}-stalled"), title, reason, remedy).command("althing members"))
     })
 }
 
-fn single_copy(facts: &Facts) -> Option<Need> {
+fn single_copy(facts: &Facts) -> Option<Problem> {
     let keeper = facts.redundancy.sole_keeper()?;
     let mut others = facts.members.iter().filter(|it| it.shown.id != keeper && !it.is_often_off());
     let title = format!("Only {} keeps files", name(facts, keeper));
     let reason = "No other machine keeps a copy, so one dead disk would destroy them.";
     let remedy = "On another machine with enough room, run `althing config set capsules.keep true`, and start \
                   its node again. Or add such a machine.";
-    let need = Need::new("capsules-single", title, reason, remedy);
-    others.next().map(|_| need.command(format!("althing status --without {keeper}")))
+    let problem = Problem::new("capsules-single", title, reason, remedy);
+    others.next().map(|_| problem.command(format!("althing status --without {keeper}")))
 }
 
-fn elections(facts: &Facts) -> Option<Need> {
+fn elections(facts: &Facts) -> Option<Problem> {
     let Elections { count, timeout, slowest } = facts.elections;
     let (minutes, timeout_ms) = (Elections::WINDOW.as_secs() / 60, timeout.as_millis());
     let mut reason = format!(
@@ -59,16 +59,16 @@ fn elections(facts: &Facts) -> Option<Need> {
     );
     if let Some((member, took)) = slowest {
         let (member, ms) = (name(facts, member), took.as_millis());
-        reason += &format!(" The slowest answer, of {member}, took {ms} ms.");
+        reason += &format!(" The slowest response, from {member}, took {ms} ms.");
     }
     let remedy = "Take load off the slow machine. Or run the command on each voter, and start its node again.";
     let command = format!("althing config set timings.election_ms {}", (4 * timeout_ms).min(5_000));
-    let need = Need::new("elections", "The leader keeps changing", reason, remedy);
-    (count > ELECTIONS_MAX).then(|| need.command(command))
+    let problem = Problem::new("elections", "The leader keeps changing", reason, remedy);
+    (count > ELECTIONS_MAX).then(|| problem.command(command))
 }
 
-/// A leader with a wrong clock says so itself, and has that need. No other voter checks its own clock.
-fn clocks(facts: &Facts) -> Option<Need> {
+/// A leader with a wrong clock says so itself, and has that problem. No other voter checks its own clock.
+fn clocks(facts: &Facts) -> Option<Problem> {
     let voters = || facts.answering().filter(|member| member.is_voter());
     if voters().any(|voter| voter.unfit().is_some()) {
         return None;
@@ -83,32 +83,32 @@ fn clocks(facts: &Facts) -> Option<Need> {
         let sharing = clocks().filter(|(us, _)| us.abs_diff(own_us) <= CLOCKS_APART_US_MAX);
         sharing.count() as u64 >= Quorum::of(facts).needed
     };
-    let need = match (has_majority(early_us), has_majority(late_us)) {
+    let problem = match (has_majority(early_us), has_majority(late_us)) {
         (true, _) => wrong_clock(late, "ahead of"),
         (_, true) => wrong_clock(early, "behind"),
-        _ => Need::new(
+        _ => Problem::new(
             "clocks-differ",
             format!("The clock of {} is ahead of that of {}", late.name, early.name),
             "No majority of the voters shows the same time, so the realm cannot tell which one is right.",
-            "Let both machines take their time from the network.",
+            "Turn on network time on both machines.",
         ),
     };
-    Some(need.command("timedatectl set-ntp true"))
+    Some(problem.command("timedatectl set-ntp true"))
 }
 
-fn wrong_clock(member: &MemberFacts, direction: &str) -> Need {
-    Need::new(
+fn wrong_clock(member: &MemberFacts, direction: &str) -> Problem {
+    Problem::new(
         format!("member-{}-clock", member.shown.id),
         format!("The clock of {} is wrong", member.name),
         format!(
             "It is more than a minute {direction} that of the majority, so this machine cannot lead."
         ),
-        "Let the machine take its time from the network.",
+        "Turn on network time on that machine.",
     )
 }
 
 /// The record of a schedule outlives the machine that ran it.
-fn schedule(facts: &Facts) -> Option<Need> {
+fn schedule(facts: &Facts) -> Option<Problem> {
     let schedule = facts.schedule.as_ref()?;
     let may_run_it = |id| {
         let duties = facts.reports.get(&id).map(|report| &report.duties);
@@ -118,11 +118,11 @@ fn schedule(facts: &Facts) -> Option<Need> {
         return None;
     }
     let reason = format!(
-        "Member {} wrote them to {}, and is no member any more",
+        "Member {} wrote the backups to {}, and is no longer a member",
         schedule.member, schedule.to
     );
     let remedy = format!(
         "Set backup.to on one of the machines. If you want no schedule, run `althing kv del {SCHEDULE}`."
     );
-    Some(Need::new("backup-orphaned", "No machine takes backups", words::said(&reason), remedy))
+    Some(Problem::new("backup-orphaned", "No machine takes backups", words::said(&reason), remedy))
 }

@@ -1,14 +1,14 @@
 //! Grants and policies with a star, which their authors probably took for a wildcard.
 
-use super::{Need, Needs};
+use super::{Problem, Problems};
 use althing_protocol::{Result, SYS, capsules::POLICIES, prefix::has_star};
 use althing_realm::{Freshness, Realm, blocking, kv};
 use std::ops::Bound;
 
 pub(super) const ID: &str = "prefix-star";
 
-/// All readers of the house get the same words, so the need names no path.
-pub(super) async fn needs(realm: &Realm) -> Result<Needs> {
+/// All readers of the house get the same words, so the problem names no path.
+pub(super) async fn problems(realm: &Realm) -> Result<Problems> {
     let (view, (table, now_us)) = (realm.view(Freshness::Local).await?, realm.grants()?);
     let found = blocking(move || {
         let held = table.subjects().flat_map(|subject| table.live_grants(subject, now_us));
@@ -23,12 +23,12 @@ pub(super) async fn needs(realm: &Realm) -> Result<Needs> {
         };
         Ok(prefixes.any(|prefix| has_star(prefix) && is_unused(prefix)))
     });
-    let need = found.await?.then(|| {
+    let problem = found.await?.then(|| {
         let title = "A grant or a policy has a * in its prefix";
-        let reason = "This star is no wildcard, so the prefix covers nothing.";
+        let reason = "This star is not a wildcard, so the prefix covers nothing.";
         let remedy = "Set it again without the star. Remove the old one with `althing revoke`, \
                       `althing private open` or `althing policy rm`.";
-        Need::new(ID, title, reason, remedy).command("althing grants; althing policy list")
+        Problem::new(ID, title, reason, remedy).command("althing grants; althing policy list")
     });
-    Ok(Needs { present: Vec::from_iter(need), pending: Vec::new() })
+    Ok(Problems { present: Vec::from_iter(problem), pending: Vec::new() })
 }

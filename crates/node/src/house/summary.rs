@@ -4,9 +4,9 @@ use super::{EffectKind, Facts, Machine, Quorum, counted, outlook};
 use althing_context::words::{capital, count};
 use std::collections::BTreeSet;
 
-/// Whether anything needs a person. Some things are no need, and yet the house is not well with them.
-pub(super) fn sentence(needs: usize, facts: &Facts, machines: &[Machine]) -> String {
-    if let Some(some) = counted(needs as u64, "thing needs", "things need") {
+/// Whether anything needs a person. Some things are no problem, and yet the house is not well with them.
+pub(super) fn sentence(problems: usize, facts: &Facts, machines: &[Machine]) -> String {
+    if let Some(some) = counted(problems as u64, "thing needs", "things need") {
         return format!("{some} you.");
     }
     let mut effects = machines.iter().flat_map(|machine| machine.without.iter().flatten());
@@ -25,11 +25,13 @@ pub(super) fn sentence(needs: usize, facts: &Facts, machines: &[Machine]) -> Str
 pub(super) fn rest(quorum: Quorum, facts: &Facts, machines: &[Machine], may_fail: u64) -> String {
     let Quorum { voters, answering, needed } = quorum;
     if !facts.is_in_touch() {
-        return "This machine tells what it knew last.".to_owned();
+        return "This machine shows the last state that it knew.".to_owned();
     }
     if !quorum.is_there() {
-        let answer = if answering == 1 { "answers" } else { "answer" };
-        return format!("{answering} of {voters} machines {answer}, and writes need {needed}.");
+        let verb = if answering == 1 { "is" } else { "are" };
+        return format!(
+            "{answering} of {voters} machines {verb} responding, and writes need {needed}."
+        );
     }
     if machines.len() == 1 {
         return "One machine has everything. With three, one may fail, and nothing is lost."

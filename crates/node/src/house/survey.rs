@@ -1,6 +1,6 @@
-//! Asks each member for the facts that only it knows: its store, its duties, and the needs of its own machine.
+//! Asks each member for the facts that only it knows: its store, its duties, and the problems of its own machine.
 
-use super::{Facts, Need, capsules, report::OF_ONE_MACHINE, votes};
+use super::{Facts, Problem, capsules, report::OF_ONE_MACHINE, votes};
 use crate::features::NodeFeatures;
 use althing_capsules::Holding;
 use althing_context::Duty;
@@ -31,8 +31,8 @@ const ANSWER_WAIT_PATIENT: Duration = Duration::from_secs(10);
 pub(crate) struct MemberReport {
     pub(super) holding: Holding,
     pub(super) duties: Vec<Duty>,
-    /// The needs that only this machine can see.
-    pub(super) needs: Vec<Need>,
+    /// The problems that only this machine can see.
+    pub(super) needs: Vec<Problem>,
 }
 
 /// Answers the question of a member.
@@ -48,16 +48,16 @@ impl Reporter {
     async fn report(&self, index: u64) -> Result<MemberReport> {
         let NodeFeatures { all, capsules, .. } = &self.0;
         let holding = capsules.holding(index).await?;
-        let mut needs = Vec::from_iter(capsules::needs(&capsules.report().await?));
+        let mut problems = Vec::from_iter(capsules::problems(&capsules.report().await?));
         let mut duties = Vec::new();
         for feature in all.iter() {
             duties.extend(feature.duties().await?);
-            if feature.need_kinds().ids.iter().any(|id| id.ends_with("@*")) {
-                needs.extend(feature.needs(now_us()).await?.present);
+            if feature.problem_kinds().ids.iter().any(|id| id.ends_with("@*")) {
+                problems.extend(feature.problems(now_us()).await?.present);
             }
         }
-        needs.retain(|need| OF_ONE_MACHINE.contains(&need.id.as_str()));
-        Ok(MemberReport { holding, duties, needs })
+        problems.retain(|problem| OF_ONE_MACHINE.contains(&problem.id.as_str()));
+        Ok(MemberReport { holding, duties, needs: problems })
     }
 }
 

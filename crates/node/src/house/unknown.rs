@@ -1,26 +1,26 @@
 //! Facts that this node could not read. The house is not well while one is unknown.
 
-use super::{Need, words};
+use super::{Problem, words};
 use althing_protocol::Result;
 
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Unknown {
-    /// The needs that depend on these facts, as in [`althing_context::NeedReport::unknown`].
-    pub(super) needs: Vec<&'static str>,
+    /// The problems that depend on these facts, as in [`althing_context::ProblemReport::unknown`].
+    pub(super) problem_ids: Vec<&'static str>,
     /// The parts of the house, each with its error.
     parts: Vec<(&'static str, String)>,
 }
 
 impl Unknown {
-    /// If `read` has failed, notes that for the `part` and its `needs`, and gives empty facts.
+    /// If `read` has failed, notes that for the `part` and its `problem_ids`, and gives empty facts.
     pub(super) fn unless<T: Default>(
         &mut self,
         part: &'static str,
         read: Result<T>,
-        needs: &[&'static str],
+        problem_ids: &[&'static str],
     ) -> T {
         read.unwrap_or_else(|error| {
-            self.needs.extend(needs);
+            self.problem_ids.extend(problem_ids);
             self.parts.push((part, error.message));
             T::default()
         })
@@ -30,12 +30,12 @@ impl Unknown {
         self.parts.is_empty()
     }
 
-    /// One need for all parts, because they usually fail for one reason.
-    pub(super) fn need(&self) -> Option<Need> {
+    /// One problem for all parts, because they usually fail for one reason.
+    pub(super) fn problem(&self) -> Option<Problem> {
         let (_, reason) = self.parts.first()?;
         let parts = Vec::from_iter(self.parts.iter().map(|(part, _)| *part));
-        let title = format!("This machine cannot tell how these are: {}", parts.join(", "));
-        let remedy = "Mend the cause. Until then, a fault there goes unnoticed.";
-        Some(Need::new("unknown", title, words::said(reason), remedy).command("althing doctor"))
+        let title = format!("This machine cannot check the state of: {}", parts.join(", "));
+        let remedy = "Fix the cause. Until then, a fault there goes unnoticed.";
+        Some(Problem::new("unknown", title, words::said(reason), remedy).command("althing doctor"))
     }
 }

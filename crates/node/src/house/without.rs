@@ -15,7 +15,7 @@ pub struct WithoutInput {
     pub machines: Vec<String>,
 }
 
-/// The house without some machines. Machines that are away now count as away then.
+/// The house without some machines. Machines that are offline now are assumed to stay offline.
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 #[schemars(rename = "HouseOutlook")]
 pub struct Outlook {
@@ -23,7 +23,7 @@ pub struct Outlook {
     pub members: Vec<u64>,
     /// Their names.
     pub names: Vec<String>,
-    /// What would stop or be lost, the worst first. Empty if everything goes on.
+    /// What would stop or be lost, the worst first. Empty if everything keeps working.
     pub effects: Vec<Effect>,
 }
 
@@ -31,12 +31,12 @@ impl Outlook {
     pub(super) fn of(facts: &Facts, input: &WithoutInput) -> Result<Self> {
         if let Some(reason) = facts.stopped.as_ref().or(facts.refusal.as_ref()) {
             return Err(Error::unavailable(format!(
-                "node: cannot tell how the house is ({reason}); ask another member"
+                "this node cannot tell the state of the house ({reason}); try another member"
             )));
         }
         let found = input.machines.iter().map(|wanted| Ok(find(facts, wanted)?.shown.id));
         let absent = found.collect::<Result<BTreeSet<u64>>>()?;
-        let names = absent.iter().map(|id| super::needs::name(facts, *id).to_owned()).collect();
+        let names = absent.iter().map(|id| super::problems::name(facts, *id).to_owned()).collect();
         let effects = outlook::without(facts, &absent);
         Ok(Self { members: absent.into_iter().collect(), names, effects })
     }
@@ -50,7 +50,7 @@ fn find<'a>(facts: &'a Facts, wanted: &str) -> Result<&'a MemberFacts> {
         let names = Vec::from_iter(members().map(|it| it.name.as_str())).join(", ");
         let wanted = on_one_line(wanted, NAME_BYTES_MAX);
         Error::not_found(format!(
-            "machine {wanted}: is no member; give a member's number, or one of: {names}"
+            "machine {wanted}: is not a member; give a member's number, or one of: {names}"
         ))
     })
 }

@@ -3,7 +3,7 @@
 use super::{Observer, follow::Records};
 use althing_capsules::{GET_KEYS, Outside, limits::CHUNK_BYTES_MAX};
 use althing_client::Endpoint;
-use althing_protocol::{Error, Hash, Kind, PublicKey, Result, v1};
+use althing_protocol::{Error, Hash, PublicKey, Result, SYS, released, v1};
 use futures::{FutureExt, future::BoxFuture};
 use std::time::Duration;
 use tokio::time::timeout;
@@ -20,7 +20,7 @@ impl Outside for Observer {
             let is_whole = Hash::of(&stored) == name;
             is_whole
                 .then_some(stored)
-                .ok_or_else(|| Error::invalid(format!("chunk {name}: came damaged")))
+                .ok_or_else(|| Error::invalid(format!("chunk {name}: arrived damaged")))
         })
         .boxed()
     }
@@ -46,9 +46,9 @@ impl Observer {
         let nodes: Vec<_> = self.nodes_to_ask().map(|(node, _)| node).collect();
         for node in nodes {
             let answer = timeout(ANSWER_WAIT, ask(node)).await;
-            match answer.unwrap_or_else(|_| Err(Error::unavailable("it does not answer"))) {
+            match answer.unwrap_or_else(|_| Err(Error::unavailable("it is not responding"))) {
                 Ok(answer) => return Ok(answer),
-                Err(error) if error.kind == Kind::Denied && error.message.contains(GET_KEYS) => {
+                Err(error) if lacks_grant_for_keys(&error) => {
                     return Err(error);
                 }
                 Err(error) => {
@@ -74,4 +74,9 @@ async fn results(node: &Endpoint, from: u64) -> Result<Vec<v1::LogRecord>> {
         }
     }
     Err(Error::unavailable(format!("entry {from}: the node has not run it yet")))
+}
+
+/// No other node would answer differently.
+fn lacks_grant_for_keys(error: &Error) -> bool {
+    released::missing_grant(error).is_some_and(|grant| grant.name == format!("{SYS}/{GET_KEYS}"))
 }

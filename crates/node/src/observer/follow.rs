@@ -42,7 +42,7 @@ impl Observer {
         told.source = None;
         if why.is_some() && why != told.trouble {
             let error = why.as_ref().map(ToString::to_string).unwrap_or_default();
-            tracing::warn!(url, error, "a node gives no entries; trying until one does");
+            tracing::warn!(url, error, "cannot get entries from a node; retrying");
             told.trouble = why;
         }
     }
@@ -66,7 +66,7 @@ async fn read(observer: &Observer, realm: &Realm, at: usize, node: &Endpoint) ->
     let mut records = Records::default();
     loop {
         let piece = timeout(SILENCE_MAX, body.next()).await;
-        let piece = piece.map_err(|_| Error::unavailable("it sends nothing any more"))??;
+        let piece = piece.map_err(|_| Error::unavailable("it has stopped sending"))??;
         // An observer that has gone light asks anew, for the results too.
         let Some(piece) = piece.filter(|_| has_results == realm.keeps().is_some()) else {
             return Ok(());
@@ -124,7 +124,7 @@ impl Records {
 
 fn malformed(why: &dyn std::fmt::Display) -> Error {
     Error::invalid(format!(
-        "records of the log: {why}; the other node is of another version, or damaged"
+        "records of the log: {why}; the other node runs a different version, or is damaged"
     ))
 }
 

@@ -43,7 +43,7 @@ pub async fn observe(options: ObserveOptions) -> Result<Config> {
         });
         let genesis = genesis.await?;
         if realm_id(&genesis) != realm {
-            return Err(Error::denied(format!("the node begins with another realm than {realm}")));
+            return Err(Error::denied(format!("the node serves a realm other than {realm}")));
         }
         make_directory(&dir, |building| {
             init::build_machine(building, &settings)?;
@@ -57,7 +57,7 @@ pub async fn observe(options: ObserveOptions) -> Result<Config> {
         data_dir::write_private(&data_dir::observed(&dir), text.as_bytes())?;
     } else {
         return Err(Error::conflict(format!(
-            "data directory {}: holds something else than an observer of realm {realm}; name another directory",
+            "data directory {}: holds something other than an observer of realm {realm}; name another directory",
             dir.display()
         )));
     }

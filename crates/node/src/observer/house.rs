@@ -20,7 +20,7 @@ pub(super) async fn run(observer: Arc<Observer>) {
     loop {
         for (node, _) in observer.nodes_to_ask() {
             if let Err(error) = listen(&observer, node).await {
-                tracing::debug!(url = node.url, %error, "asking how the realm's machines are");
+                tracing::debug!(url = node.url, %error, "asking for the status of the realm's machines");
             }
             sleep(PAUSE).await;
         }
@@ -32,7 +32,7 @@ async fn listen(observer: &Observer, node: &Endpoint) -> Result<()> {
     let mut buffer = Vec::new();
     loop {
         let piece = timeout(SILENCE_MAX, body.next()).await;
-        let piece = piece.map_err(|_| Error::unavailable("it sends nothing any more"))??;
+        let piece = piece.map_err(|_| Error::unavailable("it has stopped sending"))??;
         let Some(piece) = piece else { return Ok(()) };
         buffer.extend_from_slice(&piece);
         while let Some(end) = buffer.windows(2).position(|two| two == b"\n\n") {
@@ -42,7 +42,7 @@ async fn listen(observer: &Observer, node: &Endpoint) -> Result<()> {
             }
         }
         if buffer.len() > EVENT_BYTES_MAX {
-            return Err(Error::invalid("an event is larger than any can be"));
+            return Err(Error::invalid("an event is too large"));
         }
     }
 }

@@ -42,11 +42,11 @@ const JSON_BYTES_MAX: usize = 64 << 10;
 pub(crate) struct Observer {
     /// In the order in which to ask them.
     nodes: Vec<(Endpoint, Contact)>,
-    told: Mutex<Told>,
+    told: Mutex<Upstream>,
 }
 
 #[derive(Default)]
-struct Told {
+struct Upstream {
     /// The node that entries come from, by its place among all.
     source: Option<usize>,
     /// When a node last sent anything.
@@ -118,7 +118,7 @@ impl Observer {
         let head = self.ask_in_turn(|node, contact| head(node, contact, "read=linearizable")).await;
         head.map(|head| head.index).map_err(|error| {
             Error::unavailable(format!(
-                "realm: no node of it says what its newest entry is: {}; read what is here with --read local",
+                "realm: no node reports its newest entry: {}; read what is here with --read local",
                 error.message
             ))
         })

@@ -71,7 +71,7 @@ async fn confirm(observer: &Observer, offer: &Offer, at: usize) -> Result<()> {
         return Ok(());
     }
     Err(Error::denied(format!(
-        "state of entry {}: {other} voters have another one, and {same} the same",
+        "state of entry {}: differs from that of {other} voters, and matches that of {same}",
         applied.index
     )))
 }

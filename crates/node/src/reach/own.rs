@@ -103,7 +103,9 @@ impl Own {
         let own: Self = toml::from_str(&text).map_err(|error| refused(error.to_string()))?;
         match own.format {
             FORMAT => Ok(Some(own)),
-            other => Err(refused(format!("has format {other}, this node reads {FORMAT}"))),
+            other => {
+                Err(refused(format!("has format {other}, but this node reads format {FORMAT}")))
+            }
         }
     }
 

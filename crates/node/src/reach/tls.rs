@@ -64,9 +64,9 @@ impl Tls {
                 Ok(found) if found.certificate == self.current.load().certificate => {}
                 Ok(found) => {
                     self.current.store(Arc::new(found));
-                    tracing::info!("took a new certificate");
+                    tracing::info!("loaded a new certificate");
                 }
-                Err(error) => tracing::warn!(%error, "the certificate stays the old one"),
+                Err(error) => tracing::warn!(%error, "keeping the old certificate"),
             }
         }
     }
@@ -117,8 +117,7 @@ impl Current {
 fn refused<E: std::fmt::Display>(path: &Path) -> impl Fn(E) -> Error {
     move |error| {
         Error::invalid(format!(
-            "certificate {}: {error}; wants PEM: the certificate with those that vouch for it behind it, and its \
-             secret key",
+            "certificate {}: {error}; expected PEM: the certificate followed by its chain, and its secret key",
             path.display()
         ))
     }

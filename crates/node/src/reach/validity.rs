@@ -36,7 +36,8 @@ impl Validity {
                 _ => None,
             }
         };
-        let until_s = limit_passed_at(u64::MAX).ok_or_else(|| unreadable(&"it has no end"))?;
+        let until_s =
+            limit_passed_at(u64::MAX).ok_or_else(|| unreadable(&"it has no expiry date"))?;
         Ok(Self { from_s: limit_passed_at(0).unwrap_or(0), until_s })
     }
 

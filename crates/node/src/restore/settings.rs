@@ -27,7 +27,7 @@ pub(super) fn restore(dir: &Path, original: Vec<u8>) -> Result<Option<String>> {
         Err(Error { message, .. }) => {
             data_dir::write_private(&file, &defaults)?;
             format!(
-                "the node has the default settings, because it refuses the old ones ({message})"
+                "the node has the default settings, because it rejected the old ones ({message})"
             )
         }
     };

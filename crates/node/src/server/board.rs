@@ -5,7 +5,7 @@
 //! once.
 
 use super::{admitted::Admitted, refusal::Reply};
-use crate::{host::Host, house::need};
+use crate::{host::Host, house::required_grant};
 use althing_drivers::Drivers;
 use althing_operations::{Authority, Operation};
 use althing_protocol::Error;
@@ -83,13 +83,16 @@ pub(crate) fn operations(tickets: &Arc<Tickets>, drivers: Option<&Arc<Drivers>>)
     let (tickets, drivers) = (Arc::clone(tickets), drivers.cloned());
     let operation = Operation::needing(
         "action:plugin.page.v1",
-        "Renders the page of a plugin, and gives the address at which a browser's frame shows it, once.",
-        need(),
+        "Renders the page of a plugin, and returns a single-use address for showing it in a browser frame.",
+        required_grant(),
         move |_, input: PageInput| {
             let (tickets, drivers) = (Arc::clone(&tickets), drivers.clone());
             async move {
                 let drivers = drivers.ok_or_else(|| {
-                    Error::not_found(format!("plugin {}: this machine runs none", input.plugin))
+                    Error::not_found(format!(
+                        "plugin {}: this machine runs no board plugins",
+                        input.plugin
+                    ))
                 })?;
                 let html = blocking(move || drivers.render(&input.plugin)).await?;
                 Ok(PageOutput { path: format!("{PAGES}{}", tickets.give(html)) })
@@ -101,7 +104,7 @@ pub(crate) fn operations(tickets: &Arc<Tickets>, drivers: Option<&Arc<Drivers>>)
 
 /// `GET /v1/board/screen.png`.
 pub(super) async fn screen(Admitted { host, caller }: Admitted) -> Reply<Response> {
-    host.allow(&caller, &need())?;
+    host.allow(&caller, &required_grant())?;
     let picture = host.features.drivers.as_ref().and_then(|drivers| drivers.screen());
     let picture = picture
         .ok_or_else(|| Error::not_found("screen: this machine's board has none, or it is dark"))?;
@@ -114,7 +117,9 @@ pub(super) async fn page(
     Path(ticket): Path<String>,
 ) -> Reply<Response> {
     let html = host.tickets.take(&ticket).ok_or_else(|| {
-        Error::not_found("page of a plugin: its address counts once, for a minute; load it anew")
+        Error::not_found(
+            "page of a plugin: its address works only once, within a minute; reload the page",
+        )
     })?;
     let headers = [
         (header::CONTENT_TYPE, "text/html; charset=utf-8"),

@@ -10,13 +10,13 @@ use axum::response::Response;
 
 /// The parameters: `program`, `from`, and any number of times `topic`.
 #[derive(Debug, Default, PartialEq, Eq)]
-struct Asked {
+struct EventsQuery {
     program: Option<String>,
     topics: Vec<String>,
     from: Option<u64>,
 }
 
-impl Asked {
+impl EventsQuery {
     fn read(uri: &Uri) -> Result<Self> {
         let mut asked = Self::default();
         for (name, value) in parameters::<Vec<(String, String)>>(uri)? {
@@ -27,11 +27,11 @@ impl Asked {
                 "topic" => asked.topics.push(value),
                 "program" if asked.program.is_none() => asked.program = Some(value),
                 "from" if asked.from.is_none() => {
-                    let index = value.parse().map_err(|_| refused("is no index of an entry"))?;
+                    let index = value.parse().map_err(|_| refused("is not an entry index"))?;
                     asked.from = Some(index);
                 }
-                "program" | "from" => return Err(refused("may be given once")),
-                _ => return Err(refused("is unknown; there are program, topic and from")),
+                "program" | "from" => return Err(refused("may be given only once")),
+                _ => return Err(refused("is unknown; the parameters are program, topic and from")),
             }
         }
         Ok(asked)
@@ -43,7 +43,7 @@ pub(super) async fn events(
     headers: HeaderMap,
     uri: Uri,
 ) -> Reply<Response> {
-    let Asked { program, topics, from } = Asked::read(&uri)?;
+    let EventsQuery { program, topics, from } = EventsQuery::read(&uri)?;
     let start = start(&headers, from)?;
     let watched = Watched::Events { program, topics };
     let watcher = Watcher::open(&host, caller, watched, start).await?;
@@ -59,14 +59,14 @@ mod tests {
 
     #[test]
     fn parameters_of_events() {
-        let of = |text: &'static str| Asked::read(&Uri::from_static(text));
+        let of = |text: &'static str| EventsQuery::read(&Uri::from_static(text));
         let given = of("/v1/events?topic=a&program=p&topic=b%26c&from=7").unwrap();
         let topics = vec!["a".to_owned(), "b&c".to_owned()];
-        assert_eq!(given, Asked { program: Some("p".into()), topics, from: Some(7) });
-        assert_eq!(of("/v1/events").unwrap(), Asked::default());
+        assert_eq!(given, EventsQuery { program: Some("p".into()), topics, from: Some(7) });
+        assert_eq!(of("/v1/events").unwrap(), EventsQuery::default());
         for bad in ["form=1", "from=-1", "from=", "from=1&from=2", "program=a&program=b"] {
             let uri = format!("/v1/events?{bad}").parse().unwrap();
-            assert!(Asked::read(&uri).is_err(), "{bad}");
+            assert!(EventsQuery::read(&uri).is_err(), "{bad}");
         }
     }
 }

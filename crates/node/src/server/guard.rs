@@ -48,7 +48,7 @@ pub(super) async fn watch(
 
 fn admit(host: &Host, request: &Request) -> Result<Option<Caller>, Refusal> {
     let way = request.extensions().get::<Way>();
-    let way = way.ok_or_else(|| Error::internal("request: it is not known how it came"))?;
+    let way = way.ok_or_else(|| Error::internal("request: its connection is unknown"))?;
     let path = request.uri().path();
     // A push has no secret, and its signature names the realm. So any name of this machine will do.
     if path == althing_spokes::PUSH {
@@ -92,8 +92,8 @@ fn check_encrypted(reach: &Reach, way: &Way) -> Result<()> {
 fn unknown_token(token: Option<&str>) -> Error {
     Error::denied(match token {
         Some(_) => {
-            "token: is not valid here: it was revoked, or all its grants have ended, or it is of another realm, \
-             or only the node that made it takes it; `althing token new` makes one"
+            "token: is not valid here: it was revoked, or all its grants have expired, or it belongs to another \
+             realm, or only the node that made it accepts it; `althing token new` makes one"
                 .to_owned()
         }
         None => format!(
@@ -151,7 +151,7 @@ fn only(headers: &HeaderMap, name: HeaderName) -> Result<Option<&str>> {
     let mut values = headers.get_all(&name).iter();
     let first = values.next();
     if values.next().is_some() {
-        return Err(Error::invalid(format!("header {name}: is there twice; send it once")));
+        return Err(Error::invalid(format!("header {name}: appears twice; send it once")));
     }
     let text = first.map(|value| value.to_str()).transpose();
     text.map_err(|_| Error::invalid(format!("header {name}: has bytes that are not ASCII text")))

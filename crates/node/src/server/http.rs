@@ -10,7 +10,8 @@ use crate::host::{Host, head};
 use crate::metrics;
 use althing_operations::{Descriptors, Freshness, text::decode_base64};
 use althing_protocol::{Batch, Error, Result, decode, json, v1};
-use althing_realm::{blocking, show_outcome};
+use althing_realm::blocking;
+use althing_realm_api::show_outcome;
 use axum::body::{Body, Bytes, to_bytes};
 use axum::extract::rejection::PathRejection;
 use axum::extract::{Path, Query, Request, State};
@@ -34,7 +35,7 @@ pub(crate) fn routes(host: Arc<Host>) -> Router<Arc<Host>> {
     let resumable = Router::new()
         .route("/v1/events", get(events::events))
         .route("/v1/watch", get(watch::watch))
-        .route_layer(from_fn_with_state(host, tell_index));
+        .route_layer(from_fn_with_state(host, add_index_header));
     Router::new()
         .route("/", get(page::file))
         .route("/assets/{*file}", get(page::file))
@@ -152,7 +153,7 @@ async fn submit(
 }
 
 /// A client whose connection breaks before the first event has no id yet. This header tells where it has to go on.
-async fn tell_index(State(host): State<Arc<Host>>, request: Request, next: Next) -> Response {
+async fn add_index_header(State(host): State<Arc<Host>>, request: Request, next: Next) -> Response {
     let index = *host.realm.applied().borrow();
     let mut response = next.run(request).await;
     response.headers_mut().insert(INDEX, index.into());
@@ -181,7 +182,7 @@ async fn readyz(State(host): State<Arc<Host>>) -> Reply<Json<Value>> {
 
 async fn wrong_method(uri: Uri) -> Refusal {
     let error = Error::invalid(format!(
-        "{}: does not take this method; /v1/submit, /v1/call and what is below it take POST, all others GET",
+        "{}: does not support this method; /v1/submit, /v1/call and what is below it take POST, all others GET",
         uri.path()
     ));
     Refusal::with_status(error, StatusCode::METHOD_NOT_ALLOWED)
@@ -207,7 +208,7 @@ pub(super) async fn read_body(host: &Host, body: Body) -> Reply<Bytes> {
             StatusCode::PAYLOAD_TOO_LARGE,
         )),
         Err(_) => Err(Refusal::with_status(
-            Error::invalid(format!("body: did not come within {patience_ms} ms; send it faster")),
+            Error::invalid(format!("body: did not arrive within {patience_ms} ms; send it faster")),
             StatusCode::REQUEST_TIMEOUT,
         )),
     }

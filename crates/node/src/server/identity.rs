@@ -58,7 +58,7 @@ pub(super) async fn certificate(State(host): State<Arc<Host>>) -> Reply<Response
     let authority = host.reach.tls.as_ref().and_then(|tls| tls.current().authority.clone());
     let authority = authority.ok_or_else(|| {
         Error::not_found(
-            "certificate: this node made none; browsers trust its owner's, or need none",
+            "certificate: this node has not made one; it uses its owner's certificate, or needs none",
         )
     })?;
     let headers = [

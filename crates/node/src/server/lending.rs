@@ -4,7 +4,7 @@ use super::{admitted::Admitted, refusal::Reply};
 use crate::host::Host;
 use althing_capsules::GET_KEYS;
 use althing_operations::{Authority, Caller, Freshness};
-use althing_protocol::{Error, Need, Result, SYS};
+use althing_protocol::{Error, RequiredGrant, Result, SYS};
 use axum::extract::Path;
 
 /// Some chunks lie in the clear, and the keys open all others. So both need a grant that reaches every path.
@@ -12,7 +12,7 @@ async fn check(host: &Host, caller: &Caller) -> Result<()> {
     if host.realm.observes() {
         return Err(Error::conflict("capsules: an observer has none; ask a member of the realm"));
     }
-    let allow = || host.allow(caller, &Need::new(SYS, GET_KEYS).at("/"));
+    let allow = || host.allow(caller, &RequiredGrant::new(SYS, GET_KEYS).at("/"));
     if allow().is_err() {
         // An observer takes a refusal for final, so a new grant must count.
         host.realm.view(Freshness::Linearizable).await?;

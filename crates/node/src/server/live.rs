@@ -50,7 +50,7 @@ fn last_index(headers: &HeaderMap) -> Result<Option<u64>> {
     let id = id.to_str().unwrap_or_default();
     id.parse().map(Some).map_err(|_| {
         Error::invalid(format!(
-            "{} {id:?}: is no id of /v1/live; ids are numbers of entries, leave it out to begin anew",
+            "{} {id:?}: is not an id of /v1/live; use the index of an entry, or leave it out to start over",
             super::http::LAST_EVENT_ID
         ))
     })
@@ -58,7 +58,7 @@ fn last_index(headers: &HeaderMap) -> Result<Option<u64>> {
 
 /// Why the stream ends. An event named `error` would look like a broken connection to a browser.
 fn refused(error: &Error) -> Event {
-    Event::default().event("refused").data(refusal::shown(error).to_string())
+    Event::default().event("refused").data(error.to_json().to_string())
 }
 
 struct Live {
@@ -81,7 +81,7 @@ struct Live {
 
 impl Live {
     fn open(host: &Arc<Host>, caller: Caller, last: Option<u64>) -> Result<Self> {
-        host.allow(&caller, &house::need())?;
+        host.allow(&caller, &house::required_grant())?;
         let applied = host.realm.applied();
         let now = *applied.borrow();
         // An index that is not there yet is of a log that is gone: the realm was restored.
@@ -118,14 +118,14 @@ impl Live {
             tokio::select! {
                 biased;
                 () = self.host.stopping.cancelled() => return Err(stopping()),
-                _ = self.looks.tick() => self.look().await?,
-                index = news => self.tell_log(index.map_err(|_| stopping())?),
+                _ = self.looks.tick() => self.poll().await?,
+                index = news => self.notify_log(index.map_err(|_| stopping())?),
             }
         }
     }
 
-    async fn look(&mut self) -> Result<()> {
-        self.host.allow(&self.caller, &house::need())?;
+    async fn poll(&mut self) -> Result<()> {
+        self.host.allow(&self.caller, &house::required_grant())?;
         let seen = self.host.house.lately().await?;
         if seen.revision != self.house {
             self.house = seen.revision;
@@ -134,13 +134,13 @@ impl Live {
             self.ready.push_back(self.event("house").data(data));
         }
         if std::mem::take(&mut self.is_new) {
-            self.tell_log(self.told);
+            self.notify_log(self.told);
         }
-        self.look_at_readings().await
+        self.poll_readings().await
     }
 
     /// Tells the readings that are new to the reader, as far as its grants reach.
-    async fn look_at_readings(&mut self) -> Result<()> {
+    async fn poll_readings(&mut self) -> Result<()> {
         let news = self.readings.next().await?;
         let news = news.visible(&self.host.read_check(&self.caller, althing_readings::need(""))?);
         if !news.readings.is_empty() {
@@ -151,7 +151,7 @@ impl Live {
         Ok(())
     }
 
-    fn tell_log(&mut self, index: u64) {
+    fn notify_log(&mut self, index: u64) {
         self.told = index;
         self.log_from = Instant::now() + LOG_PAUSE;
         self.ready.push_back(self.event("log").data(json!({ "index": index }).to_string()));

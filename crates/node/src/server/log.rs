@@ -2,12 +2,12 @@
 
 use super::admitted::Admitted;
 use super::http::parameters;
-use super::refusal::{self, Reply};
+use super::refusal::Reply;
 use super::source;
 use crate::feed::{LogFeed, stream_of};
 use crate::records::RecordFeed;
 use althing_protocol::{Error, Result};
-use althing_realm::show_entry;
+use althing_realm_api::show_entry;
 use althing_rpc::v1::LogRequest;
 use axum::body::{Body, Bytes};
 use axum::http::{Uri, header};
@@ -40,7 +40,7 @@ pub(super) async fn log(Admitted { host, caller }: Admitted, uri: Uri) -> Reply<
     let LogParameters { from, limit, follow, bytes, results } = parameters(&uri)?;
     if (bytes && limit.is_some()) || (results && !bytes) {
         return Err(Error::invalid(format!(
-            "parameters of {}: `limit` is for entries in JSON, `results` for entries in bytes",
+            "parameters of {}: `limit` cannot be combined with `bytes`, and `results` requires `bytes`",
             uri.path()
         ))
         .into());
@@ -53,7 +53,7 @@ pub(super) async fn log(Admitted { host, caller }: Admitted, uri: Uri) -> Reply<
     let feed = LogFeed::open(&host, caller, query).await?;
     let entries = stream_of(feed, |feed| Box::pin(next_line(feed)));
     let lines = entries.map(|line| {
-        let line = line.unwrap_or_else(|error| refusal::shown(&error));
+        let line = line.unwrap_or_else(|error| error.to_json());
         Ok::<_, Infallible>(Bytes::from(format!("{line}\n")))
     });
     Ok(([(header::CONTENT_TYPE, NDJSON)], Body::from_stream(lines)).into_response())

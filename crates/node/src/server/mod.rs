@@ -98,7 +98,10 @@ async fn accept(listener: TcpListener, router: Router, host: &Arc<Host>) {
     drop(listener);
     let patience = Duration::from_millis(settings.shutdown_timeout_ms);
     if tokio::time::timeout(patience, graceful.shutdown()).await.is_err() {
-        tracing::warn!(connections = connections.len(), "requests did not end in time; cut off");
+        tracing::warn!(
+            connections = connections.len(),
+            "requests did not finish in time; closing them"
+        );
     }
     connections.shutdown().await;
 }

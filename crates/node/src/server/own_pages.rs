@@ -31,7 +31,8 @@ pub(super) async fn file(State(host): State<Arc<Host>>, uri: Uri) -> Reply<Respo
     {
         return Ok(response);
     }
-    let said = format!("path {path:?}: is no readable file in the folder DATA/pages of this node");
+    let said =
+        format!("path {path:?}: is not a readable file in the folder DATA/pages of this node");
     Err(Error::not_found(said).into())
 }
 

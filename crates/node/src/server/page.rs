@@ -38,7 +38,7 @@ pub(super) const HEADERS: [(HeaderName, &str); 5] = [
 pub(super) async fn file(uri: Uri, asked: HeaderMap) -> Reply<Response> {
     let path = uri.path();
     let file = FILES.iter().find(|file| file.path == path).ok_or_else(|| {
-        Error::not_found(format!("path {path:?}: is no file of the page; load the page again"))
+        Error::not_found(format!("path {path:?}: is not a file of the page; reload the page"))
     })?;
     Ok(file.answer(&asked))
 }

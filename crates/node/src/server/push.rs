@@ -19,7 +19,7 @@ use std::time::Duration;
 pub(super) fn hub(host: &Host) -> Result<&Arc<Hub>> {
     host.features.spokes.hub().ok_or_else(|| {
         Error::not_found(
-            "node: is no hub; set cluster.role = \"hub\" there, or correct cluster.hub_url of the spoke",
+            "this node is not a hub; set cluster.role = \"hub\" there, or correct cluster.hub_url of the spoke",
         )
     })
 }
@@ -35,8 +35,9 @@ pub(super) async fn push(
 ) -> Reply<Vec<u8>> {
     let body = Lingering::of(body);
     if headers.contains_key(header::CONTENT_ENCODING) {
-        let error =
-            Error::invalid("push: is compressed; a hub unpacks nothing, so send it as it is");
+        let error = Error::invalid(
+            "push: is compressed; a hub does not decompress pushes, so send it uncompressed",
+        );
         return Err(Refusal::with_status(error, StatusCode::UNSUPPORTED_MEDIA_TYPE));
     }
     let patience = Duration::from_millis(host.settings.http.body_timeout_ms);

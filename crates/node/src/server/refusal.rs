@@ -4,12 +4,11 @@ use althing_protocol::{Error, Kind};
 use axum::Json;
 use axum::http::{HeaderValue, StatusCode, header};
 use axum::response::{IntoResponse, Response};
-use serde_json::{Value, json};
 
 /// The answer of a route.
 pub(super) type Reply<T> = Result<T, Refusal>;
 
-/// An error on its way out: `{"error": {"kind", "message", "retry_after_ms"}}`.
+/// An error on its way out, as [`Error::to_json`] writes it.
 #[derive(Debug)]
 pub(crate) struct Refusal {
     pub(super) error: Error,
@@ -41,7 +40,7 @@ impl From<Error> for Refusal {
 
 impl IntoResponse for Refusal {
     fn into_response(self) -> Response {
-        let mut response = (self.status, Json(shown(&self.error))).into_response();
+        let mut response = (self.status, Json(self.error.to_json())).into_response();
         let headers = response.headers_mut();
         if let Some(ms) = self.error.retry_after_ms {
             headers.insert(header::RETRY_AFTER, HeaderValue::from(ms.div_ceil(1_000).max(1)));
@@ -51,13 +50,4 @@ impl IntoResponse for Refusal {
         }
         response
     }
-}
-
-/// The document of a refusal. A stream gives the same one as its last item.
-pub(crate) fn shown(error: &Error) -> Value {
-    let mut shown = json!({ "kind": error.kind.name(), "message": error.message });
-    if let Some(ms) = error.retry_after_ms {
-        shown["retry_after_ms"] = ms.into();
-    }
-    json!({ "error": shown })
 }

@@ -47,7 +47,9 @@ pub(super) async fn head(Admitted { host, caller }: Admitted, uri: Uri) -> Reply
         Some(index) => {
             let realm = Arc::clone(&host.realm);
             blocking(move || realm.head_at(index)).await?.ok_or_else(|| {
-                Error::not_found(format!("chains of entry {index}: are not here, or no longer"))
+                Error::not_found(format!(
+                    "chains of entry {index}: this node does not have these hashes yet, or they are no longer kept"
+                ))
             })?
         }
     };
@@ -136,7 +138,7 @@ fn start(headers: &HeaderMap) -> Result<u64> {
     let start =
         range.to_str().ok().and_then(|range| range.strip_prefix("bytes=")?.strip_suffix('-'));
     start.and_then(|start| start.parse().ok()).ok_or_else(|| {
-        Error::invalid(format!("range {range:?}: wants `bytes=N-`, from a byte to the end"))
+        Error::invalid(format!("range {range:?}: expected `bytes=N-`, from a byte to the end"))
     })
 }
 

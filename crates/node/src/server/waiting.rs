@@ -72,7 +72,7 @@ impl Room {
     fn waits(&self) -> Status {
         let image = self.image;
         let error = Error::unavailable(format!(
-            "the node starts, and waits for image {image}, which no node has; deploy its program \
+            "the node is starting, and is waiting for image {image}, which no node has; deploy its program \
              again with `althing deploy`"
         ));
         to_status(&error.retry_after_ms(RETRY_MS))
@@ -87,7 +87,7 @@ impl Room {
             .is_none_or(|it| it.name != LOCAL)
         {
             return Err(Error::denied(format!(
-                "token: while the node starts, only that of the caller {LOCAL} is taken"
+                "token: while the node is starting, only the token of the caller {LOCAL} is accepted"
             )));
         }
         let input = serde_json::from_str::<blob::PutInput>(&request.get_ref().input_json);

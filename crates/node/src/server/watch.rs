@@ -2,7 +2,7 @@
 
 use super::admitted::Admitted;
 use super::http::{LAST_EVENT_ID, parameters};
-use super::refusal::{self, Reply};
+use super::refusal::Reply;
 use crate::feed::stream_of;
 use crate::watch::{Start, Watched, Watcher};
 use althing_operations::text;
@@ -40,7 +40,7 @@ pub(super) async fn watch(
     let watched = match (key, text::optional_bytes("prefix", asked.prefix, asked.prefix_base64)?) {
         (Some(key), None) => Ok(Watched::Key(key)),
         (None, Some(prefix)) => Ok(Watched::Prefix(prefix)),
-        _ => Err(Error::invalid("watch: wants one key or one prefix, like prefix=/notes/")),
+        _ => Err(Error::invalid("watch: expected one key or one prefix, like prefix=/notes/")),
     };
     let watcher = Watcher::open(&host, caller, watched?, start).await?;
     Ok(respond(watcher, |error| refused("refused", error).into()))
@@ -58,7 +58,7 @@ pub(super) fn start(headers: &HeaderMap, from: Option<u64>) -> Result<Start> {
     });
     parsed.ok_or_else(|| {
         Error::invalid(format!(
-            "{LAST_EVENT_ID} {id:?}: is no id of an event; ids are INDEX.POSITION"
+            "{LAST_EVENT_ID} {id:?}: is not an event id; ids are INDEX.POSITION"
         ))
     })
 }
@@ -84,7 +84,7 @@ async fn chunk(watcher: &mut Watcher) -> Result<Option<Bytes>> {
 }
 
 pub(super) fn refused(name: &str, error: &Error) -> String {
-    format!("event: {name}\ndata: {}\n\n", refusal::shown(error))
+    format!("event: {name}\ndata: {}\n\n", error.to_json())
 }
 
 #[cfg(test)]

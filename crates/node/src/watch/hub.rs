@@ -1,6 +1,6 @@
 //! The one reader of the log, and the news that it keeps for all watchers.
 
-use super::news::{News, Told, of_entries};
+use super::news::{News, NewsBatch, of_entries};
 use super::watched::Watched;
 use althing_context::{Followed, Follower};
 use althing_operations::task::spawn;
@@ -41,7 +41,7 @@ struct Recent {
     from: u64,
     next: u64,
     /// The news that watchers were told since the last look at the log, by the thing watched and the entry.
-    told: HashMap<(Arc<Watched>, u64), Arc<Told>>,
+    told: HashMap<(Arc<Watched>, u64), Arc<NewsBatch>>,
     /// Each tells its watchers which entry will be read next.
     groups: Vec<watch::Sender<u64>>,
     is_read: bool,
@@ -49,7 +49,7 @@ struct Recent {
 
 /// The news from an entry on, as far as they are in memory.
 pub(super) enum Since {
-    Here(Arc<Told>),
+    Here(Arc<NewsBatch>),
     /// Nothing yet.
     Nothing,
     /// More than is in memory.
@@ -144,18 +144,18 @@ impl Recent {
 }
 
 /// Chooses from entry `next` on, up to `end` or as much as a watcher is told at once.
-fn choose(news: &VecDeque<Arc<News>>, watched: &Watched, next: u64, end: u64) -> Arc<Told> {
+fn choose(news: &VecDeque<Arc<News>>, watched: &Watched, next: u64, end: u64) -> Arc<NewsBatch> {
     let first = news.partition_point(|news| news.index < next);
     let (mut chosen, mut bytes) = (Vec::new(), 0);
     for news in news.range(first..).filter(|news| watched.has(&news.what)) {
         let is_full = bytes >= TOLD_BYTES_MAX;
         if is_full && chosen.last().is_some_and(|last: &Arc<News>| last.index < news.index) {
-            return Told::new(chosen, news.index);
+            return NewsBatch::new(chosen, news.index);
         }
         bytes += news.weight();
         chosen.push(Arc::clone(news));
     }
-    Told::new(chosen, end)
+    NewsBatch::new(chosen, end)
 }
 
 /// Reads the log while anybody watches.
@@ -185,7 +185,7 @@ async fn read(hub: Arc<Hub>) {
                 }
             }
             Ok(Followed::Cut(error)) => {
-                tracing::warn!(%error, "the log was cut before watchers got its news");
+                tracing::warn!(%error, "the log was cut before watchers were notified");
                 hub.recent.lock().begin_anew(&hub.realm);
                 hub.wake().await;
             }
@@ -214,7 +214,7 @@ mod tests {
         changes.map(|(position, change)| News::new(index, position, What::Change(change))).collect()
     }
 
-    fn told(recent: &mut Recent, watched: &Arc<Watched>, next: u64) -> Arc<Told> {
+    fn told(recent: &mut Recent, watched: &Arc<Watched>, next: u64) -> Arc<NewsBatch> {
         match recent.since(watched, next) {
             Since::Here(told) => told,
             Since::Nothing => panic!("nothing since {next}"),

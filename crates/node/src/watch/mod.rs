@@ -16,10 +16,10 @@ use crate::admission::Permit;
 use crate::feed::check_is_there;
 use crate::host::Host;
 use althing_context::Follower;
-use althing_operations::{Authority, Caller, Need};
+use althing_operations::{Authority, Caller, RequiredGrant};
 use althing_protocol::{Error, Result};
 use hub::Since;
-use news::{Told, of_entries};
+use news::{NewsBatch, of_entries};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -43,7 +43,7 @@ pub(crate) struct Watcher {
     host: Arc<Host>,
     caller: Caller,
     watched: Arc<Watched>,
-    need: Need,
+    need: RequiredGrant,
     next: u64,
     after: Option<(u64, u32)>,
     /// If the caller asked for entries from before its right, the first entry that it sees.
@@ -119,13 +119,13 @@ impl Watcher {
     }
 
     /// News that are no longer in memory.
-    async fn read(&mut self) -> Result<Arc<Told>> {
+    async fn read(&mut self) -> Result<Arc<NewsBatch>> {
         check_is_kept(&self.host, &self.watched, self.next)?;
         let entries = FOLLOWER.page(&self.host.realm, self.next, u64::MAX).await?;
         let next = entries.last().map_or(self.next, |last| last.index + 1);
         let mut news = of_entries(&entries)?;
         news.retain(|news| self.watched.has(&news.what));
-        Ok(Told::new(news, next))
+        Ok(NewsBatch::new(news, next))
     }
 
     /// Waits until there may be something; `false` when the node stops.
@@ -139,8 +139,8 @@ impl Watcher {
 
     fn too_slow(&self) -> Error {
         Error::exhausted(format!(
-            "watch of {}: its reader is too slow, and stands at entry {} of {}; read faster, watch less, or \
-             go on from there",
+            "watch of {}: its reader is too slow, and is at entry {} of {}; read faster, watch less, or continue \
+             from there",
             self.watched,
             self.next,
             *self.host.realm.applied().borrow()

@@ -2,7 +2,8 @@
 
 use althing_operations::text;
 use althing_protocol::{Error, Result, v1};
-use althing_realm::{ChangedKey, LogEntry, access::ReadCheck, changed_keys, show_event};
+use althing_realm::{ChangedKey, LogEntry, access::ReadCheck, changed_keys};
+use althing_realm_api::show_event;
 use axum::body::Bytes;
 use prost::Message;
 use std::sync::{Arc, OnceLock};
@@ -96,14 +97,14 @@ fn events_of(entry: &LogEntry) -> Result<impl Iterator<Item = (u32, v1::Event)>>
 
 /// News that a watcher is told at once. Watchers of one thing that stand at the same entry share them.
 #[derive(Debug)]
-pub(super) struct Told {
+pub(super) struct NewsBatch {
     pub(super) news: Vec<Arc<News>>,
     /// The entry to go on from.
     pub(super) next: u64,
     text: OnceLock<Bytes>,
 }
 
-impl Told {
+impl NewsBatch {
     pub(super) fn new(news: Vec<Arc<News>>, next: u64) -> Arc<Self> {
         Arc::new(Self { news, next, text: OnceLock::new() })
     }
@@ -133,7 +134,7 @@ impl Told {
 }
 
 /// News that have passed a watcher's check. Only this type gives news to the routes.
-pub(crate) struct VisibleNews(Arc<Told>);
+pub(crate) struct VisibleNews(Arc<NewsBatch>);
 
 impl VisibleNews {
     pub(crate) fn news(&self) -> &[Arc<News>] {

@@ -1,7 +1,7 @@
 //! Things that can be watched.
 
 use super::news::What;
-use althing_operations::Need;
+use althing_operations::RequiredGrant;
 use althing_protocol::SYS;
 use std::fmt;
 
@@ -16,13 +16,15 @@ pub(crate) enum Watched {
 }
 
 impl Watched {
-    pub(super) fn need(&self) -> Need {
+    pub(super) fn need(&self) -> RequiredGrant {
         match self {
-            Self::Key(key) => Need::new(SYS, "get").at(key.clone()),
-            Self::Prefix(prefix) => Need::new(SYS, "list").at(prefix.clone()),
-            Self::Events { program: Some(program), .. } => Need::new(program.as_str(), "events"),
+            Self::Key(key) => RequiredGrant::new(SYS, "get").at(key.clone()),
+            Self::Prefix(prefix) => RequiredGrant::new(SYS, "list").at(prefix.clone()),
+            Self::Events { program: Some(program), .. } => {
+                RequiredGrant::new(program.as_str(), "events")
+            }
             // A reader of the log sees the events of all programs.
-            Self::Events { program: None, .. } => Need::new(SYS, "log_read"),
+            Self::Events { program: None, .. } => RequiredGrant::new(SYS, "log_read"),
         }
     }
 

@@ -54,7 +54,7 @@ async fn no_token_is_sent_to_a_node_that_it_does_not_name() {
     assert!(error.kind == Kind::Denied && error.message.contains("does not name"), "{error}");
     let bare = Endpoint::new(&endpoint.url, Token::new(token.secret()));
     let error = Client::connect(&bare, None).await.unwrap_err();
-    assert!(error.message.contains("names no node"), "{error}");
+    assert!(error.message.contains("does not name a node"), "{error}");
     node.node.shutdown().await.unwrap();
 }
 

@@ -145,7 +145,7 @@ async fn a_cursor_ahead_of_the_log_is_refused() {
             "{}",
             refused.body
         );
-        assert!(refused.body.contains("lies ahead of the log"), "{}", refused.body);
+        assert!(refused.body.contains("is beyond the end of the log"), "{}", refused.body);
     }
     // What comes next can be waited for.
     let next = test.request("GET", &format!("/v1/events?program=sys&from={}", last + 1));

@@ -67,7 +67,7 @@ async fn a_watch_that_makes_no_sense_is_refused() {
     for (path, status, words) in [
         ("/v1/watch", 400, "one key or one prefix"),
         ("/v1/watch?key=/a&prefix=/b", 400, "one key or one prefix"),
-        ("/v1/watch?key=/a&from=100000", 409, "lies ahead of the log"),
+        ("/v1/watch?key=/a&from=100000", 409, "is beyond the end of the log"),
     ] {
         let refused = test.request("GET", path).send().await;
         assert_eq!(refused.status, status, "{path}: {}", refused.body);

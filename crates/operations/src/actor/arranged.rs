@@ -58,7 +58,7 @@ pub struct ShownSubscription {
     pub prefix_base64: Option<String>,
     /// Public key that signed the subscription.
     pub author: String,
-    /// Index of the entry that made the subscription.
+    /// Index of the entry that created the subscription.
     pub index: u64,
 }
 

@@ -11,7 +11,7 @@ pub(super) fn actions() -> Vec<Operation> {
     vec![
         Operation::action(
             api::ACTOR_SPAWN,
-            "Makes an actor of a program; also needs the program's own grant `spawn` at the actor's id.",
+            "Creates an actor from a program; also requires the program's own grant `spawn` at the actor's id.",
             on_actor("spawn"),
             |input: SpawnInput| Ok(vec![actor::spawn(id(input.actor)?, program(input.program)?)]),
             info,
@@ -19,7 +19,7 @@ pub(super) fn actions() -> Vec<Operation> {
         .example(json!({"actor": "bank/alice", "program": "ledger"})),
         Operation::action(
             api::ACTOR_STOP,
-            "Stops an actor for good; messages that wait for it become dead letters.",
+            "Stops an actor permanently; its pending messages become dead letters.",
             on_actor("stop"),
             |input: ActorInput| Ok(vec![actor::stop(id(input.actor)?)]),
             info,
@@ -82,7 +82,7 @@ pub struct InfoOutput {
     pub index: u64,
 }
 
-/// One round of the removal of an actor.
+/// The result of one round of removing an actor.
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 pub struct RemoveOutput {
     /// Keys deleted.

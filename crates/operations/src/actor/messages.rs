@@ -62,16 +62,16 @@ pub(super) fn message(message: &Value) -> Result<Vec<u8>> {
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct RetryInput {
-    /// The id of the actor that should have got it.
+    /// The id of the actor that should have received it.
     pub actor: String,
     /// The dead letter's number, as query:actor.letters.v1 shows it.
     pub letter: u64,
 }
 
-/// A message that waits for its actor.
+/// A message that is waiting for its actor.
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 pub struct WaitingOutput {
-    /// Messages that wait for this actor, including this one.
+    /// Messages waiting for this actor, including this one.
     pub waiting: u64,
     /// Index of the log entry.
     pub index: u64,

@@ -21,7 +21,7 @@ pub use shown::{
 pub use timers::*;
 pub use topics::TopicInput;
 
-use crate::{GrantNeeded, Operation};
+use crate::{GrantTemplate, Operation};
 use althing_protocol::{ACTOR, ActorId, Error, Result, json::canonical_value};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -33,7 +33,7 @@ pub fn actions() -> Vec<Operation> {
     groups.into_iter().flatten().collect()
 }
 
-/// Names an actor.
+/// Identifies an actor.
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct ActorInput {
@@ -41,8 +41,8 @@ pub struct ActorInput {
     pub actor: String,
 }
 
-fn on_actor(method: &str) -> GrantNeeded {
-    GrantNeeded::new(ACTOR, method).at("actor")
+fn on_actor(method: &str) -> GrantTemplate {
+    GrantTemplate::new(ACTOR, method).at("actor")
 }
 
 fn id(actor: String) -> Result<String> {

@@ -24,15 +24,15 @@ pub struct ShownActor {
     pub program: String,
     /// `running`, `stopped`, or `removing` if some of its keys are already deleted.
     pub status: String,
-    /// Index of the entry that made the actor.
+    /// Index of the entry that created the actor.
     pub spawned: u64,
     /// Public key that signed that entry.
     pub author: String,
-    /// Number of the actor's newest step. Step 1 made the actor.
+    /// Number of the actor's newest step. Step 1 created the actor.
     pub step: u64,
     /// Hash chain over all steps.
     pub chain: String,
-    /// The step that made the current state.
+    /// The step that produced the current state.
     pub state_step: u64,
     /// BLAKE3 of the state as canonical JSON.
     pub state_hash: String,
@@ -40,7 +40,7 @@ pub struct ShownActor {
     pub state_bytes: u64,
     /// Length of the history, in bytes.
     pub history_bytes: u64,
-    /// Number of messages that wait for the actor.
+    /// Number of messages waiting for the actor.
     pub waiting: u64,
     /// Number of the program's upgrade that the actor is at. 0: before any upgrade.
     pub generation: u32,
@@ -222,9 +222,9 @@ pub struct ShownStep {
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(tag = "kind", rename_all = "kebab-case")]
 pub enum ShownStepKind {
-    /// The actor was made.
+    /// The actor was created.
     Begun,
-    /// The actor got a message.
+    /// The actor received a message.
     Message(ShownMail),
     /// A rollback restored an earlier state.
     Rollback {
@@ -281,7 +281,7 @@ impl From<v1::ActorStep> for ShownStep {
 pub struct ShownLetter {
     /// The dead letter's number.
     pub letter: u64,
-    /// The id of the actor that should have got the message.
+    /// The id of the actor that should have received the message.
     pub actor: String,
     /// The message.
     #[serde(flatten)]

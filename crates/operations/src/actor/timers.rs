@@ -22,7 +22,7 @@ pub(super) fn actions() -> Vec<Operation> {
         })),
         Operation::action(
             api::ACTOR_SEND_EVERY,
-            "Sends a message to an actor at a fixed interval; all missed messages come as one.",
+            "Sends a message to an actor at a fixed interval; missed messages are combined into one.",
             on_actor("send_every"),
             |input: SendEveryInput| Ok(vec![actor::send_every(&send_every(input)?)]),
             done,
@@ -33,7 +33,7 @@ pub(super) fn actions() -> Vec<Operation> {
         })),
         Operation::action(
             api::ACTOR_CANCEL,
-            "Ends a timer of an actor.",
+            "Cancels an actor's timer.",
             on_actor("cancel"),
             |input: CancelInput| Ok(vec![actor::cancel(id(input.actor)?, timer(input.timer)?)]),
             done,
@@ -74,7 +74,7 @@ pub struct SendEveryInput {
     pub message: Value,
 }
 
-/// Names a timer.
+/// Identifies a timer.
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct CancelInput {
@@ -89,7 +89,7 @@ fn timer(name: String) -> Result<String> {
     if (1..=max).contains(&bytes) {
         return Ok(name);
     }
-    Err(Error::invalid(format!("timer: a name of {bytes} bytes; wants 1 to {max}")))
+    Err(Error::invalid(format!("timer: the name must be 1 to {max} bytes long, got {bytes}")))
 }
 
 fn send_at(input: SendAtInput) -> Result<v1::ActorSendAt> {
@@ -104,7 +104,7 @@ fn send_at(input: SendAtInput) -> Result<v1::ActorSendAt> {
 fn send_every(input: SendEveryInput) -> Result<v1::ActorSendEvery> {
     if input.period_us < limits::ACTOR_PERIOD_US_MIN {
         return Err(Error::invalid(format!(
-            "period_us {}: too short; wants at least {}",
+            "period_us {}: too short; must be at least {}",
             input.period_us,
             limits::ACTOR_PERIOD_US_MIN
         )));

@@ -24,7 +24,7 @@ pub(super) fn actions() -> Vec<Operation> {
         .example(example()),
         Operation::action(
             api::ACTOR_UNSUBSCRIBE,
-            "Ends a subscription of an actor.",
+            "Cancels an actor's subscription.",
             on_actor("unsubscribe"),
             |input: TopicInput| Ok(vec![actor::unsubscribe(&topic(input)?)]),
             done,
@@ -59,7 +59,7 @@ fn topic(input: TopicInput) -> Result<v1::ActorTopic> {
     }
     let (bytes, max) = (topic.len(), limits::TOPIC_BYTES_MAX);
     if !(1..=max).contains(&bytes) {
-        return Err(Error::invalid(format!("topic: {bytes} bytes; wants 1 to {max}")));
+        return Err(Error::invalid(format!("topic: expected 1 to {max} bytes, got {bytes}")));
     }
     Ok(v1::ActorTopic { actor: id(actor)?, program, topic, prefix: prefix.unwrap_or_default() })
 }

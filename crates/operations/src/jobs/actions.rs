@@ -5,7 +5,7 @@ use super::{
     JobStatus, JobsChanged, NameInput, ScheduleInput, ShownSchedule, requirements::check_selector,
 };
 use crate::{
-    GrantNeeded, Op, Operation, api,
+    GrantTemplate, Op, Operation, api,
     sys::{done, only_output},
 };
 use althing_protocol::{Error, Kind, Result, SYS, jobs, v1};
@@ -13,7 +13,7 @@ use serde_json::json;
 
 /// The actions of `jobs.*`.
 pub fn actions() -> Vec<Operation> {
-    let cancel = "Ends an open job, or dismisses a dead letter.";
+    let cancel = "Cancels an open job, or dismisses a dead letter.";
     let retry = "Gives a dead or cancelled job all its attempts again, or ends a job's delay.";
     let mut all = Vec::from(requests());
     all.extend(by_number(
@@ -29,7 +29,7 @@ pub fn actions() -> Vec<Operation> {
 }
 
 fn requests() -> [Operation; 2] {
-    let grant = || GrantNeeded::new(SYS, jobs::REQUEST).at("type and places");
+    let grant = || GrantTemplate::new(SYS, jobs::REQUEST).at("type and places");
     let example = json!({
         "type": "photo-thumbnails", "arguments": {"size": 256}, "inputs": ["/photos/cat.jpg"],
         "places": ["/processed_photos"], "requires": ["gpu=yes"],
@@ -37,7 +37,7 @@ fn requests() -> [Operation; 2] {
     [
         Operation::action(
             api::JOBS_DISPATCH,
-            "Asks for a job. The caller also needs sys/get at each input.",
+            "Requests a job. The caller also needs sys/get on each input.",
             grant(),
             |input: DispatchInput| Ok(vec![jobs::request(&input.request()?)]),
             status,
@@ -45,7 +45,7 @@ fn requests() -> [Operation; 2] {
         .example(example.clone()),
         Operation::action(
             api::JOBS_DISPATCH_MANY,
-            "Asks for up to 256 jobs in one entry, with an outcome for each.",
+            "Requests up to 256 jobs in one entry, with an outcome for each.",
             grant(),
             dispatch_many,
             statuses,
@@ -66,7 +66,7 @@ fn by_number(
         Operation::action(
             one,
             summary,
-            GrantNeeded::new(SYS, method),
+            GrantTemplate::new(SYS, method),
             move |input: IdInput| Ok(vec![build(input.id)]),
             status,
         )
@@ -74,7 +74,7 @@ fn by_number(
         Operation::action(
             many,
             &format!("Runs {method} for up to 256 jobs in one entry, with an outcome for each."),
-            GrantNeeded::new(SYS, method),
+            GrantTemplate::new(SYS, method),
             move |input: IdsInput| Ok(input.ids.into_iter().map(build).collect()),
             statuses,
         )
@@ -87,8 +87,8 @@ fn settings() -> [Operation; 3] {
     [
         Operation::action(
             api::JOBS_CONFIGURE,
-            "Changes the rules of the queue: pauses, limits, and how long ended jobs stay.",
-            GrantNeeded::new(SYS, jobs::MANAGE),
+            "Changes the rules of the queue: pauses, limits, and how long finished jobs are kept.",
+            GrantTemplate::new(SYS, jobs::MANAGE),
             |input: ConfigureInput| Ok(vec![configure(input)?]),
             |outcomes| Ok(JobRules::from(only_output::<v1::JobRules>(outcomes)?.1)),
         )
@@ -96,15 +96,15 @@ fn settings() -> [Operation; 3] {
         Operation::action(
             api::JOBS_SCHEDULE,
             "Sets or replaces a schedule. The caller also needs the grants to dispatch its jobs.",
-            GrantNeeded::new(SYS, jobs::SCHEDULE).at("name"),
+            GrantTemplate::new(SYS, jobs::SCHEDULE).at("name"),
             |input: ScheduleInput| Ok(vec![jobs::schedule(&input.schedule()?)]),
             |outcomes| Ok(ShownSchedule::from(only_output::<v1::JobScheduled>(outcomes)?.1)),
         )
         .example(json!({"name": "nightly", "cron": "30 2 * * *", "type": "backup"})),
         Operation::action(
             api::JOBS_UNSCHEDULE,
-            "Removes a schedule; its jobs stay.",
-            GrantNeeded::new(SYS, jobs::SCHEDULE).at("name"),
+            "Removes a schedule; its jobs are kept.",
+            GrantTemplate::new(SYS, jobs::SCHEDULE).at("name"),
             |input: NameInput| Ok(vec![jobs::unschedule(input.name)]),
             done,
         )

@@ -9,13 +9,13 @@ use std::collections::BTreeMap;
 /// The work of a job.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
 pub struct JobWork {
-    /// A name that `query:jobs.types.v1` lists, or the path of a capsule with a task package.
+    /// A name that `query:jobs.types.v1` lists, or the path of a file with a task package.
     #[serde(rename = "type")]
     pub job_type: String,
     /// The arguments, as the schema of the type describes them.
     #[serde(default)]
     pub arguments: Map<String, Value>,
-    /// Paths of the capsules that the job reads.
+    /// Paths of the files that the job reads.
     #[serde(default)]
     pub inputs: Vec<String>,
     /// The result may write at and below these paths only. Files go to the first place.
@@ -46,14 +46,14 @@ pub struct DispatchInput {
     /// The work.
     #[serde(flatten)]
     pub work: JobWork,
-    /// While the realm keeps a job of the caller with this key, the answer is that job.
+    /// If the realm still has a job of the caller with this key, that job is returned.
     pub idempotency_key: Option<String>,
     /// The job waits until these jobs are done.
     #[serde(default)]
     pub after: Vec<u64>,
     /// The job waits until this time, in microseconds since the Unix epoch.
     pub start_at_us: Option<u64>,
-    /// The same, in microseconds from the entry that makes the job.
+    /// The same, in microseconds from the entry that creates the job.
     pub start_in_us: Option<u64>,
     /// The realm counts the jobs of a group together.
     pub group: Option<String>,
@@ -68,7 +68,7 @@ pub struct DispatchManyInput {
     pub jobs: Vec<DispatchInput>,
 }
 
-/// Names a job.
+/// Identifies a job.
 #[derive(Clone, Copy, Debug, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct IdInput {
@@ -76,7 +76,7 @@ pub struct IdInput {
     pub id: u64,
 }
 
-/// Names several jobs.
+/// Identifies several jobs.
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct IdsInput {
@@ -84,7 +84,7 @@ pub struct IdsInput {
     pub ids: Vec<u64>,
 }
 
-/// Names a group or a schedule.
+/// Identifies a group or a schedule.
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct NameInput {
@@ -97,23 +97,23 @@ pub struct NameInput {
 #[derive(Clone, Debug, Default, Serialize, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct ConfigureInput {
-    /// A job that has ended stays for this time, in microseconds.
+    /// How long a finished job is kept, in microseconds.
     pub keep_us: Option<u64>,
-    /// This number of jobs stays in each of the states done, dead and cancelled.
+    /// How many jobs are kept in each of the states done, dead and cancelled.
     pub keep_jobs: Option<u64>,
-    /// The most open jobs of one author.
+    /// Maximum number of open jobs per author.
     pub queue_jobs: Option<u64>,
-    /// The most jobs that run at once, by selector.
+    /// Maximum number of jobs running at once, by selector.
     pub limit: BTreeMap<String, u32>,
-    /// Selectors whose limit ends.
+    /// Selectors whose limit is removed.
     pub unlimit: Vec<String>,
     /// Selectors whose jobs no worker may claim.
     pub pause: Vec<String>,
-    /// Selectors whose pause ends.
+    /// Selectors to resume.
     pub resume: Vec<String>,
 }
 
-/// The jobs for firings that passed while the realm was off.
+/// What to do about firings that were missed while the realm was down.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "lowercase")]
 pub enum Missed {
@@ -126,11 +126,11 @@ pub enum Missed {
     None,
 }
 
-/// The fate of a firing while the previous job of the schedule is open.
+/// What to do if the schedule fires while its previous job is still open.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "lowercase")]
 pub enum Overlap {
-    /// The firing makes no job.
+    /// No job is created.
     #[default]
     Skip,
     /// The new job waits while another job of the schedule runs.
@@ -149,7 +149,7 @@ pub struct ScheduleInput {
     pub cron: String,
     /// The POSIX rule of the time zone, like `CET-1CEST,M3.5.0,M10.5.0/3`. Default: `UTC0`.
     pub zone: Option<String>,
-    /// The name of that zone, like `Europe/Berlin`. Only people read the name.
+    /// The name of that zone, like `Europe/Berlin`. For display only.
     pub zone_name: Option<String>,
     /// Default: `one`.
     #[serde(default)]
@@ -175,7 +175,7 @@ pub struct ListInput {
     pub job_type: Option<String>,
     /// The field `next` of the previous page.
     pub next: Option<String>,
-    /// Most jobs to return, up to 1,000. Default: 100.
+    /// Maximum number of jobs to return, up to 1,000. Default: 100.
     pub limit: Option<u64>,
 }
 
@@ -190,7 +190,7 @@ pub struct LogsInput {
     pub from: u64,
 }
 
-/// A worker waits for work.
+/// A worker's request for work.
 #[derive(Clone, Debug, Default, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct PollInput {
@@ -200,16 +200,16 @@ pub struct PollInput {
     pub key: Option<String>,
     /// The free slots of the worker. With 0, the poll only watches `held`.
     pub jobs_max: u32,
-    /// The worker's own limits less the jobs that it runs, by selector.
+    /// The worker's own limits minus the jobs that it is running, by selector.
     #[serde(default)]
     pub room: BTreeMap<String, u32>,
-    /// Whether the worker runs a job that may have killed workers.
+    /// Whether the worker is running a job that may have killed workers.
     #[serde(default)]
     pub has_suspect: bool,
-    /// The attempts that the worker runs, up to 4,096.
+    /// The attempts that the worker is running, up to 4,096.
     #[serde(default)]
     pub held: Vec<JobHeld>,
-    /// Index of the worker's last entry. The node answers from no older state.
+    /// Index of the worker's last entry. The node does not answer from an older state.
     #[serde(default)]
     pub seen: u64,
     /// The longest wait in milliseconds, up to 20,000. Default: no wait.

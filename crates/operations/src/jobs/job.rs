@@ -22,7 +22,7 @@ pub enum JobState {
     Done,
     /// A dead letter: only a retry runs the job again.
     Dead,
-    /// A client has ended the job.
+    /// A client has cancelled the job.
     Cancelled,
 }
 
@@ -83,15 +83,15 @@ pub struct ShownJob {
     /// The work, with all defaults filled in.
     #[serde(flatten)]
     pub work: JobWork,
-    /// The key that asked for the job.
+    /// The key that requested the job.
     pub author: String,
     /// The idempotency key of the request.
     pub idempotency_key: Option<String>,
     /// The group of the job.
     pub group: Option<String>,
-    /// The schedule that made the job.
+    /// The schedule that created the job.
     pub schedule: Option<String>,
-    /// Index of the entry that made the job.
+    /// Index of the entry that created the job.
     pub requested: u64,
     /// Time of that entry.
     pub requested_us: u64,
@@ -119,7 +119,7 @@ pub struct ShownJob {
     pub error: Option<String>,
     /// The answer of a job that is done.
     pub value: Option<String>,
-    /// The first keys that the result put. Keys that are no text are only counted.
+    /// The first keys that the result put. Keys that are not valid text are only counted.
     pub written: Vec<String>,
     /// The number of all keys that the result put.
     pub written_count: u32,
@@ -127,18 +127,18 @@ pub struct ShownJob {
     pub waits: Option<JobWait>,
 }
 
-/// How far an attempt is.
+/// The progress of an attempt.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct JobProgress {
     /// Finished steps.
     pub done: u64,
     /// All steps; 0 if unknown.
     pub total: u64,
-    /// The worker's words for the current step.
+    /// The worker's description of the current step.
     pub note: String,
 }
 
-/// Why a job waits.
+/// Why a job is waiting.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct JobWait {
     /// `no-worker`, `type`, `label`, `grant`, `away`, `behind`, `paused`, `limit`, `serial`, `busy`,
@@ -148,7 +148,7 @@ pub struct JobWait {
     pub text: String,
     /// A shell command that helps.
     pub remedy: Option<String>,
-    /// Whether the job waits until a person acts.
+    /// Whether the job needs manual intervention.
     pub is_stuck: bool,
 }
 

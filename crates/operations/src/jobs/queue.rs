@@ -73,7 +73,7 @@ pub struct JobsWaiting {
     pub job_type: String,
     /// The number of the jobs.
     pub jobs: u64,
-    /// Why the first of these jobs waits.
+    /// Why the first of these jobs is waiting.
     pub waits: JobWait,
 }
 
@@ -90,7 +90,7 @@ pub struct ShownWorker {
     pub types: Vec<String>,
     /// Whether the worker runs tasks.
     pub runs_tasks: bool,
-    /// Jobs at once. 0 if the worker has stopped.
+    /// How many jobs it can run at once. 0 if the worker has stopped.
     pub slots: u32,
     /// Whether the worker has stopped, or has missed two offers.
     pub is_away: bool,
@@ -140,13 +140,13 @@ impl JobGroup {
 /// The rules of the queue.
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 pub struct JobRules {
-    /// A job that has ended stays for this time, in microseconds.
+    /// How long a finished job is kept, in microseconds.
     pub keep_us: u64,
-    /// This number of jobs stays in each of the states done, dead and cancelled.
+    /// How many jobs are kept in each of the states done, dead and cancelled.
     pub keep_jobs: u64,
-    /// The most open jobs of one author.
+    /// Maximum number of open jobs per author.
     pub queue_jobs: u64,
-    /// The most jobs that run at once, by selector.
+    /// Maximum number of jobs running at once, by selector.
     pub limits: BTreeMap<String, u32>,
     /// Selectors whose jobs no worker may claim.
     pub paused: Vec<String>,
@@ -179,7 +179,7 @@ pub struct JobType {
     pub schema: Option<Value>,
     /// The place that the package of a task suggests for results.
     pub place: Option<String>,
-    /// The workers that run the type and are not away.
+    /// The workers that run the type and are online.
     pub workers: Vec<String>,
     /// The labels of these workers, like `gpu=yes`.
     pub labels: Vec<String>,
@@ -203,9 +203,9 @@ pub struct ShownSchedule {
     pub zone: String,
     /// The name of the time zone.
     pub zone_name: Option<String>,
-    /// The jobs for firings that passed while the realm was off.
+    /// What to do about firings that were missed while the realm was down.
     pub missed: Missed,
-    /// The fate of a firing while the previous job is open.
+    /// What to do if the schedule fires while its previous job is still open.
     pub overlap: Overlap,
     /// The work of each firing.
     #[serde(flatten)]
@@ -222,9 +222,9 @@ pub struct ShownSchedule {
     pub last_state: Option<super::JobState>,
     /// Why no worker could take a job of the schedule now. Only the query has it.
     pub obstacle: Option<JobWait>,
-    /// Why the last firing made no job.
+    /// Why the last firing did not create a job.
     pub skipped: Option<String>,
-    /// Whether a person must mend the cause in `skipped`.
+    /// Whether someone must fix the cause in `skipped`.
     pub is_refused: bool,
 }
 
@@ -254,16 +254,16 @@ impl From<v1::JobScheduled> for ShownSchedule {
     }
 }
 
-/// The news for a worker.
+/// The result of a worker's poll.
 #[derive(Clone, Debug, Default, Serialize, Deserialize, JsonSchema)]
 pub struct Polled {
     /// Whether a claim would get a job.
     pub has_work: bool,
     /// The jobs in `held` whose attempt is over. The worker should stop these jobs.
     pub over: Vec<u64>,
-    /// Whether the realm has no offer of the worker.
+    /// Whether the realm has no offer from the worker.
     pub needs_offer: bool,
-    /// Whether another worker fits `job`, is there, and is not failing.
+    /// Whether another worker can run `job`, is online, and is not failing.
     #[serde(default)]
     pub has_other_worker: bool,
     /// Index of the last entry that this read saw.

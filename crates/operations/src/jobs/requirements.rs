@@ -56,8 +56,8 @@ fn is_label(name: &str) -> bool {
 }
 
 fn parse(text: &str) -> Result<v1::JobRequirement, &'static str> {
-    const FORM: &str = "wants LABEL=VALUE or LABEL>=NUMBER, like gpu=yes or memory>=8GiB; a label \
-                        has only a-z 0-9 - _ . in its name; a shell needs quotes around >=";
+    const FORM: &str = "expected LABEL=VALUE or LABEL>=NUMBER, like gpu=yes or memory>=8GiB; a label \
+                        name may only contain a-z 0-9 - _ .; a shell needs quotes around >=";
     let (left, value) = text.split_once('=').ok_or(FORM)?;
     let (label, value) = (left.strip_suffix('>').unwrap_or(left).trim(), value.trim());
     let is_value = !value.is_empty() && !value.starts_with(['=', '<', '>']);
@@ -66,14 +66,17 @@ fn parse(text: &str) -> Result<v1::JobRequirement, &'static str> {
     }
     let test = match (label, left.ends_with('>')) {
         _ if value.contains('=') && value.contains([',', ' ']) => {
-            return Err("looks like several requirements; give each on its own");
+            return Err("looks like several requirements; give each one separately");
         }
-        (MEMORY, false) => return Err("no machine has an exact size; write it like memory>=8GiB"),
+        (MEMORY, false) => {
+            return Err("memory takes a minimum, not an exact size; write it like memory>=8GiB");
+        }
         (MEMORY, true) => Test::AtLeast(
-            mib(value).ok_or("wants a whole number of MiB, GiB, TiB, MB, GB or TB, like 8GiB")?,
+            mib(value)
+                .ok_or("expected a whole number of MiB, GiB, TiB, MB, GB or TB, like 8GiB")?,
         ),
         (_, true) => Test::AtLeast(
-            value.parse().map_err(|_| "wants a whole number; only memory takes a unit")?,
+            value.parse().map_err(|_| "expected a whole number; only memory takes a unit")?,
         ),
         (_, false) => Test::Equals(value.to_owned()),
     };

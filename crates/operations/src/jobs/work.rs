@@ -28,12 +28,13 @@ impl ScheduleInput {
     pub(super) fn schedule(self) -> Result<v1::JobSchedule> {
         if self.zone.is_none() && self.zone_name.as_ref().is_some_and(|name| name != "UTC") {
             return Err(Error::invalid(
-                "zone_name: the realm knows no names of zones; give the POSIX rule in zone too",
+                "zone_name: the realm cannot look up time zones by name; give the POSIX rule in zone too",
             ));
         }
         if self.work.deadline_at_us.is_some() {
             return Err(Error::invalid(
-                "deadline_at_us: each later firing would be a dead letter; give deadline_in_us",
+                "deadline_at_us: in a schedule, every job created after this fixed time would be \
+                 a dead letter; give deadline_in_us",
             ));
         }
         Ok(v1::JobSchedule {
@@ -94,7 +95,9 @@ impl From<v1::JobSpec> for JobWork {
 /// The log reads an empty text as none. An unset variable of a script must not pass as that.
 fn named(field: &str, text: Option<String>) -> Result<String> {
     match text.as_deref() {
-        Some("") => Err(Error::invalid(format!("{field}: is empty; give a text, or leave it out"))),
+        Some("") => {
+            Err(Error::invalid(format!("{field}: is empty; give a value, or leave it out")))
+        }
         _ => Ok(text.unwrap_or_default()),
     }
 }

@@ -1,7 +1,7 @@
 //! Grants and roles.
 
 use super::{done, only_output};
-use crate::{GrantNeeded, Operation, api, text};
+use crate::{GrantTemplate, Operation, api, text};
 use althing_protocol::{Result, SYS, sys, v1};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -13,7 +13,7 @@ pub(super) fn actions() -> Vec<Operation> {
         Operation::action(
             api::GRANT_ADD,
             "Lets a subject use a method of a program, at a path and below it.",
-            GrantNeeded::new(SYS, "grant"),
+            GrantTemplate::new(SYS, "grant"),
             |input: AddInput| Ok(vec![sys::grant(&grant(input)?)]),
             |outcomes| {
                 let (index, granted): (_, v1::GrantId) = only_output(outcomes)?;
@@ -27,7 +27,7 @@ pub(super) fn actions() -> Vec<Operation> {
         Operation::action(
             api::GRANT_REVOKE,
             "Removes a grant.",
-            GrantNeeded::new(SYS, "revoke"),
+            GrantTemplate::new(SYS, "revoke"),
             |input: RevokeInput| Ok(vec![sys::revoke(input.id)]),
             done,
         )
@@ -35,15 +35,15 @@ pub(super) fn actions() -> Vec<Operation> {
         Operation::action(
             api::ROLE_ADD,
             "Gives a key a role, and with it all grants of the role.",
-            GrantNeeded::new(SYS, "role_add"),
+            GrantTemplate::new(SYS, "role_add"),
             |input: RoleInput| Ok(vec![sys::role_add(&member(input)?)]),
             done,
         )
         .example(json!({"role": "photographer", "key": key})),
         Operation::action(
             api::ROLE_REMOVE,
-            "Takes a role from a key.",
-            GrantNeeded::new(SYS, "role_remove"),
+            "Removes a role from a key.",
+            GrantTemplate::new(SYS, "role_remove"),
             |input: RoleInput| Ok(vec![sys::role_remove(&member(input)?)]),
             done,
         )
@@ -69,7 +69,7 @@ pub struct AddInput {
     /// Reserves this path: grants for shorter prefixes no longer apply here.
     #[serde(default)]
     pub exclusive: bool,
-    /// When the grant ends, in microseconds since the Unix epoch. 0: never.
+    /// When the grant expires, in microseconds since the Unix epoch. 0: never.
     #[serde(default)]
     pub expires_us: u64,
 }
@@ -83,7 +83,7 @@ pub struct AddOutput {
     pub index: u64,
 }
 
-/// Names a grant.
+/// Identifies a grant.
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct RevokeInput {

@@ -1,7 +1,7 @@
 //! Any instruction, and sessions.
 
 use super::{done, output};
-use crate::{GrantNeeded, Operation, api, text};
+use crate::{GrantTemplate, Operation, api, text};
 use althing_protocol::{Result, sys, v1};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -12,7 +12,7 @@ pub(super) fn actions() -> Vec<Operation> {
         Operation::action(
             api::INSTRUCTION_SUBMIT,
             "Runs 1 to 256 instructions in one entry; one that fails does not undo the others.",
-            GrantNeeded::new("{program}", "{method}").at("args, as the program says"),
+            GrantTemplate::new("{program}", "{method}").at("args, as the program says"),
             |input: SubmitInput| input.instructions.into_iter().enumerate().map(instruction).collect(),
             submitted,
         )
@@ -22,7 +22,7 @@ pub(super) fn actions() -> Vec<Operation> {
         Operation::action(
             api::SESSION_CLOSE,
             "Closes a session of the caller; the realm accepts nothing more that is signed for it.",
-            GrantNeeded::none(),
+            GrantTemplate::none(),
             |input: CloseInput| Ok(vec![sys::session_close(input.session)]),
             done,
         )
@@ -69,7 +69,7 @@ pub struct Given {
     pub fuel: u64,
 }
 
-/// Names a session.
+/// Identifies a session.
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct CloseInput {

@@ -8,7 +8,7 @@ use super::{
     leases::{Required, step_result},
     only, only_output,
 };
-use crate::{GrantNeeded, Operation, api, text};
+use crate::{GrantTemplate, Operation, api, text};
 use althing_protocol::{Error, Result, SYS, capsules, sys, v1};
 
 use schemars::JsonSchema;
@@ -20,7 +20,7 @@ pub(super) fn actions() -> Vec<Operation> {
         Operation::action(
             api::KV_PUT,
             "Writes a key.",
-            GrantNeeded::new(SYS, "put").at("key"),
+            GrantTemplate::new(SYS, "put").at("key"),
             plan_put,
             written,
         )
@@ -28,14 +28,14 @@ pub(super) fn actions() -> Vec<Operation> {
         Operation::action(
             api::KV_DELETE,
             "Deletes a key, if it exists.",
-            GrantNeeded::new(SYS, "delete").at("key"),
+            GrantTemplate::new(SYS, "delete").at("key"),
             plan_delete, deleted,
         )
         .example(json!({"key": "/notes/first"})),
         Operation::action(
             api::KV_CAS,
             "Writes a key if it is in the expected state, else fails with a conflict.",
-            GrantNeeded::new(SYS, "get and put").at("key"),
+            GrantTemplate::new(SYS, "get and put").at("key"),
             |input: CasInput| Ok(vec![sys::compare_and_swap(&compare_and_swap(input)?)]),
             written,
         )
@@ -43,7 +43,7 @@ pub(super) fn actions() -> Vec<Operation> {
         Operation::action(
             api::KV_TXN,
             "Runs one list of operations if all conditions hold, else another list; all or nothing.",
-            GrantNeeded::new(SYS, "get, put and delete").at("each key"),
+            GrantTemplate::new(SYS, "get, put and delete").at("each key"),
             plan_txn,
             txn_output,
         )
@@ -54,8 +54,8 @@ pub(super) fn actions() -> Vec<Operation> {
         })),
         Operation::action(
             api::CAPSULE_WRITE,
-            "Runs a transaction like kv.txn. If a key lies in a mount like /zfs, the mount's program gets it.",
-            GrantNeeded::new(SYS, "get, put and delete").at("each key"),
+            "Runs a transaction like kv.txn. A key in a mount like /zfs is passed to the mount's program.",
+            GrantTemplate::new(SYS, "get, put and delete").at("each key"),
             plan_write,
             txn_output,
         )
@@ -103,7 +103,7 @@ pub enum OpOutput {
         /// Whether the key existed.
         existed: bool,
     },
-    /// The key lies in a mount, and the mount's program did the step.
+    /// The key is in a mount, and the mount's program ran the step.
     Mounted {},
     /// The result of a get.
     Get {
@@ -167,7 +167,7 @@ fn compare_and_swap(input: CasInput) -> Result<v1::CompareAndSwap> {
         (None, None, Some(modify)) => Wire::Modify(modify),
         _ => {
             return Err(Error::invalid(
-                "expected: wants exactly one of absent: true, value, value_base64, modify",
+                "expected: give exactly one of absent: true, value, value_base64, modify",
             ));
         }
     };
@@ -188,7 +188,9 @@ fn plan_txn(input: TxnInput) -> Result<Vec<v1::Instruction>> {
 fn plan_write(input: TxnInput) -> Result<Vec<v1::Instruction>> {
     match txn(input)? {
         (txn, None) => Ok(vec![capsules::write(&txn)]),
-        _ => Err(Error::invalid("lease: a write to a mount takes none; use action:kv.txn.v1")),
+        _ => {
+            Err(Error::invalid("lease: not supported for writes to a mount; use action:kv.txn.v1"))
+        }
     }
 }
 
@@ -220,7 +222,7 @@ fn condition(input: Condition) -> Result<v1::Condition> {
         (None, None, Some(modify)) => Target::Modify(modify),
         _ => {
             return Err(Error::invalid(
-                "value: wants exactly one of value, value_base64, create, modify",
+                "value: give exactly one of value, value_base64, create, modify",
             ));
         }
     };

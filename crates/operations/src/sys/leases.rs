@@ -1,7 +1,7 @@
 //! Leases: acquire, renew, release, and the writes that require a lease.
 
 use super::{done, only_output};
-use crate::{GrantNeeded, Operation, api};
+use crate::{GrantTemplate, Operation, api};
 use althing_protocol::{Error, Result, SYS, leases, v1};
 use data_encoding::HEXLOWER;
 use schemars::JsonSchema;
@@ -11,11 +11,11 @@ use serde_json::json;
 const TTL_US_DEFAULT: u64 = 30_000_000;
 
 pub(super) fn actions() -> Vec<Operation> {
-    let grant = || GrantNeeded::new(SYS, leases::HOLD).at("name");
+    let grant = || GrantTemplate::new(SYS, leases::HOLD).at("name");
     vec![
         Operation::action(
             api::LEASES_ACQUIRE,
-            "Takes a name for a time. If the name is held, fails with a conflict.",
+            "Acquires a lease on a name. If the name is already held, fails with a conflict.",
             grant(),
             acquire,
             shown,
@@ -23,7 +23,7 @@ pub(super) fn actions() -> Vec<Operation> {
         .example(json!({"name": "backup", "ttl_us": TTL_US_DEFAULT})),
         Operation::action(
             api::LEASES_RENEW,
-            "Moves the end of a lease ahead. If the lease has ended, fails with a conflict.",
+            "Extends a lease. If the lease has expired, fails with a conflict.",
             grant(),
             |HeldInput { name, fence }| Ok(vec![leases::renew(&v1::LeaseHeld { name, fence })]),
             shown,
@@ -31,7 +31,7 @@ pub(super) fn actions() -> Vec<Operation> {
         .example(json!({"name": "backup", "fence": 42})),
         Operation::action(
             api::LEASES_RELEASE,
-            "Ends a lease now, and deletes the keys that are bound to the lease.",
+            "Releases a lease and deletes the keys that are bound to it.",
             grant(),
             |HeldInput { name, fence }| Ok(vec![leases::release(&v1::LeaseHeld { name, fence })]),
             done,
@@ -40,7 +40,7 @@ pub(super) fn actions() -> Vec<Operation> {
     ]
 }
 
-/// The name to take.
+/// The lease to acquire.
 #[derive(Clone, Debug, Default, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct AcquireInput {
@@ -48,7 +48,7 @@ pub struct AcquireInput {
     pub name: String,
     /// The time that the lease lasts without a renewal, in microseconds: 1 s to 24 h. Default: 30 s.
     pub ttl_us: Option<u64>,
-    /// Tells people which process holds the name.
+    /// A description of the process that holds the lease.
     #[serde(default)]
     pub note: String,
 }
@@ -70,13 +70,13 @@ pub struct ShownLease {
     pub name: String,
     /// The key that holds the name, in hexadecimal.
     pub holder: String,
-    /// Index of the entry that gave the lease.
+    /// Index of the entry that granted the lease.
     pub fence: u64,
     /// The time that the lease lasts without a renewal, in microseconds.
     pub ttl_us: u64,
-    /// The end of the lease by the log's clock, in microseconds since the Unix epoch.
+    /// When the lease expires by the log's clock, in microseconds since the Unix epoch.
     pub ends_us: u64,
-    /// The holder's own words about itself.
+    /// The holder's description of itself.
     pub note: String,
 }
 

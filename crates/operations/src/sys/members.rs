@@ -1,7 +1,7 @@
 //! Members: inviting, changing, removing. A node joins with its own words, not through these.
 
 use super::done;
-use crate::{GrantNeeded, Operation, api, descriptor::plain_enum, text};
+use crate::{GrantTemplate, Operation, api, descriptor::plain_enum, text};
 use althing_protocol::{Result, SYS, sys, v1};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -14,7 +14,7 @@ pub(super) fn actions() -> Vec<Operation> {
         Operation::action(
             api::MEMBER_INVITE,
             "Lets one machine join the realm: the machine that has the secret half of a key.",
-            GrantNeeded::new(SYS, "member_invite"),
+            GrantTemplate::new(SYS, "member_invite"),
             |input: InviteInput| Ok(vec![sys::member_invite(&invite(input)?)]),
             done,
         )
@@ -22,7 +22,7 @@ pub(super) fn actions() -> Vec<Operation> {
         Operation::action(
             api::MEMBER_UNINVITE,
             "Withdraws an unused invitation.",
-            GrantNeeded::new(SYS, "member_uninvite"),
+            GrantTemplate::new(SYS, "member_uninvite"),
             |input: UninviteInput| {
                 Ok(vec![sys::member_uninvite(&text::public_key("invite", &input.invite)?)])
             },
@@ -33,15 +33,15 @@ pub(super) fn actions() -> Vec<Operation> {
             api::MEMBER_SET,
             "Changes role, leader priority, address or given labels of a member; fields left out \
              do not change.",
-            GrantNeeded::new(SYS, "member_set"),
+            GrantTemplate::new(SYS, "member_set"),
             |input: SetInput| Ok(vec![sys::member_set(&set(input))]),
             done,
         )
         .example(json!({"id": 2, "role": "learner", "priority": 50, "given": {"rack": "2"}})),
         Operation::action(
             api::MEMBER_REMOVE,
-            "Ends a membership for good; to come back, the machine needs a new invitation and a new key.",
-            GrantNeeded::new(SYS, "member_remove"),
+            "Removes a member permanently; to rejoin, the machine needs a new invitation and a new key.",
+            GrantTemplate::new(SYS, "member_remove"),
             |input: RemoveInput| Ok(vec![sys::member_remove(input.id)]),
             done,
         )
@@ -58,11 +58,11 @@ pub struct InviteInput {
     pub invite: String,
     /// The machine's role in the realm.
     pub role: Role,
-    /// When the invitation ends, in microseconds since the Unix epoch.
+    /// When the invitation expires, in microseconds since the Unix epoch.
     pub expires_us: u64,
 }
 
-/// Names an invitation.
+/// Identifies an invitation.
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct UninviteInput {
@@ -70,7 +70,7 @@ pub struct UninviteInput {
     pub invite: String,
 }
 
-/// Changes of a member.
+/// Changes to a member.
 #[derive(Clone, Debug, Default, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct SetInput {
@@ -88,7 +88,7 @@ pub struct SetInput {
     pub given: Option<BTreeMap<String, String>>,
 }
 
-/// Names a member.
+/// Identifies a member.
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct RemoveInput {

@@ -37,7 +37,7 @@ pub fn actions() -> Vec<Operation> {
     all
 }
 
-/// The output of an action that has nothing else to say.
+/// The output of an action that returns nothing else.
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 pub struct Done {
     /// Index of the log entry. A read with the freshness `at-least` this index sees the change.
@@ -52,7 +52,7 @@ pub(crate) fn done(outcomes: &[v1::Outcome]) -> Result<Done> {
 pub(crate) fn only(outcomes: &[v1::Outcome]) -> Result<&v1::Outcome> {
     match outcomes {
         [outcome] => Ok(outcome),
-        _ => Err(Error::internal(format!("one instruction has {} outcomes", outcomes.len()))),
+        _ => Err(Error::internal(format!("expected one outcome, got {}", outcomes.len()))),
     }
 }
 

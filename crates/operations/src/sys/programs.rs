@@ -1,7 +1,7 @@
 //! Programs: stage, activate, call, and what manages them.
 
 use super::{done, only, only_output, output};
-use crate::{GrantNeeded, Operation, api, descriptor::without_default, text};
+use crate::{GrantTemplate, Operation, api, descriptor::without_default, text};
 use althing_protocol::{Error, Result, SYS, capsules, sys, v1};
 use data_encoding::HEXLOWER_PERMISSIVE;
 use schemars::JsonSchema;
@@ -10,7 +10,7 @@ use serde_json::{Value, json};
 
 pub(super) fn actions() -> Vec<Operation> {
     let image = "00".repeat(32);
-    let on_program = |method: &str| GrantNeeded::new(SYS, method).at("program");
+    let on_program = |method: &str| GrantTemplate::new(SYS, method).at("program");
     vec![
         Operation::action(
             api::PROGRAM_STAGE,
@@ -81,7 +81,7 @@ pub(super) fn actions() -> Vec<Operation> {
         Operation::action(
             api::PROGRAM_CALL,
             "Calls a method of a program.",
-            GrantNeeded::new("{program}", "{method}"),
+            GrantTemplate::new("{program}", "{method}"),
             |input: CallInput| Ok(vec![call(input)?]),
             called,
         )
@@ -137,7 +137,7 @@ pub struct RollbackInput {
     pub image: Option<String>,
 }
 
-/// Names a program.
+/// Identifies a program.
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct ProgramInput {
@@ -145,7 +145,7 @@ pub struct ProgramInput {
     pub program: String,
 }
 
-/// One round of the removal of a program.
+/// The result of one round of removing a program.
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 pub struct RemoveOutput {
     /// Keys deleted.
@@ -267,7 +267,7 @@ fn call(input: CallInput) -> Result<v1::Instruction> {
     let instruction = v1::Instruction::new(input.program, input.method, args);
     if instruction.program_id == SYS {
         return Err(Error::invalid(
-            "program sys: takes no JSON args; use the kv, grant, role and program operations, \
+            "program sys: does not accept JSON args; use the kv, grant, role and program operations, \
              or action:instruction.submit.v1",
         ));
     }

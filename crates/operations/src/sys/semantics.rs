@@ -1,7 +1,7 @@
-//! The switch to a higher number of the semantics.
+//! The switch to a higher semantics version.
 
 use super::done;
-use crate::{GrantNeeded, Operation, api};
+use crate::{GrantTemplate, Operation, api};
 use althing_protocol::{SYS, sys};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -11,8 +11,8 @@ pub(super) fn actions() -> Vec<Operation> {
     vec![
         Operation::action(
             api::SEMANTICS_RAISE,
-            "Switches the realm to a higher number of the semantics, which older binaries cannot run.",
-            GrantNeeded::new(SYS, "semantics"),
+            "Switches the realm to a higher semantics version, which older binaries cannot run.",
+            GrantTemplate::new(SYS, "semantics"),
             |input: SwitchInput| Ok(vec![sys::semantics(input.to, input.anyway)]),
             done,
         )
@@ -26,7 +26,7 @@ pub(super) fn actions() -> Vec<Operation> {
 pub struct SwitchInput {
     /// The new number. It must be higher than the number in force.
     pub to: u32,
-    /// Go on without learners that do not answer or cannot run the new number.
+    /// Continue without learners that are not responding or cannot run the new number.
     #[serde(default)]
     pub anyway: bool,
 }

@@ -152,7 +152,7 @@ fn what_names_nothing_is_refused_with_words() {
         ("rollback", json!({"actor": "a", "to": 0}), "the first step of an actor is 1"),
         ("rollback", json!({"actor": "a", "to": -1}), "-1"),
         ("send_at", json!({"actor": "a", "timer": "", "at_us": 1, "message": 1}), "timer"),
-        ("cancel", json!({"actor": "a", "timer": long}), "wants 1 to 64"),
+        ("cancel", json!({"actor": "a", "timer": long}), "must be 1 to 64"),
         (
             "send_every",
             json!({"actor": "a", "timer": "t", "period_us": 99_999, "message": 1}),

@@ -1,8 +1,8 @@
 //! The registry: which operation a name means, and in which order things are checked.
 
 use althing_operations::{
-    Authority, Caller, Context, Freshness, GrantNeeded, Need, Operation, Registry, RegistryError,
-    sys,
+    Authority, Caller, Context, Freshness, GrantTemplate, Operation, Registry, RegistryError,
+    RequiredGrant, sys,
 };
 use althing_protocol::{Error, Kind, PublicKey, Result, v1};
 use futures::{executor::block_on, future::BoxFuture};
@@ -14,7 +14,7 @@ use std::sync::{Arc, Mutex};
 /// Notes what it is asked, and answers as it is told.
 #[derive(Default)]
 struct Door {
-    asked: Mutex<Vec<Need>>,
+    asked: Mutex<Vec<RequiredGrant>>,
     ran: Mutex<u32>,
     refusal: Option<Error>,
     /// Where it sees that there is no reason to refuse any more.
@@ -24,7 +24,7 @@ struct Door {
 }
 
 impl Authority for Door {
-    fn allow(&self, _: &Caller, need: &Need) -> Result<()> {
+    fn allow(&self, _: &Caller, need: &RequiredGrant) -> Result<()> {
         self.asked.lock().unwrap().push(need.clone());
         let is_granted = self.granted.is_some() && self.granted == *self.reached.lock().unwrap();
         self.refusal.clone().filter(|_| !is_granted).map_or(Ok(()), Err)
@@ -61,12 +61,12 @@ struct Output {
     length: usize,
 }
 
-fn grant() -> GrantNeeded {
-    GrantNeeded::new("sys", "get").at("key")
+fn grant() -> GrantTemplate {
+    GrantTemplate::new("sys", "get").at("key")
 }
 
-fn need(input: &Input) -> Result<Need> {
-    Ok(Need::new("sys", "get").at(input.key.as_str()))
+fn need(input: &Input) -> Result<RequiredGrant> {
+    Ok(RequiredGrant::new("sys", "get").at(input.key.as_str()))
 }
 
 fn get(name: &'static str, door: &Arc<Door>) -> Operation {
@@ -139,7 +139,7 @@ fn names_of_the_wrong_kind_or_of_aliases_fail() {
 #[test]
 fn an_input_that_takes_unknown_fields_fails() {
     let run = |_, input: Careless| async move { Ok(Output { length: input.key.len() }) };
-    let need = |_: &Careless| Ok(Need::new("sys", "get"));
+    let need = |_: &Careless| Ok(RequiredGrant::new("sys", "get"));
     let careless = Operation::query("query:kv.get.v1", "Careless.", grant(), need, run);
     let error = Registry::new(vec![careless]).unwrap_err();
     assert_eq!(error, RegistryError::UnknownFields("query:kv.get.v1".into()));
@@ -152,7 +152,7 @@ fn the_grant_is_asked_for_before_anything_runs() {
     let name = "query:kv.get.v1";
     let answer = run(&door, get(name, &door), name, json!({"key": "/a"}));
     assert_eq!(answer.err(), refusal);
-    assert_eq!(*door.asked.lock().unwrap(), [Need::new("sys", "get").at("/a")]);
+    assert_eq!(*door.asked.lock().unwrap(), [RequiredGrant::new("sys", "get").at("/a")]);
     assert_eq!(*door.ran.lock().unwrap(), 0);
 
     let door = Arc::default();
@@ -285,6 +285,6 @@ fn freshness_as_json_and_as_text() {
 
 #[test]
 fn a_grant_names_the_field_that_holds_its_path() {
-    let grant = GrantNeeded::new("sys", "put").at("path");
+    let grant = GrantTemplate::new("sys", "put").at("path");
     assert_eq!(grant.to_string(), "sys/put at the path that the input gives (path)");
 }

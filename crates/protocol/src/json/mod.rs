@@ -1,4 +1,6 @@
 //! Canonical JSON: one text for one value, so that hashes are equal everywhere (RFC 8785).
+//!
+//! The error texts of this module are part of outcomes, so they are frozen.
 
 mod numbers;
 mod read;

@@ -45,17 +45,18 @@ pub(super) fn strict<'a>(
     depth_max: usize,
     integers: Integers,
 ) -> Result<Form<'a>> {
-    let told = Told { depth_max, integers, has_unsure: Cell::new(false), reason: Cell::new(None) };
+    let state =
+        ReadState { depth_max, integers, has_unsure: Cell::new(false), reason: Cell::new(None) };
     let mut reader = serde_json::Deserializer::from_slice(text);
-    let read = Strict { depth: 0, told: &told }
+    let read = Strict { depth: 0, state: &state }
         .deserialize(&mut reader)
         .and_then(|form| reader.end().map(|()| form));
-    if read.is_err() || told.has_unsure.get() {
+    if read.is_err() || state.has_unsure.get() {
         numbers::check(what, text, integers)?;
     }
     // Its words are those of another crate's version, and this becomes outcomes.
     read.map_err(|e| {
-        let reason = told.reason.take().unwrap_or_else(|| match e.is_eof() {
+        let reason = state.reason.take().unwrap_or_else(|| match e.is_eof() {
             true => "ends too early to be JSON".to_owned(),
             false if is_json(text) => "has half of a surrogate pair".to_owned(),
             false => "is no JSON".to_owned(),
@@ -69,8 +70,8 @@ fn is_json(text: &[u8]) -> bool {
     std::str::from_utf8(text).is_ok_and(|text| serde_json::from_str::<IgnoredAny>(text).is_ok())
 }
 
-/// What a reader is told, and what it tells.
-struct Told {
+/// The settings of one read, and its findings.
+struct ReadState {
     depth_max: usize,
     integers: Integers,
     /// Whether there is a number of which only its digits can say that it is understood.
@@ -82,17 +83,17 @@ struct Told {
 #[derive(Clone, Copy)]
 struct Strict<'t> {
     depth: usize,
-    told: &'t Told,
+    state: &'t ReadState,
 }
 
 impl Strict<'_> {
     fn refuse<E: serde::de::Error>(self, reason: String) -> E {
-        self.told.reason.set(Some(reason));
+        self.state.reason.set(Some(reason));
         E::custom("refused")
     }
 
     fn below<E: serde::de::Error>(self) -> Result<Self, E> {
-        if self.depth == self.told.depth_max {
+        if self.depth == self.state.depth_max {
             return Err(self.refuse(format!("has more than {} levels", self.depth)));
         }
         Ok(Self { depth: self.depth + 1, ..self })
@@ -100,7 +101,7 @@ impl Strict<'_> {
 
     fn number<'a>(self, is_sure: bool, number: Number) -> Form<'a> {
         if !is_sure {
-            self.told.has_unsure.set(true);
+            self.state.has_unsure.set(true);
         }
         Form::Number(number)
     }
@@ -153,11 +154,11 @@ impl<'de> Visitor<'de> for Strict<'_> {
     }
 
     fn visit_i64<E>(self, value: i64) -> Result<Form<'de>, E> {
-        Ok(self.number(self.told.integers.take(value.unsigned_abs()), value.into()))
+        Ok(self.number(self.state.integers.take(value.unsigned_abs()), value.into()))
     }
 
     fn visit_u64<E>(self, value: u64) -> Result<Form<'de>, E> {
-        Ok(self.number(self.told.integers.take(value), value.into()))
+        Ok(self.number(self.state.integers.take(value), value.into()))
     }
 
     /// A fraction, or an integer of many digits.

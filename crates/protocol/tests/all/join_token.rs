@@ -61,7 +61,7 @@ fn what_is_no_token() {
     }
     assert!(refused(&"a".repeat(limits::JOIN_TOKEN_BYTES_MAX + 1)).contains("too long"));
     for contacts in [0, limits::JOIN_CONTACTS_MAX + 1] {
-        assert!(refused(&token(contacts).text()).contains("members to ask"));
+        assert!(refused(&token(contacts).text()).contains("members to contact"));
     }
     let mut nowhere = token(1);
     nowhere.contacts[0].address = "0.0.0.0:1".into();

@@ -12,12 +12,12 @@ use std::{cmp::Ordering, path::Path, pin::Pin};
 
 /// A pair that the realm holds.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct Kept {
+pub(crate) struct StoredPair {
     pub key: Vec<u8>,
     pub value: Vec<u8>,
 }
 
-impl Kept {
+impl StoredPair {
     /// An ingest never replaces or deletes a capsule. The form decides, because a node may lack the realm keys.
     fn is_capsule(&self) -> bool {
         claimed_size(&self.value).is_some()
@@ -54,7 +54,7 @@ pub(crate) struct Diff<W: Stream, K: Stream> {
     pub allows_unmounted: bool,
 }
 
-impl<W: Stream<Item = Walked>, K: Stream<Item = Result<Kept>>> Diff<W, K> {
+impl<W: Stream<Item = Walked>, K: Stream<Item = Result<StoredPair>>> Diff<W, K> {
     pub(crate) fn new(walked: W, kept: K) -> Self {
         Self {
             walked: Box::pin(walked.peekable()),
@@ -146,7 +146,7 @@ impl<W: Stream<Item = Walked>, K: Stream<Item = Result<Kept>>> Diff<W, K> {
         Ok(Some(Change::Deleted(kept.key)))
     }
 
-    fn check_was_no_mount(&self, kept: &Kept) -> Result<()> {
+    fn check_was_no_mount(&self, kept: &StoredPair) -> Result<()> {
         if self.allows_unmounted || !is_mount(&kept.value) {
             return Ok(());
         }
@@ -155,11 +155,11 @@ impl<W: Stream<Item = Walked>, K: Stream<Item = Result<Kept>>> Diff<W, K> {
         Err(guard::refusal(folder, "had a disk of its own at the last ingest, and has none now"))
     }
 
-    async fn next_kept(&mut self) -> Result<Option<Kept>> {
+    async fn next_kept(&mut self) -> Result<Option<StoredPair>> {
         let Some(kept) = self.kept.next().await.transpose()? else { return Ok(None) };
         if self.last_kept.as_ref() >= Some(&kept.key) {
             return Err(Error::internal(format!(
-                "list of the realm: key {} is out of order; nothing after it was compared",
+                "listing from the realm: key {} is out of order; nothing after it was compared",
                 kept.key.escape_ascii()
             )));
         }
@@ -205,11 +205,11 @@ mod tests {
         Problem { path: path.into(), reason: "no".into() }
     }
 
-    fn kept(key: &str, value: u8) -> Result<Kept> {
-        Ok(Kept { key: key.into(), value: vec![value] })
+    fn kept(key: &str, value: u8) -> Result<StoredPair> {
+        Ok(StoredPair { key: key.into(), value: vec![value] })
     }
 
-    fn diff(walked: Vec<Walked>, kept: Vec<Result<Kept>>) -> Result<Vec<Change>> {
+    fn diff(walked: Vec<Walked>, kept: Vec<Result<StoredPair>>) -> Result<Vec<Change>> {
         block_on(async {
             let mut diff = Diff::new(stream::iter(walked), stream::iter(kept));
             let mut changes = Vec::new();

@@ -17,7 +17,7 @@ pub(super) fn check_share(root: &Path, gone: u64, left: u64) -> Result<()> {
 pub(super) fn refusal(folder: &Path, reason: &str) -> Error {
     Error::conflict(format!(
         "{}: {reason}, so nothing was deleted; is the disk mounted? If not, mount the disk. If the files \
-         are gone for good, add --allow-mass-delete",
+         are permanently gone, add --allow-mass-delete",
         folder.display()
     ))
 }

@@ -1,6 +1,6 @@
 //! What the realm holds of a tree, in key order, read page by page.
 
-use super::diff::Kept;
+use super::diff::StoredPair;
 use althing_client::Client;
 use althing_node::api::realm::{Item, KV_GET, KV_LIST, KvGetInput, KvListInput};
 use althing_operations::{Freshness, text::text_or_base64};
@@ -12,7 +12,7 @@ pub(crate) fn below<'a>(
     client: &'a Client,
     read: Freshness,
     prefix: &str,
-) -> impl Stream<Item = Result<Kept>> + use<'a> {
+) -> impl Stream<Item = Result<StoredPair>> + use<'a> {
     let limit = Some(limits::SCAN_PAIRS_MAX as u64);
     let first = KvListInput { prefix: Some(prefix.into()), limit, ..KvListInput::default() };
     let pages = stream::try_unfold(Some(first), move |input| async move {
@@ -34,7 +34,7 @@ pub(crate) fn at(
     client: &Client,
     read: Freshness,
     key: String,
-) -> impl Stream<Item = Result<Kept>> {
+) -> impl Stream<Item = Result<StoredPair>> {
     stream::once(async move {
         match client.send(KV_GET, &KvGetInput { key: Some(key), key_base64: None }, read).await {
             Ok(item) => Some(pair(&item)),
@@ -45,6 +45,6 @@ pub(crate) fn at(
     .filter_map(|found| async { found })
 }
 
-fn pair(item: &Item) -> Result<Kept> {
-    Ok(Kept { key: item.key_bytes()?, value: item.value_bytes()? })
+fn pair(item: &Item) -> Result<StoredPair> {
+    Ok(StoredPair { key: item.key_bytes()?, value: item.value_bytes()? })
 }

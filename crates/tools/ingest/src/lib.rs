@@ -24,7 +24,7 @@ pub use watch::{Reach, Touched, Watch};
 use althing_client::Client;
 use althing_operations::Freshness;
 use althing_protocol::{Error, Result};
-use diff::{Change, Diff, Kept};
+use diff::{Change, Diff, StoredPair};
 use futures::{Stream, StreamExt as _};
 use send::{Batch, Sender, Untagged};
 use std::{
@@ -177,7 +177,7 @@ impl Ingest {
                 may_delete = true;
             }
             summary.count(&change);
-            self.tell(&change, listener);
+            self.notify(&change, listener);
             listener(Event::Progress(summary.scanned));
             if self.options.dry_run {
                 continue;
@@ -209,11 +209,11 @@ impl Ingest {
             let reason = "not tagged: its path is too long for tagger".to_owned();
             let problem = Change::Problem(Problem { path, reason });
             summary.count(&problem);
-            self.tell(&problem, listener);
+            self.notify(&problem, listener);
         }
     }
 
-    fn tell(&self, change: &Change, listener: Listener<'_>) {
+    fn notify(&self, change: &Change, listener: Listener<'_>) {
         match change {
             Change::Problem(Problem { path, reason }) => listener(Event::Skipped(path, reason)),
             Change::Added(record) => listener(Event::Changed('+', &record.file.path)),
@@ -232,7 +232,7 @@ fn diff<'a>(
     client: &'a Client,
     path: &Path,
     reach: Reach,
-) -> Diff<impl Stream<Item = Walked> + use<>, impl Stream<Item = Result<Kept>> + use<'a>> {
+) -> Diff<impl Stream<Item = Walked> + use<>, impl Stream<Item = Result<StoredPair>> + use<'a>> {
     let prefix = options.prefix.clone();
     // A file or a directory: one of the two keys at most is right.
     let (file, directory) = (prefix.key(path, false), prefix.key(path, true));

@@ -60,7 +60,7 @@ impl Prefix {
         let trimmed = prefix.trim_end_matches('/');
         if !trimmed.starts_with('/') || trimmed.contains("//") {
             return Err(Error::invalid(format!(
-                "prefix {prefix:?}: wants whole segments after a slash, like /files"
+                "prefix {prefix:?}: expected whole segments after a slash, like /files"
             )));
         }
         if is_prefix(RESERVED.as_bytes(), trimmed.as_bytes()) {

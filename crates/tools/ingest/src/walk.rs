@@ -174,7 +174,7 @@ fn refusal(key: &str) -> Option<String> {
     if bytes > limit {
         return Some(format!("its key has {bytes} bytes, the limit is {limit}"));
     }
-    is_reserved(key).then(|| format!("the realm keeps sidecars under the name {PART}; rename it"))
+    is_reserved(key).then(|| format!("the name {PART} is reserved for sidecars; rename it"))
 }
 
 fn segment(entry: &DirEntry) -> String {

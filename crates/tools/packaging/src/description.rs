@@ -38,7 +38,7 @@ pub(crate) fn take(name: &str, tools: &Tools, module: &mut Vec<u8>) -> Option<Ve
     match Described::read(&source) {
         Ok(described) => described?.json(),
         Err(reason) => {
-            tools.tell(&format!("{name}: `althing describe` will show nothing: {reason}"));
+            tools.notify(&format!("{name}: `althing describe` will show nothing: {reason}"));
             None
         }
     }
@@ -66,7 +66,7 @@ fn source(module: &[u8]) -> Option<(Range<usize>, String)> {
 pub(crate) fn attach(name: &str, tools: &Tools, component: &mut Vec<u8>, json: Option<Vec<u8>>) {
     let Some(json) = json else { return };
     if json.len() > DESCRIPTION_BYTES_MAX {
-        return tools.tell(&format!(
+        return tools.notify(&format!(
             "{name}: `althing describe` will show nothing: the description has {} bytes, and the limit \
              is {DESCRIPTION_BYTES_MAX}; shorten the documentation of its methods",
             json.len()

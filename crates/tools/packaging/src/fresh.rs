@@ -28,7 +28,7 @@ pub(crate) fn unless_fresh(
     project: &Project,
     tools: &str,
     component: &Path,
-    tell: impl Fn(&str),
+    notify: impl Fn(&str),
     build: impl FnOnce() -> Result<&'static str>,
 ) -> Result<()> {
     let kept = component.with_extension("inputs");
@@ -37,7 +37,7 @@ pub(crate) fn unless_fresh(
     }
     // An interrupted build must not leave the old hash beside a new component.
     if_exists(fs::remove_file(&kept)).map_err(|e| file_error(&kept, &e))?;
-    tell(&format!("building {}, in {}", project.name(), project.language().title()));
+    notify(&format!("building {}, in {}", project.name(), project.language().title()));
     let world = build()?;
     let mark = format!("{world} {}", inputs(project, tools, world)?);
     write_if_changed(&kept, mark.as_bytes())

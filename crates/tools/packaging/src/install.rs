@@ -21,31 +21,31 @@ pub struct Tools {
     dir: PathBuf,
     /// Whether lock files must not change.
     pub(crate) is_locked: bool,
-    tell: Box<dyn Fn(&str) + Send + Sync>,
+    notify: Box<dyn Fn(&str) + Send + Sync>,
     toolchain: OnceLock<Toolchain>,
 }
 
 impl Tools {
-    /// The tools in the directory `dir`, which is made when the first is installed. `tell` gets a line before each step
-    /// that takes long.
-    pub fn at(dir: PathBuf, tell: impl Fn(&str) + Send + Sync + 'static) -> Self {
-        Self { dir, is_locked: false, tell: Box::new(tell), toolchain: OnceLock::new() }
+    /// The tools in the directory `dir`, which is made when the first is installed. `notify` gets a line before each
+    /// step that takes long.
+    pub fn at(dir: PathBuf, notify: impl Fn(&str) + Send + Sync + 'static) -> Self {
+        Self { dir, is_locked: false, notify: Box::new(notify), toolchain: OnceLock::new() }
     }
 
     /// The user's tools: in `$ALTHING_TOOLS`, else in the user's cache directory.
     ///
     /// # Errors
     /// `invalid` when the user has no home.
-    pub fn of_user(tell: impl Fn(&str) + Send + Sync + 'static) -> Result<Self> {
+    pub fn of_user(notify: impl Fn(&str) + Send + Sync + 'static) -> Result<Self> {
         if let Some(dir) = env::var_os(VARIABLE) {
-            return Ok(Self::at(dir.into(), tell));
+            return Ok(Self::at(dir.into(), notify));
         }
         let home = etcetera::choose_base_strategy().map_err(|e| {
             Error::invalid(format!(
-                "tools: this user has no home ({e}); set {VARIABLE} to a directory"
+                "tools: this user has no home directory ({e}); set {VARIABLE} to a directory"
             ))
         })?;
-        Ok(Self::at(home.cache_dir().join("althing/tools"), tell))
+        Ok(Self::at(home.cache_dir().join("althing/tools"), notify))
     }
 
     /// Makes a Rust build fail if it would change a lock file.
@@ -60,8 +60,8 @@ impl Tools {
     }
 
     /// Reports progress or a warning to the user.
-    pub(crate) fn tell(&self, text: &str) {
-        (self.tell)(text);
+    pub(crate) fn notify(&self, text: &str) {
+        (self.notify)(text);
     }
 
     /// The Rust toolchain for wasm32, cached after the first search.
@@ -118,7 +118,7 @@ pub(crate) fn debian_install(tools: &Tools, packages: &[&str], advice: &str) -> 
     if !works(Command::new("apt-get").arg("--version")) || !is_root() {
         return Err(Error::unavailable(advice));
     }
-    tools.tell(&format!("installing {} with apt-get", packages.join(", ")));
+    tools.notify(&format!("installing {} with apt-get", packages.join(", ")));
     // A fresh machine has no list of packages, and an old list names files that are gone.
     run(apt_get().arg("update"), advice)?;
     run(apt_get().args(["install", "--yes", "--no-install-recommends"]).args(packages), advice)
@@ -145,7 +145,7 @@ pub(crate) fn venv(tools: &Tools, name: &str, packages: &[&str]) -> Result<PathB
             make.args(["-m", "venv"]).arg(dir);
             make
         };
-        tools.tell(&format!("installing {} with pip", packages.join(", ")));
+        tools.notify(&format!("installing {} with pip", packages.join(", ")));
         if !works(&mut make()) {
             debian_install(tools, &["python3", "python3-venv"], ADVICE)?;
             run(make().arg("--clear"), ADVICE)?;
@@ -174,14 +174,14 @@ pub(crate) fn require(tools: &Tools, bins: &[&str], debs: &[&str], advice: &str)
 pub(crate) fn npm(tools: &Tools, name: &str, packages: &[&str]) -> Result<PathBuf> {
     let dir = tools.provide(name, |dir| {
         provide_npm(tools)?;
-        tools.tell(&format!("installing {} with npm", packages.join(", ")));
+        tools.notify(&format!("installing {} with npm", packages.join(", ")));
         fs::create_dir_all(dir).map_err(|e| file_error(dir, &e))?;
         let manifest = dir.join("package.json");
         fs::write(&manifest, "{\"private\": true}\n").map_err(|e| file_error(&manifest, &e))?;
         let mut npm = Command::new("npm");
         npm.args(["install", "--save-exact", "--no-audit", "--no-fund", "--loglevel=error"]);
         npm.args(packages).current_dir(dir);
-        run(&mut npm, "is the registry of npm reachable?")
+        run(&mut npm, "is the npm registry reachable?")
     })?;
     Ok(dir.join("node_modules"))
 }

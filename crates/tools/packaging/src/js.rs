@@ -31,7 +31,10 @@ pub(crate) fn build(project: &Project, tools: &Tools, component: &Path) -> Resul
     let mut build = Command::new("node");
     build.arg(project.sdk().join("build.js"));
     build.arg(project.dir()).arg(project.wit()).arg(modules).arg(made.path());
-    run(&mut build, "mend what is shown above; packages that it imports come by `npm install`")?;
+    run(
+        &mut build,
+        "fix the errors above; install the packages that it imports with `npm install`",
+    )?;
     let new = made.path().join("component.wasm");
     let mut bytes = fs::read(&new).map_err(|e| file_error(&new, &e))?;
     description::attach(project.name(), tools, &mut bytes, description::read(made.path())?);
@@ -43,7 +46,7 @@ pub(crate) fn build(project: &Project, tools: &Tools, component: &Path) -> Resul
 pub(crate) fn tests(project: &Project, tools: &Tools) -> Result<Command> {
     provide_npm(tools)?;
     if !project.dir().join("node_modules/althing").exists() {
-        tools.tell(&format!("installing what package.json of {} names", project.name()));
+        tools.notify(&format!("installing the dependencies in package.json of {}", project.name()));
         let mut npm = Command::new("npm");
         npm.args(["install", "--no-audit", "--no-fund", "--loglevel=error"]);
         run(npm.current_dir(project.dir()), "is package.json right, and the registry reachable?")?;
@@ -64,7 +67,7 @@ fn test_files(dir: &Path) -> Result<Vec<PathBuf>> {
     }
     files.sort();
     if files.is_empty() {
-        return Err(Error::not_found(format!("{}: holds no file NAME.test.js", dir.display())));
+        return Err(Error::not_found(format!("{}: contains no file NAME.test.js", dir.display())));
     }
     Ok(files)
 }

@@ -104,7 +104,7 @@ impl ManifestFile {
             return Ok(());
         };
         Err(Error::invalid(format!(
-            "manifest of {0}: has `{key}`, which a task lacks; remove it, and set limits and grants in the \
+            "manifest of {0}: has `{key}`, which a task does not support; remove it, and set limits and grants in the \
              worker's [worker.task.{0}]",
             self.name
         )))
@@ -120,7 +120,7 @@ impl ManifestFile {
         let shared = file.with_file_name(FILE);
         [own, shared].into_iter().find(|path| path.exists()).ok_or_else(|| {
             Error::not_found(format!(
-                "manifest of {}: neither that with the ending .toml nor {FILE} is there; name it \
+                "manifest of {}: found neither a .toml file of the same name nor {FILE}; specify it \
                  with --manifest",
                 file.display()
             ))

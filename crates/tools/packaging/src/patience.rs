@@ -17,18 +17,20 @@ pub struct Patience {
 }
 
 impl Patience {
-    /// Says on stderr that `what` goes on.
+    /// Reports on stderr that `what` is still running.
     pub fn with(what: impl Into<String>) -> Self {
         let what = what.into();
-        Self::start(EVERY, move |passed| eprintln!("{what} goes on, {} s", passed.as_secs()))
+        Self::start(EVERY, move |passed| {
+            eprintln!("{what}: still running after {} s", passed.as_secs())
+        })
     }
 
-    fn start(every: Duration, tell: impl Fn(Duration) + Send + 'static) -> Self {
+    fn start(every: Duration, notify: impl Fn(Duration) + Send + 'static) -> Self {
         let (ends, ended) = mpsc::channel();
         let begun = Instant::now();
         let speak = move || {
             while ended.recv_timeout(every) == Err(RecvTimeoutError::Timeout) {
-                tell(begun.elapsed());
+                notify(begun.elapsed());
             }
         };
         // If the thread cannot start, the step runs without progress messages.

@@ -125,7 +125,7 @@ impl Plugin {
     fn hosted(kind: &str, image: &[u8], imports: &[String], remedy: &str) -> Self {
         let guest = Self { kind: kind.to_owned(), refusals: Vec::new() };
         let foreign = imports.iter().filter(|name| !guest.offers(name));
-        let refusal = |name| format!("imports `{name}`, which {kind}s lack; {remedy}");
+        let refusal = |name| format!("imports `{name}`, which {kind}s cannot use; {remedy}");
         Self::checked(kind, image, foreign.map(refusal))
     }
 

@@ -73,7 +73,7 @@ impl FromStr for Language {
 
     fn from_str(name: &str) -> Result<Self, String> {
         let found = Self::ALL.into_iter().find(|language| language.name() == name);
-        found.ok_or_else(|| format!("{name}: there are rust, python and js"))
+        found.ok_or_else(|| format!("{name}: expected rust, python or js"))
     }
 }
 
@@ -112,7 +112,7 @@ impl Project {
         let manifest = dir.join(FILE);
         if !manifest.is_file() {
             return Err(Error::not_found(format!(
-                "{}: holds no project, for it has no {FILE}; `althing new contract NAME`, \
+                "{}: is not a project, because it has no {FILE}; `althing new contract NAME`, \
                  `althing new actor NAME` or `althing extension new NAME` makes one",
                 dir.display()
             )));
@@ -143,7 +143,7 @@ impl Project {
         self.manifest.name.as_str()
     }
 
-    /// Whether the project is a plugin in Python, which becomes no component: see [`Project::build_script`].
+    /// Whether the project is a plugin in Python, which is not built into a component: see [`Project::build_script`].
     pub fn is_script(&self) -> bool {
         self.language == Language::Python && !self.dir.join(self.language.mark()).is_file()
     }
@@ -174,7 +174,7 @@ impl Project {
     pub fn build(&self, tools: &Tools, out: &Path) -> Result<Built> {
         if self.is_script() {
             return Err(Error::invalid(format!(
-                "{}: is a plugin in Python, which becomes no component; `althing build` says how to \
+                "{}: is a plugin in Python, which is not built into a component; `althing build` says how to \
                  install it",
                 self.name()
             )));
@@ -183,16 +183,16 @@ impl Project {
         // Compilers run in the directory of the project, where a relative path has another meaning.
         let out = out.canonicalize().map_err(|e| file_error(out, &e))?;
         let component = out.join(format!("{}.wasm", self.name()));
-        let tell = |text: &str| tools.tell(text);
+        let notify = |text: &str| tools.notify(text);
         match self.language {
             Language::Rust => rust::build(self, tools, &component)?,
             Language::Python => {
                 let build = || python::build(self, tools, &component);
-                fresh::unless_fresh(self, python::TOOLS, &component, tell, build)?;
+                fresh::unless_fresh(self, python::TOOLS, &component, notify, build)?;
             }
             Language::Js => {
                 let build = || js::build(self, tools, &component);
-                fresh::unless_fresh(self, js::TOOLS, &component, tell, build)?;
+                fresh::unless_fresh(self, js::TOOLS, &component, notify, build)?;
             }
         }
         let manifest = component.with_extension("toml");
@@ -230,7 +230,7 @@ impl Project {
             Language::Python => python::tests(self, tools)?,
             Language::Js => js::tests(self, tools)?,
         };
-        run(&mut tests, "mend what the tests show above")
+        run(&mut tests, "fix the test failures above")
     }
 }
 
@@ -246,7 +246,7 @@ fn language(dir: &Path) -> Result<Language> {
             dir.display()
         ))),
         [first, second, ..] => Err(Error::invalid(format!(
-            "{}: has both {} and {}; which is it?",
+            "{}: has both {} and {}, so its language is unclear; remove one",
             dir.display(),
             first.mark(),
             second.mark()
@@ -331,7 +331,7 @@ mod tests {
         let project = Project::open(dir.path()).unwrap();
         assert!(project.is_script());
         let refused = project.build(&Tools::at(dir.path().into(), |_| {}), dir.path()).unwrap_err();
-        assert!(refused.message.contains("becomes no component"), "{refused}");
+        assert!(refused.message.contains("is not built into a component"), "{refused}");
         fs::write(dir.path().join("app.py"), "").unwrap();
         assert!(!Project::open(dir.path()).unwrap().is_script());
     }

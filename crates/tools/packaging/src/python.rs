@@ -59,7 +59,7 @@ pub(crate) fn build(project: &Project, tools: &Tools, component: &Path) -> Resul
         .arg(made.path())
         .current_dir(made.path())
         .env("PYTHONPATH", joined(&paths)?);
-    run(&mut look, "mend what Python shows above")?;
+    run(&mut look, "fix the Python errors above")?;
     let world = world::read(made.path())?;
 
     let new = made.path().join("component.wasm");
@@ -75,7 +75,7 @@ pub(crate) fn build(project: &Project, tools: &Tools, component: &Path) -> Resul
     let none = made.path().join("lib/python3/site-packages");
     fs::create_dir_all(&none).map_err(|e| file_error(&none, &e))?;
     componentize.current_dir(made.path()).env("VIRTUAL_ENV", made.path());
-    run(&mut componentize, "mend what is shown above")?;
+    run(&mut componentize, "fix the errors above")?;
     let mut bytes = fs::read(&new).map_err(|e| file_error(&new, &e))?;
     description::attach(project.name(), tools, &mut bytes, description::read(made.path())?);
     write_if_changed(component, &bytes)?;
@@ -104,11 +104,11 @@ pub(crate) fn native(project: &Project, tools: &Tools) -> Result<Command> {
 }
 
 fn install(tools: &Tools, python: &Path, requirements: &Path, to: &Path) -> Result<()> {
-    tools.tell(&format!("installing {REQUIREMENTS} with pip"));
+    tools.notify(&format!("installing {REQUIREMENTS} with pip"));
     let mut pip = isolated(python);
     pip.args(["-m", "pip", "install", "--quiet", "--disable-pip-version-check"]);
     pip.arg("--target").arg(to).arg("--requirement").arg(requirements);
-    run(&mut pip, "a component takes packages in pure Python only; is the package index reachable?")
+    run(&mut pip, "a component can only use pure Python packages; is the package index reachable?")
 }
 
 /// A command for `program` that ignores the user's Python environment.

@@ -41,13 +41,13 @@ pub(crate) fn build(project: &Project, tools: &Tools, component: &Path) -> Resul
         .arg(&target_dir)
         .current_dir(project.dir())
         .env("CARGO_ENCODED_RUSTFLAGS", flags(project));
-    run(&mut cargo, "mend what the compiler shows above")?;
+    run(&mut cargo, "fix the compiler errors above")?;
     let name = library(project)?;
     let module = target_dir.join(TARGET).join("release").join(format!("{name}.wasm"));
     let mut module = fs::read(&module).map_err(|e| {
         let error = file_error(&module, &e).message;
         Error::invalid(format!(
-            "{error}; Cargo.toml wants `[lib] crate-type = [\"cdylib\", \"rlib\"]`"
+            "{error}; Cargo.toml must have `[lib] crate-type = [\"cdylib\", \"rlib\"]`"
         ))
     })?;
     if transform::is_transform(&module) {
@@ -115,7 +115,7 @@ fn library(project: &Project) -> Result<String> {
     let path = project.dir().join("Cargo.toml");
     let text = fs::read_to_string(&path).map_err(|e| file_error(&path, &e))?;
     let cargo: Cargo = toml::from_str(&text)
-        .map_err(|e| Error::invalid(format!("{}: is no package: {e}", path.display())))?;
+        .map_err(|e| Error::invalid(format!("{}: is not a package: {e}", path.display())))?;
     let own = cargo.lib.and_then(|lib| lib.name);
     Ok(own.unwrap_or_else(|| cargo.package.name.replace('-', "_")))
 }
@@ -126,7 +126,7 @@ fn component_of(name: &str, module: &[u8]) -> Result<Vec<u8>> {
         .and_then(|encoder| encoder.validate(true).encode())
         .map_err(|e| {
             Error::invalid(format!(
-                "{name}: no component can be made of it: {e:#}; does it say `contract!(...)`, \
+                "{name}: cannot be turned into a component: {e:#}; does its source use `contract!(...)`, \
                  `actor!(...)`, `driver!(...)`, `extension!(...)`, `placement!(...)`, `task!(...)` or \
                  `transform!(...)`?"
             ))
@@ -148,7 +148,7 @@ impl Toolchain {
             return Ok(Self::Own);
         }
         if works(Command::new("rustup").arg("--version")) {
-            tools.tell(&format!("adding the target {TARGET} to the toolchain, with rustup"));
+            tools.notify(&format!("adding the target {TARGET} to the toolchain, with rustup"));
             // A failure is not fatal: Debian's archive may be reachable when rustup's server is not.
             if works(Command::new("rustup").args(["target", "add", TARGET])) && has_target() {
                 return Ok(Self::Own);
@@ -162,7 +162,7 @@ impl Toolchain {
             );
             debian_install(tools, &DEBIAN_PACKAGES, &advice)?;
         }
-        tools.tell(&format!("using Debian's {}", DEBIAN_PACKAGES.join(", ")));
+        tools.notify(&format!("using Debian's {}", DEBIAN_PACKAGES.join(", ")));
         Ok(Self::Debian)
     }
 
@@ -234,7 +234,7 @@ mod tests {
             ("[package]\nname = \"my-book\"", Ok("my_book")),
             ("[package]\nname = \"x\"\n[lib]\nname = \"contract\"", Ok("contract")),
             ("[package]\nname = \"x\"\n[lib]\ncrate-type = []", Ok("x")),
-            ("[workspace]", Err("is no package")),
+            ("[workspace]", Err("is not a package")),
         ] {
             write("Cargo.toml", text);
             let found = library(&Project::open(dir.path()).unwrap());

@@ -21,7 +21,7 @@ pub(crate) fn build(project: &Project, tools: &Tools, out: &Path) -> Result<Path
     write_if_changed(&apart.path().join(FILE), text.as_bytes())?;
     let mut check = python::native(project, tools)?;
     check.args(["-m", "althing.plugin.check", FILE]).current_dir(apart.path());
-    run(&mut check, "mend what Python shows above")?;
+    run(&mut check, "fix the Python errors above")?;
 
     fs::create_dir_all(out).map_err(|e| file_error(out, &e))?;
     let out = out.canonicalize().map_err(|e| file_error(out, &e))?;

@@ -37,7 +37,7 @@ pub fn compile_single_file(tools: &Tools, dir: &Path) -> Result<Option<Vec<u8>>>
     let module = out.path().join("module.wasm");
     let mut compiler = Command::new(compiler);
     compiler.args(options).arg("-o").arg(&module).arg(source);
-    run(&mut compiler, "mend the errors that the compiler shows above")?;
+    run(&mut compiler, "fix the compiler errors above")?;
     fs::read(&module).map(Some).map_err(|e| file_error(&module, &e))
 }
 

@@ -20,8 +20,8 @@ use serde_json::{Map, Value, json};
 /// The namespaces of the metadata.
 const SUMMARY: &str = "receipts";
 const CORRECTION: &str = "receipts_correction";
-/// The words of a node that lacks the program for OCR.
-const NO_PROGRAM: &str = ": the program althing-models ";
+/// The cause of the error of a node that lacks the program for OCR.
+const NO_PROGRAM: &str = "models-program-missing";
 const READING: &str = "reading.json";
 
 /// The values before any correction. With this sidecar, a correction and its undoing need no OCR.
@@ -107,7 +107,7 @@ impl File<'_> {
             Err(error) if error.kind() == Kind::Invalid => (unread(error), edition),
             Err(error) if error.kind() == Kind::Denied => return Err(error),
             // No event tells when that program is back, so this event must come again.
-            Err(error) if error.message().contains(NO_PROGRAM) => {
+            Err(error) if error.cause() == Some(NO_PROGRAM) => {
                 return Err(Error::new(error.message()));
             }
             // A conflict means that the model is missing. Later files may need no model.

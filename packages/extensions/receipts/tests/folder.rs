@@ -209,8 +209,8 @@ fn a_file_waits_for_the_model_and_keeps_its_values_when_the_model_goes() {
 #[test]
 fn a_file_stays_queued_while_the_node_lacks_the_program_for_ocr() {
     let mut folder = Folder::new();
-    let lack = "/receipts/a: the program althing-models is missing";
-    folder.host.answer(OCR, move |_| Err(error(Kind::Conflict, lack)));
+    let lack = error(Kind::Conflict, "/receipts/a: the program althing-models is missing");
+    folder.host.answer(OCR, move |_| Err(lack.clone().because("models-program-missing")));
     folder.owner.put_capsule(&path("a"), BREAD.as_bytes()).unwrap();
     for _ in 0..10 {
         assert!(folder.host.settle(&mut folder.extension).is_err());

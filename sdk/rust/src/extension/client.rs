@@ -133,12 +133,17 @@ fn read_refusal(json: &str) -> (Error, Option<u64>) {
         kind: String,
         message: String,
         retry_after_ms: Option<u64>,
+        cause: Option<String>,
     }
     let Ok(Refusal { error }) = serde_json::from_str(json) else {
         return (Error::of(Kind::Internal, json), None);
     };
     let known = KINDS.into_iter().find(|(name, _)| *name == error.kind);
-    (Error::of(known.map_or(Kind::Internal, |(_, kind)| kind), error.message), error.retry_after_ms)
+    let refusal = Error::of(known.map_or(Kind::Internal, |(_, kind)| kind), error.message);
+    match error.cause {
+        Some(cause) => (refusal.because(cause), error.retry_after_ms),
+        None => (refusal, error.retry_after_ms),
+    }
 }
 
 impl From<serde_json::Error> for Error {

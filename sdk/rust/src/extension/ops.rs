@@ -31,11 +31,11 @@ pub struct Upload {
     pub size: u64,
 }
 
-/// Makes an entry at a free path. Its content is a capsule, which may be empty.
+/// Creates an entry at a free path. Its content is a capsule, which may be empty.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct CreateEntry {
-    /// The media type. Default: by the ending of the path.
+    /// The media type. Default: by the file extension.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub content_type: Option<String>,
     /// The content, as text.
@@ -50,7 +50,7 @@ pub struct CreateEntry {
     /// Fields by namespace.
     #[serde(default)]
     pub metadata: BTreeMap<String, BTreeMap<String, Value>>,
-    /// The name for people. Default: the last part of the path.
+    /// The display name. Default: the last part of the path.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub name: Option<String>,
     /// Default: `fail`.
@@ -90,7 +90,7 @@ pub struct UpdateMetadata {
     /// Write only while the entry's content has this revision.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub if_revision: Option<u64>,
-    /// The namespace. It goes with its last field.
+    /// The namespace. It is removed along with its last field.
     pub namespace: String,
     /// Remove all other fields of the namespace.
     #[serde(default)]
@@ -133,7 +133,7 @@ impl Operation for DeleteEntry {
     type Output = Changed;
 }
 
-/// Writes the caller's sidecar of this name. Sidecars of other writers stay.
+/// Writes the caller's sidecar of this name. Sidecars of other writers are not changed.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct WriteSidecar {
@@ -150,7 +150,7 @@ pub struct WriteSidecar {
     pub if_revision: Option<u64>,
     /// Any name.
     pub name: String,
-    /// The bytes, as an upload for the path of the entry with `/.vdfs` behind it.
+    /// The bytes, as an upload for the path of the entry followed by `/.vdfs`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub upload: Option<Upload>,
 }
@@ -181,7 +181,7 @@ pub struct Entry {
     pub content_type: Option<String>,
     /// The type that its creator gave. Default: `file` for a capsule, `value` for plain bytes.
     pub entry_type: String,
-    /// Names the bytes that a read gives.
+    /// Identifies the bytes that a read returns.
     pub hash: String,
     /// The UUID. New content and `move_entry` keep it.
     pub id: Uuid,
@@ -190,7 +190,7 @@ pub struct Entry {
     /// The time at which a capsule was put, in microseconds since the Unix epoch.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub modified_us: Option<u64>,
-    /// The name for people. Default: the last part of the path.
+    /// The display name. Default: the last part of the path.
     pub name: String,
     /// The path.
     pub path: String,
@@ -204,10 +204,10 @@ pub struct Entry {
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct ListEntries {
-    /// The `next` of the page before.
+    /// The `next` value of the previous page.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub after: Option<String>,
-    /// Most entries and folders to return, up to 1,000. Default: 100.
+    /// The maximum number of entries and folders to return, up to 1,000. Default: 100.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub limit: Option<u64>,
     /// The folder. Default: `/`.
@@ -230,7 +230,7 @@ pub struct EntryPage {
     pub entries: Vec<Entry>,
     /// The folders, each with a slash at its end.
     pub folders: Vec<String>,
-    /// If there is another page, its `after`. A short or empty page may have one, too.
+    /// The `after` value for the next page, if there is one. A short or empty page may have one, too.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub next: Option<String>,
 }
@@ -239,13 +239,13 @@ pub struct EntryPage {
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Search {
-    /// The `next` of the page before.
+    /// The `next` value of the previous page.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub after: Option<String>,
     /// The type.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub entry_type: Option<String>,
-    /// Most entries to return, up to 1,000. Default: 100.
+    /// The maximum number of entries to return, up to 1,000. Default: 100.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub limit: Option<u64>,
     /// Namespaces that the entry has, each with the fields that must be equal.
@@ -270,7 +270,7 @@ impl Operation for Search {
 pub struct ReadSidecar {
     /// The UUID or the path of the entry.
     pub entry: String,
-    /// Most bytes to return, up to 1 MiB, which is the default.
+    /// The maximum number of bytes to return, up to 1 MiB, which is the default.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub length: Option<u64>,
     /// The name of the sidecar.
@@ -293,7 +293,7 @@ impl Operation for ReadSidecar {
 pub struct Piece {
     /// The bytes, in base64.
     pub data_base64: String,
-    /// Names all bytes. If two pieces differ here, a writer came between them.
+    /// Identifies the whole content. If two pieces differ here, the content changed between the reads.
     pub hash: String,
     /// If more bytes follow, their `offset`.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -335,11 +335,11 @@ pub struct Sidecars {
     pub sidecars: Vec<Sidecar>,
 }
 
-/// Reads a piece of a capsule, after the transforms of its policy.
+/// Reads a piece of a file, after the transforms of its policy.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct ReadCapsule {
-    /// Most bytes to return, up to 1 MiB, which is the default.
+    /// The maximum number of bytes to return, up to 1 MiB, which is the default.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub length: Option<u64>,
     /// The first byte. Default: 0.
@@ -360,7 +360,7 @@ impl Operation for ReadCapsule {
 pub struct Append {
     /// The bytes, in base64.
     pub data_base64: String,
-    /// The number of bytes that were sent before. 0, the default, begins the upload anew.
+    /// The number of bytes that were sent before. 0, the default, restarts the upload.
     #[serde(default)]
     pub offset: u64,
     /// The path for which the bytes are sent.
@@ -381,11 +381,11 @@ pub struct Uploaded {
     pub offset: u64,
 }
 
-/// Makes a capsule of the bytes that PUT /v1/capsules/PATH?upload=NAME has sent.
+/// Creates a file from the bytes sent with PUT /v1/capsules/PATH?upload=NAME.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct PutCapsule {
-    /// The media type. Default: by the first bytes, or else by the ending of the path.
+    /// The media type. Default: by the first bytes, or else by the file extension.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub content_type: Option<String>,
     /// Write only while the path has this revision. 0 stands for a free path.
@@ -407,7 +407,7 @@ impl Operation for PutCapsule {
     type Output = Concluded;
 }
 
-/// The fate of a change. One field is present, or none if there was nothing to change.
+/// The result of a change. One field is present, or none if there was nothing to change.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct Concluded {
     /// Index of the entry that made the change.
@@ -437,7 +437,7 @@ pub struct Ocr {
     /// The pages to read, at most 50. Default: all pages.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub pages: Option<OcrPages>,
-    /// The path of a capsule. The caller needs `sys/get` there. The policy's transforms run first.
+    /// The path of a file. Requires `sys/get` there. The policy's transforms run first.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub path: Option<String>,
     /// Bytes that the caller has sent for the path `/.althing/scratch`.
@@ -531,7 +531,7 @@ pub struct OcrOutput {
     pub pages: Vec<OcrPage>,
     /// `local`: the node read the file itself.
     pub provider: String,
-    /// The rows as printed. One space joins the lines of a row. An empty row parts two pages.
+    /// The rows as printed. One space joins the lines of a row. An empty row separates two pages.
     pub text: String,
 }
 
@@ -589,7 +589,7 @@ pub struct KvList {
     /// Return the keys without their values.
     #[serde(default)]
     pub keys_only: bool,
-    /// Most keys to return, up to 1,000. Default: 100.
+    /// Maximum number of keys to return, up to 1,000. Default: 100.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub limit: Option<u64>,
     /// Only keys that start with this prefix, as text. Default: all keys.
@@ -717,7 +717,7 @@ impl Operation for KvCas {
     type Output = KvWritten;
 }
 
-/// Asks for a job. The caller also needs sys/get at each input.
+/// Requests a job. The caller also needs sys/get on each input.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct DispatchJob {
@@ -746,10 +746,10 @@ pub struct DispatchJob {
     /// The realm counts the jobs of a group together.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub group: Option<String>,
-    /// While the realm keeps a job of the caller with this key, the answer is that job.
+    /// If the realm still has a job of the caller with this key, that job is returned.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub idempotency_key: Option<String>,
-    /// Paths of the capsules that the job reads.
+    /// Paths of the files that the job reads.
     #[serde(default)]
     pub inputs: Vec<String>,
     /// The result may write at and below these paths only. Files go to the first place.
@@ -764,10 +764,10 @@ pub struct DispatchJob {
     /// The job waits until this time, in microseconds since the Unix epoch.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub start_at_us: Option<u64>,
-    /// The same, in microseconds from the entry that makes the job.
+    /// The same, in microseconds from the entry that creates the job.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub start_in_us: Option<u64>,
-    /// A name that `query:jobs.types.v1` lists, or the path of a capsule with a task package.
+    /// A name that `query:jobs.types.v1` lists, or the path of a file with a task package.
     pub r#type: String,
 }
 
@@ -792,7 +792,7 @@ pub enum JobState {
     Done,
     /// A dead letter: only a retry runs the job again.
     Dead,
-    /// A client has ended the job.
+    /// A client has cancelled the job.
     Cancelled,
     /// A value that this version of the SDK does not know.
     #[default]
@@ -813,7 +813,7 @@ pub struct JobStatus {
     pub state: JobState,
 }
 
-/// Ends an open job, or dismisses a dead letter.
+/// Cancels an open job, or dismisses a dead letter.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct CancelJob {
@@ -839,7 +839,7 @@ impl Operation for RetryJob {
     type Output = JobStatus;
 }
 
-/// Shows a job, and says why it waits.
+/// Shows a job, and says why it is waiting.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct ShowJob {
@@ -857,7 +857,7 @@ impl Operation for ShowJob {
 pub struct JobProgress {
     /// Finished steps.
     pub done: u64,
-    /// The worker's words for the current step.
+    /// The worker's description of the current step.
     pub note: String,
     /// All steps; 0 if unknown.
     pub total: u64,
@@ -866,7 +866,7 @@ pub struct JobProgress {
 /// A value of the field `waits`.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct JobWait {
-    /// Whether the job waits until a person acts.
+    /// Whether the job needs manual intervention.
     pub is_stuck: bool,
     /// `no-worker`, `type`, `label`, `grant`, `away`, `behind`, `paused`, `limit`, `serial`, `busy`,
     /// `next`, `silent`, `start`, `backoff` or `after`.
@@ -891,7 +891,7 @@ pub struct Job {
     /// After this number of failed attempts, the job is a dead letter. Default: 3.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub attempts: Option<u32>,
-    /// The key that asked for the job.
+    /// The key that requested the job.
     pub author: String,
     /// The longest wait after the first failed attempt, in microseconds. Each further attempt
     /// doubles the wait. Default: 10 seconds.
@@ -926,7 +926,7 @@ pub struct Job {
     /// The idempotency key of the request.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub idempotency_key: Option<String>,
-    /// Paths of the capsules that the job reads.
+    /// Paths of the files that the job reads.
     #[serde(default)]
     pub inputs: Vec<String>,
     /// Attempts whose lease ran out.
@@ -940,14 +940,14 @@ pub struct Job {
     /// The last report of the worker.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub progress: Option<JobProgress>,
-    /// Index of the entry that made the job.
+    /// Index of the entry that created the job.
     pub requested: u64,
     /// Time of that entry.
     pub requested_us: u64,
     /// Conditions on the labels of the worker, like `gpu=yes`, `memory>=8GiB` or `member=desktop`.
     #[serde(default)]
     pub requires: Vec<String>,
-    /// The schedule that made the job.
+    /// The schedule that created the job.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub schedule: Option<String>,
     /// If the job is delayed, the end of the delay.
@@ -955,7 +955,7 @@ pub struct Job {
     pub start_us: Option<u64>,
     /// The state of the job.
     pub state: JobState,
-    /// A name that `query:jobs.types.v1` lists, or the path of a capsule with a task package.
+    /// A name that `query:jobs.types.v1` lists, or the path of a file with a task package.
     pub r#type: String,
     /// The answer of a job that is done.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -966,7 +966,7 @@ pub struct Job {
     /// The worker of the last claim.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub worker: Option<String>,
-    /// The first keys that the result put. Keys that are no text are only counted.
+    /// The first keys that the result put. Keys that are not valid text are only counted.
     pub written: Vec<String>,
     /// The number of all keys that the result put.
     pub written_count: u32,
@@ -982,19 +982,19 @@ pub struct HttpQuery {
     /// The body, in base64.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub body_base64: Option<String>,
-    /// Only for the action: if the status is 2xx, the body becomes the capsule at this path.
+    /// Only for the action: if the status is 2xx, the body is stored as a file at this path.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub capsule: Option<String>,
     /// The name of a credential. The node adds its header, and the caller never sees the secret.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub credential: Option<String>,
-    /// With `false`, a redirect is the answer. Default: `true`.
+    /// With `false`, a redirect is returned instead of followed. Default: `true`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub follow_redirects: Option<bool>,
     /// Names and values of headers.
     #[serde(default)]
     pub headers: BTreeMap<String, String>,
-    /// Default: `GET`. The query takes only `GET` and `HEAD`.
+    /// Default: `GET`. The query accepts only `GET` and `HEAD`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub method: Option<String>,
     /// The time for all hops and the whole body. Default: 30,000. At most 300,000.
@@ -1009,7 +1009,7 @@ impl Operation for HttpQuery {
     type Output = HttpAnswer;
 }
 
-/// The answer of a web server, whatever its status.
+/// The response of a web server, whatever its status.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct HttpAnswer {
     /// The body, if it is UTF-8.
@@ -1018,11 +1018,11 @@ pub struct HttpAnswer {
     /// Any other body, in base64.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub body_base64: Option<String>,
-    /// The path of the capsule, if the body is there.
+    /// The path of the file, if the body was stored in one.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub capsule: Option<String>,
-    /// The headers, with names in small letters. The values of one name have `, ` between them; those of
-    /// `set-cookie` have a line end.
+    /// The headers, with names in lower case. Several values of one name are separated by `, `; those of
+    /// `set-cookie` by a line break.
     pub headers: BTreeMap<String, String>,
     /// The status, like 200.
     pub status: u16,
@@ -1030,7 +1030,7 @@ pub struct HttpAnswer {
     pub url: String,
 }
 
-/// Sends a request with any method to a web server. The answer can become a capsule.
+/// Sends a request with any method to a web server. The response can be stored as a file.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct HttpAction {
@@ -1040,19 +1040,19 @@ pub struct HttpAction {
     /// The body, in base64.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub body_base64: Option<String>,
-    /// Only for the action: if the status is 2xx, the body becomes the capsule at this path.
+    /// Only for the action: if the status is 2xx, the body is stored as a file at this path.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub capsule: Option<String>,
     /// The name of a credential. The node adds its header, and the caller never sees the secret.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub credential: Option<String>,
-    /// With `false`, a redirect is the answer. Default: `true`.
+    /// With `false`, a redirect is returned instead of followed. Default: `true`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub follow_redirects: Option<bool>,
     /// Names and values of headers.
     #[serde(default)]
     pub headers: BTreeMap<String, String>,
-    /// Default: `GET`. The query takes only `GET` and `HEAD`.
+    /// Default: `GET`. The query accepts only `GET` and `HEAD`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub method: Option<String>,
     /// The time for all hops and the whole body. Default: 30,000. At most 300,000.
@@ -1081,7 +1081,7 @@ pub enum WebhookFormat {
     Slack,
 }
 
-/// Keeps the address of a webhook, a password or an API key, encrypted with the realm keys.
+/// Stores the address of a webhook, a password or an API key, encrypted with the realm keys.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct StoreCredential {
@@ -1096,7 +1096,7 @@ pub struct StoreCredential {
     pub header: Option<String>,
     /// 1 to 64 of `a-z 0-9 - _`. An extension puts its own name and `/` in front. A credential of this name is replaced.
     pub name: String,
-    /// One more of the `receivers`.
+    /// An additional entry for `receivers`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub receiver: Option<String>,
     /// The only addresses that may receive the secret, such as `https://api.example.com` or `imaps://nas:993`.
@@ -1146,7 +1146,7 @@ impl Operation for ListCredentials {
 pub struct OauthClient {
     /// The provider's authorization endpoint, which the browser opens.
     pub auth_url: String,
-    /// The id that the provider gave.
+    /// The client id that the provider issued.
     pub client_id: String,
     /// The port on loopback, if the provider takes the browser back only to a registered port.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -1154,7 +1154,7 @@ pub struct OauthClient {
     /// The permissions to ask for.
     #[serde(default)]
     pub scopes: Vec<String>,
-    /// The provider's token endpoint, which the nodes ask.
+    /// The provider's token endpoint, which the nodes call.
     pub token_url: String,
 }
 
@@ -1203,7 +1203,7 @@ pub struct Credential {
     /// In the state `reconnect`: the command that connects the account again.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub command: Option<String>,
-    /// The end of the access token, in microseconds since the Unix epoch.
+    /// When the access token expires, in microseconds since the Unix epoch.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub expires_us: Option<u64>,
     /// `webhook`, `password`, `api-key`, `oauth`, or `unreadable` if the seal is not valid.
@@ -1219,7 +1219,7 @@ pub struct Credential {
     /// The only addresses that may receive the secret.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub receivers: Option<Vec<String>>,
-    /// The last refresh if `connected`, else the beginning of the state. In microseconds since the Unix epoch.
+    /// The last refresh if `connected`, otherwise when the state began. In microseconds since the Unix epoch.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub since_us: Option<u64>,
     /// For `oauth`: `connected`, `failing` while the nodes try again, or `reconnect` if a person must log in again.
@@ -1237,7 +1237,7 @@ pub struct Credentials {
     pub credentials: Vec<Credential>,
 }
 
-/// Gives the secret of a credential. An access token near its end is refreshed first.
+/// Returns the secret of a credential. An access token that is about to expire is refreshed first.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct GetCredential {
@@ -1253,7 +1253,7 @@ impl Operation for GetCredential {
 /// The secret of a credential. It has no `Debug`, so no log can show it.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct CredentialSecret {
-    /// The end of the access token, in microseconds since the Unix epoch.
+    /// When the access token expires, in microseconds since the Unix epoch.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub expires_us: Option<u64>,
     /// The header that takes the API key, unless the key is a bearer token.
@@ -1263,7 +1263,7 @@ pub struct CredentialSecret {
     pub kind: CredentialKind,
     /// The name of the credential.
     pub name: String,
-    /// The password, the key or the access token. No operation gives a refresh token.
+    /// The password, the key or the access token. No operation returns a refresh token.
     pub secret: String,
     /// The user that goes with the password or the token.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -1276,7 +1276,7 @@ pub struct CredentialSecret {
 pub struct MailServer {
     /// `imaps://HOST[:PORT]` for TLS, or `imap://HOST[:PORT]` for STARTTLS.
     pub address: String,
-    /// The certificates of the issuers to trust, in PEM. Default: those of each machine.
+    /// The CA certificates to trust, in PEM. Default: those of each machine.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub ca: Option<String>,
     /// The credential with the password, or with the OAuth grant. It must be stored for `address`.
@@ -1287,27 +1287,27 @@ pub struct MailServer {
     /// Mark the fetched messages as read. Otherwise, nothing changes in the mailbox.
     #[serde(default)]
     pub mark_read: bool,
-    /// The folder of the capsules. Default: `/receipts/mail/ACCOUNT`.
+    /// The folder in which the messages are stored. Default: `/receipts/mail/ACCOUNT`.
     #[serde(default)]
     pub path: String,
-    /// Pass over messages that arrived before this day: `YYYY-MM-DD`.
+    /// Skip messages that arrived before this day: `YYYY-MM-DD`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub since: Option<String>,
-    /// If the server owes an answer and is silent for this many seconds, the connection is dead: 1 to 300.
+    /// The connection counts as dead if the server does not respond for this many seconds: 1 to 300.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub timeout_s: Option<u32>,
 }
 
-/// Stores the new messages of an IMAP mailbox as capsules, each once.
+/// Stores the new messages of an IMAP mailbox as files, each only once.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct FetchMail {
-    /// A name for the mailbox, 1 to 64 of `a-z 0-9 - _`. A fetch goes on where the last one of this name ended.
+    /// A name for the mailbox, 1 to 64 of `a-z 0-9 - _`. A fetch continues where the last one of this name ended.
     pub account: String,
-    /// Look at this many new messages at most: 1 to 1000. Default: 1000.
+    /// The maximum number of new messages to process: 1 to 1000. Default: 1000.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub limit: Option<u32>,
-    /// The mailbox, and the folder of the capsules.
+    /// The mailbox, and the folder in which its messages are stored.
     pub source: MailServer,
     /// If no message is new, wait this many seconds for one: 0 to 300.
     #[serde(default)]
@@ -1322,13 +1322,13 @@ impl Operation for FetchMail {
 /// The result of a fetch.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct FetchedMail {
-    /// Messages with a new UID that the folder of the capsules has had before.
+    /// Messages with a new UID that were already stored in the destination folder.
     pub known: u64,
-    /// Whether the fetch has stopped at its limit. The next fetch goes on.
+    /// Whether the fetch has stopped at its limit. The next fetch continues from there.
     pub more: bool,
-    /// The paths of the new capsules.
+    /// The paths of the new files.
     pub stored: Vec<String>,
-    /// Messages that were passed over for their size.
+    /// Messages that were skipped because of their size.
     pub too_large: u64,
 }
 
@@ -1336,7 +1336,7 @@ pub struct FetchedMail {
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct MailPiece {
-    /// Most bytes to return, up to 8 MiB, which is the default.
+    /// The maximum number of bytes to return, up to 8 MiB, which is the default.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub length: Option<u64>,
     /// The number of the attachment.
@@ -1346,21 +1346,21 @@ pub struct MailPiece {
     pub offset: u64,
 }
 
-/// Gives the headers, the text and the attachments of a mail.
+/// Returns the headers, the text and the attachments of a mail.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct ParseMail {
-    /// The folder in which the attachments become capsules. The caller needs `sys/get` and `sys/put` there.
-    /// The call replaces no capsule, so a repeated call changes nothing.
+    /// The folder in which the attachments are stored as files. The caller needs `sys/get` and `sys/put` there.
+    /// The call never replaces a file, so a repeated call changes nothing.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub attachments_to: Option<String>,
     /// The bytes, in base64.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub data_base64: Option<String>,
-    /// Only the attachments with these numbers become capsules. Default: all.
+    /// Only the attachments with these numbers are stored. Default: all.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub only: Option<Vec<u32>>,
-    /// The path of a capsule. The caller needs `sys/get` there. The policy's transforms run first.
+    /// The path of a file. The caller needs `sys/get` there. The policy's transforms run first.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub path: Option<String>,
     /// Asks for bytes of one attachment. The answer then has only that attachment, and no text.
@@ -1393,7 +1393,7 @@ pub struct MailAttachment {
     pub name: String,
     /// The place among the attachments, from 1.
     pub number: u32,
-    /// With `attachments_to`: the path of the capsule.
+    /// With `attachments_to`: the path of the stored file.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub path: Option<String>,
     /// The number of bytes.
@@ -1406,7 +1406,7 @@ pub struct Mailbox {
     /// The address.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub address: Option<String>,
-    /// The name for people.
+    /// The display name.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub name: Option<String>,
 }
@@ -1420,12 +1420,12 @@ pub struct MailHeader {
     pub value: String,
 }
 
-/// A mail, taken apart.
+/// A parsed email.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct ParsedMail {
     /// The files, also inline ones, and those inside attached mails and `winmail.dat`.
     pub attachments: Vec<MailAttachment>,
-    /// The receivers of copies.
+    /// The Cc recipients.
     pub cc: Vec<Mailbox>,
     /// The sender's time and zone, as in RFC 3339. None if the mail has no valid date.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -1444,7 +1444,7 @@ pub struct ParsedMail {
     pub subject: Option<String>,
     /// The text, with the text of attached mails. HTML comes in rows, with two blanks between the cells of a table.
     pub text: String,
-    /// The receivers.
+    /// The recipients.
     pub to: Vec<Mailbox>,
 }
 
@@ -1452,13 +1452,13 @@ pub struct ParsedMail {
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct ClassifyText {
-    /// 2 to 64 words or phrases. The text stays on the realm's nodes. Needs `node/ai_labels`.
+    /// 2 to 64 words or phrases. The text stays on the realm's nodes. Requires `node/ai_labels`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub labels: Option<Vec<String>>,
     /// If false, the call fails rather than send the text to an endpoint on another machine. Default: true.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub may_leave: Option<bool>,
-    /// The task for the language model. The text goes to the endpoint. Needs `node/ai_prompt`.
+    /// The task for the language model. The text goes to the endpoint. Requires `node/ai_prompt`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub prompt: Option<String>,
     /// With a prompt: the JSON schema that the answer must match.
@@ -1482,7 +1482,7 @@ pub struct Classified {
     pub model: String,
     /// `local`, or scheme, host and port of the endpoint.
     pub provider: String,
-    /// With labels: `{label, scores: [{label, score}], truncated}`. With a prompt: the JSON of the model.
+    /// With labels: `{label, scores: [{label, score}], truncated}`. With a prompt: the model's JSON.
     pub result: Value,
 }
 
@@ -1510,7 +1510,7 @@ pub struct Embedding {
     pub model: String,
     /// `local`.
     pub provider: String,
-    /// Whether the model has read only the beginning of the text.
+    /// Whether the model read only the beginning of the text.
     pub truncated: bool,
 }
 
@@ -1518,19 +1518,19 @@ pub struct Embedding {
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct SearchSimilar {
-    /// The numbers that `query:ai.generate_embedding.v1` gave.
+    /// The numbers that `query:ai.generate_embedding.v1` returned.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub embedding: Option<Vec<f64>>,
     /// The UUID or the path of an indexed entry. That entry is not among the results.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub like: Option<String>,
-    /// Most entries to return, up to 100. Default: 10.
+    /// The maximum number of entries to return, up to 100. Default: 10.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub limit: Option<u64>,
-    /// The folder, with all folders in it. Default: `/`.
+    /// The folder, including its subfolders. Default: `/`.
     #[serde(default)]
     pub path: String,
-    /// Words that describe the wanted entries.
+    /// A description of the entries to find.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub text: Option<String>,
 }
@@ -1558,17 +1558,17 @@ pub struct Similar {
     pub results: Vec<SimilarEntry>,
 }
 
-/// Gives new and changed files below a folder their embeddings, a page at a time.
+/// Computes embeddings for new and changed files below a folder, a page at a time.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct IndexEntries {
-    /// The `next` of the page before.
+    /// The `next` of the previous page.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub after: Option<String>,
-    /// The folder, with all folders in it. Default: `/`.
+    /// The folder, including its subfolders. Default: `/`.
     #[serde(default)]
     pub path: String,
-    /// Index plain values too, and not only files.
+    /// Index plain values as well as files.
     #[serde(default)]
     pub values: bool,
 }
@@ -1605,17 +1605,17 @@ pub struct Indexed {
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct EntryEmbedding {
-    /// The numbers that `query:ai.generate_embedding.v1` gave.
+    /// The numbers that `query:ai.generate_embedding.v1` returned.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub embedding: Option<Vec<f64>>,
     /// The UUID or the path of the entry.
     pub entry: String,
-    /// The words by which a search finds the entry.
+    /// The text that searches are matched against.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub text: Option<String>,
 }
 
-/// Gives entries the embeddings of texts that the caller chooses.
+/// Sets the embeddings of entries from texts that the caller provides.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct SetEmbeddings {
@@ -1631,7 +1631,7 @@ impl Operation for SetEmbeddings {
 /// The effect of new embeddings.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct Embedded {
-    /// Entries that had no embedding or another one.
+    /// Entries that had no embedding or a different one.
     pub changed: u64,
 }
 
@@ -1651,14 +1651,14 @@ impl Operation for Publish {
     type Output = EventLogged;
 }
 
-/// The place of an event in the log.
+/// The position of an event in the log.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct EventLogged {
     /// Index of the entry.
     pub index: u64,
 }
 
-/// Gives the next events of a topic and of the topics below it. It can wait for them.
+/// Returns the next events of a topic and of the topics below it. It can wait for them.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Subscribe {
@@ -1684,7 +1684,7 @@ impl Operation for Subscribe {
 /// A value of the field `events`.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct Published {
-    /// Index of the entry of the log. Several events may share an entry.
+    /// The index of the log entry. Several events may share an entry.
     pub index: u64,
     /// The publisher's JSON.
     pub payload: Value,

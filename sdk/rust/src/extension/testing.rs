@@ -225,7 +225,8 @@ impl Host for Caller {
         reply.map_err(|error| {
             let kind =
                 KINDS.into_iter().find_map(|(name, kind)| (kind == error.kind()).then_some(name));
-            json!({"error": {"kind": kind, "message": error.message()}}).to_string()
+            json!({"error": {"kind": kind, "message": error.message(), "cause": error.cause()}})
+                .to_string()
         })
     }
 

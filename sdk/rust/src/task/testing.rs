@@ -91,7 +91,7 @@ impl Job for MockJob {
     }
 
     fn open(&self, input: &str) -> Result<Box<dyn Read + '_>> {
-        let missing = || Failure::Permanent(format!("{input:?}: is no input of the job"));
+        let missing = || Failure::Permanent(format!("{input:?}: is not an input of the job"));
         Ok(Box::new(self.capsules.get(input).ok_or_else(missing)?.as_slice()))
     }
 
@@ -104,7 +104,7 @@ impl Job for MockJob {
         let outputs = &mut self.done.borrow_mut().outputs;
         if outputs.contains_key(name) {
             return Err(Failure::Permanent(format!(
-                "output {name:?}: the result has this name already"
+                "output {name:?}: this name is already used in the result"
             )));
         }
         outputs.insert(name.into(), value.into());

@@ -13,7 +13,7 @@ use althing_operations::{actor::RollbackInput, api::ACTOR_ROLLBACK};
 #[command(after_help = "\
 The rollback is a new step, so the history keeps both branches. Messages that the actor sent since
 then stay sent. If the realm no longer keeps the state, the node computes it from the history. For
-that, the realm must still keep the component that ran.
+that, the realm must still have the component that ran.
 
 Examples:
   althing actor history bank/alice
@@ -50,7 +50,7 @@ pub(super) async fn rollback(context: &Context, args: Rollback) -> Outcome {
             let (Rollback { actor, to, .. }, undone) = (&args, counted(undone, "step"));
             let [now, then] = [state, restored].map(|state| shown(state.unwrap_or(&Value::Null)));
             format!(
-                "{actor}: would go back from step {step} to step {to}, over {undone}\n\n\
+                "{actor}: would go back from step {step} to step {to}, undoing {undone}\n\n\
                  now\n{now}\n\nthen\n{then}"
             )
         });
@@ -59,7 +59,7 @@ pub(super) async fn rollback(context: &Context, args: Rollback) -> Outcome {
     let output = remote.answer(ACTOR_ROLLBACK, &input).await?;
     context.out.show(&output, || {
         format!(
-            "{}: the state of step {} is back, as step {}, entry {}",
+            "{}: restored the state of step {} as step {}, entry {}",
             args.actor, args.to, output.actor.step, output.index
         )
     })

@@ -31,7 +31,7 @@ pub(crate) struct History {
     /// Only steps after this one [default: the last steps]
     #[arg(long, value_name = "STEP")]
     after: Option<u64>,
-    /// The most steps to show, up to 1,000
+    /// Maximum number of steps to show, up to 1,000
     #[arg(long, default_value_t = 20, value_parser = clap::value_parser!(u64).range(1..=1_000))]
     limit: u64,
 }
@@ -155,7 +155,7 @@ pub(super) async fn replay(context: &Context, args: Replay) -> Outcome {
         Some(difference) => differs(&args.actor, difference),
         None => {
             let steps = output::counted(replayed.steps, "step");
-            let mut verdict = format!("{}: {steps} replayed, every hash agrees", args.actor);
+            let mut verdict = format!("{}: {steps} replayed, all hashes match", args.actor);
             if let Some(chain) = &replayed.chain {
                 verdict += &format!("; the chain is {chain}");
             }
@@ -178,7 +178,7 @@ async fn computed_from(remote: &Remote, args: &Replay) -> Option<u64> {
 /// The first step that is not as the history says.
 pub(super) fn differs(actor: &str, difference: &Difference) -> String {
     format!(
-        "{actor}: step {} differs: {} is {} in the history, and {} when it runs again",
+        "{actor}: step {} differs: {} is {} in the history, but {} in the replay",
         difference.step, difference.what, difference.recorded, difference.replayed,
     )
 }

@@ -23,7 +23,7 @@ pub(crate) struct Letters {
     /// Only letters with a number above this one
     #[arg(long, value_name = "LETTER")]
     after: Option<u64>,
-    /// The most letters to list, up to 1,000
+    /// Maximum number of letters to list, up to 1,000
     #[arg(long, default_value_t = 100, value_parser = clap::value_parser!(u64).range(1..=1_000))]
     limit: u64,
 }

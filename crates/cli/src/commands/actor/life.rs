@@ -10,7 +10,7 @@ use althing_operations::{
 /// Delete a stopped actor with its state and its history
 #[derive(Debug, clap::Args)]
 #[command(after_help = "\
-Only a snapshot brings the actor back. Its dead letters stay.
+Only a snapshot can bring the actor back. Its dead letters stay.
 
 Examples:
   althing actor stop bank/alice
@@ -22,7 +22,7 @@ pub(crate) struct Remove {
     /// Do not ask
     #[arg(long)]
     yes: bool,
-    /// Only say what would be deleted
+    /// Only show what would be deleted
     #[arg(long)]
     dry_run: bool,
 }
@@ -38,7 +38,7 @@ pub(super) async fn spawn(context: &Context, actor: String, program: String) -> 
 pub(super) async fn stop(context: &Context, actor: String) -> Outcome {
     let output = context.perform(ACTOR_STOP, &ActorInput { actor: actor.clone() }).await?;
     let index = output.index;
-    context.out.show(&output, || format!("{actor}: takes no more messages, from entry {index}"))
+    context.out.show(&output, || format!("{actor}: accepts no more messages as of entry {index}"))
 }
 
 pub(super) async fn remove(context: &Context, args: Remove) -> Outcome {

@@ -24,7 +24,7 @@ pub(crate) struct List {
     /// Only actors after this id
     #[arg(long, value_name = "ID")]
     after: Option<String>,
-    /// The most actors to list, up to 1,000
+    /// Maximum number of actors to list, up to 1,000
     #[arg(long, default_value_t = 100, value_parser = clap::value_parser!(u64).range(1..=1_000))]
     limit: u64,
 }
@@ -67,13 +67,9 @@ pub(super) async fn info(remote: &Remote, actor: &str) -> Result<ShownActor> {
 
 pub(super) async fn state(context: &Context, args: State) -> Outcome {
     let found = find(&context.remote().await?, &args.actor, args.step).await?;
-    let state = found.state.as_ref().ok_or_else(|| {
-let (actor, step, from) = (&args.actor, found.step, found.replay_from.unwrap_or_default());
-Error::not_found(format!(
-            "state of actor {actor} after step {step}: is no longer kept; `althing actor replay {actor} \
-             --from {from} --to {step}` computes it from the history"
-))
-})?;
+    let Some(state) = &found.state else {
+        return Err(not_kept(&args.actor, &found).into());
+    };
     context.out.show(&found, || shown(state))?;
     if context.verbose() {
         let info = &found.info;
@@ -88,6 +84,15 @@ Error::not_found(format!(
         context.out.say(fields(&pairs))?;
     }
     Ok(())
+}
+
+fn not_kept(actor: &str, found: &StateOutput) -> Error {
+    let step = found.step;
+    let from = found.replay_from.unwrap_or_default();
+    Error::not_found(format!(
+        "state of actor {actor} after step {step}: is no longer kept; `althing actor replay {actor} \
+         --from {from} --to {step}` computes it from the history"
+    ))
 }
 
 pub(super) async fn describe(context: &Context, program: String) -> Outcome {
@@ -111,6 +116,6 @@ pub(super) async fn list(context: &Context, args: List) -> Outcome {
             .column("STEP", |it| number(it.step))
             .column("WAITING", |it| number(it.waiting))
             .column("STATE", |it| size(it.state_bytes));
-        with_more(table.or("no actors; `althing actor spawn ID PROGRAM` makes one"), output.more)
+        with_more(table.or("no actors; `althing actor spawn ID PROGRAM` creates one"), output.more)
     })
 }

@@ -18,7 +18,7 @@ use crate::{
 use althing_protocol::{json, limits, parser_words};
 use serde::de::IgnoredAny;
 
-/// Spawn actors, send them messages, look into their history
+/// Spawn actors, send them messages, and inspect their history
 #[derive(Debug, clap::Subcommand)]
 #[command(after_help = "\
 An actor has an id and a state in JSON. Its program has contracts that check each message and each
@@ -32,7 +32,7 @@ Examples:
   althing actor rollback bank/alice --to 1
   althing actor replay bank/alice")]
 pub(crate) enum Command {
-    /// Make an actor of a program
+    /// Create an actor from a program
     #[command(after_help = "\
 The program's `init` returns the first state. The program's state contract must accept it.
 
@@ -57,7 +57,7 @@ Examples:
     /// Deliver a message to an actor, and print its new state
     ///
     /// If a contract refuses the message, the command fails and nothing changes. The message runs before
-    /// waiting messages. It is refused if more than 64 messages wait, or if one of them is yours.
+    /// waiting messages. It is refused if more than 64 messages are waiting, or if one of them is yours.
     #[command(after_help = "\
 Examples:
   althing actor request bank/alice '{\"open\": {\"account\": \"alice\"}}'
@@ -70,7 +70,7 @@ Examples:
     Rollback(back::Rollback),
     /// Show what messages and states of a program's actors look like
     #[command(after_help = "\
-The description comes from the active version. Programs made with an SDK give JSON schemas.
+The description comes from the active version. Programs built with an SDK provide JSON schemas.
 
 Examples:
   althing actor describe ledger")]
@@ -79,9 +79,9 @@ Examples:
         program: String,
     },
     Upgrade(deploy::Upgrade),
-    /// Stop an actor: it takes no more messages
+    /// Stop an actor: it accepts no more messages
     ///
-    /// Its state and its history stay until `althing actor remove` deletes them. Messages that wait for the
+    /// Its state and its history stay until `althing actor remove` deletes them. Messages waiting for the
     /// actor become dead letters.
     Stop {
         /// The actor's id
@@ -91,14 +91,14 @@ Examples:
     Letters(letters::Letters),
     /// Send a dead letter again
     Retry {
-        /// The id of the actor that should have got the message
+        /// The id of the actor that should have received the message
         actor: String,
         /// The number of the letter, as `althing actor letters` shows it
         letter: u64,
     },
     SendAt(timers::SendAt),
     SendEvery(timers::SendEvery),
-    /// End a timer of an actor
+    /// Cancel an actor's timer
     Cancel {
         /// The actor's id
         actor: String,
@@ -168,7 +168,7 @@ fn message(source: &Source) -> Result<Value> {
     // Where in the text it is no JSON at all, this says.
     serde_json::from_str::<IgnoredAny>(&text).map_err(|e| {
         let e = parser_words(&text, e);
-        Error::invalid(format!("message: not JSON: {e}; a text needs quotes: '\"text\"'"))
+        Error::invalid(format!("message: not JSON: {e}; a string must be quoted: '\"text\"'"))
     })?;
     json::parse("message", text.as_bytes())
 }

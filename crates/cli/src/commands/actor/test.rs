@@ -31,7 +31,7 @@ A scenario:
       to: bank/alice
       sends: [{to: bank/bob, message: {receive: {amount: 2}}}]
       logs: [sent]                     # parts of lines, in this order
-    - to: bank/bob                     # sends nothing, looks
+    - to: bank/bob                     # sends nothing, only checks
       contains: {balance: 3}
     - send: {withdraw: {amount: 900}}
       to: bank/alice
@@ -74,7 +74,7 @@ fn project(scenario: &Path) -> Result<Project> {
     let dir = above.find(|dir| dir.join("althing.toml").exists());
     let dir = dir.ok_or_else(|| {
         Error::not_found(format!(
-            "{}: is in no project, so name a component: althing actor test SCENARIO COMPONENT",
+            "{}: is not in a project, so name a component: althing actor test SCENARIO COMPONENT",
             scenario.display()
         ))
     })?;

@@ -39,8 +39,8 @@ pub(crate) struct SendAt {
 /// Send a message to an actor at a fixed interval
 #[derive(Debug, clap::Args)]
 #[command(after_help = "\
-If no node ran for a while, all missed messages come as one. The timer replaces the actor's timer of
-the same name.
+If no node ran for a while, all missed messages arrive as one. The timer replaces the actor's timer
+of the same name.
 
 Examples:
   althing actor send-every home/heating check 1m '{\"check\": {}}'
@@ -68,7 +68,7 @@ pub(crate) struct Timers {
     /// Only timers after this one
     #[arg(long, value_name = "TIMER")]
     after: Option<String>,
-    /// The most timers to list, up to 1,000
+    /// Maximum number of timers to list, up to 1,000
     #[arg(long, default_value_t = 100, value_parser = clap::value_parser!(u64).range(1..=1_000))]
     limit: u64,
 }

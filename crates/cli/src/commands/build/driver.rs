@@ -60,7 +60,7 @@ pub(super) fn advice(context: &Context, name: &str, file: &Path, section: Option
         None => format!("After a denial, `althing plugins allow {name}` grants the hardware."),
     };
     format!(
-        "\n\nA running node loads the file from its folder of plugins. Either command puts it there:\n  \
+        "\n\nA running node loads the file from its plugins folder. Either command puts it there:\n  \
          althing plugins install {file}\n  cp {file} {folder}\n\n{grant}"
     )
 }

@@ -87,11 +87,11 @@ impl Batch {
         }
         self.bar.finish_and_clear();
         let shown = self.out.show(&summary, || {
-            format!("{verb} {}, {}", counted(summary.capsules, "capsule"), size(summary.bytes))
+            format!("{verb} {}, {}", counted(summary.capsules, "file"), size(summary.bytes))
         });
         let Some(kind) = first else { return shown };
         let left = count - summary.capsules;
-        let message = format!("{left} of {count} capsules: not {verb}; see the failures above");
+        let message = format!("{left} of {count} files: not {verb}; see the failures above");
         Err(Error::new(kind, message).into())
     }
 }
@@ -125,8 +125,8 @@ impl Progress {
 
 /// `error` with the capsule's `path` in front, unless the error has the path, or is about the node.
 pub(crate) fn naming(path: &str, error: Error) -> Error {
-    if matches!(error.kind, Kind::Unavailable | Kind::Exhausted) || error.message.contains(path) {
+    if matches!(error.kind, Kind::Unavailable | Kind::Exhausted) || error.mentions(path) {
         return error;
     }
-    Error { message: format!("capsule {}: {}", printable(path), error.message), ..error }
+    Error { message: format!("file {}: {}", printable(path), error.message), ..error }
 }

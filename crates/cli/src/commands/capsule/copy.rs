@@ -1,4 +1,4 @@
-//! `althing capsule cp` and `mv`.
+//! `althing file cp` and `mv`.
 
 use super::{
     batch::{Batch, Done, naming},
@@ -13,9 +13,9 @@ const NAMED_MAX: usize = 5;
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct Args {
-    /// A capsule or a folder
+    /// A file or a folder
     from: String,
-    /// The new path; with a slash at its end, the folder for FROM
+    /// The new path; with a trailing slash, the folder to put FROM in
     to: String,
 }
 
@@ -23,7 +23,7 @@ pub(crate) struct Args {
 pub(crate) struct MoveArgs {
     #[command(flatten)]
     paths: Args,
-    /// Replace the capsules that lie at the new paths
+    /// Replace files that already exist at the new paths
     #[arg(long)]
     replace: bool,
 }
@@ -62,7 +62,7 @@ async fn run(context: &Context, args: &Args, is_move: bool, replaces: bool) -> O
             // Scripts move folders without a terminal, and a move back undoes this one. So nothing is asked.
             if is_move && let Ok(users) = left_behind(&remote, from, &to).await {
                 for user in users {
-                    context.out.note(&format!("does not follow the folder: {}", user.trim_start()));
+                    context.out.note(&format!("still uses the old path: {}", user.trim_start()));
                 }
             }
             (jobs, note)
@@ -87,7 +87,7 @@ fn plan<'a>(items: &'a [Item], from: &str, to: &str) -> Result<Vec<(&'a Item, St
         let new = item.path.replacen(from, to, 1);
         if has(items, &new) {
             return Err(Error::invalid(format!(
-                "capsule {new:?}: is a source, and would be replaced; choose another folder than {to}"
+                "file {new:?}: is one of the sources, and would be replaced; choose a folder other than {to}"
             )));
         }
         // The root has no mark.

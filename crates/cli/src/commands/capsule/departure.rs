@@ -50,9 +50,9 @@ pub(crate) async fn hand_over(remote: &Remote, member: Option<u64>) -> Result<Op
 
 fn refusal(member: Option<u64>, dependent: u64, obstacle: Option<String>) -> Error {
     let name = member.map_or_else(|| "this node".to_owned(), |id| format!("member {id}"));
-    let reason = obstacle.unwrap_or_else(|| "no other member offers to keep capsules".to_owned());
+    let reason = obstacle.unwrap_or_else(|| "no other member offers to store files".to_owned());
     Error::conflict(format!(
-        "{name}: stays, because no other member has a complete copy of {} ({reason}); mend that, or let \
+        "{name}: stays, because no other member has a complete copy of {} ({reason}); fix that, or let \
          another machine join, and try again",
         counted(dependent, "capsule")
     ))

@@ -1,4 +1,4 @@
-//! `althing capsule explain`.
+//! `althing file explain`.
 
 use super::store::Machines;
 use crate::{commands::word, output::labels, prelude::*};
@@ -33,7 +33,7 @@ fn overview(explained: &Explanation, machines: &Machines) -> Vec<(&'static str, 
     pairs.push(("decided by", decided.as_ref().map_or_else(|| "the default".to_owned(), author)));
     if let Some(Run { decision, warning, .. }) = decided {
         pairs.extend(decision.iter().map(|decision| ("decision", words(decision))));
-        pairs.extend(warning.iter().map(|why| ("warning", format!("the default holds: {why}"))));
+        pairs.extend(warning.iter().map(|why| ("warning", format!("the default applies: {why}"))));
     }
     pairs.extend(again.as_ref().map(|again| ("run again", repeated(again))));
     let today = match now {
@@ -60,7 +60,7 @@ fn repeated(Again { is_same, decision, failure }: &Again) -> String {
     match (is_same, decision) {
         (Some(true), Some(_)) => "the same decision".to_owned(),
         (Some(true), None) => "no decision, as before".to_owned(),
-        (Some(false), _) => format!("ANOTHER answer: {answer}"),
+        (Some(false), _) => format!("a DIFFERENT answer: {answer}"),
         (None, Some(_)) => format!("{answer}; the first run gave no answer"),
         (None, None) => format!("not possible: {answer}"),
     }
@@ -96,19 +96,19 @@ fn recorded(Facts { capsule, nodes, args }: &Facts, machines: &Machines) -> Stri
         vec![machines.name(node.id), free, labels(&node.labels)]
     };
     let nodes = table(&["MACHINE", "FREE", "LABELS"], nodes.iter().map(row), "no machines");
-    format!("The facts of that decision:\n{}\n\n{nodes}", fields(&pairs))
+    format!("The inputs to that decision:\n{}\n\n{nodes}", fields(&pairs))
 }
 
 fn chunks(explained: &Explanation, machines: &Machines) -> String {
     let Some(all) = explained.chunks else {
-        return "No machine gives the list of the chunks; see `althing capsule health`.".to_owned();
+        return "No machine returned the list of chunks; see `althing file health`.".to_owned();
     };
     let rows = |Keeper { member, forms }: &Keeper| {
         let name = machines.name(*member);
         let row = |(form, count): (&String, &u64)| vec![name.clone(), form.clone(), number(*count)];
         match forms {
             Some(forms) => forms.iter().map(row).collect(),
-            None => vec![vec![name.clone(), "does not answer".to_owned()]],
+            None => vec![vec![name.clone(), "not responding".to_owned()]],
         }
     };
     let rows = explained.members.iter().flat_map(rows);

@@ -1,4 +1,4 @@
-//! `althing capsule get`.
+//! `althing file get`.
 
 use super::{
     batch::{Batch, Done, Progress, naming},
@@ -13,24 +13,24 @@ use std::{
     path::Path,
 };
 
-/// Read a capsule or a folder, through the transforms of its policy
+/// Read a file or a folder, through the transforms of its policy
 #[derive(Debug, clap::Args)]
 #[command(after_help = "\
 A file appears whole or not at all, and replaces a file of the same name. On stdout, only the exit
 code says whether the bytes are complete.
 
 Examples:
-  althing capsule get /photos/beach.jpg small.jpg
-  althing capsule get /photos originals --raw
-  althing capsule get /logs/today.txt --range -1000
-  althing capsule get /backup/documents.tar | tar x")]
+  althing file get /photos/beach.jpg small.jpg
+  althing file get /photos originals --raw
+  althing file get /logs/today.txt --range -1000
+  althing file get /backup/documents.tar | tar x")]
 pub(crate) struct Args {
-    /// Path or UUID of a capsule, or a folder
+    /// Path or UUID of a file, or a folder
     path: String,
-    /// The file or folder to write; - for stdout
+    /// The local file or folder to write, replacing any file that is there; - for stdout
     #[arg(default_value = "-")]
     file: String,
-    /// Read the original, without the on-read transforms; needs the grant sys/get_raw
+    /// Read the original, without the on-read transforms; requires the grant sys/get_raw
     #[arg(long)]
     raw: bool,
     /// Only these bytes: 0-99 are the first hundred, 100- the rest, -100 the last hundred
@@ -47,7 +47,7 @@ fn range(text: &str) -> Result<String, &'static str> {
         Some((first, last)) => number(first).is_some() && number(first) <= number(last),
         None => false,
     };
-    is_range.then(|| text.to_owned()).ok_or("wants bytes like 0-99, 100- or -100")
+    is_range.then(|| text.to_owned()).ok_or("expected a range like 0-99, 100- or -100")
 }
 
 pub(super) async fn run(context: &Context, args: &Args) -> Outcome {
@@ -120,7 +120,10 @@ impl Get<'_> {
     async fn folder(&self, folder: &str, items: &[Item]) -> Outcome {
         let Args { path, file, raw, range } = self.args;
         if file == "-" || range.is_some() {
-            let remedy = "name a folder of this machine for it, and no --range";
+            let remedy = match range {
+                Some(_) => "--range only works on a single file",
+                None => "give a local folder as the target",
+            };
             return Err(Error::invalid(format!("{folder}: is a folder; {remedy}")).into());
         }
         self.note_transforms(items);
@@ -154,7 +157,7 @@ fn check_is_no_folder(item: &Item, sorted: &[Item]) -> Result<()> {
     let next = sorted.get(sorted.partition_point(|other| other.path < folder));
     if !item.path.ends_with('/') && next.is_some_and(|next| next.path.starts_with(&folder)) {
         return Err(Error::conflict(format!(
-            "capsule {}: a folder has the same name; get this capsule by itself",
+            "file {}: a folder has the same name; get this file by itself",
             item.path
         )));
     }

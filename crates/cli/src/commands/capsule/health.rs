@@ -1,4 +1,4 @@
-//! `althing capsule health`: one state for all capsules, and the progress of repairs.
+//! `althing file health`: one state for all capsules, and the progress of repairs.
 
 use super::store::Machines;
 use crate::{commands::word, prelude::*, values};
@@ -13,19 +13,19 @@ const LOST_WAIT: Duration = Duration::from_secs(10);
 /// A wait outlasts an election or a restart of the node, if the node answers again within this time.
 const ANSWER_WAIT: Duration = Duration::from_secs(30);
 
-/// Say whether all capsules are whole, degraded, being repaired or lost; exit code 1 if any is lost
+/// Show whether all files are whole, degraded, being repaired or lost; exit code 1 if any is lost
 #[derive(Debug, clap::Args)]
 #[command(after_help = "\
-whole           all copies and shards are there
+whole           all copies and shards are present
 being repaired  some are missing, and members are making new ones
 degraded        some are missing, and no member can make new ones now; all bytes can be read
-lost            the members that answer have too little to give the capsule
+lost            the members that are responding hold too little to rebuild the file
 
 Examples:
-  althing capsule health
-  althing capsule health --wait --within 10m")]
+  althing file health
+  althing file health --wait --within 10m")]
 pub(crate) struct Args {
-    /// Wait until all capsules are whole, and nothing is left to move or to delete
+    /// Wait until all files are whole, and nothing is left to move or to delete
     #[arg(long)]
     wait: bool,
     /// Give up after this time, with exit code 1
@@ -110,7 +110,7 @@ fn time_left(health: &Health) -> Option<String> {
 fn text(health: &Health, machines: &Machines) -> String {
     let limit = health.bytes_per_second_max.map(|rate| format!("{}/s on each machine", size(rate)));
     let waiting = format!(
-        "{}, if the placement program keeps its answer",
+        "{}, if the placement program gives the same answer again",
         counted(health.waiting, "capsule")
     );
     let all = [
@@ -131,7 +131,9 @@ fn text(health: &Health, machines: &Machines) -> String {
         vec![fields(&facts), table(&["MACHINE", "STATE", "TO DO", "OBSTACLE"], rows, "")];
     blocks.extend(named(State::Lost, &health.lost));
     if health.lost.count > 0 {
-        blocks.push("Start the machines that do not answer. If one is dead or removed, keep its disk: docs/operate/repair.md says how its files come back. Otherwise put these files again.".into());
+        let remedy = "Start the machines that are not responding. If one is dead or removed, keep its disk: \
+                      docs/operate/repair.md explains how to recover its files. Otherwise put these files again.";
+        blocks.push(remedy.into());
     }
     blocks.extend(named(State::Degraded, &health.degraded));
     blocks.extend(named(State::BeingRepaired, &health.being_repaired));

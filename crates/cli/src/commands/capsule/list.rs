@@ -1,4 +1,4 @@
-//! `althing capsule list` and `stat`.
+//! `althing file list` and `stat`.
 
 use super::select;
 use crate::prelude::*;
@@ -8,13 +8,13 @@ use althing_capsules::{
     limits::PAGE_ITEMS_MAX,
 };
 
-/// List the capsules and folders in a folder
+/// List the files and folders in a folder
 #[derive(Debug, clap::Args)]
 pub(crate) struct Args {
     /// The folder
     #[arg(default_value = "/")]
     pub folder: String,
-    /// List the capsules of deeper folders too
+    /// List the files in subfolders too
     #[arg(short, long)]
     pub recursive: bool,
     /// List the trash: the deleted and replaced versions in the folder and below it
@@ -26,7 +26,7 @@ pub(crate) struct Args {
     /// Start after this path
     #[arg(long, value_name = "PATH", conflicts_with = "deleted")]
     after: Option<String>,
-    /// The most capsules and folders to list
+    /// Maximum number of files and folders to list
     #[arg(long, default_value_t = 1_000)]
     pub limit: usize,
 }
@@ -37,7 +37,7 @@ pub(super) async fn run(context: &Context, args: Args) -> Outcome {
         // The refusal proposes a grant for the whole realm. A guest rarely needs that grant.
         if error.kind == Kind::Denied && args.folder == "/" {
             context.out.note(
-                "if your token is for one folder, name it: `althing capsule list /FOLDER`. `althing access` shows \
+                "if your token is for one folder, name it: `althing file list /FOLDER`. `althing access` shows \
                  your folders. A grant of sys/list at / shows all keys with their values",
             );
         }
@@ -56,7 +56,7 @@ pub(super) async fn run(context: &Context, args: Args) -> Outcome {
         let folders = all.folders.iter().map(|folder| vec![folder.clone()]);
         let rows = folders.chain(all.capsules.iter().map(row));
         let more = if all.next.is_some() { "\n(there are more: --limit, --after)" } else { "" };
-        let none = format!("no capsules in {}", printable(&args.folder));
+        let none = format!("no files in {}", printable(&args.folder));
         table(&["PATH", "SIZE", "MODIFIED", "TYPE"], rows, &none) + more
     })
 }

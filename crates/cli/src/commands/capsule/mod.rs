@@ -1,4 +1,4 @@
-//! `althing capsule`: files of any size in the realm.
+//! `althing file`: files of any size in the realm.
 
 use crate::prelude::*;
 
@@ -23,58 +23,60 @@ pub(super) use departure::hand_over;
 pub(super) use put::pair;
 pub(crate) use source::{send_file, send_part, upload};
 
-/// Keep files of any size in the realm: encrypted, and copied to other machines
+/// Store files of any size in the realm: encrypted, and copied to other machines
 #[derive(Debug, clap::Subcommand)]
 #[command(after_help = "\
 If a target ends with a slash, each source keeps its name below the target. If a source ends with a
 slash, it stands for the content of that folder.
 
 Examples:
-  althing capsule put photo.jpg /photos/
-  althing capsule put Documents /backup/
-  althing capsule list /photos
-  althing capsule get /photos/photo.jpg copy.jpg
-  althing capsule mv /photos/photo.jpg /best/
-  althing capsule undelete /photos")]
+  althing file put photo.jpg /photos/
+  althing file put Documents /backup/
+  althing file list /photos
+  althing file get /photos/photo.jpg copy.jpg
+  althing file mv /photos/photo.jpg /best/
+  althing file undelete /photos")]
 pub(crate) enum Command {
     Put(put::Args),
     Get(get::Args),
-    /// Describe a capsule, and name its paths
+    /// Describe a file, and list its paths
     Stat {
-        /// Path or UUID of the capsule
+        /// Path or UUID of the file
         path: String,
     },
-    /// Show where a capsule lies and why, and run the decision again; exit code 1 if it differs
+    /// Show where a file is stored and why, and repeat that decision; exit code 1 if it differs
     Explain {
-        /// Path or UUID of the capsule
+        /// Path or UUID of the file
         path: String,
     },
     #[command(visible_alias = "ls")]
     List(list::Args),
-    /// Give a capsule, or all capsules of a folder, one more path; a capsule there goes to the trash
+    /// Give a file, or all files in a folder, an additional path; a file already there goes to the trash
     Cp(copy::Args),
-    /// Move a capsule or a folder
+    /// Move a file or a folder
     Mv(copy::MoveArgs),
     Rm(remove::Args),
-    /// List the present and the earlier versions of a file
+    /// List the current and earlier versions of a file
     Versions {
         /// The path
         path: String,
     },
+    // Without the alias, `restore` gets the tip "remove".
+    #[command(alias = "restore")]
     Undelete(trash::Undelete),
     EmptyTrash(trash::Empty),
     #[command(subcommand)]
     Snapshot(snapshot::Command),
     Health(health::Args),
-    /// Show which machines keep capsules, and how far their copies are
+    /// Show which machines store files, and how complete their copies are
     Status,
-    /// Read the chunks on all machines, and replace damaged ones; exit code 1 if damage stays
+    /// Read the chunks on all machines, and replace damaged ones; exit code 1 if damage remains
     Verify {
-        /// A capsule or a folder
+        /// A file or a folder
         #[arg(default_value = "/")]
         path: String,
     },
-    /// Delete the chunks that neither a capsule, nor the trash, nor a snapshot needs
+    /// Delete the chunks that are no longer used by any file, the trash or a snapshot
     Gc,
 }
 

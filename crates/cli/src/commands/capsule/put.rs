@@ -1,4 +1,4 @@
-//! `althing capsule put`.
+//! `althing file put`.
 
 use super::{
     batch::{Batch, Done, Progress, naming},
@@ -22,34 +22,34 @@ use walkdir::{DirEntry, WalkDir};
 /// Put files, folders or stdin into the realm
 #[derive(Debug, clap::Args)]
 #[command(after_help = "\
-If the connection breaks, the put goes on by itself. If the command ends early, run it again: it
-continues each file where the node's bytes end. In a folder, links and devices are left out.
+If the connection breaks, the upload resumes by itself. If the command ends early, run it again: it
+continues each file where it left off. Links and devices in a folder are skipped.
 
 Examples:
-  althing capsule put photo.jpg /photos/beach.jpg --meta place=Vik
-  althing capsule put *.jpg /photos/
-  althing capsule put Documents /backup/
-  tar c Documents | althing capsule put - /backup/documents.tar")]
+  althing file put photo.jpg /photos/beach.jpg --meta place=Vik
+  althing file put *.jpg /photos/
+  althing file put Documents /backup/
+  tar c Documents | althing file put - /backup/documents.tar")]
 pub(crate) struct Args {
-    /// Files and folders of this machine; - for stdin
+    /// Local files and folders; - for stdin
     #[arg(required = true, value_name = "FILE")]
     files: Vec<String>,
-    /// The path in the realm; with a slash at its end, the folder in which each FILE keeps its name
+    /// The path in the realm; with a trailing slash, the folder in which each FILE keeps its name
     path: String,
-    /// Leave out the on-write transforms; needs the grant sys/put_raw
+    /// Skip the on-write transforms; requires the grant sys/put_raw
     #[arg(long)]
     raw: bool,
-    /// The media type [default: by the first bytes, or else by the ending of the path]
+    /// The media type [default: detected from the first bytes, or else from the file extension]
     #[arg(long = "type", value_name = "TYPE")]
     content_type: Option<String>,
-    /// A name and a value to keep with each capsule; may be repeated
+    /// A name and a value to store with each file; may be repeated
     #[arg(long, value_name = "NAME=VALUE", value_parser = pair)]
     meta: Vec<(String, String)>,
 }
 
 pub(crate) fn pair(text: &str) -> Result<(String, String), String> {
     let pair = text.split_once('=').filter(|(name, _)| !name.is_empty());
-    let (name, value) = pair.ok_or("wants NAME=VALUE, like place=Vik")?;
+    let (name, value) = pair.ok_or("expected NAME=VALUE, like place=Vik")?;
     Ok((name.to_owned(), value.to_owned()))
 }
 
@@ -71,7 +71,7 @@ pub(super) async fn run(context: &Context, args: &Args) -> Outcome {
     if let [Ok(Job { file: Some(_), path, .. })] = &jobs[..] {
         check_is_no_folder(&remote, path).await?;
     }
-    let remedy = "move it there with `althing capsule mv`";
+    let remedy = "move it there with `althing file mv`";
     if let Some(note) = slips::of_path(&remote, &path::rooted(&args.path), remedy).await {
         context.out.note(&note);
     }
@@ -144,7 +144,7 @@ fn plan(args: &Args) -> Result<Vec<Result<Job>>> {
     let mut seen = HashSet::new();
     if let Some(twice) = jobs.iter().flatten().find(|job| !seen.insert(&job.path)) {
         return Err(Error::invalid(format!(
-            "path {:?}: two files would get it; put them into two folders",
+            "path {:?}: two files would get this path; put them into separate folders",
             twice.path
         )));
     }
@@ -168,7 +168,7 @@ fn job(root: &Path, folder: &str, entry: DirEntry) -> Result<Option<Job>> {
         return Ok(is_empty.then(|| Job { file: None, path: path + "/", bytes: Some(0) }));
     }
     if !entry.file_type().is_file() {
-        eprintln!("skipped {}: is no regular file", printable(&entry.path().to_string_lossy()));
+        eprintln!("skipped {}: is not a regular file", printable(&entry.path().to_string_lossy()));
         return Ok(None);
     }
     let bytes = Some(entry.metadata().map_err(unreadable)?.len());

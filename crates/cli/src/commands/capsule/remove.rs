@@ -1,4 +1,4 @@
-//! `althing capsule rm`.
+//! `althing file rm`.
 
 use super::{
     batch::{Batch, Done},
@@ -17,13 +17,13 @@ use althing_operations::text::shell_word;
 use althing_protocol::is_prefix;
 use clap::builder::NonEmptyStringValueParser;
 
-/// Move a capsule or a folder to the trash
+/// Move a file or a folder to the trash
 #[derive(Debug, clap::Args)]
 pub(crate) struct Args {
     /// The path
     #[arg(value_parser = NonEmptyStringValueParser::new())]
     pub(crate) path: String,
-    /// Remove all capsules below PATH too; asks first
+    /// Remove all files below PATH too; asks first
     #[arg(short, long)]
     recursive: bool,
     /// Destroy the files at once, with all their versions in the trash and in snapshots of folders; only for owners
@@ -32,7 +32,7 @@ pub(crate) struct Args {
     /// Do not ask
     #[arg(long)]
     yes: bool,
-    /// Only name the capsules
+    /// Only list the files
     #[arg(long, requires = "recursive")]
     dry_run: bool,
 }
@@ -52,10 +52,13 @@ pub(super) async fn run(context: &Context, args: &Args) -> Outcome {
             if error.kind == Kind::NotFound && has_versions && !args.dry_run =>
         {
             if args.recursive {
-                confirm(args.yes, &format!("Destroy all old versions under {path:?} for good?"))?;
+                confirm(
+                    args.yes,
+                    &format!("Permanently destroy all old versions under {path:?}?"),
+                )?;
             }
             context.out.show(&json!({ "capsules": 0 }), || {
-                format!("{} was removed before", printable(&path))
+                format!("{} was already removed", printable(&path))
             })?;
         }
         removed => removed?,
@@ -71,11 +74,9 @@ pub(super) async fn run(context: &Context, args: &Args) -> Outcome {
 
 /// Says whether the removed files can come back.
 async fn fate(remote: &Remote, path: &str) -> String {
-    let undelete = format!("`althing capsule undelete {}`", printable(&shell_word(path)));
+    let undelete = format!("`althing file undelete {}`", printable(&shell_word(path)));
     match policy::rule(remote, path).await.and_then(|rule| rule.policy.trash_time()) {
-        Ok(time) if time.is_zero() => {
-            "The policy of this folder switches the trash off.".to_owned()
-        }
+        Ok(time) if time.is_zero() => "The policy of this folder turns the trash off.".to_owned(),
         _ if path.starts_with("/zfs/") => {
             format!("{undelete} brings it back, unless a snapshot or a clone still has it.")
         }
@@ -94,13 +95,13 @@ async fn remove(remote: &Remote, path: &str, args: &Args) -> Outcome {
     if items.is_empty() {
         return Err(empty(path).into());
     }
-    let count = counted(items.len() as u64, "capsule");
+    let count = counted(items.len() as u64, "file");
     if args.dry_run {
         items.iter().try_for_each(|item| remote.out.say(printable(&item.path)))?;
         let document = json!({ "dry_run": true, "capsules": items.len() });
         return remote.out.show(&document, || format!("would remove {count}"));
     }
-    let how = if args.for_good { " for good" } else { "" };
+    let how = if args.for_good { " permanently" } else { "" };
     confirm(args.yes, &format!("Remove {count} under {path:?}{how}?"))?;
     let batch = Batch::new(remote.out, Some(items.iter().map(|item| item.size).sum()));
     let all = batch.run("removed", items, async |item, _| {
@@ -118,7 +119,7 @@ async fn remove_one(remote: &Remote, path: &str) -> Result<Option<u64>> {
         && let Ok(Selected::Folder(..)) = select(remote, path).await
     {
         return Err(Error::invalid(format!(
-            "{path}: is a folder; to remove its capsules, add --recursive"
+            "{path}: is a folder; to remove its files, add --recursive"
         )));
     }
     removed

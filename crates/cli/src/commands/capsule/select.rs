@@ -89,7 +89,7 @@ pub(super) async fn check_is_no_folder(remote: &Remote, path: &str) -> Result<()
 
 pub(crate) fn empty(folder: &str) -> Error {
     Error::not_found(format!(
-        "folder {folder}: has no capsules; `althing capsule list` shows the folders"
+        "folder {folder}: has no files; `althing file list` shows the folders"
     ))
 }
 

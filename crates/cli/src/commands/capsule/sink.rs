@@ -21,7 +21,8 @@ pub(super) async fn to_terminal(mut download: Download<'_>) -> Outcome {
         bytes.extend_from_slice(&piece);
         if piece.contains(&0) || bytes.len() > SHOWN_BYTES_MAX {
             return Err(Error::invalid(
-                "FILE: is missing, and the capsule is no short text; name a file, or use a pipe",
+                "FILE: is missing, and the content is binary or too long for a terminal; name a file, \
+                 or use a pipe",
             )
             .into());
         }
@@ -100,7 +101,7 @@ async fn copy<E: From<Error>>(
 pub(crate) fn inside(root: &Path, below: &str) -> Result<PathBuf> {
     if below.split_terminator('/').any(|part| matches!(part, "" | "." | "..")) {
         return Err(Error::invalid(
-            "a part of the path is no name for a file; get this capsule by itself",
+            "part of the path is not a valid file name; get this file by itself",
         ));
     }
     for (end, _) in below.match_indices('/') {
@@ -109,7 +110,7 @@ pub(crate) fn inside(root: &Path, below: &str) -> Result<PathBuf> {
             Ok(found) if found.is_dir() => {}
             Ok(_) => {
                 return Err(Error::conflict(format!(
-                    "{folder:?}: is a file or a link, and no folder; move it away"
+                    "{folder:?}: is a file or a link, not a folder; move it away"
                 )));
             }
             Err(_) => fs::create_dir(&folder).map_err(|error| file_error(&folder, &error))?,

@@ -1,4 +1,4 @@
-//! `althing capsule snapshot`.
+//! `althing file snapshot`.
 
 use crate::{commands::confirm, prelude::*, values};
 use althing_capsules::api::{
@@ -8,14 +8,14 @@ use althing_capsules::api::{
 };
 use std::time::{Duration, SystemTime};
 
-/// Keep the files that a folder has now; the folder stays at its path
+/// Keep snapshots of the files in a folder; the folder stays at its path
 #[derive(Debug, clap::Subcommand)]
 #[command(after_help = "\
 Examples:
-  althing capsule snapshot take /photos monday
-  althing capsule snapshot schedule /photos --every 7d --keep 52
-  althing capsule list /photos --deleted --snapshot monday
-  althing capsule undelete /photos/a.jpg --snapshot monday")]
+  althing file snapshot take /photos monday
+  althing file snapshot schedule /photos --every 7d --keep 52
+  althing file list /photos --deleted --snapshot monday
+  althing file undelete /photos/a.jpg --snapshot monday")]
 pub(crate) enum Command {
     /// Take a snapshot; it copies nothing
     Take {
@@ -31,7 +31,7 @@ pub(crate) enum Command {
         /// The time between two snapshots, like 1d
         #[arg(long, value_name = "TIME", value_parser = values::duration, required_unless_present = "off")]
         every: Option<Duration>,
-        /// Keep so many of the schedule's snapshots [default: as before, or 30]
+        /// Keep this many of the schedule's snapshots [default: as before, or 30]
         #[arg(long, value_name = "COUNT")]
         keep: Option<usize>,
         /// End the schedule; its snapshots stay
@@ -81,7 +81,7 @@ pub(super) async fn run(context: &Context, command: Command) -> Outcome {
             (document, done)
         }
         Command::Rm { folder, name, yes } => {
-            confirm(yes, &format!("Remove the snapshot {name:?} of {folder:?} for good?"))?;
+            confirm(yes, &format!("Remove the snapshot {name:?} of {folder:?} permanently?"))?;
             let done = format!("removed the snapshot {name} of {folder}");
             let input = SnapshotRemoveInput { folder, name, sign: false };
             let index = remote.transact(FOLDER_REMOVE_SNAPSHOT, &input).await?;
@@ -97,9 +97,9 @@ async fn list(remote: &Remote, path: &str) -> Outcome {
         let row = |it: &FolderSnapshot| vec![it.folder.clone(), it.name.clone(), time(it.time_us)];
         let line = |SnapshotSchedule { folder, every_seconds, keep }: &SnapshotSchedule| {
             let every = output::duration(*every_seconds);
-            format!("\n{}: a snapshot every {every}; the last {keep} stay", printable(folder))
+            format!("\n{}: a snapshot every {every}; the last {keep} are kept", printable(folder))
         };
-        let none = "no snapshots; `althing capsule snapshot take FOLDER` takes one";
+        let none = "no snapshots; `althing file snapshot take FOLDER` takes one";
         table(&["FOLDER", "NAME", "TAKEN"], all.snapshots.iter().map(row), none)
             + &String::from_iter(all.schedules.iter().map(line))
     })

@@ -97,7 +97,7 @@ impl Unchanged {
         let length = self.file.read_at(&mut piece, offset).map_err(failed)?;
         if version(&self.file.metadata().map_err(failed)?) != self.version {
             return Err(Error::conflict(format!(
-                "{}: changed during the put; put it again when no program writes to it",
+                "{}: changed during the put; put it again when no program is writing to it",
                 self.path.display()
             )));
         }

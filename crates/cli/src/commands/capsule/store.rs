@@ -1,4 +1,4 @@
-//! `althing capsule status`, `verify` and `gc`: a row for each machine.
+//! `althing file status`, `verify` and `gc`: a row for each machine.
 
 use crate::{
     commands::{members, names::Names},
@@ -29,7 +29,7 @@ pub(super) async fn status(context: &Context) -> Outcome {
         let free = if report.full { format!("{free} (too full)") } else { free };
         vec![copy(report), number(report.uploads), size(report.cache_bytes), free]
     };
-    survey.show(context, &["COPY", "UPLOADS", "CACHE", "FREE"], row, needs)
+    survey.show(context, &["COPY", "UPLOADS", "CACHE", "FREE"], row, notes)
 }
 
 fn copy(report: &Report) -> String {
@@ -44,13 +44,14 @@ fn copy(report: &Report) -> String {
     }
 }
 
-fn needs(report: &Report) -> Vec<String> {
+fn notes(report: &Report) -> Vec<String> {
     let measuring = format!(
-        "The leader has yet to check or compute the size of a read for {}.",
+        "The leader has yet to check or compute the download size of {}.",
         counted(report.to_measure, "capsule")
     );
-    let damaged = "`althing capsule verify` names the damaged capsules.";
-    let full = "A disk is too full for puts. Make room, or run `althing capsule empty-trash` and `althing capsule gc`.";
+    let damaged = "`althing file verify` lists the damaged files.";
+    let full = "A disk is too full to accept files. Make room, or run `althing file empty-trash` and \
+                `althing file gc`.";
     let import = "No member has the realm keys. Run `althing realm-keys import FILE`.";
     let rotation = "A former member has the realm keys. Run `althing realm-keys rotate`.";
     let all = [
@@ -72,14 +73,14 @@ pub(super) async fn verify(context: &Context, path: &str) -> Outcome {
     let damaged = |checked: &Checked| {
         let line = |path| {
             format!(
-                "{path}: no machine gives all its chunks; get it from a backup, and put it again. \
-                 If it is an old version, run `althing capsule empty-trash` for it"
+                "{path}: no machine can supply all its chunks; get it from a backup, and put it again. \
+                 If it is an old version, run `althing file empty-trash` for it"
             )
         };
         checked.damaged_paths.iter().map(line).collect()
     };
     let shown =
-        survey.show(context, &["CHUNKS", "SIZE", "MENDED", "DAMAGED CAPSULES"], row, damaged);
+        survey.show(context, &["CHUNKS", "SIZE", "REPAIRED", "DAMAGED FILES"], row, damaged);
     verdict(survey.answered().all(|checked| checked.damaged == 0))?;
     survey.check_all_answered().and(shown)
 }
@@ -93,7 +94,8 @@ pub(super) async fn collect(context: &Context) -> Outcome {
     };
     let held = |done: &Collected| {
         let note = format!(
-            "{} stay for running transfers or saved snapshots. Snapshots lie in DATA/realm*/snapshots of each machine.",
+            "{} are kept for running transfers or saved snapshots. Snapshots are stored in \
+             DATA/realm*/snapshots on each machine.",
             size(done.held_bytes)
         );
         Vec::from_iter((done.held_bytes > 0).then_some(note))

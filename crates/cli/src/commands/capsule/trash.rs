@@ -1,4 +1,4 @@
-//! `althing capsule list --deleted`, `versions`, `undelete` and `empty-trash`.
+//! `althing file list --deleted`, `versions`, `undelete` and `empty-trash`.
 
 use super::{list, select};
 use crate::{commands::confirm, prelude::*, values};
@@ -8,9 +8,10 @@ use althing_capsules::{
         UndeleteInput,
     },
     limits::PAGE_ITEMS_MAX,
-    path::{RESERVED, rooted},
+    path::rooted,
 };
 use althing_operations::Op;
+use althing_protocol::Cause;
 use clap::builder::NonEmptyStringValueParser;
 use schemars::JsonSchema;
 use serde::Serialize;
@@ -25,21 +26,21 @@ const NAMED_MAX: usize = 20;
 Each free path gets its newest version. Files that were added meanwhile stay.
 
 Examples:
-  althing capsule undelete /photos/2026
-  althing capsule undelete /docs/letter.txt --replace
-  althing capsule undelete /docs --since 2h --replace
-  althing capsule undelete /photos --snapshot monday")]
+  althing file undelete /photos/2026
+  althing file undelete /docs/letter.txt --replace
+  althing file undelete /docs --since 2h --replace
+  althing file undelete /photos --snapshot monday")]
 pub(crate) struct Undelete {
     /// The file or the folder
     #[arg(value_parser = NonEmptyStringValueParser::new())]
     path: String,
-    /// Also undo overwrites; the present versions go to the trash
+    /// Also undo overwrites; the current versions go to the trash
     #[arg(long)]
     replace: bool,
-    /// This version of a file, as `althing capsule versions` names it
+    /// This version of a file, as `althing file versions` shows it
     #[arg(long, group = "choice", value_parser = NonEmptyStringValueParser::new())]
     id: Option<String>,
-    /// Undo only the changes of this last span of time, like 2h
+    /// Undo only the changes made within this time, like 2h
     #[arg(long, value_name = "TIME", group = "choice", value_parser = values::duration)]
     since: Option<Duration>,
     /// The versions of this snapshot
@@ -64,7 +65,7 @@ pub(super) async fn list(context: &Context, args: &list::Args) -> Outcome {
     let all = pages(&context.remote().await?, input, args.limit).await?;
     context.out.show(&all, || {
         let is_snapshot = args.snapshot.is_some();
-        let until = |us| if is_snapshot { "the snapshot goes".into() } else { time(us) };
+        let until = |us| if is_snapshot { "the snapshot is removed".into() } else { time(us) };
         let none = format!("no deleted or replaced files in {}", printable(&args.folder));
         let more = if all.next.is_some() { "\n(there are more: --limit)" } else { "" };
         let table = Columns::of(all.versions.iter())
@@ -87,7 +88,7 @@ pub(super) async fn versions(context: &Context, path: &str) -> Outcome {
         stat => Some(stat?.capsule),
     };
     if present.is_none() && old.is_empty() {
-        let remedy = "for a folder, run `althing capsule list --deleted`";
+        let remedy = "for a folder, run `althing file list --deleted`";
         return Err(Error::not_found(format!("file {path}: has no version; {remedy}")).into());
     }
     context.out.show(&json!({ "present": present, "versions": old }), || {
@@ -132,19 +133,19 @@ pub(super) async fn undelete(context: &Context, args: &Undelete) -> Outcome {
     };
     let done = steps(&remote, TRASH_UNDELETE, step).await?;
     let skipped = format!(
-        "{} with newer content stayed; to undo overwrites too, add --replace",
+        "skipped {} with newer content; to undo overwrites too, add --replace",
         counted(done.skipped, "path")
     );
     match done {
         TrashStep { capsules: 0, skipped: 0, .. } => Err(Error::not_found(format!(
-            "{path}: has no such version to bring back; see `althing capsule list --deleted`. An older file may be \
-             in a snapshot (--snapshot) or in a backup (`althing restore --path`). An owner also sees the files \
-             that were deleted before this token was made"
+            "{path}: there is nothing here to bring back; see `althing file list --deleted`. An older file may be \
+             in a snapshot (--snapshot) or in a backup (`althing restore --path`). If it was deleted before \
+             your token was made, only an owner can see it"
         ))
         .into()),
         TrashStep { capsules: 0, .. } => Err(Error::conflict(format!("{path}: {skipped}")).into()),
         _ => context.out.show(&done, || {
-            let (count, size) = (counted(done.capsules, "capsule"), size(done.bytes));
+            let (count, size) = (counted(done.capsules, "file"), size(done.bytes));
             let back = format!("brought back {count}, {size}{}", named(&done.paths, done.capsules));
             let taken = named(&done.taken, done.skipped);
             if done.skipped == 0 { back } else { format!("{back}\n{skipped}{taken}") }
@@ -165,7 +166,7 @@ pub(super) async fn empty(context: &Context, args: &Empty) -> Outcome {
     let mut done = count(&remote, &input).await?;
     if done.capsules > 0 || done.bytes > 0 {
         let (count, size) = (counted(done.capsules, "version"), size(done.bytes));
-        confirm(args.yes, &format!("Destroy {count} ({size}) under {:?} for good?", args.path))?;
+        confirm(args.yes, &format!("Destroy {count} ({size}) under {:?} permanently?", args.path))?;
         done = destroy(&remote, &input).await?;
     }
     context.out.show(&done, || destroyed(&done))
@@ -178,11 +179,11 @@ pub(super) async fn count(remote: &Remote, input: &EmptyInput) -> Result<TrashSt
 
 pub(super) async fn destroy(remote: &Remote, input: &EmptyInput) -> Result<TrashStep> {
     let step = |after| EmptyInput { after, sign: remote.signs(), ..input.clone() };
-    steps(remote, TRASH_EMPTY, step).await.map_err(|error| match error.kind {
+    steps(remote, TRASH_EMPTY, step).await.map_err(|error| match error.cause {
         // The node's own refusal would advise the grant that makes the caller an owner.
-        Kind::Denied if error.message.contains(RESERVED) => {
-            Error::denied("trash: only an owner of the realm destroys files for good; ask an owner")
-        }
+        Some(Cause::OwnersOnly) => Error::denied(
+            "trash: only an owner of the realm can destroy files permanently; ask an owner",
+        ),
         _ => error,
     })
 }
@@ -191,13 +192,13 @@ pub(super) fn destroyed(done: &TrashStep) -> String {
     let mut text = format!("destroyed {}", counted(done.capsules, "version"));
     if done.capsules > 0 {
         text += &format!(
-            ", {}; `althing capsule gc` frees the disk space. Backups keep their copies",
+            ", {}; `althing file gc` frees the disk space. Backups keep their copies",
             size(done.bytes)
         );
     }
     if done.skipped > 0 {
         let versions = counted(done.skipped, "version");
-        text += &format!("\nsnapshots keep {versions}; see `althing capsule snapshot list`");
+        text += &format!("\nsnapshots keep {versions}; see `althing file snapshot list`");
     }
     text
 }
@@ -212,7 +213,7 @@ async fn steps<I: Serialize + JsonSchema>(
     loop {
         let partly = |error: Error| match sum.capsules {
             0 => error,
-            done => error.at(format_args!("after {}", counted(done, "capsule"))),
+            done => error.at(format_args!("after {}", counted(done, "file"))),
         };
         let step = remote.send(action, &input).await.map_err(partly)?;
         let index = remote.conclude(step.change).await.map_err(partly)?;

@@ -36,7 +36,7 @@ pub(crate) async fn left_behind(remote: &Remote, from: &str, to: &str) -> Result
         }
         let mut roles = members.iter().filter(|it| subject.strip_prefix("key:") == Some(&it.key));
         lines.insert(match roles.find_map(|it| it.role.strip_prefix("extension-")) {
-            Some(name) => format!("the extension {name}: goes on to work only in {from}"),
+            Some(name) => format!("the extension {name}: continues to work only in {from}"),
             None => {
                 let name = grant::named(&names, subject);
                 let typed = if subject == NOBODY { subject } else { &name };

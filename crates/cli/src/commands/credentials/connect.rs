@@ -45,7 +45,7 @@ pub(crate) struct Args {
     /// The browser comes back to `http://127.0.0.1:PORT/` [default: a free port]
     #[arg(long)]
     port: Option<u16>,
-    /// Wait so long for the browser
+    /// Wait this long for the browser
     #[arg(long, value_name = "DURATION", default_value = "10m", value_parser = duration)]
     wait: Duration,
 }
@@ -107,7 +107,8 @@ fn client(args: &Args, old: Option<OauthClient>) -> Result<OauthClient> {
     let or_old = |option: &str, given: &Option<String>, old: String| {
         Some(given.clone().unwrap_or(old)).filter(|text| !text.is_empty()).ok_or_else(|| {
             Error::invalid(format!(
-                "credential {}: is no account yet, and lacks {option}; see `althing credentials connect --help`",
+                "credential {}: is not an account yet, so {option} is required; see \
+                 `althing credentials connect --help`",
                 args.name
             ))
         })

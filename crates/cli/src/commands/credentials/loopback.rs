@@ -54,7 +54,9 @@ impl Listener {
             if visit.query.get("state").is_some_and(|given| given == state) {
                 return Some(visit);
             }
-            visit.send("400 Bad Request", "This is not the login that Althing waits for.").await;
+            visit
+                .send("400 Bad Request", "This is not the login that Althing is waiting for.")
+                .await;
             None
         });
         let mut visits = pin!(visits.buffer_unordered(CONNECTIONS_MAX).filter_map(ready));
@@ -83,9 +85,11 @@ impl Visit {
     pub(super) fn code(&self) -> Result<&str> {
         let field = |name: &str| self.query.get(name).map(String::as_str);
         field("code").ok_or_else(|| {
-            let words: Vec<_> = ["error", "error_description"].into_iter().filter_map(field).collect();
+            let words: Vec<_> =
+                ["error", "error_description"].into_iter().filter_map(field).collect();
             Error::denied(format!(
-                "login: the provider sends no code, and says \"{}\"; check the options, and repeat the command",
+                "login: the provider sent no code, and said \"{}\"; check the options, and \
+                 repeat the command",
                 on_one_line(&words.join(": "), WORDS_CHARS_MAX)
             ))
         })

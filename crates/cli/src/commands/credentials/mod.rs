@@ -54,13 +54,13 @@ pub(crate) struct Store {
     /// The user that goes with the password
     #[arg(long, requires = "receivers", conflicts_with_all = ["api_key", "header"])]
     user: Option<String>,
-    /// The secret is an API key, which goes out as `Authorization: Bearer KEY`
+    /// The secret is an API key, which is sent as `Authorization: Bearer KEY`
     #[arg(long, requires = "receivers")]
     api_key: bool,
-    /// The secret is an API key, which goes out bare in this header
+    /// The secret is an API key, which is sent unchanged in this header
     #[arg(long, value_name = "NAME", requires = "receivers")]
     header: Option<String>,
-    /// The service behind the webhook: ntfy, gotify, discord or slack [default: it takes JSON]
+    /// The service behind the webhook: ntfy, gotify, discord or slack [default: it accepts JSON]
     #[arg(long, value_name = "SERVICE", conflicts_with = "receivers")]
     #[arg(value_parser = |name: &str| serde_json::from_value::<WebhookFormat>(name.to_lowercase().into()))]
     format: Option<WebhookFormat>,
@@ -97,7 +97,8 @@ pub(crate) async fn run(context: &Context, command: Command) -> Outcome {
 async fn store(context: &Context, args: Store) -> Outcome {
     let Store { name, receivers, user, api_key, header, format, file, surplus } = args;
     if !surplus.is_empty() {
-        let refusal = "secret: other users can see a command line; leave the secret out, and type it at the prompt";
+        let refusal = "secret: other users can see a command line; leave the secret out, and \
+                       type it at the prompt";
         return Err(Error::invalid(refusal).into());
     }
     let remote = context.remote().await?;

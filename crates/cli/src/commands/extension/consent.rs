@@ -33,7 +33,7 @@ fn choice(text: &str) -> Result<Choice, &'static str> {
         _ => {
             let numbers: Result<_, _> =
                 text.split(',').map(|number| number.trim().parse()).collect();
-            numbers.map(Choice::Numbers).map_err(|_| "wants all, none, or numbers like 1,3")
+            numbers.map(Choice::Numbers).map_err(|_| "expected all, none, or numbers like 1,3")
         }
     }
 }
@@ -79,7 +79,7 @@ impl Answers {
             && let Some(wrong) = numbers.iter().find(|number| !(1..=count).contains(number))
         {
             return Err(Error::invalid(format!(
-                "--grant {wrong}: is no request; this version has {count}, counted from 1"
+                "--grant {wrong}: no such request; this version has {count}, numbered from 1"
             )));
         }
         for (number, request) in open(version) {
@@ -155,7 +155,7 @@ fn ask(question: &str) -> Result<Option<bool>> {
         let bytes = stdin().read_line(&mut line).map_err(|error| file_error("stdin", &error))?;
         let answer = line.trim_start_matches('\u{feff}').trim().to_lowercase();
         if bytes == 0 {
-            eprintln!("\nThere is no answer. A script answers with --grant.");
+            eprintln!("\nNo answer was given. In a script, use --grant.");
             return Ok(None);
         }
         if !stdin().is_terminal() {
@@ -166,7 +166,7 @@ fn ask(question: &str) -> Result<Option<bool>> {
             "n" | "no" | "" => return Ok(Some(false)),
             _ if stdin().is_terminal() => eprint!("Answer y or n: "),
             // The next line of a pipe is meant for the next question.
-            _ => return Err(Error::invalid(format!("answer {answer:?}: wants y or n"))),
+            _ => return Err(Error::invalid(format!("answer {answer:?}: expected y or n"))),
         }
     }
 }

@@ -16,7 +16,7 @@ use clap::builder::NonEmptyStringValueParser;
 /// Give an extension a grant, or answer its requests
 #[derive(Debug, clap::Args)]
 #[command(after_help = "\
-With only a name, the command asks about the version that waits. If no version waits, it asks about
+With only a name, the command asks about the pending version. If there is none, it asks about
 the open requests of the active version.
 
 Examples:
@@ -65,7 +65,9 @@ pub(super) async fn grant(context: &Context, args: &Grant) -> Outcome {
         None => match find(&remote, name).await? {
             Extension { staged: None, .. } if !choices.settings().is_empty() => {
                 let remedy = format!("change them with `althing extension reload {name}`");
-                return Err(Error::invalid(format!("settings: no version waits; {remedy}")).into());
+                return Err(
+                    Error::invalid(format!("settings: no version is pending; {remedy}")).into()
+                );
             }
             Extension { staged: None, active: Some(active), .. } => {
                 let asked = choices.answers.to_requests(&active)?.ok_or(Stop::Refuted)?;
@@ -95,5 +97,5 @@ fn permit(method: &str, prefix: Option<&str>) -> Result<Permit> {
 
 pub(super) async fn rekey(context: &Context) -> Outcome {
     let output = connect(context).await?.answer(EXTENSION_REKEY, &Nothing {}).await?;
-    context.out.show(&output, || "extensions: only their newest keys have grants".to_owned())
+    context.out.show(&output, || "extensions: their old keys no longer have grants".to_owned())
 }

@@ -23,11 +23,11 @@ use std::{collections::BTreeMap, path::PathBuf};
 /// Install or upgrade an extension, and answer its requests for grants
 #[derive(Debug, clap::Args)]
 #[command(after_help = "\
-The command asks about each request, and reads the answers from stdin. An upgrade that wants nothing
-new runs without a question. If an answer is missing, the version waits, and the exit code is 1.
+The command asks about each request, and reads the answers from stdin. An upgrade with no new
+requests runs without asking. If an answer is missing, the version is left pending (exit code 1).
 `althing extension grant NAME` then asks again.
 
-A build runs the code of a project outside the sandbox. From a stranger, take only a package.
+A build runs the code of a project outside the sandbox. From strangers, accept only packages.
 
 Examples:
   althing extension install receipts
@@ -55,7 +55,7 @@ pub(super) struct Choices {
     #[arg(long, value_name = "KEY=VALUE")]
     #[arg(value_parser = values::pair("KEY=VALUE, like currency=EUR"))]
     set: Vec<(String, String)>,
-    /// Bring back the default of a setting; may be repeated
+    /// Reset a setting to its default; may be repeated
     #[arg(long, value_name = "KEY")]
     unset: Vec<String>,
 }
@@ -134,7 +134,11 @@ pub(super) async fn bring(
 async fn stage(remote: &Remote, package: &Package) -> Result<Extension> {
     let Package { manifest, image, signature, .. } = package;
     let upload = upload(&remote.client, FOLDER, image.clone()).await?;
-    remote.out.note(&format!("{}: the node compiles {}", manifest.name, size(image.len() as u64)));
+    remote.out.note(&format!(
+        "{}: the node is compiling {}",
+        manifest.name,
+        size(image.len() as u64)
+    ));
     let signature =
         signature.clone().map(|it| Signature { publisher: it.publisher, signature: it.signature });
     let input = StageInput { manifest: manifest.clone(), upload, signature };
@@ -158,7 +162,7 @@ pub(super) async fn decide(
     let Some(grants) = choices.answers.to_version(&extension, staged)? else {
         extension.waits_for.iter().for_each(|sentence| remote.out.note(sentence));
         if !settings.is_empty() {
-            remote.out.note("the settings are not changed; give them again with your answer");
+            remote.out.note("the settings were not changed; give them again with your answer");
         }
         return Ok(extension);
     };

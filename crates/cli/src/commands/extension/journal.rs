@@ -13,7 +13,7 @@ const ASK_EVERY: Duration = Duration::from_millis(300);
 pub(crate) struct Journal {
     /// The extension
     name: String,
-    /// The number of last lines to show
+    /// Number of recent lines to show
     #[arg(short = 'n', long, default_value_t = 100, value_name = "LINES")]
     lines: usize,
     /// Ask the instance on this member [default: any member that runs the extension]

@@ -22,7 +22,7 @@ pub(crate) struct Rollback {
     /// A kept version, or the start of its id
     #[arg(long, value_name = "ID|VERSION")]
     to: Option<String>,
-    /// Only name the version
+    /// Only show the version
     #[arg(long)]
     dry_run: bool,
 }
@@ -69,12 +69,12 @@ fn target<'a>(extension: &'a Extension, to: Option<&str>) -> Result<&'a VersionS
     match (found.next(), found.next()) {
         (Some(one), None) => Ok(one),
         (Some(one), Some(other)) => Err(Error::invalid(format!(
-            "--to {to}: fits {} and {}; give one of these ids",
+            "--to {to}: matches {} and {}; give one of these ids",
             named(one),
             named(other)
         ))),
         (None, _) => Err(Error::not_found(format!(
-            "--to {to}: fits no earlier version; `althing extension list {name}` shows them"
+            "--to {to}: matches no earlier version; `althing extension list {name}` shows them"
         ))),
     }
 }
@@ -119,6 +119,6 @@ pub(super) async fn discard(context: &Context, name: &str) -> Outcome {
     }
     context.out.show(&json!({ "name": name, "discarded": staged }), || match &staged {
         Some(staged) => format!("{name}: {} is discarded", named(staged)),
-        None => format!("{name}: no version waits"),
+        None => format!("{name}: no version is pending"),
     })
 }

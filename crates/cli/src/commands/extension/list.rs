@@ -1,6 +1,6 @@
 //! `althing extension list`.
 
-use super::{find, named, needs};
+use super::{find, named, problems};
 use crate::{commands::word, prelude::*, shipped};
 use althing_extensions::{
     Extension, Granted, Lag, Limits, Placement, VersionShown,
@@ -27,11 +27,11 @@ pub(super) async fn all(context: &Context) -> Outcome {
     };
     context.out.show(&list, || {
         let shipped = shipped::EXTENSIONS.join(", ");
-        let none = format!("no extensions; shipped for `althing extension install`: {shipped}");
+        let none = format!("no extensions; `althing extension install` can add: {shipped}");
         let titles = ["EXTENSION", "VERSION", "STATE", "MEMBERS", "LAG", "GRANTED", "DESCRIPTION"];
         paragraphs([
             table(&titles, list.extensions.iter().filter_map(row), &none),
-            Vec::from_iter(list.extensions.iter().flat_map(needs)).join("\n"),
+            Vec::from_iter(list.extensions.iter().flat_map(problems)).join("\n"),
         ])
     })
 }
@@ -48,7 +48,7 @@ pub(super) async fn one(context: &Context, name: &str) -> Outcome {
             table(&["SETTING", "VALUE"], settings, ""),
             requests(&extension),
             grants(&extension),
-            Vec::from_iter(needs(&extension).chain(news)).join("\n"),
+            Vec::from_iter(problems(&extension).chain(news)).join("\n"),
         ])
     })
 }
@@ -65,7 +65,7 @@ fn facts(extension: &Extension) -> String {
     ];
     if let Some(version) = extension.active.as_ref().or(extension.staged.as_ref()) {
         pairs.push(("description", version.description.clone()));
-        pairs.push(("hears of", version.events.join(", ")));
+        pairs.push(("notified of", version.events.join(", ")));
         pairs.push(("subscribes to", version.topics.join(", ")));
         pairs.push(("runs on", place(version)));
         pairs.extend(limits(version.limits));
@@ -121,7 +121,7 @@ fn limits(limits: Limits) -> [(&'static str, String); 3] {
         .map(|count| number(count.into()));
     let calls =
         format!("up to {calls} a minute, with payloads of {payload} and replies of {reply}");
-    let event = format!("up to {cpu} ms on the processor, and {wall} ms on the clock");
+    let event = format!("up to {cpu} ms of CPU time, and {wall} ms of elapsed time");
     [("memory", format!("up to {memory}")), ("calls", calls), ("an event", event)]
 }
 

@@ -19,8 +19,7 @@ use althing_extensions::{
 /// Install and manage extensions, which react to files and call operations
 #[derive(Debug, clap::Subcommand)]
 #[command(after_help = "\
-An extension runs in a sandbox, by default on the leader. It can do only the things that its grants
-allow.
+An extension runs in a sandbox, by default on the leader. It can do only what its grants allow.
 
 Examples:
   althing extension install receipts
@@ -45,11 +44,11 @@ pub(crate) enum Command {
     /// Make a disabled extension run again
     Enable(Named),
     Remove(life::Remove),
-    /// Delete the version that waits for your answer
+    /// Delete the version that is waiting for your answer
     Discard(Named),
     Grant(grants::Grant),
     Revoke(grants::Revoke),
-    /// Show the last calls of an extension, also the denied ones
+    /// Show the last calls of an extension, including denied ones
     #[command(after_help = "\
 The node that runs the extension keeps this journal in memory. The extension's changes are in the
 realm's log too, at the index in the column ENTRY.")]
@@ -110,14 +109,14 @@ fn named(version: &VersionShown) -> String {
 fn status(extension: &Extension) -> String {
     let Extension { name, active, .. } = extension;
     let line = |active| format!("{name}: {} is {}", named(active), word(extension.state));
-    Vec::from_iter(active.iter().map(line).chain(needs(extension))).join("\n")
+    Vec::from_iter(active.iter().map(line).chain(problems(extension))).join("\n")
 }
 
-/// The things that need a person, a line each.
-fn needs(extension: &Extension) -> impl Iterator<Item = String> {
+/// The problems that somebody must fix, one per line.
+fn problems(extension: &Extension) -> impl Iterator<Item = String> {
     let Extension { name, trouble, staged, needs_rekey, .. } = extension;
     let waits = |staged| {
-        format!("{} waits for your answer; run: althing extension grant {name}", named(staged))
+        format!("{} is waiting for your answer; run: althing extension grant {name}", named(staged))
     };
     let lines = [
         trouble.as_deref().map(|trouble| printable(trouble).into_owned()),

@@ -12,7 +12,7 @@ use super::{
 use crate::{
     commands::{build, up::Signals},
     context::{Context, Remote},
-    exit::{self, Outcome},
+    exit::Outcome,
     output::printable_lines,
     package::extension::Package,
 };
@@ -31,7 +31,7 @@ const SOURCE_ENDINGS: [&str; 5] = ["rs", "toml", "wit", "py", "js"];
 The new instance starts beside the old one. If the start fails, the old instance stays.
 
 With --watch, the command builds and reloads after each change, and prints the extension's log. It
-asks no questions: a version that wants more waits for `althing extension grant NAME`.
+asks no questions: a version with new requests waits for `althing extension grant NAME`.
 
 Examples:
   althing extension reload receipts --set currency=EUR
@@ -41,10 +41,10 @@ pub(crate) struct Args {
     /// An installed extension; or the path of its project or .wasm file, like ./notes
     #[arg(default_value = ".", value_name = "NAME|DIR|FILE")]
     source: PathBuf,
-    /// Follow the sources of the project until Ctrl-C
+    /// Watch the project's sources until Ctrl-C
     #[arg(long)]
     watch: bool,
-    /// The manifest of a .wasm file [default: that file with the ending .toml]
+    /// The manifest of a .wasm file [default: that file with the extension .toml]
     #[arg(long, value_name = "FILE", conflicts_with = "watch")]
     manifest: Option<PathBuf>,
     #[command(flatten)]
@@ -64,10 +64,10 @@ pub(super) async fn run(context: &Context, args: &Args) -> Outcome {
     };
     if choices.answers != Answers::default() {
         let remedy = format!("use `althing extension grant {name}`");
-        return Err(Error::invalid(format!("--grant: needs a new version; {remedy}")).into());
+        return Err(Error::invalid(format!("--grant: requires a new version; {remedy}")).into());
     }
     if project(source).is_ok() {
-        let note = "a name reloads the installed version; to build anew, give the project's path";
+        let note = "a name reloads the installed version; to rebuild, give the project's path";
         context.out.note(note);
     }
     let input = ReloadInput { name: name.into(), settings: choices.settings() };
@@ -81,7 +81,7 @@ fn project(source: &Path) -> Result<Project> {
         Ok(here) if source == here.name() => Ok(here),
         _ if source.is_dir() => Project::open(source),
         _ => Err(Error::invalid(format!(
-            "{}: is no folder; --watch needs the folder of a project",
+            "{}: is not a folder; --watch requires a project folder",
             source.display()
         ))),
     }
@@ -96,7 +96,7 @@ async fn package(remote: &Remote, source: &Path, manifest: Option<PathBuf>) -> R
 async fn check_is_installed(remote: &Remote, name: &str) -> Result<()> {
     find(remote, name).await?.active.map(drop).ok_or_else(|| {
         Error::conflict(format!(
-            "extension {name}: waits for your answer; run: althing extension grant {name}"
+            "extension {name}: is waiting for your answer; run: althing extension grant {name}"
         ))
     })
 }
@@ -133,7 +133,7 @@ async fn rebuild(remote: &Remote, project: &Project, choices: &Choices) -> Outco
                 sent = Some(package);
                 remote.out.item(&extension, || status(&extension))?;
             }
-            Err(error) => remote.out.item(&exit::document(&error), || {
+            Err(error) => remote.out.item(&error.to_json(), || {
                 format!("not reloaded: {}", printable_lines(&error.message))
             })?,
         }

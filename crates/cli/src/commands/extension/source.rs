@@ -9,10 +9,10 @@ use std::path::{Path, PathBuf};
 /// The files beside a component, as for `althing deploy`.
 #[derive(Debug, Default, clap::Args)]
 pub(super) struct Files {
-    /// The package's manifest [default: the component with the ending .toml]
+    /// The package's manifest [default: the component with the extension .toml]
     #[arg(long, value_name = "FILE")]
     pub manifest: Option<PathBuf>,
-    /// A publisher's signature [default: the component with the ending .sig, if it is there]
+    /// A publisher's signature [default: the component with the extension .sig, if it exists]
     #[arg(long, value_name = "FILE")]
     pub signature: Option<PathBuf>,
     /// Install it under this name, whatever name the manifest gives

@@ -45,7 +45,7 @@ pub(super) fn usage(known: &JobType) -> Option<Usage> {
 }
 
 /// The flags that each job of the type must have.
-fn needs(known: &JobType) -> String {
+fn required_flags(known: &JobType) -> String {
     let Some(usage) = usage(known) else { return String::new() };
     let flags =
         [usage.check(0, 1).is_err().then_some("--input"), usage.needs_place.then_some("--to")];
@@ -84,7 +84,7 @@ fn listed(types: &[JobType]) -> String {
         .column("TYPE", |it| &it.name)
         .column("KIND", |it| &it.kind)
         .column("ARGUMENTS", |it| Vec::from_iter(arguments(it).map(|(name, _)| &**name)).join(", "))
-        .column("NEEDS", needs)
+        .column("NEEDS", required_flags)
         .column("WORKERS", workers)
         .column("DESCRIPTION", |it| preview(it.description.as_bytes(), 60))
         .or("no job types; `althing job install` adds a task, and a worker offers its commands")
@@ -95,7 +95,7 @@ fn described(known: &JobType) -> String {
         ("type", known.name.clone()),
         ("kind", known.kind.clone()),
         ("description", known.description.clone()),
-        ("needs", needs(known)),
+        ("needs", required_flags(known)),
         ("inputs", or_blank(usage(known).map(Usage::inputs))),
         ("results go to", or_blank(known.place.as_ref())),
         ("workers", workers(known)),

@@ -16,7 +16,7 @@ use althing_protocol::limits::BATCH_PAYLOADS_MAX;
 #[derive(Debug, clap::Args)]
 pub(crate) struct Args {
     /// Numbers of the jobs. Instead, --group, --type and --state select jobs. Without --state,
-    /// cancel takes the open jobs, and retry takes the dead jobs
+    /// cancel selects the open jobs, and retry selects the dead jobs
     #[arg(value_name = "ID", required_unless_present = "filter", conflicts_with = "filter")]
     ids: Vec<u64>,
     #[command(flatten)]
@@ -78,7 +78,7 @@ pub(super) async fn run(context: &Context, args: Args, change: Change) -> Outcom
     let Some(first) = all.refused.first().map(JobRefusal::error) else { return Ok(()) };
     let jobs = counted(all.refused.len() as u64, "job");
     let message = format!("{jobs}: not {done}; the first reason: {}", printable(&first.message));
-    Err(Error::new(first.kind, message).into())
+    Err(first.reworded(message).into())
 }
 
 async fn select(remote: &Remote, filter: &Filter, change: Change) -> Result<Vec<u64>> {

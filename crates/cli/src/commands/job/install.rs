@@ -110,12 +110,12 @@ impl Package {
         let bytes = inspect::image(file)?;
         if bytes.len() > IMAGE_BYTES_MAX {
             return Err(refused(&format!(
-                "has more than {IMAGE_BYTES_MAX} bytes; build it for size"
+                "is larger than {IMAGE_BYTES_MAX} bytes; optimize the build for size"
             )));
         }
         if !is_task(&bytes) {
             return Err(refused(
-                "is no task, or is cut short; `althing new task NAME` makes a task",
+                "is not a task, or is truncated; `althing new task NAME` creates a task",
             ));
         }
         let manifest =
@@ -139,7 +139,7 @@ impl Package {
             > METADATA_BYTES_MAX
         {
             return Err(refused(&format!(
-                "description and schema have more than {METADATA_BYTES_MAX} bytes; shorten their texts"
+                "description and schema exceed {METADATA_BYTES_MAX} bytes; shorten them"
             )));
         }
         Ok(Self { name, bytes, metadata })
@@ -152,7 +152,9 @@ fn describe(bytes: &[u8]) -> Result<Description> {
     let Description { schema, place } =
         Engine::new(&tools()?.dir().join(CACHE))?.load(bytes)?.describe()?;
     serde_json::from_str::<Map<String, Value>>(&schema).map_err(|error| {
-        Error::invalid(format!("schema of the task: is no JSON object ({error}); mend `describe`"))
+        Error::invalid(format!(
+            "schema of the task: is not a JSON object ({error}); fix `describe`"
+        ))
     })?;
     Ok(Description { schema, place: place.as_deref().map(path::parse).transpose()? })
 }
@@ -160,7 +162,7 @@ fn describe(bytes: &[u8]) -> Result<Description> {
 fn name_of(text: &str) -> Result<ProgramId> {
     ProgramId::new(text).map_err(|_| {
         Error::invalid(format!(
-            "task {text:?}: is no name; use 1 to 64 of a-z 0-9 - _, a letter first"
+            "task {text:?}: is not a valid name; use 1 to 64 of a-z 0-9 - _, a letter first"
         ))
     })
 }

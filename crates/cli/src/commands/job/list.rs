@@ -16,7 +16,7 @@ pub(super) const PAGE_JOBS: u64 = 1_000;
 pub(crate) struct Args {
     #[command(flatten)]
     filter: Filter,
-    /// The most jobs to list
+    /// Maximum number of jobs to list
     #[arg(long, default_value_t = 50, value_parser = clap::value_parser!(u64).range(1..))]
     limit: u64,
 }

@@ -5,12 +5,12 @@ use crate::prelude::*;
 use althing_node::api::realm::JOBS_LOGS;
 use althing_operations::jobs::{JobLogs, JobState, LogsInput};
 
-/// Print the end of the text that a job printed
+/// Print the end of a job's output
 #[derive(Debug, clap::Args)]
 pub(crate) struct Args {
     /// Number of the job
     id: u64,
-    /// Print further text until the job ends
+    /// Keep printing output until the job ends
     #[arg(short, long)]
     follow: bool,
 }

@@ -14,7 +14,7 @@ use althing_operations::{
     api::JOBS_DISPATCH_MANY,
     jobs::{DispatchManyInput, JobCounts, JobState, ShownJob},
 };
-use althing_protocol::limits;
+use althing_protocol::{limits, without_subject};
 use clap::builder::NonEmptyStringValueParser;
 use serde::Serialize;
 use std::{
@@ -29,11 +29,11 @@ const NAMED_MAX: u64 = 10;
 /// Each refused request is an entry of the log, so the tries at a full queue become rare.
 const FULL_PAUSE_MAX: Duration = Duration::from_secs(30);
 
-/// Ask for one job for each capsule of a folder, and show the progress
+/// Submit one job for each file in a folder, and show the progress
 #[derive(Debug, clap::Args)]
 #[command(after_help = "\
-Results keep the sub-folders of their inputs. After Ctrl-C, the queued jobs go on. A second run of
-the same command adds jobs only for new and changed capsules. A new --group, or new code of the
+Results keep the sub-folders of their inputs. After Ctrl-C, the queued jobs continue. A second run
+of the same command adds jobs only for new and changed files. A new --group, or new code of the
 task, does everything again.
 
 The exit code is 0 if all jobs are done, 8 if a job is dead, and 1 if a job was cancelled.
@@ -50,13 +50,13 @@ pub(crate) struct Args {
     /// The folder of the realm for the results
     #[arg(long, value_name = "PREFIX")]
     to: String,
-    /// Only capsules whose names end so, in upper or lower case; may be repeated
+    /// Only files whose names end with this text, ignoring case; may be repeated
     #[arg(long, value_name = "TEXT", value_delimiter = ',', value_parser = NonEmptyStringValueParser::new())]
     ending: Vec<String>,
     /// The group of the jobs [default: the type, and a hash of the work and the folders]
     #[arg(long, value_name = "NAME", value_parser = NonEmptyStringValueParser::new())]
     group: Option<String>,
-    /// End as soon as all jobs are in the queue
+    /// Return as soon as all jobs are in the queue
     #[arg(long)]
     no_wait: bool,
 }
@@ -142,7 +142,7 @@ impl<'a> Run<'a> {
             foreign.extend(mapping.cancel_outdated(&follower, &unsent).await?);
             before = follower.group(&group).await?;
         }
-        follower.bar.note(format!("the jobs have the group {group}"));
+        follower.bar.note(format!("the jobs are in the group {group}"));
         let summary = Summary { group, inputs, ..Summary::default() };
         let (jobs, found) = Default::default();
         Ok(Self { follower, mapping, unsent, jobs, foreign, before, found, summary })
@@ -159,9 +159,9 @@ impl<'a> Run<'a> {
             if sent > 0 {
                 moved = Instant::now();
             }
-            let open = self.look().await?.open();
+            let open = self.poll().await?.open();
             let next_try = Instant::now() + moved.elapsed().clamp(PAUSE_MAX, FULL_PAUSE_MAX);
-            while is_full && Instant::now() < next_try && self.look().await?.open() >= open {
+            while is_full && Instant::now() < next_try && self.poll().await?.open() >= open {
                 self.follower.pause().await;
             }
         }
@@ -202,7 +202,7 @@ impl<'a> Run<'a> {
 
     /// Waits until the jobs of this run have ended.
     async fn wait(&mut self) -> Result<()> {
-        while self.look().await?.open() > self.foreign.len() as u64 {
+        while self.poll().await?.open() > self.foreign.len() as u64 {
             self.follower.pause().await;
         }
         if self.foreign.is_empty() {
@@ -221,7 +221,7 @@ impl<'a> Run<'a> {
     }
 
     /// Reads the counts of the group, and moves the bar.
-    async fn look(&mut self) -> Result<JobCounts> {
+    async fn poll(&mut self) -> Result<JobCounts> {
         if self.jobs.is_empty() {
             return Ok(self.before);
         }
@@ -241,7 +241,7 @@ impl<'a> Run<'a> {
 
     /// The bar estimates. The summary looks at each job that is not done.
     async fn finish(mut self) -> Result<Summary> {
-        let counts = self.look().await?;
+        let counts = self.poll().await?;
         let failed = self.count(JobState::Dead, counts.dead, self.before.dead).await?;
         let cancelled =
             self.count(JobState::Cancelled, counts.cancelled, self.before.cancelled).await?;
@@ -262,7 +262,7 @@ impl<'a> Run<'a> {
             own += 1;
             if own <= NAMED_MAX && state == JobState::Dead {
                 let (path, why) = (job.work.inputs.concat(), or_blank(job.error));
-                let why = why.strip_prefix(&format!("{path}: ")).unwrap_or(&why);
+                let why = without_subject(&why, &path);
                 self.follower.bar.note(format!("job {}, {path}: {why}", job.id));
             }
         };

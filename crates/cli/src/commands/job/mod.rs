@@ -22,7 +22,7 @@ use clap::builder::{PossibleValuesParser, TypedValueParser};
 use serde::de::DeserializeOwned;
 use std::time::Duration;
 
-/// Ask for work that a worker of the realm does
+/// Submit and manage jobs, which the realm's workers run
 #[derive(Debug, clap::Subcommand)]
 #[command(after_help = "\
 A job waits in the realm until a worker takes it. `althing worker` runs a worker.
@@ -43,13 +43,13 @@ pub(crate) enum Command {
     },
     #[command(visible_alias = "ls")]
     List(list::Args),
-    /// Describe a job, and say why it waits
+    /// Describe a job, and say why it is waiting
     Show {
         /// Number of the job
         id: u64,
     },
     Logs(logs::Args),
-    /// End jobs that wait or run, or dismiss dead jobs
+    /// Cancel waiting or running jobs, or dismiss dead jobs
     Cancel(change::Args),
     /// Run dead or cancelled jobs again, or end the wait of a delayed job
     Retry(change::Args),
@@ -58,7 +58,7 @@ pub(crate) enum Command {
     Schedule(schedule::Command),
     /// List the workers, with their labels and their jobs
     Workers,
-    /// Let no worker take further jobs. Running jobs go on
+    /// Stop workers from taking new jobs. Running jobs continue
     Pause(rules::Selected),
     /// End one pause, or all pauses
     Resume(rules::Selected),

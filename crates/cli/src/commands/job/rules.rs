@@ -26,13 +26,13 @@ pub(crate) struct Args {
     /// Keep at most this number of jobs in each of the states done, dead and cancelled
     #[arg(long, value_name = "NUMBER")]
     keep_jobs: Option<u64>,
-    /// The most open jobs of one author
+    /// Maximum number of open jobs per author
     #[arg(long, value_name = "NUMBER")]
     queue_jobs: Option<u64>,
-    /// The most such jobs that run at once in the whole realm; may be repeated
+    /// Maximum number of such jobs running at once in the whole realm; may be repeated
     #[arg(long, value_name = "SELECTOR=NUMBER", value_parser = limit)]
     limit: Vec<(String, u32)>,
-    /// End a limit; may be repeated
+    /// Remove a limit; may be repeated
     #[arg(long, value_name = "SELECTOR")]
     unlimit: Vec<String>,
 }
@@ -40,14 +40,14 @@ pub(crate) struct Args {
 #[derive(Debug, clap::Args)]
 #[command(after_help = SELECTORS)]
 pub(crate) struct Selected {
-    /// The jobs of the pause [default: all jobs]
+    /// The jobs that the pause applies to [default: all jobs]
     selector: Option<String>,
 }
 
 fn limit(text: &str) -> Result<(String, u32), &'static str> {
     let parts = text.rsplit_once('=');
     let limit = parts.and_then(|(selector, jobs)| Some((selector.to_owned(), jobs.parse().ok()?)));
-    limit.ok_or("wants SELECTOR=NUMBER, like gpu=1 or type=transcode=2")
+    limit.ok_or("expected SELECTOR=NUMBER, like gpu=1 or type=transcode=2")
 }
 
 pub(super) async fn run(context: &Context, args: Args) -> Outcome {
@@ -88,7 +88,7 @@ async fn configure(
     for JobType { name, .. } in catalogue::ask(remote).await.iter().flat_map(|all| &all.types) {
         if input.pause.contains(name) || input.limit.contains_key(name) {
             remote.out.note(&format!(
-                "{name} selects a label; for the jobs of that type, write type={name}"
+                "{name} is read as a label here; for the jobs of that type, write type={name}"
             ));
         }
     }
@@ -106,8 +106,8 @@ fn pauses(rules: &JobRules) -> String {
 fn described(rules: &JobRules) -> String {
     let keep = humantime::format_duration(Duration::from_micros(rules.keep_us));
     let mut pairs = vec![
-        ("keep", format!("{keep}, and up to {} of each end", counted(rules.keep_jobs, "job"))),
-        ("queue", format!("up to {} of each author", counted(rules.queue_jobs, "open job"))),
+        ("keep", format!("{keep}, and up to {} per final state", counted(rules.keep_jobs, "job"))),
+        ("queue", format!("up to {} per author", counted(rules.queue_jobs, "open job"))),
     ];
     for (selector, jobs) in &rules.limits {
         pairs.push(("limit", format!("{jobs} at once of {}", meaning(selector))));

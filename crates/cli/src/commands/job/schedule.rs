@@ -12,7 +12,7 @@ use althing_operations::{
     jobs::{JobState, Missed, NameInput, Overlap, ScheduleInput, ShownSchedule},
 };
 
-/// Ask for a job at fixed times, as cron does
+/// Submit a job at fixed times, as cron does
 #[derive(Debug, clap::Subcommand)]
 #[command(after_help = "\
 Examples:
@@ -21,7 +21,7 @@ Examples:
   althing job schedule list
   althing job schedule rm nightly")]
 pub(crate) enum Command {
-    /// Make a schedule, or replace the schedule of the same name
+    /// Create a schedule, or replace the schedule of the same name
     Set(Box<Set>),
     /// List the schedules
     #[command(visible_alias = "ls")]
@@ -52,10 +52,10 @@ pub(crate) struct Set {
     /// A time zone like Europe/Berlin, or its POSIX rule [default: the zone of this machine]
     #[arg(long)]
     zone: Option<String>,
-    /// The jobs for firings that pass while the realm is off
+    /// Which jobs to submit for firings that were missed while the realm was down
     #[arg(long, default_value = "one", value_parser = one_of::<Missed>(["one", "all", "none"]))]
     missed: Missed,
-    /// The fate of a firing while the previous job is open
+    /// What to do with a firing while the previous job is still open
     #[arg(long, default_value = "skip", value_parser = one_of::<Overlap>(["skip", "queue", "allow"]))]
     overlap: Overlap,
 }
@@ -83,7 +83,7 @@ async fn set(remote: &Remote, args: Set) -> Outcome {
     let zone = args.zone.as_deref().map_or_else(Zone::of_machine, Zone::of_flag)?;
     if zone.is_irregular {
         remote.out.note(&format!(
-            "this zone has changes of the clock that no POSIX rule can express; the schedule follows \
+            "this zone has clock changes that no POSIX rule can express; the schedule follows \
              {} only",
             zone.rule
         ));
@@ -112,7 +112,7 @@ fn replaced(former: &ShownSchedule, new: &ShownSchedule) -> String {
 async fn find(remote: &Remote, name: &str) -> Result<ShownSchedule> {
     let all = remote.send(JOBS_SCHEDULES, &Nothing {}).await?;
     all.schedules.into_iter().find(|one| one.name == name).ok_or_else(|| {
-        Error::not_found(format!("schedule {name:?}: not there; see `althing job schedule list`"))
+        Error::not_found(format!("schedule {name:?}: not found; see `althing job schedule list`"))
     })
 }
 

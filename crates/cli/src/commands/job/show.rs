@@ -52,7 +52,7 @@ fn described(job: &ShownJob, names: &Names) -> String {
 /// The retry of a job does not revive the jobs that died with it.
 pub(super) fn revival(job: &ShownJob) -> Option<String> {
     (job.state == JobState::Dead && !job.after.is_empty()).then(|| {
-        format!("once the earlier jobs are open or done, run `althing job retry {}`", job.id)
+        format!("first retry any dead or cancelled job that it waits for, then run `althing job retry {}`", job.id)
     })
 }
 
@@ -88,7 +88,7 @@ pub(super) async fn obstacle(remote: &Remote, job: &ShownJob) -> Option<String> 
     for _ in 0..CHAIN_STEPS_MAX {
         let (JobState::Blocked, Some(&id)) = (job.state, job.after.first()) else { break };
         job = ask(remote, id).await.ok()?.output;
-        lead = format!("the earlier job {id} waits: ");
+        lead = format!("the earlier job {id} is waiting: ");
     }
     let waits = job.waits.filter(|it| it.is_stuck || matches!(&*it.reason, "silent" | "after"))?;
     Some(lead + &reason(&waits))

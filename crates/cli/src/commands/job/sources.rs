@@ -75,7 +75,7 @@ impl Mapping {
         let (over, to) = (folder(over.trim_end_matches('/')), folder(to.trim_end_matches('/')));
         if over == to {
             return Err(Error::invalid(format!(
-                "--to {to}: is the folder of --over, so the next run would take results for inputs; \
+                "--to {to}: is the folder of --over, so the next run would treat results as inputs; \
                  name another folder, like {to}results"
             )));
         }
@@ -99,14 +99,14 @@ impl Mapping {
             let page = follower.ask(CAPSULE_LIST, &input).await?.output;
             let taken = page.capsules.into_iter().filter(|one| self.takes(&one.path, &endings));
             sources.extend(taken.map(|one| Source { path: one.path, revision: one.revision }));
-            follower.bar.say(&format!("found {}", counted(sources.len() as u64, "capsule")));
+            follower.bar.say(&format!("found {}", counted(sources.len() as u64, "file")));
             let Some(next) = page.next else { break };
             input.after = Some(next);
         }
         if sources.is_empty() {
             let such = if endings.is_empty() { "" } else { " with such an ending" };
             return Err(Error::not_found(format!(
-                "folder {}: has no capsules{such}; `althing capsule list` shows the realm's folders",
+                "folder {}: has no files{such}; `althing file list` shows the realm's folders",
                 self.over
             )));
         }

@@ -11,7 +11,7 @@ use althing_operations::{
     jobs::{DispatchInput, ListInput},
 };
 
-/// Ask for one job
+/// Submit one job
 #[derive(Debug, clap::Args)]
 #[command(after_help = "\
 With --wait, the exit code is 0 if the job is done, 8 if it is dead, and 1 if it was cancelled.
@@ -36,13 +36,13 @@ pub(crate) struct Args {
     /// Start no sooner than at this time in UTC, like 2030-12-24T18:00:00Z
     #[arg(long, value_name = "TIME", value_parser = time_us)]
     at: Option<u64>,
-    /// If the realm keeps a job of yours with this key, make no second job
+    /// If the realm keeps a job of yours with this key, do not create a second one
     #[arg(long, value_name = "TEXT")]
     idempotency_key: Option<String>,
     /// Put the job into this group, for list, watch, cancel and retry
     #[arg(long, value_name = "NAME")]
     group: Option<String>,
-    /// Wait for the end of the job, and print its answer
+    /// Wait for the job to finish, and print its answer
     #[arg(long)]
     wait: bool,
 }
@@ -50,7 +50,7 @@ pub(crate) struct Args {
 /// A time without a zone is refused, because the user may mean local time.
 fn time_us(text: &str) -> Result<u64, &'static str> {
     let us = humantime::parse_rfc3339(text).ok().and_then(values::time_us);
-    us.ok_or("is no time in UTC; write it like 2030-12-24T18:00:00Z, or use --in")
+    us.ok_or("is not a time in UTC; write it like 2030-12-24T18:00:00Z, or use --in")
 }
 
 pub(super) async fn run(context: &Context, args: Args) -> Outcome {
@@ -109,7 +109,7 @@ async fn note_missing_inputs(out: Output, remote: &Remote, input: &DispatchInput
         if select::stat(remote, path).await.is_err_and(|error| error.kind == Kind::NotFound) {
             let fault = match select::is_folder(remote, path.trim_end_matches('/')).await {
                 Some(true) => "is a folder; `althing job map --over` makes a job for each file",
-                _ => "is not in the realm; `althing capsule put` adds a file",
+                _ => "is not in the realm; `althing file put` adds a file",
             };
             out.note(&format!("input {path} {fault}"));
         }

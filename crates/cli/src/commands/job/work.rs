@@ -12,7 +12,7 @@ const ARGUMENTS_BYTES_MAX: usize = 8 * JOB_SPEC_BYTES_MAX;
 
 #[derive(Debug, clap::Args)]
 pub(super) struct Work {
-    /// A name that `althing job types` lists, or the path of a capsule with a task package
+    /// A name that `althing job types` lists, or the path of a task package in the realm
     #[arg(value_name = "TYPE")]
     job_type: String,
     /// A JSON object: text, @FILE, or @- for stdin
@@ -39,7 +39,7 @@ pub(super) struct Work {
 
 #[derive(Debug, clap::Args)]
 pub(super) struct Files {
-    /// A capsule that the job reads; may be repeated
+    /// A file that the job reads; may be repeated
     #[arg(long, value_name = "PATH")]
     pub input: Vec<String>,
     /// A folder that the result may write; may be repeated. Files go to the first folder
@@ -97,8 +97,8 @@ fn object(source: &Source) -> Result<Map<String, Value>> {
     let arguments = serde_json::from_str(&text).map_err(|e| {
         let e = parser_words(&text, e);
         Error::invalid(format!(
-            "arguments: are no JSON object ({e}); write them like '{{\"size\": 256}}', and name \
-             capsules with --input"
+            "arguments: are not a JSON object ({e}); write them like '{{\"size\": 256}}', and name \
+             files with --input"
         ))
     })?;
     // serde takes a field that comes twice, and drops one of its values.

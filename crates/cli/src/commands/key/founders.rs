@@ -44,7 +44,7 @@ impl Founders {
             None => "first run: althing key recovery",
         };
         Err(Error::conflict(format!(
-            "key {name}: may grant, and no other key of your keystore and no recovery key may; \
+            "key {name}: is the only key in your keystore that may grant, and no recovery key may either; \
              without it you could be locked out of the realm; {remedy}"
         )))
     }
@@ -64,7 +64,7 @@ impl Founders {
             _ => ("a token", "althing token revoke"),
         };
         Err(Error::invalid(format!(
-            "key {name}: belongs to {owner}, so a node keeps it; `{command}` ends such a key, and \
+            "key {name}: belongs to {owner}, so it is stored on a node; `{command}` revokes such a key, and \
              `althing audit` lists its changes"
         )))
     }

@@ -16,7 +16,7 @@ use zeroize::Zeroizing;
 
 const ADVICE: &str = "\
 # The recovery key. Write the words down, and keep them away from the machines and the backups.
-# The words open each backup, and may do everything in the realm. No machine keeps them.";
+# The words decrypt every backup and give full control of the realm. No machine stores them.";
 const OLD_WORDS: &str =
     "Keep the old words as long as you keep backups that are older than this key.";
 
@@ -24,20 +24,20 @@ const OLD_WORDS: &str =
 #[derive(Debug, clap::Args)]
 #[command(after_help = "\
 The recovery key is a second founder's key. Backups are encrypted to it, so the words alone bring
-the realm back on a new machine. `althing key import` lets the words sign.
+the realm back on a new machine. To sign with the words, use `althing key import`.
 
 Examples:
   althing key recovery
   althing key recovery --check
   althing key recovery --replace --out /media/stick/words.txt")]
 pub(crate) struct Args {
-    /// Write the words to a new file that only you can read, and print none
+    /// Write the words to a new file that only you can read, instead of printing them
     #[arg(long, value_name = "FILE")]
     out: Option<PathBuf>,
-    /// Make a new key although the realm has one, and revoke the old key
+    /// Make a new key even if the realm has one, and revoke the old key
     #[arg(long)]
     replace: bool,
-    /// Make no key; read words, and tell whether they are the realm's recovery key
+    /// Do not make a key; read words, and check whether they are the realm's recovery key
     #[arg(long, conflicts_with_all = ["out", "replace"])]
     check: bool,
     /// File with the words to check [default: ask on the terminal, or read stdin]
@@ -51,7 +51,7 @@ pub(crate) struct Wish {
     /// Make a recovery key with the realm, and print its words [default: if stdout is a terminal]
     #[arg(long)]
     recovery: bool,
-    /// Make no recovery key; `althing key recovery` makes one later
+    /// Do not make a recovery key; `althing key recovery` makes one later
     #[arg(long, conflicts_with = "recovery")]
     no_recovery: bool,
 }
@@ -138,8 +138,15 @@ pub(super) async fn run(context: &Context, args: &Args) -> Outcome {
     if let Some(old) = old {
         rights::take(&remote, &old).await.map_err(|error| not_revoked(&old, &error))?;
         lines.push(format!("The old key is revoked. {OLD_WORDS}"));
+    } else {
+        lines.push(
+            "Any earlier backups stay unencrypted, even if you add new ones to their folder."
+                .into(),
+        );
     }
-    lines.push("These words open no backup yet. Take one now: althing backup PLACE".into());
+    lines.push(
+        "These words do not decrypt any backup yet. Take one now: althing backup PLACE".into(),
+    );
     let Some(out) = out else {
         lines.iter().for_each(|line| context.out.note(line));
         return Ok(());
@@ -152,21 +159,21 @@ pub(super) async fn run(context: &Context, args: &Args) -> Outcome {
 fn not_granted(error: Error) -> Error {
     let verdict = match error.kind {
         Kind::Unavailable | Kind::Internal => {
-            "the realm may have taken the new words; keep them, and test them with `althing key \
+            "the realm may have accepted the new words; keep them, and test them with `althing key \
              recovery --check`"
         }
-        _ => "the realm has not taken the new words, so throw them away",
+        _ => "the realm has not accepted the new words, so throw them away",
     };
-    Error::new(error.kind, format!("recovery key: {verdict}: {}", error.message))
+    error.reworded(format!("recovery key: {verdict}: {}", error.message))
 }
 
 fn not_revoked(old: &PublicKey, error: &Error) -> Error {
     let message = format!(
-        "recovery key: the new words count, but the old key may still have rights ({}); run: althing key \
+        "recovery key: the new words are valid, but the old key may still have rights ({}); run: althing key \
          revoke {old}",
         error.message
     );
-    Error::new(error.kind, message)
+    error.reworded(message)
 }
 
 fn check(context: &Context, of_realm: Option<PublicKey>, file: Option<&str>) -> Outcome {

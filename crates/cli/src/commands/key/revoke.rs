@@ -2,13 +2,13 @@
 
 use super::founders::Founders;
 use crate::{
-    commands::rights::{self, Rights, Taken},
+    commands::rights::{self, RemovedRights, Rights},
     commands::{audit, names::Names},
     prelude::*,
 };
 use althing_protocol::PublicKey;
 
-/// Take all rights from a key now, and list the changes that the key made
+/// Revoke all rights of a key now, and list the changes that the key made
 #[derive(Debug, clap::Args)]
 #[command(after_help = "\
 The key loses its grants and roles, and its programs go to a founder. No change is undone. The
@@ -42,7 +42,7 @@ pub(super) async fn run(context: &Context, args: &Args) -> Outcome {
     notes.extend(taken.notes.iter().cloned());
     notes.extend(programs_note(&programs, heir.map(|heir| names.or_key(&heir.to_string()))));
     notes.extend(rights::trust_note(&remote, &key).await);
-    let taken = Taken { programs: programs.unwrap_or_default(), ..taken };
+    let taken = RemovedRights { programs: programs.unwrap_or_default(), ..taken };
     let done = match taken.is_empty() {
         true => format!("key {} has no grant, no role and no program", args.key),
         false => format!("revoked key {}: {}", args.key, taken.in_words()),
@@ -53,7 +53,7 @@ pub(super) async fn run(context: &Context, args: &Args) -> Outcome {
     let changes = audit::changes_of(&remote, &key, args.since.unwrap_or(0)).await;
     let changes = changes.map_err(|error| {
         let fault = "has no rights now, but its changes are not listed";
-        Error::new(error.kind, format!("key {}: {fault}: {}", args.key, error.message))
+        error.reworded(format!("key {}: {fault}: {}", args.key, error.message))
     })?;
     let document =
         json!({ "key": key.to_string(), "revoked": taken, "notes": notes, "changes": changes });
@@ -68,8 +68,7 @@ async fn pass_programs(
 ) -> Result<Vec<String>> {
     let programs = rights::programs_of(remote, key).await?;
     let pass = |program| {
-        let heir =
-            heir.ok_or_else(|| Error::not_found("no founder is known that could take them"))?;
+        let heir = heir.ok_or_else(|| Error::not_found("no known founder can take them over"))?;
         rights::hand_over(program, key, &heir, false)
     };
     rights::submit(remote, &programs.iter().map(pass).collect::<Result<Vec<_>>>()?).await?;
@@ -80,7 +79,7 @@ fn programs_note(programs: &Result<Vec<String>>, heir: Option<String>) -> Option
     match programs {
         Ok(programs) if programs.is_empty() => None,
         Ok(programs) => Some(format!(
-            "Where the key was the owner or the only publisher, {} has its place: {}",
+            "Where the key was the owner or the only publisher, {} has taken its place: {}",
             heir?,
             programs.join(", ")
         )),
@@ -94,9 +93,9 @@ fn programs_note(programs: &Result<Vec<String>>, heir: Option<String>) -> Option
 /// The effects of the revocation that the user may not expect. `rights` are those from before.
 fn notes(rights: &Rights, key: &PublicKey) -> Vec<String> {
     let recovery = "This was the recovery key. Backups need a new one: althing key recovery";
-    let founder = "The key could grant. Its grants to other keys, its tokens and its invitations still count; \
+    let founder = "The key could grant. Its grants to other keys, its tokens and its invitations are still valid; \
                    look for them below.";
-    let any = "The grants to `any` still count for the key; `althing grants` shows them.";
+    let any = "The grants to `any` still apply to the key; `althing grants` shows them.";
     let notes = [
         (rights.recovery_key() == Some(*key)).then_some(recovery),
         rights.is_founder(key).then_some(founder),

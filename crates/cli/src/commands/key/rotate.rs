@@ -1,12 +1,12 @@
 //! `althing key rotate`: a new key takes the place of an old one.
 //!
 //! The steps have an order in which a crash loses nothing: the new key is on disk before it gets a right, and has
-//! all rights before the old key loses one. The same command goes on where it was cut off.
+//! all rights before the old key loses one. The same command resumes an interrupted rotation.
 
 use super::founders::Founders;
 use crate::{
     commands::names::Names,
-    commands::rights::{self, Rights, Taken},
+    commands::rights::{self, RemovedRights, Rights},
     prelude::*,
 };
 use althing_client::{Keystore, outbox::Outbox};
@@ -20,7 +20,7 @@ const STEM_CHARS_MAX: usize = 40;
 #[derive(Debug, clap::Args)]
 #[command(after_help = "\
 The new key gets the name of the old key. The old key stays in your keystore under another name,
-because other realms may still know it. If the command is cut off, run it again.
+because other realms may still know it. If the command is interrupted, run it again.
 
 Examples:
   althing key rotate founder
@@ -122,7 +122,7 @@ impl<'a> Old<'a> {
     fn make_successor(&self, keys: &Keystore, successor: &str) -> Result<PublicKey> {
         if keys.show(self.name).ok() != Some(self.key) {
             return Err(Error::not_found(format!(
-                "key {}: is no name in your keystore; make the new key on the machine that has the old \
+                "key {}: is not in your keystore; make the new key on the machine that has the old \
                  one, and name its public key with --to",
                 self.name
             )));
@@ -130,7 +130,7 @@ impl<'a> Old<'a> {
         let outbox = Outbox::of(keys, self.name)?;
         if outbox.list()?.next().is_some() {
             return Err(Error::conflict(format!(
-                "key {}: has signed commands that wait in its outbox; send them first with {}",
+                "key {}: has signed commands waiting in its outbox; send them first with {}",
                 self.name,
                 outbox.hint("flush")
             )));
@@ -144,7 +144,7 @@ impl<'a> Old<'a> {
         }
     }
 
-    async fn hand_over(&self, remote: &Remote, new: &PublicKey) -> Result<Taken> {
+    async fn hand_over(&self, remote: &Remote, new: &PublicKey) -> Result<RemovedRights> {
         let mut instructions = self.rights.copies(&self.key, new);
         for program in &self.programs {
             instructions.push(rights::hand_over(program, &self.key, new, true)?);
@@ -152,12 +152,14 @@ impl<'a> Old<'a> {
         rights::submit(remote, &instructions).await.map_err(unfinished)?;
         let taken = rights::take(remote, &self.key).await.map_err(unfinished)?;
         let programs = self.programs.iter().map(|program| program.program.clone()).collect();
-        Ok(Taken { programs, ..taken })
+        Ok(RemovedRights { programs, ..taken })
     }
 }
 
 fn unfinished(error: Error) -> Error {
-    let message =
-        format!("rotation: not finished, and the same command goes on with it: {}", error.message);
-    Error::new(error.kind, message)
+    let message = format!(
+        "rotation: not finished (run the same command again to continue): {}",
+        error.message
+    );
+    error.reworded(message)
 }

@@ -41,7 +41,7 @@ pub(crate) fn read(file: Option<&str>) -> Result<SecretKey> {
     };
     if file.is_none() && text.trim().is_empty() {
         return Err(Error::invalid(
-            "recovery words: none were given; type them in a terminal, or name their file (see --help)",
+            "recovery words: none were given; type them in a terminal, or give the file that holds them (see --help)",
         ));
     }
     let source = file.map_or_else(String::new, |file| format!(" in {file}"));
@@ -87,7 +87,7 @@ fn parse(text: &str) -> Result<SecretKey, String> {
     if entries.len() != WORDS {
         let count = entries.len();
         return Err(format!(
-            "found {count}, wants {WORDS}; give the words of `althing key recovery`, and no other text"
+            "expected {WORDS} words, got {count}; give the words of `althing key recovery`, and no other text"
         ));
     }
     // A sheet may have its words in columns.
@@ -97,7 +97,7 @@ fn parse(text: &str) -> Result<SecretKey, String> {
     let words = (1..).zip(entries).map(|(n, (_, word))| listed(n, &word.to_lowercase()));
     let phrase = Zeroizing::new(words.collect::<Result<Vec<_>, _>>()?.join(" "));
     let words = Mnemonic::parse_in_normalized(Language::English, &phrase).map_err(|_| {
-        "the checksum does not fit, so a word is wrong or in the wrong place; compare each word with \
+        "the checksum does not match, so a word is wrong or in the wrong place; compare each word with \
          your paper"
     })?;
     let bytes = Zeroizing::new(words.to_entropy_array().0);
@@ -163,9 +163,9 @@ mod tests {
     #[test]
     fn a_mistake_is_named() {
         let with = |last: &str| public(&format!("{}{last}", "abandon ".repeat(23))).unwrap_err();
-        assert!(with("").starts_with("found 23, wants 24"));
-        assert!(with("art art").starts_with("found 25, wants 24"));
-        assert!(with("zoo").starts_with("the checksum does not fit"));
+        assert!(with("").starts_with("expected 24 words, got 23"));
+        assert!(with("art art").starts_with("expected 24 words, got 25"));
+        assert!(with("zoo").starts_with("the checksum does not match"));
         assert_eq!(with("abnadon"), "word 24 is not in the list of words; did you mean abandon?");
         assert!(with(&"ä".repeat(5_000)).ends_with("compare it with your paper"));
     }

@@ -55,7 +55,7 @@ impl Lease {
         }
         let text = env::var(&variable).unwrap_or_default();
         text.parse().map(Some).map_err(|_| {
-            Error::invalid(format!("{variable}: {text:?} is no fence; give --fence INDEX"))
+            Error::invalid(format!("{variable}: {text:?} is not a valid fence; give --fence INDEX"))
         })
     }
 
@@ -89,7 +89,7 @@ impl Lease {
                 Ok(Answer { output: written.clone(), json: json!(written) })
             }
             _ => Err(Error::conflict(
-                "key: is not as the condition expects; see `althing kv get KEY --json`",
+                "key: does not meet the condition; see `althing kv get KEY --json`",
             )),
         }
     }

@@ -10,7 +10,7 @@ use althing_operations::{
     sys::{AcquireInput, HeldInput, ShownLease},
     uptime,
 };
-use althing_protocol::leases;
+use althing_protocol::{Cause, leases};
 use schemars::JsonSchema;
 use serde::{Serialize, de::DeserializeOwned};
 use std::{mem, time::Duration};
@@ -18,9 +18,9 @@ use tokio::time::{sleep, timeout};
 
 /// If a release gets no answer, this many more nodes are asked.
 const RELEASE_RETRIES: u32 = 2;
-/// Between two looks at a name that is held, and between two tries of a node that is away.
+/// Between two polls of a name that is held, and between two tries of a node that is offline.
 const PAUSE: Duration = Duration::from_millis(100);
-/// Between two looks, after several lost races.
+/// Between two polls, after several lost races.
 const PAUSE_MAX: Duration = Duration::from_secs(4);
 /// The longest wait for one node. Then the next node is asked.
 const ANSWER_WAIT_MAX: Duration = Duration::from_secs(10);
@@ -50,7 +50,7 @@ impl<'a> Holder<'a> {
         let mut link =
             Link { context, client, lock_folder: LockFolder::take(context), turn: 0, acquires: 0 };
         let patience = if args.no_wait { Some(Duration::ZERO) } else { args.wait };
-        let (begun, mut told, mut has_last_look) = (uptime::now(), None, true);
+        let (begun, mut reported, mut has_last_try) = (uptime::now(), None, true);
         loop {
             let obstacle = match link.take(&input).await {
                 Ok((fence, renewed)) => {
@@ -63,10 +63,10 @@ impl<'a> Holder<'a> {
             let left = patience.unwrap_or(Duration::MAX).saturating_sub(uptime::now() - begun);
             // An acquire without an answer may have taken the name.
             let is_in_doubt = link.acquires > 0 && obstacle.kind == Kind::Unavailable;
-            if left.is_zero() && !(is_in_doubt && mem::take(&mut has_last_look)) {
-                return Err(Error::new(obstacle.kind, printable(&obstacle.message)));
+            if left.is_zero() && !(is_in_doubt && mem::take(&mut has_last_try)) {
+                return Err(obstacle.reworded(printable(&obstacle.message)));
             }
-            if told.replace(obstacle.kind) != Some(obstacle.kind) {
+            if reported.replace(obstacle.kind) != Some(obstacle.kind) {
                 context.out.note(&format!("{}; waiting", obstacle.message));
             }
             sleep(pause_after(link.acquires).min(left)).await;
@@ -146,7 +146,7 @@ impl<'a> Holder<'a> {
     }
 }
 
-/// Each lost race costs an entry of the log. So the losers look less often, and at different moments.
+/// Each lost race costs an entry of the log. So the losers poll less often, and at different moments.
 fn pause_after(lost_races: u32) -> Duration {
     let longest = PAUSE_MAX.min(PAUSE * 8_u32.saturating_pow(lost_races));
     longest.mul_f64(0.5 + f64::from(uptime::now().subsec_micros() % 100) / 200.0)
@@ -154,7 +154,7 @@ fn pause_after(lost_races: u32) -> Duration {
 
 /// An observer, a realm at semantics 1 and a session have conflicts too. Those say nothing about the name.
 fn is_about_lease(error: &Error) -> bool {
-    error.kind == Kind::Conflict && error.message.starts_with("lease ")
+    error.is(Cause::LeaseConflict)
 }
 
 fn is_worth_waiting(error: &Error) -> bool {
@@ -187,7 +187,8 @@ impl Link<'_> {
                 let note = if note.is_empty() { note } else { format!(" ({note})") };
                 return Err(Error::conflict(format!(
                     "lease {name}: is held since entry {fence}{note}"
-                )));
+                ))
+                .because(Cause::LeaseConflict));
             }
         };
         self.acquires = self.acquires.saturating_add(1);

@@ -54,7 +54,7 @@ Examples:
 pub(crate) struct Args {
     /// The name to hold
     name: String,
-    /// If this machine falls silent, the name is free after this time: 1s to 24h
+    /// If this machine stops responding, the name is free after this time: 1s to 24h
     #[arg(long, default_value = "30s", value_name = "DURATION", value_parser = values::duration)]
     ttl: Duration,
     /// If the name is held, give up at once
@@ -63,10 +63,10 @@ pub(crate) struct Args {
     /// If the name is held, give up after this time [default: never]
     #[arg(long, value_name = "DURATION", value_parser = values::duration)]
     wait: Option<Duration>,
-    /// Words for `althing leases` [default: process, machine and program]
+    /// A note to show in `althing leases` [default: process, machine and program]
     #[arg(long, value_name = "TEXT")]
     note: Option<String>,
-    /// The program and its arguments; no shell reads them
+    /// The program and its arguments; they are not passed to a shell
     #[arg(last = true, required = true)]
     command: Vec<OsString>,
 }
@@ -128,7 +128,7 @@ async fn supervise(holder: &mut Holder<'_>, args: &Args) -> io::Result<Outcome> 
     let Some(reason) = holder.loss() else {
         return Ok(if code == 0 { Ok(()) } else { Err(Stop::Code(code)) });
     };
-    let message = format!("lease {}: is lost, and the command has ended: {reason}", args.name);
+    let message = format!("lease {}: was lost, and the command has ended: {reason}", args.name);
     Ok(Err(Error::conflict(printable(&message)).into()))
 }
 

@@ -54,7 +54,7 @@ pub(crate) fn keep(context: &Context, operation: &str, input: &Value) -> Outcome
     let words = std::env::args_os().skip(1).map(|word| word.to_string_lossy().into_owned());
     let id = outbox.push(&key, &context.destination()?, &title(words), operation, input.clone())?;
     let document = json!({ "outbox": name, "command": id, "state": "waiting" });
-    context.out.show(&document, || format!("command {id} waits in the outbox of {name}"))?;
+    context.out.show(&document, || format!("command {id} is waiting in the outbox of {name}"))?;
     Err(Stop::Deferred)
 }
 

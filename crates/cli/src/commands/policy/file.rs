@@ -6,7 +6,7 @@ use althing_capsules::{
     api::PolicySetInput,
     path::{IMAGES, rooted},
 };
-use althing_protocol::{Error, Kind, Result, prefix::escape};
+use althing_protocol::{Kind, Result, prefix::escape};
 use althing_transforms::{Policy, Transform, limits::IMAGE_BYTES_MAX};
 use std::{collections::BTreeMap, path::Path};
 
@@ -48,7 +48,7 @@ impl Proposal {
             _ => "",
         };
         let message = format!("transform {}: {}{remedy}", transform.name, error.message);
-        Err(Error::new(error.kind, message))
+        Err(error.reworded(message))
     }
 
     /// Whether the present policy of the prefix has a module with the hash that `transform` names.

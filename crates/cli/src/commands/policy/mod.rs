@@ -20,10 +20,10 @@ use std::time::Duration;
 /// `set` waits no longer for its trial, because the first capsule may be a film.
 const TRIAL_TIME_MAX: Duration = Duration::from_secs(20);
 
-/// Say how capsules are stored, and which programs change them
+/// Set how files are stored, and which programs change them
 #[derive(Debug, clap::Subcommand)]
 #[command(after_help = "\
-A policy holds for all capsules under its prefix. The longest prefix wins. A policy is YAML:
+A policy applies to all files under its prefix. The longest prefix wins. A policy is YAML:
 
   transform:
     - name: small
@@ -40,9 +40,9 @@ pub(crate) enum Command {
     Set(Proposal),
     /// Show the changes that a policy would make; exit code 1 if a read would fail
     Test(Proposal),
-    /// Print the policy that holds for a path, as YAML that `set` takes
+    /// Print the policy that applies to a path, as YAML that `set` accepts
     Get {
-        /// The path of a capsule or a folder
+        /// The path of a file or a folder
         path: String,
     },
     /// List all policies
@@ -57,7 +57,7 @@ pub(crate) enum Command {
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct Proposal {
-    /// The policy holds at this path and below it
+    /// The policy applies to this path and everything below it
     #[arg(value_parser = NonEmptyStringValueParser::new().try_map(|it| prefix::read(&it)))]
     prefix: String,
     /// The policy in YAML; - for stdin. A relative file:// image begins at this file's directory
@@ -92,7 +92,7 @@ async fn set(context: &Context, proposal: &Proposal) -> Outcome {
     let index = remote.transact(POLICY_SET, &input).await?;
     if select::is_folder(&remote, &proposal.prefix).await == Some(false) {
         let folder = select::folder(&proposal.prefix);
-        context.out.note(&format!("no capsule lies below {folder} yet"));
+        context.out.note(&format!("there are no files below {folder} yet"));
     }
     let trial = async {
         let input = proposal.upload(&remote, &policy).await?;
@@ -111,7 +111,7 @@ async fn set(context: &Context, proposal: &Proposal) -> Outcome {
         let (on_read, on_write) =
             (chain(&policy, Trigger::OnRead), chain(&policy, Trigger::OnWrite));
         let placed =
-            placer(&policy).map(|program| format!("; the program {program} places the capsules"));
+            placer(&policy).map(|program| format!("; the program {program} places the files"));
         let (prefix, placed) = (&proposal.prefix, or_blank(placed));
         format!("policy of {prefix}: set; reads run {on_read}; later puts run {on_write}{placed}")
     })
@@ -131,11 +131,11 @@ async fn test(context: &Context, proposal: &Proposal) -> Outcome {
             vec![sample.path.clone(), read(sample.before_bytes), after]
         };
         format!(
-            "{}\n\nThe policy would hold for {} under {}. It is not set.\n\n{}",
+            "{}\n\nThe policy would apply to {} under {}. It is not set.\n\n{}",
             yaml::difference(&trial.before.policy, &trial.after.policy),
-            counted(trial.capsules, "capsule"),
+            counted(trial.capsules, "file"),
             printable(&trial.after.prefix),
-            table(&["CAPSULE", "A READ NOW", "THEN"], trial.samples.iter().map(row), ""),
+            table(&["FILE", "A READ NOW", "THEN"], trial.samples.iter().map(row), ""),
         )
     });
     verdict(trial.samples.iter().all(|sample| sample.failure.is_none())).and(shown)

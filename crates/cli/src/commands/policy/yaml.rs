@@ -26,7 +26,7 @@ pub(super) fn difference(before: &Policy, after: &Policy) -> String {
             lines.extend(block.lines().map(|line| format!("{mark} {line}")));
         }
     }
-    let same = "The policy equals the one that holds now.";
+    let same = "The policy is the same as the current one.";
     if lines.is_empty() { same.to_owned() } else { lines.join("\n") }
 }
 

@@ -41,7 +41,7 @@ pub(crate) enum Command {
         #[arg(required = true)]
         holders: Vec<String>,
     },
-    /// Take a folder from one holder; the folder stays private
+    /// Remove one holder from a folder; the folder stays private
     Remove {
         /// The folder
         path: String,
@@ -50,7 +50,7 @@ pub(crate) enum Command {
     },
     /// List the private folders and their holders
     List,
-    /// Let the grants for the folders above count again
+    /// Let the grants for the folders above apply again
     Open {
         /// The folder
         path: String,
@@ -148,7 +148,8 @@ async fn remove(
     let ids = Vec::from_iter(within.map(|(id, _)| *id));
     if ids.is_empty() {
         return Err(Error::not_found(format!(
-            "{holder}: has no grant of its own for {path}; if `althing access {}` names a role, use `althing role remove`",
+            "{holder}: has no grant of its own for {path}; if `althing access {}` names a role, \
+             use `althing role remove`",
             shell_word(path)
         )));
     }
@@ -173,7 +174,7 @@ async fn open(remote: &Remote, rights: &Rights, typed: &str, now_us: u64) -> Res
     let closing = Vec::from_iter(closing.filter(|(_, grant)| grant.is_live(now_us)));
     let Some((_, first)) = closing.first() else {
         return Err(Error::not_found(format!(
-            "path {typed:?}: is no private folder; `althing private list` shows them"
+            "path {typed:?}: is not a private folder; `althing private list` shows them"
         )));
     };
     let mut grants = Vec::new();

@@ -61,7 +61,8 @@ pub(in crate::commands) async fn keep(
             }
             None if prefix.is_empty() || is_of_realm(prefix) => None,
             None => Some(format!(
-                "{path} stays private, also without a holder; add one with `althing private add {} NAME`, or open it with `{}`",
+                "{path} stays private, even without a holder; add one with `althing private add \
+                 {} NAME`, or open it with `{}`",
                 shell_word(&path),
                 opener(&path)
             )),

@@ -5,7 +5,7 @@ use crate::{commands::rights::Rights, context::Remote};
 use althing_capsules::api::{TRASH_LIST, TrashListInput};
 use althing_node::api::realm::{ACCESS_KEY, KeyInput};
 use althing_operations::text::shell_word;
-use althing_protocol::{Error, Need, PublicKey, Result, SYS, is_prefix};
+use althing_protocol::{Error, PublicKey, RequiredGrant, Result, SYS, is_prefix};
 use std::collections::BTreeSet;
 
 /// The caller's private folders. An older node names none.
@@ -46,13 +46,18 @@ pub(crate) async fn of_transfer(
         (None, Some(_)) if moves => {
             let input = TrashListInput { path: from.into(), limit: Some(1), ..Default::default() };
             let trash = remote.send(TRASH_LIST, &input).await;
-            trash.is_ok_and(|trash| !trash.versions.is_empty()).then(|| format!(
-                "earlier versions stay open to others in the trash; an owner destroys them with: althing capsule empty-trash {}",
-                shell_word(from)
-            ))
+            trash.is_ok_and(|trash| !trash.versions.is_empty()).then(|| trash_note(from))
         }
         _ => None,
     })
+}
+
+fn trash_note(path: &str) -> String {
+    format!(
+        "earlier versions stay open to others in the trash; an owner destroys them with: althing \
+         file empty-trash {}",
+        shell_word(path)
+    )
 }
 
 /// Whether odd slashes or capitals could make `key` miss a folder.
@@ -76,9 +81,7 @@ pub(crate) async fn of_path(remote: &Remote, path: &str, remedy: &str) -> Option
         let meant =
             String::from_iter([folder.as_str()].into_iter().chain(rest.flat_map(|it| ["/", it])));
         is_meant.then(|| {
-            format!(
-                "{path} lies outside the private folder {folder}; if you mean {meant}, {remedy}"
-            )
+            format!("{path} is outside the private folder {folder}; if you mean {meant}, {remedy}")
         })
     })
 }
@@ -87,8 +90,10 @@ pub(crate) async fn of_path(remote: &Remote, path: &str, remedy: &str) -> Option
 pub(crate) async fn of_log_reader(remote: &Remote, key: &PublicKey) -> Option<String> {
     let rights = Rights::of(remote).await.ok()?;
     let has_private = rights.grants.iter().any(|(_, it)| it.exclusive && reserves_reads(it));
-    let reads_log = rights.with_roles(key).any(|it| it.covers(&Need::new(SYS, "log_read")));
+    let reads_log =
+        rights.with_roles(key).any(|it| it.covers(&RequiredGrant::new(SYS, "log_read")));
     (has_private && reads_log).then(|| READS_LOG.into())
 }
 
-const READS_LOG: &str = "with sys/log_read, it sees the names and values of private folders too; the role household does not";
+const READS_LOG: &str = "with sys/log_read, it sees the names and values of private folders too; \
+                         the role household does not";

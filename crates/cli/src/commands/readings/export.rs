@@ -23,13 +23,13 @@ pub(crate) struct Args {
     /// Print CSV for a spreadsheet
     #[arg(long)]
     csv: bool,
-    /// The beginning: a time in UTC like 2026-09-21T14:00:00Z or 2026-09-21, or so long ago, like 7d
+    /// The beginning: a time in UTC like 2026-09-21T14:00:00Z or 2026-09-21, or how long ago, like 7d
     #[arg(long, value_name = "TIME", default_value = "1d", value_parser = moment)]
     from: u64,
     /// The end, likewise. It is not included: for all of 2026-09-21, write 2026-09-22
     #[arg(long, value_name = "TIME", default_value = "0s", value_parser = moment)]
     to: u64,
-    /// Print one value for so much time, like 10m, with the least and the greatest
+    /// Print one value per interval, like 10m, with the minimum and the maximum
     #[arg(long, value_name = "DURATION", value_parser = values::duration)]
     every: Option<Duration>,
 }
@@ -43,7 +43,7 @@ fn moment(text: &str) -> std::result::Result<u64, String> {
             .find_map(|time| humantime::parse_rfc3339_weak(time).ok()),
     };
     let us = time.and_then(values::time_us);
-    us.ok_or_else(|| "wants a time like 2026-09-21T14:00:00Z, or how long ago, like 7d".into())
+    us.ok_or_else(|| "expected a time like 2026-09-21T14:00:00Z, or how long ago, like 7d".into())
 }
 
 pub(super) async fn run(remote: &Remote, args: Args) -> Outcome {
@@ -113,7 +113,7 @@ async fn check_series(remote: &Remote, args: &Args, series: &str) -> Outcome {
     if let Some(reading) = known.readings.iter().find(|reading| reading.series == series) {
         let [from, to, newest] = [args.from, args.to, reading.time_us].map(output::time);
         remote.out.note(&format!(
-            "{series} has no values between --from {from} and --to {to}; its newest is of {newest}"
+            "{series} has no values between --from {from} and --to {to}; its newest is from {newest}"
         ));
         return Ok(());
     }

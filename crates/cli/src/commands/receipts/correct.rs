@@ -38,10 +38,10 @@ pub(crate) struct Args {
     /// Accept the likelier reading of each value that needs review
     #[arg(long)]
     confirm: bool,
-    /// Count the receipt, although another file looks like the same purchase
+    /// Count the receipt even though another file looks like the same purchase
     #[arg(long)]
     no_duplicate: bool,
-    /// Leave the file out of the totals, for example because it is no receipt
+    /// Leave the file out of the totals, for example because it is not a receipt
     #[arg(long)]
     ignore: bool,
     /// Drop all earlier corrections of the receipt
@@ -52,7 +52,7 @@ pub(crate) struct Args {
 fn name(text: &str) -> Result<String, String> {
     let fits = (1..=NAME_CHARS_MAX).contains(&text.trim().chars().count());
     fits.then(|| text.trim().into())
-        .ok_or_else(|| format!("wants 1 to {NAME_CHARS_MAX} characters"))
+        .ok_or_else(|| format!("must be 1 to {NAME_CHARS_MAX} characters long"))
 }
 
 /// Takes `12.50` and `12,50`. `1.234` and `1,234` have two readings each.
@@ -63,9 +63,12 @@ fn amount(text: &str) -> Result<String, String> {
     match (are_digits, whole.len(), part.as_bytes()) {
         (true, 1..=12, [_] | [_, _] | [_, _, _, b'0']) => Ok(text.replace(',', ".")),
         (true, 1..=12, [_, _, _]) => {
-            Err(format!("has two readings; write {whole}{part} or {whole}.{part}0"))
+            Err(format!("is ambiguous; write {whole}{part} or {whole}.{part}0"))
         }
-        _ => Err("wants an amount like 1234.50, without currency and groups of thousands".into()),
+        _ => {
+            Err("expected an amount like 1234.50, without a currency or thousands separators"
+                .into())
+        }
     }
 }
 
@@ -130,6 +133,6 @@ pub(super) async fn run(context: &Context, args: &Args) -> Outcome {
         tokio::time::sleep(PAUSE).await;
     }
     context.out.show(&json!({"path": path, "pending": true}), || {
-        "The correction is stored. The extension has not come to it yet.".into()
+        "The correction is stored. The extension has not processed it yet.".into()
     })
 }

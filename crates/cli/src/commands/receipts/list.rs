@@ -36,18 +36,20 @@ pub(crate) struct Filter {
     /// Only receipts that need review
     #[arg(long)]
     review: bool,
-    /// Also the mails that are no receipts
+    /// Include mails that are not receipts
     #[arg(long)]
     letters: bool,
 }
 
 fn month(text: &str) -> Result<String, String> {
-    day(&format!("{text}-01")).map(|_| text.into()).map_err(|_| "wants a month like 2026-03".into())
+    day(&format!("{text}-01"))
+        .map(|_| text.into())
+        .map_err(|_| "expected a month like 2026-03".into())
 }
 
 fn period(text: &str) -> Result<String, String> {
     let exists = ["", "-01", "-01-01"].iter().any(|rest| day(&format!("{text}{rest}")).is_ok());
-    exists.then(|| text.into()).ok_or_else(|| "wants 2026, 2026-03 or 2026-03-24".into())
+    exists.then(|| text.into()).ok_or_else(|| "expected 2026, 2026-03 or 2026-03-24".into())
 }
 
 impl Filter {

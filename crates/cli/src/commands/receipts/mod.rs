@@ -30,7 +30,7 @@ const SUMMARY: &str = "receipts";
 #[command(after_help = "\
 Examples:
   althing extension install receipts
-  althing capsule put bakery.jpg /receipts/
+  althing file put bakery.jpg /receipts/
   althing receipts totals --from 2026 --to 2026
   althing receipts list --review
   althing receipts correct bakery.jpg --date 2026-04-03
@@ -44,7 +44,7 @@ pub(crate) enum Command {
     Csv(list::Filter),
     /// Print the values of a receipt, each with its source line
     Show(show::Args),
-    /// Correct or confirm values of a receipt. A correction outlives every new reading
+    /// Correct or confirm values of a receipt. A correction is kept when the receipt is read again
     Correct(correct::Args),
     /// Make a folder of invented receipts, as PDFs and scans, or as mails
     Samples(samples::Args),
@@ -104,7 +104,7 @@ fn cell(value: &Option<String>) -> String {
 
 fn day(text: &str) -> Result<String, String> {
     let exists = humantime::parse_rfc3339(&format!("{text}T00:00:00Z")).is_ok() && text < "2100";
-    let fault = "wants a day from 1970 to 2099, like 2026-03-24";
+    let fault = "expected a day from 1970 to 2099, like 2026-03-24";
     exists.then(|| text.into()).ok_or_else(|| fault.into())
 }
 
@@ -130,5 +130,5 @@ fn check_range(from: Option<&str>, to: Option<&str>) -> Result<()> {
 
 fn currency(text: &str) -> Result<String, String> {
     let is_code = text.len() == 3 && text.bytes().all(|byte| byte.is_ascii_alphabetic());
-    is_code.then(|| text.to_ascii_uppercase()).ok_or_else(|| "wants a code like EUR".into())
+    is_code.then(|| text.to_ascii_uppercase()).ok_or_else(|| "expected a code like EUR".into())
 }

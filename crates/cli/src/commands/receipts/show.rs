@@ -22,7 +22,7 @@ pub(super) async fn run(context: &Context, args: &Args) -> Outcome {
     let entry = entry(&remote, &args.file).await?;
     if !stored::is_read(&entry) {
         let remedy = unread::reason(&remote).await;
-        let message = format!("receipt {}: is not read yet; {remedy}", json!(entry.path));
+        let message = format!("receipt {}: has not been read yet; {remedy}", json!(entry.path));
         return Err(Error::not_found(message).into());
     }
     let name = if args.text { "ocr.txt" } else { "receipt.json" };

@@ -132,6 +132,6 @@ pub(super) struct Month {
 pub(super) fn parse<T: DeserializeOwned>(name: &str, bytes: &[u8]) -> Result<T> {
     serde_json::from_value(althing_protocol::json::read(name, bytes)?).map_err(|error| {
         let remedy = "`althing extension install receipts` installs the matching extension";
-        Error::invalid(format!("{name}: has an unknown shape ({error}); {remedy}"))
+        Error::invalid(format!("{name}: has an unknown format ({error}); {remedy}"))
     })
 }

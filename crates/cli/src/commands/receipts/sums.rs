@@ -29,7 +29,7 @@ fn add(sum: Option<&String>, amount: Option<&String>) -> Result<String> {
     let both = thousandths(sum).zip(thousandths(amount)).and_then(|(a, b)| a.checked_add(b));
     let both = both.ok_or_else(|| {
         let remedy = "`althing extension reload receipts` writes the totals again";
-        Error::invalid(format!("totals: {} is no amount; {remedy}", json!(amount)))
+        Error::invalid(format!("totals: {} is not a valid amount; {remedy}", json!(amount)))
     })?;
     let (sign, size) = (if both < 0 { "-" } else { "" }, both.unsigned_abs());
     let digits = format!("{sign}{}.{:03}", size / 1000, size % 1000);

@@ -25,7 +25,9 @@ pub(crate) struct Args {
 
 fn period(text: &str) -> Result<String, String> {
     let exists = ["-01", "-01-01"].iter().any(|rest| day(&format!("{text}{rest}")).is_ok());
-    exists.then(|| text.into()).ok_or_else(|| "wants a year or month, like 2026 or 2026-03".into())
+    exists
+        .then(|| text.into())
+        .ok_or_else(|| "expected a year or month, like 2026 or 2026-03".into())
 }
 
 pub(super) async fn run(context: &Context, args: &Args) -> Outcome {
@@ -35,7 +37,7 @@ pub(super) async fn run(context: &Context, args: &Args) -> Outcome {
     let input = |offset| ReadInput { path: REPORT.into(), offset, length: None };
     let Some(report) = none_if(&[Kind::NotFound], read(&remote, CAPSULE_READ, input).await)? else {
         let reason = unread::reason(&remote).await;
-        return Err(Error::not_found(format!("totals: are not written yet; {reason}")).into());
+        return Err(Error::not_found(format!("totals: have not been written yet; {reason}")).into());
     };
     let mut report: Report = stored::parse(REPORT, &report)?;
     report.months.retain(|month| is_within(month.month.as_deref(), from, to));
@@ -51,7 +53,7 @@ pub(super) async fn run(context: &Context, args: &Args) -> Outcome {
     context.out.show(&output, || layout(&months))?;
     unread::note(context, &remote).await?;
     if let Some(reason) = &report.waiting {
-        context.out.note(&format!("some files are not read yet: {reason}"));
+        context.out.note(&format!("some files have not been read yet: {reason}"));
     }
     if let open @ 1.. = report.needs_review {
         let files = counted(open, "file");

@@ -46,7 +46,7 @@ pub(super) async fn reason(remote: &Remote) -> &'static str {
     match extension.state {
         State::Disabled => "the extension is disabled: run `althing extension enable receipts`",
         _ if lacks_grants(extension) => {
-            "the extension waits for its grants: run `althing extension grant receipts`"
+            "the extension is waiting for its grants: run `althing extension grant receipts`"
         }
         State::Starting | State::Running => "the extension is running: try again soon",
         State::Waiting | State::Failing => SEE_STATE,

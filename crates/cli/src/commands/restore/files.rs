@@ -65,7 +65,7 @@ impl Job {
         drop(scratch);
         if found.capsules.is_empty() {
             return Err(Error::not_found(format!(
-                "{top}: has no capsule in backup {}; check the path, or name an older backup with --id. Files of \
+                "{top}: has no files in backup {}; check the path, or name an older backup with --id. Files of \
                  datasets come back only with the whole realm",
                 backup.id
             )));
@@ -103,7 +103,9 @@ fn write(found: &Extraction, capsule: &Archived, file: &Path) -> Result<Option<u
     if file.symlink_metadata().is_ok() {
         let shown = file.display();
         let other = || {
-            Error::conflict(format!("{shown}: exists, and stays; name another folder with --to"))
+            Error::conflict(format!(
+                "{shown}: already exists, and was not overwritten; name another folder with --to"
+            ))
         };
         return size_if_equal(found, capsule, file).map(Some).ok_or_else(other);
     }

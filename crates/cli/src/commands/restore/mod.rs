@@ -15,16 +15,16 @@ use althing_backup::{
 };
 use althing_capsules::{is_top_of_disk, lacks_disk, path::rooted};
 use althing_node::{RestoredBackup, restore_backup};
-use althing_protocol::SecretKey;
+use althing_protocol::{MessageParts, SecretKey};
 use std::path::{Path, PathBuf};
 
 const OLD_RIGHTS: &str = "
 If you revoked a token or a grant after the backup, it works again. See `althing token list` and `althing grants`.";
 
 const NEW_KEYS: &str = "
-This machine has new keys, so the tokens that only the lost machine took do not work here.
+This machine has new keys, so the tokens that only the lost machine accepted do not work here.
 
-All other tokens, and the old keys, keep their rights. If a stranger may have them, end them:
+All other tokens, and the old keys, keep their rights. If a stranger may have them, revoke them:
   althing key revoke founder
   althing grants                 a key with */* and no name is the `local` of a lost machine
   althing key revoke KEY
@@ -36,7 +36,7 @@ All other tokens, and the old keys, keep their rights. If a stranger may have th
 #[derive(Debug, clap::Args)]
 #[command(after_help = "\
 The command verifies the state and the chains of the log. Then this machine is the only member of
-the realm, and you may do everything here. The other members must join anew.
+the realm, and you may do everything here. The other members must join again.
 
 On a new machine, restore into an empty data directory. An existing data directory keeps its
 settings, keys and callers. Stop its node first. Its old realm is moved aside.
@@ -63,13 +63,13 @@ pub(crate) struct Args {
     /// Do not ask before the realm of an existing data directory is replaced
     #[arg(long)]
     yes: bool,
-    /// Restore all that is whole in a damaged backup, and name the rest
+    /// Restore everything that is intact in a damaged backup, and list the rest
     #[arg(long, conflicts_with = "dry_run")]
     partial: bool,
-    /// Bring back only this capsule or folder, as plain files
+    /// Bring back only this file or folder, as plain files
     #[arg(long, requires = "to", conflicts_with_all = ["dry_run", "partial"])]
     path: Option<String>,
-    /// With --path: the folder of this machine for the files
+    /// With --path: the local folder to write the files to
     #[arg(long, value_name = "DIR", requires = "path")]
     to: Option<PathBuf>,
 }
@@ -94,7 +94,7 @@ pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
     warn_of_missing_disk(context, &data);
     if data.join("realm").exists() && !is_dry_run {
         let (data, index) = (data.display(), backup.header.index);
-        let question = format!("Replace the realm in {data} by the backup of entry {index}?");
+        let question = format!("Replace the realm in {data} with the backup of entry {index}?");
         confirm(args.yes, &question)?;
     }
     let (at, opened, dir, key) = (place.clone(), backup.clone(), data.clone(), key()?);
@@ -146,8 +146,8 @@ fn refuse_gaps(archive: &Archive, newest: Backup) -> Result<Backup, Error> {
         return Ok(newest);
     };
     Err(Error::conflict(format!(
-        "backup {}: has gaps, so nothing was restored; for the newest complete backup, add --id {id}. To take \
-         the one with gaps, add --partial",
+        "backup {}: has gaps, so nothing was restored; for the newest complete backup, add --id \
+         {id}. To take the one with gaps, add --partial",
         newest.id
     )))
 }
@@ -156,7 +156,9 @@ fn refuse_gaps(archive: &Archive, newest: Backup) -> Result<Backup, Error> {
 fn with_way_out(error: Error, place: &Place, backup: &Backup, key: Option<&SecretKey>) -> Error {
     let has_state =
         |backup| Source::open(place, backup, key, true).is_ok_and(Source::has_state_and_log);
-    let Some((fault, _)) = error.message.split_once("; ") else { return error };
+    let MessageParts { reason: fault, remedy: Some(_) } = MessageParts::of(&error.message) else {
+        return error;
+    };
     if error.kind != Kind::Invalid || has_state(backup.clone()) {
         return error;
     }
@@ -165,10 +167,10 @@ fn with_way_out(error: Error, place: &Place, backup: &Backup, key: Option<&Secre
         ids.filter(|id| *id != backup.id).find(|id| archive.find(Some(id)).is_ok_and(has_state))
     });
     let remedy = match other {
-        Some(id) => format!(". The newest backup with a whole state is {id}: add --id {id}"),
-        None => ", and no other backup there has a whole one. Use another copy".to_owned(),
+        Some(id) => format!(". The newest backup with an intact state is {id}: add --id {id}"),
+        None => ", and no other backup there has an intact one. Use another copy".to_owned(),
     };
-    Error::invalid(format!("{fault}; its state is hurt{remedy}"))
+    Error::invalid(format!("{fault}; its state is damaged{remedy}"))
 }
 
 fn outcome(restored: &RestoredBackup) -> Vec<(&'static str, String)> {
@@ -184,13 +186,11 @@ fn outcome(restored: &RestoredBackup) -> Vec<(&'static str, String)> {
 fn warnings(backup: &Backup, restored: &RestoredBackup) -> Vec<String> {
     let mut all = [&restored.unpacked.gaps[..], &restored.notes].concat();
     let lost = restored.unpacked.lost.iter();
-    all.extend(
-        lost.map(|path| format!("capsule {path}: is lost; try an older backup with --path")),
-    );
+    all.extend(lost.map(|path| format!("file {path}: is lost; try an older backup with --path")));
     if !backup.header.capsules {
         all.push(
-            "the backup holds no bytes of capsules, so a capsule opens only if its chunks are in the folder \
-             capsules of the data directory"
+            "the backup holds no file contents, so a file can be read only if its chunks are in \
+             the folder capsules of the data directory"
                 .into(),
         );
     }
@@ -207,7 +207,7 @@ fn warnings(backup: &Backup, restored: &RestoredBackup) -> Vec<String> {
 fn next_steps(restored: &RestoredBackup, data: &Path, is_dry_run: bool) -> String {
     if is_dry_run {
         let is_whole = restored.unpacked.gaps.is_empty();
-        let state = if is_whole { "can be restored" } else { "has the gaps that are named above" };
+        let state = if is_whole { "can be restored" } else { "has the gaps listed above" };
         return format!("The backup {state}. This was a dry run, so nothing was changed.");
     }
     let recovered = &restored.unpacked.recovered;
@@ -215,7 +215,7 @@ fn next_steps(restored: &RestoredBackup, data: &Path, is_dry_run: bool) -> Strin
     let others = recovered.former.iter().filter(|former| former.id != recovered.member).count();
     if others > 0 {
         text += &format!(
-            "\nThe realm has lost {}. To let a machine join anew, run `althing invite` here.",
+            "\nThe realm has lost {}. To let a machine join again, run `althing invite` here.",
             counted(others as u64, "other member")
         );
     }

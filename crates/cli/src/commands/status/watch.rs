@@ -1,6 +1,6 @@
 //! `althing status --watch`: one screen that stays current, or a line for each change.
 
-use super::{Look, look};
+use super::{Report, fetch};
 use crate::{commands::up::Signals, prelude::*};
 use althing_node::outputs::house::{House, Machine, State};
 use std::{
@@ -33,18 +33,19 @@ async fn watch(context: &Context, screen: Option<&Screen>) -> Outcome {
         ticks.tick().await;
         let silent =
             |_| Error::unavailable(format!("no answer within {} s", ANSWER_WAIT.as_secs()));
-        let seen = timeout(ANSWER_WAIT, ask(context, &mut remote)).await.map_err(silent).flatten();
-        let (gist, mut document) = match &seen {
-            Ok(look) => (gist(look), look.status.json.clone()),
+        let latest =
+            timeout(ANSWER_WAIT, ask(context, &mut remote)).await.map_err(silent).flatten();
+        let (gist, mut document) = match &latest {
+            Ok(report) => (gist(report), report.status.json.clone()),
             Err(error) if matches!(error.kind, Kind::Unavailable | Kind::Exhausted) => {
                 let gist =
-                    format!("The node does not answer: {}", output::printable(&error.message));
-                (gist, crate::exit::document(error))
+                    format!("The node is not responding: {}", output::printable(&error.message));
+                (gist, error.to_json())
             }
             Err(error) => return Err(error.clone().into()),
         };
         match screen {
-            Some(screen) => screen.draw(&seen.as_ref().map_or(gist, whole))?,
+            Some(screen) => screen.draw(&latest.as_ref().map_or(gist, whole))?,
             None if gist == printed => {}
             None => {
                 document["time"] = now().into();
@@ -56,20 +57,20 @@ async fn watch(context: &Context, screen: Option<&Screen>) -> Outcome {
 }
 
 /// After a failure, the next call connects anew: a node that starts again may have another port.
-async fn ask(context: &Context, kept: &mut Option<Remote>) -> Result<Look> {
-    let remote = match kept.take() {
+async fn ask(context: &Context, connection: &mut Option<Remote>) -> Result<Report> {
+    let remote = match connection.take() {
         Some(remote) => remote,
         None => context.unflushed_remote().await?,
     };
-    let seen = look(&remote).await?;
-    *kept = Some(remote);
-    Ok(seen)
+    let latest = fetch(&remote).await?;
+    *connection = Some(remote);
+    Ok(latest)
 }
 
 /// The words that change only if a person would notice a difference.
-fn gist(look: &Look) -> String {
-    let member = format!("Member {}.", super::member(&look.status, None));
-    match &look.house {
+fn gist(report: &Report) -> String {
+    let member = format!("Member {}.", super::member(&report.status, None));
+    match &report.house {
         Some(Ok(house)) if house.reads.is_some() => super::house(house),
         Some(Ok(house)) => format!("{}\n{member}", super::house(house)),
         _ => member,
@@ -77,9 +78,11 @@ fn gist(look: &Look) -> String {
 }
 
 /// The most important lines come first, because a small terminal cuts the rest off.
-fn whole(look: &Look) -> String {
-    let Some(Ok(house)) = &look.house else { return super::shown(&look.status, None, Vec::new()) };
-    let fields = super::shown(&look.status, house.reads.as_ref(), Vec::new());
+fn whole(report: &Report) -> String {
+    let Some(Ok(house)) = &report.house else {
+        return super::shown(&report.status, None, Vec::new());
+    };
+    let fields = super::shown(&report.status, house.reads.as_ref(), Vec::new());
     // Hashes and keys change too fast to be read, or never.
     let is_still = |line: &&str| {
         !["id ", "founder ", "entry chain ", "result chain ", "state hash "]
@@ -93,9 +96,9 @@ fn whole(look: &Look) -> String {
 fn machines(house: &House) -> String {
     let row = |machine: &Machine| {
         let state = match machine.state {
-            State::Well => "well",
+            State::Well => "healthy",
             State::CatchingUp => "catching up",
-            State::Away => "AWAY",
+            State::Away => "OFFLINE",
             State::Unfit => "UNFIT",
         };
         let name = format!("{}{}", machine.name, if machine.here { " (here)" } else { "" });

@@ -19,10 +19,18 @@ pub(super) async fn run(context: &Context, machines: Vec<String>) -> Outcome {
 fn shown(outlook: &Outlook, away: &[u64]) -> String {
     let Outlook { members, names, effects } = outlook;
     let names = printable(&names.join(" and ")).into_owned();
+    let is_away = members.iter().any(|id| away.contains(id));
     let mut text = match effects[..] {
-        [] => format!("Without {names}, everything goes on, and nothing is lost."),
+        [] if is_away => {
+            format!("Without {names}, writes and files keep working, and nothing is lost.")
+        }
+        [] => format!("Without {names}, everything keeps working, and nothing is lost."),
         _ => format!("Without {names}:{}", lines(effects)),
     };
+    if is_away {
+        text += "\n\nA machine that is offline cannot report its work, so this does not cover backup schedules, \
+            workers or automations that depend on it.";
+    }
     let is_harmless = |it: &Effect| it.kind == EffectKind::Stops && it.part != Effect::WRITES;
     match members[..] {
         [id] if away.contains(&id) && effects.iter().any(Effect::loses_files) => {
@@ -45,7 +53,7 @@ pub(crate) fn lines(effects: &[Effect]) -> String {
     effects.iter().map(line).collect()
 }
 
-/// The effects of the loss of `member` that a change of the voters does not mend. None if the node is too old to tell,
+/// The effects of the loss of `member` that a change of the voters does not fix. None if the node is too old to tell,
 /// or if the caller may not see the house.
 pub(crate) async fn lasting_effects(remote: &Remote, member: u64) -> Result<Option<Vec<Effect>>> {
     let input = WithoutInput { machines: vec![member.to_string()] };
@@ -58,6 +66,20 @@ pub(crate) async fn lasting_effects(remote: &Remote, member: u64) -> Result<Opti
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn no_all_clear_is_given_for_the_work_of_a_machine_that_is_offline() {
+        let outlook = Outlook { members: vec![3], names: vec!["nas".into()], effects: Vec::new() };
+        assert_eq!(
+            shown(&outlook, &[]),
+            "Without nas, everything keeps working, and nothing is lost."
+        );
+        let offline = shown(&outlook, &[3]);
+        assert!(
+            !offline.contains("everything") && offline.contains("backup schedules"),
+            "{offline}"
+        );
+    }
 
     #[test]
     fn a_removal_is_offered_only_for_a_machine_that_is_away_and_takes_nothing_with_it() {

@@ -14,7 +14,7 @@ use crate::{
 };
 use althing_client::{Endpoint, Token, generate};
 use althing_node::outputs::members::MemberShown;
-use althing_operations::{api::ROLE_ADD, presets, sys::RoleInput};
+use althing_operations::{api::ROLE_ADD, presets, sys::RoleInput, text::shell_word};
 use althing_protocol::{AccessToken, Contact, RealmId, TokenRole, check_address, limits, v1};
 
 /// A new token, and notes about it for a person.
@@ -68,7 +68,7 @@ async fn allow(remote: &Remote, args: &New, key: &str) -> Result<Vec<String>> {
     let ends = match args.ttl {
         None => 0,
         Some(ttl) => values::from_now_us(remote, ttl).await?.ok_or_else(|| {
-            Error::invalid("--ttl: too far away; leave it out for a token without end")
+            Error::invalid("--ttl: too long; leave it out for a token that never expires")
         })?,
     };
     if ends > 0 {
@@ -100,7 +100,12 @@ async fn allow(remote: &Remote, args: &New, key: &str) -> Result<Vec<String>> {
     }
     notes.extend(slips::of_log_reader(remote, &key.parse()?).await);
     if args.grant.is_empty() && args.role.is_none() {
-        notes.push(format!("it may do nothing yet: althing grant {} sys/get", args.name));
+        // Without a prefix, the suggested grant would open every folder.
+        let folder = if path.is_empty() { "/FOLDER/".into() } else { shell_word(&path) };
+        notes.push(format!(
+            "the token has no grants yet; to let it read files, run: althing grant {} 'sys/get|list' --prefix {folder}",
+            args.name
+        ));
     }
     Ok(notes)
 }

@@ -15,8 +15,8 @@ use std::time::{Duration, UNIX_EPOCH};
 
 /// The time of the log. If the caller may not ask for it, the time of this machine.
 pub(crate) async fn now_us(remote: &Remote) -> u64 {
-    let told = values::from_now_us(remote, Duration::ZERO).await.ok().flatten();
-    told.unwrap_or_else(|| UNIX_EPOCH.elapsed().unwrap_or_default().as_micros() as u64)
+    let log_time = values::from_now_us(remote, Duration::ZERO).await.ok().flatten();
+    log_time.unwrap_or_else(|| UNIX_EPOCH.elapsed().unwrap_or_default().as_micros() as u64)
 }
 
 /// The token of `subject` and its end, if it has one.
@@ -36,7 +36,7 @@ async fn ending(remote: &Remote, subject: &str) -> Result<Option<(Listed, u64)>>
 pub(crate) async fn of_new_right(remote: &Remote, subject: &str) -> Result<Option<u64>> {
     match ending(remote, subject).await? {
         Some((token, ends_us)) if token.has_ended => Err(Error::conflict(format!(
-            "token {}: has ended, at {}; revoke it and make a new one, or bring it back with a grant that has --expires",
+            "token {}: expired at {}; revoke it and make a new one, or bring it back with a grant that has --expires",
             token.name,
             time(ends_us)
         ))),

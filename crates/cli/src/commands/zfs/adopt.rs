@@ -13,13 +13,13 @@ use crate::{
 use althing_capsules::api::{CAPSULE_MOVE, CopyInput};
 use std::collections::BTreeSet;
 
-/// Move the capsules of a folder into a dataset, without copying their bytes
+/// Move the files of a folder into a dataset, without copying their bytes
 #[derive(Debug, clap::Args)]
 #[command(after_help = "\
 No file of the dataset is replaced. If the command ends early, run it again. Policies and grants
-stay at their paths: set the folder's policy for /zfs/DATASET first, and give the grants anew.
+stay at their paths: set the folder's policy for /zfs/DATASET first, and give the grants again.
 If tokens or extensions use the folder, the command names them and asks. To keep the folder at its
-path, use `althing capsule snapshot`.
+path, use `althing file snapshot`.
 
 Examples:
   althing zfs adopt /photos
@@ -71,8 +71,8 @@ async fn ask_about_users(remote: &Remote, from: &str, to: &str) -> Outcome {
         return Ok(());
     }
     eprintln!("These use {from:?}, and will not find its files in {to:?}:\n{}", users.join("\n"));
-    eprintln!("`althing capsule snapshot` gives a folder snapshots at its own path.");
-    confirm(false, "Move the files all the same?")
+    eprintln!("`althing file snapshot` gives a folder snapshots at its own path.");
+    confirm(false, "Move the files anyway?")
 }
 
 /// Moves one capsule, unless its new path is taken.
@@ -82,7 +82,7 @@ async fn take(remote: &Remote, from: &str, to: &str) -> Result<Option<u64>> {
     let is_conflict = moved.as_ref().is_err_and(|error| error.kind == Kind::Conflict);
     if is_conflict && stat(remote, to).await.is_ok() {
         return Err(Error::conflict(format!(
-            "capsule {from}: stays, because {to} exists; remove one of the two"
+            "file {from}: not moved, because {to} exists; remove one of the two"
         )));
     }
     moved
@@ -94,8 +94,8 @@ async fn check_policies(remote: &Remote, from: &str, to: &str) -> Result<()> {
         return Ok(());
     }
     Err(Error::conflict(format!(
-        "capsule {from}: has another policy than {to}, so nothing was moved; give the dataset \
+        "file {from}: has a different policy than {to}, so nothing was moved; give the dataset \
          the same policy with `althing policy get` and `althing policy set /zfs/DATASET FILE`, \
-         or change the policy on purpose with `althing capsule mv`"
+         or change the policy on purpose with `althing file mv`"
     )))
 }

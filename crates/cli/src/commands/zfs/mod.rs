@@ -1,6 +1,6 @@
 //! `althing zfs`: datasets with snapshots and clones.
 //!
-//! The commands for files are those of `althing capsule`, so the caller's grants and the policies at the paths
+//! The commands for files are those of `althing file`, so the caller's grants and the policies at the paths
 //! hold. The other commands call the contract `packages/guests/zfs`.
 
 mod adopt;
@@ -19,8 +19,8 @@ const ROOT: &str = "/zfs/";
 /// Keep files in datasets, with snapshots and clones
 #[derive(Debug, clap::Args)]
 #[command(after_help = "\
-The files of the dataset photos lie at /zfs/photos, also for `althing capsule`, HTTP and S3. Here, a
-path may lack the /zfs/ in front. The first use deploys the program zfs, after a question.
+The files of the dataset photos are stored at /zfs/photos, also for `althing file`, HTTP and S3.
+Here, you can leave out the leading /zfs/. The first use deploys the program zfs, after asking.
 
 Examples:
   althing zfs adopt /photos
@@ -71,7 +71,7 @@ Examples:
     Volumes(volumes::Command),
 }
 
-/// Makes an argument of `althing capsule` a path below [`ROOT`], if the argument is a path of the realm.
+/// Makes an argument of `althing file` a path below [`ROOT`], if the argument is a path of the realm.
 fn in_datasets(arg: Arg) -> Arg {
     match arg.get_id().as_str() {
         "path" | "from" | "to" => arg.value_parser(path),
@@ -86,7 +86,9 @@ fn path(text: &str) -> Result<String, String> {
         Some(inside) => inside,
         None if text == ROOT.trim_end_matches('/') => "",
         None if text.starts_with('/') || text.is_empty() => {
-            return Err(format!("wants DATASET/NAME, like photos/a.jpg, or a path below {ROOT}"));
+            return Err(format!(
+                "expected DATASET/NAME, like photos/a.jpg, or a path below {ROOT}"
+            ));
         }
         None => text,
     };
@@ -98,7 +100,7 @@ fn path(text: &str) -> Result<String, String> {
 fn volume(text: &str) -> Result<String, String> {
     let name = text.strip_prefix(ROOT).unwrap_or(text).trim_end_matches('/');
     let is_name = !name.is_empty() && !name.contains('/');
-    is_name.then(|| name.to_owned()).ok_or_else(|| "wants a name without a slash".into())
+    is_name.then(|| name.to_owned()).ok_or_else(|| "expected a name without a slash".into())
 }
 
 /// The program's own refusal would suggest a clone, which is the remedy for a file in the snapshot.

@@ -22,12 +22,12 @@ const SEMANTICS_MIN: u32 = 2;
 
 pub(super) async fn provide(remote: &Remote, yes: bool) -> Outcome {
     // This caller could not set anything up either.
-    let seen = none_if(&[Kind::Denied], look(remote).await)?;
-    let Some((mounted, program)) = seen else { return Ok(()) };
+    let found = none_if(&[Kind::Denied], current_setup(remote).await)?;
+    let Some((mounted, program)) = found else { return Ok(()) };
     if let Some(other) = mounted.as_deref().filter(|name| *name != PROGRAM.as_bytes()) {
         return Err(Error::conflict(format!(
             "folder {ROOT}: the key {MOUNTS}{PROGRAM} mounts the program {} there; use `althing \
-             capsule` for its files",
+             file` for its files",
             preview(other, 64)
         ))
         .into());
@@ -55,7 +55,7 @@ pub(super) async fn provide(remote: &Remote, yes: bool) -> Outcome {
 }
 
 /// The value of the mount's key, and the program.
-async fn look(remote: &Remote) -> Result<(Option<Vec<u8>>, Option<Program>)> {
+async fn current_setup(remote: &Remote) -> Result<(Option<Vec<u8>>, Option<Program>)> {
     let input = KvGetInput { key: Some(format!("{MOUNTS}{PROGRAM}")), key_base64: None };
     let item = none_if(&[Kind::NotFound], remote.send(KV_GET, &input).await)?;
     let mounted = item.map(|item| item.value_bytes()).transpose()?;
@@ -94,7 +94,7 @@ async fn check_root_is_free(remote: &Remote) -> Result<()> {
     let Some(item) = page.into_iter().flatten().next() else { return Ok(()) };
     Err(Error::conflict(format!(
         "folder {ROOT}: has ordinary keys, like {}, and the datasets need this place; move the keys \
-         away, with `althing capsule mv {ROOT} /old-zfs/` for capsules",
+         away, with `althing file mv {ROOT} /old-zfs/` for files",
         preview(&item.key_bytes()?, 200)
     )))
 }

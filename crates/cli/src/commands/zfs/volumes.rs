@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize, de::DeserializeOwned};
 
 #[derive(Debug, clap::Subcommand)]
 pub(super) enum Command {
-    /// Keep the present files of a dataset under a name
+    /// Keep the current files of a dataset under a name
     Snapshot {
         /// Like photos@monday
         #[arg(value_name = "DATASET@NAME", value_parser = snapshot)]
@@ -29,7 +29,7 @@ pub(super) enum Command {
         #[arg(value_name = "DATASET@NAME", value_parser = snapshot)]
         snapshot: Snapshot,
     },
-    /// Name the files that were added (+), removed (-) or changed (M) since a snapshot
+    /// List the files that were added (+), removed (-) or changed (M) since a snapshot
     Diff {
         /// The snapshot
         #[arg(value_name = "DATASET@NAME", value_parser = snapshot)]
@@ -59,7 +59,8 @@ pub(super) struct Snapshot {
 
 fn snapshot(text: &str) -> Result<Snapshot, String> {
     let full = volume(text)?;
-    let (dataset, name) = full.split_once('@').ok_or("wants DATASET@NAME, like photos@monday")?;
+    let (dataset, name) =
+        full.split_once('@').ok_or("expected DATASET@NAME, like photos@monday")?;
     Ok(Snapshot { dataset: dataset.to_owned(), name: name.to_owned(), full })
 }
 
@@ -172,7 +173,9 @@ async fn destroy(remote: &Remote, name: String, recursive: bool, yes: bool) -> O
 async fn free(remote: &Remote, mut left: Freeing) -> Result<()> {
     while left.freeing {
         let Some(next) = none_if(&[Kind::Denied], call(remote, "free", json!({})).await)? else {
-            remote.out.note("without the grant zfs/free, later writes release the old files");
+            remote.out.note(
+                "you lack the grant zfs/free, so the old files are only freed by later writes",
+            );
             return Ok(());
         };
         left = next;

@@ -71,7 +71,7 @@ fn an_upgrade_runs_only_if_it_starts_and_the_owner_agrees() {
     package(&house, "2", &[READS], "nop");
     house.says(INSTALL);
     package(&house, "3", &[READS, WRITES], "unreachable");
-    house.ends(&format!("{INSTALL} --grant all"), 8, "stays as it was");
+    house.ends(&format!("{INSTALL} --grant all"), 8, "is unchanged");
     assert_eq!(standing(&house), json!(["2", null, []]));
     package(&house, "4", &[READS, WRITES], "nop");
     house.ends(&format!("{INSTALL} --grant 1"), 1, "It asks to write");
@@ -84,7 +84,7 @@ fn an_upgrade_runs_only_if_it_starts_and_the_owner_agrees() {
 
     house.says("key new release");
     house.says("sign x.wasm --key release");
-    house.ends(&format!("{INSTALL} --grant all"), 1, "another publisher");
+    house.ends(&format!("{INSTALL} --grant all"), 1, "a different publisher");
     house.says(&format!("{INSTALL} --grant all --yes"));
     package(&house, "5", &[READS], "nop");
     house.ends(INSTALL, 2, "sign the component again");
@@ -104,7 +104,7 @@ fn a_mistake_names_its_remedy_and_installs_nothing() {
         ("extension install x.wasm --manifest typo.toml", 2, "`grant`"),
         ("extension install x.wasm --key own", 2, "leave out --key"),
         ("extension install x.wasm --set unti=g", 2, "unit"),
-        ("extension install x.wasm --grant 2", 2, "is no request"),
+        ("extension install x.wasm --grant 2", 2, "no such request"),
         ("extension install x.wasm --dry-run", 0, "would install"),
         ("extension reload x.wasm", 3, "is not installed"),
         ("extension list", 0, "no extensions"),

@@ -92,7 +92,7 @@ async fn a_put_streams_and_a_body_that_breaks_off_makes_no_capsule() {
         http.get("/a").refused(404, "does not exist");
     }
     let finish = json!({"path": "/a", "upload": "u", "size": bytes.len()});
-    http.try_call("action:capsule.put.v1", finish.clone()).refused(409, "go on at offset");
+    http.try_call("action:capsule.put.v1", finish.clone()).refused(409, "resume at offset");
     // The node may still be reading the broken connection.
     until("the upload goes on", async || {
         let offset = http.call("query:capsule.upload.v1", json!({"path": "/a", "upload": "u"}));

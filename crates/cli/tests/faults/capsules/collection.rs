@@ -80,7 +80,7 @@ async fn a_put_at_one_node_keeps_the_chunks_that_it_found_from_the_collections_o
     cluster.machines[2].kill();
     cluster.agree_on_leader().await;
     assert!(
-        one.call("action:capsule.gc.v1", json!({})).to_string().contains("member 3 does not say")
+        one.call("action:capsule.gc.v1", json!({})).to_string().contains("member 3 did not report")
     );
     assert!(cluster.machines[0].stored() > bytes.len());
 }

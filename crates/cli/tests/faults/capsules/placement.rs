@@ -164,8 +164,8 @@ async fn faults_give_the_default_and_a_warning(cluster: &Cluster) {
         assert_eq!(explained["again"]["is_same"], true, "{explained}");
     }
     assert!(http.metric("placement_warnings_total") >= faults.len());
-    assert!(node.log().matches("placement: the default holds").count() < faults.len() / 2);
-    assert!(node.user.says(&["capsule", "explain", "/loop"]).contains("the default holds"));
+    assert!(node.log().matches("placement: using the default").count() < faults.len() / 2);
+    assert!(node.user.says(&["capsule", "explain", "/loop"]).contains("the default applies"));
     // The program counts its calls, but each call has a fresh instance.
     for path in ["/memory/a", "/memory/b", "/memory/c"] {
         let new = written(cluster, 1, || drop(http.put(path, path.as_bytes()).ok())).await;
@@ -246,8 +246,8 @@ fn a_trial_changes_nothing(node: &Machine) {
         node.user.run(&[&command[..], args].concat())
     };
     for (args, code, words) in [
-        (&[][..], 0, "0 of 4 capsules would move"),
-        (&["--arg", "scheme=3"], 0, "3 of 4 capsules would move"),
+        (&[][..], 0, "0 of 4 files would move"),
+        (&["--arg", "scheme=3"], 0, "3 of 4 files would move"),
         (&["--arg", "scheme=3", "--limit", "1"], 0, "raise --limit"),
         (&["--arg", "scheme=4+2"], 1, "takes 6 nodes"),
     ] {
@@ -257,7 +257,7 @@ fn a_trial_changes_nothing(node: &Machine) {
     assert_eq!(explain(node, "/films/named")["layout"]["stripe"], json!({"data": 2, "parity": 1}));
     let (.., refusal) =
         node.user.fails(&["placement", "test", package("relay").0.to_str().unwrap()]);
-    assert!(refusal.contains("is no placement program"), "{refusal}");
+    assert!(refusal.contains("is not a placement program"), "{refusal}");
 }
 
 fn facts_stay_with_callers_that_may_see_them(node: &Machine) {
@@ -326,7 +326,7 @@ async fn a_program_that_is_missing_is_named_and_stops_no_put() {
     node.switch(&[]).await;
     http.try_call("action:policy.set.v1", set("unruly")).refused(404, "`althing deploy` adds it");
     user.deploy("relay");
-    http.try_call("action:policy.set.v1", set("relay")).refused(400, "is no placement program");
+    http.try_call("action:policy.set.v1", set("relay")).refused(400, "is not a placement program");
     user.says(&["deploy", &unruly(&node)]);
     http.call("action:policy.set.v1", set("unruly"));
     let warning = |node: &Machine, path: &str| {

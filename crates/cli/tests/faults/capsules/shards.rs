@@ -113,7 +113,7 @@ async fn four_of_six_shards_give_every_byte_and_three_name_the_capsule() {
         assert!(range.ok() == large[2_000_001..=5_000_000]);
     });
     without(&[&stripe[0], &stripe[3], &stripe[5]], || {
-        nodes[0].get("/wide/small").refused(500, "capsule /wide/small: chunk");
+        nodes[0].get("/wide/small").refused(500, "file /wide/small: chunk");
         assert!(nodes[0].get("/wide/large").ok() == large);
     });
 
@@ -169,7 +169,7 @@ async fn two_members_may_be_away(cluster: &mut Cluster, large: &[u8]) {
     cluster.machines[4].kill();
     cluster.machines[3].kill();
     assert!(two.get("/wide/late").ok() == late, "one more member may die");
-    two.get("/wide/large").refused(503, "capsule /wide/large: chunk");
+    two.get("/wide/large").refused(503, "file /wide/large: chunk");
     cluster.machines[3].start().await;
     let is_back = async || two.get("/wide/large").body == large;
     until("a member that starts has its shards", is_back).await;

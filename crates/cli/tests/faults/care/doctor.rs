@@ -62,7 +62,7 @@ async fn each_fault_of_one_machine_is_named() {
     machine.user.deploy("counter");
     machine.http().put("/photo", &noise(1, 10_000)).ok();
     assert_eq!(checks(&machine), format!("{CHECKS} house"));
-    assert!(machine.user.run(&["doctor"]).out.contains("No schedule takes backups."));
+    assert!(machine.user.run(&["doctor"]).out.contains("No backups are scheduled."));
     let data = machine.data();
     let images = walkdir::WalkDir::new(data.join("realm/blobs/whole")).into_iter().flatten();
     let image = images.into_iter().find(|entry| entry.file_type().is_file()).unwrap().into_path();
@@ -232,7 +232,7 @@ async fn a_watch_outlasts_its_node() {
     let mut until_said = |words: &str| while !watch.text().contains(words) {};
     until_said("All is well.");
     machine.kill();
-    until_said("The node does not answer");
+    until_said("The node is not responding");
     machine.start().await;
     until_said("All is well.");
     watch.interrupt();

@@ -115,5 +115,5 @@ fn each_diagnostic_of_a_node_is_a_line_of_json() {
     assert!(lines.iter().any(|line| line["error"]["message"].is_string()), "{text}");
 
     assert_eq!(up("xml").wait().unwrap().code(), Some(2));
-    assert!(fs::read_to_string(&log).unwrap().contains("is no format; use text or json"));
+    assert!(fs::read_to_string(&log).unwrap().contains("is not a known format; use text or json"));
 }

@@ -93,7 +93,7 @@ async fn the_watchdog_starves_while_the_log_hangs_but_not_while_the_leader_is_mi
     fs::write(&hang, "").unwrap();
     let mut put = cluster.machines[0].user.command(&["kv", "put", "/a", "1"]).spawn().unwrap();
     // A message about an earlier entry is older than the hang.
-    while waits_behind(&systemd.hears("none is applied")) < applied {}
+    while waits_behind(&systemd.hears("none is being applied")) < applied {}
     for _ in 0..CHECKS_PER_PERIOD {
         let message = systemd.next();
         assert!(

@@ -43,7 +43,7 @@ async fn two_survivors_keep_all_writes_and_refuse_each_other_and_a_new_machine_j
     let before = state();
     assert!(refusal(two, &[]).contains("confirm with --yes"));
     let tried = two.user.says(&["recover", "--alone", "--dry-run"]);
-    assert!(tried.contains("loses 2 members") && !tried.contains("capsule"), "{tried}");
+    assert!(tried.contains("loses 2 members") && !tried.contains("file"), "{tried}");
     assert!(before == state() && !two.data().join("realm.recovering").exists());
 
     recover(two, "--yes");
@@ -57,12 +57,12 @@ async fn two_survivors_keep_all_writes_and_refuse_each_other_and_a_new_machine_j
     two.user.says(&["kv", "put", "/after", "two"]);
     two.user.says(&["keys", "rotate"]);
     assert!(!needs(two).contains("history"), "{}", needs(two));
-    assert!(refusal(one, &["--yes"]).contains("goes on without this machine"));
+    assert!(refusal(one, &["--yes"]).contains("is running without this machine"));
 
     one.start().await;
     three.start().await;
     for (machine, other) in [(&*two, 3), (&*three, 2), (&*one, 2)] {
-        let words = format!("member {other} went on alone");
+        let words = format!("member {other} continued alone");
         until(&words, async || needs(machine).to_lowercase().contains(&words)).await;
     }
     until("the former member is named", async || needs(two).contains("Former member 1")).await;

@@ -167,7 +167,7 @@ async fn without_leases_the_leader_backs_up_and_a_full_disk_costs_no_backup() {
 
     node.terminate();
     node.set("backup.to=backups");
-    assert!(node.refuses_to_start().await.contains("no absolute path"));
+    assert!(node.refuses_to_start().await.contains("not an absolute path"));
     node.set("backup.interval=daily");
     assert!(node.refuses_to_start().await.contains("backup.interval"));
 }

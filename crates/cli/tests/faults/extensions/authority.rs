@@ -93,7 +93,7 @@ async fn with_every_grant_the_rules_of_the_realm_stay_closed() {
         machine.http().probe("all").install(json!({"settings": {"init": steps}})).lines("info");
     assert_eq!((answers.len(), machine.http().keys("/open")), (steps.len() - 1, 1));
     for (step, answer) in steps.iter().zip(answers) {
-        assert!(answer.contains("no grant opens this to an extension"), "{step}: {answer}");
+        assert!(answer.contains("no grant can allow an extension to do this"), "{step}: {answer}");
     }
 }
 
@@ -122,13 +122,13 @@ async fn a_manifest_comes_to_grants_at_its_path_and_nowhere_else() {
         assert!(grant["method"] == "status" || grant["method"] == "sessions", "{grant}");
     }
     stage(PUT, None).refused(400, "add a line like path");
-    stage(PUT, Some("/.althing")).refused(400, "no grant opens this");
-    stage("action:grant.*", None).refused(400, "no grant opens this");
+    stage(PUT, Some("/.althing")).refused(400, "no grant can allow");
+    stage("action:grant.*", None).refused(400, "no grant can allow");
     stage("action:kv.putt.v1", Some("/a")).refused(400, "did you mean");
-    stage("query:none.*", None).refused(400, "no operation has such a name");
+    stage("query:none.*", None).refused(400, "no operation has this name");
     notes
         .try_action("grant", json!({"grants": [{"program": "sys", "method": "*"}]}))
-        .refused(400, "no grant opens this");
+        .refused(400, "no grant can allow");
 }
 
 #[tokio::test]

@@ -26,8 +26,8 @@ async fn an_upgrade_waits_if_it_asks_for_more_or_has_another_publisher() {
     for (manifest, signature, words) in [
         (json!({"grants": may_write("/ab")}), Value::Null, "under /ab"),
         (json!({"events": ["/"]}), Value::Null, "in the whole realm"),
-        (json!({"limits": {"cpu_ms_max": 9_000}}), Value::Null, "9 s of computing"),
-        (json!({"version": "2"}), signature, "another publisher"),
+        (json!({"limits": {"cpu_ms_max": 9_000}}), Value::Null, "9 s of CPU time"),
+        (json!({"version": "2"}), signature, "a different publisher"),
     ] {
         let mut shown = notes.try_stage(&probe(), manifest, signature).json();
         notes.try_action("activate", json!({})).refused(409, words);
@@ -53,10 +53,10 @@ async fn the_new_instance_starts_before_the_old_one_cleans_up_or_the_old_one_sta
     let notes = machine.http().probe("notes").install(speaking(1)).install(speaking(2));
     notes
         .try_install(json!({"grants": may_write("/a"), "settings": {"init": ["trap"]}}))
-        .refused(422, "stays as it was");
+        .refused(422, "is unchanged");
     notes
         .try_action("reload", json!({"settings": {"init": "rubbish"}}))
-        .refused(422, "stays as it was");
+        .refused(422, "is unchanged");
     notes
         .try_action("reload", json!({"settings": {"innit": "[]"}}))
         .refused(400, "is not in the manifest");

@@ -185,7 +185,7 @@ async fn extensions_follow_their_placement_and_one_instance_survives_a_frozen_no
         all.until_heard_at(member, "for all").await;
     }
     all.try_install(json!({"placement": "every-node", "settings": {"init": ["trap"]}}))
-        .refused(422, "stays as it was");
+        .refused(422, "is unchanged");
     all.action("disable", json!({}));
     until("no guest is left", async || guests(&cluster) == [0, 0, 0]).await;
     until("each member says so", async || {
@@ -198,7 +198,7 @@ async fn extensions_follow_their_placement_and_one_instance_survives_a_frozen_no
     let manifest =
         json!({"topics": ["t"], "placement": {"labels": {"gpu": "yes"}}, "single": true});
     let one = http.probe("one").install(manifest);
-    one.until_troubled("no member has its labels").await;
+    one.until_troubled("no member has the labels").await;
     label(2, json!({"gpu": "yes"}));
     until("member 2 runs it", async || one.members() == [2]).await;
     label(3, json!({"gpu": "yes"}));

@@ -104,14 +104,14 @@ async fn a_request_comes_to_grants_at_the_places_that_it_names() {
     );
     for (operation, request, words) in [
         ("query:http.request.v1", json!({}), "add a line like allowed_domains"),
-        ("query:http.request.v1", json!({"allowed_domains": ["*"]}), "is no place"),
+        ("query:http.request.v1", json!({"allowed_domains": ["*"]}), "is not a valid destination"),
         (
             "query:kv.get.v1",
             json!({"path": "/a", "allowed_domains": ["a.example"]}),
             "no operation that uses",
         ),
         ("query:credentials.*", json!({"credentials": ["bank"]}), "no operation that uses"),
-        ("action:credentials.connect.v1", json!({}), "no grant opens this"),
+        ("action:credentials.connect.v1", json!({}), "no grant can allow"),
         (
             "action:mail.fetch.v1",
             json!({"accounts": [""], "path": "/in"}),

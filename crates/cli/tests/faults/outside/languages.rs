@@ -90,7 +90,7 @@ fn check(language: &Language) {
 
     // A defect ends the instance, so its event is skipped. A denial is an error, so its event waits.
     put("/notes/defect");
-    assert!(logged("/notes/defect is skipped").contains(language.defect));
+    assert!(logged("/notes/defect was skipped").contains(language.defect));
     user.json(&["extension", "revoke", "mine", "sys/put", "--prefix", "/notes"]);
     put("/notes/new");
     logged("althing extension grant mine sys/put --prefix /notes");

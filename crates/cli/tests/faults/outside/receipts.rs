@@ -121,7 +121,7 @@ fn check_attachments(user: &User) {
     assert_eq!(unpack(), first);
     assert_eq!(user.says(&["capsule", "get", path, "-"]), "changed by a person");
     for (input, words) in [
-        (json!({"path": path}), "is no mail"),
+        (json!({"path": path}), "is not an email"),
         (json!({"path": "/receipts/a/two.eml", "only": [3]}), "has 2 attachments"),
         (
             json!({"path": "/receipts/a/two.eml", "attachments_to": "/.althing"}),

@@ -19,8 +19,8 @@ async fn the_only_keeper_is_named_is_not_removed_by_mistake_and_its_disk_brings_
     assert_eq!(user.fails(&["status", "--without", "attic"]).1, "not-found");
 
     cluster.machines[0].kill();
-    let said = until_status_says(&cluster.machines[1], "Capsules cannot be read").await;
-    assert!(said.contains("nas is away") && !said.contains("member remove"), "{said}");
+    let said = until_status_says(&cluster.machines[1], "Files cannot be read").await;
+    assert!(said.contains("nas is offline") && !said.contains("member remove"), "{said}");
     cluster.agree_on_leader().await;
     let user = &cluster.machines[1].user;
     assert!(

@@ -309,7 +309,7 @@ async fn hold_against_reality(usual_seed: u64) {
     let mut is_removed = false;
     match survivor {
         Some(at) => {
-            until_status_says(&house.cluster.machines[at], &format!("{} is away", host(victim)))
+            until_status_says(&house.cluster.machines[at], &format!("{} is offline", host(victim)))
                 .await;
             compare(&house, at, &prediction).await;
             is_removed = follow_advice(&house.cluster.machines[at], victim);

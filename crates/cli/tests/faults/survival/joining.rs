@@ -40,7 +40,7 @@ async fn invited_owners_reach_each_other_follow_dhcp_and_outlive_the_first_machi
 
     machines[0].kill();
     let survivor = &machines[2];
-    until_status_says(survivor, "is away").await;
+    until_status_says(survivor, "is offline").await;
     survivor.user.says(&["kv", "put", "/after", "the first one"]);
     assert!(survivor.http().get("/photo").ok() == noise(1, 100_000));
     let removed = survivor.user.json(&["member", "remove", "1", "--yes"]);
@@ -53,7 +53,7 @@ async fn voters_without_a_port_are_a_need_whose_command_mends_it() {
     let mut machines = network.plain_machines();
     machines[1..].iter_mut().for_each(|machine| machine.set("peers.listen="));
     let cluster = Cluster::on(machines).await;
-    let said = until_status_says(&cluster.machines[0], "do not reach each other").await;
+    let said = until_status_says(&cluster.machines[0], "cannot reach each other").await;
     assert!(said.contains("nothing can be written") && !said.contains(MAY_FAIL), "{said}");
     let command = ["config", "set", "peers.listen", "0.0.0.0:3001"];
     assert!(said.contains(&command.join(" ")), "{said}");
@@ -114,7 +114,7 @@ async fn the_words_make_a_survivor_an_owner() {
         survivor.user.says(&["own", "--words", words]);
     }
     survivor.http().put("/photo", &noise(1, 1_000)).ok();
-    until_status_says(survivor, "is away").await;
+    until_status_says(survivor, "is offline").await;
     machines[1]
         .http()
         .call("action:policy.set.v1", serde_json::json!({"prefix": "/a", "policy": {}}));

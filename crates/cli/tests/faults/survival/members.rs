@@ -30,7 +30,7 @@ async fn of_two_keepers_one_takes_a_put_alone_and_the_other_copies_it_later() {
     let (http, photo) = (cluster.machines[0].http(), noise(2, 100_000));
     http.put("/before", &noise(1, 100_000)).ok();
     cluster.machines[1].terminate();
-    until_status_says(&cluster.machines[0], "is away").await;
+    until_status_says(&cluster.machines[0], "is offline").await;
     http.put("/meanwhile", &photo).ok();
     let outlook = cluster.machines[0].user.says(&["status", "--without", "1"]);
     assert!(outlook.contains("files may be lost"), "{outlook}");
@@ -48,7 +48,7 @@ async fn each_machine_names_a_full_keeper_and_what_the_next_failure_stops() {
     cluster.machines[0].http().put("/photo", &noise(1, 100_000)).ok();
     until_status_says(&cluster.machines[1], "no file can be stored").await;
     let said =
-        until_status_says(&cluster.machines[1], "At attic: This machine takes no more").await;
+        until_status_says(&cluster.machines[1], "At attic: This machine cannot store more").await;
     assert!(!said.contains("Nothing needs you") && !said.contains(MAY_FAIL), "{said}");
 }
 

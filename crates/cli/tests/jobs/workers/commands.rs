@@ -48,7 +48,7 @@ fn each_limit_ends_a_job_with_its_reason() {
         ("link --to /out", "is a link"),
         ("link --unchecked", "--to PATH"),
         ("refuse", "3: no photo"),
-        (r#"talk {"a":1} --unchecked"#, "argument a: not known"),
+        (r#"talk {"a":1} --unchecked"#, "argument a: is unknown"),
         ("flood --attempts 1", "longer than 1 s"),
         ("spin --attempts 1", "cpu_seconds_max"),
         ("eat --attempts 1", "memory"),
@@ -96,7 +96,7 @@ fn a_result_waits_while_the_node_has_no_room_for_capsules() {
     let house = equip(house, "worker.commands.say = { run = ['seq', '99999'], stdout = 'a' }");
     let _worker = start(&house, &[]);
     let id = house.submit("say --to /out --attempts 1");
-    house.soon(&format!("job logs {id}"), "the result waits for room");
+    house.soon(&format!("job logs {id}"), "the result is waiting for free space");
     house.job_when(id, "running");
 }
 

@@ -72,7 +72,7 @@ fn the_node_gives_no_more_than_the_caller_may() {
     for (name, input, reason) in [
         ("data/callers/local.token", link.clone(), "reserves it for others"),
         ("ben", json!({"name": "link", "role": "operator"}), "sys/role_add"),
-        ("ann", json!({"name": "link", "role": "guest"}), "without a folder"),
+        ("ann", json!({"name": "link", "role": "guest"}), "requires a folder"),
         ("ann", json!({"name": "link", "role": "No Role"}), "use 1 to 64"),
         ("ann", json!({"name": "ben", "role": "reader"}), "exists"),
     ] {

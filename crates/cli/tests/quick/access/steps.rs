@@ -160,7 +160,7 @@ fn a_new_token_takes_nothing_and_gets_no_more_than_its_role() {
         "action:grant.add.v1",
         json!({"subject": "role:over", "program": "sys", "method": "get", "expires_us": 1}),
     );
-    home.refuses("token new late --role over --prefix /garden", "may do nothing");
+    home.refuses("token new late --role over --prefix /garden", "has no access to");
 }
 
 #[test]
@@ -173,7 +173,7 @@ fn an_end_stays_an_end() {
     home.does("grant older sys/get --expires 1s");
     for name in ["sitter", "older"] {
         home.waits_for_denial(&format!("as {name} kv get /notes/a"));
-        home.refuses(&format!("role add reader {name}"), "has ended");
+        home.refuses(&format!("role add reader {name}"), "expired at");
     }
     for grant in home.json("grants")["grants"].as_array().unwrap() {
         if grant["expires_us"].is_u64() {
@@ -183,7 +183,7 @@ fn an_end_stays_an_end() {
     home.call("action:role.add.v1", json!({"role": "reader", "key": key}));
     for name in ["sitter", "older"] {
         assert_eq!(home.run(&format!("as {name} kv get /notes/a")).code, 4);
-        home.refuses(&format!("grant {name} sys/get"), "has ended");
+        home.refuses(&format!("grant {name} sys/get"), "expired at");
     }
     assert!(!home.does("access /notes").contains("sitter"));
     assert!(home.does("grant sitter sys/get --expires 1h").contains("now last until"));

@@ -98,7 +98,7 @@ fn no_blob_goes_before_all_owners_have_answered() {
     let _first = holder(&blobs, "first", Ok([].into()));
     let second = holder(&blobs, "second", Err(Error::unavailable("it starts")));
     let refusal = || blobs.remove_unheld(Duration::ZERO).unwrap_err().to_string();
-    assert!(refusal().contains("owner second: did not name its blobs (it starts)"));
+    assert!(refusal().contains("owner second: did not list its blobs (it starts)"));
     drop(second);
     assert!(refusal().contains("it has stopped"));
     assert_eq!(blobs.list().unwrap(), [(stray, 1)]);

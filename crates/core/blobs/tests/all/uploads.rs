@@ -48,7 +48,7 @@ fn a_gap_names_where_to_go_on() {
     assert_eq!(fs::read_dir(dir.path().join("partial")).unwrap().count(), 0);
     blobs.receive(&hash, 6, chunk(0, b"abc")).unwrap();
     let error = refused(&blobs, &hash, 6, chunk(4, b"ef"));
-    assert!(error.message.contains("go on at byte 3"), "{error}");
+    assert!(error.message.contains("continue at byte 3"), "{error}");
 }
 
 #[test]

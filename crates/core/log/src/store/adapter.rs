@@ -156,7 +156,7 @@ impl Store {
                 drop(sender.send(result.inspect_err(|error| flush_failed(&fault, error))));
             }))
         })?;
-        receiver.await.map_err(|_| io::Error::other("a flush was given up"))?
+        receiver.await.map_err(|_| io::Error::other("a flush was abandoned"))?
     }
 
     fn is_open(&self) -> bool {

@@ -18,10 +18,10 @@ pub(crate) fn go_on_behind(storage: &mut dyn Storage, at: Id) -> io::Result<()> 
     let decided = committed.max(purged);
     if let Some(decided) = decided.filter(|decided| *decided >= at || decided.index >= at.index) {
         return Err(io::Error::other(if purged.is_some_and(|purged| purged.index > at.index) {
-            format!("it begins behind entry {}, where the state stands", at.index)
+            format!("it begins after entry {}, the last one applied to the state", at.index)
         } else {
             format!(
-                "entry {} of term {} is decided in it, which contradicts the state at entry {} of term {}",
+                "it has committed entry {} of term {}, which contradicts the state at entry {} of term {}",
                 decided.index, decided.term, at.index, at.term
             )
         }));

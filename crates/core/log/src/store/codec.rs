@@ -73,7 +73,10 @@ fn typed(out: &mut Vec<u8>, kind: u32) -> &mut Vec<u8> {
 
 fn put_name(out: &mut Vec<u8>, id: &Id) -> io::Result<()> {
     if id.node > NODE_MAX || id.term > TERM_MAX {
-        return Err(io::Error::other(format!("no room for term {} of node {}", id.term, id.node)));
+        return Err(io::Error::other(format!(
+            "term {} or node {} is too large to store",
+            id.term, id.node
+        )));
     }
     out.put_u64(id.term << NODE_BITS | id.node);
     out.put_u64(id.index);
@@ -98,7 +101,7 @@ fn put_body(out: &mut Vec<u8>, body: &Body) -> io::Result<()> {
         Body::Membership(bytes) => (2, bytes),
     };
     if bytes.len() > ENTRY_BYTES_MAX {
-        return Err(io::Error::other(format!("no room for an entry of {} bytes", bytes.len())));
+        return Err(io::Error::other(format!("an entry of {} bytes is too large", bytes.len())));
     }
     out.put_u8(kind);
     out.put_u32(bytes.len() as u32);

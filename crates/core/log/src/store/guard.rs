@@ -34,7 +34,7 @@ struct Whole {
 }
 
 /// Truncates a torn tail that was never acknowledged. Reports unreadable acknowledged bytes as damage.
-pub(crate) fn mend_tail(wal: &Path, mark: u64, salt: u64) -> io::Result<Result<(), Damage>> {
+pub(crate) fn repair_tail(wal: &Path, mark: u64, salt: u64) -> io::Result<Result<(), Damage>> {
     let mut segments = files::list(wal)?;
     while let Some(start) = segments.pop() {
         let file = files::path(wal, start);
@@ -109,7 +109,7 @@ pub(super) fn scan(wal: &Path) -> io::Result<Result<Index, Damage>> {
 
 fn scan_segment(bytes: &Bytes, start: u64, index: &mut Index) -> Result<(), &'static str> {
     if index.newest().is_some() && index.end != start {
-        return Err("the segment before it is missing or has another length: the log breaks");
+        return Err("the segment before it is missing or has the wrong length: the log has a gap");
     }
     let mut changes = Changes::at(bytes, 0);
     loop {

@@ -44,7 +44,7 @@ impl Segments {
         let mark =
             Mark::open(&dir.durable()).map_err(|error| io_error("open", &dir.durable(), &error))?;
         let unread = |error| io_error("check", &path, &error);
-        guard::mend_tail(&path, mark.offset(), dir.salt).map_err(unread)?.map_err(damaged)?;
+        guard::repair_tail(&path, mark.offset(), dir.salt).map_err(unread)?.map_err(damaged)?;
         let index = guard::scan(&path).map_err(unread)?.map_err(damaged)?;
         check_first(&index, &path)?;
         let state = index.state;

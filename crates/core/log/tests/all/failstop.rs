@@ -261,7 +261,7 @@ async fn a_compaction_that_waits_says_so() {
     control.lock().unwrap().held = Some(Vec::new());
     let error = log.compact(u64::MAX).await.unwrap_err();
     assert_eq!(error.kind, Kind::Unavailable);
-    assert!(error.message.contains("the purge is not done within 10 s"), "{error}");
+    assert!(error.message.contains("the purge did not finish within 10 s"), "{error}");
     assert!(!error.message.contains("restart"), "{error}");
     assert_eq!(log.fault(), None);
     for done in control.lock().unwrap().held.take().unwrap() {

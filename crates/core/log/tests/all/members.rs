@@ -114,7 +114,9 @@ async fn leadership_is_not_sent_to_who_cannot_take_it() {
     cluster.node(blocked).set_campaigns(false);
     cluster.isolate(silent, Link::Silent);
     tokio::time::sleep(Duration::from_secs(1)).await;
-    for (to, why) in [(4, "the voters are"), (blocked, "stand for election"), (silent, "answer")] {
+    for (to, why) in
+        [(4, "the voters are"), (blocked, "stand for election"), (silent, "not responding")]
+    {
         let refusal = cluster.node(leader).transfer_leader(to).await.unwrap_err();
         assert!(refusal.to_string().contains(why), "{to}: {refusal}");
     }

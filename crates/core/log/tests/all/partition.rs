@@ -111,7 +111,7 @@ async fn a_leader_that_hears_nobody_refuses_until_it_does() {
         set(link);
         tokio::time::sleep(Duration::from_secs(1)).await;
         let refusal = cluster.node(deaf).propose(command(0)).await.unwrap_err();
-        assert!(refusal.to_string().contains("no quorum answers"), "{refusal}");
+        assert!(refusal.to_string().contains("no quorum is responding"), "{refusal}");
         set(Link::Up);
         let leader = cluster.leader().await;
         propose(&cluster.node(leader), 1..10).await;

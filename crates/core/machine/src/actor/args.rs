@@ -2,7 +2,9 @@
 
 use super::{timers, topics};
 use crate::bounds::check_bytes;
-use althing_protocol::{ACTOR, ActorId, Error, Need, ProgramId, Result, decode, json, limits, v1};
+use althing_protocol::{
+    ACTOR, ActorId, Error, ProgramId, RequiredGrant, Result, decode, json, limits, v1,
+};
 
 pub(super) enum Args {
     Spawn(v1::ActorSpawn),
@@ -48,13 +50,13 @@ impl Args {
     }
 
     /// Checks the args, and returns the grants that the author needs.
-    pub(super) fn needs(&self, method: &str) -> Result<Vec<Need>> {
-        let mut needs = vec![Need::new(ACTOR, method).at(self.actor())];
+    pub(super) fn needs(&self, method: &str) -> Result<Vec<RequiredGrant>> {
+        let mut needs = vec![RequiredGrant::new(ACTOR, method).at(self.actor())];
         ActorId::new(self.actor())?;
         match self {
             Self::Spawn(spawn) => {
                 ProgramId::new(spawn.program.as_str())?;
-                needs.push(Need::new(&spawn.program, "spawn").at(spawn.actor.as_str()));
+                needs.push(RequiredGrant::new(&spawn.program, "spawn").at(spawn.actor.as_str()));
             }
             Self::Send(send) | Self::Request(send) => check_message(&send.actor, &send.message)?,
             Self::Rollback(rollback) => check_rollback(rollback)?,

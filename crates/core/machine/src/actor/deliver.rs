@@ -12,7 +12,7 @@ use super::{
     topics, upgrade,
 };
 use crate::{DeliveryExplained, Fault, Halt, Subject};
-use althing_protocol::{ACTOR, Error, Need, PublicKey, Result, limits, v1};
+use althing_protocol::{ACTOR, Error, PublicKey, RequiredGrant, Result, limits, v1};
 use std::ops::Bound;
 use v1::{actor_sender::Sender, actor_step::Kind};
 
@@ -157,7 +157,7 @@ impl Actors<'_> {
         let table = self.contracts.grants.get(&*self.scope)?;
         let now_us = self.at.timestamp_us;
         let sends = |subject: Subject<'_>, method: &str| {
-            table.allow(subject, &Need::new(ACTOR, method).at(info.actor.as_str()), now_us)
+            table.allow(subject, &RequiredGrant::new(ACTOR, method).at(info.actor.as_str()), now_us)
         };
         let sender = mail.from.as_ref().and_then(|from| from.sender.as_ref());
         Ok(match sender {

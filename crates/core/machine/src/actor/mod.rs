@@ -46,7 +46,7 @@ use crate::{
     DeliveryExplained, Due, Fault, Halt, Native, Tick, Upkeep, context::Logs, contract::Contracts,
     native::Call,
 };
-use althing_protocol::{ACTOR, Need, PublicKey, Result, SEMANTICS_FIRST, limits, v1};
+use althing_protocol::{ACTOR, PublicKey, RequiredGrant, Result, SEMANTICS_FIRST, limits, v1};
 use althing_state::{Scope, View};
 use args::Args;
 use prost::Message;
@@ -83,7 +83,7 @@ impl Native for Actor {
         SEMANTICS_FIRST
     }
 
-    fn needs(&self, _semantics: u32, method: &str, args: &[u8]) -> Result<Vec<Need>> {
+    fn needs(&self, _semantics: u32, method: &str, args: &[u8]) -> Result<Vec<RequiredGrant>> {
         Args::decode(method, args)?.needs(method)
     }
 

@@ -9,7 +9,7 @@ use crate::{
     grants::{Read, decode_stored},
     natives,
 };
-use althing_protocol::{ACTOR, Need, PublicKey, SYS, limits, v1};
+use althing_protocol::{ACTOR, PublicKey, RequiredGrant, SYS, limits, v1};
 use std::{collections::BTreeMap, ops::Bound, sync::Arc};
 
 #[derive(Debug)]
@@ -17,7 +17,7 @@ pub(crate) struct Subscriber {
     pub(super) topic: v1::ActorTopic,
     pub(super) author: PublicKey,
     /// The grants that subscribing needed. The subscription lasts only while its author holds them.
-    pub(super) needs: [Need; 2],
+    pub(super) needs: [RequiredGrant; 2],
 }
 
 impl Subscriber {
@@ -26,7 +26,7 @@ impl Subscriber {
         let author = PublicKey::try_from(subscription.author.as_slice());
         let author = author.map_err(|e| Halt::new(e.message))?;
         let needs = [
-            Need::new(ACTOR, "subscribe").at(topic.actor.as_str()),
+            RequiredGrant::new(ACTOR, "subscribe").at(topic.actor.as_str()),
             topics::need(&topic.program, &topic.topic, &topic.prefix),
         ];
         Ok(Self { topic, author, needs })

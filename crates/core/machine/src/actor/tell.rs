@@ -18,7 +18,7 @@ use crate::{
     Fault, Halt,
     grants::{GrantTable, decode_stored},
 };
-use althing_protocol::{ACTOR, Error, Need, PublicKey, Result, SYS, limits, v1};
+use althing_protocol::{ACTOR, Error, PublicKey, RequiredGrant, Result, SYS, limits, v1};
 use althing_state::{Change, Key};
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -116,14 +116,14 @@ enum SubscriptionState {
 /// Caches grant checks for the notifications of one instruction, during which no grant changes. A subscription is
 /// checked once. An author's read access is checked once for each changed key.
 struct Asked<'a> {
-    allows: &'a dyn Fn(&PublicKey, &Need) -> bool,
+    allows: &'a dyn Fn(&PublicKey, &RequiredGrant) -> bool,
     /// Keyed by address, which is stable because the whole instruction uses one `Topics`.
     standing: BTreeMap<*const Subscriber, SubscriptionState>,
     may_know: BTreeMap<PublicKey, bool>,
 }
 
 impl<'a> Asked<'a> {
-    fn new(allows: &'a dyn Fn(&PublicKey, &Need) -> bool) -> Self {
+    fn new(allows: &'a dyn Fn(&PublicKey, &RequiredGrant) -> bool) -> Self {
         Self { allows, standing: BTreeMap::new(), may_know: BTreeMap::new() }
     }
 
@@ -198,7 +198,7 @@ impl Actors<'_> {
         let topics = self.topics()?;
         let table = self.contracts.grants.get(&*self.scope)?;
         let now_us = self.at.timestamp_us;
-        let allows = |author: &PublicKey, need: &Need| table.allows(author, need, now_us);
+        let allows = |author: &PublicKey, need: &RequiredGrant| table.allows(author, need, now_us);
         let mut asked = Asked::new(&allows);
         let changed = |change: &&Change| change.key.keyspace() == SYS && change.old != change.new;
         let changes = changes.iter().filter(changed).map(News::of_change);
@@ -322,7 +322,7 @@ mod tests {
         };
         let subscribers: Vec<_> = (0..limits::ACTOR_SUBSCRIBERS_MAX).map(subscriber).collect();
         let times = Cell::new(0);
-        let allows = |_: &PublicKey, need: &Need| {
+        let allows = |_: &PublicKey, need: &RequiredGrant| {
             times.set(times.get() + 1);
             need.path != b"/own"
         };

@@ -12,7 +12,7 @@ use crate::{
     grants::Read,
     natives, programs,
 };
-use althing_protocol::{Error, Need, ProgramId, PublicKey, Result, SYS, limits, v1};
+use althing_protocol::{Error, ProgramId, PublicKey, RequiredGrant, Result, SYS, limits, v1};
 use althing_state::Key;
 use prost::Message;
 use std::sync::Arc;
@@ -66,10 +66,10 @@ fn check_emits(program: &v1::ProgramInfo) -> Result<()> {
 }
 
 /// The grant needed to read a topic. For changed keys, `key` is one key or a prefix.
-pub(super) fn need(program: &str, topic: &str, key: &[u8]) -> Need {
+pub(super) fn need(program: &str, topic: &str, key: &[u8]) -> RequiredGrant {
     match (program, topic) {
-        (SYS, KV) => Need::new(SYS, "get").at(key),
-        _ => Need::new(program, "events"),
+        (SYS, KV) => RequiredGrant::new(SYS, "get").at(key),
+        _ => RequiredGrant::new(program, "events"),
     }
 }
 

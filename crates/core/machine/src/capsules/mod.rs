@@ -25,7 +25,7 @@ use crate::{
     sys::{decode_pair, txn},
 };
 use althing_protocol::{
-    Batch, Error, Hash, Need, PublicKey, Result,
+    Batch, Cause, Error, Hash, PublicKey, RequiredGrant, Result,
     capsules::{self, CALL, CAPSULE_BYTES_MAX, ENVELOPE_NAMED_MAX, NAMED_MAX, WRITE},
     decode, limits, v1,
 };
@@ -137,7 +137,8 @@ impl Args {
             WRITE => Ok(Self::Write(decode(what, args)?)),
             _ => Err(Error::not_found(format!(
                 "method {method} of sys: does not exist; capsules have call, write"
-            ))),
+            ))
+            .because(Cause::UnknownMethod)),
         }
     }
 }
@@ -165,7 +166,7 @@ impl Native for Capsules {
         2
     }
 
-    fn needs(&self, _: u32, method: &str, args: &[u8]) -> Result<Vec<Need>> {
+    fn needs(&self, _: u32, method: &str, args: &[u8]) -> Result<Vec<RequiredGrant>> {
         match Args::decode(method, args)? {
             Args::Call { inner, names } => {
                 check_call(&inner, &names)?;

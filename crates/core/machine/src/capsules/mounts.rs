@@ -10,7 +10,7 @@ use crate::{
     sys::{decode_pair, txn},
 };
 use althing_protocol::{
-    Error, Need, ProgramId, Result, SYS,
+    Error, ProgramId, RequiredGrant, Result, SYS,
     capsules::{MOUNTS, attached},
     limits, v1,
 };
@@ -148,7 +148,7 @@ impl Inside {
         let Some(Mount { path, program }) = self.mount else { return Ok(true) };
         // Any writer of the mount's key could name any contract. The grant shows that the realm wants this one.
         let table = call.guests.contracts.grants.get(&*call.scope)?;
-        let need = Need::new(SYS, "get").at(path.as_str());
+        let need = RequiredGrant::new(SYS, "get").at(path.as_str());
         table.allow(Subject::Program(&program), &need, call.context.timestamp_us)?;
 
         let (mut records, mut deleted) = (BTreeMap::new(), Vec::new());

@@ -5,7 +5,7 @@ use crate::{
     Fault, Subject,
     capsules::{Brought, Capsule, Name, holds, mounts, rules, with_value},
 };
-use althing_protocol::{Error, Hash, Need, SYS, capsules::GET_RAW};
+use althing_protocol::{Error, Hash, RequiredGrant, SYS, capsules::GET_RAW};
 use althing_sandbox::{CapsuleInfo, Effort, Holds, HostError, HostResult};
 
 /// Rows that a hold or a release pays for beyond the base price. A first hold and a last release touch so many.
@@ -126,7 +126,8 @@ impl ContractHost {
 
     fn check_grant(&self, method: &str, path: &str) -> Result<(), Fault> {
         let table = self.contracts.grants.get(&self.work.scope)?;
-        let (subject, need) = (Subject::Program(&self.call.program), Need::new(SYS, method));
+        let (subject, need) =
+            (Subject::Program(&self.call.program), RequiredGrant::new(SYS, method));
         Ok(table.allow(subject, &need.at(path), self.context.timestamp_us)?)
     }
 

@@ -2,7 +2,7 @@
 
 use super::{GrantTable, Held, Subject};
 use althing_protocol::{
-    Need, PublicKey, SYS,
+    PublicKey, RequiredGrant, SYS,
     grant::{OPENED, PAST, PRESENT},
     is_prefix, v1,
 };
@@ -21,7 +21,7 @@ impl GrantTable {
     pub fn held_since(
         &self,
         subject: Subject<'_>,
-        need: &Need,
+        need: &RequiredGrant,
         now_us: u64,
         joined: impl Fn(&str) -> u64,
     ) -> Option<u64> {

@@ -5,7 +5,7 @@ use crate::{
     family::{check_name, check_size},
     sys::txn,
 };
-use althing_protocol::{Error, Need, Result, SYS, decode, jobs, limits, v1};
+use althing_protocol::{Cause, Error, RequiredGrant, Result, SYS, decode, jobs, limits, v1};
 
 pub(super) enum Args {
     Request(v1::JobRequest),
@@ -45,7 +45,7 @@ impl Args {
                 return Err(Error::not_found(format!(
                     "method {method} of sys: does not exist; jobs have request, cancel, retry, offer, \
                      claim, renew, progress, complete, fail, configure, schedule, unschedule"
-                )));
+                )).because(Cause::UnknownMethod));
             }
         })
     }
@@ -73,8 +73,8 @@ impl Args {
         }
     }
 
-    pub(super) fn needs(self) -> Result<Vec<Need>> {
-        let need = |method| Need::new(SYS, method);
+    pub(super) fn needs(self) -> Result<Vec<RequiredGrant>> {
+        let need = |method| RequiredGrant::new(SYS, method);
         Ok(match self {
             Self::Request(args) => args.spec.unwrap_or_default().needs(),
             Self::Cancel(_) => vec![need(jobs::CANCEL)],
@@ -95,7 +95,7 @@ impl Args {
 }
 
 /// The author needs these grants when the schedule is set, and again at each firing.
-pub(super) fn schedule_needs(schedule: &v1::JobSchedule) -> Vec<Need> {
-    let own = Need::new(SYS, jobs::SCHEDULE).at(schedule.name.as_str());
+pub(super) fn schedule_needs(schedule: &v1::JobSchedule) -> Vec<RequiredGrant> {
+    let own = RequiredGrant::new(SYS, jobs::SCHEDULE).at(schedule.name.as_str());
     [own].into_iter().chain(schedule.spec.iter().flat_map(v1::JobSpec::needs)).collect()
 }

@@ -12,7 +12,7 @@ use crate::{
     sys::{decode_pair, txn},
 };
 use althing_protocol::{
-    Error, Hash, Need, PublicKey, SYS, is_prefix, jobs::package_path, limits, v1,
+    Error, Hash, PublicKey, RequiredGrant, SYS, is_prefix, jobs::package_path, limits, v1,
 };
 use std::collections::BTreeSet;
 use v1::{JobState, job_fail::Cause, op::Op};
@@ -100,7 +100,7 @@ fn check_author(editor: &Editor<'_>, job: &v1::Job, written: &[Vec<u8>]) -> Resu
         return Ok(());
     }
     let needs: Vec<_> =
-        written.iter().map(|key| Need::new(SYS, "put").at(key.as_slice())).collect();
+        written.iter().map(|key| RequiredGrant::new(SYS, "put").at(key.as_slice())).collect();
     requests::check_grants(editor, &key_of(&job.author)?, &needs)
 }
 

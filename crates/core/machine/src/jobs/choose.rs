@@ -11,7 +11,7 @@ use crate::{
     family::{event_bytes, rows},
     keyspace,
 };
-use althing_protocol::{Need, PublicKey, SYS, jobs, v1};
+use althing_protocol::{PublicKey, RequiredGrant, SYS, jobs, v1};
 use prost::Message;
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -35,7 +35,7 @@ pub enum Misfit {
     /// The labels of the worker do not meet this requirement.
     Label(v1::JobRequirement),
     /// The key of the worker lacks this grant.
-    Grant(Need),
+    Grant(RequiredGrant),
 }
 
 /// Why no worker gets a job now.
@@ -164,7 +164,8 @@ impl JobTables<'_> {
         }
         let key = key_of(&worker.key)?;
         let lacking = |method: &str, path: &str| {
-            Some(Need::new(SYS, method).at(path)).filter(|need| !grants.allows(&key, need, now_us))
+            Some(RequiredGrant::new(SYS, method).at(path))
+                .filter(|need| !grants.allows(&key, need, now_us))
         };
         // A grant for `/out/` does not reach `/out`, but reaches each file in that place.
         let to_write =

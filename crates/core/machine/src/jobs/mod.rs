@@ -30,7 +30,7 @@ pub use choose::{Brake, Brakes, Misfit, PASSED_JOBS_MAX};
 pub use tables::{JobPage, JobTables, Listed};
 
 use crate::{Call, Due, Fault, Halt, Handling, Native, Tick};
-use althing_protocol::{Need, Result};
+use althing_protocol::{RequiredGrant, Result};
 use althing_state::View;
 use args::Args;
 use prost::Message;
@@ -46,7 +46,7 @@ impl Native for Jobs {
         2
     }
 
-    fn needs(&self, _: u32, method: &str, args: &[u8]) -> Result<Vec<Need>> {
+    fn needs(&self, _: u32, method: &str, args: &[u8]) -> Result<Vec<RequiredGrant>> {
         let args = Args::decode(method, args)?;
         args.check()?;
         args.needs()

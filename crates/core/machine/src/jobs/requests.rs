@@ -5,7 +5,7 @@ use super::{
     tables::{BY_KEY, spec_of},
 };
 use crate::{Fault, family::Editor};
-use althing_protocol::{Error, Need, PublicKey, SYS, jobs, v1};
+use althing_protocol::{Error, PublicKey, RequiredGrant, SYS, jobs, v1};
 use std::{collections::BTreeSet, mem};
 use v1::{JobState, job_moment::Moment};
 
@@ -128,13 +128,13 @@ pub(super) fn check_owner(
     if author.0 == owner {
         return Ok(());
     }
-    check_grants(editor, author, &[Need::new(SYS, jobs::MANAGE)])
+    check_grants(editor, author, &[RequiredGrant::new(SYS, jobs::MANAGE)])
 }
 
 pub(super) fn check_grants(
     editor: &Editor<'_>,
     author: &PublicKey,
-    needs: &[Need],
+    needs: &[RequiredGrant],
 ) -> Result<(), Fault> {
     let grants = editor.grants()?;
     Ok(needs.iter().try_for_each(|need| grants.allow(author, need, editor.now_us))?)

@@ -5,17 +5,17 @@
 
 use super::{save, terms};
 use crate::{Call, Fault, Halt, capsules::dropped, family::Editor, keyspace, sys::txn};
-use althing_protocol::{Error, Hash, Need, Result, SYS, leases::KEY_DELETED, limits, v1};
+use althing_protocol::{Error, Hash, RequiredGrant, Result, SYS, leases::KEY_DELETED, limits, v1};
 use data_encoding::HEXLOWER;
 
 /// The holder in hex, and a space.
 const HOLDER_BYTES: usize = 65;
 
 /// The end of the lease deletes the keys in the holder's name, so the holder needs that grant too.
-pub(super) fn needs(txn: &v1::Txn) -> Result<Vec<Need>> {
+pub(super) fn needs(txn: &v1::Txn) -> Result<Vec<RequiredGrant>> {
     let mut needs = txn::needs(txn)?;
     let keys = [&txn.success, &txn.failure].into_iter().flat_map(|ops| txn::put_keys(ops));
-    needs.extend(keys.map(|key| Need::new(SYS, "delete").at(key)));
+    needs.extend(keys.map(|key| RequiredGrant::new(SYS, "delete").at(key)));
     Ok(needs)
 }
 

@@ -9,7 +9,9 @@ use crate::{
     family::{Deadlines, Editor, check_name, check_note, event_bytes, rows},
     sys::txn,
 };
-use althing_protocol::{Error, Need, PublicKey, Result, decode, leases, limits, v1};
+use althing_protocol::{
+    Cause, Error, PublicKey, RequiredGrant, Result, decode, leases, limits, v1,
+};
 use althing_state::{Range, View};
 use prost::Message;
 use serde_json::json;
@@ -57,7 +59,7 @@ impl Args {
             _ => {
                 return Err(Error::not_found(format!(
                     "method {method} of sys: does not exist; leases have acquire, renew, release, txn"
-                )));
+                )).because(Cause::UnknownMethod));
             }
         })
     }
@@ -74,7 +76,7 @@ impl Native for Leases {
         2
     }
 
-    fn needs(&self, _: u32, method: &str, args: &[u8]) -> Result<Vec<Need>> {
+    fn needs(&self, _: u32, method: &str, args: &[u8]) -> Result<Vec<RequiredGrant>> {
         let (name, mut needs) = match Args::decode(method, args)? {
             Args::Acquire(args) => {
                 leases::check_ttl(args.ttl_us)?;
@@ -155,6 +157,7 @@ fn acquire(
             return Err(Error::conflict(format!(
                 "lease {name}: is held since entry {fence}; wait until the lease ends"
             ))
+            .because(Cause::LeaseConflict)
             .into());
         }
         end(editor, &former)?;
@@ -181,6 +184,7 @@ fn held(
 ) -> Result<v1::NamedLease, Fault> {
     let refusal = |why: &str| {
         Error::conflict(format!("lease {name}: {why}; take the lease with `althing lock`"))
+            .because(Cause::LeaseConflict)
     };
     let named = editor.get(LEASE, name.as_bytes())?.ok_or_else(|| refusal("nobody holds it"))?;
     let lease = terms(&named)?;

@@ -15,7 +15,8 @@ use crate::{
     semantics::{self, SWITCH},
 };
 use althing_protocol::{
-    Error, Need, ProgramId, PublicKey, RealmId, Result, SEMANTICS_FIRST, SYS, decode, v1,
+    Cause, Error, ProgramId, PublicKey, RealmId, RequiredGrant, Result, SEMANTICS_FIRST, SYS,
+    decode, v1,
 };
 use althing_state::View;
 use prost::Message;
@@ -48,6 +49,7 @@ impl Sys {
         let known = self.methods.iter().filter(|(since, _)| *since <= semantics);
         let known = known.map(|(_, names)| names.as_str()).collect::<Vec<_>>().join(", ");
         Error::not_found(format!("method {method} of sys: does not exist; there are {known}"))
+            .because(Cause::UnknownMethod)
     }
 
     fn args(&self, semantics: u32, method: &str, args: &[u8]) -> Result<Args> {
@@ -159,8 +161,8 @@ impl Args {
     }
 
     /// Most methods need the grant of their own name.
-    fn needs(&self, method: &str) -> Result<Vec<Need>> {
-        let at = |method: &str, path: &[u8]| Need::new(SYS, method).at(path);
+    fn needs(&self, method: &str) -> Result<Vec<RequiredGrant>> {
+        let at = |method: &str, path: &[u8]| RequiredGrant::new(SYS, method).at(path);
         Ok(match self {
             Self::Put(put) => vec![at(method, &put.key)],
             Self::Delete(delete) => vec![at(method, &delete.key)],
@@ -181,9 +183,9 @@ impl Args {
 }
 
 /// The need of a managing method has the program's id as its path.
-fn program_need(method: &str, program: &str) -> Result<Vec<Need>> {
+fn program_need(method: &str, program: &str) -> Result<Vec<RequiredGrant>> {
     ProgramId::new(program)?;
-    Ok(vec![Need::new(SYS, method).at(program)])
+    Ok(vec![RequiredGrant::new(SYS, method).at(program)])
 }
 
 impl Native for Sys {
@@ -195,7 +197,7 @@ impl Native for Sys {
         SEMANTICS_FIRST
     }
 
-    fn needs(&self, semantics: u32, method: &str, args: &[u8]) -> Result<Vec<Need>> {
+    fn needs(&self, semantics: u32, method: &str, args: &[u8]) -> Result<Vec<RequiredGrant>> {
         let args = self.args(semantics, method, args)?;
         args.check(&self.realm)?;
         args.needs(method)

@@ -2,12 +2,12 @@
 
 use super::kv;
 use crate::{Fault, keyspace, native::Call};
-use althing_protocol::{Error, Need, Result, SYS, limits, v1};
+use althing_protocol::{Error, RequiredGrant, Result, SYS, limits, v1};
 use std::cmp::Ordering;
 use v1::{condition::Comparison, condition::Target, op, op_result};
 
 /// Checks the transaction, and returns the grants that it needs. A condition needs `sys/get`.
-pub(crate) fn needs(txn: &v1::Txn) -> Result<Vec<Need>> {
+pub(crate) fn needs(txn: &v1::Txn) -> Result<Vec<RequiredGrant>> {
     let lists = [txn.conditions.len(), txn.success.len(), txn.failure.len()];
     if lists.iter().any(|len| *len > limits::TXN_OPS_MAX) || lists[1] + lists[2] == 0 {
         return Err(Error::invalid(format!(
@@ -24,7 +24,7 @@ pub(crate) fn needs(txn: &v1::Txn) -> Result<Vec<Need>> {
                 condition.key.escape_ascii()
             )));
         }
-        needs.push(Need::new(SYS, "get").at(condition.key.as_slice()));
+        needs.push(RequiredGrant::new(SYS, "get").at(condition.key.as_slice()));
     }
     for op in txn.success.iter().chain(&txn.failure) {
         needs.push(need(op)?);
@@ -32,7 +32,7 @@ pub(crate) fn needs(txn: &v1::Txn) -> Result<Vec<Need>> {
     Ok(needs)
 }
 
-fn need(op: &v1::Op) -> Result<Need> {
+fn need(op: &v1::Op) -> Result<RequiredGrant> {
     let (method, key) = match &op.op {
         Some(op::Op::Put(put)) => {
             kv::check_put(put)?;
@@ -43,7 +43,7 @@ fn need(op: &v1::Op) -> Result<Need> {
         None => return Err(Error::invalid("operation of the transaction: empty")),
     };
     kv::check_key(key)?;
-    Ok(Need::new(SYS, method).at(key.as_slice()))
+    Ok(RequiredGrant::new(SYS, method).at(key.as_slice()))
 }
 
 pub(crate) fn put_keys(ops: &[v1::Op]) -> Vec<Vec<u8>> {

@@ -2,7 +2,7 @@
 
 use crate::common::{World, failure, founder, grant, key, output};
 use althing_machine::{Call, Due, Fault, Halt, Machine, Native, Tick, Upkeep};
-use althing_protocol::{Error, Kind, Need, Result, limits, sys, v1};
+use althing_protocol::{Error, Kind, RequiredGrant, Result, limits, sys, v1};
 use althing_state::{Key, View};
 use std::sync::Arc;
 
@@ -24,8 +24,8 @@ impl Native for Alarm {
         2
     }
 
-    fn needs(&self, _: u32, method: &str, _: &[u8]) -> Result<Vec<Need>> {
-        Ok(vec![Need::new("sys", method)])
+    fn needs(&self, _: u32, method: &str, _: &[u8]) -> Result<Vec<RequiredGrant>> {
+        Ok(vec![RequiredGrant::new("sys", method)])
     }
 
     fn apply(&self, call: &mut Call<'_>, _: &str, args: &[u8]) -> Result<Vec<u8>, Fault> {

@@ -161,7 +161,9 @@ fn strangers_do_not_fill_the_table() {
         assert_eq!(come(key(n), n), Verdict::Welcome);
     }
     let refused = come(LARGE, 99);
-    assert!(matches!(refused, Verdict::Refused(e) if e.message.contains("16 of your kind are")));
+    assert!(
+        matches!(refused, Verdict::Refused(e) if e.message.contains("16 from peers of your kind are"))
+    );
     // A connected stranger may replace its own connection.
     assert_eq!(come(key(0), 0), Verdict::Welcome);
     let State::Connected(gone) = &table.slots[&key(0)].state else { panic!("not there") };

@@ -59,7 +59,7 @@ async fn frames_of_a_pipe_arrive_in_order() {
             sender.send(Bytes::from(n.to_be_bytes().repeat(n as usize % 300))).await.unwrap();
         }
         sender.finish().await.unwrap();
-        check_error(sender.send(Bytes::new()).await, &["after the end"]);
+        check_error(sender.send(Bytes::new()).await, &["after it was finished"]);
     });
     for n in 0..2_000u32 {
         let frame = receiver.recv().await.unwrap().unwrap();
@@ -132,7 +132,7 @@ async fn stopping_ends_what_runs() {
     check_error(called, &["unavailable", &other.key.public().to_string(), "ended"]);
     check_error(pipe.recv().await.unwrap(), &["unavailable"]);
     check_error(one.ask(&peer, ECHO, SOON).await, &["unavailable"]);
-    check_error(other.ask(&one.peer(), ECHO, SOON).await, &["unavailable", "stops"]);
+    check_error(other.ask(&one.peer(), ECHO, SOON).await, &["unavailable", "is shutting down"]);
 }
 
 #[tokio::test]

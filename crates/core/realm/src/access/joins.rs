@@ -1,6 +1,6 @@
 //! The entries that gave keys their roles. The state does not have them, so this node reads them from its log.
 
-use crate::{GrantTable, LogEntry, Realm, audit::signed, halt::internal};
+use crate::{GrantTable, LogEntry, Realm, halt::internal};
 use althing_protocol::{Error, PublicKey, Result, SYS, v1};
 use prost::Message;
 use std::{collections::BTreeMap, sync::Arc};
@@ -72,7 +72,7 @@ impl Search {
         while self.next < end {
             let items = realm.log.read(self.next..end, PAGE_BYTES_MAX).await?;
             if items.is_empty() {
-                return Err(Error::unavailable("log: was cut during a search; try again"));
+                return Err(Error::unavailable("log: was truncated during a search; try again"));
             }
             for item in items {
                 if item.bytes.is_some_and(|bytes| memchr::memmem::find(&bytes, b"role_").is_some())
@@ -88,7 +88,7 @@ impl Search {
     }
 
     fn note(&mut self, entry: &LogEntry) -> Result<()> {
-        let Some((_, batch)) = signed(entry)? else { return Ok(()) };
+        let Some((_, batch)) = entry.signed()? else { return Ok(()) };
         let result =
             entry.result.as_deref().map(v1::Result::decode).transpose().map_err(internal)?;
         for (position, instruction) in batch.instructions.iter().enumerate() {

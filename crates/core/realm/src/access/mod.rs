@@ -12,7 +12,7 @@ pub use visible::Visible;
 use crate::{GrantTable, Realm};
 use althing_machine::Subject;
 use althing_operations::{Authority, Caller, Context};
-use althing_protocol::{Need, PublicKey, Result, SYS, is_prefix};
+use althing_protocol::{PublicKey, RequiredGrant, Result, SYS, is_prefix};
 use joins::Joins;
 use std::sync::Arc;
 
@@ -30,7 +30,7 @@ pub struct ReadCheck {
     now_us: u64,
     key: PublicKey,
     /// The method that an item takes, and the prefix of the request.
-    asked: Need,
+    asked: RequiredGrant,
     is_exempt: bool,
     /// The log shows its readers the whole past anyway.
     reads_log: bool,
@@ -43,11 +43,11 @@ pub struct ReadCheck {
 impl ReadCheck {
     /// For a list of the keys that begin with `prefix`.
     pub fn of_list(realm: &Realm, context: &Context, prefix: impl Into<Vec<u8>>) -> Result<Self> {
-        Self::of(realm, context, Need::new(SYS, "list").at(prefix))
+        Self::of(realm, context, RequiredGrant::new(SYS, "list").at(prefix))
     }
 
     /// For an operation whose items each take the method of `asked`.
-    pub fn of(realm: &Realm, context: &Context, asked: Need) -> Result<Self> {
+    pub fn of(realm: &Realm, context: &Context, asked: RequiredGrant) -> Result<Self> {
         Self::of_caller(realm, &*context.authority, &context.caller, asked)
     }
 
@@ -56,11 +56,11 @@ impl ReadCheck {
         realm: &Realm,
         authority: &dyn Authority,
         caller: &Caller,
-        asked: Need,
+        asked: RequiredGrant,
     ) -> Result<Self> {
         let ((table, now_us), key) = (realm.grants()?, caller.key);
         let is_exempt = authority.exempts(caller, &asked);
-        let reads_log = table.allows(&key, &Need::new(SYS, "log_read"), now_us);
+        let reads_log = table.allows(&key, &RequiredGrant::new(SYS, "log_read"), now_us);
         let (joins, undivided) = (Joins::UNKNOWN, None);
         Ok(Self { table, now_us, key, asked, is_exempt, reads_log, joins, undivided }.surveyed())
     }
@@ -77,7 +77,7 @@ impl ReadCheck {
     }
 
     fn surveyed(mut self) -> Self {
-        let Need { program, method, path } = &self.asked;
+        let RequiredGrant { program, method, path } = &self.asked;
         let is_divided = [method, "get"].iter().any(|it| self.table.is_divided(program, it, path));
         self.undivided = if is_divided { None } else { self.since(path) };
         self
@@ -117,7 +117,7 @@ impl ReadCheck {
         if self.is_exempt {
             return Some(0);
         }
-        let need = Need::new(&self.asked.program, &self.asked.method).at(path);
+        let need = RequiredGrant::new(&self.asked.program, &self.asked.method).at(path);
         let since = shown_since(&self.table, (&self.key).into(), &need, self.now_us, &self.joins)?;
         Some(if self.reads_log { 0 } else { since })
     }
@@ -127,7 +127,7 @@ impl ReadCheck {
 pub fn is_shown<'a>(
     table: &GrantTable,
     subject: impl Into<Subject<'a>>,
-    need: &Need,
+    need: &RequiredGrant,
     now_us: u64,
 ) -> bool {
     shown_since(table, subject.into(), need, now_us, &Joins::UNKNOWN).is_some()
@@ -137,13 +137,13 @@ pub fn is_shown<'a>(
 pub fn is_private(table: &GrantTable, path: &[u8], now_us: u64) -> bool {
     ["get", "list"]
         .iter()
-        .any(|method| table.is_reserved(&Need::new(SYS, *method).at(path), now_us))
+        .any(|method| table.is_reserved(&RequiredGrant::new(SYS, *method).at(path), now_us))
 }
 
 fn shown_since(
     table: &GrantTable,
     subject: Subject<'_>,
-    need: &Need,
+    need: &RequiredGrant,
     now_us: u64,
     joins: &Joins,
 ) -> Option<u64> {
@@ -153,6 +153,6 @@ fn shown_since(
         return Some(granted);
     }
     // A list shows values, so it must not have a key whose get is reserved for others.
-    let get = Need::new(SYS, "get").at(need.path.clone());
+    let get = RequiredGrant::new(SYS, "get").at(need.path.clone());
     Some(if table.is_reserved(&get, now_us) { granted.max(since(&get)?) } else { granted })
 }

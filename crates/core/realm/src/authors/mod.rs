@@ -60,7 +60,7 @@ impl Core {
         let count = instructions.len();
         if count == 0 || count > limits::BATCH_PAYLOADS_MAX {
             return Err(Error::invalid(format!(
-                "instructions: {count}, wants 1 to {}",
+                "instructions: expected 1 to {}, got {count}",
                 limits::BATCH_PAYLOADS_MAX
             )));
         }

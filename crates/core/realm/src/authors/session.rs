@@ -2,7 +2,7 @@
 
 use super::merged_calls::MergedCalls;
 use crate::{halt::internal, intake::Origin, realm::Core};
-use althing_protocol::{Batch, Error, Kind, Result, SecretKey, limits, sign, sys, v1};
+use althing_protocol::{Batch, Error, Kind, Result, SecretKey, limits, released, sign, sys, v1};
 use prost::Message;
 use rand::Rng;
 use std::{collections::BTreeSet, ops::Range, sync::Arc};
@@ -56,8 +56,8 @@ impl Signer {
             return result;
         }
         Err(Error::unavailable(
-            "session of the caller: closed again and again, because too many nodes or programs use the \
-             caller's key; give each of them its own key",
+            "session of the caller: closed repeatedly because too many nodes or programs use the caller's key; \
+             give each of them its own key",
         ))
     }
 
@@ -110,9 +110,7 @@ impl Signer {
 
 /// Whether the session is gone, and nothing was decided.
 fn is_closed(session: u64, result: &Result<Vec<v1::Outcome>>) -> bool {
-    let is_missing = |error: &Error| {
-        error.kind == Kind::NotFound && error.message.starts_with(&format!("session {session} "))
-    };
+    let is_missing = |error: &Error| released::closed_session(error) == Some(session);
     match result {
         Err(error) => is_missing(error),
         Ok(outcomes) => outcomes.iter().all(|outcome| match &outcome.result {

@@ -112,7 +112,7 @@ impl Moment<'_> {
         let needed = images_in_use(&core.machine, self.view())?;
         for image in &needed {
             if let Err(error) = self.runtime.block_on(fetch_blob(core, image)) {
-                tracing::warn!(%image, %error, "an image for a backup");
+                tracing::warn!(%image, %error, "fetching an image for a backup failed");
             }
         }
         Ok((core.blobs.list()?.into_iter().map(|(image, _)| image).collect(), needed))
@@ -121,7 +121,7 @@ impl Moment<'_> {
 
 fn was_cut() -> Error {
     Error::unavailable(
-        "backup: the log of this node was cut while the backup read it; if the disk is short, make room; then \
-         back up again",
+        "backup: this node's log was truncated while the backup was reading it; free some space if the disk is \
+         nearly full, then back up again",
     )
 }

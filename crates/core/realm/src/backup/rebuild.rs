@@ -100,7 +100,7 @@ impl Rebuild {
         // Any entry of the log may have run any of the images, so they stay as long as these entries.
         let images = self.blobs.list()?.into_iter().map(|(image, _)| image).collect();
         let kept = KeptImages::open(&self.store)?;
-        kept.look(self.store.durable().index, &images, 0);
+        kept.update(self.store.durable().index, &images, 0);
         kept.save(&self.store).map_err(internal)?;
         drop((self.store, self.blobs));
         Realm::recover(&self.dir, owner)

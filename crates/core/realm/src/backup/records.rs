@@ -63,7 +63,7 @@ impl Start {
                 result_chain: Hash(results),
                 state_hash: Hash(state),
             }),
-            _ => Err(damaged(&format_args!("checkpoint {index} lacks its hashes"))),
+            _ => Err(damaged(&format_args!("checkpoint {index} is missing its hashes"))),
         };
         self.checkpoints.iter().map(values).collect()
     }
@@ -108,14 +108,14 @@ pub(super) fn read<M: Message + Default>(input: &mut impl Read) -> Result<Option
     let length = match take(4).map_err(|error| damaged(&error))?[..] {
         [] => return Ok(None),
         [a, b, c, d] => u32::from_le_bytes([a, b, c, d]),
-        _ => return Err(damaged(&"it is cut")),
+        _ => return Err(damaged(&"it is truncated")),
     };
     if length > MESSAGE_BYTES_MAX {
         return Err(damaged(&format_args!("an entry claims {length} bytes")));
     }
     let bytes = take(length).map_err(|error| damaged(&error))?;
     if bytes.len() < length as usize {
-        return Err(damaged(&"it is cut"));
+        return Err(damaged(&"it is truncated"));
     }
     M::decode(Bytes::from(bytes)).map(Some).map_err(|error| damaged(&error))
 }
@@ -135,7 +135,9 @@ mod tests {
         write(&mut bytes, &start).unwrap();
         assert_eq!(read(&mut &bytes[..]), Ok(Some(start)));
         for length in 1..bytes.len() {
-            assert!(read::<Start>(&mut &bytes[..length]).unwrap_err().message.contains("is cut"));
+            assert!(
+                read::<Start>(&mut &bytes[..length]).unwrap_err().message.contains("is truncated")
+            );
         }
         let long = (MESSAGE_BYTES_MAX + 1).to_le_bytes();
         assert!(read::<Start>(&mut &long[..]).unwrap_err().message.contains("claims"));

@@ -17,7 +17,7 @@ impl Realm {
     /// `unavailable` when the address cannot be listened on; `conflict` on a node that meets no other.
     pub async fn listen_for_members(&self, address: SocketAddr) -> Result<SocketAddr> {
         let peers = self.core.cluster.links.peers().ok_or_else(|| {
-            Error::conflict("node: is no member, so no machine can join it; ask a member")
+            Error::conflict("this node is not a member, so no machine can join it; try a member")
         })?;
         peers.listen(address).await
     }

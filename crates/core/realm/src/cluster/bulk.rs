@@ -31,6 +31,11 @@ impl Realm {
         Box::pin(self.core.cluster.links.pipe(member, kind::BULK)).await
     }
 
+    /// The size of the bulk data in bytes, if `value` is a record of such data.
+    pub fn bulk_size(&self, view: &View, key: &[u8], value: &[u8]) -> Option<u64> {
+        self.core.cluster.bulk()?.size(view, key, value)
+    }
+
     /// The number of this node among the members.
     pub fn me(&self) -> u64 {
         self.core.cluster.me
@@ -56,6 +61,9 @@ impl Cluster {
 pub(super) async fn serve(cluster: &Cluster, mut pipe: Pipe) {
     match cluster.bulk() {
         Some(bulk) => bulk.serve(pipe).await,
-        None => drop(pipe.fail(&Error::unavailable("node: starts or stops; try again")).await),
+        None => drop(
+            pipe.fail(&Error::unavailable("this node is starting or shutting down; try again"))
+                .await,
+        ),
     }
 }

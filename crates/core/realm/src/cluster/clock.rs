@@ -64,7 +64,7 @@ pub(super) fn judge(cluster: &Cluster, voters: &BTreeSet<u64>) -> Option<String>
 fn words(off_us: i64) -> String {
     let side = if off_us > 0 { "behind" } else { "ahead of" };
     format!(
-        "its clock is {} s {side} that of the majority; set it right",
+        "its clock is {} s {side} that of the majority; correct it",
         off_us.unsigned_abs() / 1_000_000
     )
 }
@@ -135,7 +135,7 @@ impl Cluster {
     pub(super) fn check_clock_verdict(&self) -> Result<()> {
         self.pulse.clock().map_or(Ok(()), |why| {
             Err(Error::unavailable(format!(
-                "member {}: hands the leadership over, {why}; ask again",
+                "member {}: is handing over the leadership because {why}; try again",
                 self.me
             ))
             .retry_after_ms(HAND_OVER_RETRY_MS))

@@ -101,7 +101,7 @@ fn words(id: u64, index: u64) -> String {
     format!(
         "this node is no longer a member (it was member {id}{entry}); keep this data directory, because it may \
          have the only copy of some files; to come back as a new member, join with an empty data directory in \
-         another place"
+         another location"
     )
 }
 

@@ -61,7 +61,7 @@ impl MemberDirectory {
     pub(crate) fn peer(&self, id: u64) -> Result<Peer> {
         let member = self.members.get(&id).filter(|member| self.is_here(member));
         let member = member.ok_or_else(|| {
-            Error::unavailable(format!("member {id}: is not known here, or was removed"))
+            Error::unavailable(format!("member {id}: is unknown to this node, or was removed"))
         })?;
         let key = PublicKey::try_from(member.key.as_slice())?;
         Ok(Peer { key, address: member.address.clone() })
@@ -84,8 +84,8 @@ impl MemberDirectory {
             None => Ok(PeerRole::Stranger),
             Some(member) if self.is_here(member) => Ok(PeerRole::Member),
             Some(member) => Err(Error::denied(format!(
-                "key {key}: was member {} until entry {}, and a removed key can never join again; \
-                 keep its data directory, and join with an empty data directory in another place",
+                "key {key}: was member {} until entry {}, and a removed key can never join again; keep its data \
+                 directory, and join with an empty data directory in another location",
                 member.id, member.removed
             ))),
         }

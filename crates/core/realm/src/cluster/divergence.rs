@@ -49,7 +49,7 @@ impl Chains {
 
 /// Answers with this node's chains after an entry, also after the realm has stopped.
 pub(super) fn chains(core: &Core, body: &[u8]) -> Result<Bytes> {
-    let index = super::number("question for chains", body)?;
+    let index = super::number("request for chains", body)?;
     let known = core.store.view().fingerprint(index).map_err(internal)?;
     let chains = Chains {
         entry: known.map_or_else(Vec::new, |known| known.entry_chain.0.to_vec()),
@@ -78,7 +78,7 @@ pub(crate) fn judge(
             Ok(Some(known)) if known == applied.into() => agree.push(id),
             Ok(Some(_)) => differ.push(id),
             Ok(None) => {}
-            Err(error) => tracing::debug!(id, %error, "asking for chains"),
+            Err(error) => tracing::debug!(id, %error, "requesting chains failed"),
         }
     }
     if differ.len() < agree.len() {
@@ -114,7 +114,7 @@ async fn compare_with(core: &Core, id: u64, checkpoint: u64) -> Result<Option<Di
     let unknown = || Error::not_found(format!("entry {checkpoint}: its chains are not kept"));
     let chains = core.cluster.ask_chains(id, checkpoint).await?;
     if chains.is_wrong {
-        return Err(Error::conflict("it differs from the voters itself"));
+        return Err(Error::conflict("its own state differs from that of the voters"));
     }
     let theirs = chains.known()?.ok_or_else(unknown)?;
     let own_at = |index| core.store.view().fingerprint(index).map_err(internal);

@@ -25,10 +25,10 @@ impl Elections {
 }
 
 #[derive(Debug, Default)]
-pub(super) struct Record(Mutex<Seen>);
+pub(super) struct Record(Mutex<History>);
 
 #[derive(Debug, Default)]
-struct Seen {
+struct History {
     term: u64,
     elections: VecDeque<Instant>,
     slowest: Option<Answer>,
@@ -43,11 +43,11 @@ struct Answer {
 
 impl Record {
     pub(super) fn term_is(&self, term: u64) {
-        let mut seen = self.0.lock();
-        if std::mem::replace(&mut seen.term, term) != term {
-            seen.elections.push_back(Instant::now());
+        let mut history = self.0.lock();
+        if std::mem::replace(&mut history.term, term) != term {
+            history.elections.push_back(Instant::now());
         }
-        seen.elections.retain(|at| at.elapsed() < Elections::WINDOW);
+        history.elections.retain(|at| at.elapsed() < Elections::WINDOW);
     }
 
     pub(super) fn answered(&self, member: u64, took: Duration) {
@@ -61,11 +61,11 @@ impl Record {
 impl Realm {
     /// The elections of the last minutes.
     pub fn elections(&self) -> Elections {
-        let seen = self.core.cluster.elections.0.lock();
+        let history = self.core.cluster.elections.0.lock();
         Elections {
-            count: seen.elections.len() as u64,
+            count: history.elections.len() as u64,
             timeout: self.core.options.election_timeout,
-            slowest: seen.slowest.map(|answer| (answer.member, answer.took)),
+            slowest: history.slowest.map(|answer| (answer.member, answer.took)),
         }
     }
 }

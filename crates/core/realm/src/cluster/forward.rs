@@ -93,8 +93,8 @@ impl Tries {
 
 fn unknown(error: Error) -> Error {
     let message = format!(
-        "{}; an earlier try was cut off, and may have taken effect: look before you try again, or send the \
-         same envelope, which takes effect only once",
+        "{}; an earlier attempt was interrupted and may have taken effect: check before you try again, or send \
+         the same envelope, which takes effect only once",
         error.message
     );
     Error { kind: Kind::Unavailable, message, ..error }
@@ -250,7 +250,7 @@ impl Cluster {
         tokio::select! {
             answer = asking => answer,
             _ = deposed => Err(Error::unavailable(format!(
-                "member {id}: no longer leads, and has not answered; ask again"
+                "member {id}: is no longer the leader and has not responded; try again"
             ))),
         }
     }
@@ -267,7 +267,7 @@ impl Cluster {
         if asked.elapsed() < AWAY_WAIT {
             return None;
         }
-        let live = self.live_told(None).ok()?;
+        let live = self.live_report(None).ok()?;
         let directory = self.links.directory();
         let votes = |member: &&LiveMember| member.in_log() == InLog::Voter;
         let voters = live.members.values().filter(votes).count();
@@ -279,9 +279,9 @@ impl Cluster {
         let silent: Vec<String> = silent.map(|(id, _)| name(*id)).collect();
         (silent.len() * 2 >= voters && !silent.is_empty()).then(|| {
             Error::unavailable(format!(
-                "{} of {voters} voters do not answer: {}; start their nodes, or say where they are now with \
-                 `althing up --meet`; what this node has applied can be read with the freshness `local`; \
-                 if they are gone for good, see `althing recover --help`",
+                "{} of {voters} voters are not responding: {}; start their nodes, or give their new addresses \
+                 with `althing up --meet`; what this node has applied can be read with the freshness `local`; if \
+                 they are permanently lost, see `althing recover --help`",
                 silent.len(),
                 silent.join(", ")
             ))
@@ -334,7 +334,7 @@ fn is_by_the_state(error: &Error) -> bool {
 
 pub(super) fn no_leader() -> Error {
     Error::unavailable(
-        "no node leads at the moment: too few voters reach each other; see `althing members`, ask \
+        "there is no leader at the moment: too few voters can reach each other; see `althing members`, try \
          again, or read with the freshness `local`",
     )
     .retry_after_ms(500)
@@ -404,7 +404,7 @@ mod tests {
         }
         let waits = unknown(Error::exhausted("queue: full").retry_after_ms(50));
         assert_eq!(waits.retry_after_ms, Some(50));
-        assert!(waits.message.contains("queue: full; an earlier try"), "{waits}");
+        assert!(waits.message.contains("queue: full; an earlier attempt"), "{waits}");
     }
 
     #[tokio::test(flavor = "multi_thread")]

@@ -8,7 +8,7 @@
 //! has another clock, because entries get the leader's time.
 
 use super::{Cluster, clock, kind, reach::Reach};
-use crate::{intake::now_us, log_clock::Reading, realm::Core, tasks::every};
+use crate::{intake::now_us, log_clock::Reading, realm::Core, tasks::every, unfit::Unfit};
 use althing_protocol::{Build, Error, Kind, Result, SEMANTICS, decode, v1};
 use bytes::Bytes;
 use futures::future::join_all;
@@ -49,18 +49,21 @@ pub(crate) struct Health {
     /// The members that it reaches. An older node does not say.
     #[prost(message, optional, tag = "6")]
     pub(crate) reach: Option<Reach>,
+    /// The name of the cause of `unfit`. An older node does not say.
+    #[prost(string, tag = "7")]
+    pub(crate) unfit_cause: String,
 }
 
 /// A health report, and the time of its arrival.
 #[derive(Clone, Debug)]
-pub(crate) struct Heard {
+pub(crate) struct HealthReport {
     pub(crate) health: Health,
     /// Its clock less this node's, give or take half of the time that the answer took.
     pub(crate) offset_us: i64,
     at: Instant,
 }
 
-impl Heard {
+impl HealthReport {
     /// The time that its clock shows now, if nobody has set it since. A jump of this node's clock changes nothing.
     pub(super) fn clock(&self) -> Reading {
         Reading { us: self.health.now_us, at: self.at }
@@ -74,7 +77,7 @@ impl Heard {
 /// The latest results of the health checks.
 #[derive(Debug, Default)]
 pub(crate) struct Pulse {
-    heard: Mutex<BTreeMap<u64, Heard>>,
+    heard: Mutex<BTreeMap<u64, HealthReport>>,
     /// Since when this node asks the others without a pause, while it does.
     asks_since: Mutex<Option<Instant>>,
     /// Since when no leader is in reach, while there is none.
@@ -91,14 +94,14 @@ pub(crate) struct Pulse {
 
 impl Pulse {
     /// Answers that are fresh, by member.
-    pub(crate) fn fresh(&self) -> BTreeMap<u64, Heard> {
+    pub(crate) fn fresh(&self) -> BTreeMap<u64, HealthReport> {
         let heard = self.heard.lock();
         let fresh = heard.iter().filter(|(_, heard)| heard.at.elapsed() <= FRESH);
         fresh.map(|(id, heard)| (*id, heard.clone())).collect()
     }
 
     /// The last answers, by member, however old.
-    pub(crate) fn heard(&self) -> BTreeMap<u64, Heard> {
+    pub(crate) fn heard(&self) -> BTreeMap<u64, HealthReport> {
         self.heard.lock().clone()
     }
 
@@ -161,22 +164,24 @@ fn ms_since(since: &Mutex<Option<Instant>>) -> Option<u64> {
 
 impl Core {
     /// Why this node should not lead, if there is a reason.
-    pub(crate) fn why_cannot_lead(&self) -> Option<String> {
+    pub(crate) fn why_cannot_lead(&self) -> Option<Unfit> {
         let fault = || self.cluster.log().ok()?.fault();
         if let Some(reason) = self.why_stopped().or_else(fault) {
-            return Some(format!("its realm stopped: {reason}"));
+            return Some(Unfit::Stopped(reason));
         }
         if self.disk.is_low() {
-            return Some("too little of its disk is free".into());
+            return Some(Unfit::DiskLow);
         }
-        self.execution.waits_for().or_else(|| self.cluster.pulse.clock())
+        self.execution.waits_for().or_else(|| self.cluster.pulse.clock().map(Unfit::WrongClock))
     }
 
     pub(crate) fn health(&self) -> Health {
+        let unfit = self.why_cannot_lead();
         Health {
             now_us: now_us(),
             applied: self.progress.applied(),
-            unfit: self.why_cannot_lead().unwrap_or_default(),
+            unfit: unfit.as_ref().map(Unfit::to_string).unwrap_or_default(),
+            unfit_cause: unfit.map(|unfit| unfit.cause().name().into()).unwrap_or_default(),
             semantics: SEMANTICS,
             version: Build::current().to_semver(),
             reach: Some(self.cluster.polls.reach()),
@@ -210,7 +215,7 @@ pub(crate) async fn run(core: Arc<Core>) {
             // A node that hears a leader is not refused.
             core.cluster.pulse.refused_with(&[]);
         }
-        let unfit = core.why_cannot_lead();
+        let unfit = core.why_cannot_lead().map(|unfit| unfit.to_string());
         // Alone there is nobody to hand over to.
         let may = unfit.is_none() || standing.members.voters.len() <= 1;
         if may != campaigns {
@@ -219,13 +224,13 @@ pub(crate) async fn run(core: Arc<Core>) {
         }
         let Some(why) = unfit.filter(|_| !may) else { continue };
         if said.as_ref().is_none_or(|(last, at)| *last != why || at.elapsed() >= SAY_AGAIN) {
-            tracing::warn!(why, "this node does not lead, and hands over if it does");
+            tracing::warn!(why, "this node cannot lead, and will hand over if it is the leader");
             said = Some((why, Instant::now()));
         }
         if standing.leads
             && let Err(error) = core.cluster.hand_over(None).await
         {
-            tracing::warn!(%error, "handing over the leadership");
+            tracing::warn!(%error, "handing over the leadership failed");
         }
     }
 }
@@ -239,7 +244,7 @@ async fn poll(core: &Core, members: Vec<u64>) -> Vec<Error> {
     answers.into_iter().filter_map(Result::err).collect()
 }
 
-async fn ask(cluster: &Cluster, id: u64) -> Result<Heard> {
+async fn ask(cluster: &Cluster, id: u64) -> Result<HealthReport> {
     let heard = hear(cluster, id).await;
     if let Some(member) = cluster.links.directory().current().find(|member| member.id == id) {
         cluster.lines.answered(member, heard.as_ref().err());
@@ -252,14 +257,14 @@ pub(super) async fn of(cluster: &Cluster, id: u64, wait: Duration) -> Result<Hea
 }
 
 /// Polls member `id` and records its health.
-pub(super) async fn hear(cluster: &Cluster, id: u64) -> Result<Heard> {
+pub(super) async fn hear(cluster: &Cluster, id: u64) -> Result<HealthReport> {
     let (begun, before_us) = (Instant::now(), now_us());
     let health = of(cluster, id, ANSWER_WAIT).await?;
     cluster.elections.answered(id, begun.elapsed());
     let half_us = u64::try_from(begun.elapsed().as_micros() / 2).unwrap_or(0);
     let (theirs, ours) = (health.now_us, before_us.saturating_add(half_us));
     let offset_us = i64::try_from(i128::from(theirs) - i128::from(ours)).unwrap_or(i64::MAX);
-    let heard = Heard { health, offset_us, at: Instant::now() };
+    let heard = HealthReport { health, offset_us, at: Instant::now() };
     cluster.pulse.heard.lock().insert(id, heard.clone());
     Ok(heard)
 }

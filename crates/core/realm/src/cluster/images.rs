@@ -28,7 +28,7 @@ const ASK_AGAIN: Duration = Duration::from_millis(200);
 
 /// Asks for a part of a blob, or of the file of a state.
 #[derive(Clone, PartialEq, Message)]
-pub(crate) struct PartWanted {
+pub(crate) struct PartRequest {
     #[prost(bytes = "vec", tag = "1")]
     pub(crate) hash: Vec<u8>,
     #[prost(uint64, tag = "2")]
@@ -46,7 +46,7 @@ pub(super) struct Part {
 
 /// Sends a part of a blob to the peer that asks for it.
 pub(super) async fn part(core: &Arc<Core>, body: &[u8]) -> Result<Bytes> {
-    let wanted: PartWanted = decode("question for a blob", body)?;
+    let wanted: PartRequest = decode("request for a blob", body)?;
     let hash = Hash::try_from(wanted.hash.as_slice())?;
     let read =
         move |blobs: &Blobs| Ok(blobs.part(&hash, wanted.offset, limits::CHUNK_BYTES_MAX)?);
@@ -90,11 +90,11 @@ async fn fetch_out_of_turn(core: &Arc<Core>, hash: &Hash) -> Result<()> {
     for id in others {
         match fetch_from(core, id, hash).await {
             Ok(true) => {
-                tracing::info!(%hash, from = id, "an image came from another node");
+                tracing::info!(%hash, from = id, "received an image from another node");
                 return Ok(());
             }
             Ok(false) => asked += 1,
-            Err(error) => tracing::debug!(%hash, from = id, %error, "asking for an image"),
+            Err(error) => tracing::debug!(%hash, from = id, %error, "requesting an image failed"),
         }
     }
     Err(Error::not_found(format!(
@@ -123,7 +123,7 @@ pub(crate) fn fetch_images(core: &Arc<Core>) {
 async fn fetch_from(core: &Arc<Core>, id: u64, hash: &Hash) -> Result<bool> {
     let mut offset = core.blobs.stat(hash).map_err(Error::from)?.received;
     loop {
-        let wanted = PartWanted { hash: hash.0.to_vec(), offset }.encode_to_vec();
+        let wanted = PartRequest { hash: hash.0.to_vec(), offset }.encode_to_vec();
         let answer = core.cluster.links.ask(id, kind::BLOB, wanted.into(), PART_WAIT).await?;
         let part: Part = decode("part of a blob", &answer)?;
         if part.size == 0 || part.bytes.is_empty() {
@@ -189,7 +189,7 @@ async fn progress_on(core: &Arc<Core>, id: u64, hash: &Hash) -> Option<String> {
         Ok([1]) => None,
         Ok([] | [_]) => Some("runs an older release, which reports no progress".into()),
         Ok([_, words @ ..]) => Some(String::from_utf8_lossy(words).into()),
-        Err(error) => Some(format!("gives no status ({})", error.message)),
+        Err(error) => Some(format!("did not report its status ({})", error.message)),
     }
 }
 

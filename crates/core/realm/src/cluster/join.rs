@@ -29,11 +29,11 @@ impl Realm {
     /// answers.
     pub async fn join(options: &Options, token: &JoinToken) -> Result<u64> {
         let identity = options.identity.as_ref();
-        let identity = identity.ok_or_else(|| internal("joining without a key of the node"))?;
+        let identity = identity.ok_or_else(|| internal("cannot join: this node has no key"))?;
         let path = state_path(&options.dir);
         if path.exists() {
             return Err(Error::conflict(format!(
-                "realm in {}: exists; start its node, or choose another directory",
+                "realm in {}: already exists; start its node, or choose another directory",
                 options.dir.display()
             )));
         }
@@ -80,7 +80,7 @@ async fn ask(identity: &Identity, token: &JoinToken) -> Result<Joined> {
         match call_once(key, &peer, &token.realm, kind::JOIN, body, JOIN_WAIT).await {
             Ok(answer) => return decode("answer to a join", &answer).map_err(internal),
             Err(error) if error.kind == Kind::Unavailable => {
-                tracing::warn!(address = contact.address, %error, "a member was not reached");
+                tracing::warn!(address = contact.address, %error, "could not reach a member");
                 lost = Some(error);
             }
             Err(error) => {
@@ -95,7 +95,7 @@ async fn ask(identity: &Identity, token: &JoinToken) -> Result<Joined> {
             }
         }
     }
-    Err(lost.unwrap_or_else(|| Error::invalid("join token: names no member to ask")))
+    Err(lost.unwrap_or_else(|| Error::invalid("join token: names no member to contact")))
 }
 
 /// Checks the invitation before the join becomes an entry on every node, because any machine may ask to join.
@@ -113,11 +113,11 @@ async fn check_invited(core: &Arc<Core>, join: &v1::MemberJoin) -> Result<()> {
 /// Lets the machine with the key `from` in, if its invitation holds.
 pub(super) async fn admit(core: &Arc<Core>, from: &PublicKey, body: &[u8]) -> Result<Bytes> {
     let identity = core.cluster.identity.as_ref();
-    let identity = identity.ok_or_else(|| internal("a node without a key was asked"))?;
+    let identity = identity.ok_or_else(|| internal("cannot answer: this node has no key"))?;
     let join: v1::MemberJoin = decode("request to join", body)?;
     if join.key != from.0 {
         return Err(Error::denied(format!(
-            "request to join: names another key than {from}, the key of this connection"
+            "request to join: names a key other than {from}, the key of this connection"
         )));
     }
     check_invited(core, &join).await?;
@@ -129,6 +129,6 @@ pub(super) async fn admit(core: &Arc<Core>, from: &PublicKey, body: &[u8]) -> Re
     core.progress.reach(index).await?;
     let members = Some(super::members(&core.store, &core.machine)?);
     let genesis = core.store.genesis().to_vec();
-    tracing::info!(id = member.id, address = member.address, key = %from, "a member joins");
+    tracing::info!(id = member.id, address = member.address, key = %from, "a member is joining");
     Ok(Joined { member: Some(member), genesis, members }.encode_to_vec().into())
 }

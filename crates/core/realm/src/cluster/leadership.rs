@@ -13,7 +13,7 @@ use std::time::Duration;
 /// Timeout for a handover, including the election.
 const HAND_OVER_WAIT: Duration = Duration::from_secs(15);
 /// Names the message's body in errors.
-const WHO: &str = "who is to lead";
+const WHO: &str = "id of the next leader";
 /// Stands for "the fittest voter" in a message. No member has this id.
 const ANY: u64 = 0;
 
@@ -67,8 +67,9 @@ impl Cluster {
             log.transfer_leader(to).await?;
             return Ok(to);
         }
-        let mut failed =
-            Error::conflict("leadership: no other voter is fit to take it; see `althing members`");
+        let mut failed = Error::conflict(
+            "leadership: no other voter is able to take over; see `althing members`",
+        );
         for successor in self.successors() {
             match log.transfer_leader(successor).await {
                 Ok(()) => return Ok(successor),

@@ -8,7 +8,7 @@ use super::{health::Health, kind, peer, service::UNKNOWN};
 use crate::{Realm, intake::now_us, realm::Core};
 use althing_machine::Recovery;
 use althing_peers::Peers;
-use althing_protocol::{Error, Kind, PublicKey, RealmId, Result, SecretKey, decode, v1};
+use althing_protocol::{Cause, Error, Kind, PublicKey, RealmId, Result, SecretKey, decode, v1};
 use arc_swap::ArcSwapOption;
 use bytes::Bytes;
 use futures::future::join_all;
@@ -77,21 +77,27 @@ impl Lines {
             self.came.notify_one();
         }
         let id = former.id;
-        Some(Error::denied(format!("key {key}: is member {id} no more; {}", parted(&own))))
+        Some(
+            Error::denied(format!("key {key}: is no longer member {id}; {}", parted(&own)))
+                .because(Cause::OtherHistory),
+        )
     }
 
     /// The refusal for a stranger that speaks as a member, if this node has recovered. The stranger may come from
     /// another restore of the same backup.
     pub(super) fn refuse_stranger(&self, key: &PublicKey) -> Option<Error> {
         let own = self.own.load_full()?;
-        Some(Error::unavailable(format!("key {key}: {UNKNOWN}; {}", parted(&own))))
+        Some(
+            Error::unavailable(format!("key {key}: {UNKNOWN}; {}", parted(&own)))
+                .because(Cause::OtherHistory),
+        )
     }
 
     /// Notes how a current member has answered this node.
     pub(super) fn answered(&self, member: &v1::Member, error: Option<&Error>) {
         match error {
             None => drop(self.others().remove(&member.key)),
-            Some(error) if error.message.contains(MARK) => {
+            Some(error) if error.is(Cause::OtherHistory) => {
                 self.note(member, Some(error.message.clone()), false);
             }
             Some(_) => {}
@@ -103,7 +109,12 @@ impl Lines {
         let mut others = self.others();
         if others.get(&node.key).is_none_or(|(known, _)| known.says != says) {
             let says = says.as_deref();
-            tracing::warn!(member, address, says, "a node runs with another history of this realm");
+            tracing::warn!(
+                member,
+                address,
+                says,
+                "a node is running with another history of this realm"
+            );
         }
         let other = OtherHistory { member, address, says, is_former };
         others.insert(node.key.clone(), (other, Instant::now()));
@@ -118,8 +129,8 @@ impl Lines {
 
 fn parted(Recovery { index, line, member, .. }: &Recovery) -> String {
     format!(
-        "member {member} went on alone at entry {index}, so this node {MARK} (line {line}); keep \
-         its data directory, and to come back, join with an empty data directory in another place"
+        "member {member} continued alone at entry {index}, so this node {MARK} (line {line}); keep its data \
+         directory, and to come back, join with an empty data directory in another location"
     )
 }
 
@@ -181,14 +192,17 @@ pub(crate) async fn probe(
     Ok(answers)
 }
 
+fn refuses_this_node(error: &Error) -> bool {
+    error.kind == Kind::Denied
+        || matches!(error.cause, Some(Cause::UnknownMember | Cause::OtherHistory))
+}
+
 async fn ask(peers: &Peers, realm: &RealmId, node: &v1::Member) -> Answer {
     let Some(peer) = peer(node) else { return Answer::Silence };
     let asked = Box::pin(peers.call(&peer, realm, kind::HEALTH, Bytes::new(), ANSWER_WAIT)).await;
     match asked.and_then(|bytes| decode::<Health>("health", &bytes)) {
         Ok(health) => Answer::Applied(health.applied),
-        Err(error) if error.kind == Kind::Denied || error.message.contains(UNKNOWN) => {
-            Answer::Refusal(error.message)
-        }
+        Err(error) if refuses_this_node(&error) => Answer::Refusal(error.message),
         Err(_) => Answer::Silence,
     }
 }

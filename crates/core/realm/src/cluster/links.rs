@@ -75,7 +75,7 @@ impl Links {
     fn to(&self, id: u64) -> Result<(Arc<Peers>, Peer)> {
         let peers = self.peers().ok_or_else(|| {
             Error::unavailable(format!(
-                "member {id}: cannot be reached, this node has no connections to others"
+                "member {id}: cannot be reached because this node has no connections to other nodes"
             ))
         })?;
         Ok((peers, self.directory().peer(id)?))
@@ -120,7 +120,9 @@ impl Transport for Links {
     async fn snapshot(&self, to: u64, offer: Bytes, file: SnapshotFile) -> io::Result<Bytes> {
         let sent = async {
             let outgoing = self.outbox.of(&file).ok_or_else(|| {
-                Error::unavailable("the snapshot was removed before it was sent; it is made again")
+                Error::unavailable(
+                    "the snapshot was removed before it was sent; it will be created again",
+                )
             })?;
             let pipe = self.pipe(to, kind::SNAPSHOT).await?;
             snapshots::send(pipe, offer, &outgoing).await

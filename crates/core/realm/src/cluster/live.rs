@@ -78,19 +78,19 @@ impl Realm {
 impl Cluster {
     /// The leader's report, or this node's if no leader answers. `own` is this node's health, if the caller shows it.
     pub(crate) async fn live(&self, own: Option<Health>) -> Result<Live> {
-        let here = self.live_told(own)?;
+        let here = self.live_report(own)?;
         let Some(leader) = here.leader.filter(|id| *id != self.me) else { return Ok(here) };
         let asked = self.links.ask(leader, kind::LIVE, Bytes::new(), ANSWER_WAIT).await;
-        let told = asked.and_then(|bytes| decode("how the members are", &bytes));
+        let told = asked.and_then(|bytes| decode("status of the members", &bytes));
         Ok(told.unwrap_or_else(|error| {
-            tracing::debug!(leader, %error, "the leader does not say how the members are");
+            tracing::debug!(leader, %error, "the leader did not report the status of the members");
             here
         }))
     }
 
     /// The report for users and other nodes. A member that has not answered since this node began to poll counts as
     /// silent for that long: a new leader knows no more.
-    pub(crate) fn live_told(&self, own: Option<Health>) -> Result<Live> {
+    pub(crate) fn live_report(&self, own: Option<Health>) -> Result<Live> {
         let mut live = self.live_here(own)?;
         let asked_ms = self.pulse.asked_ms();
         let others = live.members.iter_mut().filter(|(id, _)| **id != self.me);

@@ -56,7 +56,7 @@ pub use catch_up::CatchUp;
 pub(crate) use depart::check as check_is_member;
 pub(crate) use directory::peer;
 pub use elections::Elections;
-pub(crate) use images::{PartWanted, distribute, fetch_blob, fetch_images, quorum_has};
+pub(crate) use images::{PartRequest, distribute, fetch_blob, fetch_images, quorum_has};
 pub(crate) use join::begin;
 pub use lines::OtherHistory;
 pub(crate) use lines::{Answer, probe};
@@ -66,7 +66,7 @@ pub use peer_service::PeerService;
 pub(crate) use prefetch::{APPENDED_MAX, may_stage};
 pub(crate) use quorum::check_votes_without;
 pub use semantics::MemberSemantics;
-pub(crate) use semantics::{left_behind, old_leader};
+pub(crate) use semantics::left_behind;
 
 use crate::{
     Elsewhere, Guide, Realm, divergence::Divergence, halt::internal, observe::OBSERVER,
@@ -205,7 +205,7 @@ impl Cluster {
     pub(crate) fn log(&self) -> Result<Arc<RealmLog>> {
         self.log.load_full().ok_or_else(|| {
             Error::unavailable(
-                "realm: is starting or stopping on this node; ask again, or ask another node",
+                "realm: is starting or stopping on this node; try again, or try another node",
             )
             .retry_after_ms(500)
         })
@@ -265,6 +265,14 @@ impl Realm {
         self.core.cluster.standing()
     }
 
+    /// The leader, if this node is in touch with it.
+    ///
+    /// # Errors
+    /// As for [`standing`](Self::standing).
+    pub fn leader_in_reach(&self) -> Result<Option<u64>> {
+        Ok(self.core.cluster.leader_in_reach(&self.standing()?))
+    }
+
     /// The message with which another member refuses this node, if one does.
     pub fn refusal(&self) -> Option<String> {
         self.core.cluster.pulse.refusal()
@@ -289,7 +297,7 @@ pub(crate) fn body_of(number: u64) -> Bytes {
 
 fn number(what: &str, bytes: &[u8]) -> Result<u64> {
     let number = <[u8; 8]>::try_from(bytes).map(u64::from_le_bytes);
-    number.map_err(|_| Error::invalid(format!("{what}: has {} bytes, wants 8", bytes.len())))
+    number.map_err(|_| Error::invalid(format!("{what}: expected 8 bytes, got {}", bytes.len())))
 }
 
 fn members(store: &Store, machine: &Machine) -> Result<message::Members> {
@@ -321,7 +329,7 @@ pub(crate) fn meet_elsewhere(store: &Store, machine: &Machine, met: &[Elsewhere]
         let member = known.members.iter_mut().filter(|member| member.is_current()).find(is_meant);
         let member = member.ok_or_else(|| {
             Error::not_found(format!(
-                "member {wanted}: the realm has none with this number or key; `althing members` shows them"
+                "member {wanted}: no member has this number or key; `althing members` lists the members"
             ))
         })?;
         check_address(address)?;

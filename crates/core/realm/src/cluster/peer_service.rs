@@ -82,7 +82,7 @@ async fn ask(cluster: &Cluster, member: u64, framed: Bytes, within: Duration) ->
 
 pub(super) async fn answer(cluster: &Cluster, framed: Bytes) -> Result<Bytes> {
     let unreadable =
-        || Error::invalid("question: cannot be read; run the same version on all nodes");
+        || Error::invalid("request: cannot be read; run the same version on all nodes");
     let Some((&addressee @ (FOR_MEMBER | FOR_LEADER), rest)) = framed.split_first() else {
         return Err(unreadable());
     };
@@ -93,7 +93,9 @@ pub(super) async fn answer(cluster: &Cluster, framed: Bytes) -> Result<Bytes> {
         FOR_LEADER => peer_service.filter(|_| cluster.leads()).ok_or_else(changing)?,
         _ => peer_service.ok_or_else(|| {
             let member = cluster.me;
-            Error::unavailable(format!("member {member}: does not serve {topic} now; try again"))
+            Error::unavailable(format!(
+                "member {member}: is not serving {topic} right now; try again"
+            ))
         })?,
     };
     peer_service.answer(framed.slice(end + 2..)).await

@@ -18,13 +18,13 @@ const ASK_AGAIN: Duration = Duration::from_secs(30);
 
 /// Runs until it is aborted.
 pub(crate) async fn run(core: Arc<Core>, appended: mpsc::Receiver<Bytes>) {
-    tokio::join!(look_at_log(&core, appended), bring_what_is_in_use(&core));
+    tokio::join!(scan_log(&core, appended), bring_what_is_in_use(&core));
 }
 
 /// Prepares the images that unapplied entries stage: first those already in the log, then newly appended ones.
-async fn look_at_log(core: &Arc<Core>, mut appended: mpsc::Receiver<Bytes>) {
+async fn scan_log(core: &Arc<Core>, mut appended: mpsc::Receiver<Bytes>) {
     let next = core.progress.applied() + 1;
-    if let Err(error) = look_at_what_was_there(core, next).await {
+    if let Err(error) = scan_existing_entries(core, next).await {
         tracing::warn!(%error, "looking for staged images in the log failed");
     }
     while let Some(entry) = appended.recv().await {
@@ -32,7 +32,7 @@ async fn look_at_log(core: &Arc<Core>, mut appended: mpsc::Receiver<Bytes>) {
     }
 }
 
-async fn look_at_what_was_there(core: &Arc<Core>, mut at: u64) -> Result<()> {
+async fn scan_existing_entries(core: &Arc<Core>, mut at: u64) -> Result<()> {
     let log = core.cluster.log()?;
     let end = log.last()?.map_or(0, |last| last + 1);
     while at < end {
@@ -107,7 +107,7 @@ async fn bring_missing(core: &Arc<Core>) -> Result<bool> {
     let mut is_all_here = true;
     for hash in blocking_with(core, look).await? {
         if let Err(error) = super::fetch_blob(core, &hash).await {
-            tracing::debug!(%hash, %error, "an image that a program has is not here");
+            tracing::debug!(%hash, %error, "a program's image is not on this node");
             is_all_here = false;
         }
     }

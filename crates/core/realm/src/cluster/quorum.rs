@@ -49,8 +49,8 @@ fn check(voters: &BTreeSet<u64>, gone: &BTreeSet<u64>, live: &Live) -> Result<()
             list(&left)
         ),
         false => format!(
-            "member {gone}: its vote is still needed, because of the remaining voters, {}, these do not \
-             answer: {}; start their nodes, or take away their votes first with `althing demote`",
+            "member {gone}: its vote is still needed, because some of the remaining voters ({}) are not \
+             responding: {}; start their nodes, or remove their votes first with `althing demote`",
             list(&voting),
             list(voting.iter().filter(|id| !answers(id)))
         ),
@@ -85,10 +85,10 @@ mod tests {
         let three = [(2, Voter, up), (3, Voter, down)];
         let cases = [
             (set([1, 2, 3]), set([3]), &three[..], None),
-            (set([1, 2, 3]), set([2]), &three, Some("these do not answer: 3")),
+            (set([1, 2, 3]), set([2]), &three, Some("are not responding: 3")),
             (set([1, 2, 3]), set([2, 3]), &three, None),
             // Never heard at all.
-            (set([1, 2]), set([1]), &[(2, Voter, None)], Some("these do not answer: 2")),
+            (set([1, 2]), set([1]), &[(2, Voter, None)], Some("are not responding: 2")),
             // Member 4 is no voter.
             (set([1, 2]), set([4]), &[(2, Voter, down)], None),
             // The machine refuses that.

@@ -21,20 +21,20 @@ use tokio::sync::Mutex as AsyncMutex;
 pub(super) struct LeaderReadiness {
     /// The term in which this node led and had applied all that was decided before.
     level_in: AtomicU64,
-    taken: Mutex<Option<Taken>>,
+    taken: Mutex<Option<PassedCheck>>,
     /// The time and error of the last failed try. One try runs at a time, and waiting callers share its result.
     failed: AsyncMutex<Option<(Instant, Error)>>,
 }
 
 /// The term and time at which the checks passed.
 #[derive(Clone, Copy, Debug)]
-struct Taken {
+struct PassedCheck {
     term: u64,
     at: Instant,
     wall_us: u64,
 }
 
-impl Taken {
+impl PassedCheck {
     fn now(term: u64) -> Self {
         Self { term, at: Instant::now(), wall_us: now_us() }
     }
@@ -49,7 +49,7 @@ impl Taken {
 }
 
 impl LeaderReadiness {
-    fn is_taken(&self, now: &Taken) -> bool {
+    fn is_taken(&self, now: &PassedCheck) -> bool {
         let taken = self.taken.lock();
         taken.as_ref().is_some_and(|taken| taken.holds(now))
     }
@@ -58,10 +58,11 @@ impl LeaderReadiness {
     fn time_before_jump_us(&self) -> Option<u64> {
         let taken = (*self.taken.lock())?;
         let elapsed_us = || u64::try_from(taken.at.elapsed().as_micros()).unwrap_or(u64::MAX);
-        (!taken.holds(&Taken::now(taken.term))).then(|| taken.wall_us.saturating_add(elapsed_us()))
+        (!taken.holds(&PassedCheck::now(taken.term)))
+            .then(|| taken.wall_us.saturating_add(elapsed_us()))
     }
 
-    fn take(&self, now: Taken) {
+    fn take(&self, now: PassedCheck) {
         *self.taken.lock() = Some(now);
     }
 }
@@ -85,7 +86,7 @@ impl Cluster {
             return Err(no_leader());
         }
         self.check_clock_verdict()?;
-        let (readiness, asked) = (&self.readiness, Taken::now(term));
+        let (readiness, asked) = (&self.readiness, PassedCheck::now(term));
         if readiness.is_taken(&asked) {
             return Ok(());
         }
@@ -99,7 +100,7 @@ impl Cluster {
             return Err(error.clone());
         }
         // Read before the voters are asked, so that any later jump of the clock is detected.
-        let now = Taken::now(term);
+        let now = PassedCheck::now(term);
         // Boxed: this runs once in a term, and should not enlarge the future of every call.
         let level = self.become_level(progress, term).boxed();
         let clock = self.check_clock(&members.voters).boxed();
@@ -147,14 +148,18 @@ mod tests {
         let right_us = now_us();
         assert!(time_us() >= right_us);
         // The voters were asked when the clock showed a day less.
-        realm.core.cluster.readiness.take(Taken { wall_us: right_us - DAY_US, ..Taken::now(1) });
+        realm
+            .core
+            .cluster
+            .readiness
+            .take(PassedCheck { wall_us: right_us - DAY_US, ..PassedCheck::now(1) });
         assert!((right_us - DAY_US..right_us - DAY_US / 2).contains(&time_us()));
     }
 
     #[test]
     fn the_office_is_of_one_term_and_one_clock() {
-        let taken = Taken::now(7);
-        let later = |term, elapsed_s: u64, moved_s: i64| Taken {
+        let taken = PassedCheck::now(7);
+        let later = |term, elapsed_s: u64, moved_s: i64| PassedCheck {
             term,
             at: taken.at + Duration::from_secs(elapsed_s),
             wall_us: taken.wall_us.saturating_add_signed(moved_s * 1_000_000),

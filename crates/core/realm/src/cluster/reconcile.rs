@@ -43,7 +43,7 @@ async fn step(core: &Arc<Core>, successor: &mut Successor) -> Result<()> {
     }
     // Until `prepare_to_lead` succeeds, the state may be stale.
     if let Err(error) = core.cluster.prepare_to_lead(&core.progress).await {
-        tracing::debug!(%error, "members of the log wait");
+        tracing::debug!(%error, "updating the members of the log is postponed");
         return Ok(());
     }
     // Asking takes seconds, so the facts for the decision are read afterwards.
@@ -95,7 +95,7 @@ async fn able_candidates(core: &Core) -> Result<BTreeSet<u64>> {
 
 /// The next Raft membership.
 #[derive(Debug, PartialEq, Eq)]
-struct Wanted {
+struct TargetMembers {
     voters: BTreeSet<u64>,
     learners: BTreeSet<u64>,
 }
@@ -121,7 +121,7 @@ fn wanted(
     progress: &BTreeMap<u64, Progress>,
     last: u64,
     me: u64,
-) -> Option<Wanted> {
+) -> Option<TargetMembers> {
     let now = &standing.members;
     if !now.is_decided {
         return None;
@@ -138,7 +138,7 @@ fn wanted(
     let voters = [Some(voters), today].into_iter().flatten().find(can_decide)?;
     let learners: BTreeSet<u64> = all.difference(&voters).copied().collect();
     let is_done = !now.is_joint && now.voters == voters && now.learners == learners;
-    (!is_done).then_some(Wanted { voters, learners })
+    (!is_done).then_some(TargetMembers { voters, learners })
 }
 
 /// The candidate for the leadership, and since when it has qualified.
@@ -293,7 +293,7 @@ mod tests {
         let mut progress = BTreeMap::from([(2, at(9, 1)), (3, at(9, 60_000))]);
         assert_eq!(wanted(&now, &members, &progress, 9, 1), None);
         progress.insert(3, at(9, 1));
-        let done = Wanted { voters: BTreeSet::from([2, 3]), learners: BTreeSet::new() };
+        let done = TargetMembers { voters: BTreeSet::from([2, 3]), learners: BTreeSet::new() };
         assert_eq!(wanted(&now, &members, &progress, 9, 1), Some(done));
     }
 

@@ -1,6 +1,6 @@
 //! Serves the state, in parts, to a stopped member whose own state is damaged or has diverged.
 
-use super::PartWanted;
+use super::PartRequest;
 use crate::{
     blocking,
     realm::Core,
@@ -36,10 +36,10 @@ pub(super) async fn seed(core: &Arc<Core>) -> Result<Bytes> {
 
 /// Sends a part of the offered snapshot.
 pub(super) async fn part(core: &Arc<Core>, body: &[u8]) -> Result<Bytes> {
-    let PartWanted { hash, offset } = decode("question for a part of the state", body)?;
+    let PartRequest { hash, offset } = decode("request for a part of the state", body)?;
     let hash = Hash::try_from(hash.as_slice())?;
     let file = core.cluster.links.outbox.named(&hash).ok_or_else(|| {
-        Error::not_found(format!("snapshot {hash}: is offered no more; ask for the state anew"))
+        Error::not_found(format!("snapshot {hash}: is no longer offered; request the state again"))
     })?;
     blocking(move || file.chunk(offset, CHUNK_BYTES_MAX)).await
 }

@@ -67,8 +67,8 @@ pub(crate) async fn learn(core: Arc<Core>) {
 }
 
 /// Answers with the list of members, or with no bytes if the asking node's list is at least as new.
-pub(super) fn tell(core: &Core, body: &[u8]) -> Result<Bytes> {
-    let known = number("question for members", body)?;
+pub(super) fn answer_members(core: &Core, body: &[u8]) -> Result<Bytes> {
+    let known = number("request for members", body)?;
     let here = members(&core.store, &core.machine)?;
     let is_news = here.as_of > known;
     Ok(if is_news { here.encode_to_vec().into() } else { Bytes::new() })
@@ -90,13 +90,13 @@ async fn ask_for_members(core: &Arc<Core>) {
     let asked = core.cluster.others().into_iter().map(|id| async move {
         let known = body_of(members_known(core));
         let answer = core.cluster.links.ask(id, kind::MEMBERS, known, ANSWER_WAIT).await;
-        (id, answer.and_then(|bytes| decode("members, as another says", &bytes)))
+        (id, answer.and_then(|bytes| decode("member list from another node", &bytes)))
     });
     let mut asked: FuturesUnordered<_> = asked.collect();
     while let Some((id, answer)) = asked.next().await {
         let heard = async { hear_of_members(core, answer?).await };
         if let Err(error) = heard.await {
-            tracing::debug!(id, %error, "asking who the members are");
+            tracing::debug!(id, %error, "requesting the member list failed");
         }
     }
 }
@@ -106,7 +106,7 @@ async fn ask_for_members(core: &Arc<Core>) {
 pub(super) async fn hear_of_members(core: &Arc<Core>, told: Members) -> Result<()> {
     let count = told.members.len();
     if count > MEMBERS_MAX {
-        return Err(Error::invalid(format!("{count} members, at most {MEMBERS_MAX}")));
+        return Err(Error::invalid(format!("expected at most {MEMBERS_MAX} members, got {count}")));
     }
     if told.as_of <= members_known(core) || !core.cluster.links.directory().differs(&told) {
         return Ok(());
@@ -146,11 +146,13 @@ mod tests {
         let known = members_known(core);
         let of = |as_of, id| Members { as_of, members: vec![member(id)] };
 
-        let ask = |known: u64| Members::decode(tell(core, &known.to_le_bytes()).unwrap()).unwrap();
+        let ask = |known: u64| {
+            Members::decode(answer_members(core, &known.to_le_bytes()).unwrap()).unwrap()
+        };
         let told = ask(known - 1);
         assert_eq!((told.as_of, told.members.len()), (known, 1));
         assert_eq!(ask(known), Members::default());
-        assert!(tell(core, &[1]).is_err());
+        assert!(answer_members(core, &[1]).is_err());
 
         // As old as the state.
         hear_of_members(core, of(known, 7)).await.unwrap();

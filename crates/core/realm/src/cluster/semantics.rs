@@ -7,9 +7,9 @@ use super::{
     health::{self, Health},
     live::SILENT_MS_MAX,
 };
-use crate::{halt::internal, realm::Core, snapshot::save_before_switch};
+use crate::{Realm, halt::internal, realm::Core, snapshot::save_before_switch};
 use althing_log::Members;
-use althing_protocol::{Error, Kind, Result, SEMANTICS_FIRST, v1};
+use althing_protocol::{Error, Result, SEMANTICS_FIRST, released, v1};
 use futures::future::join_all;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -30,10 +30,10 @@ pub struct MemberSemantics {
     pub votes: bool,
     /// Whether the member answered within 3 seconds.
     pub answers: bool,
-    /// The highest number that the member's binary runs. Absent if the member does not answer.
+    /// The highest number that the member's binary runs. Absent if the member is not responding.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub runs: Option<u32>,
-    /// Version of the member's binary. Absent if the member does not answer.
+    /// Version of the member's binary. Absent if the member is not responding.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub version: Option<String>,
 }
@@ -53,7 +53,27 @@ impl MemberSemantics {
         let role = if self.votes { "voter" } else { "learner" };
         match self.runs {
             Some(runs) => format!("{role} {} runs only semantics {runs}", self.id),
-            None => format!("{role} {} does not answer", self.id),
+            None => format!("{role} {} is not responding", self.id),
+        }
+    }
+}
+
+impl Realm {
+    /// The semantics that each member runs. An observer reaches no member, and lists none.
+    pub async fn semantics_of_members(&self) -> Result<Vec<MemberSemantics>> {
+        self.core.semantics_of_members().await
+    }
+
+    /// The learners that a switch to the number `to` would leave behind.
+    ///
+    /// # Errors
+    /// `conflict` when a voter or the leader cannot follow, and without `anyway` when a learner cannot.
+    pub async fn left_behind_by_switch(&self, to: u32, anyway: bool) -> Result<Vec<u64>> {
+        let left_behind = left_behind(&self.semantics_of_members().await?, to, anyway)?;
+        match self.standing()?.leader {
+            // A leader that was demoted may still lead.
+            Some(leader) if left_behind.contains(&leader) => Err(old_leader(leader)),
+            _ => Ok(left_behind),
         }
     }
 }
@@ -145,7 +165,7 @@ fn votes(in_state: &[v1::Member], in_log: &Members) -> BTreeMap<u64, bool> {
 pub(crate) fn left_behind(members: &[MemberSemantics], to: u32, anyway: bool) -> Result<Vec<u64>> {
     let unable: Vec<_> = members.iter().filter(|member| !member.can_run(to)).collect();
     let otherwise = if unable.iter().any(|member| member.votes) {
-        "if a voter must stay behind, take its vote first with `althing demote`"
+        "if a voter must stay behind, remove its vote first with `althing demote`"
     } else if anyway || unable.is_empty() {
         return Ok(unable.iter().map(|member| member.id).collect());
     } else {
@@ -162,15 +182,15 @@ pub(crate) fn left_behind(members: &[MemberSemantics], to: u32, anyway: bool) ->
 /// Adds the remedy if `leader` refused a switch because its binary knows none. The words of that refusal
 /// belong to number 1, so they never change.
 pub(super) fn name_old_leader(leader: u64, error: Error) -> Error {
-    if error.kind != Kind::NotFound || !error.message.starts_with("method semantics of sys:") {
+    if released::unknown_method(&error) != Some("semantics") {
         return error;
     }
     old_leader(leader)
 }
 
-pub(crate) fn old_leader(leader: u64) -> Error {
+fn old_leader(leader: u64) -> Error {
     Error::conflict(format!(
-        "semantics: member {leader} leads, and its binary cannot switch; start its node with the new \
+        "semantics: member {leader} is the leader, and its binary cannot switch; start its node with the new \
          binary; `althing semantics` shows the binaries of all members"
     ))
 }
@@ -190,7 +210,7 @@ mod tests {
         let members = [member(1, true, Some(3)), member(2, true, Some(1)), member(3, true, None)];
         for anyway in [false, true] {
             let message = left_behind(&members, 2, anyway).unwrap_err().message;
-            let named = "semantics 2: voter 2 runs only semantics 1, voter 3 does not answer;";
+            let named = "semantics 2: voter 2 runs only semantics 1, voter 3 is not responding;";
             assert!(message.starts_with(named) && !message.contains("--anyway"), "{message}");
         }
     }
@@ -199,7 +219,7 @@ mod tests {
     fn learners_are_left_behind_only_on_request() {
         let members = [member(1, true, Some(2)), member(2, false, Some(1)), member(3, false, None)];
         let message = left_behind(&members, 2, false).unwrap_err().message;
-        assert!(message.contains("learner 2 runs only semantics 1, learner 3 does"), "{message}");
+        assert!(message.contains("learner 2 runs only semantics 1, learner 3 is not"), "{message}");
         assert_eq!(left_behind(&members, 2, true), Ok(vec![2, 3]));
     }
 
@@ -220,8 +240,13 @@ mod tests {
 
     #[test]
     fn only_the_refusal_of_a_switch_names_an_old_leader() {
-        let unknown = |method| Error::not_found(format!("method {method} of sys: does not exist"));
-        assert!(name_old_leader(2, unknown("semantics")).message.contains("member 2 leads"));
+        let unknown = |method| {
+            let message = format!("method {method} of sys: does not exist");
+            Error::received(althing_protocol::Kind::NotFound, message, None)
+        };
+        assert!(
+            name_old_leader(2, unknown("semantics")).message.contains("member 2 is the leader")
+        );
         assert_eq!(name_old_leader(2, unknown("fly")), unknown("fly"));
     }
 }

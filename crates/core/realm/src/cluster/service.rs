@@ -8,7 +8,7 @@ use super::{
 };
 use crate::realm::Core;
 use althing_peers::{Handler, Kind, PeerRole, Pipe};
-use althing_protocol::{Error, PublicKey, RealmId, Result};
+use althing_protocol::{Cause, Error, PublicKey, RealmId, Result};
 use bytes::Bytes;
 use futures::{FutureExt, future::BoxFuture};
 use prost::Message;
@@ -31,7 +31,7 @@ impl Handler for Service {
     fn admits(&self, from: &PublicKey, realm: &RealmId, kind: Kind) -> Result<()> {
         if *realm != self.0.id {
             return Err(Error::not_found(format!(
-                "realm {realm}: is not on this node, which has realm {}; ask a member of that realm",
+                "realm {realm}: is not on this node, which has realm {}; try a member of that realm",
                 self.0.id
             )));
         }
@@ -94,6 +94,7 @@ fn stranger(key: &PublicKey) -> Error {
     Error::unavailable(format!(
         "key {key}: {UNKNOWN}; to let the machine join, run `althing invite` on a member"
     ))
+    .because(Cause::UnknownMember)
 }
 
 async fn answer(core: &Arc<Core>, from: PublicKey, kind: Kind, body: Bytes) -> Result<Bytes> {
@@ -112,9 +113,9 @@ async fn answer(core: &Arc<Core>, from: PublicKey, kind: Kind, body: Bytes) -> R
         kind::SEED => repair_source::seed(core).await,
         kind::SEED_PART => repair_source::part(core, &body).await,
         kind::HEALTH => Ok(core.health().encode_to_vec().into()),
-        kind::LIVE => Ok(core.cluster.live_told(Some(core.health()))?.encode_to_vec().into()),
+        kind::LIVE => Ok(core.cluster.live_report(Some(core.health()))?.encode_to_vec().into()),
         kind::TRANSFER => core.cluster.hand_over_for(&body).await,
-        kind::MEMBERS => roster::tell(core, &body),
+        kind::MEMBERS => roster::answer_members(core, &body),
         kind::SERVICE => peer_service::answer(&core.cluster, body).await,
         kind::JOIN => join::admit(core, &from, &body).await,
         _ => Err(Error::invalid(format!(

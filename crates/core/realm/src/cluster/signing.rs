@@ -79,7 +79,7 @@ async fn run_round(core: &Core, index: u64) -> Result<()> {
     loop {
         // A checkpoint entry has a timestamp too, so the leader's clock must be checked first.
         if let Err(error) = core.cluster.prepare_to_lead(&core.progress).await {
-            tracing::debug!(index, %error, "a signing round waits");
+            tracing::debug!(index, %error, "a signing round is waiting");
             sleep(PAUSE).await;
             continue;
         }
@@ -106,8 +106,8 @@ async fn collect(core: &Core, index: u64) -> Result<v1::Checkpoint> {
         }
         if round.missing().next().is_none() {
             return Err(Error::internal(format!(
-                "checkpoint {index}: no majority of the voters agrees, so nobody knows which \
-                 nodes are wrong: {round}; compare them with `althing status`"
+                "checkpoint {index}: no majority of the voters agrees, so it is unclear which nodes are wrong: \
+                 {round}; compare them with `althing status`"
             )));
         }
         sleep(PAUSE).await;
@@ -119,7 +119,7 @@ async fn ask_voters(core: &Core, round: &mut SigningRound) -> Option<v1::Checkpo
     let ask = |voter| async move { (voter, ask_voter(core, voter, index).await) };
     let mut asked: FuturesUnordered<_> = round.missing().copied().map(ask).collect();
     while let Some((voter, answer)) = asked.next().await {
-        let failed = |error: &Error| tracing::debug!(index, %voter, %error, "asking a voter for a checkpoint");
+        let failed = |error: &Error| tracing::debug!(index, %voter, %error, "asking a voter for a checkpoint failed");
         let Ok(Some((values, signature))) = answer.inspect_err(failed) else { continue };
         match round.add(values, signature) {
             Ok(Some(decided)) => return Some(decided),
@@ -155,13 +155,13 @@ type Vote = (CheckpointValues, v1::CheckpointSignature);
 /// Answers with this node's signed values at a checkpoint, or with no bytes if it has none. Both nodes must be voters.
 pub(super) fn vote(core: &Core, from: &PublicKey, body: &[u8]) -> Result<Bytes> {
     let identity = core.cluster.identity.as_ref();
-    let identity = identity.ok_or_else(|| internal("a node without a key was asked"))?;
-    let index = super::number("question for a vote", body)?;
+    let identity = identity.ok_or_else(|| internal("cannot answer: this node has no key"))?;
+    let index = super::number("request for a vote", body)?;
     let voters = voter_keys(&core.machine, &core.store.view()).map_err(internal)?;
     for node in [*from, identity.key.public()] {
         if !voters.contains(&node) {
             return Err(Error::denied(format!(
-                "checkpoint {index}: node {node} is no voter as far as this node knows"
+                "checkpoint {index}: node {node} is not a voter as far as this node knows"
             )));
         }
     }

@@ -31,13 +31,13 @@ pub(crate) async fn send(mut pipe: Pipe, offer: Bytes, outgoing: &Arc<Outgoing>)
     pipe.send(offer).await?;
     pipe.send(outgoing.offer().encode().into()).await?;
     let have = next(&mut pipe, FRAME_WAIT).await?;
-    let have = <[u8; 8]>::try_from(&have[..]).map_err(|_| malformed("how much it has"))?;
+    let have = <[u8; 8]>::try_from(&have[..]).map_err(|_| malformed("an invalid byte count"))?;
     let (mut at, end) = (u64::from_le_bytes(have), outgoing.offer().bytes);
     tracing::info!(bytes = end, from = at, "sending a snapshot");
     while at < end {
         let chunk = blocking_with(outgoing, move |file| file.chunk(at, CHUNK_BYTES_MAX)).await?;
         if chunk.is_empty() {
-            return Err(malformed("a place behind the end of the file"));
+            return Err(malformed("an offset past the end of the file"));
         }
         at += chunk.len() as u64;
         // A receiver that stays connected but stops reading must not hold up the log for ever.
@@ -58,7 +58,7 @@ pub(crate) async fn receive(core: &Arc<Core>, log: &RealmLog, from: u64, mut pip
         }
     };
     if let Err(error) = answered {
-        tracing::debug!(from, %error, "the sender of a snapshot has gone");
+        tracing::debug!(from, %error, "the sender of a snapshot disconnected");
     }
 }
 
@@ -72,10 +72,10 @@ async fn receive_file(
     let offer = Offer::decode(&next(pipe, FRAME_WAIT).await?)?;
     // Ask the log first, to avoid the transfer of a snapshot that it would refuse.
     if log.offered(from, of_log.clone())? != offer.position() {
-        return Err(malformed("another position than its log offers"));
+        return Err(malformed("a position other than the one that its log offered"));
     }
     let _one = core.cluster.receiving.try_lock().map_err(|_| {
-        Error::conflict("a snapshot is being received already; try again when it is done")
+        Error::conflict("a snapshot is already being received; try again when it is done")
     })?;
     let (bytes, applied) = (offer.bytes, offer.applied.clone());
     let index = applied.index;
@@ -119,7 +119,7 @@ async fn the_rest(
 ) -> Result<SnapshotFile> {
     let progress = Progress(received);
     while !receiver.is_complete() {
-        let ended = || malformed("the end, too early");
+        let ended = || malformed("incomplete data");
         let chunk = chunks.next().await.unwrap_or_else(|| Err(ended()))?;
         receiver =
             blocking(move || receiver.put(receiver.have(), &chunk).map(|_| receiver)).await?;
@@ -131,7 +131,7 @@ async fn the_rest(
 async fn next(pipe: &mut Pipe, wait: Duration) -> Result<Bytes> {
     match timeout(wait, pipe.recv()).await {
         Ok(Some(frame)) => frame,
-        Ok(None) => Err(malformed("the end, too early")),
+        Ok(None) => Err(malformed("incomplete data")),
         Err(_) => Err(stalled(pipe)),
     }
 }
@@ -139,12 +139,12 @@ async fn next(pipe: &mut Pipe, wait: Duration) -> Result<Bytes> {
 fn stalled(pipe: &Pipe) -> Error {
     let peer = pipe.peer();
     Error::unavailable(format!(
-        "node {peer}: stopped in the middle of a snapshot; the transfer goes on later"
+        "node {peer}: stopped in the middle of a snapshot; the transfer will resume later"
     ))
 }
 
 fn malformed(what: &str) -> Error {
-    Error::invalid(format!("snapshot: the other node says {what}"))
+    Error::invalid(format!("snapshot: the other node sent {what}"))
 }
 
 #[cfg(test)]

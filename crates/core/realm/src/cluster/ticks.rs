@@ -71,7 +71,7 @@ async fn do_what_is_due(core: &Arc<Core>) -> Option<Duration> {
             Err(error) => Err(error),
         };
         if let Err(error) = failed {
-            tracing::debug!(%error, "a tick waits");
+            tracing::debug!(%error, "a tick is postponed");
             return Some(PAUSE);
         }
     }

@@ -24,7 +24,7 @@ impl NodeImages {
         while let Some((hash, progress)) = self.wait_for(next) {
             let compile = AssertUnwindSafe(|| self.compile(&hash, &progress));
             let loaded = catch_unwind(compile).unwrap_or_else(|_| {
-                Some(Err(Halt::new(format!("image {hash}: the compiler panicked: a defect"))))
+                Some(Err(Halt::new(format!("image {hash}: the compiler panicked, which is a bug"))))
             });
             match loaded {
                 Some(loaded) => self.image_cache.lock().end(&hash, loaded),

@@ -24,7 +24,7 @@ impl NodeImages {
             return Ok(description.clone());
         }
         let image = self.blobs.get(hash)?.ok_or_else(|| {
-            Error::unavailable(format!("image {hash}: not on this node yet; ask another node"))
+            Error::unavailable(format!("image {hash}: not on this node yet; try another node"))
         })?;
         let description = althing_sandbox::description(&image).map(Arc::from);
         if kept.len() >= KEPT_MAX {

@@ -69,7 +69,7 @@ impl NodeImages {
                 Ok(()) if is_awaited => image_cache.queue.push_front(hash),
                 Ok(()) => image_cache.queue.push_back(hash),
                 Err(error) if is_awaited => {
-                    tracing::warn!(%hash, %error, "apply waits for an image");
+                    tracing::warn!(%hash, %error, "apply is waiting for an image");
                     image_cache.is_nowhere = true;
                     self.changed.wait_for(&mut image_cache, ASK_AGAIN);
                     continue;
@@ -87,6 +87,6 @@ impl NodeImages {
     fn fetch(&self, hash: &Hash, lane: Lane) -> Result<()> {
         let source = self.source.get().ok_or_else(|| Error::not_found("this node is alone"))?;
         catch_unwind(AssertUnwindSafe(|| source(hash, lane)))
-            .unwrap_or_else(|_| Err(Error::internal("its transfer panicked: a defect")))
+            .unwrap_or_else(|_| Err(Error::internal("its transfer panicked, which is a bug")))
     }
 }

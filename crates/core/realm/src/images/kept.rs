@@ -1,7 +1,7 @@
 //! Tracks the images that must stay on this node: those that programs of the state need, and those that entries of the
 //! log need. A node that joins or was away may still have to run these entries.
 //!
-//! Apply notes each image that an entry loads. Periodically, [`look`](KeptImages::look) finds the images that no
+//! Apply notes each image that an entry loads. Periodically, [`update`](KeptImages::update) finds the images that no
 //! program needs. No later entry can load such an image, so it is released once the log is cut behind all entries that
 //! may have loaded it. The table is saved before the state, and entries behind that state run again after a crash. So a
 //! crash forgets no image.
@@ -92,7 +92,7 @@ impl KeptImages {
 
     /// Records that the programs need exactly `in_use` after entry `index`. Releases the images that only entries
     /// before `first_kept` need, because no node runs those again.
-    pub(crate) fn look(&self, index: u64, in_use: &BTreeSet<Hash>, first_kept: u64) {
+    pub(crate) fn update(&self, index: u64, in_use: &BTreeSet<Hash>, first_kept: u64) {
         let mut needs = self.needs.lock();
         let before = needs.of.clone();
         for hash in in_use {

@@ -3,6 +3,7 @@ use super::*;
 use crate::{
     Identity, Opening, Options, Realm,
     testing::{self, activate, component, key, options, run, stage, three::until},
+    unfit::Unfit,
 };
 use althing_protocol::v1;
 use std::{
@@ -65,11 +66,11 @@ async fn only_apply_waits_for_an_image_that_is_nowhere() {
         IS_APPLY.set(true);
         waiting.image(&hash).map(|_| ())
     });
-    let waits = Some(format!("it waits for image {hash}"));
+    let waits = Some(Unfit::AwaitsImage(hash));
     until("apply waits", async || images.waits_for() == waits).await;
     images.close();
     let halt = apply.join().unwrap().unwrap_err();
-    assert!(halt.to_string().contains("the realm ends"), "{halt}");
+    assert!(halt.to_string().contains("the realm is shutting down"), "{halt}");
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -115,7 +116,7 @@ async fn progress_tells_of_the_bytes_and_keeps_a_failure_during_the_next_attempt
     images.close();
     let hash = images.blobs.put(BYTES).unwrap();
     images.enqueue(&hash, true).unwrap();
-    assert_eq!(images.waits_for(), Some(format!("it compiles image {hash}")));
+    assert_eq!(images.waits_for(), Some(Unfit::Compiling(hash)));
     assert_eq!(images.progress(&hash), "has 12 bytes of it");
     images.image_cache.lock().end(&hash, Err(Halt::new("no memory")));
     assert_eq!(images.prepare(&hash).unwrap().state, ImageState::Compiling);

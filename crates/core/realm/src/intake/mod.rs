@@ -77,7 +77,7 @@ pub(crate) fn passed(
             spawn_blocking(move || check(&core, group)).await.ok()
         };
         if checked.is_none() {
-            core.stop.set("the intake panicked: a defect; see the node's log".to_owned());
+            core.stop.set("the intake panicked, which is a bug; see the node's log".to_owned());
         }
         Some((checked?, (core, arrivals)))
     })

@@ -47,7 +47,7 @@ impl Intake {
     /// `exhausted` when the queue is full. The caller is refused at once instead of waiting.
     pub(crate) fn enter(&self, bytes: usize) -> Result<[OwnedSemaphorePermit; 2]> {
         let full = |_| {
-            Error::exhausted("queue of the realm: full; send again a little later")
+            Error::exhausted("queue of the realm: full; try again shortly")
                 .retry_after_ms(QUEUE_RETRY_MS)
         };
         let bytes = u32::try_from(bytes).map_err(internal)?;

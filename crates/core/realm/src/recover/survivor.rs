@@ -62,7 +62,7 @@ impl Opening {
     pub async fn recover(self, operator: PublicKey, snapshot: &Path) -> Result<Survived> {
         let core = Arc::new(self.core);
         let identity = core.cluster.identity.as_ref();
-        let key = identity.ok_or_else(|| internal("recovering without a key of the node"))?;
+        let key = identity.ok_or_else(|| internal("cannot recover: this node has no key"))?;
         let key = key.key.clone();
         cluster::check_is_member(&core.store, core.cluster.me)?;
         if Divergence::read(&core.options.dir)?.is_some() {
@@ -100,9 +100,9 @@ fn check_lost(
             Answer::Applied(index) => drop(answering.insert(*id, index)),
             Answer::Refusal(says) => {
                 return Err(Error::conflict(format!(
-                    "member {id} ({address}) goes on without this machine, so a recovery would make a \
-                     second realm; join that member with an empty data directory, or stop it first. It \
-                     says: {says}"
+                    "member {id} ({address}) is running without this machine, so a recovery would create a \
+                     second realm; join that member with an empty data directory, or stop it first. It says: \
+                     {says}"
                 )));
             }
             Answer::Silence => {}
@@ -113,8 +113,8 @@ fn check_lost(
     let there = voters.iter().filter(is_there).count();
     if there * 2 > voters.len() {
         return Err(Error::conflict(format!(
-            "the realm needs no recovery: with this machine, {there} of {} voters are there; start this \
-             node with `althing up`, and end the membership of a lost machine with `althing member remove`",
+            "the realm needs no recovery: with this machine, {there} of {} voters are available; start this node \
+             with `althing up`, and end the membership of a lost machine with `althing member remove`",
             voters.len()
         )));
     }
@@ -126,7 +126,7 @@ fn run_rest(core: &Arc<Core>) -> Result<Option<Stuck>> {
     let mut rest = Rest::open(&core.options.dir.join("log"), &position(&core.store.durable()))?;
     // Without a source, apply would halt at an absent image, and that would look like any other fault.
     let images = &core.execution.images;
-    images.come_from(Box::new(|_, _| Err(Error::not_found("no other member is asked"))));
+    images.come_from(Box::new(|_, _| Err(Error::not_found("recovery does not fetch images"))));
     let flusher = core.store.flusher();
     let flusher = spawn("althing-flush", 2 << 20, core, move |core| flusher::run(core, flusher))?;
     let (applier, (work_in, work)) = (apply::Shared::new(core), std::sync::mpsc::channel());

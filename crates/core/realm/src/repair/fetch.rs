@@ -4,7 +4,7 @@ use super::own::Own;
 use crate::{
     blocking,
     cluster::{
-        PartWanted, body_of,
+        PartRequest, body_of,
         divergence::{self, ANSWER_WAIT},
         kind, peer,
         repair_source::Seed,
@@ -57,7 +57,7 @@ impl<'a> Source<'a> {
                      members --json` shows it on another node"
                     .into()
             }
-            false => format!("no other member sends its state: {}", refused.join("; ")),
+            false => format!("no other member sent its state: {}", refused.join("; ")),
         }))
     }
 
@@ -84,8 +84,7 @@ impl<'a> Source<'a> {
         let first = own.log.first.max(me.joined + 1);
         if offer.applied.index + 1 < first {
             return Err(Error::conflict(format!(
-                "its state is of entry {}, and this node needs one of entry {} or later; try again \
-                 in some minutes",
+                "its state is at entry {}, but this node needs entry {} or later; try again in a few minutes",
                 offer.applied.index,
                 first - 1
             )));
@@ -131,7 +130,7 @@ impl<'a> Source<'a> {
         let mut receiver = blocking(open).await?;
         while !receiver.is_complete() {
             progress(receiver.have(), bytes);
-            let wanted = PartWanted { hash: file.clone(), offset: receiver.have() };
+            let wanted = PartRequest { hash: file.clone(), offset: receiver.have() };
             let wanted = wanted.encode_to_vec().into();
             let part =
                 self.peers.call(&self.peer, &self.own.realm, kind::SEED_PART, wanted, PART_WAIT);

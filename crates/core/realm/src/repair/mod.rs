@@ -85,9 +85,9 @@ impl Realm {
         progress: impl Fn(u64, u64) + Send,
     ) -> Result<Repaired> {
         let identity = options.identity.as_ref();
-        let identity = identity.ok_or_else(|| internal("repairing without a key of the node"))?;
+        let identity = identity.ok_or_else(|| internal("cannot repair: this node has no key"))?;
         let (dir, key) = (options.dir.clone(), identity.key.public());
-        let own = Arc::new(blocking(move || Own::look(&dir, &key)).await?);
+        let own = Arc::new(blocking(move || Own::inspect(&dir, &key)).await?);
         let peers = althing_peers::Peers::caller(&identity.key).await?;
         let repaired = async {
             let source = Source::find(&peers, &own, contacts).await?;
@@ -183,8 +183,8 @@ impl Own {
             (1..1_000).map(|n| self.dir.with_file_name(format!("{name}.before-repair-{n}")));
         names.into_iter().find(|name| !name.exists()).ok_or_else(|| {
             Error::exhausted(format!(
-                "{}: a thousand old states from earlier repairs lie beside it; remove those that you \
-                 do not need",
+                "{}: a thousand old states from earlier repairs are stored next to it; remove those that you do \
+                 not need",
                 self.dir.display()
             ))
         })

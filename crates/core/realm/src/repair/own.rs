@@ -1,7 +1,7 @@
 //! Inspects the files of a stopped node.
 
 use crate::{cluster, divergence::Divergence, identity, realm::state_path};
-use althing_log::Kept;
+use althing_log::LogExtent;
 use althing_machine::{Halt, Images, Machine};
 use althing_protocol::{Error, Hash, Kind, PublicKey, RealmId, Result, realm_id, v1};
 use althing_sandbox::Image;
@@ -16,7 +16,7 @@ pub(super) struct Own {
     pub(super) dir: PathBuf,
     pub(super) realm: RealmId,
     pub(super) key: PublicKey,
-    pub(super) log: Kept,
+    pub(super) log: LogExtent,
     /// The fault of the node's state.
     pub(super) why: String,
     /// The members as its state knows them; none when that cannot be read.
@@ -27,10 +27,10 @@ pub(super) struct Own {
 
 impl Own {
     /// Looks into the realm directory `dir` of the node with `key`.
-    pub(super) fn look(dir: &Path, key: &PublicKey) -> Result<Self> {
+    pub(super) fn inspect(dir: &Path, key: &PublicKey) -> Result<Self> {
         let realm = identity::read(dir)?;
         let state = State::read(dir, &realm)?;
-        let log = Kept::read(&dir.join("log"));
+        let log = LogExtent::read(&dir.join("log"));
         let log = log.map_err(|error| lost(error, state.member))?;
         if state.member.is_some_and(|member| member != log.node) {
             return Err(Error::conflict(format!(
@@ -74,7 +74,7 @@ impl State {
         };
         let found = realm_id(&store.genesis());
         if found != *realm {
-            return damaged(format!("the state is of realm {found}"));
+            return damaged(format!("the state belongs to realm {found}"));
         }
         let Ok(member) = cluster::member_of(&store) else {
             return damaged("the state does not say which member it is".into());

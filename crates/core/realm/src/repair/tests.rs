@@ -7,7 +7,7 @@ use crate::{
         three::{Three, end, options, until},
     },
 };
-use althing_log::Kept;
+use althing_log::LogExtent;
 use althing_protocol::{Kind, limits::CHECKPOINT_INTERVAL, sys, v1};
 use althing_state::{Applied, Key, Scope};
 use std::time::Duration;
@@ -122,14 +122,14 @@ async fn a_node_that_differs_says_where_and_comes_back_equal() {
     let refused = Realm::open(options.clone()).await.unwrap_err();
     assert!(refused.message.contains(&first), "{refused}");
 
-    let votes = Kept::read(&options.dir.join("log")).unwrap();
+    let votes = LogExtent::read(&options.dir.join("log")).unwrap();
     let dry = repair(&options, &[], true).await.unwrap();
     assert!(dry.why.contains(&first) && dry.previous.is_none(), "{dry:?}");
     assert!(Divergence::read(&options.dir).unwrap().is_some());
     let done = repair(&options, &[], false).await.unwrap();
     assert_eq!((done.member, done.index >= votes.last), (3, true));
     // The new state covers all entries of the old log.
-    let kept = Kept::read(&options.dir.join("log")).unwrap();
+    let kept = LogExtent::read(&options.dir.join("log")).unwrap();
     assert_eq!((kept.node, kept.last), (votes.node, done.index));
     let previous = done.previous.unwrap();
     assert_eq!(previous, options.dir.with_file_name("realm.before-repair-1"));
@@ -165,7 +165,7 @@ async fn a_damaged_state_beside_a_log_that_the_others_overruled() {
     until("the tail", async || {
         let _ = fs::remove_dir_all(&options.dir);
         copy(&three.options().dir, &options.dir);
-        Kept::read(&options.dir.join("log")).is_ok_and(|kept| kept.last >= decided + 200)
+        LogExtent::read(&options.dir.join("log")).is_ok_and(|kept| kept.last >= decided + 200)
     })
     .await;
     fs::write(state_path(&options.dir), [7; 10_000]).unwrap();
@@ -176,7 +176,7 @@ async fn a_damaged_state_beside_a_log_that_the_others_overruled() {
     let done = repair(&options, &[three.contact()], false).await.unwrap();
     assert!(done.why.contains("state: "), "{}", done.why);
     assert!(decided < done.index && done.index < done.log_last, "{done:?}");
-    assert_eq!(Kept::read(&options.dir.join("log")).unwrap().last, done.index);
+    assert_eq!(LogExtent::read(&options.dir.join("log")).unwrap().last, done.index);
     assert!(fs::read(state_path(&done.previous.unwrap())).unwrap() == [7; 10_000]);
 
     let third = Realm::open(options).await.unwrap();

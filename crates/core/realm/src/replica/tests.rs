@@ -5,7 +5,7 @@ use crate::{
     testing::{Follower, copy, entries, key, options, put, realm, run},
     transfer::Receiver,
 };
-use althing_protocol::{CheckpointValues, Hash, Need, sys};
+use althing_protocol::{CheckpointValues, Hash, RequiredGrant, sys};
 use prost::Message;
 use std::{fs, path::Path};
 use tempfile::TempDir;
@@ -59,7 +59,7 @@ async fn a_snapshot_takes_the_place_of_the_state_and_entries_follow_it() {
     let mut missed = entries(&first, next).await;
     missed.truncate(4);
     follower.apply(missed).await;
-    let put_need = Need::new("sys", "put");
+    let put_need = RequiredGrant::new("sys", "put");
     let may_put = |core: &Core| {
         let table = core.machine.grants(&core.store.view()).unwrap();
         table.allow(&key(2).public(), &put_need, 0).is_ok()

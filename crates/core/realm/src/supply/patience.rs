@@ -53,7 +53,7 @@ impl Waits {
     fn say(&self, words: Option<String>) {
         let mut awaited = self.awaited.lock();
         if let Some(why) = words.as_ref().filter(|_| *awaited != words) {
-            tracing::warn!(why, "apply stands still");
+            tracing::warn!(why, "apply is stalled");
         }
         *awaited = words;
     }

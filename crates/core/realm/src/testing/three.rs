@@ -15,9 +15,7 @@ pub(crate) fn options(dir: &Path, node: u8) -> Options {
         labels: Vec::new(),
     };
     let dir = dir.join(node.to_string()).join("realm");
-    let options =
-        Options { identity: Some(identity), guest_instances_max: 16, ..Options::new(dir) };
-    Options { disk_low_water_bytes: 0, ..options }
+    Options { identity: Some(identity), guest_instances_max: 16, ..super::options(&dir) }
 }
 
 /// Three voters of one realm. The founder is `key(1)`.

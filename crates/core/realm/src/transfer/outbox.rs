@@ -101,8 +101,8 @@ impl Outbox {
             return Ok(());
         }
         Err(Error::exhausted(format!(
-            "snapshots of this node: {FILES_MAX} are being sent, which is the limit; ask again later, \
-             or ask another node"
+            "snapshots of this node: {FILES_MAX} are being sent, which is the limit; try again later, or try \
+             another node"
         ))
         .retry_after_ms(BUSY_RETRY_MS))
     }
@@ -131,7 +131,11 @@ pub(crate) async fn offer_state(core: &Arc<Core>) -> Result<Arc<Outgoing>> {
     };
     let made = blocking_with(core, make).await?;
     let applied = &made.offer.applied;
-    tracing::info!(index = applied.index, bytes = made.offer.bytes, "snapshot for other nodes");
+    tracing::info!(
+        index = applied.index,
+        bytes = made.offer.bytes,
+        "created a snapshot for other nodes"
+    );
     outbox.files.lock().push(Arc::clone(&made));
     Ok(made)
 }

@@ -77,8 +77,8 @@ impl Receiver {
         let fits = chunk.len() <= CHUNK_BYTES_MAX && offset <= self.have;
         let Some(end) = end.filter(|end| fits && *end <= self.offer.bytes) else {
             return Err(Error::invalid(format!(
-                "chunk of {} bytes at {offset}: {} bytes are here of {}, and a chunk has at most \
-                 {CHUNK_BYTES_MAX}; go on where they end",
+                "chunk of {} bytes at {offset}: {} of {} bytes have been received, and a chunk has at most \
+                 {CHUNK_BYTES_MAX}; continue from the last byte received",
                 chunk.len(),
                 self.have,
                 self.offer.bytes
@@ -101,7 +101,7 @@ impl Receiver {
     pub fn finish(self) -> Result<SnapshotFile> {
         if !self.is_complete() {
             return Err(Error::conflict(format!(
-                "snapshot of entry {}: {} of {} bytes are here; send the rest",
+                "snapshot of entry {}: {} of {} bytes have been received; send the rest",
                 self.offer.applied.index, self.have, self.offer.bytes
             )));
         }
@@ -135,14 +135,13 @@ impl Receiver {
         let file_hash = input.hash();
         if file_hash != self.offer.file_hash {
             return refused(format!(
-                "its hash is {file_hash}, {} was offered; transfer it again",
+                "its hash is {file_hash}, but {} was offered; transfer it again",
                 self.offer.file_hash
             ));
         }
         if header.applied != self.offer.applied || header.state_hash != self.offer.state_hash {
             return refused(format!(
-                "it holds entry {} with state {}, and entry {} with state {} was offered; take it \
-                 from another node",
+                "it holds entry {} with state {}, but entry {} with state {} was offered; fetch it from another node",
                 header.applied.index,
                 header.state_hash,
                 self.offer.applied.index,

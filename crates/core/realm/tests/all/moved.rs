@@ -56,7 +56,7 @@ async fn whoever_asks_is_told_soon_which_voters_are_away() {
     promise("two refusals without a majority", begun.elapsed(), Duration::from_secs(10));
     for error in [write, read] {
         assert_eq!(error.kind, Kind::Unavailable);
-        assert!(error.message.contains("2 of 3 voters do not answer: 2 ("), "{error}");
+        assert!(error.message.contains("2 of 3 voters are not responding: 2 ("), "{error}");
         assert!(error.message.contains(&away), "{error}");
     }
     assert!(value(&first, "/before", Freshness::Local).await.is_some());

@@ -12,7 +12,7 @@ use mail_parser::{MessageParser, decoders::html::html_to_text};
 pub(super) async fn words(ai: &Ai, context: &Context, entry: &Entry) -> Result<String> {
     let (capsules, path) = (&ai.capsules, entry.path.clone());
     let Some(content_type) = entry.content_type.as_deref().map(str::to_lowercase) else {
-        let value = capsules.look(context.read, move |_, view| {
+        let value = capsules.inspect(context.read, move |_, view| {
             let mut bytes = kv::get(view, &path)?.map(|stored| stored.value).unwrap_or_default();
             bytes.truncate(INDEX_BYTES_MAX);
             decode(&path, "", &bytes)

@@ -28,7 +28,7 @@ fn check_text(text: &str) -> Result<()> {
         )));
     }
     if text.trim().is_empty() {
-        return Err(Error::invalid("text: is empty; give some words"));
+        return Err(Error::invalid("text: is empty; provide some text"));
     }
     Ok(())
 }

@@ -3,7 +3,7 @@
 use super::check_text;
 use crate::{Ai, api, index};
 use althing_capsules::need;
-use althing_operations::{Context, GrantNeeded, Need, Operation, with};
+use althing_operations::{Context, GrantTemplate, Operation, RequiredGrant, with};
 use althing_protocol::{Error, Result, SYS, limits::within};
 use althing_vdfs::similar::{NewEmbedding, Similar, Vector};
 use althing_vdfs::{folder, limits::EMBEDDINGS_AT_ONCE_MAX};
@@ -19,24 +19,24 @@ pub(super) fn operations(ai: &Arc<Ai>) -> [Operation; 3] {
         Operation::query(
             api::VDFS_SEARCH_SIMILAR,
             "Finds the indexed entries below a folder that are nearest in meaning to a text.",
-            GrantNeeded::new(SYS, "get and list").at("path"),
+            GrantTemplate::new(SYS, "get and list").at("path"),
             |input: &SearchInput| Ok(need("list", &folder(&input.path))),
             with(ai, search),
         )
         .example(json!({"path": "/receipts", "text": "something to eat"})),
         Operation::local_action(
             api::VDFS_INDEX_ENTRIES,
-            "Gives new and changed files below a folder their embeddings, a page at a time.",
-            GrantNeeded::new(SYS, "get, list and put").at("path"),
+            "Computes embeddings for new and changed files below a folder, a page at a time.",
+            GrantTemplate::new(SYS, "get, list and put").at("path"),
             |input: &IndexInput| Ok(need("list", &folder(&input.path))),
             with(ai, index::page),
         )
         .example(json!({"path": "/receipts"})),
         Operation::local_action(
             "action:vdfs.set_embeddings.v1",
-            "Gives entries the embeddings of texts that the caller chooses.",
-            GrantNeeded::new(SYS, "get and put").at("entries"),
-            |_: &SetInput| Ok(None::<Need>),
+            "Sets the embeddings of entries from texts that the caller provides.",
+            GrantTemplate::new(SYS, "get and put").at("entries"),
+            |_: &SetInput| Ok(None::<RequiredGrant>),
             with(ai, set),
         )
         .example(json!({"entries": [{"entry": "/receipts/new.eml", "text": "Rye bread"}]})),
@@ -47,16 +47,16 @@ pub(super) fn operations(ai: &Arc<Ai>) -> [Operation; 3] {
 #[derive(Default, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct SearchInput {
-    /// The folder, with all folders in it. Default: `/`.
+    /// The folder, including its subfolders. Default: `/`.
     #[serde(default)]
     pub path: String,
-    /// Words that describe the wanted entries.
+    /// A description of the entries to find.
     pub text: Option<String>,
-    /// The numbers that `query:ai.generate_embedding.v1` gave.
+    /// The numbers that `query:ai.generate_embedding.v1` returned.
     pub embedding: Option<Vec<f32>>,
     /// The UUID or the path of an indexed entry. That entry is not among the results.
     pub like: Option<String>,
-    /// Most entries to return, up to 100. Default: 10.
+    /// The maximum number of entries to return, up to 100. Default: 10.
     pub limit: Option<usize>,
 }
 
@@ -69,7 +69,11 @@ async fn search(ai: Arc<Ai>, context: Context, input: SearchInput) -> Result<Sim
         (None, text, embedding) if text.is_some() != embedding.is_some() => {
             (None, vector(&ai, &context, text, embedding).await?)
         }
-        _ => return Err(Error::invalid("input: give exactly one of text, embedding and like")),
+        _ => {
+            return Err(Error::invalid(
+                "input: give exactly one of `text`, `embedding` and `like`",
+            ));
+        }
     };
     let limit = input.limit.unwrap_or(RESULTS_DEFAULT);
     ai.tree.nearest(&context, &input.path, wanted, except, limit).await
@@ -87,7 +91,7 @@ async fn vector(
             Vector::new(&ai.embeddings.of_one(&text, context.read).await?.1.numbers)
         }
         (None, Some(embedding)) => Vector::new(&embedding),
-        _ => Err(Error::invalid("input: give exactly one of text and embedding")),
+        _ => Err(Error::invalid("input: give exactly one of `text` and `embedding`")),
     }
 }
 
@@ -95,13 +99,13 @@ async fn vector(
 #[derive(Default, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct IndexInput {
-    /// The folder, with all folders in it. Default: `/`.
+    /// The folder, including its subfolders. Default: `/`.
     #[serde(default)]
     pub path: String,
-    /// Index plain values too, and not only files.
+    /// Index plain values as well as files.
     #[serde(default)]
     pub values: bool,
-    /// The `next` of the page before.
+    /// The `next` of the previous page.
     pub after: Option<String>,
 }
 
@@ -119,16 +123,16 @@ struct SetInput {
 struct EntryEmbedding {
     /// The UUID or the path of the entry.
     entry: String,
-    /// The words by which a search finds the entry.
+    /// The text that searches are matched against.
     text: Option<String>,
-    /// The numbers that `query:ai.generate_embedding.v1` gave.
+    /// The numbers that `query:ai.generate_embedding.v1` returned.
     embedding: Option<Vec<f32>>,
 }
 
 /// The effect of new embeddings.
 #[derive(Debug, Serialize, Deserialize, JsonSchema)]
 pub struct Embedded {
-    /// Entries that had no embedding or another one.
+    /// Entries that had no embedding or a different one.
     pub changed: u64,
 }
 

@@ -3,7 +3,7 @@
 use super::{LOCAL, check_text};
 use crate::{Ai, PromptProvider, api, labels, prompts::Question};
 use althing_ocr::model::EMBEDDINGS;
-use althing_operations::{Context, GrantNeeded, Need, Nothing, Operation, with};
+use althing_operations::{Context, GrantTemplate, Nothing, Operation, RequiredGrant, with};
 use althing_protocol::{Error, Result};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -20,9 +20,9 @@ pub(super) fn operations(ai: &Arc<Ai>) -> [Operation; 3] {
         Operation::query(
             api::AI_CLASSIFY_TEXT,
             "Chooses a label for a text, or has a language model answer a prompt about it in JSON.",
-            GrantNeeded::new(NODE, format!("{LABELS} or {PROMPT}")),
+            GrantTemplate::new(NODE, format!("{LABELS} or {PROMPT}")),
             |input: &ClassifyInput| {
-                Ok(Need::new(NODE, if input.prompt.is_some() { PROMPT } else { LABELS }))
+                Ok(RequiredGrant::new(NODE, if input.prompt.is_some() { PROMPT } else { LABELS }))
             },
             with(ai, classify),
         )
@@ -30,14 +30,14 @@ pub(super) fn operations(ai: &Arc<Ai>) -> [Operation; 3] {
         Operation::needing(
             api::AI_GENERATE_EMBEDDING,
             "Turns a text into numbers. Texts of similar meaning get similar numbers.",
-            Need::new(NODE, EMBED),
+            RequiredGrant::new(NODE, EMBED),
             with(ai, embed),
         )
         .example(json!({"text": "Rye bread"})),
         Operation::needing(
             api::AI_PROVIDERS,
-            "Says where a text with a prompt would go. Sends nothing to the endpoint.",
-            Need::new(NODE, PROMPT),
+            "Shows where a text with a prompt would be sent. Sends nothing to the endpoint.",
+            RequiredGrant::new(NODE, PROMPT),
             with(ai, providers),
         )
         .example(json!({})),
@@ -50,9 +50,9 @@ pub(super) fn operations(ai: &Arc<Ai>) -> [Operation; 3] {
 pub struct ClassifyInput {
     /// The text, up to 256 KiB.
     pub text: String,
-    /// 2 to 64 words or phrases. The text stays on the realm's nodes. Needs `node/ai_labels`.
+    /// 2 to 64 words or phrases. The text stays on the realm's nodes. Requires `node/ai_labels`.
     pub labels: Option<Vec<String>>,
-    /// The task for the language model. The text goes to the endpoint. Needs `node/ai_prompt`.
+    /// The task for the language model. The text goes to the endpoint. Requires `node/ai_prompt`.
     pub prompt: Option<String>,
     /// With a prompt: the JSON schema that the answer must match.
     pub schema: Option<Value>,
@@ -63,7 +63,7 @@ pub struct ClassifyInput {
 /// The answer about a text.
 #[derive(Debug, Serialize, Deserialize, JsonSchema)]
 pub struct Classified {
-    /// With labels: `{label, scores: [{label, score}], truncated}`. With a prompt: the JSON of the model.
+    /// With labels: `{label, scores: [{label, score}], truncated}`. With a prompt: the model's JSON.
     pub result: Value,
     /// `local`, or scheme, host and port of the endpoint.
     pub provider: String,
@@ -104,7 +104,7 @@ pub struct EmbedInput {
 pub struct Embedding {
     /// 384 numbers. Their squares add up to 1, so the dot product of two embeddings is their cosine similarity.
     pub embedding: Vec<f32>,
-    /// Whether the model has read only the beginning of the text.
+    /// Whether the model read only the beginning of the text.
     pub truncated: bool,
     /// `local`.
     pub provider: String,
@@ -121,7 +121,7 @@ async fn embed(ai: Arc<Ai>, context: Context, input: EmbedInput) -> Result<Embed
     Ok(Embedding { embedding: meaning.numbers, truncated: meaning.is_cut, provider, model, member })
 }
 
-/// The way of a text with a prompt.
+/// Where a text with a prompt would be sent.
 #[derive(Debug, Serialize, Deserialize, JsonSchema)]
 pub struct Providers {
     /// The node that was asked.

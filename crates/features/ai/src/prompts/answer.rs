@@ -17,7 +17,7 @@ pub(super) fn read(content: &str, schema: Option<&Value>) -> Result<Value, Strin
         Some(schema) => althing_sdk::schema::check(schema, &value)
             .map_err(|misfit| format!("it does not match the schema ({misfit})"))?,
         None if value.is_object() || value.is_array() => {}
-        None => return Err("it is no JSON object".into()),
+        None => return Err("it is not a JSON object".into()),
     }
     Ok(value)
 }

@@ -63,7 +63,7 @@ impl<'a> Chat<'a> {
             }
             let (content, tokens) = content(&response)?;
             if tokens > 0 && self.is_cut(messages, tokens).await? {
-                let reason = format!("has read only {tokens} tokens of the text");
+                let reason = format!("read only {tokens} tokens of the text");
                 return Err(Error::invalid(format!("{reason}; {TOO_LONG}")));
             }
             Ok(content)
@@ -99,7 +99,7 @@ impl<'a> Chat<'a> {
         if let Some(name) = credential {
             let secret = secret_for(self.outbound, name, &self.endpoint.origin()).await;
             let (name, value) = secret.map_err(blame_setup)?.header().ok_or_else(|| {
-                Error::conflict("ai.credential cannot stand in a header; store it again")
+                Error::conflict("ai.credential is not valid in an HTTP header; store it again")
             })?;
             request.headers.insert(name, value);
         }
@@ -117,7 +117,7 @@ fn blame_setup(error: Error) -> Error {
 /// No error repeats the server's words. Some servers quote the key in them.
 fn content(response: &Response) -> Result<(String, u64)> {
     let status = response.status;
-    let answers = |remedy: &str| format!("answers {status}; {remedy}");
+    let answers = |remedy: &str| format!("returned {status}; {remedy}");
     match status.as_u16() {
         200..300 => {}
         401..=403 => return Err(Error::conflict(answers("check ai.credential"))),
@@ -126,15 +126,17 @@ fn content(response: &Response) -> Result<(String, u64)> {
             return Err(Error::invalid(answers(remedy)));
         }
         429 => return Err(Error::exhausted(answers("try again later")).retry_after_ms(10_000)),
-        408 | 500.. => return Err(Error::unavailable(answers("look at the server's log"))),
+        408 | 500.. => return Err(Error::unavailable(answers("check the server's log"))),
         _ => return Err(Error::conflict(answers("check ai.endpoint and ai.model"))),
     }
     let body = serde_json::from_slice::<Value>(&response.body).unwrap_or_default();
     let message = body.pointer("/choices/0/message").ok_or_else(|| {
-        Error::conflict("answers with no chat completion; check that ai.endpoint ends like /v1")
+        Error::conflict(
+            "did not return a chat completion; check that ai.endpoint ends in a path like /v1",
+        )
     })?;
     if body["choices"][0]["finish_reason"] == "length" {
-        return Err(Error::invalid(format!("has cut the answer; ask for less, {TOO_LONG}")));
+        return Err(Error::invalid(format!("truncated the answer; ask for less, {TOO_LONG}")));
     }
     // A model that refuses has no content.
     let content = message["content"].as_str().unwrap_or_default().to_owned();

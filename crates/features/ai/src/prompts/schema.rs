@@ -1,14 +1,14 @@
 //! The schema that a caller gives. The SDK's validator checks values; this file keeps its work bounded.
 
 use crate::limits::{SCHEMA_BYTES_MAX, SCHEMA_DEPTH_MAX, SCHEMA_PARTS_MAX};
-use althing_protocol::{Error, Result};
+use althing_protocol::{Error, MessageParts, Result};
 use serde_json::Value;
 
 /// Refuses a schema that cannot be checked in full, before a text goes anywhere.
 pub(super) fn check(schema: &Value) -> Result<()> {
     let refused = |reason: &str| Error::invalid(format!("schema: {reason}"));
     if !schema.is_object() || schema.to_string().len() > SCHEMA_BYTES_MAX {
-        return Err(refused(&format!("wants a JSON object of at most {SCHEMA_BYTES_MAX} bytes")));
+        return Err(refused(&format!("must be a JSON object of at most {SCHEMA_BYTES_MAX} bytes")));
     }
     let mut parts_left = SCHEMA_PARTS_MAX;
     if !is_small(schema, schema, SCHEMA_DEPTH_MAX, &mut parts_left) {
@@ -19,7 +19,7 @@ pub(super) fn check(schema: &Value) -> Result<()> {
     }
     althing_sdk::schema::check_schema(schema).map_err(|reason| {
         // The validator's remedy is for authors of contracts.
-        let fault = reason.rsplit_once("; ").map_or(&*reason, |(fault, _)| fault);
+        let fault = MessageParts::with_last_clause(&reason).reason;
         refused(&format!("cannot be checked ({fault}); leave that part out"))
     })
 }

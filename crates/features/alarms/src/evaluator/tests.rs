@@ -3,6 +3,7 @@
 use super::*;
 use crate::data::{End, Firing, Notice, Off};
 use crate::tests::rule;
+use althing_readings::QualityShown;
 
 const SECOND_MS: u64 = 1_000;
 const HOUR_MS: u64 = 60 * MINUTE_MS;
@@ -14,7 +15,7 @@ struct Watch {
     state: State,
     now_ms: u64,
     /// The second of each message, and its cause.
-    told: Vec<(u64, Option<Cause>)>,
+    sent: Vec<(u64, Option<Cause>)>,
 }
 
 fn value(value: f64) -> Reading {
@@ -54,7 +55,7 @@ impl Watch {
             evaluator,
             state: State { rule: Some(rule), ..State::default() },
             now_ms: 0,
-            told: Vec::new(),
+            sent: Vec::new(),
         }
     }
 
@@ -63,7 +64,7 @@ impl Watch {
         for _ in 0..for_ms / INTERVAL_MS {
             reading.time_us = if reading.stale { 0 } else { self.now_ms * 1_000 };
             let now = Now { watched_ms: self.now_ms, log_ms: self.now_ms };
-            if let Some(message) = self.evaluator.look(&self.state, Some(&reading), now) {
+            if let Some(message) = self.evaluator.evaluate(&self.state, Some(&reading), now) {
                 self.take(message);
             }
             self.fire_if_due();
@@ -85,7 +86,7 @@ impl Watch {
             Message::Trouble { trouble, .. } => Some(trouble),
             _ => None,
         };
-        self.told.push((self.now_ms / SECOND_MS, self.state.waiting.as_ref().map(|it| it.cause)));
+        self.sent.push((self.now_ms / SECOND_MS, self.state.waiting.as_ref().map(|it| it.cause)));
     }
 
     fn fire_if_due(&mut self) {
@@ -113,9 +114,9 @@ impl Watch {
 fn the_actor_hears_only_changes_and_the_limit_itself_is_no_trouble() {
     let mut watch = Watch::new(rule(0));
     watch.gives(value(-15.0), MINUTE_MS).gives(value(-14.9), HOUR_MS).gives(value(-18.0), HOUR_MS);
-    assert_eq!(watch.told, [(60, Some(Cause::Above)), (3_720, None)]);
+    assert_eq!(watch.sent, [(60, Some(Cause::Above)), (3_720, None)]);
     watch.gives(value(-31.0), MINUTE_MS);
-    assert_eq!(watch.told[2..], [(7_260, Some(Cause::Below))]);
+    assert_eq!(watch.sent[2..], [(7_260, Some(Cause::Below))]);
 }
 
 #[test]
@@ -126,10 +127,10 @@ fn a_day_of_flutter_floods_neither_history_nor_receiver() {
             while watch.now_ms < 24 * HOUR_MS {
                 watch.gives(value(-14.9), half_ms).gives(value(-15.1), half_ms);
             }
-            let (told, firings) = (watch.told.len(), watch.state.firings.len());
+            let (sent, firings) = (watch.sent.len(), watch.state.firings.len());
             assert!(
-                told <= 288 && firings <= 24,
-                "{for_ms}, {half_ms}: {told} messages, {firings} firings"
+                sent <= 288 && firings <= 24,
+                "{for_ms}, {half_ms}: {sent} messages, {firings} firings"
             );
         }
     }
@@ -139,7 +140,7 @@ fn a_day_of_flutter_floods_neither_history_nor_receiver() {
 fn trouble_that_was_held_back_fires_no_later() {
     let mut watch = Watch::new(rule(10 * MINUTE_MS));
     watch.gives(value(0.0), MINUTE_MS).gives(value(-18.0), MINUTE_MS).gives(value(0.0), HOUR_MS);
-    assert_eq!(watch.told, [(0, Some(Cause::Above)), (60, None), (420, Some(Cause::Above))]);
+    assert_eq!(watch.sent, [(0, Some(Cause::Above)), (60, None), (420, Some(Cause::Above))]);
     assert_eq!(watch.state.firings[0].on.at_ms, 12 * MINUTE_MS);
 }
 
@@ -147,12 +148,12 @@ fn trouble_that_was_held_back_fires_no_later() {
 fn after_a_power_cut_a_sensor_has_time_to_come_back() {
     let mut watch = Watch::new(rule(0));
     watch.gives(stale(), MINUTE_MS).gives(bad(), MINUTE_MS).gives(value(-18.0), HOUR_MS);
-    assert_eq!(watch.told, []);
+    assert_eq!(watch.sent, []);
     let mut watch = Watch::new(rule(0));
-    assert_eq!(watch.gives(stale(), HOUR_MS).told, [(125, Some(Cause::Silent))]);
+    assert_eq!(watch.gives(stale(), HOUR_MS).sent, [(125, Some(Cause::Silent))]);
     let mut watch = Watch::new(rule(0));
     watch.gives(Reading { interval_us: HOUR_MS * 1_000, ..stale() }, 2 * HOUR_MS);
-    assert_eq!(watch.told, [(3_720, Some(Cause::Silent))]);
+    assert_eq!(watch.sent, [(3_720, Some(Cause::Silent))]);
 }
 
 #[test]
@@ -162,7 +163,7 @@ fn one_failed_read_is_no_silence_and_many_are() {
         .gives(value(-18.0), 10 * SECOND_MS)
         .gives(bad(), INTERVAL_MS)
         .gives(value(-18.0), INTERVAL_MS);
-    assert_eq!(watch.gives(bad(), MINUTE_MS).told, [(30, Some(Cause::Silent))]);
+    assert_eq!(watch.gives(bad(), MINUTE_MS).sent, [(30, Some(Cause::Silent))]);
     assert_eq!(watch.reason(), Some("no\u{fffd}answer"));
 }
 
@@ -172,7 +173,7 @@ fn without_silent_a_silence_neither_begins_nor_ends_an_alarm() {
     rule.condition.silent = false;
     let mut watch = Watch::new(rule);
     watch.gives(stale(), HOUR_MS).gives(value(0.0), MINUTE_MS).gives(bad(), HOUR_MS);
-    assert_eq!(watch.told, [(3_600, Some(Cause::Above))]);
+    assert_eq!(watch.sent, [(3_600, Some(Cause::Above))]);
 }
 
 #[test]
@@ -180,7 +181,7 @@ fn another_unit_is_converted_or_is_trouble() {
     let mut rule = rule(0);
     rule.condition.silent = false;
     let mut watch = Watch::new(rule);
-    assert_eq!(watch.gives(Reading { unit: "°F".into(), ..value(0.0) }, HOUR_MS).told, []);
+    assert_eq!(watch.gives(Reading { unit: "°F".into(), ..value(0.0) }, HOUR_MS).sent, []);
     watch.gives(Reading { unit: "%".into(), ..value(-18.0) }, MINUTE_MS);
     assert!(watch.reason().is_some_and(|reason| reason.contains("its unit is \"%\" now")));
 }

@@ -40,8 +40,8 @@ async fn an_idle_realm_with_alarms_writes_nothing() {
     world.shows("/history/0/deliveries/0/state", "sent").await;
     let index = *world.realm.applied().borrow();
     world.restart().await;
-    // No condition marks that nothing happens. A slow machine only makes fewer looks.
-    tokio::time::sleep(4 * crate::watch::LOOK).await;
+    // No condition marks that nothing happens. A slow machine only makes fewer polls.
+    tokio::time::sleep(4 * crate::watch::POLL_INTERVAL).await;
     assert_eq!(*world.realm.applied().borrow(), index);
 }
 
@@ -89,7 +89,7 @@ async fn a_second_removal_drops_notices_that_nobody_takes() {
     assert_eq!(world.remove().await.unwrap()["owes"], true);
     world.shows("/alarm/state", "removed").await;
     assert_eq!(world.remove().await.unwrap()["owes"], false);
-    assert!(world.remove().await.unwrap_err().message.contains("is not set"));
+    assert!(world.remove().await.unwrap_err().message.contains("does not exist"));
 }
 
 #[tokio::test]
@@ -124,14 +124,14 @@ async fn the_largest_state_fits_the_limits_of_the_manifest() {
         let trouble =
             Trouble { cause: Cause::Silent, since_ms: 0, value: None, reason: reason.clone() };
         let after = state().await.changes;
-        actors.tell(&name, &Message::Trouble { trouble, after, at_ms }).await.unwrap();
-        actors.tell(&name, &Message::Back { value: 0.1, after: after + 1, at_ms }).await.unwrap();
+        actors.send(&name, &Message::Trouble { trouble, after, at_ms }).await.unwrap();
+        actors.send(&name, &Message::Back { value: 0.1, after: after + 1, at_ms }).await.unwrap();
     }
     // Only the oldest notice of a receiver is tried, and gets a reason.
     let oldest = state().await.firings[0].on.clone();
     for owed in oldest.deliveries {
         let delivery = Delivery { to: owed.to, fate: Fate::Owed, reason: reason.clone() };
-        actors.tell(&name, &Message::Tried { id: oldest.id.clone(), delivery }).await.unwrap();
+        actors.send(&name, &Message::Tried { id: oldest.id.clone(), delivery }).await.unwrap();
     }
     let shown = world.call("query:alarm.show.v1", json!({"name": name})).await.unwrap();
     assert_eq!(

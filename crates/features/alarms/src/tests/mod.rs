@@ -1,7 +1,6 @@
 //! Alarms with the real actor, in a realm of one node. Webhooks and broker are a list in memory.
 #![allow(clippy::unwrap_used, clippy::expect_used)]
 
-mod automations;
 mod life;
 mod records;
 mod refusals;
@@ -108,8 +107,7 @@ impl World {
     }
 
     fn start(node: &TestNode, inbox: &Arc<Inbox>) -> Arc<Alarms> {
-        let capsules = node.capsules();
-        node.add(|context| Alarms::sending_to(context, capsules, Arc::<Inbox>::clone(inbox)))
+        node.add(|context| Alarms::sending_to(context, Arc::<Inbox>::clone(inbox)))
     }
 
     /// As a new leader: it knows only the state.

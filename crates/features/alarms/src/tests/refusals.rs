@@ -3,7 +3,8 @@
 use super::*;
 use crate::actors::{ALARMS_MAX, INSTALL};
 use crate::data::Message;
-use crate::input::{SECONDS_MAX, UNIT_CHARS_MAX};
+use crate::input::SECONDS_MAX;
+use crate::series::UNIT_CHARS_MAX;
 use althing_protocol::{Kind, actor};
 
 #[track_caller]
@@ -28,17 +29,17 @@ async fn bad_input_is_named_and_sets_nothing() {
     let world = World::new().await;
     *world.inbox.lacks_broker.lock().unwrap() = true;
     for (fields, reason) in [
-        (json!({"name": "Freezer"}), "use 1 to 64 of a-z"),
-        (json!({"name": "a/b"}), "is no name"),
-        (json!({"name": "--help"}), "is no name"),
-        (json!({"name": "x".repeat(65)}), "is no name"),
-        (json!({"series": "freezer"}), "is no NODE/PLUGIN/NAME"),
+        (json!({"name": "Freezer"}), "use 1 to 64 characters from a-z"),
+        (json!({"name": "a/b"}), "is not a valid name"),
+        (json!({"name": "--help"}), "is not a valid name"),
+        (json!({"name": "x".repeat(65)}), "is not a valid name"),
+        (json!({"series": "freezer"}), "expected NODE/PLUGIN/NAME"),
         (json!({"series": "kitchen/dht22/temprature"}), "did you mean kitchen/dht22/temperature?"),
-        (json!({"needs": true}), "either needs, or a series"),
-        (json!({"series": ""}), "either needs, or a series"),
+        (json!({"needs": true}), "either `needs`, or a series"),
+        (json!({"series": ""}), "either `needs`, or a series"),
         (json!({"above": null}), "has no condition"),
-        (json!({"above": "cold"}), "above \"cold\": is no number"),
-        (json!({"above": true}), "a limit wants a number"),
+        (json!({"above": "cold"}), "above \"cold\": is not a number"),
+        (json!({"above": true}), "expected a number as the limit"),
         (json!({"below": 0}), "swap the limits"),
         (json!({"for_seconds": SECONDS_MAX + 1}), "the limit is 31 days"),
         (json!({"calm_seconds": 0}), "between 1 s and 31 days"),
@@ -49,7 +50,7 @@ async fn bad_input_is_named_and_sets_nothing() {
         refused(world.set(fields).await, reason);
     }
     world.write(json!({"value": 1, "unit": "x".repeat(UNIT_CHARS_MAX + 1)})).await;
-    refused(world.set(json!({})).await, "its unit is no line");
+    refused(world.set(json!({})).await, "its unit is not a single line");
     assert!(world.actor().await.is_err());
 }
 
@@ -82,7 +83,10 @@ async fn an_older_realm_is_told_each_command() {
     let world = World::bare(Vec::new()).await;
     refused(world.set(json!({})).await, "run: althing grant role:node '*/spawn|");
     world.run(sys::grant(&crate::grants()[0])).await;
-    refused(world.set(json!({})).await, &format!("lacks the program alarm; run: {INSTALL}"));
+    refused(
+        world.set(json!({})).await,
+        &format!("the program alarm is not installed; run: {INSTALL}"),
+    );
     world.deploy(DESCRIPTION).await;
     world.set(json!({})).await.unwrap();
 }
@@ -99,7 +103,7 @@ async fn another_program_of_the_same_name_gets_no_message() {
     world.measure(0.0).await;
     refused(world.set(json!({"above": 1})).await, "another program has the name alarm");
     assert_eq!(world.alarms.list(Freshness::Local).await.unwrap().stalled, 1);
-    tokio::time::sleep(3 * crate::watch::LOOK).await;
+    tokio::time::sleep(3 * crate::watch::POLL_INTERVAL).await;
     assert_eq!(world.actor().await.unwrap()["step"], step);
     world.remove().await.unwrap();
     assert_eq!(world.alarms.list(Freshness::Linearizable).await.unwrap().stalled, 0);
@@ -136,10 +140,10 @@ async fn alarms_on_needs_take_the_right_to_see_the_house_a_free_name_and_room() 
     world.run(grant(2, "status", "")).await;
     world.set(json!({})).await.unwrap();
     refused(set("freezer").await, "watches a series");
-    for n in 0..crate::needs::record::RECORDS_MAX {
+    for n in 0..crate::problems::record::RECORDS_MAX {
         set(&n.to_string()).await.unwrap();
     }
-    refused(world.set(json!({"name": "0"})).await, "watches the needs");
+    refused(world.set(json!({"name": "0"})).await, "watches problems");
     refused(set("more").await, "which is the limit");
     set("0").await.unwrap();
 }

@@ -72,11 +72,11 @@ impl Manifest {
         let fault = |fault| self.fault(medium, block, fault);
         let stored = pack::fetch(medium, block.pack, block.range())?.map_err(fault)?;
         let plain = block.decrypt(cipher, stored).filter(|plain| Hash::of(plain) == block.hash);
-        let plain = plain.ok_or_else(|| fault("is altered"))?;
+        let plain = plain.ok_or_else(|| fault("has been altered"))?;
         let (mut records, mut rest) = (Vec::new(), &plain[..]);
         while !rest.is_empty() {
             let record;
-            (record, rest) = Record::split(rest).ok_or_else(|| fault("is altered"))?;
+            (record, rest) = Record::split(rest).ok_or_else(|| fault("has been altered"))?;
             records.push(record);
         }
         Ok(records)

@@ -19,10 +19,12 @@ pub(super) fn check(
     for (&id, pack) in manifest.packs.iter().filter(|(id, _)| chosen(**id)) {
         let fault = match stored.get(&id) {
             None => Some("is missing"),
-            Some(bytes) if *bytes < pack.bytes => Some("is cut"),
-            Some(bytes) if *bytes > pack.bytes => Some("is altered"),
+            Some(bytes) if *bytes < pack.bytes => Some("is truncated"),
+            Some(bytes) if *bytes > pack.bytes => Some("has been altered"),
             Some(bytes) => match pack::fetch(medium, id, 0..*bytes)? {
-                Ok(read) => (Hash::of(&read).to_string() != pack.hash).then_some("is altered"),
+                Ok(read) => {
+                    (Hash::of(&read).to_string() != pack.hash).then_some("has been altered")
+                }
                 Err(fault) => Some(fault),
             },
         };
@@ -30,7 +32,8 @@ pub(super) fn check(
         let needs_mark = stored.contains_key(&id) && !marked.contains(&id);
         match fault {
             Some(fault) if needs_mark && pack::mark(medium, id).is_err() => {
-                faults.push(format!("packs/{id} {fault} (move it away: it cannot be marked)"));
+                faults
+                    .push(format!("packs/{id} {fault} (cannot mark it as damaged; move it away)"));
             }
             Some(fault) => faults.push(format!("packs/{id} {fault}")),
             // The cable was at fault, or a good copy has come back. If the mark stays, it costs only space.

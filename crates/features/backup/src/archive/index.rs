@@ -2,7 +2,7 @@
 
 use super::{
     Plan, catalog,
-    known::Known,
+    known::KnownPieces,
     manifest::Pack,
     medium::{Group, Medium},
     pack::{self, PackId, Piece, Run},
@@ -61,7 +61,7 @@ impl Indexer {
 pub(super) fn learn(
     medium: &dyn Medium,
     plan: &Plan,
-    known: &mut Known,
+    known: &mut KnownPieces,
 ) -> Result<Vec<(PackId, bool)>> {
     let (listing, mut found) = (pack::list(medium)?, Vec::new());
     for (&id, &bytes) in &listing.indexes {

@@ -19,7 +19,7 @@ use std::{
     path::{Path, PathBuf},
 };
 
-pub(super) struct Known {
+pub(super) struct KnownPieces {
     scratch: PathBuf,
     pieces: Table,
     /// For each version of a stream, a range of `lists`.
@@ -32,7 +32,7 @@ pub(super) struct Known {
     pub(super) keys: BTreeMap<Run, String>,
 }
 
-impl Known {
+impl KnownPieces {
     pub(super) fn new(scratch: &Path) -> Result<Self> {
         Ok(Self {
             scratch: scratch.into(),

@@ -21,7 +21,7 @@ const FIRST_WORDS: &str = "althing backup 1 ";
 /// The end of the year 9999.
 const SECONDS_MAX: u64 = 253_402_300_799;
 
-/// The facts of a backup that its writer gives. They are not encrypted.
+/// The details of a backup, as recorded by its writer. They are not encrypted.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[schemars(rename = "BackupHeader")]
 pub struct Header {
@@ -31,13 +31,13 @@ pub struct Header {
     pub time_us: u64,
     /// The last entry in the backup's state.
     pub index: u64,
-    /// Whether the backup holds the bytes of capsules.
+    /// Whether the backup includes file contents.
     pub capsules: bool,
     /// Whether the schedule took the backup. Retention deletes no other backups.
     pub scheduled: bool,
 }
 
-/// A backup that was written to its end.
+/// A backup that was written completely.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct Backup {
     /// Its number in the archive, its time in UTC, and four random digits.
@@ -52,7 +52,7 @@ pub struct Backup {
     pub bytes: u64,
     /// The bytes that this backup added to the archive.
     pub added_bytes: u64,
-    /// The number of things that the backup lacks, such as capsules whose disk was missing. Absent if it lacks nothing.
+    /// The number of items missing from the backup, such as files whose disk was missing. Absent if there are none.
     #[serde(default, skip_serializing_if = "is_zero")]
     pub gaps: u64,
 }
@@ -89,7 +89,7 @@ impl Manifest {
             |why: &str| Error::invalid(format!("backup {name} in {}: {why}", medium.place()));
         let damaged = || {
             refused(&format!(
-                "its manifest backups/{name} is cut or altered; use another backup, and move that file away"
+                "its manifest backups/{name} is truncated or altered; use another backup, and move that file away"
             ))
         };
         if *bytes > MANIFEST_BYTES_MAX {
@@ -104,7 +104,7 @@ impl Manifest {
         }
         if words != FIRST_WORDS {
             return Err(refused(
-                "has a newer format, or its start is altered; use a newer althing",
+                "has a newer format, or its header has been altered; use a newer althing",
             ));
         }
         let manifest = serde_json::from_str::<Self>(json).ok();
@@ -141,7 +141,7 @@ pub(super) fn wrap(recipient: Option<&PublicKey>, context: &[u8], key: &Key) -> 
     let Some(recipient) = recipient else { return Ok(BASE64.encode(&**key)) };
     wrap_key(recipient, context, key)?.ok_or_else(|| {
         Error::invalid(format!(
-            "recovery key {recipient}: is no valid key; run `althing key recovery`"
+            "recovery key {recipient}: is not a valid key; run `althing key recovery`"
         ))
     })
 }
@@ -190,6 +190,6 @@ pub(super) fn find(medium: &dyn Medium, id: Option<&str>) -> Result<Manifest> {
              there is {}, and the newest is {}",
             oldest.name, newest.name
         ),
-        _ => format!("{place}: holds no backup; name the place that `althing backup` wrote to"),
+        _ => format!("{place}: contains no backups; name the place that `althing backup` wrote to"),
     }))
 }

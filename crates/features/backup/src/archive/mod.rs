@@ -105,7 +105,7 @@ impl Archive {
     pub fn write(&self, plan: Plan) -> Result<Writer> {
         if matches!(self.place, Place::Bucket { .. }) && plan.recipient.is_none() {
             return Err(Error::conflict(format!(
-                "backup to {}: a bucket takes only encrypted backups, and this realm has no recovery key; \
+                "backup to {}: backups to a bucket must be encrypted, and this realm has no recovery key; \
                  run `althing key recovery`",
                 self.place
             )));
@@ -212,8 +212,8 @@ fn damaged(medium: &dyn Medium, id: &str, faults: &[String]) -> Error {
         named += &format!(", and {} more packs", faults.len() - FAULTS_SHOWN_MAX);
     }
     Error::invalid(format!(
-        "backup {id} in {}: is damaged: {named}; if the realm still runs, take a new backup, which stores that data \
-         again. Otherwise, `althing restore --partial` brings back all that is whole",
+        "backup {id} in {}: is damaged: {named}; if the realm is still running, take a new backup to store that data \
+         again. Otherwise, `althing restore --partial` restores everything that is intact",
         medium.place()
     ))
 }

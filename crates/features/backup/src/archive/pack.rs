@@ -224,7 +224,7 @@ pub(super) fn fetch(
     let is_disk = !matches!(medium.place(), Place::Bucket { .. });
     match medium.get(Group::Packs, &id.to_string(), range.clone()).map(Bytes::from) {
         Ok(bytes) if bytes.len() as u64 == range.end - range.start => Ok(Ok(bytes.into())),
-        Ok(_) => Ok(Err("is cut")),
+        Ok(_) => Ok(Err("is truncated")),
         Err(error) if error.kind == Kind::NotFound => Ok(Err("is missing")),
         Err(error) if error.kind == Kind::Unavailable && is_disk => Ok(Err("cannot be read")),
         Err(error) => Err(error),
@@ -303,7 +303,7 @@ impl Packer {
         while self.under_way.len() > under_way_max
             && let Some(oldest) = self.under_way.pop_front()
         {
-            let failed = |_| Error::internal("backup: a writer of packs failed");
+            let failed = |_| Error::internal("backup: a pack writer failed");
             let (id, pack) = oldest.join().map_err(failed)??;
             self.written.insert(id, pack);
         }
@@ -333,5 +333,5 @@ impl Packer {
 }
 
 pub(super) fn no_thread(error: std::io::Error) -> Error {
-    Error::exhausted(format!("backup: no thread starts: {error}; try again later"))
+    Error::exhausted(format!("backup: cannot start a thread: {error}; try again later"))
 }

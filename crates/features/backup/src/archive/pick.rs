@@ -50,7 +50,7 @@ impl Picker {
         let key = manifest.backup.recipient.as_ref().map(fitting).transpose()?;
         let open = |context: &[u8], wrap: &str| match manifest::unwrap(key, context, wrap) {
             Some(key) => pack::cipher(&key),
-            None => Err(damaged(&*medium, id, &[format!("backups/{id} is altered")])),
+            None => Err(damaged(&*medium, id, &[format!("backups/{id} has been altered")])),
         };
         let catalog_cipher = open(&manifest.context(), &manifest.catalog_key)?;
         let runs =
@@ -118,7 +118,7 @@ impl Picker {
     pub(super) fn fetch(&self, first: &Piece, end: u64) -> Result<BytesMut> {
         // A bucket would answer a range behind the end with an error of its own.
         let fetched = match self.stored.get(&first.pack) {
-            Some(bytes) if *bytes < end => Err("is cut"),
+            Some(bytes) if *bytes < end => Err("is truncated"),
             _ => pack::fetch(&*self.medium, first.pack, first.range().start..end)?,
         };
         fetched.map_err(|fault| self.manifest.fault(&*self.medium, first, fault))
@@ -136,7 +136,7 @@ impl Picker {
     fn altered(&self, piece: &Piece) -> Error {
         // A restore must also work from a place that it cannot write to.
         drop(pack::mark(&*self.medium, piece.pack));
-        self.manifest.fault(&*self.medium, piece, "is altered")
+        self.manifest.fault(&*self.medium, piece, "has been altered")
     }
 }
 

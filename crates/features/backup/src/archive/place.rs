@@ -69,7 +69,7 @@ impl Place {
             }
             Some((scheme, _)) => return Err(refused(&format!("{scheme}:// is not supported"))),
             None => {
-                let path = std::path::absolute(text).map_err(|_| refused("is no path"))?;
+                let path = std::path::absolute(text).map_err(|_| refused("is not a valid path"))?;
                 match text.ends_with('/') || path.is_dir() {
                     true => Self::Folder(path.components().collect()),
                     false => Self::File(path),
@@ -88,7 +88,7 @@ impl Place {
                 && host.chars().all(|c| c.is_ascii_alphanumeric() || "-._:[]".contains(c))
         };
         let why = if !host.is_some_and(|host| is_host(host.trim_end_matches('/'))) {
-            "needs its server; set backup.endpoint to an address like https://s3.example.org"
+            "no server is configured; set backup.endpoint to an address like https://s3.example.org"
         } else if s3.access_key.is_empty() || s3.secret_key.is_empty() {
             "needs credentials; set backup.access_key and backup.secret_key"
         } else if !s3.access_key.chars().chain(s3.region.chars()).all(|c| c.is_ascii_graphic()) {

@@ -107,13 +107,13 @@ impl Reader {
             self.picker.verify(&piece, plain)?;
         }
         Err(Error::invalid(format!(
-            "chunk {hash}: has other bytes in the backup; use another backup"
+            "chunk {hash}: its contents in the backup do not match; use another backup"
         )))
     }
 }
 
 fn ended() -> Error {
-    Error::conflict("backup: the reading has ended early; open the backup again")
+    Error::conflict("backup: reading ended early; open the backup again")
 }
 
 /// Damage is sent as an error in the place of its bytes. Each other error ends the reading.

@@ -208,9 +208,9 @@ fn a_damaged_pack_is_named_and_the_next_backup_replaces_it() {
     };
     store.take(&[&bytes]);
     fs::write(&pack, &altered).unwrap();
-    is_named("is altered");
+    is_named("has been altered");
     fs::write(&pack, &altered[..99]).unwrap();
-    is_named("is cut");
+    is_named("is truncated");
     fs::remove_file(&pack).unwrap();
     is_named("is missing");
     store.gives(&store.take(&[&bytes]), &[&bytes]);
@@ -289,7 +289,7 @@ fn a_stream_in_a_damaged_block_of_the_catalog_does_not_count_as_absent() {
     let picker = store.archive.pick(&store.take(&[b"keys"]), Some(&recovery())).unwrap();
     assert!(picker.find("another name").unwrap().is_none());
     flip(&store.files("b/packs")[0], store.pack_bytes() - 1);
-    assert!(refusal(picker.find("a telling name")).contains("is altered"));
+    assert!(refusal(picker.find("a telling name")).contains("has been altered"));
 }
 
 #[test]
@@ -322,7 +322,7 @@ fn a_damaged_manifest_stops_retention_but_no_backup() {
     let store = Store::at("b/");
     store.take(&[b"one"]);
     fs::write(&store.files("b/backups")[0], "althing backup 1 ").unwrap();
-    assert!(refusal(store.check()).contains("cut or altered"));
+    assert!(refusal(store.check()).contains("truncated or altered"));
     store.gives(&store.take(&[b"two"]), &[b"two"]);
     assert!(refusal(store.archive.retain(&NEWEST_ONLY)).contains("move that file away"));
     assert_eq!(store.files("b/packs").len(), 2);
@@ -335,7 +335,7 @@ fn a_header_that_was_rewritten_with_its_hash_does_not_open() {
     let path = store.files("b/backups").remove(0);
     let json = fs::read_to_string(&path).unwrap().lines().nth(1).unwrap().replace("home", "away");
     fs::write(path, format!("althing backup 1 {}\n{json}", Hash::of(json.as_bytes()))).unwrap();
-    assert!(refusal(store.open(None, Some(&recovery()))).contains("is altered"));
+    assert!(refusal(store.open(None, Some(&recovery()))).contains("has been altered"));
 }
 
 #[test]
@@ -372,7 +372,7 @@ fn an_interrupted_backup_leaves_nothing_or_goes_with_the_next_one() {
     assert!(
         refusal(writer.add("state", None, Content::Plain, unreadable)).contains("cannot be read")
     );
-    assert!(refusal(writer.finish()).contains("an earlier part has failed"));
+    assert!(refusal(writer.finish()).contains("an earlier part failed"));
     assert!(["b/packs", "b/backups", "b/running"].iter().all(|it| store.files(it).is_empty()));
 
     // A killed process leaves a mark without a lock, and packs. Other files belong to other people.
@@ -385,7 +385,7 @@ fn an_interrupted_backup_leaves_nothing_or_goes_with_the_next_one() {
     let store = Store::at("b");
     fs::write(store.dir.path().join(".b.althing-partial"), noise(1, 9_999)).unwrap();
     let writer = store.begin(store.plan(), &[b"next"]);
-    assert!(refusal(store.archive.write(store.plan())).contains("another backup writes"));
+    assert!(refusal(store.archive.write(store.plan())).contains("another backup is writing"));
     store.gives(&writer.finish().unwrap(), &[b"next"]);
     assert_eq!(store.files("").len(), 1);
 }
@@ -414,7 +414,7 @@ fn names_and_parts_have_limits() {
     store.take(&[]);
     let manifest = fs::File::options().write(true).open(&store.files("b/backups")[0]).unwrap();
     manifest.set_len(manifest::MANIFEST_BYTES_MAX + 1).unwrap();
-    assert!(refusal(store.check()).contains("cut or altered"));
+    assert!(refusal(store.check()).contains("truncated or altered"));
 }
 
 #[test]

@@ -4,7 +4,7 @@ use super::{
     Backup, Header, Place,
     catalog::{self, NAME_BYTES_MAX, Record},
     index::{self, Indexer},
-    known::Known,
+    known::KnownPieces,
     manifest::{self, Manifest, Pack},
     medium::{Group, Medium},
     pack::{self, Key, PIECE_BYTES_MAX, PackId, Packer, Piece, Run},
@@ -62,7 +62,7 @@ pub struct Writer {
     plan: Plan,
     run: Run,
     backup: Backup,
-    known: Known,
+    known: KnownPieces,
     packer: Packer,
     /// The indexed packs of earlier runs, and whether each may hold capsules.
     unfinished: Vec<(PackId, bool)>,
@@ -98,7 +98,7 @@ impl Writer {
         if (resumes && index::trim(&*medium)? || !medium.list(Group::Running)?.is_empty())
             && let Err(error) = sweep::sweep(&*medium)
         {
-            tracing::warn!(%error, "the packs of an interrupted backup stay");
+            tracing::warn!(%error, "could not remove the packs of an interrupted backup");
         }
         let (run, data_key) = (Run(rand::random()), Key::new(rand::random()));
         let wrapped_key = manifest::wrap(plan.recipient.as_ref(), &run.0.to_le_bytes(), &data_key)?;
@@ -112,7 +112,7 @@ impl Writer {
         let recipient = plan.recipient.map(|key| key.to_string());
         let mut writer = Self {
             backup: Backup { header: plan.header.clone(), recipient, ..Backup::default() },
-            known: Known::new(&plan.scratch)?,
+            known: KnownPieces::new(&plan.scratch)?,
             packer: Packer::new(Arc::clone(&medium), run, indexer.map(Arc::new)),
             unfinished: Vec::new(),
             data_cipher: pack::cipher(&data_key)?,
@@ -235,7 +235,7 @@ impl Writer {
     fn check_is_open(&self) -> Result<()> {
         match self.stage {
             Stage::Open => Ok(()),
-            _ => Err(Error::conflict("backup: an earlier part has failed; take the backup again")),
+            _ => Err(Error::conflict("backup: an earlier part failed; take the backup again")),
         }
     }
 

@@ -1,11 +1,11 @@
 //! Backups on a schedule. Each member with a schedule competes for one lease when a backup is due.
 
-mod needs;
+mod problems;
 mod run;
 mod status;
 mod time_of_day;
 
-pub use needs::needs;
+pub use problems::problems;
 pub(crate) use status::record;
 pub use status::{FLAW, Flaw, LastBackup, SCHEDULE, Scheduled, Status};
 pub use time_of_day::TimeOfDay;
@@ -15,8 +15,8 @@ use crate::{
     archive::{Place, Retention},
     recovery,
 };
-use althing_context::{Duty, Feature, NeedKinds, Needs, RunningNode, Urgency};
-use althing_operations::{Need, Nothing, Operation, with};
+use althing_context::{Duty, Feature, ProblemKinds, Problems, RunningNode, Urgency};
+use althing_operations::{Nothing, Operation, RequiredGrant, with};
 use althing_protocol::{Result, SYS};
 use althing_realm::Freshness;
 use futures::future::BoxFuture;
@@ -75,7 +75,7 @@ impl Schedule {
     /// # Errors
     /// `unavailable` when the state cannot be as fresh as `read`.
     pub async fn status(&self, read: Freshness) -> Result<Status> {
-        let mut status = self.backups.capsules.look(read, |_, view| Status::noted(view)).await?;
+        let mut status = self.backups.capsules.inspect(read, |_, view| Status::noted(view)).await?;
         status.recovery_key =
             self.recovery_key.get(&self.backups.capsules).await?.map(|key| key.to_string());
         let last_us = status.schedule.as_ref().and_then(|written| written.last_us);
@@ -98,7 +98,7 @@ impl Feature for Schedule {
         vec![Operation::needing(
             api::BACKUP_STATUS,
             "Shows the last good backup of the realm, and the state of the schedule.",
-            Need::new(SYS, "status"),
+            RequiredGrant::new(SYS, "status"),
             with(&self, |it, context, _: Nothing| async move { it.status(context.read).await }),
         )]
     }
@@ -109,12 +109,12 @@ impl Feature for Schedule {
         }
     }
 
-    fn need_kinds(&self) -> NeedKinds {
-        NeedKinds { ids: &["backup-*"], urgency: Urgency::Data, are_found_late: false }
+    fn problem_kinds(&self) -> ProblemKinds {
+        ProblemKinds { ids: &["backup-*"], urgency: Urgency::Data, are_found_late: false }
     }
 
-    fn needs(&self, now_us: u64) -> BoxFuture<'_, Result<Needs>> {
-        Box::pin(async move { Ok(needs(&self.status(Freshness::Local).await?, now_us)) })
+    fn problems(&self, now_us: u64) -> BoxFuture<'_, Result<Problems>> {
+        Box::pin(async move { Ok(problems(&self.status(Freshness::Local).await?, now_us)) })
     }
 
     fn duties(&self) -> BoxFuture<'_, Result<Vec<Duty>>> {

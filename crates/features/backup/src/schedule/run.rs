@@ -51,7 +51,7 @@ async fn run(member: Member<'_>, stopping: &CancellationToken) {
             backoff.reset();
             continue;
         };
-        tracing::warn!(%error, "the scheduled backup has failed");
+        tracing::warn!(%error, "the scheduled backup failed");
         althing_context::note_error(&error);
         stopping.run_until_cancelled(sleep(backoff.pause().min(member.options.interval))).await;
     }
@@ -100,7 +100,8 @@ impl Member<'_> {
 
     async fn has_leases(&self) -> bool {
         let backups = &self.schedule.backups;
-        let number = backups.capsules.look(Freshness::Local, |_, view| Ok(view.semantics().ok()));
+        let number =
+            backups.capsules.inspect(Freshness::Local, |_, view| Ok(view.semantics().ok()));
         number.await.is_ok_and(|number| number > Some(althing_protocol::SEMANTICS_FIRST))
             && lease::missing_grant(&backups.node, LEASE).is_none()
     }
@@ -119,7 +120,7 @@ impl Member<'_> {
             }
         }
         let state = self.as_own(Scheduled { since_us: now_us(), ..Scheduled::default() });
-        self.tell(state.clone()).await;
+        self.save_state(state.clone()).await;
         Ok(state)
     }
 
@@ -153,14 +154,14 @@ impl Member<'_> {
             next.may_pass = error.kind == Kind::Unavailable;
         }
         if next != state {
-            self.tell(next).await;
+            self.save_state(next).await;
         }
         done
     }
 
     async fn back_up(&self, state: &mut Scheduled) -> Result<()> {
         let Options { place, capsules, retention, interval, .. } = self.options.clone();
-        // The need of an overdue backup should name the fault, so a try ends before that.
+        // The problem of an overdue backup should name the fault, so a try ends before that.
         let retry_time = RETRY_TIME.min(interval);
         let archive =
             Archive::open(&place)?.retrying(retry_time, self.schedule.backups.node.stopping());
@@ -170,7 +171,7 @@ impl Member<'_> {
         if let Err(error) = blocking(move || checked.check_part()).await
             && error.kind == Kind::Invalid
         {
-            tracing::warn!(%error, "the schedule has found damage, and takes a new backup");
+            tracing::warn!(%error, "the scheduled check found damage; taking a new backup");
         }
         let taken = self.schedule.backups.take(request).await?;
         taken.warnings.iter().for_each(|warning| tracing::warn!("scheduled backup: {warning}"));
@@ -180,11 +181,11 @@ impl Member<'_> {
         let pruned = blocking(move || archive.retain(&retention)).await;
         let deleted = pruned.map_err(|error| error.at("old backups cannot be deleted"))?;
         let (id, deleted) = (&taken.backup.id, deleted.len());
-        tracing::info!(id, deleted, "the schedule has taken a backup");
+        tracing::info!(id, deleted, "took a scheduled backup");
         heartbeat
     }
 
-    async fn tell(&self, state: Scheduled) {
+    async fn save_state(&self, state: Scheduled) {
         let backups = &self.schedule.backups;
         let change = stored::encode(&state).map(|value| Change::default().put(SCHEDULE, value));
         let written = async { commit(backups, change?).await }.await;

@@ -25,7 +25,7 @@ const CLOCKS_APART_US_MAX: u64 = 60_000_000;
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[schemars(rename = "BackupStatus")]
 pub struct Status {
-    /// The last good backup, by hand or by the schedule.
+    /// The last good backup, manual or scheduled.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub last: Option<LastBackup>,
     /// The schedule, if a member has one.
@@ -39,21 +39,21 @@ pub struct Status {
     pub recovery_key: Option<String>,
 }
 
-/// A backup with gaps or damage, or one that found no room. The next complete backup ends the flaw.
+/// A backup with gaps or damage, or one that ran out of space. The next complete backup clears the flaw.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[schemars(rename = "BackupFlaw")]
 pub struct Flaw {
-    /// The id of the backup. Empty if it found no room.
+    /// The id of the backup. Empty if it ran out of space.
     pub id: String,
     /// Its file, folder or bucket.
     pub to: String,
-    /// Whether it should hold the bytes of capsules. If so, only a backup with capsules ends the flaw.
+    /// Whether it should include file contents. If so, only a backup that includes them clears the flaw.
     pub capsules: bool,
     /// One fault, a semicolon, and the remedy.
     pub reason: String,
 }
 
-/// A backup that was written whole.
+/// A backup that was written completely.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
 pub struct LastBackup {
     /// Its id at its place.
@@ -68,7 +68,7 @@ pub struct LastBackup {
     pub index: u64,
     /// The size of its contents.
     pub bytes: u64,
-    /// Whether it holds the bytes of capsules.
+    /// Whether it includes file contents.
     pub capsules: bool,
     /// Whether only the recovery key opens it.
     pub is_encrypted: bool,
@@ -97,10 +97,10 @@ pub struct Scheduled {
     /// The public half of the recovery key that opens its last backup.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub recipient: Option<String>,
-    /// If the last try has failed: the fault, a semicolon, and the remedy.
+    /// If the last attempt failed: the error, a semicolon, and the remedy.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub trouble: Option<String>,
-    /// Whether the fault may end without a person, as when a bucket is away.
+    /// Whether the error may clear up by itself, as when a bucket is unreachable.
     pub may_pass: bool,
 }
 
@@ -149,7 +149,7 @@ pub(crate) async fn record(
 ) -> Result<()> {
     let capsules = backup.header.capsules;
     let before =
-        backups.capsules.look(Freshness::Local, |_, view| read::<Flaw>(view, FLAW)).await?;
+        backups.capsules.inspect(Freshness::Local, |_, view| read::<Flaw>(view, FLAW)).await?;
     // A backup without capsules says nothing about them.
     let replaces = capsules || before.is_none_or(|flaw| !flaw.capsules);
     if let Some(reason) = gaps.last().cloned() {
@@ -185,5 +185,7 @@ pub(super) fn check_grants(backups: &Backups) -> Result<()> {
         return Ok(());
     }
     let commands = commands.join(" && ");
-    Err(Error::denied(format!("the nodes may not note backups in the realm; run `{commands}`")))
+    Err(Error::denied(format!(
+        "the nodes are not allowed to record backups in the realm; run `{commands}`"
+    )))
 }

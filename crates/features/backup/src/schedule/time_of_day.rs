@@ -23,17 +23,19 @@ impl TimeOfDay {
     /// `invalid`, naming the setting.
     pub fn parse(at: &str, zone: &str, interval: Duration) -> Result<Self> {
         let time = NaiveTime::parse_from_str(at, "%H:%M").map_err(|_| {
-            Error::invalid(format!("backup.at {at:?}: is no time of day; write it like \"03:00\""))
+            Error::invalid(format!(
+                "backup.at {at:?}: is not a time of day; write it like \"03:00\""
+            ))
         })?;
         let named = TZ_VARIANTS.iter().find(|it| it.name().eq_ignore_ascii_case(zone));
         if named.is_none() && !zone.is_empty() {
             return Err(Error::invalid(format!(
-                "backup.zone {zone:?}: is no time zone; write it like \"Europe/Berlin\""
+                "backup.zone {zone:?}: is not a known time zone; write it like \"Europe/Berlin\""
             )));
         }
         if !interval.as_nanos().is_multiple_of(DAY.as_nanos()) {
             return Err(Error::invalid(
-                "backup.at: needs a backup.interval of whole days; write that like \"24h\" or \"7d\"",
+                "backup.at: requires a backup.interval of whole days; write that like \"24h\" or \"7d\"",
             ));
         }
         Ok(Self { time, zone: named.copied(), days: (interval.as_secs() / DAY.as_secs()) as usize })

@@ -85,14 +85,14 @@ async fn name_lost(work: &Work, needed: &Needed, lost: &HashSet<Hash>) -> Result
             roots.insert(*root);
         }
     }
-    let look = capsules.look(Freshness::Local, move |this, view| this.paths_with(view, &roots));
+    let look = capsules.inspect(Freshness::Local, move |this, view| this.paths_with(view, &roots));
     let mut paths = look.await?;
     let more = paths.len().saturating_sub(PATHS_NAMED_MAX);
     paths.truncate(PATHS_NAMED_MAX);
     paths.extend((more > 0).then(|| format!("and {more} more")));
     Ok(format!(
-        "no member has all chunks of these capsules, so they are not whole in the backup: {}; if their disk is \
-         missing, mount it. Otherwise get their files back with `althing restore --path`, or remove them",
+        "no member has all chunks of these files, so they are incomplete in the backup: {}; if their disk is \
+         missing, mount it. Otherwise recover them with `althing restore --path`, or remove them",
         paths.join(", ")
     ))
 }

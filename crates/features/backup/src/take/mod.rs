@@ -63,7 +63,7 @@ pub struct Taken {
     pub place: String,
     /// The backup.
     pub backup: Backup,
-    /// Things that a person should know, such as capsules that are lost.
+    /// Warnings for the user, for example about lost files.
     pub warnings: Vec<String>,
 }
 
@@ -91,7 +91,7 @@ impl Backups {
         let realm = &self.node.realm;
         if realm.observes() {
             return Err(Error::conflict(
-                "backup: an observer takes none; ask a member of the realm",
+                "backup: an observer cannot take backups; ask a member of the realm",
             ));
         }
         let turn = Arc::clone(&self.turn).acquire_owned().await;
@@ -102,7 +102,7 @@ impl Backups {
         };
         // Recent deletions are in no state before this step. A realm that takes no writes needs its backup all the more.
         if is_fresh && let Err(error) = self.capsules.fill_trash(Freshness::Local).await {
-            tracing::warn!(%error, "the backup lacks the newest files of the trash");
+            tracing::warn!(%error, "the newest files in the trash are missing from the backup");
         }
         let (place, stop) = (request.place.clone(), CancellationToken::new());
         let _stops_the_work = stop.clone().drop_guard();
@@ -122,7 +122,7 @@ impl Backups {
         }
         warnings.extend(self.doubt_of(&place));
         if is_fresh && let Err(error) = schedule::record(self, &place, &backup, &gaps).await {
-            warnings.push(format!("the realm has not noted the backup: {}", error.message));
+            warnings.push(format!("the backup was not recorded in the realm: {}", error.message));
         }
         Ok(Taken { place: place.to_string(), backup, warnings })
     }
@@ -132,7 +132,7 @@ impl Backups {
         let (Place::File(path) | Place::Folder(path)) = place else { return None };
         let (path, data) = (path.canonicalize().ok()?, self.dir.canonicalize().ok()?);
         let fault = if path.starts_with(data) {
-            "lies in the data directory, and would be lost with it; name a folder on another disk"
+            "is inside the data directory, and would be lost with it; name a folder on another disk"
         } else if althing_capsules::lacks_disk(&path) {
             "no disk is mounted there; if you meant a disk, mount it, and back up again"
         } else {

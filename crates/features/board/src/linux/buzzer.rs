@@ -36,7 +36,7 @@ impl Buzzer {
         let sound = Sound { frequency_hz, length, begun };
         let sent = self.thread.as_ref().and_then(|(sounds, _)| sounds.send(sound).ok());
         sent.and_then(|()| answer.recv().ok()).unwrap_or_else(|| {
-            Err(Fault::Broken("the buzzer has no thread; restart the node".into()))
+            Err(Fault::Broken("the buzzer's thread has stopped; restart the node".into()))
         })
     }
 }

@@ -12,7 +12,7 @@ use super::port::Ports;
 use super::remedy::is;
 use crate::{Climate, Fault};
 
-/// The sensor wants this time from one question to the next.
+/// The sensor requires this much time between two reads.
 const PAUSE: Duration = Duration::from_secs(2);
 /// The driver waits a second for pulses that do not come.
 const FIRST_MAX: Duration = Duration::from_millis(1900);
@@ -21,7 +21,7 @@ const SECOND_MAX: Duration = Duration::from_millis(600);
 
 #[derive(Default)]
 pub(super) struct Sensor {
-    /// When the last question began, and its fault. None if the question had an answer.
+    /// When the last read began, and its fault. None if it succeeded.
     failed: Option<(Instant, Fault)>,
 }
 
@@ -31,8 +31,8 @@ enum Answer {
     Garbled(Instant, Fault),
 }
 
-/// The pause counts from the start of the first question, so the driver's own wait is a part of it. A
-/// sensor that keeps failing gets one question a call, and does not slow every cycle down.
+/// The pause counts from the start of the first read, so it includes the driver's own wait. A sensor that keeps
+/// failing is read only once per call, so that it does not slow down every cycle.
 pub(super) fn read(ports: &Ports<Sensor>, iio: &Path, pin: u8) -> Result<Option<Climate>, Fault> {
     let Some(folder) = find(iio, pin) else { return Ok(None) };
     let port = ports.at(&folder);
@@ -67,7 +67,8 @@ impl Sensor {
         {
             return Answer::Final(Err(fault.clone()));
         }
-        let (asked, had_failed) = (Instant::now(), self.failed.take().is_some());
+        let asked = Instant::now();
+        let had_failed = self.failed.take().is_some();
         let error = match measure(folder) {
             Ok(climate) => return Answer::Final(Ok(climate)),
             Err(error) => error,
@@ -89,11 +90,11 @@ fn garbling(error: &io::Error) -> Option<&'static str> {
     known.into_iter().find_map(|(errno, what)| is(error, errno).then_some(what))
 }
 
-/// The driver keeps a measurement for two seconds, so both files tell of the same measurement.
+/// The driver caches a measurement for two seconds, so both files come from the same one.
 fn measure(folder: &Path) -> io::Result<Climate> {
     let value = |name| {
         let text = fs::read_to_string(folder.join(name))?;
-        let no_number = |_| io::Error::other(format!("{name} has no number"));
+        let no_number = |_| io::Error::other(format!("{name} does not contain a number"));
         let thousandths = text.trim().parse::<i32>().map_err(no_number);
         thousandths.map(|number| f64::from(number) / 1000.0)
     };
@@ -101,7 +102,8 @@ fn measure(folder: &Path) -> io::Result<Climate> {
     Ok(Climate { celsius, humidity_percent: value("in_humidityrelative_input")? })
 }
 
-/// Some sensors send frost in two's complement. The driver reads sign and size, so -18.1 becomes -3258.7.
+/// Some sensors send negative temperatures in two's complement. The driver reads sign and magnitude, so -18.1 becomes
+/// -3258.7.
 fn with_frost(celsius: f64) -> f64 {
     let tenths = -32_768.0 - (celsius * 10.0).round();
     if (-400.0..0.0).contains(&tenths) { tenths / 10.0 } else { celsius }

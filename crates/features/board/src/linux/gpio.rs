@@ -23,7 +23,7 @@ use crate::{Edge, Fault, Slope, check};
 
 /// The longest queue of edges that the kernel gives to a request.
 const QUEUE_EDGES: u32 = 1024;
-/// A wait looks this often for edges that another call has taken from the queue.
+/// A wait polls this often for edges that another call has taken from the queue.
 const LOOK: Duration = Duration::from_millis(50);
 
 pub(super) struct Chip {
@@ -97,7 +97,7 @@ impl Chip {
             match came {
                 Some(true) => return Ok(true),
                 _ if left.is_zero() => return Ok(false),
-                // A signal may end this wait early. If the error is real, the next look meets it too.
+                // A signal may end this wait early. If the error is real, the next poll hits it too.
                 Some(false) => drop(line.request.wait_edge_event(left)),
                 None => thread::sleep(left),
             }
@@ -178,7 +178,8 @@ impl Line {
         }
         let released = monotonic();
         self.set(&mut state, Mode::Watched)?;
-        let (end, mut edges) = (released + window, Vec::new());
+        let end = released + window;
+        let mut edges = Vec::new();
         while edges.len() < check::EDGES_MAX
             && let Some(event) = self.next(&mut state, end.saturating_sub(monotonic()))?
         {
@@ -214,21 +215,23 @@ fn monotonic() -> Duration {
     Duration::try_from(clock_gettime(ClockId::Monotonic)).unwrap_or_default()
 }
 
+/// Whether an ioctl failed with `errno`. gpiocdev neither exports the type of the inner error nor gives access to
+/// its number, only to its text. The standard library writes both texts, so they cannot drift apart.
+fn failed_with(error: &gpiocdev::Error, errno: Errno) -> bool {
+    let gpiocdev::Error::Uapi(_, inner) = error else { return false };
+    inner.to_string() == io::Error::from(errno).to_string()
+}
+
 fn fault(path: &Path, pin: u8, error: gpiocdev::Error) -> Fault {
-    // gpiocdev does not export the type of the inner error, so only its text tells the number.
-    let is_refused = |errno: Errno| {
-        matches!(&error, gpiocdev::Error::Uapi(_, inner)
-            if inner.to_string() == io::Error::from(errno).to_string())
-    };
     let chip = path.display();
     match &error {
         gpiocdev::Error::Os(errno) => GPIO.fault(path, &io::Error::from_raw_os_error(errno.0)),
         gpiocdev::Error::GpioChip(..) => GPIO.fault(path, &Errno::NOTTY.into()),
-        _ if is_refused(Errno::INVAL) => {
+        _ if failed_with(&error, Errno::INVAL) => {
             Fault::Absent(format!("{chip} has no pin {pin}; `gpioinfo` lists its pins"))
         }
-        _ if is_refused(Errno::BUSY) => Fault::Broken(format!(
-            "{chip}: an overlay or another program has pin {pin}; `gpioinfo` names the holder"
+        _ if failed_with(&error, Errno::BUSY) => Fault::Broken(format!(
+            "{chip}: pin {pin} is in use by an overlay or another program; `gpioinfo` shows which"
         )),
         _ => Fault::Broken(format!("{chip}, pin {pin}: {error}")),
     }

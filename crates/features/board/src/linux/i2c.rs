@@ -69,7 +69,7 @@ pub(super) fn run(port: &Port<Option<Bus>>, address: u8, steps: &[Step]) -> Resu
 /// How long a message and its address may take.
 fn time_of(len: usize) -> Result<Duration, Fault> {
     if len > MESSAGE_BYTES_MAX {
-        let reason = format!("{len} bytes in one step: Linux takes at most {MESSAGE_BYTES_MAX}");
+        let reason = format!("{len} bytes in one step: Linux allows at most {MESSAGE_BYTES_MAX}");
         return Err(Fault::Invalid(reason));
     }
     Ok(BYTE * (len as u32 + 1))
@@ -130,11 +130,12 @@ fn transfer(adapter: &mut impl Adapter, exchanges: &mut [Exchange]) -> io::Resul
 
 impl Bus {
     fn open(path: &Path, address: u16) -> io::Result<Bus> {
-        let (plain, device) = (LinuxI2CBus::new(path)?, LinuxI2CDevice::new(path, address)?);
+        let plain = LinuxI2CBus::new(path)?;
+        let device = LinuxI2CDevice::new(path, address)?;
         Ok(Bus { plain, device, address })
     }
 
-    /// Fails if a driver of the kernel has the address. A plain transaction would not ask.
+    /// Fails if a kernel driver is using the address. A plain transaction would not check.
     fn select(&mut self, address: u16) -> io::Result<()> {
         self.address = address;
         Ok(self.device.set_slave_address(address)?)
@@ -163,7 +164,7 @@ fn unreached(path: &Path, address: u8, error: &io::Error) -> Fault {
         return I2C.fault(path, error);
     }
     Fault::Broken(format!(
-        "{}: a driver of the kernel has the address {address:#04x}; remove its overlay or module",
+        "{}: a kernel driver is using the address {address:#04x}; remove its overlay or module",
         path.display()
     ))
 }

@@ -87,7 +87,7 @@ impl Board for Linux {
         let buses = named.get(name).ok_or_else(|| {
             let known: Vec<_> = named.keys().collect();
             Fault::Absent(format!(
-                "bus {name:?}: not known; add it to [board.buses] of host.toml, which has {known:?}"
+                "bus {name:?}: is unknown; add it to [board.buses] of host.toml, which has {known:?}"
             ))
         })?;
         Ok(Arc::new(Linux { buses: buses.clone(), shared: Arc::clone(&self.shared) }))
@@ -103,7 +103,7 @@ impl Board for Linux {
         // A strip has no chip select, and would show these bytes.
         if self.shared.wiring.strip.as_ref().is_some_and(|strip| strip.spi == *path) {
             return Err(Fault::Absent(format!(
-                "{}: the LED strip has this bus; name another with `spi` in [board] of host.toml",
+                "{}: the LED strip is using this bus; choose another with `spi` in [board] of host.toml",
                 path.display()
             )));
         }

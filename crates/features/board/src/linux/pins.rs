@@ -22,7 +22,9 @@ impl Pins {
     /// The chip, unless `pin` has PWM: a request of the line would take the pin from its channel.
     pub(super) fn input(&self, pin: u8) -> Result<&Chip, Fault> {
         if self.channels.contains_key(&pin) {
-            let reason = format!("pin {pin} is no input: `pwm` in [board] of host.toml names it");
+            let reason = format!(
+                "pin {pin} cannot be an input: it is listed under `pwm` in [board] of host.toml"
+            );
             return Err(Fault::Invalid(reason));
         }
         Ok(&self.chip)

@@ -56,7 +56,8 @@ impl<D: Default + Send + 'static> Port<D> {
         work: impl FnOnce(&Path, &mut D) -> Result<T, Fault> + Send + 'static,
     ) -> Result<T, Fault> {
         let turn = self.take_turn(within)?;
-        let (path, device) = (Arc::clone(&self.path), Arc::clone(&self.device));
+        let path = Arc::clone(&self.path);
+        let device = Arc::clone(&self.device);
         let (answer, answered) = mpsc::sync_channel(1);
         let transfer = move || {
             let result = work(&path, &mut device.lock());
@@ -65,11 +66,13 @@ impl<D: Default + Send + 'static> Port<D> {
             answer.send(result).ok();
         };
         let thread = thread::Builder::new().name("board".into()).spawn(transfer);
-        thread.map_err(|error| self.broken(&format!("no thread for the transfer: {error}")))?;
+        thread.map_err(|error| {
+            self.broken(&format!("cannot start a thread for the transfer: {error}"))
+        })?;
         match answered.recv_timeout(within) {
             Ok(result) => result,
             Err(RecvTimeoutError::Timeout) => Err(self.hangs()),
-            Err(RecvTimeoutError::Disconnected) => Err(self.broken("the transfer has panicked")),
+            Err(RecvTimeoutError::Disconnected) => Err(self.broken("the transfer panicked")),
         }
     }
 
@@ -100,9 +103,7 @@ impl<D: Default + Send + 'static> Port<D> {
     }
 
     fn hangs(&self) -> Fault {
-        self.broken(
-            "a transfer has not ended in time; check the wires and the power of its devices",
-        )
+        self.broken("a transfer timed out; check the wiring and power of its devices")
     }
 
     fn broken(&self, reason: &str) -> Fault {

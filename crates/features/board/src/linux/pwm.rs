@@ -23,13 +23,14 @@ pub(super) fn set(port: &Port<()>, frequency_hz: u32, duty: f64) -> Result<(), F
     let period_ns = 1_000_000_000 / frequency_hz.max(1);
     let high_ns = (f64::from(period_ns) * duty).round() as u32;
     port.run(SLACK, move |channel, ()| {
-        let (is_new, begun) = (export(channel)?, Instant::now());
+        let is_new = export(channel)?;
+        let begun = Instant::now();
         loop {
             match program(channel, period_ns, high_ns) {
                 Ok(()) => return Ok(()),
                 Err(error) if error.kind() == ErrorKind::InvalidInput => {
                     let channel = channel.display();
-                    let reason = format!("{channel}: the chip cannot make {frequency_hz} Hz");
+                    let reason = format!("{channel}: the chip cannot generate {frequency_hz} Hz");
                     return Err(Fault::Invalid(reason));
                 }
                 Err(_) if is_new && begun.elapsed() < UDEV_MAX => thread::sleep(UDEV_MAX / 50),
@@ -63,7 +64,7 @@ fn program(channel: &Path, period_ns: u32, high_ns: u32) -> io::Result<()> {
     write(&channel.join("enable"), 1)
 }
 
-/// Makes no file: sysfs would answer a wrong name with a missing right.
+/// Never creates the file, because sysfs would report a wrong name as a permission error.
 fn write(file: &Path, number: u32) -> io::Result<()> {
     File::options().write(true).truncate(true).open(file)?.write_all(number.to_string().as_bytes())
 }

@@ -28,7 +28,8 @@ pub(super) const GPIO: Remedy = Remedy { line: "", key: "gpio", group: "gpio" };
 
 impl Remedy {
     pub(super) fn fault(&self, path: &Path, error: &io::Error) -> Fault {
-        let (Remedy { line, key, group }, path) = (self, path.display());
+        let Remedy { line, key, group } = self;
+        let path = path.display();
         let correct = format!("correct `{key}` in [board] of host.toml");
         match error.kind() {
             ErrorKind::NotFound if line.is_empty() => {
@@ -39,11 +40,11 @@ impl Remedy {
                  /boot/firmware/config.txt and reboot, or {correct}"
             )),
             ErrorKind::PermissionDenied => Fault::Broken(format!(
-                "{path}: the node's user may not use it; run `sudo usermod -aG {group} USER`, log \
+                "{path}: the node's user is not allowed to use it; run `sudo usermod -aG {group} USER`, log \
                  in again and restart the node"
             )),
             _ if is(error, Errno::NOTTY) => {
-                Fault::Broken(format!("{path}: is another kind of file; {correct}"))
+                Fault::Broken(format!("{path}: is the wrong kind of file; {correct}"))
             }
             _ => Fault::Broken(format!("{path}: {error}")),
         }

@@ -11,7 +11,7 @@ use super::port::{Port, SLACK, with_open};
 use super::remedy::{Remedy, is};
 use crate::Fault;
 
-/// How a device wants to be clocked.
+/// The clock settings that a device requires.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) struct Clock {
     pub(super) hz: u32,
@@ -35,9 +35,12 @@ pub(super) fn transfer(
     // A controller rounds its clock down, at worst to half.
     let within = SLACK + Duration::from_secs(2 * 8 * data.len() as u64) / clock.hz.max(1);
     port.run(within, move |path, slot| {
-        let fault = |error: io::Error| match is(&error, Errno::MSGSIZE) {
-            true => too_long(path, data.len()),
-            false => remedy.fault(path, &error),
+        let fault = |error: io::Error| {
+            if is(&error, Errno::MSGSIZE) {
+                too_long(path, data.len())
+            } else {
+                remedy.fault(path, &error)
+            }
         };
         let open = || Ok(Bus { file: Spidev::open(path).map_err(fault)?, clock: None });
         with_open(slot, open, |bus| bus.transfer(clock, &data).map_err(fault))

@@ -95,7 +95,8 @@ mod tests {
 
     #[test]
     fn the_model_of_an_apa102_shows_the_colours() {
-        let (model, colours) = (Simulated::default(), &colours()[100..108]);
+        let model = Simulated::default();
+        let colours = &colours()[100..108];
         model.spi(&frame(LedChip::Apa102, colours).1).unwrap();
         assert_eq!(model.strip(), colours);
     }

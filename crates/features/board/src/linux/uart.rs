@@ -12,7 +12,7 @@ use crate::Fault;
 
 /// The most that one read returns.
 pub const UART_READ_BYTES_MAX: usize = 64 * 1024;
-/// A line that says it is ready takes so many bytes without blocking.
+/// A line that reports it is ready accepts this many bytes without blocking.
 const CHUNK_BYTES: usize = 256;
 
 #[derive(Default)]
@@ -88,7 +88,7 @@ fn open(path: &Path, baud: u32) -> Result<TTYPort, Fault> {
     let options = serialport::new(path.to_string_lossy(), baud).timeout(Duration::ZERO);
     options.open_native().map_err(|error| match error.kind() {
         serialport::ErrorKind::NoDevice => Fault::Broken(format!(
-            "{}: another program has the line; stop that program, or the login on the serial console",
+            "{}: another program is using the line; stop that program, or the login on the serial console",
             path.display()
         )),
         serialport::ErrorKind::Unknown => Fault::Broken(format!(

@@ -53,7 +53,7 @@ fn what_a_machine_does_not_have_is_absent_with_a_reason() {
     let Err(Fault::Absent(reason)) = machine.cpu_temperature() else {
         panic!("a temperature out of nothing")
     };
-    assert!(reason.contains("no sensor"), "{reason}");
+    assert!(reason.contains("no processor temperature sensor"), "{reason}");
     for fault in [machine.load().err(), machine.memory().err(), machine.uptime().err()] {
         let Some(Fault::Absent(reason)) = fault else { panic!("{fault:?}") };
         assert!(reason.contains("/proc/"), "{reason}");

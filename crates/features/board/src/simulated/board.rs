@@ -14,7 +14,7 @@ use crate::{Board, Colour, Edge, Fault, Slope, Step, check};
 
 /// A wrong checksum differs from the right one by these bits.
 const WRONG_BITS: u8 = 0x55;
-/// A wait for an edge looks at the line this often.
+/// A wait for an edge polls the line this often.
 const LOOK: Duration = Duration::from_millis(10);
 
 impl Simulated {
@@ -205,8 +205,8 @@ impl Board for Simulated {
         Ok(())
     }
 
-    /// That of this machine. Virtual machines have none: then the room, the work and the fan make
-    /// one.
+    /// This machine's own temperature. A virtual machine has none, so it is simulated from the room, the load and the
+    /// fan.
     fn cpu_temperature(&self) -> Result<f64, Fault> {
         let machine = Machine::here();
         machine.cpu_temperature().or_else(|_| {

@@ -1,4 +1,4 @@
-//! The DHT22: temperature and humidity, told by pulses on a pin.
+//! The DHT22: temperature and humidity, sent as pulses on a pin.
 //!
 //! The host holds the line low for a millisecond. The sensor answers low and high for 80 µs each,
 //! then sends forty bits: 50 µs low, then high for 26 µs or, for a one, 70 µs.
@@ -18,12 +18,12 @@ const ANSWER_US: u32 = 80;
 const GAP_US: u32 = 50;
 const ZERO_US: u32 = 26;
 const ONE_US: u32 = 70;
-/// Who asks more often gets the old values.
+/// More frequent reads return the previous values.
 const PAUSE: Duration = Duration::from_secs(2);
 
 #[derive(Default)]
 pub(super) struct Dht22 {
-    /// When it measured, and what it tells.
+    /// The time and the data of the last measurement.
     last: Option<(Duration, [u8; 5])>,
 }
 
@@ -43,7 +43,8 @@ impl Dht22 {
         let times = [WAIT_US, ANSWER_US, ANSWER_US].into_iter().chain(pulses).chain([GAP_US]);
 
         let mut edges = release(low_us);
-        let (mut high, mut at_us) = (true, 0);
+        let mut high = true;
+        let mut at_us = 0;
         for time in times {
             high = !high;
             at_us += time;

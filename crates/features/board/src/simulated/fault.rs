@@ -30,7 +30,7 @@ impl DeviceFault {
         DeviceFault::Noise,
     ];
 
-    /// Why some devices cannot fail so.
+    /// Why some devices cannot have this fault.
     pub(super) fn why_not(self) -> &'static str {
         match self {
             DeviceFault::Unplugged => "it is part of the board",
@@ -61,7 +61,7 @@ impl FromStr for DeviceFault {
         let named = DeviceFault::ALL.into_iter().find(|fault| fault.to_string() == text);
         named.ok_or_else(|| {
             let all = list(&DeviceFault::ALL);
-            Fault::Invalid(format!("`{text:.40}` is no fault of a device. The faults are: {all}"))
+            Fault::Invalid(format!("`{text:.40}` is not a device fault; expected one of: {all}"))
         })
     }
 }

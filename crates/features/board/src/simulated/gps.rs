@@ -58,7 +58,8 @@ impl Gps {
     pub(super) fn catch_up(&mut self, now: Duration, date: Duration, trouble: Trouble) {
         let oldest = now.as_secs().saturating_sub(BUFFER_S);
         if self.second < oldest {
-            (self.second, self.sent) = (oldest, 0);
+            self.second = oldest;
+            self.sent = 0;
         }
         while let Some(passed) = now.checked_sub(Duration::from_secs(self.second)) {
             if self.sent == 0 {
@@ -75,7 +76,8 @@ impl Gps {
             if arrived < self.text.len() {
                 break;
             }
-            (self.second, self.sent) = (self.second + 1, 0);
+            self.second += 1;
+            self.sent = 0;
         }
         let surplus = self.buffer.len().saturating_sub(BUFFER_BYTES);
         self.buffer.drain(..surplus);
@@ -94,7 +96,8 @@ fn heard(byte: u8, baud: u32) -> u8 {
 
 fn sentences(date: Duration, found: bool, trouble: Trouble) -> String {
     let date = DateTime::<Utc>::from(UNIX_EPOCH + date);
-    let (time, day) = (date.format("%H%M%S.00"), date.format("%d%m%y"));
+    let time = date.format("%H%M%S.00");
+    let day = date.format("%d%m%y");
     let (fix, place) = if found {
         let latitude = trouble
             .jump

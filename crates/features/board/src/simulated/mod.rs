@@ -64,16 +64,16 @@ pub struct Device {
     pub name: String,
     /// The bus and the address.
     pub bus: String,
-    /// The fault that it shows on command.
+    /// The fault that it was told to simulate.
     pub fault: Option<String>,
 }
 
 /// A sound.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Beep {
-    /// Its height.
+    /// Its pitch.
     pub frequency_hz: u32,
-    /// Its length.
+    /// Its duration.
     pub duration_ms: u32,
 }
 
@@ -81,7 +81,7 @@ impl Simulated {
     /// A board with these devices only. Boards with one `seed` stand in one room.
     ///
     /// # Errors
-    /// A name is unknown, or there twice.
+    /// A name is unknown, or appears twice.
     pub fn with(devices: &[&str], seed: u64, clock: Arc<dyn Clock>) -> Result<Simulated, Fault> {
         Ok(Simulated::build(parts::named(devices)?, seed, clock))
     }
@@ -106,10 +106,10 @@ impl Simulated {
         self.state().devices.iter().map(view).collect()
     }
 
-    /// Makes a device fail. None mends it.
+    /// Makes a device fail. None repairs it.
     ///
     /// # Errors
-    /// The board has no such device, or the device cannot fail so.
+    /// The board has no such device, or the device cannot have this fault.
     pub fn set_fault(&self, device: &str, fault: Option<DeviceFault>) -> Result<(), Fault> {
         let mut state = self.state();
         let now = self.clock.steady();

@@ -90,7 +90,7 @@ pub(super) fn named(names: &[&str]) -> Result<Vec<&'static Part>, Fault> {
         let Some(part) = PARTS.iter().find(|part| part.name == *name) else {
             let known: Vec<_> = PARTS.iter().map(|part| part.name).collect();
             let known = known.join(", ");
-            let reason = format!("there is no simulated device `{name}`. There are: {known}");
+            let reason = format!("there is no simulated device `{name}`; expected one of: {known}");
             return Err(Fault::Invalid(reason));
         };
         if parts.iter().any(|other| other.bus == part.bus) {
@@ -154,13 +154,14 @@ impl State {
             let known: Vec<_> = self.devices.iter().map(|device| device.part.name).collect();
             let known = known.join(", ");
             return Err(Fault::Absent(format!(
-                "this board has no device `{name}`. It has: {known}"
+                "this board has no device `{name}`; it has: {known}"
             )));
         };
         if let Some(fault) = fault.filter(|fault| !device.part.faults.contains(fault)) {
-            let (why, possible) = (fault.why_not(), list(device.part.faults));
+            let why = fault.why_not();
+            let possible = list(device.part.faults);
             let reason =
-                format!("{name} cannot have the fault `{fault}`: {why}. It can have: {possible}");
+                format!("{name} cannot have the fault `{fault}`: {why}; it can have: {possible}");
             return Err(Fault::Invalid(reason));
         }
         let had_power = device.fault != Some(Unplugged);

@@ -23,7 +23,7 @@ pub(super) enum Line {
 #[derive(Clone, Copy)]
 pub(super) struct Watch {
     tally: Tally,
-    /// The level and the time at the last look.
+    /// The level and the time at the last poll.
     high: bool,
     at: Duration,
 }
@@ -53,15 +53,16 @@ impl State {
         &mut self.watches[place].get_or_insert(first).tally
     }
 
-    /// Counts the edges since the last look.
+    /// Counts the edges since the last poll.
     pub(super) fn look(&mut self, place: usize, now: Duration) {
-        let (line, high) = (self.lines[place], self.is_high(place, now));
+        let line = self.lines[place];
+        let high = self.is_high(place, now);
         let Some(watch) = &mut self.watches[place] else { return };
         if let Line::Switched { frequency_hz, duty } = line
             && 0.0 < duty
             && duty < 1.0
         {
-            // The level alone misses a pulse between two looks.
+            // The level alone would miss a pulse between two polls.
             let (from, to) = (cycles(watch.at, frequency_hz), cycles(now, frequency_hz));
             for (level, phase) in [(true, 0.0), (false, duty)] {
                 if (to - phase).floor() > (from - phase).floor() {
@@ -72,7 +73,8 @@ impl State {
         if high != watch.high {
             watch.tally.add(high);
         }
-        (watch.high, watch.at) = (high, now);
+        watch.high = high;
+        watch.at = now;
     }
 }
 

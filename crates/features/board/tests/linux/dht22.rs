@@ -51,7 +51,7 @@ fn a_sensor_is_found_by_its_pin() {
     assert_eq!(board.dht22(4), Ok(climate(21.4)));
     assert_eq!(board.dht22(17), Ok(climate(-18.5)));
     assert_eq!(board.dht22(7), Ok(None));
-    assert_says(board.dht22(5), &["iio:device3", "in_temp_input has no number"]);
+    assert_says(board.dht22(5), &["iio:device3", "in_temp_input does not contain a number"]);
 }
 
 #[test]

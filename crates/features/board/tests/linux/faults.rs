@@ -37,9 +37,9 @@ fn a_file_that_is_no_device_is_named_and_stays_as_it_is() {
     let files = ["i2c", "spi", "gpiochip", "uart"].map(|name| dir.path().join(name));
     files.iter().for_each(|file| fs::write(file, "notes").unwrap());
     let board = Linux::new(wiring(dir.path()));
-    assert_says(board.i2c(0x48, &[Step::Write(vec![1])]), &["i2c: is another kind of file"]);
-    assert_says(board.spi(&[1]), &["spi: is another kind of file"]);
-    assert_says(board.gpio_write(4, true), &["gpiochip: is another kind of file"]);
+    assert_says(board.i2c(0x48, &[Step::Write(vec![1])]), &["i2c: is the wrong kind of file"]);
+    assert_says(board.spi(&[1]), &["spi: is the wrong kind of file"]);
+    assert_says(board.gpio_write(4, true), &["gpiochip: is the wrong kind of file"]);
     assert_says(board.uart_write(&[1]), &["uart: ", "`uart`"]);
     assert!(files.iter().all(|file| fs::read(file).unwrap() == b"notes"));
 }
@@ -48,7 +48,7 @@ fn a_file_that_is_no_device_is_named_and_stays_as_it_is() {
 fn no_plugin_sends_on_the_bus_of_the_strip() {
     let dir = tempfile::tempdir().unwrap();
     let board = Linux::new(Wiring { strip: strip(dir.path(), "spi"), ..wiring(dir.path()) });
-    assert_says(board.spi(&[1]), &["the LED strip has this bus"]);
+    assert_says(board.spi(&[1]), &["the LED strip is using this bus"]);
     assert!(matches!(board.show_leds(&[Colour::default(); 4]), Err(Fault::Invalid(_))));
 }
 
@@ -60,7 +60,7 @@ fn a_device_that_hangs_in_the_kernel_fails_in_time_and_the_others_go_on() {
     let mut device = plug(&dir.path().join("uart"));
     let pwm = [(18, hung.clone()), (19, sound)].into();
     let board = Linux::new(Wiring { pwm, fan: Some(18), ..wiring(dir.path()) });
-    let hangs = |speed| assert_says(board.fan(speed), &["pwm0", "has not ended in time"]);
+    let hangs = |speed| assert_says(board.fan(speed), &["pwm0", "timed out"]);
 
     let begun = Instant::now();
     thread::scope(|scope| {

@@ -39,7 +39,7 @@ fn a_fan_and_a_pin_get_period_and_duty() {
     board.gpio_write(19, true).unwrap();
     assert_eq!(shown(&folder), ["1000000", "1000000", "1"]);
     assert!(matches!(board.fan(f64::NAN), Err(Fault::Invalid(_))));
-    assert_says(board.gpio_read(19), &["pin 19 is no input"]);
+    assert_says(board.gpio_read(19), &["pin 19 cannot be an input"]);
     assert_says(board.gpio_pwm(18, 50, 0.5), &["pin 18 has no PWM"]);
 }
 

@@ -90,5 +90,5 @@ fn a_name_leads_to_its_own_line() {
     assert_eq!(board.uart_read(3), Ok(vec![]));
     assert_eq!(receive(&*board.on_bus("gps").unwrap(), 3), b"$GP");
     assert_says(board.on_bus("gsp").map(drop), &["\"gsp\"", "[board.buses]", "\"gps\""]);
-    assert_says(rival.uart_read(1), &["another program has the line"]);
+    assert_says(rival.uart_read(1), &["another program is using the line"]);
 }

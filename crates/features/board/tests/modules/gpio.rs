@@ -58,7 +58,10 @@ fn lines_of_the_kernels_simulator_are_driven_read_and_watched() {
     waits(&board, &wires);
     pulses(&board, &wires);
     assert!(matches!(board.gpio_read(8), Err(Fault::Absent(_))));
-    assert_says(Linux::new(wiring).gpio_read(0), &["another program has pin 0"]);
+    assert_says(
+        Linux::new(wiring).gpio_read(0),
+        &["pin 0 is in use by an overlay or another program"],
+    );
 }
 
 fn levels(board: &Linux, wires: &Wires) {

@@ -8,7 +8,7 @@ fn parsed(text: &str) -> Result<Sections, String> {
 }
 
 fn permit(lines: &str) -> Permit {
-    parsed(&format!("[plugins.a]\n{lines}")).unwrap().remove("a").unwrap().1
+    parsed(&format!("[plugins.a]\n{lines}")).unwrap().remove("a").unwrap().permit
 }
 
 #[test]
@@ -60,23 +60,23 @@ fn a_file_counts_once_it_is_settled_and_has_no_mistake() {
     let path = dir.path().join("permission.toml");
     fs::write(&path, "[plugins.oled]\nallow_spi = yes").unwrap();
     let permissions = Permissions::new(path.clone());
-    assert!(!permissions.look() && !permissions.allows("oled", &Access::I2c(0x3C)));
-    assert!(permissions.error().unwrap().ends_with("no plugin has a permission"));
+    assert!(!permissions.refresh() && !permissions.allows("oled", &Access::I2c(0x3C)));
+    assert!(permissions.error().unwrap().ends_with("no plugin has any permissions)"));
 
     let text = "\u{feff}[plugins.oled]\r\nallow_spi = true\r\n[plugins.Lamp]";
     fs::write(&path, text.encode_utf16().flat_map(u16::to_le_bytes).collect::<Vec<_>>()).unwrap();
-    assert_eq!([(); 3].map(|()| permissions.look()), [false, true, false]);
+    assert_eq!([(); 3].map(|()| permissions.refresh()), [false, true, false]);
     assert!(permissions.allows("oled", &Access::Spi) && permissions.error().is_none());
     let notices = permissions.notices(&["oled", "lamp"]);
     assert!(notices[0].ends_with("line 3: no plugin is called Lamp; did you mean lamp?"));
 
     fs::write(&path, "#".repeat(crate::limits::TOML_BYTES_MAX as usize + 1)).unwrap();
-    assert_eq!([(); 2].map(|()| permissions.look()), [false, false]);
+    assert_eq!([(); 2].map(|()| permissions.refresh()), [false, false]);
     assert!(permissions.allows("oled", &Access::Spi));
-    assert!(permissions.error().unwrap().ends_with("the earlier permissions hold"));
+    assert!(permissions.error().unwrap().ends_with("the previous permissions apply)"));
 
     fs::remove_file(&path).unwrap();
-    assert_eq!([(); 2].map(|()| permissions.look()), [false, true]);
+    assert_eq!([(); 2].map(|()| permissions.refresh()), [false, true]);
     assert_eq!(fs::read_to_string(&path).unwrap(), SHIPPED);
 }
 

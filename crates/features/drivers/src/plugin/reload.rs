@@ -1,7 +1,7 @@
 //! A new version starts beside the old one, and takes over between two polls.
 
 use super::{Order, Plugin};
-use crate::{cycle::News, edge, instance::Instance, plan::Plan, reach::Reach};
+use crate::{cycle::PluginEvent, edge, instance::Instance, plan::Plan, reach::Reach};
 use althing_plugins::Level;
 use std::{
     sync::Arc,
@@ -9,15 +9,15 @@ use std::{
     time::{Duration, Instant},
 };
 
-/// A version that the owner wants, and that does not run yet.
-pub(super) struct Next {
+/// A version that should run, but does not yet.
+pub(super) struct PendingVersion {
     plan: Result<Box<Plan>, String>,
     pub(super) reach: Arc<Reach>,
 }
 
-/// What came of loading and starting a version.
-pub(crate) struct Loaded {
-    /// Tells which [`Next`] was loaded.
+/// The result of loading and starting a version.
+pub(crate) struct LoadResult {
+    /// Identifies the [`PendingVersion`] that was loaded.
     reach: Arc<Reach>,
     instance: Result<Instance, String>,
     took: Duration,
@@ -26,19 +26,23 @@ pub(crate) struct Loaded {
 impl Plugin {
     pub(super) fn change(&mut self, plan: Result<Box<Plan>, String>) {
         let new = plan.as_deref().ok();
-        (self.next, self.shown.reload_error) = (None, None);
+        self.next = None;
+        self.shown.reload_error = None;
         if let Some(file) = new.and_then(|plan| plan.file.path.file_name()) {
             self.shown.file = Some(file.to_string_lossy().into());
         }
         match &self.version {
-            // The owner has taken a mistake back.
+            // The owner has reverted a change.
             Some(version) if Some(&version.plan) == new => return,
             Some(_) => {}
-            None => (self.failures, self.retry) = (0, None),
+            None => {
+                self.failures = 0;
+                self.retry = None;
+            }
         }
         let bus = new.and_then(|plan| plan.foreign_bus.clone());
-        let reach = Arc::new(Reach::new(&self.name, &self.shared, &self.card.lines, bus));
-        self.next = Some(Next { plan, reach });
+        let reach = Arc::new(Reach::new(&self.name, &self.shared, &self.handle.lines, bus));
+        self.next = Some(PendingVersion { plan, reach });
         self.load();
     }
 
@@ -50,20 +54,24 @@ impl Plugin {
             Ok(plan) => (*plan, Arc::clone(&next.reach)),
             Err(mistake) => return self.refuse(&mistake),
         };
-        let card = Arc::clone(&self.card);
+        let handle = Arc::clone(&self.handle);
         let start = move || {
             let begun = Instant::now();
             let version = reach.shared.loader.load(plan, Arc::clone(&reach));
             let instance = version.and_then(|version| Instance::start(&Arc::new(version)));
-            card.order(Order::Loaded(Box::new(Loaded { reach, instance, took: begun.elapsed() })));
+            handle.order(Order::Loaded(Box::new(LoadResult {
+                reach,
+                instance,
+                took: begun.elapsed(),
+            })));
         };
         match thread::Builder::new().name(format!("{} starts", self.name)).spawn(start) {
             Ok(_) => self.is_loading = true,
-            Err(error) => self.refuse(&format!("no thread to start it: {error}")),
+            Err(error) => self.refuse(&format!("cannot start a thread for it: {error}")),
         }
     }
 
-    pub(super) fn loaded(&mut self, Loaded { reach, instance, took }: Loaded) {
+    pub(super) fn loaded(&mut self, LoadResult { reach, instance, took }: LoadResult) {
         self.is_loading = false;
         if !self.next.as_ref().is_some_and(|next| Arc::ptr_eq(&next.reach, &reach)) {
             return self.load();
@@ -77,7 +85,7 @@ impl Plugin {
         }
     }
 
-    /// No poll lies between `save` and the swap, because this thread makes the polls too.
+    /// No poll can run between `save` and the swap, because this thread also makes the polls.
     fn hand_over(&mut self, new: Instance, took: Duration) -> Result<(), String> {
         if let Err(reason) = self.save() {
             if self.instance.is_none() {
@@ -87,25 +95,27 @@ impl Plugin {
             // If this always held the new version back, nobody could repair a `save`.
             if !std::mem::replace(&mut self.is_state_given_up, true) {
                 return Err(format!(
-                    "the old version does not hand over its state: {reason}; to go on from the state \
-                     that was saved last, install or `touch` the file again"
+                    "the old version could not save its state: {reason}; to continue from the last saved state, \
+                     install or `touch` the file again"
                 ));
             }
-            self.warn(&format!("{reason}; the new version gets the state that was saved last"));
+            self.warn(&format!("{reason}; the new version gets the last saved state"));
         }
         self.saved.restore(&new)?;
         self.watch = edge::watch(&new.version)?;
         if self.version.replace(Arc::clone(&new.version)).is_some() {
             self.shown.reloads += 1;
-            self.card.lines.add(Level::Info, "reloaded");
+            self.handle.lines.add(Level::Info, "reloaded");
             tracing::info!(plugin = self.name, "a plugin was reloaded");
         }
-        (self.next, self.shown.reload_error) = (None, None);
-        (self.failures, self.is_state_given_up) = (0, false);
+        self.next = None;
+        self.shown.reload_error = None;
+        self.failures = 0;
+        self.is_state_given_up = false;
         self.shared.lights.retain(&self.name, |_| false);
         self.report.expect_other_series();
         self.run(new, took);
-        self.answer(News::Started);
+        self.answer(PluginEvent::Started);
         Ok(())
     }
 
@@ -114,14 +124,18 @@ impl Plugin {
         if self.version.is_none() {
             self.fail(reason);
             if self.failures == 1 {
-                self.answer(News::Due);
+                self.answer(PluginEvent::Due);
             }
             return;
         }
         let reason = self.in_short(reason);
-        self.card.lines.add(Level::Error, &format!("not reloaded: {reason}"));
+        self.handle.lines.add(Level::Error, &format!("not reloaded: {reason}"));
         let plugin = &self.name;
-        tracing::warn!(plugin, reason, "a plugin is not reloaded; the old version stays");
+        tracing::warn!(
+            plugin,
+            reason,
+            "a plugin could not be reloaded; the old version keeps running"
+        );
         self.shown.reload_error = Some(reason);
     }
 }

@@ -3,7 +3,7 @@
 use crate::{
     drivers::Shared,
     folder,
-    instance::Done,
+    instance::CallOutput,
     latest::micros,
     world::{self, Reading},
 };
@@ -28,7 +28,8 @@ pub(super) struct Report {
 impl Report {
     pub(super) fn new(shared: &Arc<Shared>, plugin: &str) -> Self {
         let marker = shared.options.dir.join(folder::SAVED).join(plugin).with_extension(RUNNING);
-        let (shared, has_running) = (Arc::clone(shared), marker.exists());
+        let shared = Arc::clone(shared);
+        let has_running = marker.exists();
         Self { shared, plugin: plugin.into(), marker, has_running, is_outdated: false }
     }
 
@@ -40,7 +41,7 @@ impl Report {
     /// The readings of a plugin that runs. A plugin that is no driver has no `poll`.
     pub(super) fn measured(
         &mut self,
-        poll: Option<Done<Vec<Reading>>>,
+        poll: Option<CallOutput<Vec<Reading>>>,
         interval: Duration,
     ) -> Vec<Measurement> {
         if std::mem::take(&mut self.is_outdated) {
@@ -66,8 +67,10 @@ impl Report {
         }
         self.add_running(&mut all, interval);
         for reading in &mut all {
-            (reading.value, reading.quality) = (None, Quality::Bad(reason.into()));
-            (reading.time_us, reading.interval_us) = (now_us(), micros(interval));
+            reading.value = None;
+            reading.quality = Quality::Bad(reason.into());
+            reading.time_us = now_us();
+            reading.interval_us = micros(interval);
         }
         self.shared.latest.add(&self.plugin, &all);
         all
@@ -75,7 +78,9 @@ impl Report {
 
     fn add_running(&self, all: &mut Vec<Measurement>, interval: Duration) {
         if self.has_running && all.iter().all(|reading| reading.name != RUNNING) {
-            let (name, unit, quality) = (RUNNING.into(), String::new(), world::Quality::Good);
+            let name = RUNNING.into();
+            let unit = String::new();
+            let quality = world::Quality::Good;
             let reading = Reading { name, value: Some(1.0), unit, quality, time_us: None };
             all.push(self.measurement(reading, false, interval));
         }
@@ -85,7 +90,7 @@ impl Report {
         let value = reading.value.filter(|value| value.is_finite());
         let quality = match (reading.quality, value) {
             (world::Quality::Bad(reason), _) => Quality::Bad(reason),
-            (_, None) => Quality::Bad("the plugin gave no number".into()),
+            (_, None) => Quality::Bad("the plugin did not return a number".into()),
             (world::Quality::Good, _) => Quality::Good,
             (world::Quality::Uncertain(reason), _) => Quality::Uncertain(reason),
         };

@@ -6,14 +6,14 @@ use std::{
     time::Instant,
 };
 
-pub(super) struct Saved {
+pub(super) struct SavedState {
     path: PathBuf,
-    /// A state that the disk did not take. Otherwise the file counts, so that the owner can delete it.
+    /// A state that could not be written. Otherwise the file is authoritative, so that the owner can delete it.
     unwritten: Option<String>,
     pub(super) asked: Instant,
 }
 
-impl Saved {
+impl SavedState {
     pub(super) fn new(dir: &Path, name: &str) -> Self {
         Self { path: dir.join(folder::SAVED).join(name), unwritten: None, asked: Instant::now() }
     }
@@ -24,9 +24,10 @@ impl Saved {
     }
 
     pub(super) fn keep(&mut self, state: String) -> Result<(), String> {
-        let (bytes, max) = (state.len(), limits::SAVED_BYTES_MAX);
+        let bytes = state.len();
+        let max = limits::SAVED_BYTES_MAX;
         if bytes > max {
-            return Err(format!("`save` gave {bytes} bytes, and the limit is {max}"));
+            return Err(format!("`save` returned {bytes} bytes, and the limit is {max}"));
         }
         self.unwritten = None;
         // A memory card lasts longer without writes that change nothing.
@@ -35,7 +36,7 @@ impl Saved {
         }
         if let Err(error) = folder::write(&self.path, &state) {
             let path = self.path.display();
-            tracing::warn!(%path, %error, "the saved state of a plugin is not on disk");
+            tracing::warn!(%path, %error, "could not write a plugin's saved state to disk");
             self.unwritten = Some(state);
         }
         Ok(())

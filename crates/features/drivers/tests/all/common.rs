@@ -3,7 +3,7 @@
 
 use althing_board::simulated::Simulated;
 use althing_drivers::{Drivers, Options, operations};
-use althing_operations::{Authority, Caller, Context, Freshness, Need};
+use althing_operations::{Authority, Caller, Context, Freshness, RequiredGrant};
 use althing_protocol::{Result, SecretKey, v1};
 use althing_readings::Measurement;
 use futures::future::BoxFuture;
@@ -30,7 +30,7 @@ pub struct Machine {
 struct Everybody;
 
 impl Authority for Everybody {
-    fn allow(&self, _: &Caller, _: &Need) -> Result<()> {
+    fn allow(&self, _: &Caller, _: &RequiredGrant) -> Result<()> {
         Ok(())
     }
 

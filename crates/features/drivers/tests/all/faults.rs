@@ -14,8 +14,8 @@ rattles.call_ms_max = 60000
 
 /// Programs that misbehave, and words of the error that their owner reads.
 const BAD: &[(&str, &str, &str)] = &[
-    ("loops", "def poll():\n    while True: pass", "did not end within"),
-    ("sleeps", "import time\ndef poll():\n    time.sleep(10**6)", "did not end within"),
+    ("loops", "def poll():\n    while True: pass", "did not finish within"),
+    ("sleeps", "import time\ndef poll():\n    time.sleep(10**6)", "did not finish within"),
     ("eats", "def poll():\n    all = []\n    while True: all.append(bytes(10**6))", "MemoryError"),
     ("capped", "def poll():\n    bytes(20 << 20)\n    return []", "MemoryError"),
     ("opens", "def poll():\n    return [open('/etc/hostname').read()]", "Error"),

@@ -102,9 +102,9 @@ fn buses_of_any_package_run_under_the_same_permissions() {
 #[test]
 fn a_bad_transfer_is_an_error_of_that_call() {
     let cases = [
-        ("odd", hex(0x77, "D00", 1), "is no hex text (invalid length"),
-        ("letter", hex(0x77, "G0", 1), "is no hex text (invalid symbol"),
-        ("wide", hex(0x77, "é", 1), "is no hex text (invalid symbol"),
+        ("odd", hex(0x77, "D00", 1), "is not valid hex (invalid length"),
+        ("letter", hex(0x77, "G0", 1), "is not valid hex (invalid symbol"),
+        ("wide", hex(0x77, "é", 1), "is not valid hex (invalid symbol"),
         ("long", hex(0x77, "d0", u32::MAX), "bytes at once"),
         ("nobody", hex(0x11, "d0", 1), "no device answers"),
     ];

@@ -66,7 +66,8 @@ fn a_new_version_is_polled_at_once_and_a_removed_plugin_keeps_its_state() {
     assert_eq!(machine.next("a", "n"), 21.0);
     fs::remove_file(machine.path("a.py")).unwrap();
     machine.wait("a toml without its plugin", || {
-        machine.plugin("a").is_null() && says(&machine.devices()["notices"][0], "waits for a.wasm")
+        machine.plugin("a").is_null()
+            && says(&machine.devices()["notices"][0], "waiting for a.wasm")
     });
     machine.write("a.py", counter(100, ""));
     assert_eq!(machine.next("a", "n"), 121.0);
@@ -83,7 +84,7 @@ fn a_version_that_does_not_start_or_restore_leaves_the_old_one() {
     for (file, text, words) in [
         ("a.py", "def poll(:".to_owned(), "SyntaxError"),
         ("a.py", counter(1_000, refuses), "`restore` failed"),
-        ("a.toml", "memory_bytes_max = 1048576".into(), "does not start"),
+        ("a.toml", "memory_bytes_max = 1048576".into(), "failed to start"),
         ("a.toml", "adress = 1".into(), "did you mean address?"),
     ] {
         machine.write(file, text);
@@ -117,20 +118,18 @@ fn half_a_component_waits_for_the_other_half() {
     let half = &whole[..whole.len() / 2];
     let machine = Machine::with(&[], INTERVAL);
     machine.write("bme280.wasm", half);
-    machine.hear("bme280", "error", "ends too early");
+    machine.hear("bme280", "error", "is truncated");
     machine.write("bme280.wasm", &whole);
     machine.next("bme280", "temperature");
     machine.write("bme280.wasm", half);
-    machine.hear("bme280", "reload_error", "ends too early");
+    machine.hear("bme280", "reload_error", "is truncated");
     machine.fresh("bme280", "temperature");
 }
 
 #[test]
 fn files_that_are_passed_over_are_named_up_to_a_limit() {
     let machine = Machine::with(&[("My Sensor.py", "")], INTERVAL);
-    machine.wait("a notice", || {
-        says(&machine.devices()["notices"][0], "My Sensor.py: is passed over")
-    });
+    machine.wait("a notice", || says(&machine.devices()["notices"][0], "My Sensor.py: is ignored"));
     let max = althing_drivers::limits::NOTICES_MAX;
     (0..max).for_each(|number| machine.write(&format!("{number}.txt"), ""));
     machine.wait("the limit", || says(&machine.devices()["notices"][max], "1 more"));

@@ -7,7 +7,7 @@ use crate::{
     record::{decode, encode},
     signer, topic,
 };
-use althing_operations::{Context, Freshness, GrantNeeded, Operation, with};
+use althing_operations::{Context, Freshness, GrantTemplate, Operation, with};
 use althing_outbound::events::{Announcement, KEY};
 use althing_protocol::{EXTENSION_ROLE, Error, Result, limits::within, sys};
 use althing_realm::access::{ReadCheck, Visible};
@@ -34,15 +34,15 @@ pub(super) fn operations(extensions: &Arc<Extensions>) -> Vec<Operation> {
         Operation::local_action(
             api::EVENTS_PUBLISH,
             "Writes an event into the log, for the subscribers of its topic.",
-            GrantNeeded::new(NODE, topic::PUBLISH).at("topic"),
+            GrantTemplate::new(NODE, topic::PUBLISH).at("topic"),
             |PublishInput { topic, .. }: &_| topic::checked_need(topic::PUBLISH, Some(topic)),
             with(extensions, publish),
         )
         .example(json!({"topic": "door/opened", "payload": {"room": "hall"}})),
         Operation::query(
             api::EVENTS_SUBSCRIBE,
-            "Gives the next events of a topic and of the topics below it. It can wait for them.",
-            GrantNeeded::new(NODE, topic::SUBSCRIBE).at("topic"),
+            "Returns the next events of a topic and of the topics below it. It can wait for them.",
+            GrantTemplate::new(NODE, topic::SUBSCRIBE).at("topic"),
             |input: &SubscribeInput| topic::checked_need(topic::SUBSCRIBE, input.topic.as_deref()),
             with(extensions, subscribe),
         )
@@ -61,14 +61,14 @@ pub struct PublishInput {
     pub payload: Value,
 }
 
-/// The place of an event in the log.
+/// The position of an event in the log.
 #[derive(Debug, Serialize, Deserialize, JsonSchema)]
 pub struct EventLogged {
     /// Index of the entry.
     pub index: u64,
 }
 
-/// A topic, and a place in the log.
+/// A topic, and a position in the log.
 #[derive(Default, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct SubscribeInput {
@@ -122,9 +122,7 @@ fn check_payload(payload: &Value) -> Result<()> {
     } else {
         return Ok(());
     };
-    Err(Error::invalid(format!(
-        "payload: has {excess}; store it as a capsule, and publish its path"
-    )))
+    Err(Error::invalid(format!("payload: has {excess}; store it as a file, and publish its path")))
 }
 
 fn depth(value: &Value) -> usize {
@@ -150,7 +148,7 @@ async fn subscribe(
     let after = input.after.unwrap_or(newest);
     if after > newest && context.read == Freshness::Linearizable {
         return Err(Error::invalid(format!(
-            "after: is {after}, and the log ends at entry {newest}; pass the `next` of an answer"
+            "after: is {after}, but the log ends at entry {newest}; pass the `next` value from an earlier answer"
         )));
     }
     extensions.realm().view(Freshness::AtLeast(after)).await?;
@@ -184,7 +182,9 @@ async fn subscribe(
 impl Extensions {
     fn check_is_member(&self) -> Result<()> {
         match self.realm().observes() {
-            true => Err(Error::conflict("events: this node only observes the realm; ask a member")),
+            true => Err(Error::conflict(
+                "events: this node only observes the realm; use a node that is a member",
+            )),
             false => Ok(()),
         }
     }

@@ -17,8 +17,8 @@ use std::{collections::BTreeSet, sync::Arc};
 pub(super) fn operations(extensions: &Arc<Extensions>) -> Vec<Operation> {
     let example = || json!({"name": "notes", "grants": [{"program": "sys", "method": "put", "prefix": "/notes"}]});
     vec![
-        extensions.action(api::EXTENSION_GRANT, "Gives grants to an extension. The caller also needs sys/grant.", example(), grant),
-        extensions.action(api::EXTENSION_REVOKE, "Takes away each grant of an extension that lies within the named ones. `*` names all.", example(), revoke),
+        extensions.action(api::EXTENSION_GRANT, "Gives grants to an extension. Also requires sys/grant.", example(), grant),
+        extensions.action(api::EXTENSION_REVOKE, "Revokes each grant of an extension that the named ones cover. `*` means all.", example(), revoke),
         extensions.action(
             api::EXTENSION_REKEY,
             "Moves the grants of all extensions to their newest keys, if a rotation could not do that.",
@@ -77,7 +77,7 @@ async fn revoke(owner: Owner, mut input: GrantsInput) -> Result<Extension> {
 fn singles(permits: &[Permit]) -> Result<BTreeSet<Permit>> {
     if permits.iter().flat_map(|permit| permit.method.split('|')).count() > PERMITS_MAX {
         return Err(Error::invalid(format!(
-            "grants: are more than {PERMITS_MAX}; name fewer at once"
+            "grants: more than {PERMITS_MAX} were given; name fewer at once"
         )));
     }
     Ok(permits.iter().flat_map(Permit::singles).collect())
@@ -86,7 +86,7 @@ fn singles(permits: &[Permit]) -> Result<BTreeSet<Permit>> {
 impl Edit {
     async fn signer(&self) -> Result<(Signer, Vec<(u64, v1::Grant)>)> {
         let Self { extensions, name, .. } = self;
-        let both = extensions.look(Freshness::Linearizable, name, |capsules, view, name| {
+        let both = extensions.inspect(Freshness::Linearizable, name, |capsules, view, name| {
             Record::require(view, name)?;
             Ok((Signer::of(capsules, view, name)?, capsules.realm().grant_list(view)?))
         });
@@ -132,14 +132,14 @@ impl Extensions {
     /// # Errors
     /// `denied` when there is something to move, and the caller may not change grants and roles.
     pub async fn rekey(&self, context: &Context) -> Result<()> {
-        let steps = self.capsules.look(Freshness::Linearizable, |capsules, view| {
+        let steps = self.capsules.inspect(Freshness::Linearizable, |capsules, view| {
             let grants = capsules.realm().grant_list(view)?;
             let steps = |name: &String| Ok(Signer::of(capsules, view, name)?.rekeying(&grants));
             Record::names(view)?.iter().map(steps).collect::<Result<Vec<_>>>()
         });
         for step in steps.await?.as_flattened() {
             submit(context, step).await.map_err(|error| {
-                Error::new(error.kind, format!("extensions: still have grants on keys from before the rotation; run `althing extension rekey` after this is mended: {}", error.message))
+                error.reworded(format!("extensions: still have grants on keys from before the rotation; run `althing extension rekey` after fixing this: {}", error.message))
             })?;
         }
         Ok(())

@@ -24,7 +24,7 @@ pub(super) fn operations(extensions: &Arc<Extensions>) -> Vec<Operation> {
     let notes = || json!({"name": "notes"});
     vec![
         extensions.action(api::EXTENSION_ACTIVATE, "Runs the staged version. If it does not start, the active version stays.", notes(), activate),
-        extensions.action(api::EXTENSION_RELOAD, "Replaces the instance, perhaps with other settings. If that fails, the old instance stays.", notes(), reload),
+        extensions.action(api::EXTENSION_RELOAD, "Replaces the instance, optionally with new settings. If that fails, the old instance stays.", notes(), reload),
         extensions.action(api::EXTENSION_ROLLBACK, "Runs an earlier version. The grants stay as they are.", notes(), rollback),
         extensions.action(api::EXTENSION_DISABLE, "Stops an extension. Its events wait in the log.", notes(), |owner, named| switch(owner, named, true)),
         extensions.action(api::EXTENSION_ENABLE, "Lets a disabled extension run again.", notes(), |owner, named| switch(owner, named, false)),
@@ -39,7 +39,7 @@ impl Edit {
         let new = Record { run: rand::random(), ..new };
         if old.running().is_some() && new.running().is_some() {
             extensions.ask::<()>(name, None, Question::Trial(Box::new(new.clone()))).await.map_err(|error| {
-                Error::new(error.kind, format!("extension {name}: stays as it was, because the new instance did not start: {}", error.message))
+                error.reworded(format!("extension {name}: is unchanged, because the new instance did not start: {}", error.message))
             })?;
         }
         Ok(new)
@@ -57,7 +57,7 @@ impl Edit {
         let swapped = async {
             while applied.changed().await.is_ok() {
                 let newest = |_: &_, view: &_, name: &_| Progress::resumed(view, name, None);
-                let progress = self.extensions.look(Freshness::Local, &self.name, newest);
+                let progress = self.extensions.inspect(Freshness::Local, &self.name, newest);
                 if matches!(progress.await, Ok(Some(progress)) if progress.run == new.run) {
                     break;
                 }
@@ -86,7 +86,7 @@ impl Edit {
         let Self { name, old, .. } = self;
         if old.active.is_none() {
             return Err(Error::conflict(format!(
-                "extension {name}: waits for its owner; run: althing extension grant {name}"
+                "extension {name}: is waiting for its owner's approval; run: althing extension grant {name}"
             )));
         }
         Ok(old.clone())
@@ -108,7 +108,7 @@ pub struct ActivateInput {
     /// The grants to add, from the `requests` of the version.
     #[serde(default)]
     pub grants: Vec<Permit>,
-    /// The settings to change. `null` brings a default back.
+    /// The settings to change. `null` restores the default.
     #[serde(default)]
     pub settings: BTreeMap<String, Option<String>>,
 }
@@ -125,7 +125,7 @@ async fn activate(owner: Owner, input: ActivateInput) -> Result<Extension> {
     let news = staged.news(edit.old.active.as_ref()).join(" ");
     if accept.is_none() && !news.is_empty() {
         return Err(Error::conflict(format!(
-            "extension {name}: the new version waits for `althing extension grant {name}`. {news}"
+            "extension {name}: the new version is waiting for `althing extension grant {name}`. {news}"
         )));
     }
     new.activate(staged);
@@ -137,17 +137,19 @@ async fn activate(owner: Owner, input: ActivateInput) -> Result<Extension> {
     let ended =
         tasks.spawn(stopping.run_until_cancelled_owned(Box::pin(upgrade))).await.ok().flatten();
     ended.ok_or_else(|| {
-        Error::unavailable("node: is stopping; later, look at `althing extension list`")
+        Error::unavailable(
+            "this node is shutting down; check the result later with `althing extension list`",
+        )
     })?
 }
 
-/// An extension, and changes of its settings.
+/// An extension, and changes to its settings.
 #[derive(Default, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct ReloadInput {
     /// The name of the extension.
     pub name: String,
-    /// The settings to change. `null` brings a default back.
+    /// The settings to change. `null` restores the default.
     #[serde(default)]
     pub settings: BTreeMap<String, Option<String>>,
 }

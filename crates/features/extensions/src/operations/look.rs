@@ -1,7 +1,7 @@
 //! Queries about extensions.
 
 use crate::{Audit, Extension, Extensions, Logs, api, peer_service::Question};
-use althing_operations::{Need, Operation, with};
+use althing_operations::{Operation, RequiredGrant, with};
 use althing_protocol::SYS;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -13,7 +13,7 @@ pub(super) fn operations(extensions: &Arc<Extensions>) -> Vec<Operation> {
         Operation::needing(
             api::EXTENSION_LIST,
             "Lists the extensions, with their states, instances, lags, versions and grants.",
-            Need::new(SYS, "programs"),
+            RequiredGrant::new(SYS, "programs"),
             with(extensions, |this, context, ListInput { name }| async move {
                 let mut extensions = this.list(context.read, name).await?;
                 this.add_lags(&mut extensions).await;
@@ -22,8 +22,8 @@ pub(super) fn operations(extensions: &Arc<Extensions>) -> Vec<Operation> {
         ),
         Operation::needing(
             api::EXTENSION_AUDIT,
-            "Gives the last calls of an extension, from the journal of the node that runs it.",
-            Need::new(SYS, "log_read"),
+            "Returns the last calls of an extension, from the journal of the node that runs it.",
+            RequiredGrant::new(SYS, "log_read"),
             with(extensions, |this, _, InstanceInput { name, member }| async move {
                 this.ask::<Audit>(&name, member, Question::Audit).await
             }),
@@ -31,8 +31,8 @@ pub(super) fn operations(extensions: &Arc<Extensions>) -> Vec<Operation> {
         .example(json!({"name": "receipts"})),
         Operation::needing(
             api::EXTENSION_LOGS,
-            "Gives the last lines that an extension logged on the node that runs it.",
-            Need::new(SYS, "log_read"),
+            "Returns the last lines that an extension logged on the node that runs it.",
+            RequiredGrant::new(SYS, "log_read"),
             with(extensions, |this, _, InstanceInput { name, member }| async move {
                 this.ask::<Logs>(&name, member, Question::Logs).await
             }),

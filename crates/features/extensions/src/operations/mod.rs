@@ -73,7 +73,7 @@ impl Owner {
     /// Fails if the extension `name` is not installed.
     async fn edit(self, name: &str) -> Result<Edit> {
         let require = |_: &_, view: &_, name: &_| Record::require(view, name);
-        let old = self.extensions.look(Freshness::Linearizable, name, require).await?;
+        let old = self.extensions.inspect(Freshness::Linearizable, name, require).await?;
         Ok(Edit { extensions: self.extensions, context: self.context, name: name.into(), old })
     }
 }

@@ -22,7 +22,7 @@ pub(super) fn operations(extensions: &Arc<Extensions>) -> Vec<Operation> {
     vec![
         extensions.action(
             api::EXTENSION_STAGE,
-            "Checks and keeps a package. It waits for action:extension.activate.v1.",
+            "Validates and stores a package, to be activated with action:extension.activate.v1.",
             json!({"manifest": {"name": "notes"}, "upload": {"name": "first", "size": 1024}}),
             stage,
         ),
@@ -88,7 +88,7 @@ async fn stage(Owner { extensions, context }: Owner, input: StageInput) -> Resul
     extensions.compile(turn, &manifest, bytes).await?;
 
     let name = manifest.name.clone();
-    let old = extensions.look(Freshness::Linearizable, &name, old_or_new).await?;
+    let old = extensions.inspect(Freshness::Linearizable, &name, old_or_new).await?;
     let version = Version { manifest, image: image.to_string(), publisher, asked };
     let component = capsules.keep(&received, &version.component_path())?;
     let record = Record { staged: Some(version), ..old.clone() };
@@ -109,7 +109,7 @@ fn old_or_new(capsules: &Capsules, view: &View, name: &str) -> Result<Record> {
     let signer = Signer::of(capsules, view, name)?;
     match signer.holders().iter().find(|key| !signer.is_own(key)) {
         Some(key) => Err(Error::conflict(format!(
-            "extension {name}: key {key} has its role {}; take the role away, or choose another name",
+            "extension {name}: the role {} is already assigned to key {key}; remove the role, or choose another name",
             signer::role(name)
         ))),
         None => Ok(Record::default()),

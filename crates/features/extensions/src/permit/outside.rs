@@ -121,7 +121,8 @@ pub(super) fn check_is_used(request: &Request, permits: &BTreeSet<Permit>) -> Re
     let has = |start| named().any(|permit| permit.method.starts_with(start));
     match lines.into_iter().find(|(_, is_given, start, _)| *is_given && !has(*start)) {
         Some((line, _, _, operation)) => Err(Error::invalid(format!(
-            "manifest: a request has {line}, and no operation that uses this line; add one like {operation}"
+            "manifest: a request sets `{line}`, but lists no operation that uses this setting; \
+             add one like {operation}"
         ))),
         None => Ok(()),
     }
@@ -142,7 +143,7 @@ pub(super) fn check_place(permit: &Permit) -> Result<()> {
     let Permit { method, prefix, .. } = permit;
     let refused = |right: &str| {
         Err(Error::invalid(format!(
-            "grant {NODE}/{method} at {prefix:?}: opens nothing; use {right}"
+            "grant {NODE}/{method} at {prefix:?}: allows nothing; use {right}"
         )))
     };
     if permit.program == NODE && method == PRIVATE {
@@ -205,8 +206,8 @@ pub(super) fn phrase(permit: &Permit) -> Option<(&'static str, String)> {
         "credential_use" => ("use", credential()),
         "credential_store" => ("change", credential()),
         "credential_get" => ("see", format!("the secret of {}, and use it anywhere", credential())),
-        "mail_fetch" => ("fetch", format!("the mails of {}, from any server that its credentials name", named("account"))),
-        "mail_parse" => ("use", "the reader of mails".into()),
+        "mail_fetch" => ("fetch", format!("the emails of {}, from any server that its credentials name", named("account"))),
+        "mail_parse" => ("use", "the email parser".into()),
         "ai_labels" => ("use", "the realm's own model to label texts".into()),
         "ai_embed" => ("use", "the realm's own model to make embeddings".into()),
         "ai_prompt" => {

@@ -104,13 +104,13 @@ async fn a_raw_module_gets_its_settings_its_events_and_a_cleanup() {
 async fn a_bad_call_of_a_raw_module_gets_an_error_as_its_reply() {
     let node = alone().await;
     let cases = [
-        ([65_530, 16, 0, 64, 28], "method: 16 bytes at 65530 lie outside"),
-        ([16, 16, 65_530, 64, 28], "library id: 16 bytes at 65530 lie outside"),
-        ([16, 16, 0, -1, 28], "payload: 28 bytes at 4294967295 lie outside"),
-        ([16, 16, 0, 64, -1], "payload: 4294967295 bytes at 64 lie outside"),
+        ([65_530, 16, 0, 64, 28], "method: 16 bytes at 65530 are outside"),
+        ([16, 16, 65_530, 64, 28], "library id: 16 bytes at 65530 are outside"),
+        ([16, 16, 0, -1, 28], "payload: 28 bytes at 4294967295 are outside"),
+        ([16, 16, 0, 64, -1], "payload: 4294967295 bytes at 64 are outside"),
         ([16, 16, 0, 8_192, 50_000], "limits.payload_bytes_max"),
-        ([48, 1, 0, 64, 28], "method: is no UTF-8"),
-        ([16, 16, 0, 48, 1], "payload: is no UTF-8"),
+        ([48, 1, 0, 64, 28], "method: is not valid UTF-8"),
+        ([16, 16, 0, 48, 1], "payload: is not valid UTF-8"),
         ([16, 16, 0, 64, 27], "payload"),
         ([16, 16, 16, 64, 28], "realm: is not on this node"),
         ([23, 6, 0, 64, 28], "did you mean action:kv.put.v1"),
@@ -123,7 +123,9 @@ async fn a_bad_call_of_a_raw_module_gets_an_error_as_its_reply() {
         assert!(reply["error"]["message"].to_string().contains(words), "{words}: {reply}");
     }
     assert_eq!(node.keys("/raw").await, 1);
-    assert!(raw.query("logs").await.to_string().contains("spacedrive_call: method: is no UTF-8"));
+    assert!(
+        raw.query("logs").await.to_string().contains("spacedrive_call: method: is not valid UTF-8")
+    );
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -135,11 +137,11 @@ async fn a_fault_of_a_raw_module_ends_only_its_instance() {
     let cases = [
         (write.clone(), allocator("unreachable"), "unreachable"),
         (write.clone(), allocator(&format!("{write} (i32.const 4096)")), "from its allocator"),
-        (write.clone(), allocator("(i32.const 0)"), "gave the address 0,"),
-        (write.clone(), allocator("(i32.const 65535)"), "gave the address 65535,"),
+        (write.clone(), allocator("(i32.const 0)"), "returned the address 0,"),
+        (write.clone(), allocator("(i32.const 65535)"), "returned the address 65535,"),
         (String::new(), format!("(func $first {write}) (start $first)"), "its start function"),
-        (log(65_536), String::new(), "lie outside the memory"),
-        (log(48), String::new(), "is no UTF-8"),
+        (log(65_536), String::new(), "are outside the memory"),
+        (log(48), String::new(), "is not valid UTF-8"),
         ("(result i32) (i32.const 7)".into(), String::new(), "plugin_init returned 7"),
         ("(param i32)".into(), String::new(), "plugin_init must take 0 i32"),
         (grow.into(), String::new(), "more memory than its limit"),
@@ -165,7 +167,7 @@ async fn a_raw_module_that_does_not_fit_is_not_kept() {
     for (bytes, manifest, words) in [
         (wat::parse_str(foreign).unwrap(), json!({}), "does not fit this host"),
         (module("", "")[..40].to_vec(), json!({}), "module: "),
-        (module("", ""), json!({"events": ["/a"]}), "plugin_on_event; add it"),
+        (module("", ""), json!({"events": ["/a"]}), "(plugin_on_event in a core module); add it"),
     ] {
         refused(raw.try_stage(&bytes, manifest).await, Invalid, words);
     }

@@ -44,7 +44,7 @@ impl Attempt {
         tokio::select! {
             biased;
             () = self.over.cancelled() => {
-                Error::conflict("attempt: is over, by a cancel, the deadline or the end of its lease")
+                Error::conflict("attempt: has ended, because it was cancelled, passed its deadline or lost its lease")
             }
             error = self.keep_renewing() => error,
             error = lapse => error,
@@ -62,7 +62,9 @@ impl Attempt {
             match self.refresh_lease().await {
                 Ok(()) => {}
                 Err(error) if error.kind == Kind::Conflict => return error,
-                Err(error) => tracing::debug!(job = self.held.id, %error, "no renewal"),
+                Err(error) => {
+                    tracing::debug!(job = self.held.id, %error, "could not renew the lease")
+                }
             }
         }
     }

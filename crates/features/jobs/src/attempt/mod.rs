@@ -251,7 +251,7 @@ impl Attempt {
         if dir.exists()
             && let Err(error) = blocking(move || workspace::remove(&dir)).await
         {
-            tracing::warn!(%error, "the directory of a job stays until the worker's next start");
+            tracing::warn!(%error, "cannot remove a job's directory until the worker restarts");
         }
     }
 }

@@ -10,7 +10,7 @@ use crate::{
 };
 use althing_client::{Bytes, Client, Upload};
 use althing_operations::{Freshness, Op, text::decode_base64};
-use althing_protocol::{Kind, Result, v1};
+use althing_protocol::{Cause, Kind, Result, v1};
 use futures::{Stream, stream};
 use serde::{Deserialize, Serialize, de::DeserializeOwned};
 use serde_json::json;
@@ -107,8 +107,8 @@ impl Attempt {
         let request = |client| self.upload(client, upload, file, size);
         for round in 0..ROOM_TRIES {
             match self.worker.link.persist(OUTAGE_MAX, request).await {
-                Err(full) if full.kind == Kind::Exhausted && full.message.contains("disk ") => {
-                    let line = format!("the result waits for room: {}\n", full.message);
+                Err(full) if full.is(Cause::DiskFull) => {
+                    let line = format!("the result is waiting for free space: {}\n", full.message);
                     self.news.lock().log.push(line.as_bytes());
                     tokio::time::sleep(Duration::from_secs(1 << round)).await;
                 }
@@ -149,7 +149,7 @@ impl Attempt {
                 tracing::warn!(
                     job = self.held.id,
                     ?path,
-                    "the node did not confirm that it kept this output; read the capsule to check it"
+                    "the node did not confirm that it stored this output; read the file to check it"
                 );
             }
         }

@@ -48,9 +48,9 @@ impl Argument {
         let (has_range, has_pattern) =
             (self.min.is_some() || self.max.is_some(), self.pattern.is_some());
         let fault = if has_range && self.lowest().is_none() {
-            "min and max are for numbers without choices; leave them out"
+            "`min` and `max` apply only to numbers without `choices`; leave them out"
         } else if has_pattern && (self.kind != ArgumentType::String || self.choices.is_some()) {
-            "pattern is for strings without choices; leave it out"
+            "`pattern` applies only to strings without `choices`; leave it out"
         } else if self.max.as_ref().is_some_and(|max| self.check_number(max).is_err()) {
             "max is below min, which is 0 by default; correct one of them"
         } else if self.choices.as_ref().is_some_and(Vec::is_empty) {
@@ -131,9 +131,9 @@ impl Argument {
                 "begin with a letter or a digit".into()
             }
             _ if text.contains("..") || text.ends_with("/.") || text.contains(char::is_control) => {
-                "leave out control characters, and dots that name a folder".into()
+                "leave out control characters, `..` and a trailing `/.`".into()
             }
-            Some(regex) if !regex.is_match(text) => format!("give a text that matches {regex}"),
+            Some(regex) if !regex.is_match(text) => format!("give text that matches {regex}"),
             None if !text.chars().all(is_plain) => "use letters, digits, spaces and _ - . ,".into(),
             _ => return Ok(()),
         };
@@ -193,7 +193,9 @@ pub(super) fn texts(
             .map_err(|error| Error::invalid(format!("arguments: {error}; give a JSON object")))?;
     if let Some(name) = given.keys().find(|name| !all.contains_key(*name)) {
         let (name, known) = (on_one_line(name, 60), Vec::from_iter(all.keys()));
-        return Err(Error::invalid(format!("argument {name}: not known; known are {known:?}")));
+        return Err(Error::invalid(format!(
+            "argument {name}: is unknown; the arguments are {known:?}"
+        )));
     }
     let text = |(name, argument): (&String, &Argument)| {
         let value = given.get(name).or(argument.default.as_ref());

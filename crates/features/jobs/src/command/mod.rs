@@ -67,10 +67,12 @@ impl Commands {
             let cgroups = cgroups.clone().ok();
             offered.insert(name, Command { settings, template, program, search_path, cgroups });
         }
-        notes.push("rlimit limits memory, processor time and file size of each process".into());
+        notes.push("rlimit limits the memory, CPU time and file size of each process".into());
         notes.push(match cgroups {
             Ok(_) => "cgroup v2 limits memory and processes of each job".into(),
-            Err(why) => format!("no cgroup limits memory and processes of a whole job: {why}"),
+            Err(why) => {
+                format!("cannot limit a whole job's memory and processes with a cgroup: {why}")
+            }
         });
         Ok(Self { offered, notes })
     }

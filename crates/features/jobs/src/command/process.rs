@@ -119,7 +119,7 @@ impl Command {
         let status = tokio::select! {
             biased;
             status = status_from(&mut from_warden) => status.map_err(|_| {
-                Error::guest_failed("command: ended with its warden; see the job's log")
+                Error::guest_failed("command: ended when its supervising process died; see the job's log")
             }),
             () = attempt.halt.cancelled() => Err(halted()),
             () = sleep(self.settings.timeout()) => Err(Error::exhausted(format!(
@@ -143,7 +143,7 @@ impl Command {
         let last_line = stderr.rsplit(['\n', '\r']).find(|line| !line.trim().is_empty());
         let last_line = last_line.map(|line| format!(": {}", on_one_line(line, REASON_CHARS_MAX)));
         let reason = match status.signal().and_then(Signal::from_named_raw) {
-            Some(Signal::XCPU) => "used up its processor time; raise its cpu_seconds_max".into(),
+            Some(Signal::XCPU) => "used up its CPU time; raise its cpu_seconds_max".into(),
             Some(Signal::XFSZ) => "wrote too large a file; raise worker.output_bytes_max".into(),
             _ => format!("ended with {status}{}", last_line.unwrap_or_default()),
         };

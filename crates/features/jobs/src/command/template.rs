@@ -78,9 +78,9 @@ impl Template {
         };
         for (name, argument) in arguments {
             let checked = if Part::built_in(name).is_some() {
-                Err(Error::invalid("is a placeholder of the worker; choose another name"))
+                Err(Error::invalid("is a built-in placeholder; choose another name"))
             } else if !template.has(&Part::Argument(name.clone())) {
-                Err(Error::invalid(format!("has no effect; write {{{name}}} into run")))
+                Err(Error::invalid(format!("is never used; add {{{name}}} to `run`")))
             } else {
                 argument.check()
             };
@@ -164,11 +164,11 @@ fn word(text: &str, arguments: &Arguments) -> Result<Word> {
     let fault = if word.len() > 1 && word.contains(&Part::Inputs) {
         "{inputs} stands for several words; write it alone"
     } else if word.windows(2).any(is_glued) {
-        "{out} is a folder; write a slash behind it"
+        "{out} is a folder; add a slash after it"
     } else if before_out.any(|part| matches!(part, Part::Name | Part::Stem)) {
-        "the name of an input could be an option here; write {out}/ in front"
+        "a file name that starts with `-` would be taken for a flag here; put {out}/ before it"
     } else if leading.any(is_signed) {
-        "a negative number would be an option here; write it like --level={level}"
+        "a negative number would be taken for a flag here; write it like --level={level}"
     } else {
         return Ok(word);
     };
@@ -179,13 +179,15 @@ fn stdout_word(name: &str, arguments: &Arguments) -> Result<Word> {
     let word = word(&format!("{{out}}/{name}"), arguments).map_err(|error| error.at("stdout"))?;
     let is_path = |part: &Part| matches!(part, Part::Out | Part::Input | Part::Literal('/'));
     if is_dots(name) || word[2..].iter().any(is_path) {
-        return Err(Error::invalid("stdout: is no name of a file; write it like \"{stem}.txt\""));
+        return Err(Error::invalid(
+            "stdout: is not a valid file name; write it like \"{stem}.txt\"",
+        ));
     }
     Ok(word)
 }
 
 fn parts(mut rest: &str, arguments: &Arguments) -> Result<Word> {
-    const BRACE: &str = "for a brace itself, write it twice";
+    const BRACE: &str = "for a literal brace, write it twice";
     let mut word = Word::new();
     while let Some(first) = rest.chars().next() {
         rest = &rest[first.len_utf8()..];
@@ -201,7 +203,9 @@ fn parts(mut rest: &str, arguments: &Arguments) -> Result<Word> {
                     )));
                 }
             },
-            ('{' | '}', _) => return Err(Error::invalid(format!("has a lone brace; {BRACE}"))),
+            ('{' | '}', _) => {
+                return Err(Error::invalid(format!("has an unmatched brace; {BRACE}")));
+            }
             _ => (Part::Literal(first), rest),
         };
         word.push(part);
@@ -215,7 +219,9 @@ fn is_dots(name: &str) -> bool {
 
 fn file_name(path: &str) -> Result<&str> {
     let name = path.rsplit('/').next().filter(|name| !is_dots(name));
-    name.ok_or_else(|| Error::invalid(format!("input {path:?}: names no file; name a capsule")))
+    name.ok_or_else(|| {
+        Error::invalid(format!("input {path:?}: has no file name; give the path of a file"))
+    })
 }
 
 /// Without its ending, the name `...jpg` would be the folder above.

@@ -33,7 +33,7 @@ fn placeholders_are_filled() {
         ["/dir/in/0/_-x__0_.tar.gz", "/dir/in/1/é", "{3}", "", "--to=/dir/out/-x [0].tar-7.png"]
     );
     assert!(words(text, &json!({}), &[]).unwrap_err().message.contains("one or more"));
-    assert!(words(text, &json!({"m": 1}), &["/a"]).unwrap_err().message.contains("not known"));
+    assert!(words(text, &json!({"m": 1}), &["/a"]).unwrap_err().message.contains("is unknown"));
 }
 
 #[test]
@@ -74,16 +74,16 @@ fn a_risky_or_mistaken_template_is_refused() {
         ("run = ['wc -l']", "each word"),
         ("run = ['./mine']", "\"./mine\" is a relative path"),
         ("run = ['{input}']", "must begin"),
-        ("run = ['p', '{name}']", "could be an option"),
+        ("run = ['p', '{name}']", "a file name that starts with `-`"),
         ("run = ['p', '{out}{name}']", "slash"),
         ("run = ['p', '-i{inputs}']", "alone"),
         ("run = ['p', '{inptu}']", "not known"),
-        ("run = ['p', 'a}']", "lone brace"),
-        ("run = ['p']\nstdout = '../a'", "no name of a file"),
-        ("run = ['p']\narguments.a.type = 'string'", "no effect"),
+        ("run = ['p', 'a}']", "unmatched brace"),
+        ("run = ['p']\nstdout = '../a'", "not a valid file name"),
+        ("run = ['p']\narguments.a.type = 'string'", "is never used"),
         ("run = ['p', '{job}']\narguments.job.type = 'string'", "another name"),
         ("run = ['p', '{a}']\narguments.a = { type = 'number', min = -1 }", "negative"),
-        ("run = ['p', '{a}']\narguments.a = { type = 'string', max = 1 }", "for numbers"),
+        ("run = ['p', '{a}']\narguments.a = { type = 'string', max = 1 }", "only to numbers"),
         ("run = ['p', '{a}']\narguments.a = { type = 'string', default = 1 }", "not allowed"),
         ("run = ['p', '{a}']\narguments.a = { type = 'string', pattern = 'a)|(b' }", "pattern"),
     ] {

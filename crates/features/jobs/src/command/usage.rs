@@ -50,5 +50,7 @@ impl Usage {
 }
 
 pub(super) fn no_place() -> Error {
-    Error::invalid("job: has no place for the files of its command; name a folder with --to PATH")
+    Error::invalid(
+        "job: has no destination for its command's output files; name a folder with --to PATH",
+    )
 }

@@ -66,7 +66,7 @@ impl Session {
         });
         if let Ending::Refused(words) = ending.await? {
             return Err(Error::not_found(format!(
-                "the server does not open the folder {name:?} ({words}); \
+                "the server cannot open the folder {name:?} ({words}); \
                  write the name as your mail program shows it, with its parents"
             )));
         }
@@ -78,7 +78,7 @@ impl Session {
         };
         let validity = validity.ok_or_else(|| {
             Error::invalid(format!(
-                "the folder {name:?} has no lasting UIDs; choose another folder"
+                "the folder {name:?} has no persistent UIDs; choose another folder"
             ))
         })?;
         Ok(Folder { validity, uid_last })
@@ -139,7 +139,7 @@ impl Session {
             for value in values.into_iter().filter(|_| uids.contains(&uid)) {
                 let AttributeValue::BodySection { data: Some(data), .. } = value else { continue };
                 bytes_left = bytes_left.checked_sub(data.len()).ok_or_else(|| {
-                    Error::unavailable("the server sends far more than it announced; read its log")
+                    Error::unavailable("the server sent far more than it announced; read its log")
                 })?;
                 all.insert(uid, (!frame.is_cut).then(|| data.into()));
             }
@@ -204,7 +204,7 @@ fn done(ending: Ending) -> Result<()> {
         Ending::Done => Ok(()),
         Ending::GoOn => Err(foreign()),
         Ending::Refused(words) => {
-            Err(Error::unavailable(format!("the server refuses a command ({words}); read its log")))
+            Err(Error::unavailable(format!("the server refused a command ({words}); read its log")))
         }
     }
 }

@@ -38,7 +38,7 @@ pub(crate) async fn open(
     let user = secret
         .user
         .as_deref()
-        .ok_or_else(|| refusal(source, &secret, "the credential names no user"))?;
+        .ok_or_else(|| refusal(source, &secret, "the credential has no user"))?;
     check_text("user of the credential", user)?;
     let mut wire = connect(source, checked).await?;
     if let Ending::Refused(words) = log_in(&mut wire, user, &secret).await? {
@@ -100,7 +100,7 @@ async fn connect(source: &Source, checked: Option<&[SocketAddr]>) -> Result<Wire
 
 async fn secure(source: &Source, stream: Box<dyn Stream>) -> Result<Wire> {
     let name = ServerName::try_from(source.server()?.host)
-        .map_err(|_| Error::invalid("address: no certificate can name this host; correct it"))?;
+        .map_err(|_| Error::invalid("address: its host name is not valid for TLS; correct it"))?;
     let (ca, silence) = (source.ca.clone(), source.timeout());
     let connector =
         TlsConnector::from(Arc::new(blocking(move || tls::config(ca.as_deref())).await?));

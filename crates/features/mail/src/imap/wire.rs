@@ -257,34 +257,34 @@ fn literal(line: &[u8]) -> Option<(usize, usize)> {
     Some((at, str::from_utf8(&line[at + 1..]).ok()?.parse().ok()?))
 }
 
-const LOOK: &str = "look whether the server runs, and whether each member reaches it";
+const REMEDY: &str = "check that the server is running, and that every member can reach it";
 
 pub(super) fn silent(silence: Duration) -> Error {
-    Error::unavailable(format!("the server has not answered for {} s; {LOOK}", silence.as_secs()))
+    Error::unavailable(format!("the server has not answered for {} s; {REMEDY}", silence.as_secs()))
 }
 
 fn slow(most: Duration) -> Error {
     let seconds = most.as_secs();
     Error::unavailable(format!(
-        "the server's answer has not ended in {seconds} s; raise the timeout"
+        "the server's response did not finish within {seconds} s; raise the timeout"
     ))
 }
 
 fn closed() -> Error {
     Error::unavailable(
-        "the server has closed the connection; if its port wants TLS, write imaps://",
+        "the server has closed the connection; if its port requires TLS, use imaps://",
     )
 }
 
 pub(super) fn broken(error: io::Error) -> Error {
     match error.kind() {
         io::ErrorKind::UnexpectedEof => closed(),
-        _ => Error::unavailable(format!("the connection has failed ({error}); {LOOK}")),
+        _ => Error::unavailable(format!("the connection has failed ({error}); {REMEDY}")),
     }
 }
 
 pub(super) fn foreign() -> Error {
-    Error::unavailable("the answer is not IMAP; check the address and its port")
+    Error::unavailable("the response is not IMAP; check the address and its port")
 }
 
 #[cfg(test)]

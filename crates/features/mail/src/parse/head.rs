@@ -26,18 +26,18 @@ pub(super) struct Head {
     pub(super) date: Option<String>,
     /// The senders. Nobody has checked them.
     pub(super) from: Vec<Mailbox>,
-    /// The receivers.
+    /// The recipients.
     pub(super) to: Vec<Mailbox>,
-    /// The receivers of copies.
+    /// The Cc recipients.
     pub(super) cc: Vec<Mailbox>,
     /// All headers in their order, unfolded and decoded.
     pub(super) headers: Vec<Header>,
 }
 
-/// A sender or a receiver.
+/// A sender or a recipient.
 #[derive(Serialize, JsonSchema)]
 pub(super) struct Mailbox {
-    /// The name for people.
+    /// The display name.
     pub(super) name: Option<String>,
     /// The address.
     pub(super) address: Option<String>,

@@ -43,7 +43,7 @@ impl Message {
         let bytes = as_sent(bytes)?;
         let mail = without_preface(&bytes);
         let head = Head::read(head::split(mail).0).ok_or(
-            "is no mail: it does not begin with headers like From: and Subject:; give an .eml file",
+            "is not an email: it does not begin with headers like From: and Subject:; give an .eml file",
         )?;
         let mut walk = Walk::default();
         let mut text = walk.part(mail, "text/plain", 0);
@@ -67,7 +67,7 @@ fn as_sent(mut bytes: Vec<u8>) -> Result<Vec<u8>, String> {
     }
     if matches!(bytes[..], [0xff, 0xfe, ..] | [0xfe, 0xff, ..] | [0, ..] | [_, 0, ..]) {
         let text = althing_protocol::text_of("the file", bytes);
-        bytes = text.map_err(|error| format!("is no mail; {}", error.message))?.into_bytes();
+        bytes = text.map_err(|error| format!("is not an email; {}", error.message))?.into_bytes();
     }
     if !bytes.trim_ascii_end().contains(&b'\n') {
         bytes.iter_mut().filter(|byte| **byte == b'\r').for_each(|byte| *byte = b'\n');
@@ -113,7 +113,7 @@ impl Walk {
         self.unpacked_bytes += if is_copy { bytes.len() } else { 0 };
         let may = depth < DEPTH_MAX && self.unpacked_bytes <= UNPACKED_BYTES_MAX;
         if !may {
-            self.fault("parts lie too deep inside other parts; they stay one attachment".into());
+            self.fault("parts are nested too deeply; they are kept as one attachment".into());
         }
         may
     }
@@ -162,11 +162,13 @@ impl Walk {
     fn multipart(&mut self, subtype: &str, label: &Label, body: &[u8], depth: usize) -> String {
         let (parts, has_end) = parts_of(body, label.boundary.as_deref().unwrap_or_default());
         if parts.is_empty() {
-            self.fault("the mail announces parts, and has none; it is read as text".into());
+            self.fault(
+                "the mail is marked as multipart but has no parts; it is read as text".into(),
+            );
             return plain(&decode::text(None, body));
         }
         if !has_end && parts.len() <= PARTS_MAX {
-            self.fault("the mail has no end; its last part may be cut off".into());
+            self.fault("the mail has no end marker; its last part may be cut off".into());
         }
         let default_type = if subtype == "digest" { "message/rfc822" } else { "text/plain" };
         let mut texts = Vec::new();

@@ -18,7 +18,7 @@ mod tests;
 mod tnef;
 
 use althing_capsules::{Capsules, Upload, WHOLE, collect, path::SCRATCH};
-use althing_operations::{Context, Need, Operation, task::spawn_blocking, text, with};
+use althing_operations::{Context, Operation, RequiredGrant, task::spawn_blocking, text, with};
 use althing_protocol::{Error, Hash, Result, limits};
 use head::Head;
 use message::Message;
@@ -45,8 +45,8 @@ pub(crate) fn operation(capsules: &Arc<Capsules>) -> Operation {
         Parser { capsules: Arc::clone(capsules), turns: Arc::new(Semaphore::new(AT_ONCE_MAX)) };
     Operation::needing(
         "query:mail.parse.v1",
-        "Gives the headers, the text and the attachments of a mail.",
-        Need::new("node", "mail_parse"),
+        "Returns the headers, the text and the attachments of a mail.",
+        RequiredGrant::new("node", "mail_parse"),
         with(&Arc::new(parser), parse),
     )
     .example(json!({"path": "/receipts/order.eml"}))
@@ -56,16 +56,16 @@ pub(crate) fn operation(capsules: &Arc<Capsules>) -> Operation {
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 struct ParseInput {
-    /// The path of a capsule. The caller needs `sys/get` there. The policy's transforms run first.
+    /// The path of a file. The caller needs `sys/get` there. The policy's transforms run first.
     path: Option<String>,
     /// The bytes, in base64.
     data_base64: Option<String>,
     /// Bytes that the caller has sent for the path `/.althing/scratch`.
     upload: Option<Upload>,
-    /// The folder in which the attachments become capsules. The caller needs `sys/get` and `sys/put` there.
-    /// The call replaces no capsule, so a repeated call changes nothing.
+    /// The folder in which the attachments are stored as files. The caller needs `sys/get` and `sys/put` there.
+    /// The call never replaces a file, so a repeated call changes nothing.
     attachments_to: Option<String>,
-    /// Only the attachments with these numbers become capsules. Default: all.
+    /// Only the attachments with these numbers are stored. Default: all.
     only: Option<Vec<u32>>,
     /// Asks for bytes of one attachment. The answer then has only that attachment, and no text.
     piece: Option<Piece>,
@@ -80,11 +80,11 @@ struct Piece {
     /// The first byte. Default: 0.
     #[serde(default)]
     offset: u64,
-    /// Most bytes to return, up to 8 MiB, which is the default.
+    /// The maximum number of bytes to return, up to 8 MiB, which is the default.
     length: Option<u64>,
 }
 
-/// A mail, taken apart.
+/// A parsed email.
 #[derive(Serialize, JsonSchema)]
 struct Parsed {
     #[serde(flatten)]
@@ -113,7 +113,7 @@ struct Attachment {
     /// The name by which HTML refers to the file, after `cid:`.
     #[serde(skip_serializing_if = "Option::is_none")]
     content_id: Option<String>,
-    /// With `attachments_to`: the path of the capsule.
+    /// With `attachments_to`: the path of the stored file.
     #[serde(skip_serializing_if = "Option::is_none")]
     path: Option<String>,
     /// With `piece`: the bytes, in base64.
@@ -128,7 +128,7 @@ async fn parse(parser: Arc<Parser>, context: Context, mut input: ParseInput) -> 
     // If the caller gives up, the work goes on. So the work keeps the turn.
     let work = spawn_blocking(move || (Hash::of(&bytes), Message::read(bytes), turn));
     let (hash, message, _turn) =
-        work.await.map_err(|_| Error::invalid(format!("{name}: is damaged beyond reading")))?;
+        work.await.map_err(|_| Error::invalid(format!("{name}: is too damaged to read")))?;
     let Message { head, mut text, files, faults } =
         message.map_err(|reason| Error::invalid(format!("{name}: {reason}")))?;
 

@@ -4,7 +4,7 @@
 
 use super::message::File;
 use althing_capsules::{Announced, Attributes, Capsules, body_of, path};
-use althing_operations::{Context, Need};
+use althing_operations::{Context, RequiredGrant};
 use althing_protocol::{Hash, Kind, Result, SYS};
 use althing_realm::{Freshness, kv};
 use std::sync::Arc;
@@ -29,7 +29,7 @@ pub(super) async fn keep(
     file: File,
 ) -> Result<()> {
     for method in ["put", "get"] {
-        context.allow(&Need::new(SYS, method).at(path)).await?;
+        context.allow(&RequiredGrant::new(SYS, method).at(path)).await?;
     }
     path::check_is_free(path)?;
     if is_taken(capsules, path).await? {
@@ -48,5 +48,7 @@ pub(super) async fn keep(
 
 async fn is_taken(capsules: &Arc<Capsules>, path: &str) -> Result<bool> {
     let path = path.to_owned();
-    capsules.look(Freshness::Linearizable, move |_, view| Ok(kv::get(view, &path)?.is_some())).await
+    capsules
+        .inspect(Freshness::Linearizable, move |_, view| Ok(kv::get(view, &path)?.is_some()))
+        .await
 }

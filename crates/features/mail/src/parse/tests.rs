@@ -91,7 +91,7 @@ fn the_files_of_phones_and_scanners_are_told_by_their_bytes() {
 #[test]
 fn other_files_are_refused_with_the_cause() {
     for (bytes, cause) in
-        [(&b""[..], "is empty"), (PDF, "is no mail"), (b"\xD0\xCF\x11\xE0", ".msg")]
+        [(&b""[..], "is empty"), (PDF, "is not an email"), (b"\xD0\xCF\x11\xE0", ".msg")]
     {
         assert!(Message::read(bytes.into()).err().unwrap().contains(cause), "{cause}");
     }
@@ -110,7 +110,7 @@ fn a_mail_without_date_or_end_gives_the_rest() {
     assert!(message.text == "Hello" && message.files[0].bytes == PDF);
     assert!(message.faults[0].contains("has no end"));
     let message = read("Content-Type: multipart/mixed; boundary=x\n\nTotal 4.50");
-    assert!(message.text == "Total 4.50" && message.faults[0].contains("has none"));
+    assert!(message.text == "Total 4.50" && message.faults[0].contains("has no parts"));
     let message = read(mixed(&[pdf("a.pdf").replace("JVB", "J!B")]));
     assert!(message.faults[0].contains("a.pdf has damaged base64"));
 }

@@ -1,7 +1,7 @@
 //! One entity in Home Assistant's format of discovery.
 
 use crate::{Broker, Input, input::INTERVAL_S, operations::EVERY_S, payload::text_of};
-use althing_outbound::stored::quoted;
+use althing_context::words::quoted;
 use serde_json::Value;
 
 /// The filters of a template that at most round its value, without their digits.

@@ -33,10 +33,10 @@ async fn the_grant_for_the_brokers_settings_does_not_move_the_password() {
     let broker = json!({"address": format!("mqtt://{at}"), "user": "me", "credential": "broker",
         "topic": "a", "discovery": "b", "lease_s": 90});
     let error = node.call_as(guest, SET, broker.clone()).await.unwrap_err();
-    assert!(error.message.contains("may go only to mqtts://"), "{error}");
+    assert!(error.message.contains("may only be sent to mqtts://"), "{error}");
     // The grant also allows a write of the key itself.
     node.submit(sys::put("/.althing/mqtt/broker", broker.to_string())).await;
-    node.troubled("may go only to mqtts://").await;
+    node.troubled("may only be sent to mqtts://").await;
     listener.set_nonblocking(true).unwrap();
     assert!(listener.accept().is_err(), "the node has connected");
     assert_eq!(

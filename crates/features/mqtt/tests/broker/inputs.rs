@@ -126,11 +126,11 @@ async fn a_wrong_input_is_refused() {
         (json!({"name": "a", "topic": "t"}), "DEVICE/NAME"),
         (json!({"name": "a/B", "topic": "t"}), "a-z"),
         (json!({"name": "a/b", "topic": "t/#"}), "wildcard"),
-        (json!({"name": "a/b", "topic": "house/readings/a/b/c"}), "would circle"),
+        (json!({"name": "a/b", "topic": "house/readings/a/b/c"}), "would loop"),
         (json!({"name": "a/b", "topic": "t", "unit": "u".repeat(17)}), "16 bytes"),
         (json!({"name": "a/b", "topic": "t", "field": "f".repeat(129)}), "128 bytes"),
         (json!({"name": "a/b", "topic": "t", "interval_s": 4}), "5 s to 31 days"),
-        (json!({"name": "a/b", "topic": "t", "map": {"a\n": 1}}), "the map wants"),
+        (json!({"name": "a/b", "topic": "t", "map": {"a\n": 1}}), "the map may have"),
     ] {
         node.refuses(ADD, input, words).await;
     }
@@ -138,7 +138,7 @@ async fn a_wrong_input_is_refused() {
     node.refuses(
         "action:mqtt.set.v1",
         json!({"address": broker.address(), "topic": "t"}),
-        "would circle",
+        "would loop",
     )
     .await;
 }

@@ -47,7 +47,7 @@ async fn neighbours_that_hang_are_given_up_and_no_value_queues() {
     let body = json!({"value": -3});
     let post = node.outbound.post("hook", "freezer-7", &body);
     let (posted, _) = tokio::join!(post, node.troubled("has not answered within 10 s"));
-    assert!(posted.unwrap_err().message.contains("no answer within 10 s"));
+    assert!(posted.unwrap_err().message.contains("no response within 10 s"));
     broker.signal(Signal::CONT);
     node.connected().await;
     witness.sees("house/readings/a/b/c", r#""value":50.0"#).await;
@@ -111,7 +111,7 @@ async fn tls_trusts_only_the_named_issuer() {
 async fn wrong_settings_are_refused_or_named() {
     let (node, broker) = (Node::new().await, Mosquitto::configured("mqtts", ""));
     for (field, value, words) in [
-        ("ca", json!("no PEM"), "no certificate"),
+        ("ca", json!("no PEM"), "no PEM certificate"),
         ("ca", json!("-----BEGIN PRIVATE KEY-----"), "private key"),
         ("ca", json!("a".repeat(33 << 10)), "32768 bytes"),
         ("user", json!("a".repeat(257)), "256 bytes"),
@@ -128,7 +128,7 @@ async fn wrong_settings_are_refused_or_named() {
         .await;
     }
     node.submit(sys::put("/.althing/mqtt/broker", "rubbish")).await;
-    node.troubled("has no settings of a broker").await;
+    node.troubled("does not contain broker settings").await;
 }
 
 #[tokio::test]

@@ -7,7 +7,9 @@ use crate::{
     service::READERS,
 };
 use althing_capsules::{Capsules, Change, Concluded, Upload, collect, path::RESERVED, write_need};
-use althing_operations::{Context, GrantNeeded, Need, Operation, task::spawn_blocking, with};
+use althing_operations::{
+    Context, GrantTemplate, Operation, RequiredGrant, task::spawn_blocking, with,
+};
 use althing_protocol::{Error, Result, SYS};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -16,12 +18,12 @@ use std::sync::Arc;
 
 pub(super) fn operations(runner: &Arc<Runner>) -> [Operation; 3] {
     let capsules = &runner.capsules;
-    let of_owner = || GrantNeeded::new(SYS, format!("put at {RESERVED}"));
+    let of_owner = || GrantTemplate::new(SYS, format!("put at {RESERVED}"));
     let uploads = OCR.files.each_ref().map(|file| json!({"name": "first", "size": file.size}));
     [
         Operation::local_action(
             api::MODELS_INSTALL,
-            "Keeps a model in the realm. The files must have the pinned hashes.",
+            "Stores a model in the realm. The files must have the pinned hashes.",
             of_owner(),
             |input: &InstallModelInput| Ok(write_need(RESERVED, input.sign)),
             with(capsules, install),
@@ -38,8 +40,8 @@ pub(super) fn operations(runner: &Arc<Runner>) -> [Operation; 3] {
         Operation::query(
             api::MODELS_LIST,
             "Lists the models that this node can run, and says whether the realm has them.",
-            GrantNeeded::none(),
-            |_: &ListModelsInput| Ok(None::<Need>),
+            GrantTemplate::none(),
+            |_: &ListModelsInput| Ok(None::<RequiredGrant>),
             with(runner, list),
         )
         .example(json!({})),
@@ -52,7 +54,7 @@ pub(super) fn operations(runner: &Arc<Runner>) -> [Operation; 3] {
 pub struct InstallModelInput {
     /// The name of the model: `ocr` or `embeddings`.
     pub name: String,
-    /// An upload for each of the `paths` that `query:models.list.v1` gives, in the same order.
+    /// An upload for each of the `paths` that `query:models.list.v1` returns, in the same order.
     pub uploads: Vec<Upload>,
     /// Return the transaction for the client's own signature.
     #[serde(default)]
@@ -124,9 +126,9 @@ pub struct ListedModel {
     pub name: String,
     /// The name that the makers gave the model.
     pub model: String,
-    /// The licence, as an identifier of SPDX.
+    /// The licence, as an SPDX identifier.
     pub licence: String,
-    /// Bytes of all files.
+    /// The total size of its files, in bytes.
     pub size: u64,
     /// The paths of the files in the realm.
     pub paths: Vec<String>,

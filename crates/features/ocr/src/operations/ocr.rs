@@ -27,7 +27,7 @@ pub(super) fn operation(ocr: &Arc<Ocr>) -> Operation {
 #[derive(Default, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct OcrInput {
-    /// The path of a capsule. The caller needs `sys/get` there. The policy's transforms run first.
+    /// The path of a file. Requires `sys/get` there. The policy's transforms run first.
     pub path: Option<String>,
     /// The bytes, in base64.
     pub data_base64: Option<String>,

@@ -25,16 +25,16 @@ pub(crate) struct File {
 pub struct Keeper {
     runner: Arc<Runner>,
     model: &'static Model,
-    slot: Arc<Mutex<Option<Kept>>>,
+    slot: Arc<Mutex<Option<WarmWorker>>>,
 }
 
 /// The right to send one request.
 pub struct Turn {
     keeper: Keeper,
-    slot: OwnedMutexGuard<Option<Kept>>,
+    slot: OwnedMutexGuard<Option<WarmWorker>>,
 }
 
-struct Kept {
+struct WarmWorker {
     worker: Worker,
     open: Option<Hash>,
     has_model: bool,
@@ -84,16 +84,16 @@ impl Turn {
 
     async fn with_worker(
         &mut self,
-        work: impl AsyncFnOnce(&mut Kept, Keeper) -> Result<Bytes>,
+        work: impl AsyncFnOnce(&mut WarmWorker, Keeper) -> Result<Bytes>,
     ) -> Result<Bytes> {
         // The future owns the worker, so the deadline kills the worker.
         let work = async {
             let mut kept = match self.slot.take_if(|kept| kept.worker.is_alive()) {
-                Some(kept) => Kept { timer: JoinSet::new(), ..kept },
+                Some(kept) => WarmWorker { timer: JoinSet::new(), ..kept },
                 None => {
                     let Keeper { runner, model, .. } = &self.keeper;
                     let worker = Worker::start(&runner.program, model.name).await?;
-                    Kept { worker, open: None, has_model: false, timer: JoinSet::new() }
+                    WarmWorker { worker, open: None, has_model: false, timer: JoinSet::new() }
                 }
             };
             let result = work(&mut kept, self.keeper.clone()).await;
@@ -102,12 +102,12 @@ impl Turn {
         };
         timeout(PAGE_WAIT_MAX, work).await.map_err(|_| {
             Error::unavailable(format!(
-                "the machine is too busy for {PROGRAM}; try again when it has less to do"
+                "the machine is too busy for {PROGRAM}; try again when the load is lower"
             ))
         })?
     }
 
-    fn keep(&mut self, mut kept: Kept) {
+    fn keep(&mut self, mut kept: WarmWorker) {
         let (slot, idle) = (Arc::downgrade(&self.keeper.slot), self.keeper.runner.idle);
         kept.timer.spawn(async move {
             sleep(idle).await;
@@ -119,7 +119,7 @@ impl Turn {
     }
 }
 
-impl Kept {
+impl WarmWorker {
     async fn open(&mut self, file: &File) -> Result<Bytes> {
         let outline = self.worker.ask(Request::Open, slice::from_ref(&file.bytes)).await;
         self.open = outline.is_ok().then_some(file.hash);

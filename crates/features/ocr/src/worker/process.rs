@@ -85,9 +85,12 @@ impl Worker {
 /// Callers give up on a file after `invalid`. So a kill from outside must have another kind.
 fn cause(status: ExitStatus) -> Error {
     let reason = match (status.signal().and_then(Signal::from_named_raw), status.code()) {
-        (Some(Signal::XCPU), _) => "takes more processor time than a page may take".to_owned(),
+        (Some(Signal::XCPU), _) => "exceeds the CPU time limit for a page".to_owned(),
         (Some(Signal::ABORT | Signal::SEGV), _) => {
-            format!("needs more than {} GiB of memory, or nests too deep", WORKER_BYTES_MAX >> 30)
+            format!(
+                "needs more than {} GiB of memory, or is nested too deeply",
+                WORKER_BYTES_MAX >> 30
+            )
         }
         (_, Some(PANICKED)) => "makes the decoder fail".to_owned(),
         _ => {

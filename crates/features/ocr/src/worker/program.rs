@@ -1,7 +1,7 @@
 //! Finds the program `althing-models`, and checks that it fits this version.
 
 use althing_models_wire::{GREETING, OCR_NICENESS, PROGRAM};
-use althing_protocol::{Error, Result};
+use althing_protocol::{Cause, Error, Result};
 use std::{
     env::{self, consts::ARCH},
     io,
@@ -67,7 +67,7 @@ impl Program {
             let _ = timeout(GREETING_WAIT, output.read_exact(&mut greeting)).await;
         }
         if greeting != GREETING.as_bytes() {
-            return Err("does not fit this version of althing".into());
+            return Err("is not compatible with this version of althing".into());
         }
         Ok(child)
     }
@@ -82,7 +82,7 @@ impl Program {
     }
 
     /// The install of any model builds the program, so the remedy names the `model` that the work needs.
-    /// The extension `receipts` knows this error by its first words, and keeps its work queued.
+    /// The extension `receipts` keeps its work queued for this cause. Its released versions search the first words.
     pub(crate) fn refusal(&self, fault: &str, model: &str) -> Error {
         let path = self.path();
         let remedy = match self.named {
@@ -92,6 +92,7 @@ impl Program {
             ),
         };
         Error::conflict(format!("the program {PROGRAM} {fault}, at {}; {remedy}", path.display()))
+            .because(Cause::ModelsProgramMissing)
             .retry_after_ms(RETRY_AFTER_MS)
     }
 }
@@ -99,7 +100,7 @@ impl Program {
 fn fault(error: io::Error) -> String {
     match error.kind() {
         io::ErrorKind::NotFound => "is missing".into(),
-        _ => format!("does not start ({error})"),
+        _ => format!("failed to start ({error})"),
     }
 }
 

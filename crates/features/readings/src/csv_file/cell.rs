@@ -1,11 +1,11 @@
 //! The kind of a cell.
 
-use super::{Clock, Number, Stamp, words};
+use super::{Clock, List, Number, Stamp};
 use crate::unit::Unit;
 
 #[derive(Debug, PartialEq)]
 pub(super) enum Cell<'a> {
-    /// Nothing, or a word for a value that is missing.
+    /// Empty, or a placeholder for a missing value.
     Gap,
     Number(Number<'a>),
     /// A word like `on` or `closed`.
@@ -17,23 +17,40 @@ pub(super) enum Cell<'a> {
 
 impl<'a> Cell<'a> {
     pub(super) fn of(text: &'a str) -> Self {
-        // Each language has its own names for the errors of spreadsheets, like `#DIV/0!`.
-        let is_error = text.starts_with('#') && text.ends_with(['!', '?']);
-        match Number::parse(text) {
-            Some(number) if number.unit.len() < 3 => Self::Number(number),
-            _ if let Some(stamp) = Stamp::parse(text) => Self::Date(stamp),
-            _ if is_error || text.chars().all(|c| "-–—.,".contains(c)) => Self::Gap,
-            _ if words::is("gap", text) => Self::Gap,
-            _ if Clock::parse(text).is_some() => Self::Clock,
-            // A unit is one word. `2 windows open` is a remark, and `1SAG11` a serial number.
-            Some(number) if is_word(number.unit) => Self::Number(number),
-            _ if words::is("on", text) => Self::State(true),
-            _ if words::is("off", text) => Self::State(false),
-            _ => Self::Text,
+        // Most cells are plain numbers. A longer suffix may be a month or `Uhr`, so it is checked later.
+        let number_with_suffix = match Number::parse(text) {
+            Some(number) if number.unit.len() < 3 => return Self::Number(number),
+            other => other,
+        };
+        if let Some(stamp) = Stamp::parse(text) {
+            Self::Date(stamp)
+        } else if is_gap(text) {
+            Self::Gap
+        } else if Clock::parse(text).is_some() {
+            Self::Clock
+        } else if let Some(number) = number_with_suffix
+            && may_be_unit(number.unit)
+        {
+            Self::Number(number)
+        } else if List::On.contains(text) {
+            Self::State(true)
+        } else if List::Off.contains(text) {
+            Self::State(false)
+        } else {
+            Self::Text
         }
     }
 }
 
-fn is_word(unit: &str) -> bool {
-    !unit.contains(|c: char| " .,".contains(c) || c.is_ascii_digit()) || Unit::meant(unit).is_some()
+fn is_gap(text: &str) -> bool {
+    // Spreadsheet errors like `#DIV/0!` have different names in each language.
+    let is_spreadsheet_error = text.starts_with('#') && text.ends_with(['!', '?']);
+    let is_only_punctuation = text.chars().all(|c| "-–—.,".contains(c));
+    is_spreadsheet_error || is_only_punctuation || List::Gap.contains(text)
+}
+
+/// An unknown unit must be one word: `2 windows open` is a remark, and `1SAG11` is a serial number.
+fn may_be_unit(suffix: &str) -> bool {
+    let is_one_word = !suffix.contains(|c: char| " .,".contains(c) || c.is_ascii_digit());
+    is_one_word || Unit::meant(suffix).is_some()
 }

@@ -1,6 +1,7 @@
 //! The profile of each column, from one pass over all cells.
 
-use super::{Cell, Layout, SERIES_MAX, Stamp, check_count, layout, title, words};
+use super::{Cell, Layout, List, Mark, SERIES_MAX, Stamp, check_count, layout, title, words};
+use csv::StringRecord;
 use std::collections::HashMap;
 
 #[derive(Default)]
@@ -10,112 +11,180 @@ pub(super) struct Column {
     /// The title without the unit, as a part of a series' name.
     pub(super) name: String,
     pub(super) unit: String,
-    /// The count of all cells but gaps.
+    /// The number of cells that are not gaps.
     pub(super) cells: usize,
-    /// The count of numbers without a unit or with decimals, which no remark has.
+    /// Cells that cannot be remarks: numbers with decimals or without a unit.
     numbers: usize,
+    /// Cells that hold any number or a state.
     values: usize,
     pub(super) dates: usize,
     pub(super) clocks: usize,
     /// Whether a date has a time of day other than midnight.
     pub(super) has_clock: bool,
     pub(super) has_zone: bool,
-    /// Whether a number has a decimal point for sure, and whether one has a decimal comma.
-    pub(super) marks: [bool; 2],
-    /// The different texts, each with its number. They end at one more than [`SERIES_MAX`].
+    /// Whether some number can only be read with a decimal point.
+    has_decimal_point: bool,
+    /// Whether some number can only be read with a decimal comma.
+    has_decimal_comma: bool,
+    /// The distinct texts, each with a number. Collecting stops once there are more than [`SERIES_MAX`].
     pub(super) labels: HashMap<String, u16>,
-    /// The number of each row's label, as long as there are not too many labels.
+    /// The number of each row's label, until collecting stops.
     pub(super) rows: Vec<u16>,
 }
 
-impl Column {
-    /// All columns of a table. A note names the first row that is passed over.
-    pub(super) fn all(layout: &Layout<'_>, notes: &mut Vec<String>) -> Result<Vec<Self>, String> {
+/// The result of the pass over all cells.
+pub(super) struct Profile {
+    pub(super) columns: Vec<Column>,
+    /// The first row that holds a total or a remark instead of values.
+    pub(super) first_aside: Option<StringRecord>,
+}
+
+impl Profile {
+    pub(super) fn of(layout: &Layout<'_>) -> Result<Self, String> {
         check_count(layout.header.len(), SERIES_MAX, "columns")?;
-        let mut columns = Vec::from_iter((0..layout.header.len()).map(|at| Self::new(at, layout)));
+        let mut columns: Vec<_> =
+            (0..layout.header.len()).map(|at| Column::new(at, layout)).collect();
+        let mut first_aside = None;
         for row in layout.all_rows() {
             if layout::is_aside(&row) {
-                let note = "is passed over, as are all rows with a sum or only a remark";
-                let text = || Vec::from_iter(&row).join(" ");
-                notes.extend(notes.is_empty().then(|| layout.fault(&row, text().trim(), note)));
-            } else if row.iter().skip(columns.len()).any(|cell| !cell.is_empty()) {
+                first_aside.get_or_insert(row);
+                continue;
+            }
+            if row.iter().skip(columns.len()).any(|cell| !cell.is_empty()) {
+                let remedy = match layout.separator {
+                    b',' => "a number with a decimal comma needs quotes",
+                    _ => "remove the extra cells, or add their titles to the header",
+                };
                 return Err(format!(
-                    "line {}: has more cells than the header has titles; if commas separate the cells, a \
-                     number with a decimal comma needs quotes",
-                    layout.line(&row)
+                    "line {}: has more cells ({}) than the header ({}); {remedy}",
+                    layout.line(&row),
+                    row.len(),
+                    columns.len()
                 ));
-            } else {
-                columns.iter_mut().for_each(|it| it.add(row.get(it.at).unwrap_or_default()));
+            }
+            for column in &mut columns {
+                column.add(column.cell(&row));
             }
         }
-        Ok(columns)
+        Ok(Self { columns, first_aside })
     }
+}
 
+impl Column {
     fn new(at: usize, layout: &Layout<'_>) -> Self {
-        let (name, unit) = title::split(&layout.header[at], &layout.header);
-        let below = layout.units.get(at).map(title::unbracketed);
-        let unit = below.filter(|unit| Cell::of(unit) != Cell::Gap).map_or(unit, title::spelt);
-        // A title in another script has no letters for a name.
-        let name = Some(title::plain(&name)).filter(|name| !name.is_empty());
-        let name = name.unwrap_or_else(|| format!("column-{}", at + 1));
+        let parts = title::split(&layout.header[at], &layout.header);
+        let unit = match layout.units.get(at).map(title::unbracketed) {
+            Some(below) if Cell::of(below) != Cell::Gap => title::usual_spelling(below),
+            _ => parts.unit,
+        };
+        let mut name = title::slug(&parts.name);
+        // A title in a non-Latin script leaves no letters for a name.
+        if name.is_empty() {
+            name = format!("column-{}", at + 1);
+        }
         Self { at, title: layout.header[at].into(), name, unit, ..Self::default() }
     }
 
     fn add(&mut self, text: &str) {
-        let epoch = Stamp::of_epoch(text).filter(|_| self.mentions("time"));
-        let cell = epoch.map_or_else(|| Cell::of(text), Cell::Date);
-        self.cells += usize::from(cell != Cell::Gap);
-        self.clocks += usize::from(cell == Cell::Clock);
-        self.values += usize::from(matches!(cell, Cell::Number(_) | Cell::State(_)));
-        if let Cell::Number(number) = &cell {
-            self.numbers += usize::from(number.unit.is_empty() || number.mark().is_some());
-            number.mark().into_iter().for_each(|mark| self.marks[mark as usize] = true);
-        } else if let Cell::Date(Stamp { clock, .. }) = cell {
-            self.dates += 1;
-            self.has_clock |= clock.us != 0;
-            self.has_zone |= clock.zone.is_some();
-        }
-        if let count @ ..=SERIES_MAX = self.labels.len() {
-            self.rows.push(*self.labels.entry(text.into()).or_insert(count as u16));
+        let cell = match Stamp::of_epoch(text) {
+            Some(stamp) if self.mentions(List::Time) => Cell::Date(stamp),
+            _ => Cell::of(text),
+        };
+        self.count(&cell);
+        let next_label = self.labels.len();
+        if next_label <= SERIES_MAX {
+            let label = *self.labels.entry(text.into()).or_insert(next_label as u16);
+            self.rows.push(label);
         }
     }
 
-    /// Whether the title, apart from its brackets, is in a list of words.
-    pub(super) fn is(&self, list: &str) -> bool {
+    fn count(&mut self, cell: &Cell<'_>) {
+        match cell {
+            Cell::Gap => return,
+            Cell::Number(number) => {
+                let mark = number.mark();
+                self.values += 1;
+                self.numbers += usize::from(number.unit.is_empty() || mark.is_some());
+                self.has_decimal_point |= mark == Some(Mark::Point);
+                self.has_decimal_comma |= mark == Some(Mark::Comma);
+            }
+            Cell::State(_) => self.values += 1,
+            Cell::Date(stamp) => {
+                self.dates += 1;
+                self.has_clock |= stamp.clock.us != 0;
+                self.has_zone |= stamp.clock.zone.is_some();
+            }
+            Cell::Clock => self.clocks += 1,
+            Cell::Text => {}
+        }
+        self.cells += 1;
+    }
+
+    /// This column's cell in `row`. A short row has empty cells at its end.
+    pub(super) fn cell<'r>(&self, row: &'r StringRecord) -> &'r str {
+        row.get(self.at).unwrap_or_default()
+    }
+
+    /// Whether the title, up to its first bracket, is in `list`.
+    pub(super) fn is(&self, list: List) -> bool {
         let bare = self.title.split(['(', '[']).next().unwrap_or_default();
-        words::is(list, &Vec::from_iter(words::of(bare)).join(" "))
+        list.contains(&words::split(bare).collect::<Vec<_>>().join(" "))
     }
 
-    pub(super) fn mentions(&self, list: &str) -> bool {
-        words::are_in(list, &self.title)
+    /// Whether the title contains a word from `list`.
+    pub(super) fn mentions(&self, list: List) -> bool {
+        list.occurs_in(&self.title)
     }
 
-    /// Whether the user may mean this column by one of the `names`.
-    pub(super) fn is_in(&self, names: &[String]) -> bool {
-        names.iter().any(|it| self.title.eq_ignore_ascii_case(it) || self.name == title::plain(it))
+    /// Whether `name`, as the user typed it, refers to this column.
+    pub(super) fn is_called(&self, name: &str) -> bool {
+        self.title.eq_ignore_ascii_case(name) || self.name == title::slug(name)
     }
 
-    /// Whether the column has cells, and all pass the test.
+    pub(super) fn is_named_in(&self, names: &[String]) -> bool {
+        names.iter().any(|name| self.is_called(name))
+    }
+
+    /// Whether some number can only be read with this decimal mark.
+    pub(super) fn has_mark(&self, mark: Mark) -> bool {
+        match mark {
+            Mark::Point => self.has_decimal_point,
+            Mark::Comma => self.has_decimal_comma,
+        }
+    }
+
+    /// Whether the column has cells, and all of them pass `test`.
     pub(super) fn has_only(&self, test: impl Fn(&str) -> bool) -> bool {
         self.cells > 0 && self.labels.keys().all(|label| label.is_empty() || test(label))
     }
 
-    /// Whether the cells are whole numbers without a unit, as those of rows and sensors are.
-    pub(super) fn is_whole(&self) -> bool {
+    /// Whether the cells are integers without a unit, like row numbers and sensor ids.
+    pub(super) fn has_only_integers(&self) -> bool {
         self.unit.is_empty() && self.has_only(|label| label.bytes().all(|b| b.is_ascii_digit()))
     }
 
-    /// Whether nearly each row has a text or a whole number, and not too many differ.
+    /// Whether most rows have a text or an integer, with a limited number of distinct ones.
     pub(super) fn has_labels(&self) -> bool {
-        let is_full = self.cells * 3 >= self.rows.len() * 2 && self.labels.len() <= SERIES_MAX;
-        is_full && self.dates + self.clocks == 0 && (self.is_whole() || !self.has_values())
+        let is_mostly_filled = self.cells * 3 >= self.rows.len() * 2;
+        let has_few_labels = self.labels.len() <= SERIES_MAX;
+        let has_times = self.dates + self.clocks > 0;
+        is_mostly_filled
+            && has_few_labels
+            && !has_times
+            && (self.has_only_integers() || !self.has_values())
     }
 
-    /// Whether the cells are measured values. A text among those is a fault.
+    /// Whether the column holds measured values. If so, any text in it is an error.
     pub(super) fn has_values(&self) -> bool {
-        let is_measured = self.is("value") || !self.unit.is_empty() || self.marks != [false; 2];
-        let is_likely = self.numbers > 0 && (is_measured || self.numbers * 2 >= self.cells);
-        let are_all = self.values > 0 && self.values == self.cells;
-        if self.mentions("remark") { is_likely && are_all } else { is_likely || are_all }
+        let has_decimals = self.has_decimal_point || self.has_decimal_comma;
+        let looks_measured = self.is(List::Value) || !self.unit.is_empty() || has_decimals;
+        let is_mostly_numbers = self.numbers * 2 >= self.cells;
+        let is_likely = self.numbers > 0 && (looks_measured || is_mostly_numbers);
+        let has_only_values = self.values > 0 && self.values == self.cells;
+        if self.mentions(List::Remark) {
+            is_likely && has_only_values
+        } else {
+            is_likely || has_only_values
+        }
     }
 }

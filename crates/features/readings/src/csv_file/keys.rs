@@ -1,75 +1,194 @@
-//! Chooses the columns that say whose row it is: a sensor's, a room's, a quantity's.
+//! Chooses the key columns: those that identify the sensor, room or quantity of a row.
 
-use super::{Column, SERIES_MAX, check_count, quoted};
+use super::{Column, List, Moments, SERIES_MAX, check_count, quoted};
 use std::collections::{BTreeMap, BTreeSet};
 
-/// With this name, `--by` says that no column is a key because of its cells alone.
+/// `--by none` says that no column is a key on the evidence of its cells alone.
 pub(super) const NONE: &str = "none";
 
-/// The keys among `columns`, and a group for each row. Rows with the same keys have the same group.
+/// The key columns, and how they divide the rows.
+pub(super) struct Keys<'a> {
+    pub(super) columns: Vec<&'a Column>,
+    /// The group of each row. Rows with the same keys are in the same group.
+    pub(super) groups: Vec<u16>,
+}
+
+/// Why a column may be a key.
+#[derive(Clone, Copy)]
+enum Evidence {
+    /// `--by` names it, or it is the `series` column beside a `value` column.
+    Declared,
+    /// It holds labels, and its title or the file format marks it as a key.
+    Recognised,
+    /// Its cells repeat as labels do. That is enough to ask the user, but not to decide.
+    Suspected,
+}
+
+/// `named` has the arguments of `--by`.
 pub(super) fn choose<'a>(
     columns: &[&'a Column],
-    times: &[[i64; 2]],
+    times: &[Moments],
     named: &[String],
-) -> Result<(Vec<&'a Column>, Vec<u16>), String> {
-    let (mut keys, mut groups) = (Vec::<&Column>::new(), vec![0; times.len()]);
-    let has = |list| columns.iter().any(|it| it.is(list));
-    let (has_value, has_tags) = (has("value"), columns.iter().any(|it| it.title == "_field"));
-    let is_sure = |it: &Column| it.is_in(named) || (has_value && it.is("series"));
-    let is_titled = |it: &Column| it.is("key") || it.mentions("id");
-    // In a file of InfluxDB, each text is a tag.
-    let is_known = |it: &Column| (has_tags || is_titled(it)) && it.has_labels() && !it.has_values();
-    let is_value = |it: &&&Column| it.has_values() && !it.is("counter");
-    let mut all = columns.to_vec();
-    all.sort_by_key(|it| (!is_sure(it), !is_known(it), it.has_values(), it.labels.len()));
-    for column in all {
-        let has_rest = columns.iter().filter(is_value).any(|it| it.at != column.at);
-        let may_guess = has_rest && !column.mentions("remark") && !named.contains(&NONE.into());
-        let is_possible = may_guess && repeats(column, is_titled(column));
-        if !(is_sure(column) || is_known(column) || is_possible) {
-            continue;
-        }
-        let mut numbers = BTreeMap::new();
-        let split = Vec::from_iter(groups.iter().zip(&column.rows).map(|pair| {
-            let next = numbers.len() as u16;
-            *numbers.entry(pair).or_insert(next)
-        }));
-        let is_mended = is_in_order(&split, times) && !is_in_order(&groups, times);
-        if is_sure(column) || (is_known(column) && split != groups) {
-            check_count(numbers.len(), SERIES_MAX, "series")?;
-            keys.push(column);
-            groups = split;
-        } else if split != groups && (is_mended || is_titled(column) || alternates(column)) {
-            let remedy = format!("if so, give --by {}; if not, give --by {NONE}", column.name);
-            return Err(format!("{} may say whose row it is; {remedy}", quoted(&column.title)));
+) -> Result<Keys<'a>, String> {
+    let table = Table::new(columns, named);
+    let mut keys = Keys { columns: Vec::new(), groups: vec![0; times.len()] };
+    for column in table.likeliest_first() {
+        let Some(evidence) = table.evidence(column) else { continue };
+        let split = Split::new(&keys.groups, column);
+        let divides_rows = split.groups != keys.groups;
+        let is_key = match evidence {
+            Evidence::Declared => true,
+            Evidence::Recognised => divides_rows,
+            Evidence::Suspected => {
+                let restores_order =
+                    || is_in_order(&split.groups, times) && !is_in_order(&keys.groups, times);
+                if divides_rows && (has_key_title(column) || alternates(column) || restores_order())
+                {
+                    return Err(ask_user(column));
+                }
+                false
+            }
+        };
+        if is_key {
+            check_count(split.count, SERIES_MAX, "series")?;
+            keys.columns.push(column);
+            keys.groups = split.groups;
         }
     }
-    keys.sort_by_key(|column| column.at);
-    Ok((keys, groups))
+    keys.columns.sort_by_key(|column| column.at);
+    Ok(keys)
 }
 
-/// Whether the time keeps its direction within the groups, apart from the hour that autumn repeats.
-fn is_in_order(groups: &[u16], times: &[[i64; 2]]) -> bool {
-    let mut last = BTreeMap::new();
-    let rows = groups.iter().zip(times).filter(|(_, [first, last])| first == last);
-    let steps = BTreeSet::from_iter(rows.filter_map(|(it, us)| Some(last.insert(it, us)?.cmp(us))));
-    steps.len() <= 1 && steps.iter().all(|step| step.is_ne())
+fn ask_user(column: &Column) -> String {
+    let remedy = format!("if it does, use --by {}; if not, use --by {NONE}", column.name);
+    format!("{} may identify the sensor of each row; {remedy}", quoted(&column.title))
 }
 
-/// Whether most rows have one of several labels that come again. Remarks are rare, or all different.
-fn repeats(column: &Column, is_titled: bool) -> bool {
+/// The facts about the whole table that bear on each column.
+struct Table<'a, 'b> {
+    columns: &'b [&'a Column],
+    named: &'b [String],
+    has_value_column: bool,
+    /// In an export from InfluxDB, every text column is a tag.
+    is_influx_export: bool,
+}
+
+impl<'a, 'b> Table<'a, 'b> {
+    fn new(columns: &'b [&'a Column], named: &'b [String]) -> Self {
+        Self {
+            columns,
+            named,
+            has_value_column: columns.iter().any(|column| column.is(List::Value)),
+            is_influx_export: columns.iter().any(|column| column.title == "_field"),
+        }
+    }
+
+    /// A column that adds nothing to the keys before it is not a key, so the order matters.
+    fn likeliest_first(&self) -> Vec<&'a Column> {
+        let mut columns = self.columns.to_vec();
+        columns.sort_by_key(|column| {
+            let is_declared = self.is_declared(column);
+            let is_recognised = self.is_recognised(column);
+            (!is_declared, !is_recognised, column.has_values(), column.labels.len())
+        });
+        columns
+    }
+
+    fn evidence(&self, column: &Column) -> Option<Evidence> {
+        if self.is_declared(column) {
+            Some(Evidence::Declared)
+        } else if self.is_recognised(column) {
+            Some(Evidence::Recognised)
+        } else if self.is_suspected(column) {
+            Some(Evidence::Suspected)
+        } else {
+            None
+        }
+    }
+
+    fn is_declared(&self, column: &Column) -> bool {
+        column.is_named_in(self.named) || (self.has_value_column && column.is(List::Series))
+    }
+
+    fn is_recognised(&self, column: &Column) -> bool {
+        let is_marked = self.is_influx_export || has_key_title(column);
+        is_marked && column.has_labels() && !column.has_values()
+    }
+
+    fn is_suspected(&self, column: &Column) -> bool {
+        let may_guess = !self.named.iter().any(|name| name == NONE);
+        let leaves_values = self
+            .columns
+            .iter()
+            .any(|other| other.at != column.at && other.has_values() && !other.is(List::Counter));
+        may_guess && leaves_values && !column.mentions(List::Remark) && repeats(column)
+    }
+}
+
+/// The groups that result from adding one more key column.
+struct Split {
+    groups: Vec<u16>,
+    count: usize,
+}
+
+impl Split {
+    fn new(groups: &[u16], column: &Column) -> Self {
+        let mut numbers = BTreeMap::new();
+        let mut split = Vec::with_capacity(groups.len());
+        for group_and_label in groups.iter().zip(&column.rows) {
+            let next = numbers.len() as u16;
+            split.push(*numbers.entry(group_and_label).or_insert(next));
+        }
+        Self { groups: split, count: numbers.len() }
+    }
+}
+
+fn has_key_title(column: &Column) -> bool {
+    column.is(List::Key) || column.mentions(List::Id)
+}
+
+/// Whether time only rises, or only falls, within the groups. The hour that repeats in autumn is ignored.
+fn is_in_order(groups: &[u16], times: &[Moments]) -> bool {
+    let mut previous_of_group = BTreeMap::new();
+    let mut direction = None;
+    for (group, time) in groups.iter().zip(times) {
+        if time.is_ambiguous() {
+            continue;
+        }
+        let Some(previous) = previous_of_group.insert(group, time) else { continue };
+        let step = previous.cmp(time);
+        if step.is_eq() || *direction.get_or_insert(step) != step {
+            return false;
+        }
+    }
+    true
+}
+
+/// Whether most rows have one of several recurring labels. Remarks are either rare or all different.
+fn repeats(column: &Column) -> bool {
+    if !column.has_labels() {
+        return false;
+    }
     let mut counts = vec![0_usize; column.labels.len()];
-    column.rows.iter().for_each(|&label| counts[usize::from(label)] += 1);
+    for &label in &column.rows {
+        counts[usize::from(label)] += 1;
+    }
     counts.retain(|&count| count > 1);
-    let are_most = counts.iter().sum::<usize>() * 5 >= column.rows.len() * 4;
-    column.has_labels() && if is_titled { !counts.is_empty() } else { are_most && counts.len() > 1 }
+    if has_key_title(column) {
+        return !counts.is_empty();
+    }
+    let cover_most_rows = counts.iter().sum::<usize>() * 5 >= column.rows.len() * 4;
+    cover_most_rows && counts.len() > 1
 }
 
-/// Whether the labels take turns as those of sensors do. Whole numbers are mostly values, so they count only
-/// in a fixed rotation.
+/// Whether the labels take turns, as sensors do. Whole numbers are usually values, so they only count in a
+/// fixed rotation.
 fn alternates(column: &Column) -> bool {
-    let changes = column.rows.windows(2).filter(|two| two[0] != two[1]).count();
-    let has_order = BTreeSet::from_iter(column.rows.windows(2)).len() == column.labels.len();
-    let rotates = has_order && changes + 1 == column.rows.len() && !column.mentions("measured");
-    changes >= 3 && changes * 4 > column.rows.len() && (rotates || !column.has_values())
+    let rows = &column.rows;
+    let changes = rows.windows(2).filter(|pair| pair[0] != pair[1]).count();
+    let changes_often = changes >= 3 && changes * 4 > rows.len();
+    let changes_always = changes + 1 == rows.len();
+    let has_fixed_order = BTreeSet::from_iter(rows.windows(2)).len() == column.labels.len();
+    let rotates = has_fixed_order && changes_always && !column.mentions(List::Measured);
+    changes_often && (rotates || !column.has_values())
 }

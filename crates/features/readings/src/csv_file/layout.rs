@@ -1,19 +1,19 @@
 //! Finds the table in a file: its separator, its header, and its rows.
 
-use super::{Cell, Choices, Stamp, quoted, title, words};
+use super::{Cell, Choices, List, Stamp, quoted, title};
 use crate::unit::Unit;
 use csv::{ReaderBuilder, StringRecord, Trim};
 use std::collections::BTreeSet;
 
 /// A comma comes last, because it may be a decimal mark between other separators.
 const SEPARATORS: [u8; 4] = [b'\t', b';', b'|', b','];
-/// The first value must come within so many rows.
+/// The first value must come within this many rows.
 const ROWS_SEARCHED: usize = 200;
 const TRANSPOSED: &str =
-    "has times in place of titles in its header; transpose the table in a spreadsheet";
-const NO_TABLE: &str = "has no table in its first 200 rows; a table has a header that names the columns, and rows \
-                        with a time like 2026-09-21 14:00 and at least one number, with commas, semicolons or \
-                        tabs between them; if the header is missing, add one";
+    "has times instead of column names in its header; transpose the table in a spreadsheet";
+const NO_TABLE: &str = "has no table in its first 200 rows; expected a header with column names, then rows with \
+     a time like 2026-09-21 14:00 and at least one number, separated by commas, semicolons or tabs; if the \
+     header is missing, add one";
 
 /// The table of a file.
 pub(super) struct Layout<'a> {
@@ -27,53 +27,95 @@ pub(super) struct Layout<'a> {
     pub(super) above: Vec<StringRecord>,
 }
 
+/// A header that has rows with times and values below it.
+struct Candidate<'r> {
+    header: &'r StringRecord,
+    units: Option<&'r StringRecord>,
+    /// The index of the row after the header and the units.
+    body_start: usize,
+    /// The rows with a time and a value, up to the next header. Never empty.
+    body: Vec<&'r StringRecord>,
+}
+
+impl<'r> Candidate<'r> {
+    /// The table whose header ends with the row `at`, if there is one.
+    fn at(rows: &'r [StringRecord], at: usize) -> Option<Self> {
+        if !is_header(&rows[at]) {
+            return None;
+        }
+        let (header, units) = match &rows[..=at] {
+            [.., header, units] if are_units(units, header) => (header, Some(units)),
+            _ => (&rows[at], None),
+        };
+        let body_start = at + 1;
+        let below = rows[body_start..].iter().take_while(|row| !is_header(row));
+        let body: Vec<_> = below.filter(|row| has_time_and_value(row, header)).collect();
+        if body.is_empty() {
+            return None;
+        }
+        Some(Self { header, units, body_start, body })
+    }
+
+    /// Whether this is only a summary above the real table, `lower`. In a summary, each time has its own
+    /// label before it, or there is only one row; and no row is shaped like those of the real table.
+    fn is_summary_of(&self, lower: &Self) -> bool {
+        if self.header == lower.header {
+            return false;
+        }
+        let labels: BTreeSet<_> =
+            self.body.iter().filter_map(|row| label_before_time(row)).collect();
+        let is_labelled = labels.len() == self.body.len();
+        let has_other_shape = self.body.iter().all(|row| !have_same_shape(row, lower.body[0]));
+        (is_labelled || self.body.len() == 1) && has_other_shape
+    }
+}
+
 impl<'a> Layout<'a> {
     pub(super) fn find(text: &'a str, choices: &'a Choices) -> Result<Self, String> {
-        let found = SEPARATORS.into_iter().find_map(|mark| Self::with(text, choices, mark));
-        found.ok_or_else(|| {
-            let mut firsts = SEPARATORS.into_iter().filter_map(|mark| records(text, mark).next());
-            let has_times = firsts.any(|row| row.iter().filter_map(Stamp::parse).count() > 1);
-            (if has_times { TRANSPOSED } else { NO_TABLE }).to_owned()
+        for separator in SEPARATORS {
+            if let Some(layout) = Self::with_separator(text, choices, separator) {
+                return Ok(layout);
+            }
+        }
+        let message = if is_transposed(text) { TRANSPOSED } else { NO_TABLE };
+        Err(message.to_owned())
+    }
+
+    fn with_separator(text: &'a str, choices: &'a Choices, separator: u8) -> Option<Self> {
+        let rows: Vec<_> = records(text, separator).take(ROWS_SEARCHED).collect();
+        let mut candidates = (0..rows.len()).filter_map(|at| Candidate::at(&rows, at));
+        let mut table = candidates.next()?;
+        for lower in candidates {
+            if table.is_summary_of(&lower) {
+                table = lower;
+            }
+        }
+        Some(Self {
+            text,
+            choices,
+            separator,
+            header: table.header.clone(),
+            units: table.units.cloned().unwrap_or_default(),
+            above: rows[..table.body_start].to_vec(),
         })
     }
 
-    fn with(text: &'a str, choices: &'a Choices, separator: u8) -> Option<Self> {
-        let rows: Vec<_> = records(text, separator).take(ROWS_SEARCHED).collect();
-        let tables = (0..rows.len()).filter(|&at| is_header(&rows[at])).filter_map(|at| {
-            let (header, units) = match &rows[..=at] {
-                [.., header, units] if are_units(units, header) => (header, units.clone()),
-                _ => (&rows[at], StringRecord::new()),
-            };
-            let body = rows[at + 1..].iter().take_while(|row| !is_header(row));
-            let body = Vec::from_iter(body.filter(|row| is_timed(row, header)));
-            let (header, above) = (header.clone(), rows[..=at].to_vec());
-            let layout = Self { text, choices, separator, header, units, above };
-            (!body.is_empty()).then_some((layout, body))
-        });
-        let table = tables.reduce(|upper, lower| {
-            let is_other = lower.0.header != upper.0.header && is_summary(&upper.1, lower.1[0]);
-            if is_other { lower } else { upper }
-        });
-        table.map(|(layout, _)| layout)
-    }
-
-    /// The rows below the header. A logger that starts anew repeats its header.
+    /// The rows below the header. A logger that restarts repeats its header.
     pub(super) fn all_rows(&self) -> impl Iterator<Item = StringRecord> {
         let rows = records(self.text, self.separator).skip(self.above.len());
         rows.filter(|row| *row != self.header && *row != self.units)
     }
 
-    /// Refuses a second table that has a title of its own. It is probably that of another sensor.
-    pub(super) fn check_is_alone(&self) -> Result<(), String> {
-        let [.., first, _] = &self.above[..] else { return Ok(()) };
-        let mut before = StringRecord::new();
+    /// Rejects a second table with a different caption, which probably belongs to another sensor.
+    pub(super) fn check_single_table(&self) -> Result<(), String> {
+        let [.., caption, _header] = &self.above[..] else { return Ok(()) };
+        let mut previous = StringRecord::new();
         for row in records(self.text, self.separator).skip(self.above.len()) {
-            let is_title = before.len() == first.len() && before != *first && is_aside(&before);
-            if row == self.header && is_title && !words::are_in("total", &before[0]) {
-                let reason = "begins another table; import each table as a file of its own";
-                return Err(self.fault(&before, &before[0], reason));
+            if row == self.header && is_other_caption(&previous, caption) {
+                let reason = "begins another table; import each table as a separate file";
+                return Err(self.message(&previous, &previous[0], reason));
             }
-            before = row;
+            previous = row;
         }
         Ok(())
     }
@@ -83,14 +125,14 @@ impl<'a> Layout<'a> {
         self.all_rows().filter(|row| !is_aside(row))
     }
 
-    /// A message about a `text` in `row`.
-    pub(super) fn fault(&self, row: &StringRecord, text: &str, reason: &str) -> String {
+    /// A message about `text` in `row`.
+    pub(super) fn message(&self, row: &StringRecord, text: &str, reason: &str) -> String {
         format!("line {}: {} {reason}", self.line(row), quoted(text))
     }
 
     /// The number of the line on which `row` begins.
     pub(super) fn line(&self, row: &StringRecord) -> usize {
-        // The reader's own count stops before empty lines, and in the middle of a line end of two bytes.
+        // The reader's position stops before empty lines, and between the CR and LF of a line ending.
         let at = row.position().map_or(0, |position| position.byte() as usize);
         let (before, rest) = self.text.split_at_checked(at).unwrap_or((self.text, ""));
         let skipped = &rest[..rest.len() - rest.trim_start_matches(['\r', '\n']).len()];
@@ -99,62 +141,82 @@ impl<'a> Layout<'a> {
     }
 }
 
+/// Whether the first row has several times, so that time runs from left to right.
+fn is_transposed(text: &str) -> bool {
+    let mut first_rows =
+        SEPARATORS.into_iter().filter_map(|separator| records(text, separator).next());
+    first_rows.any(|row| row.iter().filter_map(Stamp::parse).count() > 1)
+}
+
+fn is_text(cell: &str) -> bool {
+    Cell::of(cell) == Cell::Text
+}
+
 fn has_time(row: &StringRecord) -> bool {
-    row.iter().any(|cell| Stamp::parse(cell).or_else(|| Stamp::of_epoch(cell)).is_some())
+    row.iter().any(|cell| Stamp::parse(cell).is_some() || Stamp::of_epoch(cell).is_some())
+}
+
+fn names_time(row: &StringRecord) -> bool {
+    row.iter().any(|cell| List::Time.occurs_in(cell))
 }
 
 fn is_header(row: &StringRecord) -> bool {
     let has_number = row.iter().any(|it| it.replace(',', ".").parse().is_ok_and(f64::is_finite));
-    let names_time = row.iter().any(|cell| words::are_in("time", cell));
-    let has_text = row.iter().any(|cell| Cell::of(cell) == Cell::Text);
-    row.len() > 1 && has_text && !has_time(row) && (names_time || !has_number)
+    let has_text = row.iter().any(is_text);
+    row.len() > 1 && has_text && !has_time(row) && (names_time(row) || !has_number)
 }
 
 /// Whether `row` holds the units for the titles in the row `above` it.
 fn are_units(row: &StringRecord, above: &StringRecord) -> bool {
-    let is_time = |cell: &str| words::are_in("time", cell);
-    let is_unit = |cell: &str| Unit::meant(cell).is_some() || title::unbracketed(cell) != cell;
-    let lacks_time = row.iter().zip(above).any(|(cell, title)| cell.is_empty() && is_time(title));
-    let mut cells = row.iter().enumerate().filter(|(_, cell)| !cell.is_empty());
-    is_header(above)
-        && cells.all(|(at, _)| above.get(at).is_some_and(|title| !title.is_empty()))
-        && (!row.iter().any(is_time) || above.iter().any(is_time))
-        && (lacks_time || row.iter().any(is_unit))
+    if !is_header(above) || (names_time(row) && !names_time(above)) {
+        return false;
+    }
+    let has_title = |at| above.get(at).is_some_and(|title| !title.is_empty());
+    let all_have_titles = row.iter().enumerate().all(|(at, cell)| cell.is_empty() || has_title(at));
+    let is_empty_below_time =
+        row.iter().zip(above).any(|(cell, title)| cell.is_empty() && List::Time.occurs_in(title));
+    let has_unit =
+        row.iter().any(|cell| Unit::meant(cell).is_some() || title::unbracketed(cell) != cell);
+    all_have_titles && (is_empty_below_time || has_unit)
 }
 
-/// Whether `row` has a value and a time. A time that we cannot read counts, so that a message can quote it.
-fn is_timed(row: &StringRecord, header: &StringRecord) -> bool {
+/// An unreadable time counts too, so that an error can quote it.
+fn has_time_and_value(row: &StringRecord, header: &StringRecord) -> bool {
     let is_time = |(cell, title): (&str, &str)| {
-        let is_titled = words::are_in("time", title) && cell.contains(|c: char| c.is_ascii_digit());
-        is_titled || Stamp::parse(cell).is_some()
+        let has_digit = cell.contains(|c: char| c.is_ascii_digit());
+        (has_digit && List::Time.occurs_in(title)) || Stamp::parse(cell).is_some()
     };
-    let is_value = |cell| matches!(cell, Cell::Number(_) | Cell::State(_));
-    row.len() > 1 && row.iter().zip(header).any(is_time) && row.iter().map(Cell::of).any(is_value)
+    let is_value = |cell: &str| matches!(Cell::of(cell), Cell::Number(_) | Cell::State(_));
+    row.len() > 1 && row.iter().zip(header).any(is_time) && row.iter().any(is_value)
 }
 
-/// Whether `rows` only sum up the table that begins with `next`. Each time has a label of its own before it, or
-/// a single row has another form.
-fn is_summary(rows: &[&StringRecord], next: &StringRecord) -> bool {
-    let form = |row: &StringRecord| Vec::from_iter(row.iter().map(|it| Cell::of(it) == Cell::Text));
-    let labels = rows.iter().filter_map(|row| {
-        let label = row.iter().take_while(|cell| Stamp::parse(cell).is_none()).last();
-        label.filter(|label| Cell::of(label) == Cell::Text)
-    });
-    let are_labelled = labels.collect::<BTreeSet<_>>().len() == rows.len();
-    let differs = |row: &&StringRecord| row.len() != next.len() || form(row) != form(next);
-    (are_labelled || rows.len() == 1) && rows.iter().all(differs)
+fn label_before_time(row: &StringRecord) -> Option<&str> {
+    let cell = row.iter().take_while(|cell| Stamp::parse(cell).is_none()).last()?;
+    is_text(cell).then_some(cell)
 }
 
-/// Whether `row` is a sum, a comment or a lone remark, which loggers and spreadsheets put around the values.
+/// Whether both rows have text in the same columns.
+fn have_same_shape(a: &StringRecord, b: &StringRecord) -> bool {
+    a.iter().map(is_text).eq(b.iter().map(is_text))
+}
+
+/// Whether `row` is a caption like the `first` one, but with different text.
+fn is_other_caption(row: &StringRecord, first: &StringRecord) -> bool {
+    row.len() == first.len() && row != first && is_aside(row) && !List::Total.occurs_in(&row[0])
+}
+
+/// Whether `row` is a total, a comment or a lone remark, which loggers and spreadsheets put around the values.
 pub(super) fn is_aside(row: &StringRecord) -> bool {
     let first = row.iter().find(|cell| !cell.is_empty()).unwrap_or_default();
-    let is_lone = || row.iter().all(|cell| cell == first || cell.is_empty());
-    !first.starts_with(|c: char| c.is_ascii_digit())
-        && (first.starts_with('#') || words::are_in("total", first) || is_lone())
-        && !has_time(row)
+    if first.starts_with(|c: char| c.is_ascii_digit()) {
+        return false;
+    }
+    let is_comment = first.starts_with('#');
+    let is_lone_remark = row.iter().all(|cell| cell == first || cell.is_empty());
+    (is_comment || is_lone_remark || List::Total.occurs_in(first)) && !has_time(row)
 }
 
-/// All rows but empty ones.
+/// All non-empty rows.
 fn records(text: &str, separator: u8) -> impl Iterator<Item = StringRecord> {
     let mut reader = ReaderBuilder::new();
     reader.delimiter(separator).has_headers(false).flexible(true).trim(Trim::All);

@@ -5,7 +5,7 @@
 //!   column    profiles all cells of each column                cell    the kind of one cell
 //!   time      chooses the columns of the time                  moment  one date, time or zone
 //!   timeline  the time of each row                             number  one number
-//!   keys      chooses the columns that say whose row it is     title   the name and unit in a title
+//!   keys      chooses the columns that identify a series       title   the name and unit in a title
 //!   sheet     reads the other columns into series              series  sorts and checks one series
 //! ```
 
@@ -31,18 +31,29 @@ pub use sheet::{Choices, Sheet, looks_like_formula};
 pub use title::{prefix, unit_of};
 
 use althing_operations::shown;
-use moment::{Clock, Stamp};
-use {cell::Cell, column::Column, layout::Layout, number::Number, time::Time, timeline::Timeline};
+use cell::Cell;
+use column::Column;
+use layout::Layout;
+use moment::{Clock, Moments, Stamp};
+use number::Number;
+use time::TimeColumns;
+use timeline::Timeline;
+use words::List;
 
-/// Columns or series of one file.
+/// The most columns or series in one file.
 const SERIES_MAX: usize = 1_024;
 
 fn check_count(count: usize, max: usize, things: &str) -> Result<(), String> {
-    let fault = || format!("has more than {} {things}; split the file", shown::number(max as u64));
-    if count > max { Err(fault()) } else { Ok(()) }
+    if count > max {
+        return Err(format!(
+            "has more than {} {things}; split the file",
+            shown::number(max as u64)
+        ));
+    }
+    Ok(())
 }
 
-/// The beginning of a text of the file, for a message.
+/// Quotes the beginning of `text` for a message.
 fn quoted(text: &str) -> String {
     format!("\"{}\"", shown::preview(text.as_bytes(), 60))
 }

@@ -1,12 +1,12 @@
 //! Dates and times as loggers and spreadsheets write them, and their time zones.
 
-use super::words;
+use super::{List, words};
 use crate::series::DAY_US;
 use chrono::{Datelike, FixedOffset, NaiveDate, NaiveDateTime, NaiveTime, TimeDelta, TimeZone};
 use chrono_tz::{TZ_VARIANTS, Tz};
 use std::{fmt, ops::Range};
 
-/// A number counts from the Unix epoch if it stands for a time in these seconds: the years 2000 to 2099.
+/// A number is read as a Unix timestamp if it falls in this range: the years 2000 to 2099.
 const EPOCH_S: Range<i64> = 946_684_800..4_102_444_800;
 const NAMED_MONTHS: [&str; 5] = ["%d-%B-%Y", "%d %B %Y", "%d. %B %Y", "%B %d, %Y", "%B %d %Y"];
 
@@ -22,10 +22,9 @@ pub enum Order {
     Ymd,
 }
 
-/// A time as a file has it.
+/// A time as it is written in a file.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub(super) struct Stamp {
-    /// The date in each [`Order`]. A date with one meaning has that meaning in all three.
     dates: Dates,
     pub(super) clock: Clock,
 }
@@ -38,8 +37,10 @@ impl Stamp {
             "" => Clock::default(),
             clock => Clock::parse(clock)?,
         };
-        // ISO 8601 has no such ranges.
-        clock.end_minute.take_if(|_| rest.starts_with('T') && clock.zone.is_some());
+        // In ISO 8601, `T04:00-05:00` has an offset and is never a range.
+        if rest.starts_with('T') && clock.zone.is_some() {
+            clock.end_minute = None;
+        }
         Some(Self { dates, clock })
     }
 
@@ -55,40 +56,70 @@ impl Stamp {
         let time = chrono::DateTime::from_timestamp_micros(us)?;
         let zone = FixedOffset::east_opt(0).map(Zone::Fixed);
         let clock = Clock { us: us % DAY_US.cast_signed(), zone, ..Clock::default() };
-        Some(Self { dates: [Some(time.date_naive()); 3], clock })
+        Some(Self { dates: Dates::unambiguous(Some(time.date_naive())), clock })
     }
 
     pub(super) fn local(&self, order: Order) -> Option<NaiveDateTime> {
-        let midnight = self.dates[order as usize]?.and_time(NaiveTime::MIN);
+        let midnight = self.dates.in_order(order)?.and_time(NaiveTime::MIN);
         midnight.checked_add_signed(TimeDelta::microseconds(self.clock.us))
     }
 }
 
-type Dates = [Option<NaiveDate>; 3];
+/// The date that a text means in each [`Order`], if it is valid in that order.
+#[derive(Clone, Copy, Debug, PartialEq)]
+struct Dates {
+    dmy: Option<NaiveDate>,
+    mdy: Option<NaiveDate>,
+    ymd: Option<NaiveDate>,
+}
 
+impl Dates {
+    fn unambiguous(date: Option<NaiveDate>) -> Self {
+        Self { dmy: date, mdy: date, ymd: date }
+    }
+
+    fn in_order(&self, order: Order) -> Option<NaiveDate> {
+        match order {
+            Order::Dmy => self.dmy,
+            Order::Mdy => self.mdy,
+            Order::Ymd => self.ymd,
+        }
+    }
+}
+
+/// Parses a date like `2026-01-20` at the beginning of `text`, and returns the rest too.
 fn numbered_date(text: &str) -> Option<(Dates, &str)> {
     let end = text.find(|c: char| !c.is_ascii_digit() && !"-./".contains(c));
     let (date, rest) = text.split_at(end.unwrap_or(text.len()));
     let [a, b, c] = date.split(['-', '.', '/']).collect::<Vec<_>>()[..] else { return None };
-    let of = |year: &str, month: &str, day: &str| {
-        let century = [(2, 2000), (4, 0)].into_iter().find(|(len, _)| *len == year.len())?.1;
-        let year = year.parse::<i32>().ok()? + century;
-        NaiveDate::from_ymd_opt(year, month.parse().ok()?, day.parse().ok()?)
-    };
-    let dates = match a.len() {
-        4 => [of(a, b, c); 3],
+    let dates = if a.len() == 4 {
+        Dates::unambiguous(date_of(a, b, c))
+    } else if date.contains('.') {
         // No country writes the month first between dots.
-        _ if date.contains('.') => [of(c, b, a); 3],
-        _ => [of(c, b, a), of(c, a, b), of(a, b, c)],
+        Dates::unambiguous(date_of(c, b, a))
+    } else {
+        Dates { dmy: date_of(c, b, a), mdy: date_of(c, a, b), ymd: date_of(a, b, c) }
     };
-    dates.iter().any(Option::is_some).then_some((dates, rest))
+    let is_valid = dates.dmy.is_some() || dates.mdy.is_some() || dates.ymd.is_some();
+    is_valid.then_some((dates, rest))
 }
 
+fn date_of(year: &str, month: &str, day: &str) -> Option<NaiveDate> {
+    let century = match year.len() {
+        2 => 2000,
+        4 => 0,
+        _ => return None,
+    };
+    let year = century + year.parse::<i32>().ok()?;
+    NaiveDate::from_ymd_opt(year, month.parse().ok()?, day.parse().ok()?)
+}
+
+/// Parses a date like `Jan 20, 2026` at the beginning of `text`, and returns the rest too.
 fn named_date(text: &str) -> Option<(Dates, &str)> {
     let read = |format: &&str| NaiveDate::parse_and_remainder(text, format).ok();
     let (date, rest) = NAMED_MONTHS.iter().find_map(read)?;
     let date = if date.year() < 100 { date.with_year(2000 + date.year())? } else { date };
-    Some(([Some(date); 3], rest))
+    Some((Dates::unambiguous(Some(date)), rest))
 }
 
 /// A time of day.
@@ -97,9 +128,9 @@ pub(super) struct Clock {
     /// Since midnight. `24:00` is a whole day.
     pub(super) us: i64,
     pub(super) zone: Option<Zone>,
-    /// An abbreviation with several meanings, or with none that we know, follows the time.
+    /// The time is followed by an unknown or ambiguous zone abbreviation.
     pub(super) has_unknown_zone: bool,
-    /// The second time in `04:00-05:00`. Only the whole column tells a range from an offset.
+    /// The second time in `04:00-05:00`. It takes the whole column to tell a range from an offset.
     pub(super) end_minute: Option<u16>,
 }
 
@@ -107,58 +138,123 @@ impl Clock {
     /// `14:10:05.5`, `14.10`, `14h10`, `2:10 PM` or `14 Uhr`, perhaps with a zone or a second time.
     pub(super) fn parse(text: &str) -> Option<Self> {
         let (before, text) = text.split_at(text.find(|c: char| c.is_ascii_digit())?);
-        let ([hour, minute, second], rest) = clock_numbers(text)?;
-        let (has_minute, mut rest) = (text.len() - rest.len() > 2, rest.trim());
-        let mut follows =
-            |list| words::behind(list, rest).map(|behind| rest = behind.trim()).is_some();
-        let [am, pm] = ["am", "pm"].map(|half| words::is(half, before.trim()) || follows(half));
-        let is_clock = follows("o-clock") || has_minute;
-        let hour = match am || pm {
-            true if hour <= 12.0 => hour % 12.0 + if pm { 12.0 } else { 0.0 },
-            false if before.is_empty() && is_clock => hour,
-            _ => (pm && hour < 24.0).then_some(hour)?,
+        let (numbers, rest) = ClockNumbers::parse(text)?;
+        let has_minute = text.len() - rest.len() > 2;
+        let mut rest = rest.trim();
+        let is_am = List::Am.contains(before.trim()) || skip_word(List::Am, &mut rest);
+        let is_pm = List::Pm.contains(before.trim()) || skip_word(List::Pm, &mut rest);
+        let has_o_clock = skip_word(List::OClock, &mut rest);
+
+        let hour = if is_pm {
+            hour_after_noon(numbers.hour)?
+        } else if is_am {
+            hour_before_noon(numbers.hour)?
+        } else if before.is_empty() && (has_minute || has_o_clock) {
+            numbers.hour
+        } else {
+            return None;
         };
-        let seconds = hour * 3600.0 + minute * 60.0 + second;
-        if minute >= 60.0 || second >= 61.0 || seconds > 86_400.0 {
+        let seconds = hour * 3600.0 + numbers.minute * 60.0 + numbers.second;
+        if numbers.minute >= 60.0 || numbers.second >= 61.0 || seconds > 86_400.0 {
             return None;
         }
-        let end = rest.strip_prefix(['-', '–', '~']).filter(|end| end.contains([':', '.']));
-        let end = end.and_then(|end| clock_numbers(end.trim())).filter(|(_, rest)| rest.is_empty());
-        let end_minute = end.map(|([hour, minute, _], _)| (hour * 60.0 + minute) as u16);
-        // `CET` behind a time may stand for the whole year, or only for the winter.
-        let zone = Some(rest).filter(|rest| rest.contains('/')).and_then(|it| it.parse().ok());
-        let zone = offset(rest).map(Zone::Fixed).or(zone.map(Zone::Named));
+
+        let end_minute = range_end_minute(rest);
+        let zone = zone_after_time(rest);
         let has_unknown_zone = zone.is_none() && is_abbreviation(rest);
+        let is_understood =
+            rest.is_empty() || zone.is_some() || has_unknown_zone || end_minute.is_some();
         let us = (seconds * 1e6).round() as i64;
-        let is_understood = rest.is_empty() || zone.is_some() || has_unknown_zone || end.is_some();
         is_understood.then_some(Self { us, zone, has_unknown_zone, end_minute })
     }
 }
 
-/// The hour, the minute and the second at the beginning of `text`, and the rest.
-fn clock_numbers(text: &str) -> Option<([f64; 3], &str)> {
-    let digits = |text: &str| text.bytes().take_while(u8::is_ascii_digit).count();
-    let (hour, mut rest) = text.split_at(digits(text));
-    let mut numbers = [hour.parse::<u8>().ok()?.into(), 0.0, 0.0];
-    for (at, number) in numbers.iter_mut().enumerate().skip(1) {
-        let Some(part) = rest.strip_prefix([':', '.', 'h', '時', '时', '分']) else { break };
-        let mut end = digits(part);
-        // `14.5` may be half past two.
-        if end != 2 && !(end == 1 && rest.starts_with(':')) {
-            break;
-        }
-        if let Some(fraction) = part[end..].strip_prefix(['.', ',']).filter(|_| at == 2) {
-            end += 1 + digits(fraction);
-        }
-        (*number, rest) = (part[..end].replace(',', ".").parse().ok()?, &part[end..]);
+/// Advances `text` past a leading word from `list`. Returns whether there was one.
+fn skip_word(list: List, text: &mut &str) -> bool {
+    let Some(rest) = list.strip_from(text) else { return false };
+    *text = rest.trim();
+    true
+}
+
+fn hour_before_noon(hour: f64) -> Option<f64> {
+    (hour <= 12.0).then_some(hour % 12.0)
+}
+
+/// Accepts the redundant `14:10 PM` too.
+fn hour_after_noon(hour: f64) -> Option<f64> {
+    (hour < 24.0).then_some(hour % 12.0 + 12.0)
+}
+
+/// The minute of the day in a suffix like `-05:00`, read as the end of a range.
+fn range_end_minute(suffix: &str) -> Option<u16> {
+    let end = suffix.strip_prefix(['-', '–', '~'])?;
+    if !end.contains([':', '.']) {
+        return None;
     }
-    Some((numbers, rest))
+    let (numbers, rest) = ClockNumbers::parse(end.trim())?;
+    rest.is_empty().then_some((numbers.hour * 60.0 + numbers.minute) as u16)
+}
+
+fn zone_after_time(suffix: &str) -> Option<Zone> {
+    if let Some(offset) = offset(suffix) {
+        return Some(Zone::Fixed(offset));
+    }
+    // Only a name like `Europe/Berlin` is unambiguous. `CET` may mean the whole year, or only the winter.
+    if !suffix.contains('/') {
+        return None;
+    }
+    suffix.parse().ok().map(Zone::Named)
+}
+
+/// The numbers of a time of day, as written and not yet checked.
+struct ClockNumbers {
+    hour: f64,
+    minute: f64,
+    second: f64,
+}
+
+impl ClockNumbers {
+    /// Parses the beginning of `text`, and returns the rest too.
+    fn parse(text: &str) -> Option<(Self, &str)> {
+        let (hour, rest) = text.split_at(leading_digits(text));
+        let hour = f64::from(hour.parse::<u8>().ok()?);
+
+        let Some((part, len)) = next_clock_part(rest) else {
+            return Some((Self { hour, minute: 0.0, second: 0.0 }, rest));
+        };
+        let (minute, rest) = part.split_at(len);
+        let minute = minute.parse().ok()?;
+
+        let Some((part, mut len)) = next_clock_part(rest) else {
+            return Some((Self { hour, minute, second: 0.0 }, rest));
+        };
+        if let Some(fraction) = part[len..].strip_prefix(['.', ',']) {
+            len += 1 + leading_digits(fraction);
+        }
+        let (second, rest) = part.split_at(len);
+        let second = second.replace(',', ".").parse().ok()?;
+        Some((Self { hour, minute, second }, rest))
+    }
+}
+
+/// If `text` begins with a separator and minutes or seconds, returns the text after the separator and the
+/// number of digits.
+fn next_clock_part(text: &str) -> Option<(&str, usize)> {
+    let part = text.strip_prefix([':', '.', 'h', '時', '时', '分'])?;
+    let len = leading_digits(part);
+    // A single digit is only clear after a colon: `14.5` may be half past two.
+    let is_clear = len == 2 || (len == 1 && text.starts_with(':'));
+    is_clear.then_some((part, len))
+}
+
+fn leading_digits(text: &str) -> usize {
+    text.bytes().take_while(u8::is_ascii_digit).count()
 }
 
 /// Whether `word` looks like the abbreviation of a zone.
 fn is_abbreviation(word: &str) -> bool {
     let is_capitals = (3..=5).contains(&word.len()) && word.bytes().all(|b| b.is_ascii_uppercase());
-    is_capitals && word.ends_with(['T', 'Z', 'K']) && !words::is("no-zone", word)
+    is_capitals && word.ends_with(['T', 'Z', 'K']) && !List::NoZone.contains(word)
 }
 
 /// `Z`, `UTC`, `+01:00`, `-0500` or `GMT+1`.
@@ -170,14 +266,40 @@ fn offset(text: &str) -> Option<FixedOffset> {
     }
     let signed = bare.unwrap_or(&text).trim_start();
     let digits = signed.strip_prefix(['+', '-'])?;
-    let joined = || digits.split_at_checked(2).filter(|_| digits.len() == 4);
-    let (hours, minutes) = digits.split_once(':').or_else(joined).unwrap_or((digits, "0"));
-    let seconds =
-        i32::from(hours.parse::<u8>().ok()?) * 3600 + i32::from(minutes.parse::<u8>().ok()?) * 60;
+    let (hours, minutes) = match digits.split_once(':') {
+        Some(parts) => parts,
+        None if digits.len() == 4 => digits.split_at_checked(2)?,
+        None => (digits, "0"),
+    };
+    let hours = i32::from(hours.parse::<u8>().ok()?);
+    let minutes = i32::from(minutes.parse::<u8>().ok()?);
+    let seconds = hours * 3600 + minutes * 60;
     FixedOffset::east_opt(if signed.starts_with('-') { -seconds } else { seconds })
 }
 
-/// The zone of times that name no offset.
+/// The instants that a local time can mean, in microseconds since the Unix epoch.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) struct Moments {
+    pub(super) earliest_us: i64,
+    pub(super) latest_us: i64,
+}
+
+impl Moments {
+    /// Whether the time is in the hour that repeats in autumn.
+    pub(super) fn is_ambiguous(&self) -> bool {
+        self.earliest_us != self.latest_us
+    }
+}
+
+/// What a title says about the time zone.
+pub(super) enum TitleZone {
+    Known(Zone),
+    /// It seems to name a zone, but an unknown or ambiguous one.
+    Unclear,
+    Absent,
+}
+
+/// The zone for times that have no offset.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub enum Zone {
     /// The same offset all year.
@@ -189,32 +311,43 @@ pub enum Zone {
 impl Zone {
     /// Reads a name or an offset.
     pub fn parse(text: &str) -> Result<Self, String> {
-        let named = || TZ_VARIANTS.into_iter().find(|zone| zone.name().eq_ignore_ascii_case(text));
-        let zone = offset(text).map(Self::Fixed).or_else(|| named().map(Self::Named));
-        Ok(zone.ok_or("wants a name like Europe/Berlin or UTC, or an offset like +01:00")?)
+        if let Some(offset) = offset(text) {
+            return Ok(Self::Fixed(offset));
+        }
+        match TZ_VARIANTS.into_iter().find(|zone| zone.name().eq_ignore_ascii_case(text)) {
+            Some(zone) => Ok(Self::Named(zone)),
+            None => {
+                Err("expected a name like Europe/Berlin or UTC, or an offset like +01:00".into())
+            }
+        }
     }
 
-    /// The zone in a title like `time (UTC)` or `Date Time, GMT+01:00`. An error if the title tells of a zone
-    /// that we do not know.
-    pub(super) fn in_title(title: &str) -> Option<Result<Self, &str>> {
+    /// The zone in a title like `time (UTC)` or `Date Time, GMT+01:00`.
+    pub(super) fn in_title(title: &str) -> TitleZone {
         let joined = title.replace("UTC ", "UTC").replace("GMT ", "GMT");
         let marks = [' ', '(', ')', '[', ']', ','];
         // A shorter word may be the name of a zone by chance, like `GB`.
         let words = title.split(marks).chain(joined.split(marks)).filter(|word| word.len() > 2);
         let suffix = title.rsplit('_').next().filter(|word| word.eq_ignore_ascii_case("utc"));
-        let known = words.chain(suffix).rev().find_map(|word| Self::parse(word).ok());
-        let is_hint = |word: &str| is_abbreviation(word) || words::is("zone-hint", word);
-        known.map(Ok).or_else(|| words::of(title).any(is_hint).then_some(Err(title)))
+        if let Some(zone) = words.chain(suffix).rev().find_map(|word| Self::parse(word).ok()) {
+            TitleZone::Known(zone)
+        } else if words::split(title).any(|it| is_abbreviation(it) || List::ZoneHint.contains(it)) {
+            TitleZone::Unclear
+        } else {
+            TitleZone::Absent
+        }
     }
 
-    /// The first and the last moment at which clocks show `local`, in microseconds since the Unix epoch. They
-    /// differ in the hour that autumn repeats. None for the hour that spring leaves out.
-    pub(super) fn moments(self, local: NaiveDateTime) -> Option<[i64; 2]> {
+    /// The instants at which clocks show `local`. None for the hour that is skipped in spring.
+    pub(super) fn moments(self, local: NaiveDateTime) -> Option<Moments> {
         let found = match self {
             Self::Fixed(offset) => offset.from_local_datetime(&local).map(|at| at.to_utc()),
             Self::Named(zone) => zone.from_local_datetime(&local).map(|at| at.to_utc()),
         };
-        Some([found.earliest()?, found.latest()?].map(|at| at.timestamp_micros()))
+        Some(Moments {
+            earliest_us: found.earliest()?.timestamp_micros(),
+            latest_us: found.latest()?.timestamp_micros(),
+        })
     }
 }
 

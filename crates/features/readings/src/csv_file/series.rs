@@ -5,7 +5,10 @@ use crate::series::{HOUR_US, MINUTE_US};
 use crate::{import::VALUES_MAX, unit, unit::Conversion};
 use althing_operations::shown;
 
-/// Values of one unit. If a series changes its unit, it is there once for each unit.
+/// Values that loggers commonly write when they have no measurement.
+const GAP_MARKERS: [f64; 2] = [-999.0, -9999.0];
+
+/// Values in one unit. A series that changes its unit appears once for each unit.
 #[derive(Debug, Default, PartialEq)]
 pub struct Series {
     /// The title in the file.
@@ -25,18 +28,19 @@ pub struct Value {
     pub time_us: u64,
     /// The measured value, or the mean of several.
     pub mean: f64,
-    /// The least and the greatest value.
+    /// The minimum and the maximum.
     pub range: [f64; 2],
 }
 
 impl Value {
-    /// The range takes in `ends` and the mean, because the last digit of a mean of means may lie outside.
-    pub(super) fn new(time_us: u64, mean: f64, ends: &[f64]) -> Self {
-        let range = [f64::min, f64::max].map(|end| ends.iter().copied().fold(mean, end));
-        Self { time_us, mean, range }
+    /// The range covers `extremes` and the mean, because rounding can put a mean of means just outside them.
+    pub(super) fn new(time_us: u64, mean: f64, extremes: &[f64]) -> Self {
+        let min = extremes.iter().copied().fold(mean, f64::min);
+        let max = extremes.iter().copied().fold(mean, f64::max);
+        Self { time_us, mean, range: [min, max] }
     }
 
-    /// Rounds, so that 1.35 kW are 1350 W to the last digit.
+    /// Rounds, so that 1.35 kW becomes exactly 1350 W.
     pub(super) fn converted(self, to: Conversion) -> Self {
         let of = |value| format!("{:.12e}", to.of(value)).parse().unwrap_or(value);
         Self { mean: of(self.mean), range: self.range.map(of), ..self }
@@ -48,52 +52,70 @@ impl Value {
 }
 
 impl Series {
-    /// Whether the user may mean this series by `name`.
+    /// Whether `name`, as the user typed it, refers to this series.
     pub(super) fn is_called(&self, name: &str) -> bool {
         let last = self.name.rsplit('/').next();
         [&self.column, &self.name].iter().any(|own| own.eq_ignore_ascii_case(name))
-            || last == Some(&title::plain(name))
+            || last == Some(&title::slug(name))
     }
 
-    /// Sorts the values, and checks them against the limits of the realm, so that no import ends half done.
-    /// `time` has the flags that name the columns of the time.
-    pub(super) fn settle(&mut self, time: &str, notes: &mut Vec<String>) -> Result<(), String> {
-        let column = quoted(&self.column);
-        if let Some(fault) = unit::fault(&self.unit) {
-            return Err(format!("{column}: {fault}; give --unit {}=UNIT", self.name));
-        }
+    /// Sorts the values, and drops those of repeated rows.
+    pub(super) fn sort(&mut self) {
         self.values.sort_by_key(|value| value.time_us);
         self.values.dedup();
-        if let Some(two) = self.values.windows(2).find(|two| two[0].time_us == two[1].time_us) {
-            return Err(format!(
-                "{column} has different values for {}; if a column says whose row it is, give --by COLUMN; if \
-                 one holds a part of the time, give {time} --time COLUMN; else delete one of the rows",
-                shown::time(two[0].time_us)
-            ));
-        }
-        if let Some(odd) = self.values.iter().find(|it| [-999.0, -9999.0].contains(&it.mean)) {
-            notes
-                .push(format!("{column} has {}; if that marks a gap, empty these cells", odd.mean));
-        }
-        if self.values[self.means()..].iter().any(Value::is_mean) {
-            notes.push(format!("{column} has means of less than a minute; min and max are lost"));
-        }
-        match hours(&self.values).find(|hour| hour.len() > VALUES_MAX) {
-            Some(hour) => Err(format!(
-                "{column} has more than {VALUES_MAX} values in the hour of {}; keep ten a second at most",
-                shown::time(hour[0].time_us)
-            )),
-            None => Ok(()),
-        }
     }
 
-    /// The number of values at the beginning that are means of minutes or hours. An export has them for the
-    /// time whose measured values have expired.
+    /// Checks the sorted values against the realm's limits, so that no import fails halfway. `time_flags`
+    /// select the time columns that were used.
+    pub(super) fn check(&self, time_flags: &str) -> Result<(), String> {
+        let column = quoted(&self.column);
+        if let Some(problem) = unit::fault(&self.unit) {
+            return Err(format!("{column}: {problem}; use --unit {}=UNIT", self.name));
+        }
+        if let Some(pair) = self.values.windows(2).find(|pair| pair[0].time_us == pair[1].time_us) {
+            return Err(format!(
+                "{column} has different values for {}; if a column identifies the sensor, use --by COLUMN; if \
+                 one holds part of the time, use {time_flags} --time COLUMN; otherwise delete one of the rows",
+                shown::time(pair[0].time_us)
+            ));
+        }
+        if let Some(hour) = hours(&self.values).find(|hour| hour.len() > VALUES_MAX) {
+            return Err(format!(
+                "{column} has more than {VALUES_MAX} values in the hour of {}; keep at most ten per second",
+                shown::time(hour[0].time_us)
+            ));
+        }
+        Ok(())
+    }
+
+    /// Warnings about the sorted values. They do not stop the import.
+    pub(super) fn warnings(&self) -> Vec<String> {
+        let column = quoted(&self.column);
+        let mut warnings = Vec::new();
+        if let Some(Value { mean, .. }) =
+            self.values.iter().find(|it| GAP_MARKERS.contains(&it.mean))
+        {
+            warnings.push(format!(
+                "{column} contains {mean}; if that marks a missing value, clear those cells"
+            ));
+        }
+        if self.values[self.means()..].iter().any(Value::is_mean) {
+            warnings.push(format!(
+                "{column} has averages over less than a minute; their min and max are not imported"
+            ));
+        }
+        warnings
+    }
+
+    /// The number of leading values that are per-minute or hourly means. An export has these for the period
+    /// whose raw values have expired.
     pub fn means(&self) -> usize {
-        let is_whole =
-            |hour: &&[Value]| hour.iter().all(|value| value.time_us.is_multiple_of(MINUTE_US));
-        let (mut seen, mut means) = (0, 0);
-        for hour in hours(&self.values).take_while(is_whole) {
+        let mut seen = 0;
+        let mut means = 0;
+        for hour in hours(&self.values) {
+            if !hour.iter().all(|value| value.time_us.is_multiple_of(MINUTE_US)) {
+                break;
+            }
             seen += hour.len();
             if hour.iter().any(Value::is_mean) {
                 means = seen;
@@ -118,7 +140,7 @@ impl Series {
         (time(self.values.first()), time(self.values.last()))
     }
 
-    /// The least and the greatest value.
+    /// The minimum and the maximum.
     pub fn extremes(&self) -> (f64, f64) {
         let ranges = self.values.iter().map(|value| value.range);
         ranges.fold((f64::MAX, f64::MIN), |(min, max), [low, high]| (min.min(low), max.max(high)))

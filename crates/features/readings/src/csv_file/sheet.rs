@@ -1,34 +1,39 @@
 //! Reads the rows of a table into series.
 
-use super::{Cell, Column, Layout, Mark, Number, Order, Series, Time, Timeline, Value, Zone};
-use super::{SERIES_MAX, check_count, keys, quoted, title};
+use super::column::Profile;
+use super::keys::{self, Keys};
+use super::timeline::describe_zone;
+use super::{
+    Cell, Column, Layout, List, Mark, Number, Order, Series, TimeColumns, Timeline, Value,
+};
+use super::{SERIES_MAX, Zone, check_count, quoted, title};
 use crate::unit::{Conversion, Unit};
 use csv::StringRecord;
 use std::collections::{BTreeMap, BTreeSet};
 
-/// Values of one file. Each takes 32 bytes of memory.
+/// The most values in one file. Each takes 32 bytes of memory.
 const VALUES_MAX: usize = 100_000_000;
-const TWO_MARKS: &str = "has a mark that may stand before decimals or between thousands; give \
-                         --decimal point or --decimal comma";
+const TWO_MARKS: &str =
+    "could have a decimal mark or a thousands separator; use --decimal point or --decimal comma";
 
-/// The things that the user says about a file.
+/// The user's options for reading a file.
 #[derive(Default)]
 pub struct Choices {
-    /// The file's name without its ending.
+    /// The file's name without its extension.
     pub stem: String,
     /// `NODE/PLUGIN`, the beginning of the series' names.
     pub prefix: Option<String>,
-    /// The columns of the time.
+    /// The time columns.
     pub time: Vec<String>,
-    /// Columns that say whose row it is.
+    /// Columns that identify the series of a row.
     pub by: Vec<String>,
-    /// The zone of times that name none.
+    /// The zone for times that have none.
     pub zone: Option<Zone>,
-    /// The zone that counts if neither the user nor the header names one.
+    /// The zone to use if neither the user nor the header names one.
     pub machine_zone: Option<Zone>,
-    /// For dates with two meanings.
+    /// For ambiguous dates.
     pub dates: Option<Order>,
-    /// For numbers with two meanings.
+    /// For ambiguous numbers.
     pub decimal: Option<Mark>,
     /// Names of columns or series, each with its unit.
     pub units: Vec<(String, String)>,
@@ -41,11 +46,11 @@ pub struct Choices {
 /// A file as it was understood.
 #[derive(Debug)]
 pub struct Sheet {
-    /// The columns of the time, in words.
+    /// Describes the time columns.
     pub time: String,
-    /// The zone and its source, in words.
+    /// Describes the zone and where it comes from.
     pub zone: String,
-    /// The titles of the columns that say whose row it is.
+    /// The titles of the columns that identify the series of a row.
     pub by: Vec<String>,
     /// In the order of the file.
     pub series: Vec<Series>,
@@ -56,235 +61,460 @@ pub struct Sheet {
 impl Sheet {
     /// An error is the rest of a sentence that begins with the file's name.
     pub fn read(text: &str, choices: &Choices) -> Result<Self, String> {
-        let (layout, mut notes) = (Layout::find(text, choices)?, Vec::new());
-        let all = Column::all(&layout, &mut notes)?;
-        // Only a row that was passed over can be the title of another table.
-        if !notes.is_empty() {
-            layout.check_is_alone()?;
+        let layout = Layout::find(text, choices)?;
+        let profile = Profile::of(&layout)?;
+        let mut notes = Vec::new();
+        if let Some(row) = &profile.first_aside {
+            // Only a row without values can be the caption of a second table.
+            layout.check_single_table()?;
+            notes.push(aside_note(&layout, row));
         }
-        let mut columns = Vec::from_iter(all.iter().filter(|it| !it.is_in(&choices.skipped)));
-        let time = Time::choose(&columns, &choices.time)?;
+
+        let mut columns: Vec<_> =
+            profile.columns.iter().filter(|column| !column.is_named_in(&choices.skipped)).collect();
+        let time = TimeColumns::choose(&columns, &choices.time)?;
         let timeline = Timeline::read(&layout, &time)?;
-        columns.retain(|it| time.columns.iter().all(|part| part.at != it.at));
-        let units = columns.extract_if(.., |it| has_units(it)).collect();
-        let (keys, groups) = keys::choose(&columns, &timeline.moments, &choices.by)?;
-        columns.retain(|it| keys.iter().all(|key| key.at != it.at));
-        let has = |list| columns.iter().any(|column| column.is(list));
-        let has_range = !keys.is_empty() && has("value") && has("min") && has("max");
-        let range = columns.extract_if(.., |it| has_range && it.is("range")).collect();
-        columns.retain(|it| is_series(it, &mut notes));
-        let by = keys.iter().map(|column| column.title.clone()).collect();
-        let plan = Plan { layout: &layout, time, values: columns, keys, units, range };
-        let found = plan.read(&timeline.times_us(&groups), &groups)?;
-        check_names(&found, &all, choices)?;
-        let series = found.into_iter().filter_map(|it| it.finish(&plan, &mut notes).transpose());
-        let series = series.collect::<Result<Vec<_>, _>>()?;
-        if series.is_empty() {
+        columns.retain(|column| !time.contains(column));
+
+        let table = Table::new(&layout, columns, &timeline, &mut notes)?;
+        let builders = table.read(&timeline.times_us(&table.keys.groups))?;
+        check_names(&builders, &profile.columns, choices)?;
+
+        let mut all = Vec::new();
+        for builder in builders {
+            if choices.skipped.iter().any(|name| builder.series.is_called(name)) {
+                continue;
+            }
+            if builder.holds_only_text() {
+                notes.push(Omission::Text.note(&builder.series.column));
+                continue;
+            }
+            let series = builder.finish(&layout)?;
+            series.check(&time.flags())?;
+            notes.extend(series.warnings());
+            all.push(series);
+        }
+        if all.is_empty() {
             return Err(format!("has no series to import: {}", notes.join("; ")));
         }
-        notes.extend(choices.skipped.iter().map(|name| left_out(name, "--skip names it")));
-        Ok(Self { time: timeline.columns, zone: timeline.zone, by, series, notes })
+        notes.extend(choices.skipped.iter().map(|name| Omission::Skipped.note(name)));
+        Ok(Self {
+            time: timeline.describe(&layout, &time),
+            zone: describe_zone(timeline.zone),
+            by: table.keys.columns.iter().map(|column| column.title.clone()).collect(),
+            series: all,
+            notes,
+        })
     }
 }
 
-fn has_units(column: &Column) -> bool {
-    let is_unit = |cell: &str| (cell.len() > 1 || cell == "%") && Unit::meant(cell).is_some();
-    (column.is("unit") && !column.has_values()) || column.has_only(is_unit)
+fn aside_note(layout: &Layout<'_>, row: &StringRecord) -> String {
+    let text = row.iter().collect::<Vec<_>>().join(" ");
+    layout.message(
+        row,
+        text.trim(),
+        "is skipped, like every row that holds a total or only a remark",
+    )
 }
 
-/// A column that is left out gets a note.
-fn is_series(column: &Column, notes: &mut Vec<String>) -> bool {
-    let reason = match column.cells {
-        0 if column.title.is_empty() => return false,
-        0 => "it holds no number",
-        cells if column.dates + column.clocks == cells => "it holds other times",
-        _ if !column.has_values() => "it holds text",
-        _ if column.is("counter") && column.is_whole() => "it numbers the rows",
-        _ => return true,
-    };
-    notes.push(left_out(&column.title, reason));
-    false
+/// A misspelt name in an option is an error. Otherwise the user would believe that the option took effect.
+fn check_names(
+    builders: &[SeriesBuilder],
+    columns: &[Column],
+    choices: &Choices,
+) -> Result<(), String> {
+    let is_column = |name: &str| columns.iter().any(|column| column.is_called(name));
+    let is_series = |name: &str| builders.iter().any(|builder| builder.series.is_called(name));
+    let unknown =
+        |name: &str| format!("has no column or series {}; --dry-run lists them", quoted(name));
+
+    let by = choices.by.iter().filter(|name| *name != keys::NONE);
+    for name in by.chain(&choices.time).chain(&choices.skipped) {
+        if !is_column(name) && !is_series(name) {
+            return Err(unknown(name));
+        }
+    }
+    for (name, _unit) in &choices.units {
+        if !is_series(name) {
+            return Err(unknown(name));
+        }
+    }
+    Ok(())
 }
 
-fn left_out(title: &str, reason: &str) -> String {
-    format!("{} is left out: {reason}", quoted(title))
+/// Why a column is not imported.
+#[derive(Clone, Copy)]
+enum Omission {
+    Empty,
+    Times,
+    Text,
+    RowNumbers,
+    Skipped,
 }
 
-/// The cells of one series.
+impl Omission {
+    /// None if the column holds values to import.
+    fn of(column: &Column) -> Option<Self> {
+        if column.cells == 0 {
+            Some(Self::Empty)
+        } else if column.dates + column.clocks == column.cells {
+            Some(Self::Times)
+        } else if !column.has_values() {
+            Some(Self::Text)
+        } else if column.is(List::Counter) && column.has_only_integers() {
+            Some(Self::RowNumbers)
+        } else {
+            None
+        }
+    }
+
+    fn note(self, title: &str) -> String {
+        let reason = match self {
+            Self::Empty => "it contains no numbers",
+            Self::Times => "it contains times, not values",
+            Self::Text => "it contains text",
+            Self::RowNumbers => "it contains row numbers",
+            Self::Skipped => "--skip names it",
+        };
+        format!("{} is left out: {reason}", quoted(title))
+    }
+}
+
+/// Collects the cells of one series.
 #[derive(Default)]
-struct Found {
+struct SeriesBuilder {
     series: Series,
     has_number: bool,
-    is_converted: bool,
-    /// The first cell that is no value, and its row.
-    fault: Option<(String, StringRecord)>,
+    /// Whether the cells had different units, and were converted to the first.
+    has_mixed_units: bool,
+    first_bad_cell: Option<BadCell>,
 }
 
-impl Found {
-    /// Takes the unit of the first value, if the title names none. None if `unit` is of another quantity.
-    fn add(&mut self, mut value: Value, unit: &str) -> Option<()> {
-        if self.series.unit.is_empty() && self.series.values.is_empty() {
-            self.series.unit = title::spelt(unit);
-        } else if !unit.is_empty() && unit != self.series.unit {
-            value = value.converted(Conversion::between(&title::spelt(unit), &self.series.unit)?);
-            self.is_converted |= title::spelt(unit) != self.series.unit;
+/// A cell that holds text, or a value of a different quantity than its series.
+struct BadCell {
+    text: String,
+    row: StringRecord,
+}
+
+/// The unit of a value cannot be converted to the unit of its series.
+struct IncompatibleUnit;
+
+impl SeriesBuilder {
+    /// If the title has no unit, the series gets the unit of its first value.
+    fn add(&mut self, mut value: Value, unit: &str) -> Result<(), IncompatibleUnit> {
+        let series = &mut self.series;
+        if series.unit.is_empty() && series.values.is_empty() {
+            series.unit = title::usual_spelling(unit);
+        } else if !unit.is_empty() && unit != series.unit {
+            let unit = title::usual_spelling(unit);
+            let conversion = Conversion::between(&unit, &series.unit).ok_or(IncompatibleUnit)?;
+            value = value.converted(conversion);
+            self.has_mixed_units |= unit != series.unit;
         }
-        self.series.values.push(value);
-        Some(())
+        series.values.push(value);
+        Ok(())
     }
 
-    fn finish(self, plan: &Plan<'_>, notes: &mut Vec<String>) -> Result<Option<Series>, String> {
-        let Self { mut series, has_number, is_converted, fault } = self;
-        let Choices { skipped, units, .. } = plan.layout.choices;
-        if skipped.iter().any(|name| series.is_called(name)) {
-            return Ok(None);
-        } else if fault.is_some() && !has_number {
-            notes.push(left_out(&series.column, "it holds text"));
-            return Ok(None);
-        } else if let Some((cell, row)) = fault {
-            let remedy = format!("correct or empty the cell, or give --skip {}", series.name);
-            let reason = format!("is no number like the others of its series; {remedy}");
-            return Err(plan.layout.fault(&row, &cell, &reason));
+    fn reject(&mut self, text: &str, row: &StringRecord) {
+        self.first_bad_cell.get_or_insert_with(|| BadCell { text: text.into(), row: row.clone() });
+    }
+
+    fn holds_only_text(&self) -> bool {
+        self.first_bad_cell.is_some() && !self.has_number
+    }
+
+    /// Applies `--unit`, and sorts the values.
+    fn finish(self, layout: &Layout<'_>) -> Result<Series, String> {
+        let mut series = self.series;
+        if let Some(cell) = self.first_bad_cell {
+            let remedy = format!("correct or clear the cell, or use --skip {}", series.name);
+            let reason = format!("is not a number like the rest of its series; {remedy}");
+            return Err(layout.message(&cell.row, &cell.text, &reason));
         }
-        if let Some((_, unit)) = units.iter().rfind(|(name, _)| series.is_called(name)) {
-            // Cells that name several units cannot all mean another one.
-            if let Some(to) = Conversion::between(&series.unit, unit).filter(|_| is_converted) {
-                series.values.iter_mut().for_each(|value| *value = value.converted(to));
+        if let Some((_, unit)) =
+            layout.choices.units.iter().rfind(|(name, _)| series.is_called(name))
+        {
+            // `--unit` usually corrects a wrong unit. But cells with several units cannot all be
+            // mislabelled, so those are converted.
+            if self.has_mixed_units
+                && let Some(conversion) = Conversion::between(&series.unit, unit)
+            {
+                for value in &mut series.values {
+                    *value = value.converted(conversion);
+                }
             }
             series.unit.clone_from(unit);
         }
-        series.settle(&plan.time.flags(), notes)?;
-        Ok(Some(series))
+        series.sort();
+        Ok(series)
     }
 }
 
-/// A misspelt name must not pass for a choice that took effect.
-fn check_names(found: &[Found], columns: &[Column], choices: &Choices) -> Result<(), String> {
-    let is_column = |name| columns.iter().any(|column| column.is_in(std::slice::from_ref(name)));
-    let by = choices.by.iter().filter(|name| *name != keys::NONE);
-    let names = by.chain(&choices.time).chain(&choices.skipped).filter(|&name| !is_column(name));
-    let mut names = names.chain(choices.units.iter().map(|(name, _)| name));
-    names.find(|name| !found.iter().any(|it| it.series.is_called(name))).map_or(Ok(()), |name| {
-        Err(format!("has no column or series {}; --dry-run lists them", quoted(name)))
-    })
-}
-
-/// The columns by their roles.
-struct Plan<'a> {
+/// The columns other than the time, by role.
+struct Table<'a> {
     layout: &'a Layout<'a>,
-    time: Time<'a>,
-    values: Vec<&'a Column>,
-    keys: Vec<&'a Column>,
-    units: Vec<&'a Column>,
-    /// The least and the greatest value.
-    range: Vec<&'a Column>,
+    keys: Keys<'a>,
+    values: Vec<ValueColumn<'a>>,
+    /// Whether any column holds units.
+    has_unit_columns: bool,
 }
 
-impl Plan<'_> {
-    fn read(&self, times_us: &[u64], groups: &[u16]) -> Result<Vec<Found>, String> {
-        check_count(self.values.iter().map(|column| column.cells).sum(), VALUES_MAX, "values")?;
-        let (mut all, mut places) = (Vec::<Found>::new(), BTreeMap::new());
-        let is_sole = self.values.len() == 1;
-        let are_main = Vec::from_iter(self.values.iter().map(|it| is_sole || it.is("value")));
-        for ((row, &time_us), group) in self.layout.rows().zip(times_us).zip(groups) {
-            let text = |column: &Column| row.get(column.at).unwrap_or_default();
-            for (column, &is_main) in self.values.iter().zip(&are_main) {
-                let unit = self.units.iter().find(|it| is_main || it.at == column.at + 1);
-                let unit = unit.map_or("", |it| unguarded(text(it)));
-                let cell = Cell::of(text(column));
-                // The columns of a plain table keep their order, also if the first row has gaps.
-                if cell == Cell::Gap && !(self.keys.is_empty() && self.units.is_empty()) {
-                    continue;
-                }
-                let place = places.entry((group, column.at, unit.to_owned()));
-                let place = *place.or_insert_with(|| self.place(column, unit, &row, &mut all));
-                check_count(all.len(), SERIES_MAX, "series")?;
-                let found = &mut all[place];
-                let added = match cell {
-                    Cell::Gap => Some(()),
-                    Cell::State(is_on) => found.add(Value::new(time_us, is_on.into(), &[]), ""),
-                    Cell::Number(number) => {
-                        let ends = self.range.iter().filter(|_| is_main);
-                        let ends = ends.filter_map(|it| Some((Number::parse(text(it))?, it)));
-                        let ends = ends.map(|(end, column)| self.value(&end, &row, column));
-                        let ends = ends.collect::<Result<Vec<_>, _>>()?;
-                        let value = Value::new(time_us, self.value(&number, &row, column)?, &ends);
-                        found.has_number = true;
-                        found.add(value, if number.unit.is_empty() { unit } else { number.unit })
-                    }
-                    _ => None,
-                };
-                if added.is_none() {
-                    found.fault.get_or_insert_with(|| (text(column).into(), row.clone()));
-                }
+/// A column of values, and the columns that describe its cells.
+struct ValueColumn<'a> {
+    column: &'a Column,
+    unit: Option<&'a Column>,
+    /// The minimum and the maximum, if the values are means.
+    extremes: Vec<&'a Column>,
+}
+
+/// Identifies the cells that are sure to belong to the same series.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+struct CellSource {
+    group: u16,
+    column: usize,
+    unit: String,
+}
+
+impl<'a> Table<'a> {
+    /// Gives each of the `columns` a role. A column that has none gets a note.
+    fn new(
+        layout: &'a Layout<'a>,
+        mut columns: Vec<&'a Column>,
+        timeline: &Timeline,
+        notes: &mut Vec<String>,
+    ) -> Result<Self, String> {
+        let units: Vec<_> = columns.extract_if(.., |column| holds_units(column)).collect();
+        let keys = keys::choose(&columns, &timeline.moments, &layout.choices.by)?;
+        columns.retain(|column| keys.columns.iter().all(|key| key.at != column.at));
+
+        let has = |list| columns.iter().any(|column| column.is(list));
+        let has_means =
+            !keys.columns.is_empty() && has(List::Value) && has(List::Min) && has(List::Max);
+        let extremes: Vec<_> =
+            columns.extract_if(.., |column| has_means && column.is(List::Range)).collect();
+
+        let mut imported = Vec::new();
+        for column in columns {
+            match Omission::of(column) {
+                None => imported.push(column),
+                // A separator at the end of each line makes such a column.
+                Some(Omission::Empty) if column.title.is_empty() => {}
+                Some(omission) => notes.push(omission.note(&column.title)),
             }
         }
-        Ok(all)
-    }
 
-    /// The place in `all` for the values of a column in rows like this one. Adds the series if it is new.
-    fn place(&self, of: &Column, unit: &str, row: &StringRecord, all: &mut Vec<Found>) -> usize {
-        let labels = self.keys.iter().map(|key| unguarded(row.get(key.at).unwrap_or_default()));
-        let labels = Vec::from_iter(labels).join(" ");
-        let is_named = !of.is("value") || self.keys.is_empty();
-        let with = |labels: &str, own| format!("{labels} {}", if is_named { own } else { "" });
-        let [column, name] = [with(&labels, &of.title), with(&title::legible(&labels), &of.name)]
-            .map(|text| text.trim().to_owned());
-        // An exported series comes back with its name and with each of its units.
-        let is_exported = title::is_path(&name, 3);
-        let unit = if unit.is_empty() { &of.unit } else { unit };
-        let unit = if is_exported { unit.to_owned() } else { title::spelt(unit) };
-        let is_long = !self.units.is_empty() || !self.keys.is_empty();
-        let lower = column.to_lowercase();
-        let is_same = |it: &Found| is_long && it.series.column.to_lowercase() == lower;
-        let fits = |it: &Found| Conversion::between(&unit, &it.series.unit).is_some();
-        if let Some(place) = all.iter().position(|it| is_same(it) && fits(it) && !is_exported) {
-            return place;
+        let mut values = Vec::new();
+        for &column in &imported {
+            let is_main = imported.len() == 1 || column.is(List::Value);
+            values.push(if is_main {
+                ValueColumn { column, unit: units.first().copied(), extremes: extremes.clone() }
+            } else {
+                let unit = units.iter().copied().find(|unit| unit.at == column.at + 1);
+                ValueColumn { column, unit, extremes: Vec::new() }
+            });
         }
-        let same = all.iter().find(|it| is_same(it) && is_exported);
-        let name = same.map_or_else(|| free(self.name(&name), all), |it| it.series.name.clone());
-        let series = Series { column, name, unit, values: Vec::new() };
-        all.push(Found { series, ..Found::default() });
-        all.len() - 1
+        Ok(Self { layout, keys, values, has_unit_columns: !units.is_empty() })
     }
 
-    fn value(&self, number: &Number<'_>, row: &StringRecord, of: &Column) -> Result<f64, String> {
-        let has = |mark: &Mark| self.values.iter().any(|column| column.marks[*mark as usize]);
-        // Between commas, a lone point is a decimal point, unless other numbers have decimal commas.
-        let is_usual = self.layout.separator == b',' && !row[of.at].contains(',');
-        let shown = || match [Mark::Point, Mark::Comma].map(|mark| Some(mark).filter(has)) {
-            [Some(mark), None] | [None, Some(mark)] => Some(mark),
-            _ => is_usual.then_some(Mark::Point),
-        };
-        let marked = || number.value(self.layout.choices.decimal.or_else(shown));
-        let value = number.value(None).or_else(marked);
-        value.ok_or_else(|| self.layout.fault(row, &row[of.at], TWO_MARKS))
+    /// Whether one column can hold several series, which differ by key or by unit.
+    fn is_long_format(&self) -> bool {
+        self.has_unit_columns || !self.keys.columns.is_empty()
     }
 
-    /// The name for a series that the file calls `text`.
-    fn name(&self, text: &str) -> String {
-        let stem = Some(title::plain(&self.layout.choices.stem)).filter(|stem| !stem.is_empty());
-        let of_file = format!("import/{}", stem.as_deref().unwrap_or("file"));
-        let (own, last) = match text.rsplit_once('/').filter(|_| title::is_path(text, 3)) {
-            Some((own, last)) => (own, last.to_owned()),
-            None => (of_file.as_str(), title::plain(text)),
+    fn read(&self, times_us: &[u64]) -> Result<Vec<SeriesBuilder>, String> {
+        let cells = self.values.iter().map(|values| values.column.cells).sum();
+        check_count(cells, VALUES_MAX, "values")?;
+        let mut builders = Vec::new();
+        let mut indices = BTreeMap::new();
+        for ((row, &time_us), &group) in self.layout.rows().zip(times_us).zip(&self.keys.groups) {
+            for values in &self.values {
+                let column = values.column;
+                let cell = Cell::of(column.cell(&row));
+                // In a plain table even a gap creates its series, so that they keep the order of the columns.
+                if cell == Cell::Gap && self.is_long_format() {
+                    continue;
+                }
+                let unit = values.unit(&row);
+                let source = CellSource { group, column: column.at, unit: unit.to_owned() };
+                let index = *indices
+                    .entry(source)
+                    .or_insert_with(|| self.find_or_add_series(column, unit, &row, &mut builders));
+                check_count(builders.len(), SERIES_MAX, "series")?;
+                self.add_cell(&mut builders[index], &cell, values, &row, time_us)?;
+            }
+        }
+        Ok(builders)
+    }
+
+    fn add_cell(
+        &self,
+        builder: &mut SeriesBuilder,
+        cell: &Cell<'_>,
+        values: &ValueColumn<'_>,
+        row: &StringRecord,
+        time_us: u64,
+    ) -> Result<(), String> {
+        let is_accepted = match cell {
+            Cell::Gap => true,
+            Cell::State(is_on) => {
+                builder.add(Value::new(time_us, f64::from(*is_on), &[]), "").is_ok()
+            }
+            Cell::Number(number) => {
+                let extremes = self.extremes(values, row)?;
+                let mean = self.value(number, row, values.column)?;
+                let unit = if number.unit.is_empty() { values.unit(row) } else { number.unit };
+                builder.has_number = true;
+                builder.add(Value::new(time_us, mean, &extremes), unit).is_ok()
+            }
+            Cell::Date(_) | Cell::Clock | Cell::Text => false,
         };
-        format!("{}/{last}", self.layout.choices.prefix.as_deref().unwrap_or(own))
+        if !is_accepted {
+            builder.reject(values.column.cell(row), row);
+        }
+        Ok(())
+    }
+
+    fn extremes(&self, values: &ValueColumn<'_>, row: &StringRecord) -> Result<Vec<f64>, String> {
+        let mut extremes = Vec::new();
+        for column in &values.extremes {
+            if let Some(number) = Number::parse(column.cell(row)) {
+                extremes.push(self.value(&number, row, column)?);
+            }
+        }
+        Ok(extremes)
+    }
+
+    fn value(
+        &self,
+        number: &Number<'_>,
+        row: &StringRecord,
+        column: &Column,
+    ) -> Result<f64, String> {
+        if let Some(value) = number.unambiguous_value() {
+            return Ok(value);
+        }
+        let text = column.cell(row);
+        let value = self.decimal_mark(text).and_then(|mark| number.value_with(mark));
+        value.ok_or_else(|| self.layout.message(row, text, TWO_MARKS))
+    }
+
+    /// The decimal mark for the ambiguous number `text`: from `--decimal`, or else from the other numbers.
+    fn decimal_mark(&self, text: &str) -> Option<Mark> {
+        if let Some(mark) = self.layout.choices.decimal {
+            return Some(mark);
+        }
+        let is_used = |mark| self.values.iter().any(|values| values.column.has_mark(mark));
+        match (is_used(Mark::Point), is_used(Mark::Comma)) {
+            (true, false) => Some(Mark::Point),
+            (false, true) => Some(Mark::Comma),
+            // In a comma-separated file, a lone point is a decimal point.
+            _ if self.layout.separator == b',' && !text.contains(',') => Some(Mark::Point),
+            _ => None,
+        }
+    }
+
+    /// The index in `builders` of the series for the cells of `column` in rows like `row`.
+    fn find_or_add_series(
+        &self,
+        column: &Column,
+        unit: &str,
+        row: &StringRecord,
+        builders: &mut Vec<SeriesBuilder>,
+    ) -> usize {
+        let label = self.label(column, row);
+        let unit = if unit.is_empty() { &column.unit } else { unit };
+        // An exported series keeps its name and each of its units, without conversion.
+        let is_exported = title::is_path(&label.name, 3);
+        let unit = if is_exported { unit.to_owned() } else { title::usual_spelling(unit) };
+
+        let lowercase_title = label.title.to_lowercase();
+        let mut same_name = None;
+        for (index, SeriesBuilder { series, .. }) in builders.iter().enumerate() {
+            if !self.is_long_format() || series.column.to_lowercase() != lowercase_title {
+                continue;
+            }
+            if is_exported {
+                same_name = Some(series.name.clone());
+                break;
+            }
+            if Conversion::between(&unit, &series.unit).is_some() {
+                return index;
+            }
+        }
+        let name =
+            same_name.unwrap_or_else(|| unique_name(&self.series_name(&label.name), builders));
+        let series = Series { column: label.title, name, unit, values: Vec::new() };
+        builders.push(SeriesBuilder { series, ..SeriesBuilder::default() });
+        builders.len() - 1
+    }
+
+    fn label(&self, column: &Column, row: &StringRecord) -> Label {
+        let keys: Vec<_> = self.keys.columns.iter().map(|key| unescaped(key.cell(row))).collect();
+        let mut title = keys.join(" ");
+        let mut name = title::with_hash_if_non_latin(&title);
+        // A title like `value` adds nothing to the keys.
+        if keys.is_empty() || !column.is(List::Value) {
+            title = format!("{title} {}", column.title);
+            name = format!("{name} {}", column.name);
+        }
+        Label { title: title.trim().to_owned(), name: name.trim().to_owned() }
+    }
+
+    /// `NODE/PLUGIN/NAME` for a series that the file calls `text`.
+    fn series_name(&self, text: &str) -> String {
+        let choices = self.layout.choices;
+        if title::is_path(text, 3)
+            && let Some((own_prefix, last)) = text.rsplit_once('/')
+        {
+            return format!("{}/{last}", choices.prefix.as_deref().unwrap_or(own_prefix));
+        }
+        let last = title::slug(text);
+        if let Some(prefix) = &choices.prefix {
+            return format!("{prefix}/{last}");
+        }
+        let stem = title::slug(&choices.stem);
+        let stem = if stem.is_empty() { "file" } else { &stem };
+        format!("import/{stem}/{last}")
     }
 }
 
-/// `name`, with a number behind it if another series has that name, or if its last part is empty.
-fn free(name: String, others: &[Found]) -> String {
-    let taken = BTreeSet::from_iter(others.iter().map(|other| &other.series.name));
+impl ValueColumn<'_> {
+    /// The unit that `row` gives for this column. May be empty.
+    fn unit<'r>(&self, row: &'r StringRecord) -> &'r str {
+        self.unit.map_or("", |column| unescaped(column.cell(row)))
+    }
+}
+
+/// What the file calls a series: the keys of its rows, followed by its column.
+struct Label {
+    /// For messages.
+    title: String,
+    /// The basis for the name of the series.
+    name: String,
+}
+
+fn holds_units(column: &Column) -> bool {
+    let is_unit = |cell: &str| (cell.len() > 1 || cell == "%") && Unit::meant(cell).is_some();
+    (column.is(List::Unit) && !column.has_values()) || column.has_only(is_unit)
+}
+
+/// Appends a number to `name` if another series has it already. An empty last part becomes `series`.
+fn unique_name(name: &str, others: &[SeriesBuilder]) -> String {
+    let taken: BTreeSet<_> = others.iter().map(|other| &other.series.name).collect();
     let (prefix, last) = name.rsplit_once('/').unwrap_or_default();
     let last = if last.is_empty() { "series" } else { last };
-    let numbered = (2_usize..).map(|number| format!("{prefix}/{last:.58}-{number}"));
-    let mut names = [format!("{prefix}/{last}")].into_iter().chain(numbered);
-    names.find(|name| !taken.contains(name)).unwrap_or_default()
+    let mut candidate = format!("{prefix}/{last}");
+    let mut number = 1;
+    while taken.contains(&candidate) {
+        number += 1;
+        // The name is shortened, so that the number fits within the limit for names.
+        candidate = format!("{prefix}/{last:.58}-{number}");
+    }
+    candidate
 }
 
-/// A text without the sign that `export --csv` puts before a text that looks like a formula.
-fn unguarded(cell: &str) -> &str {
+/// Removes the apostrophe that `export --csv` puts before text that looks like a formula.
+fn unescaped(cell: &str) -> &str {
     cell.strip_prefix('\'').filter(|rest| looks_like_formula(rest)).unwrap_or(cell)
 }
 

@@ -1,107 +1,177 @@
 //! Chooses the columns that hold the time.
 
-use super::{Clock, Column, Stamp, Zone, words};
+use super::{Clock, Column, List, Stamp, Zone};
 use csv::StringRecord;
 
+/// The most alternatives that an error suggests.
+const SUGGESTIONS_MAX: usize = 8;
+
 /// One way to read the time of a row.
-pub(super) struct Time<'a> {
-    /// A date, perhaps with a time of day, or a number since the Unix epoch. Then the time of day, or its hour,
-    /// minute and second. Then the suffixes: AM or PM, and the zone.
-    pub(super) columns: Vec<&'a Column>,
-    /// The count of columns before the suffixes.
-    parts: usize,
+pub(super) struct TimeColumns<'a> {
+    /// A date, possibly with a time of day, or a Unix timestamp.
+    date: &'a Column,
+    /// The time of day, or its hour, minute and second. May be empty.
+    clock: Vec<&'a Column>,
+    /// AM or PM, then the zone. May be empty.
+    suffixes: Vec<&'a Column>,
 }
 
-impl<'a> Time<'a> {
-    /// If the user has `named` columns, only these count.
+/// How likely some columns are to be the time of the row. Earlier fields outweigh later ones.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+struct Likelihood {
+    is_mostly_filled: bool,
+    /// A time that is the same in all rows is something else, such as the time of the export.
+    varies: bool,
+    /// The titles say "time" and nothing more specific.
+    has_plain_titles: bool,
+    is_plain_with_zone: bool,
+}
+
+impl<'a> TimeColumns<'a> {
+    /// If the user has `named` columns, only those are considered.
     pub(super) fn choose(columns: &[&'a Column], named: &[String]) -> Result<Self, String> {
+        let mut candidates = Self::candidates(columns, named);
+        let best = candidates.iter().map(Self::likelihood).max();
+        candidates.retain(|candidate| Some(candidate.likelihood()) == best);
+        if candidates.len() > 1 {
+            let flags: Vec<_> = candidates.iter().take(SUGGESTIONS_MAX).map(Self::flags).collect();
+            let flags = flags.join(", or ");
+            return Err(format!("has several columns that could be the time; use {flags}"));
+        }
+        candidates
+            .pop()
+            .ok_or_else(|| "has no date column; name the time column with --time".into())
+    }
+
+    /// Pairs each date column with each way to read a time of day.
+    fn candidates(columns: &[&'a Column], named: &[String]) -> Vec<Self> {
         let mut others = columns.to_vec();
-        let mut suffix = Vec::from_iter(others.extract_if(.., |it| is_suffix(it)));
-        suffix.sort_by_key(|it| !is_half(it));
-        others.retain(|it| it.cells > 0 && (named.is_empty() || it.is_in(named)));
-        let mut dates = Vec::from_iter(others.extract_if(.., |it| it.dates * 2 > it.cells));
-        // Without dates, the message will quote a cell of the likeliest column.
-        let titled = others.iter().find(|it| it.mentions("time") || !named.is_empty());
-        dates.extend(titled.filter(|_| dates.is_empty()));
+        let mut suffixes: Vec<_> = others.extract_if(.., |column| is_suffix(column)).collect();
+        suffixes.sort_by_key(|column| !is_am_pm(column));
+        others.retain(|column| column.cells > 0 && (named.is_empty() || column.is_named_in(named)));
+
+        let mut dates: Vec<_> =
+            others.extract_if(.., |column| column.dates * 2 > column.cells).collect();
+        if dates.is_empty() {
+            // Go on with the likeliest column, so that the error can quote one of its cells.
+            dates.extend(others.iter().find(|it| !named.is_empty() || it.mentions(List::Time)));
+        }
         let clocks = if named.is_empty() { clocks(&others) } else { vec![others] };
-        let mut all = Vec::new();
+
+        let mut candidates = Vec::new();
         for date in dates {
-            let is_whole = date.has_clock || date.dates == 0 || clocks.is_empty();
-            let clocks = if is_whole { vec![Vec::new()] } else { clocks.clone() };
-            let suffix = if date.has_zone { &[] } else { &suffix[..] };
-            for clock in clocks {
-                let columns = [&[date], &clock[..], suffix].concat();
-                all.push(Self { columns, parts: 1 + clock.len() });
+            let suffixes = if date.has_zone { Vec::new() } else { suffixes.clone() };
+            let stands_alone = date.has_clock || date.dates == 0 || clocks.is_empty();
+            if stands_alone {
+                candidates.push(Self { date, clock: Vec::new(), suffixes });
+                continue;
+            }
+            for clock in &clocks {
+                candidates.push(Self { date, clock: clock.clone(), suffixes: suffixes.clone() });
             }
         }
-        let best = all.iter().map(Self::rank).max();
-        all.retain(|time| Some(time.rank()) == best);
-        if all.len() > 1 {
-            let flags = Vec::from_iter(all.iter().take(8).map(Self::flags)).join(", or ");
-            return Err(format!("has several columns that may be the time; give {flags}"));
+        candidates
+    }
+
+    fn likelihood(&self) -> Likelihood {
+        let has_clock = self.date.has_clock || !self.clock.is_empty();
+        let has_plain_titles =
+            has_clock && self.date_and_clock().all(|column| column.is(List::PlainTime));
+        Likelihood {
+            is_mostly_filled: self.date.cells * 2 > self.date.rows.len(),
+            varies: self.date_and_clock().any(|column| column.labels.len() > 1),
+            has_plain_titles,
+            is_plain_with_zone: has_plain_titles && self.date.has_zone,
         }
-        all.pop().ok_or_else(|| "has no column of dates; name the time's with --time".into())
     }
 
-    /// A column with gaps, or with one time in all rows, tells of something else. Among the others, only a
-    /// title that says "time" and no more decides.
-    fn rank(&self) -> [bool; 4] {
-        let (date, parts) = (self.columns[0], &self.columns[..self.parts]);
-        let varies = parts.iter().any(|column| column.labels.len() > 1);
-        let has_clock = date.has_clock || parts.len() > 1;
-        let is_plain = has_clock && parts.iter().all(|column| column.is("plain-time"));
-        [date.cells * 2 > date.rows.len(), varies, is_plain, is_plain && date.has_zone]
+    fn date_and_clock(&self) -> impl Iterator<Item = &'a Column> {
+        std::iter::once(self.date).chain(self.clock.iter().copied())
     }
 
-    /// The cells of the time, as one text.
+    fn all(&self) -> impl Iterator<Item = &'a Column> {
+        self.date_and_clock().chain(self.suffixes.iter().copied())
+    }
+
+    pub(super) fn contains(&self, column: &Column) -> bool {
+        self.all().any(|own| own.at == column.at)
+    }
+
+    /// The cells of the time, joined by spaces.
     pub(super) fn text(&self, row: &StringRecord) -> String {
-        joined(&self.columns, row, " ")
+        join_cells(self.all(), row, " ")
     }
 
+    /// The command-line flags that select these columns.
     pub(super) fn flags(&self) -> String {
-        let flags = self.columns[..self.parts].iter().map(|it| format!("--time {}", it.name));
-        Vec::from_iter(flags).join(" ")
+        let flags = self.date_and_clock().map(|column| format!("--time {}", column.name));
+        flags.collect::<Vec<_>>().join(" ")
     }
 
     pub(super) fn stamp(&self, row: &StringRecord) -> Option<Stamp> {
-        let (date, clocks) = (row.get(self.columns[0].at)?, &self.columns[1..self.parts]);
-        let Some(first) = clocks.first() else {
+        let date = row.get(self.date.at)?;
+        if self.clock.is_empty() {
             return Stamp::parse(&self.text(row)).or_else(|| Stamp::of_epoch(date));
-        };
-        let suffix = joined(&self.columns[self.parts..], row, " ");
-        let mut clock = joined(clocks, row, ":");
-        match clock.len() {
-            _ if !clock.bytes().all(|b| b.is_ascii_digit()) => {}
-            1 | 2 if !first.is("clock") => clock.push_str(":00"),
-            4 => clock.insert(2, ':'),
-            _ => return None,
         }
+        let clock = self.clock_text(row)?;
+        let suffix = join_cells(self.suffixes.iter().copied(), row, " ");
         let mut stamp = Stamp::parse(date)?;
         stamp.clock = Clock::parse(&format!("{clock} {suffix}"))?;
         Some(stamp)
     }
+
+    /// The time of day. Bare digits get a colon: `14` is an hour, and `1410` is 14:10.
+    fn clock_text(&self, row: &StringRecord) -> Option<String> {
+        let mut text = join_cells(self.clock.iter().copied(), row, ":");
+        if text.bytes().all(|byte| byte.is_ascii_digit()) {
+            match text.len() {
+                1 | 2 if !self.clock.first()?.is(List::Clock) => text.push_str(":00"),
+                4 => text.insert(2, ':'),
+                _ => return None,
+            }
+        }
+        Some(text)
+    }
 }
 
-/// The ways to read a time of day from `columns`.
+/// The ways to read a time of day from `columns`: from one column, or from hour, minute and second.
 fn clocks<'a>(columns: &[&'a Column]) -> Vec<Vec<&'a Column>> {
+    let mut ways = Vec::new();
+    for &column in columns {
+        let holds_clocks = column.clocks * 2 > column.cells && !column.mentions(List::NoClock);
+        if column.is(List::Clock) || (holds_clocks && !column.is(List::Hour)) {
+            ways.push(vec![column]);
+        }
+    }
     let titled = |list| columns.iter().copied().find(|column| column.is(list));
-    let mut parts = Vec::from_iter(["hour", "minute", "second"].into_iter().map_while(titled));
-    parts.truncate(if parts.iter().all(|part| part.is_whole()) { 3 } else { 1 });
-    let has_clocks = |it: &Column| it.clocks * 2 > it.cells && !it.mentions("no-clock");
-    let whole = columns.iter().filter(|it| it.is("clock") || (has_clocks(it) && !it.is("hour")));
-    whole.map(|&it| vec![it]).chain([parts]).filter(|clock| !clock.is_empty()).collect()
+    let mut parts: Vec<_> =
+        [List::Hour, List::Minute, List::Second].into_iter().map_while(titled).collect();
+    // If `Hora` holds 14:10, then `Min` beside it is a minimum.
+    if !parts.iter().all(|part| part.has_only_integers()) {
+        parts.truncate(1);
+    }
+    if !parts.is_empty() {
+        ways.push(parts);
+    }
+    ways
 }
 
-fn is_half(column: &Column) -> bool {
-    column.is("half") || column.has_only(|cell| words::is("am", cell) || words::is("pm", cell))
+fn is_am_pm(column: &Column) -> bool {
+    column.is(List::Half)
+        || column.has_only(|cell| List::Am.contains(cell) || List::Pm.contains(cell))
 }
 
 fn is_suffix(column: &Column) -> bool {
-    let has_zones = column.has_only(|it| it.contains(['/', ':', 'T']) && Zone::parse(it).is_ok());
-    let is_zone = column.mentions("zone") || (has_zones && !column.mentions("key"));
-    is_half(column) || (is_zone && column.dates == 0)
+    let holds_zones =
+        column.has_only(|cell| cell.contains(['/', ':', 'T']) && Zone::parse(cell).is_ok());
+    let is_zone = column.mentions(List::Zone) || (holds_zones && !column.mentions(List::Key));
+    is_am_pm(column) || (is_zone && column.dates == 0)
 }
 
-fn joined(columns: &[&Column], row: &StringRecord, mark: &str) -> String {
-    Vec::from_iter(columns.iter().map(|it| row.get(it.at).unwrap_or_default())).join(mark)
+fn join_cells<'a>(
+    columns: impl Iterator<Item = &'a Column>,
+    row: &StringRecord,
+    separator: &str,
+) -> String {
+    columns.map(|column| column.cell(row)).collect::<Vec<_>>().join(separator)
 }

@@ -1,6 +1,6 @@
 //! The name and the unit in a column's title, and the names of series.
 
-use super::words;
+use super::{List, words};
 use crate::series::{NAME_BYTES_MAX, is_name};
 use crate::unit::{self, Unit};
 use althing_protocol::Hash;
@@ -8,55 +8,100 @@ use csv::StringRecord;
 
 const OPENING: [char; 3] = ['(', '[', '（'];
 const CLOSING: [char; 3] = [')', ']', '）'];
-/// A unit that begins with one of these needs no blank before it.
+/// A unit that begins with one of these needs no space before it.
 const SIGNS: [char; 5] = ['°', 'º', '%', '℃', '℉'];
+const WORD_SEPARATORS: [char; 3] = [' ', '_', ','];
 
-/// The name and the unit in a title like `Temperature (°C)`, `Energy Wh (1)`, `Humidity%RH` or `temp_c`.
-pub(super) fn split(title: &str, header: &StringRecord) -> (String, String) {
+/// The parts of a column's title.
+pub(super) struct Title {
+    pub(super) name: String,
+    /// May be empty.
+    pub(super) unit: String,
+}
+
+/// Whether a word is written where and how people usually write a unit.
+#[derive(Clone, Copy, PartialEq)]
+enum Placement {
+    Typical,
+    Atypical,
+}
+
+/// Splits a title like `Temperature (°C)`, `Energy Wh (1)`, `Humidity%RH` or `temp_c`.
+pub(super) fn split(title: &str, header: &StringRecord) -> Title {
     let Some(open) = title.rfind(OPENING).filter(|_| title.ends_with(CLOSING)) else {
         return split_words(title, header);
     };
-    let (name, inner) = (title[..open].trim_end(), unbracketed(&title[open..]));
-    // The table cannot have each unit, but few names have such signs.
-    let is_unlisted = inner.contains(|c| "/%°=²³µ$£·^".contains(c)) && unit::fault(inner).is_none();
-    if (is_unlisted && !inner.contains(':')) || is_unit(inner, name, true, header) {
-        return (name.into(), spelt(inner));
+    let name = title[..open].trim_end();
+    let bracketed = unbracketed(&title[open..]);
+    // A logger's remark, like `S/N: 1234`, belongs in neither the name nor the unit.
+    let is_remark = bracketed.contains(':');
+    let is_unlisted_unit = !is_remark && has_unit_signs(bracketed);
+    if is_unlisted_unit || is_unit(bracketed, name, Placement::Typical, header) {
+        return Title { name: name.into(), unit: usual_spelling(bracketed) };
     }
-    let (name, unit) = split_words(name, header);
-    // A logger's remark, like `S/N: 1234`, makes no good name.
-    (if inner.contains(':') { name } else { format!("{name} {inner}") }, unit)
+    let mut parts = split_words(name, header);
+    if !is_remark {
+        parts.name = format!("{} {bracketed}", parts.name);
+    }
+    parts
 }
 
-fn split_words(title: &str, header: &StringRecord) -> (String, String) {
-    let marks = [' ', '_', ','];
-    let after_marks = title.match_indices(marks).map(|(at, _)| at + 1);
-    let starts = title.match_indices(SIGNS).map(|(at, _)| at).chain(after_marks);
-    let found = starts.rev().find_map(|at| {
-        let (name, rest) = title.split_at(at);
-        if let Some(unit) = Unit::meant(&rest.replace('_', "/")).filter(|_| rest.contains('_')) {
-            return Some((name.into(), unit.names[0].into()));
+/// `units.txt` cannot list every unit, but few names contain these signs.
+fn has_unit_signs(text: &str) -> bool {
+    text.contains(|c| "/%°=²³µ$£·^".contains(c)) && unit::fault(text).is_none()
+}
+
+/// Splits a title that does not end in brackets.
+fn split_words(title: &str, header: &StringRecord) -> Title {
+    let at_signs = title.match_indices(SIGNS).map(|(at, _)| at);
+    let after_separators = title.match_indices(WORD_SEPARATORS).map(|(at, _)| at + 1);
+    for at in at_signs.chain(after_separators).rev() {
+        if let Some(parts) = split_at_unit(title, at, header) {
+            return parts;
         }
-        let (word, rest) = rest.split_once(marks).unwrap_or((rest, ""));
-        let is_usual = rest.is_empty()
-            && (["V", "W"].contains(&word) || (!title.contains(' ') && "cfvwCF".contains(word)));
-        is_unit(unbracketed(word), name, is_usual, header)
-            .then(|| (format!("{name}{rest}"), spelt(unbracketed(word))))
-    });
-    let alone = || Some(spelt(title)).filter(|_| is_unit(title, "", false, header));
-    found.unwrap_or_else(|| (title.into(), alone().unwrap_or_default()))
+    }
+    let is_only_unit = is_unit(title, "", Placement::Atypical, header);
+    let unit = if is_only_unit { usual_spelling(title) } else { String::new() };
+    Title { name: title.into(), unit }
 }
 
-/// Whether `word` is a unit behind `name`. A letter may also tell sensors apart: `phase_b`, `phase_c`.
-fn is_unit(word: &str, name: &str, is_usual: bool, header: &StringRecord) -> bool {
-    let Some(unit) = Unit::meant(word) else { return false };
-    let fits = words::are_in(unit.quantity, name);
-    if word.len() > 1 || word == "%" {
-        return fits || !words::is("doubtful", word);
+/// Splits `title` if a unit begins at the byte `at`.
+fn split_at_unit(title: &str, at: usize, header: &StringRecord) -> Option<Title> {
+    let (name, rest) = title.split_at(at);
+    // `wind_km_h` is in km/h.
+    if rest.contains('_')
+        && let Some(unit) = Unit::meant(&rest.replace('_', "/"))
+    {
+        return Some(Title { name: name.into(), unit: unit.names[0].into() });
     }
-    let others = header.iter().filter_map(|title| title.strip_prefix(name));
-    let is_lettered = others.map(str::trim).any(|rest| unbracketed(rest).eq_ignore_ascii_case("b"))
-        || words::of(name).last().is_some_and(|last| words::is("lettered", last));
-    !is_lettered && (fits || is_usual)
+    let (word, after) = rest.split_once(WORD_SEPARATORS).unwrap_or((rest, ""));
+    let is_common_letter =
+        ["V", "W"].contains(&word) || (!title.contains(' ') && "cfvwCF".contains(word));
+    let placement =
+        if after.is_empty() && is_common_letter { Placement::Typical } else { Placement::Atypical };
+    let word = unbracketed(word);
+    if !is_unit(word, name, placement, header) {
+        return None;
+    }
+    Some(Title { name: format!("{name}{after}"), unit: usual_spelling(word) })
+}
+
+/// Whether `word`, which follows `name` in a title, is a unit.
+fn is_unit(word: &str, name: &str, placement: Placement, header: &StringRecord) -> bool {
+    let Some(unit) = Unit::meant(word) else { return false };
+    // Only some quantities have a list of words.
+    let names_quantity = List::named(unit.quantity).is_some_and(|list| list.occurs_in(name));
+    if word.len() > 1 || word == "%" {
+        return names_quantity || !List::Doubtful.contains(word);
+    }
+    !is_followed_by_label(name, header) && (names_quantity || placement == Placement::Typical)
+}
+
+/// Whether a letter after `name` distinguishes sensors, as in `phase_b` and `phase_c`.
+fn is_followed_by_label(name: &str, header: &StringRecord) -> bool {
+    let mut endings = header.iter().filter_map(|title| title.strip_prefix(name));
+    let has_sibling_b = endings.any(|ending| unbracketed(ending.trim()).eq_ignore_ascii_case("b"));
+    has_sibling_b || words::split(name).last().is_some_and(|last| List::Lettered.contains(last))
 }
 
 pub(super) fn unbracketed(text: &str) -> &str {
@@ -65,12 +110,12 @@ pub(super) fn unbracketed(text: &str) -> &str {
 }
 
 /// The usual spelling of a unit, by which charts convert it.
-pub(super) fn spelt(unit: &str) -> String {
+pub(super) fn usual_spelling(unit: &str) -> String {
     Unit::meant(unit).map_or(unit, |unit| unit.names[0]).to_owned()
 }
 
-/// `text` as a part of a series' name.
-pub(super) fn plain(text: &str) -> String {
+/// Turns `text` into a part of a series' name.
+pub(super) fn slug(text: &str) -> String {
     let mut name = String::new();
     for c in text.to_lowercase().chars() {
         match c {
@@ -88,8 +133,9 @@ pub(super) fn plain(text: &str) -> String {
     name.trim_end_matches('-').into()
 }
 
-/// `label`, with its hash if it has letters beyond Latin, U+024F. A number would depend on the order of the rows.
-pub(super) fn legible(label: &str) -> String {
+/// [`slug`] drops letters beyond Latin (U+024F), so a hash keeps such labels apart. A counter would depend on
+/// the order of the rows.
+pub(super) fn with_hash_if_non_latin(label: &str) -> String {
     if !label.contains(|c: char| c.is_alphabetic() && c > '\u{24f}') {
         return label.into();
     }
@@ -104,12 +150,14 @@ pub(super) fn is_path(text: &str, count: usize) -> bool {
 /// Reads `NODE/PLUGIN`.
 pub fn prefix(text: &str) -> Result<String, String> {
     let text = text.trim_end_matches('/');
-    let wanted = || "wants two names of a-z 0-9 - _, like cellar/logger".to_owned();
-    is_path(text, 2).then(|| text.to_owned()).ok_or_else(wanted)
+    if !is_path(text, 2) {
+        return Err("expected two names made of a-z 0-9 - _, like cellar/logger".into());
+    }
+    Ok(text.to_owned())
 }
 
 /// Reads `NAME=UNIT`.
 pub fn unit_of(text: &str) -> Result<(String, String), String> {
-    let (name, unit) = text.rsplit_once('=').ok_or("wants NAME=UNIT, like temperature=°C")?;
-    Ok((name.into(), spelt(unit)))
+    let (name, unit) = text.rsplit_once('=').ok_or("expected NAME=UNIT, like temperature=°C")?;
+    Ok((name.into(), usual_spelling(unit)))
 }

@@ -1,6 +1,6 @@
 //! The writes of an import.
 
-use super::{Imported, REASON, VALUES_MAX, Values};
+use super::{Batch, Imported, REASON, VALUES_MAX, ValueKind};
 use crate::chart::both;
 use crate::cycle;
 use crate::draft::{Draft, replace_hour};
@@ -17,24 +17,31 @@ use std::ops::ControlFlow;
 /// An exported file has times in milliseconds, and the history has them in microseconds.
 const SAME_US: u64 = 1_000;
 
-pub(super) fn plan(view: &View, values: &Values) -> Result<(Vec<Write>, Imported)> {
-    let open = open_times(view, &values.series)?;
-    let (mut draft, mut added) = (Draft::new(view.clone()), 0);
-    for rows in values.rows.chunk_by(|a, b| a.time_us / HOUR_US == b.time_us / HOUR_US) {
-        let hour = Hour::read(view, &values.series, rows[0].time_us, &open)?;
-        added += match values.are_means {
-            true => hour.add_means(&mut draft, values, rows)?,
-            false => hour.add_points(&mut draft, values, rows)?,
+pub(super) struct Plan {
+    pub(super) writes: Vec<Write>,
+    pub(super) imported: Imported,
+}
+
+pub(super) fn plan(view: &View, batch: &Batch) -> Result<Plan> {
+    let open = open_times(view, &batch.series)?;
+    let mut draft = Draft::new(view.clone());
+    let mut added = 0;
+    for rows in batch.rows.chunk_by(|a, b| a.time_us / HOUR_US == b.time_us / HOUR_US) {
+        let hour = Hour::read(view, &batch.series, rows[0].time_us, &open)?;
+        added += match batch.kind {
+            ValueKind::Means => hour.add_means(&mut draft, batch, rows)?,
+            ValueKind::Measured => hour.add_points(&mut draft, batch, rows)?,
         };
     }
     let mut writes = store::changing(view, draft.writes())?;
-    // The finest values first. If the import is cut short, the next one makes the means of them.
+    // Raw values go first. If the import is interrupted, the next one computes the means from them.
     writes.reverse();
-    writes.extend(newest(view, values)?);
-    Ok((writes, Imported { added: added as u64, known: (values.rows.len() - added) as u64 }))
+    writes.extend(newest(view, batch)?);
+    let known = batch.rows.len() - added;
+    Ok(Plan { writes, imported: Imported { added: added as u64, known: known as u64 } })
 }
 
-/// One hour of a series, as the history has it.
+/// One hour of a series, as it is stored.
 struct Hour {
     begin_us: u64,
     measured: Vec<Run<Point>>,
@@ -55,9 +62,9 @@ impl Hour {
         Ok(Self { begin_us, measured, taken, has_mean })
     }
 
-    /// The number of values that are new.
-    fn add_points(self, draft: &mut Draft<View>, values: &Values, rows: &[Row]) -> Result<usize> {
-        // The means of the hour would be made anew, without the measured values that have expired.
+    /// Returns the number of new values.
+    fn add_points(self, draft: &mut Draft<View>, batch: &Batch, rows: &[Row]) -> Result<usize> {
+        // Adding points would recompute the hour's means without the raw values that have expired.
         if self.has_mean && self.measured.is_empty() {
             return Ok(0);
         }
@@ -67,41 +74,42 @@ impl Hour {
         let added = items.len();
         if added > 0 && added + self.taken.len() > VALUES_MAX {
             return Err(Error::exhausted(format!(
-                "import into {}: one hour would have more than {VALUES_MAX} values; import fewer",
-                values.series
+                "import into {}: one hour would have more than {VALUES_MAX} values; import fewer values",
+                batch.series
             )));
         }
         let mut points = self.measured;
-        points.push(Run { head: values.head.clone(), items });
-        draft.add(&values.series, points)?;
+        points.push(Run { head: batch.head.clone(), items });
+        draft.add(&batch.series, points)?;
         Ok(added)
     }
 
-    /// The number of values that are new.
-    fn add_means(self, draft: &mut Draft<View>, values: &Values, rows: &[Row]) -> Result<usize> {
-        let whole = rows.iter().copied().reduce(|a, b| both(&a, &b));
-        let Some(whole) = whole.filter(|_| !self.has_mean && self.taken.is_empty()) else {
+    /// Returns the number of new values.
+    fn add_means(self, draft: &mut Draft<View>, batch: &Batch, rows: &[Row]) -> Result<usize> {
+        if self.has_mean || !self.taken.is_empty() {
             return Ok(0);
-        };
+        }
+        let Some(whole) = rows.iter().copied().reduce(|a, b| both(&a, &b)) else { return Ok(0) };
         let whole = [Row { time_us: self.begin_us, ..whole }];
         for (level, items) in [(Level::Minute, rows), (Level::Hour, &whole)] {
-            let run = Run { head: values.head.clone(), items: items.to_vec() };
-            let key = level.key(&values.series, self.begin_us);
+            let run = Run { head: batch.head.clone(), items: items.to_vec() };
+            let key = level.key(&batch.series, self.begin_us);
             draft.edit(&key, |older| replace_hour(older, self.begin_us, vec![run]))?;
         }
         Ok(rows.len())
     }
 }
 
-/// Damaged values count as none, as they do for a draft.
+/// Damaged values count as missing, as they do for a draft.
 fn runs<T: Item>(view: &View, key: &str) -> Result<Vec<Run<T>>> {
     let stored = store::get(view, key)?;
     Ok(stored.and_then(|stored| run::decode(&stored.value).ok()).unwrap_or_default())
 }
 
-/// The times of the values that still lie in the keys of cycles.
+/// The times of the values that are still stored in the keys of cycles.
 fn open_times(view: &View, series: &Series) -> Result<BTreeSet<u64>> {
-    let (name, mut times) = (format!("{}/{}", series.plugin, series.name), BTreeSet::new());
+    let name = format!("{}/{}", series.plugin, series.name);
+    let mut times = BTreeSet::new();
     store::each(view, &cycle::prefix(&series.node), None, |_, stored| {
         // The node that measures drops a damaged cycle.
         let _ = cycle::decode(&stored.value, Some(&name), |_, run| {
@@ -112,8 +120,9 @@ fn open_times(view: &View, series: &Series) -> Result<BTreeSet<u64>> {
     Ok(times)
 }
 
-/// Lists and the page find a series by its newest reading. The reading of a sensor stays.
-fn newest(view: &View, Values { series, head, rows, .. }: &Values) -> Result<Option<Write>> {
+/// Lists and the page find a series by its newest reading. A real sensor's reading is never replaced.
+fn newest(view: &View, batch: &Batch) -> Result<Option<Write>> {
+    let Batch { series, head, rows, .. } = batch;
     let Some(last) = rows.last() else { return Ok(None) };
     let key = series.newest_key();
     let stored = store::get(view, &key)?;

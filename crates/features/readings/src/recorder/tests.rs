@@ -252,7 +252,10 @@ async fn a_plugin_that_measures_a_million_things_harms_no_other() {
     cycle.push(Measurement { plugin: "good".into(), ..measured("temperature", 22.0, now_us) });
     recorder.record(Vec::new()).await.unwrap();
     let error = recorder.record(cycle).await.unwrap_err();
-    assert!(error.message.contains("64 series") && error.message.contains("more are"), "{error}");
+    assert!(
+        error.message.contains("64 series") && error.message.contains("more were rejected"),
+        "{error}"
+    );
     let keys = world.keys("/readings/kitchen/").await;
     assert_eq!((keys.len(), keys[64].as_str()), (65, "/readings/kitchen/good/temperature"));
     world.realm.shutdown().await.unwrap();

@@ -15,13 +15,13 @@ use althing_realm::{Realm, View};
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-/// Series with a history, of one spoke. Series that the spoke measures no more count too.
+/// The most series with a history for one spoke, including those it no longer measures.
 pub(super) const HISTORIES_MAX: usize = 4_096;
 
 /// Writes the readings of one spoke, and keeps its history as a recorder does.
 ///
-/// Beside the readings, an inbox keeps a *note* for its caller. The note never gets ahead of the readings,
-/// also not in a snapshot.
+/// Beside the readings, an inbox stores a *note* for its caller. The note never gets ahead of the readings, not even
+/// in a snapshot.
 pub struct Inbox {
     realm: Arc<Realm>,
     secret: SecretKey,
@@ -62,12 +62,14 @@ impl Inbox {
         let holder = claim.and_then(|claim| Some((claim.holder(realm, &members)?, claim.note)));
         let remedy = "give this machine another cluster.node_id";
         if node == claim::MQTT_IN {
-            return Err(Error::conflict(format!("name {node}: is for topics of MQTT; {remedy}")));
+            return Err(Error::conflict(format!(
+                "name {node}: is reserved for MQTT topics; {remedy}"
+            )));
         }
         if let Some((other, Some(_))) = holder {
             return Err(Error::conflict(format!(
                 "name {node}: belongs to the spoke with key {other}; {remedy}. If this machine replaces that \
-                 spoke, find its grant with `althing grants` on the hub, and end it with `althing revoke`"
+                 spoke, find its grant with `althing grants` on the hub, and remove it with `althing revoke`"
             )));
         }
         // A member without a board has no claim yet.
@@ -85,7 +87,8 @@ impl Inbox {
     /// `conflict` when another machine has the name; else the realm's errors.
     pub async fn open(&self, spoke: PublicKey, note: Vec<u8>) -> Result<()> {
         let view = self.realm.view(Freshness::Linearizable).await?;
-        let (realm, node) = (Arc::clone(&self.realm), self.node.clone());
+        let realm = Arc::clone(&self.realm);
+        let node = self.node.clone();
         let writes = store::blocking(move || {
             Self::note(&realm, &view, &node, &spoke)?;
             let after = Claim::read(&view, &node)?.map_or(0, |claim| claim.modify);
@@ -127,9 +130,11 @@ impl Inbox {
     }
 
     async fn close(&mut self, until: u64, now_us: u64) -> Result<()> {
-        let (realm, secret) = (Arc::clone(&self.realm), self.secret.clone());
+        let realm = Arc::clone(&self.realm);
+        let secret = self.secret.clone();
         close::run(realm, secret, self.node.clone(), until, now_us).await?;
-        (self.closed, self.open_bytes) = (until.min(now_us), 0);
+        self.closed = until.min(now_us);
+        self.open_bytes = 0;
         Ok(())
     }
 }

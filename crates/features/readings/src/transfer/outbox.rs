@@ -10,7 +10,7 @@ use std::collections::BTreeSet;
 use std::ops::ControlFlow;
 use std::sync::Arc;
 
-/// Keys that wait in memory. No entry writes as many, so each look at the state makes progress.
+/// The most keys pending in memory. No entry writes this many, so each scan of the state makes progress.
 const WAITING_KEYS_MAX: usize = 2 * limits::BATCH_PAYLOADS_MAX * limits::TXN_OPS_MAX;
 
 /// The keys of one node that a hub lacks, in the order of their entries.
@@ -51,14 +51,15 @@ impl Outbox {
     pub async fn next(&mut self) -> Result<Option<Packed>> {
         let view = self.realm.view(Freshness::Local).await?;
         let looks = self.plan.waiting.is_empty();
-        let changed = match looks {
-            true => feed::changed_between(&self.realm, self.plan.seen, view.applied().index).await,
-            false => None,
+        let changed = if looks {
+            feed::changed_between(&self.realm, self.plan.seen, view.applied().index).await
+        } else {
+            None
         };
         let mut plan = std::mem::take(&mut self.plan);
         let work = store::blocking(move || {
             if looks {
-                plan.look(&view, changed)?;
+                plan.scan(&view, changed)?;
             }
             Ok((plan.pack(&view)?, plan))
         });
@@ -69,8 +70,8 @@ impl Outbox {
 }
 
 impl Plan {
-    /// Notes the keys that changed since the last look: those that the log names, else all that the state has.
-    fn look(&mut self, view: &View, changed: Option<Vec<Vec<u8>>>) -> Result<()> {
+    /// Queues the keys that changed since the last scan. They come from the log if possible, or else from the state.
+    fn scan(&mut self, view: &View, changed: Option<Vec<Vec<u8>>>) -> Result<()> {
         let after = std::mem::replace(&mut self.seen, view.applied().index);
         let Some(changed) = changed else {
             let raw = keep::series_of(view, &self.node)?.into_iter();
@@ -108,7 +109,8 @@ impl Plan {
     }
 
     fn pack(&mut self, view: &View) -> Result<Option<Packed>> {
-        let (mut bytes, mut items) = (vec![parcel::VERSION], 0);
+        let mut bytes = vec![parcel::VERSION];
+        let mut items = 0;
         let latest_us = store::now_us() + AHEAD_US_MAX / 2;
         while let Some((_, key)) = self.waiting.first().filter(|_| items < ITEMS_MAX) {
             // If a cycle is gone, a later entry has put its points into an hour.
@@ -121,7 +123,11 @@ impl Plan {
                 match batch.add(kind, name, &stored.value) {
                     Ok(()) => parcel::put(&mut bytes, kind, name, &stored.value),
                     Err(error) => {
-                        tracing::warn!(key, reason = error.message, "the hub does not get this key")
+                        tracing::warn!(
+                            key,
+                            reason = error.message,
+                            "this key is not sent to the hub"
+                        )
                     }
                 }
                 if bytes.len() > PARCEL_BYTES_MAX {

@@ -1,4 +1,4 @@
-//! Keys of one node on their way to a hub, and the rules that a hub takes them by.
+//! One node's keys on their way to a hub, and the rules by which the hub accepts them.
 //!
 //! ```text
 //! parcel  version (1 byte, now 1) ‖ item ‖ item ‖ ...
@@ -46,7 +46,7 @@ pub(super) fn put(out: &mut Vec<u8>, kind: Kind, name: &str, value: &[u8]) {
     put_bytes(out, value);
 }
 
-/// Readings and history of one node that keep to the rules. Names are `PLUGIN/NAME`.
+/// Validated readings and history of one node. Names are `PLUGIN/NAME`.
 #[derive(Debug, Default)]
 pub struct ReadingBatch {
     pub(super) newest: BTreeMap<String, Newest>,
@@ -62,7 +62,7 @@ impl ReadingBatch {
     /// Reads the bytes that an [`Outbox`](super::Outbox) packed.
     ///
     /// # Errors
-    /// `invalid` names the first item that breaks a rule, or lies in the future at `now_us`.
+    /// `invalid` names the first item that breaks a rule, or is in the future at `now_us`.
     pub fn decode(bytes: &[u8], now_us: u64) -> Result<Self> {
         let damaged = |Damaged| {
             Error::invalid("readings: are damaged, or of a newer version; upgrade the hub")
@@ -134,7 +134,7 @@ impl ReadingBatch {
         check(&Measurement::of(plugin, within, &run.head, *last), self.latest_us)?;
         if !times.contains(&first.time_us) || !times.contains(&last.time_us) {
             return Err(Error::invalid(format!(
-                "readings of {name}: lie outside the time of their key"
+                "readings of {name}: have timestamps outside the period that their key covers"
             )));
         }
         self.measured.insert(name.to_owned());
@@ -153,7 +153,7 @@ pub(super) fn split(name: &str) -> (&str, &str) {
     name.split_once('/').unwrap_or((name, ""))
 }
 
-/// The rules of a recorder, but for the age.
+/// The same rules as a recorder's, except for the age limit.
 fn check(measured: &Measurement, latest_us: u64) -> Result<()> {
     measured.check(measured.time_us)?;
     check_time(&format!("{}/{}", measured.plugin, measured.name), measured.time_us, latest_us)
@@ -164,7 +164,7 @@ fn check_time(name: &str, time_us: u64, latest_us: u64) -> Result<()> {
         return Ok(());
     }
     Err(Error::invalid(format!(
-        "readings of {}: come from the future; let both machines take their time from the network",
+        "readings of {}: have timestamps in the future; turn on network time on both machines",
         shown(name)
     )))
 }

@@ -16,7 +16,7 @@ use althing_protocol::Error;
 use futures::{StreamExt, TryStreamExt, stream};
 use hyper::{HeaderMap, Method, StatusCode, Uri, http::request::Parts};
 use parking_lot::Mutex;
-use reader::{Fields, Reader};
+use reader::{Fields, Piece, Reader};
 use s3s::{
     HttpResponse, S3ErrorCode as Code,
     dto::{PostResponse, Tagging},
@@ -32,21 +32,23 @@ pub(crate) async fn post(
     body: Body,
 ) -> Answer<HttpResponse> {
     let mut address = head.extensions.remove::<Address>().unwrap_or_default();
-    address.check_root(false, &[])?;
-    let bucket = address.split().0.to_owned();
-    if !address.split().1.is_empty() || head.uri.query().is_some_and(|query| !query.is_empty()) {
+    address.check_root(&Method::POST, &[])?;
+    let bucket = address.bucket().to_owned();
+    if !address.key().is_empty() || head.uri.query().is_some_and(|query| !query.is_empty()) {
         let message = "form: has a key or parameters in its URL; post it to the bucket";
         return Err(Refusal::new(Code::MethodNotAllowed, message));
     }
     // An encoded slash would put a folder in front of the key, which no condition sees.
     if !check_bucket_name(&bucket) {
-        let message = format!("bucket {bucket}: is no name of S3; correct the URL");
+        let message = format!("bucket {bucket}: is not a valid S3 bucket name; correct the URL");
         return Err(Refusal::new(Code::InvalidBucketName, message));
     }
     let mut reader = Reader::new(text(&head.headers, "content-type").unwrap_or_default(), body)?;
     let (mut fields, file_name) = reader.fields().await?;
     let secret = policy::signer(api, &fields).await?;
-    fields.values_mut().for_each(|value| *value = value.replacen("${filename}", &file_name, 1));
+    for value in fields.values_mut() {
+        *value = value.replacen("${filename}", &file_name, 1);
+    }
     if fields.insert("bucket".into(), bucket.clone()).is_some_and(|named| named != bucket) {
         let message = "field bucket: differs from the URL; post the form to its bucket";
         return Err(Error::denied(message).into());
@@ -58,7 +60,8 @@ pub(crate) async fn post(
     address.path = format!("/{bucket}/{key}");
     head.extensions.insert(address);
     // With `x-id`, no field can turn the put into a copy.
-    (head.method, head.uri) = (Method::PUT, Uri::from_static("/?x-id=PutObject"));
+    head.uri = Uri::from_static("/?x-id=PutObject");
+    head.method = Method::PUT;
     head.headers = headers(&fields)?;
     // The put sees only that its body fails, and not the code for the client.
     let failure = Arc::new(Mutex::new(None));
@@ -88,7 +91,7 @@ fn headers(fields: &Fields) -> Answer<HeaderMap> {
 
 fn tags(xml: &str) -> Answer<String> {
     let refused =
-        |_| Refusal::new(Code::MalformedXML, "field tagging: wants the XML of PutObjectTagging");
+        |_| Refusal::new(Code::MalformedXML, "field tagging: expected the XML of PutObjectTagging");
     let tagging = Tagging::deserialize(&mut Deserializer::new(xml.as_bytes())).map_err(refused)?;
     let encode = |text: Option<String>| encode(&text.unwrap_or_default());
     let pairs = tagging.tag_set.into_iter().map(|tag| encode(tag.key) + "=" + &encode(tag.value));
@@ -104,16 +107,16 @@ fn file(
     let pieces =
         stream::try_unfold((Some(reader), 0), move |(reader, size): (_, u64)| async move {
             let Some(mut reader) = reader else { return Ok(None) };
-            let (piece, is_last) = reader.file().await?;
-            let size = size + piece.len() as u64;
+            let Piece { bytes, is_last } = reader.file().await?;
+            let size = size + bytes.len() as u64;
             if size > max || (is_last && size < min) {
                 let code = if size > max { Code::EntityTooLarge } else { Code::EntityTooSmall };
                 return Err(Refusal::new(
                     code,
-                    format!("file: the policy wants {min} to {max} bytes; send another"),
+                    format!("file: the policy allows {min} to {max} bytes; send another file"),
                 ));
             }
-            Ok(Some((piece, ((!is_last).then_some(reader), size))))
+            Ok(Some((bytes, ((!is_last).then_some(reader), size))))
         });
     pieces.boxed()
 }
@@ -121,7 +124,8 @@ fn file(
 /// Turns the response of the put into the response that the form asks for.
 fn conclude(mut response: HttpResponse, fields: &Fields, location: &str) -> Answer<HttpResponse> {
     let field = |name: &str| fields.get(name).map_or("", String::as_str);
-    let (bucket, key) = (field("bucket"), field("key"));
+    let bucket = field("bucket");
+    let key = field("key");
     let etag = &text(response.headers(), "etag").unwrap_or_default().to_owned();
     // As in S3, a URL that cannot be read is ignored.
     let mut urls = ["success_action_redirect", "redirect"].into_iter().map(field);
@@ -131,7 +135,8 @@ fn conclude(mut response: HttpResponse, fields: &Fields, location: &str) -> Answ
         (Some(url), _) => {
             let (url, fragment) = url.split_at(url.find('#').unwrap_or(url.len()));
             let mark = if url.contains('?') { '&' } else { '?' };
-            let (key, etag) = (encode(key), encode(etag));
+            let key = encode(key);
+            let etag = encode(etag);
             target = format!("{url}{mark}bucket={bucket}&key={key}&etag={etag}{fragment}");
             StatusCode::SEE_OTHER
         }

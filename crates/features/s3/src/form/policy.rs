@@ -1,10 +1,9 @@
-//! The signature and the conditions of a form. s3s would refuse a form 15 minutes after it was signed.
+//! The signature and the conditions of a form. s3s would reject a form 15 minutes after it was signed.
 
 use super::reader::Fields;
 use crate::{
     functions::Api,
     refusal::{Answer, Refusal},
-    screen::has,
 };
 use althing_protocol::Error;
 use data_encoding::{BASE64, HEXLOWER};
@@ -16,6 +15,9 @@ use s3s::{
 };
 use std::{ops::RangeInclusive, time::SystemTime};
 
+/// The fields that need no condition in the policy.
+const EXEMPT_FIELDS: [&str; 4] = ["policy", "signature", "awsaccesskeyid", "x-amz-signature"];
+
 pub(super) fn field<'a>(fields: &'a Fields, name: &str) -> Answer<&'a str> {
     let value = fields.get(name).map(String::as_str).filter(|value| !value.is_empty());
     value.ok_or_else(|| {
@@ -23,39 +25,55 @@ pub(super) fn field<'a>(fields: &'a Fields, name: &str) -> Answer<&'a str> {
     })
 }
 
-/// The secret that has signed the policy, in version 4 or 2.
+/// The signature of a form, and the key that should have produced it.
+struct Signature {
+    secret: SecretKey,
+    key: Key,
+    /// Empty if the field could not be decoded.
+    bytes: Vec<u8>,
+}
+
+/// Verifies the signature of the policy, and returns the secret that signed it.
 pub(super) async fn signer(api: &Api, fields: &Fields) -> Answer<SecretKey> {
     if !fields.contains_key("policy") {
         let message = "form: has no policy; sign one, and send it before the file";
         return Err(Error::denied(message).into());
     }
-    let (secret, key, signature) = if let Some(credential) = fields.get("x-amz-credential") {
-        let (parts, algorithm) =
-            (Vec::from_iter(credential.split('/')), field(fields, "x-amz-algorithm")?);
-        // With a scope of any length, the signature of another request could serve as the key.
-        let ([access_key, _, _, "s3", "aws4_request"], "AWS4-HMAC-SHA256") =
-            (&parts[..], algorithm)
-        else {
-            let message = "form: wants AWS4-HMAC-SHA256, and KEY/DATE/REGION/s3/aws4_request";
-            return Err(Refusal::argument(message));
-        };
-        let signature = HEXLOWER.decode(field(fields, "x-amz-signature")?.as_bytes());
-        let secret = api.secret(access_key).await?;
-        let first = Key::new(HMAC_SHA256, format!("AWS4{}", secret.expose()).as_bytes());
-        let next = |key: Key, part: &&str| {
-            Key::new(HMAC_SHA256, hmac::sign(&key, part.as_bytes()).as_ref())
-        };
-        (secret, parts[1..].iter().fold(first, next), signature)
-    } else {
-        let signature = BASE64.decode(field(fields, "signature")?.as_bytes());
-        let secret = api.secret(field(fields, "awsaccesskeyid")?).await?;
-        let key = Key::new(HMAC_SHA1_FOR_LEGACY_USE_ONLY, secret.expose().as_bytes());
-        (secret, key, signature)
+    let signature = match fields.get("x-amz-credential") {
+        Some(credential) => signature_v4(api, fields, credential).await?,
+        None => signature_v2(api, fields).await?,
     };
-    let verdict =
-        hmac::verify(&key, field(fields, "policy")?.as_bytes(), &signature.unwrap_or_default());
-    let message = "form: its signature is not that of its policy; sign it again";
-    verdict.map(|()| secret).map_err(|_| Refusal::new(Code::SignatureDoesNotMatch, message))
+    let policy = field(fields, "policy")?;
+    if hmac::verify(&signature.key, policy.as_bytes(), &signature.bytes).is_err() {
+        let message = "form: the signature does not match the policy; sign it again";
+        return Err(Refusal::new(Code::SignatureDoesNotMatch, message));
+    }
+    Ok(signature.secret)
+}
+
+async fn signature_v4(api: &Api, fields: &Fields, credential: &str) -> Answer<Signature> {
+    let parts = Vec::from_iter(credential.split('/'));
+    let algorithm = field(fields, "x-amz-algorithm")?;
+    // With a scope of any length, the signature of another request could serve as the key.
+    let ([access_key, _, _, "s3", "aws4_request"], "AWS4-HMAC-SHA256") = (&parts[..], algorithm)
+    else {
+        let message = "form: expected AWS4-HMAC-SHA256 and KEY/DATE/REGION/s3/aws4_request";
+        return Err(Refusal::argument(message));
+    };
+    let bytes = HEXLOWER.decode(field(fields, "x-amz-signature")?.as_bytes()).unwrap_or_default();
+    let secret = api.secret(access_key).await?;
+    let mut key = Key::new(HMAC_SHA256, format!("AWS4{}", secret.expose()).as_bytes());
+    for part in &parts[1..] {
+        key = Key::new(HMAC_SHA256, hmac::sign(&key, part.as_bytes()).as_ref());
+    }
+    Ok(Signature { secret, key, bytes })
+}
+
+async fn signature_v2(api: &Api, fields: &Fields) -> Answer<Signature> {
+    let bytes = BASE64.decode(field(fields, "signature")?.as_bytes()).unwrap_or_default();
+    let secret = api.secret(field(fields, "awsaccesskeyid")?).await?;
+    let key = Key::new(HMAC_SHA1_FOR_LEGACY_USE_ONLY, secret.expose().as_bytes());
+    Ok(Signature { secret, key, bytes })
 }
 
 /// Checks the fields against the policy. Returns the sizes that the file may have.
@@ -68,7 +86,8 @@ pub(super) fn check(fields: &Fields) -> Answer<RangeInclusive<u64>> {
     if policy.expiration <= SystemTime::now().into() {
         return denied("policy: has expired; sign a new one".into());
     }
-    let (mut sizes, mut named) = (0..=u64::MAX, Vec::new());
+    let mut sizes = 0..=u64::MAX;
+    let mut named = Vec::new();
     let sent = |name: &str| fields.get(name).map_or("", String::as_str);
     for condition in &policy.conditions {
         let (name, holds) = match condition {
@@ -85,16 +104,13 @@ pub(super) fn check(fields: &Fields) -> Answer<RangeInclusive<u64>> {
         };
         if !holds {
             return denied(format!(
-                "field {name}: breaks a condition of the policy; send an allowed value"
+                "field {name}: violates a condition of the policy; send an allowed value"
             ));
         }
         named.push(name);
     }
-    let is_free = |name: &str| {
-        has("policy signature awsaccesskeyid x-amz-signature", name)
-            || name.starts_with("x-ignore-")
-    };
-    match fields.keys().find(|name| !is_free(name) && !named.contains(name)) {
+    let is_exempt = |name: &str| EXEMPT_FIELDS.contains(&name) || name.starts_with("x-ignore-");
+    match fields.keys().find(|name| !is_exempt(name) && !named.contains(name)) {
         Some(name) => denied(format!("field {name}: has no condition in the policy; add one")),
         None => Ok(sizes),
     }

@@ -13,6 +13,13 @@ use std::collections::BTreeMap;
 /// The fields before the file, with names in lower case.
 pub(super) type Fields = BTreeMap<String, String>;
 
+/// The bytes up to a delimiter, or as many of them as have arrived.
+pub(super) struct Piece {
+    pub(super) bytes: Bytes,
+    /// Whether the delimiter follows.
+    pub(super) is_last: bool,
+}
+
 pub(super) struct Reader {
     body: Body,
     buffer: BytesMut,
@@ -31,7 +38,8 @@ impl Reader {
 
     /// Reads up to the first byte of the file. Returns the fields, and the name of the file without its folder.
     pub(super) async fn fields(&mut self) -> Answer<(Fields, String)> {
-        let (mut fields, boundary) = (Fields::new(), self.boundary.clone());
+        let mut fields = Fields::new();
+        let boundary = self.boundary.clone();
         self.text(&boundary).await?;
         loop {
             let head = self.text("\r\n\r\n").await?;
@@ -42,21 +50,21 @@ impl Reader {
                 return Ok((fields, file.unwrap_or_default().into()));
             }
             if fields.insert(name.clone(), self.text(&boundary).await?).is_some() {
-                let message = format!("field {name}: is there twice; send it once");
+                let message = format!("field {name}: appears twice; send it once");
                 return Err(Refusal::argument(message));
             }
         }
     }
 
-    /// The next bytes of the file, and whether they are the last.
-    pub(super) async fn file(&mut self) -> Answer<(Bytes, bool)> {
+    /// The next bytes of the file.
+    pub(super) async fn file(&mut self) -> Answer<Piece> {
         self.piece(&self.boundary.clone()).await
     }
 
     async fn text(&mut self, end: &str) -> Answer<String> {
         let mut text = Vec::new();
         loop {
-            let (piece, is_last) = self.piece(end).await?;
+            let Piece { bytes, is_last } = self.piece(end).await?;
             if self.offset > FORM_FIELDS_BYTES_MAX {
                 return Err(Refusal::new(
                     Code::MaxPostPreDataLengthExceededError,
@@ -65,14 +73,14 @@ impl Reader {
                     ),
                 ));
             }
-            text.extend(piece);
+            text.extend(bytes);
             if is_last {
                 return String::from_utf8(text).map_err(|_| malformed());
             }
         }
     }
 
-    async fn piece(&mut self, end: &str) -> Answer<(Bytes, bool)> {
+    async fn piece(&mut self, end: &str) -> Answer<Piece> {
         while self.buffer.len() < end.len() {
             self.buffer.extend_from_slice(&self.body.try_next().await?.ok_or_else(malformed)?);
         }
@@ -82,7 +90,7 @@ impl Reader {
         let skipped = found.map_or(0, |_| end.len());
         self.buffer.advance(skipped);
         self.offset = self.offset.saturating_add(piece.len() + skipped);
-        Ok((piece.freeze(), found.is_some()))
+        Ok(Piece { bytes: piece.freeze(), is_last: found.is_some() })
     }
 }
 
@@ -97,6 +105,6 @@ fn attribute<'a>(header: &'a str, name: &str) -> Option<&'a str> {
 }
 
 fn malformed() -> Refusal {
-    let message = "form: is cut or malformed; send multipart/form-data in UTF-8, with `file` as the last field";
+    let message = "form: is truncated or malformed; send multipart/form-data in UTF-8, with `file` as the last field";
     Refusal::new(Code::MalformedPOSTRequest, message)
 }

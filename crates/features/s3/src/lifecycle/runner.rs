@@ -1,6 +1,6 @@
-//! Runs the lifecycles. The leader may serve no S3, so the first member that claims a run makes it.
+//! Applies the lifecycle rules. The leader might not serve S3, so the first member to claim a run carries it out.
 
-use super::{DAY_SECONDS, Lifecycle, filter, needs_object, seconds};
+use super::{Lifecycle, rule::Rule};
 use crate::{
     Work, copy,
     functions::{Api, Call},
@@ -8,12 +8,10 @@ use crate::{
     place::Place,
     refusal::{Answer, except},
     settings::{self, Settings},
-    tags,
 };
 use althing_capsules::{Capsule, PathVersion};
-use althing_operations::Freshness;
-use althing_protocol::{Error, Kind};
-use s3s::dto::{ExpirationStatus, LifecycleRule};
+use althing_operations::{Caller, Freshness};
+use althing_protocol::{Error, Kind, PublicKey};
 use std::{
     convert::Infallible,
     sync::Arc,
@@ -21,75 +19,90 @@ use std::{
 };
 use tokio::time::sleep;
 
-const LOOK_EVERY: Duration = Duration::from_secs(10);
-const RUN_EVERY_SECONDS: u64 = 60 * 60;
-/// A run rests after each page and each deletion.
+const POLL_INTERVAL: Duration = Duration::from_secs(10);
+const RUN_INTERVAL_SECONDS: u64 = 60 * 60;
+/// A run pauses after each page and each deletion.
 const PAUSE: Duration = Duration::from_millis(20);
 const PAGE_VERSIONS: usize = 100;
 
-/// Follows the lifecycles of all buckets, until the future is dropped.
+/// Applies the lifecycles of all buckets, until the future is dropped.
 pub(crate) async fn run(api: &Api) -> Infallible {
     loop {
-        sleep(LOOK_EVERY).await;
+        sleep(POLL_INTERVAL).await;
         let now = api.capsules.realm().earliest_now_us() / 1_000_000;
         if let Err(refusal) = round(api, now).await {
-            tracing::warn!(error = %refusal.error, "S3: a lifecycle fails; the node tries again");
+            tracing::warn!(error = %refusal.error, "S3: could not apply a lifecycle; will retry");
         }
     }
 }
 
-/// Makes the runs that are due at `now`, in seconds since the Unix epoch. A bucket that fails holds up no other one.
+/// Carries out the runs that are due at `now`, in seconds since the Unix epoch. A failing bucket blocks no other.
 pub(crate) async fn round(api: &Api, now: u64) -> Answer<()> {
     let mut outcome = Ok(());
     for (bucket, settings) in settings::all(&api.capsules).await? {
-        // The needs of the house name such a bucket.
+        // Unreadable settings are reported as a problem of the house.
         let Ok(settings) = settings else { continue };
-        outcome = follow(api, &bucket, settings, now).await.and(outcome);
+        outcome = apply(api, &bucket, settings, now).await.and(outcome);
     }
     outcome
 }
 
-async fn follow(api: &Api, bucket: &str, mut settings: Settings, now: u64) -> Answer<()> {
-    let Some(Lifecycle { rules, run_seconds, .. }) = settings.lifecycle.clone() else {
-        return Ok(());
-    };
-    // Each node has uploads of its own.
-    for rule in enabled(&rules) {
-        if let Some(uploads) = &rule.abort_incomplete_multipart_upload {
-            let time = UNIX_EPOCH + Duration::from_secs(cutoff(now, uploads.days_after_initiation));
-            api.uploads.abort_begun_before(bucket, &filter(rule).prefix.unwrap_or_default(), time);
-        }
-    }
-    let Some(key) = settings.lifecycle.as_ref().and_then(Lifecycle::key) else { return Ok(()) };
-    if now.abs_diff(run_seconds) < RUN_EVERY_SECONDS || api.capsules.realm().observes() {
+async fn apply(api: &Api, bucket: &str, mut settings: Settings, now: u64) -> Answer<()> {
+    let Some(lifecycle) = settings.lifecycle.clone() else { return Ok(()) };
+    // Uploads are local to a node, so every node aborts its own.
+    abort_old_uploads(api, bucket, &lifecycle, now);
+
+    let Some(key) = lifecycle.key() else { return Ok(()) };
+    let ran_recently = now.abs_diff(lifecycle.run_seconds) < RUN_INTERVAL_SECONDS;
+    if ran_recently || api.capsules.realm().observes() {
         return Ok(());
     }
-    settings.lifecycle = settings.lifecycle.map(|it| Lifecycle { run_seconds: now, ..it });
+    // Storing the start time claims the run. A conflict means that another member or a client wrote first.
+    settings.lifecycle = Some(Lifecycle { run_seconds: now, ..lifecycle.clone() });
     let claimed = settings::store(&api.capsules, bucket, &settings).await;
     if except(Kind::Conflict, claimed)?.is_none() {
         return Ok(());
     }
-    let secret = api.capsules.secret(&key.to_string(), Freshness::Local).await?;
-    let caller = secret.and_then(|secret| api.gate.caller(str::from_utf8(&secret).ok()?));
-    let caller = caller.ok_or_else(|| {
-        Error::denied(format!(
-            "bucket {bucket}: the token that put its lifecycle has ended; put the lifecycle again"
-        ))
-    })?;
+    let caller = caller_of(api, bucket, key).await?;
     let work: Work<'_> = Box::new(move |context, permit| {
         let call = api.call(context, permit);
-        Box::pin(async move { expire_all(&call, bucket, &rules, now).await.map_err(|it| it.error) })
+        Box::pin(async move {
+            expire_all(&call, bucket, &lifecycle, now).await.map_err(|refusal| refusal.error)
+        })
     });
     Ok(Arc::clone(&api.gate).admit("s3.lifecycle", caller, work).await?)
 }
 
-async fn expire_all(call: &Call, bucket: &str, rules: &[LifecycleRule], now: u64) -> Answer<()> {
+fn abort_old_uploads(api: &Api, bucket: &str, lifecycle: &Lifecycle, now: u64) {
+    for rule in lifecycle.enabled_rules() {
+        if let Some(days) = rule.abort_uploads_after {
+            let cutoff = UNIX_EPOCH + Duration::from_secs(days.cutoff(now));
+            api.uploads.abort_begun_before(bucket, &rule.filter.prefix, cutoff);
+        }
+    }
+}
+
+/// The token on whose behalf the lifecycle of `bucket` deletes.
+async fn caller_of(api: &Api, bucket: &str, key: PublicKey) -> Answer<Caller> {
+    let secret = api.capsules.secret(&key.to_string(), Freshness::Local).await?;
+    let caller = secret.and_then(|secret| api.gate.caller(str::from_utf8(&secret).ok()?));
+    caller.ok_or_else(|| {
+        let reason = "the token that set its lifecycle is no longer valid; set the lifecycle again";
+        Error::denied(format!("bucket {bucket}: {reason}")).into()
+    })
+}
+
+/// Expires every version that is due. Carries on after a failed deletion, and returns the last such error.
+async fn expire_all(call: &Call, bucket: &str, lifecycle: &Lifecycle, now: u64) -> Answer<()> {
+    let rules = lifecycle.enabled_rules();
     let root = Place::of_bucket(bucket).path;
-    let (mut next, mut next_id, mut outcome) = (Some(root.clone()), None, Ok(()));
+    let mut next = Some(root.clone());
+    let mut next_id = None;
+    let mut outcome = Ok(());
     while let Some(after) = next {
-        // Rules that a client has changed meanwhile delete no more.
-        let lifecycle = settings::read(&call.capsules, bucket).await?.lifecycle;
-        if lifecycle.is_none_or(|it| it.rules != rules) {
+        // Stop deleting as soon as a client changes or removes the rules.
+        let current = settings::read(&call.capsules, bucket).await?.lifecycle;
+        if current.is_none_or(|current| current.rules != lifecycle.rules) {
             break;
         }
         let selection = selection(bucket, "", &after[root.len()..], PAGE_VERSIONS);
@@ -97,80 +110,43 @@ async fn expire_all(call: &Call, bucket: &str, rules: &[LifecycleRule], now: u64
         for version in &page.versions {
             let capsule = version.found.as_ref().map(|found| found.show(&call.context));
             let key = &version.path[root.len()..];
-            if enabled(rules)
-                .any(|it| is_due(it, version, now) && is_chosen(it, key, capsule.as_ref()))
-            {
+            let expires = |rule: &Rule| {
+                rule.is_due(version, now) && rule.filter.matches(key, capsule.as_ref())
+            };
+            if rules.iter().any(expires) {
                 let place = Place::new(bucket, key);
                 outcome = expire(call, &place, version, capsule).await.and(outcome);
                 sleep(PAUSE).await;
             }
         }
-        (next, next_id) = (page.next, page.next_id);
+        next = page.next;
+        next_id = page.next_id;
         sleep(PAUSE).await;
     }
     outcome
 }
 
+/// `capsule` is None for a delete marker.
 async fn expire(
     call: &Call,
     place: &Place,
     version: &PathVersion,
     capsule: Option<Capsule>,
 ) -> Answer<()> {
-    let (Call { capsules, context, .. }, path) = (call, &place.path);
-    let Some(capsule) = capsule.filter(|_| version.newer == 0) else {
-        return Ok(capsules.release_version(context, path, version.id).await?);
-    };
+    match capsule {
+        Some(current) if version.newer == 0 => delete_current(call, place, current.revision).await,
+        _ => Ok(call.capsules.release_version(&call.context, &place.path, version.id).await?),
+    }
+}
+
+/// Deletes the object, unless it has been replaced since it was listed at `revision`.
+async fn delete_current(call: &Call, place: &Place, revision: u64) -> Answer<()> {
+    let Call { capsules, context, .. } = call;
+    let path = &place.path;
     copy::guard_delete(call, place).await?;
-    let change = capsules.remove(context, path).await?.expect(path, Some(capsule.revision));
-    // An object that was put since the list stays.
+    let change = capsules.remove(context, path).await?.expect(path, Some(revision));
     if let Some(index) = except(Kind::Conflict, capsules.commit(context, change).await)? {
         capsules.mark_deleted(context, path, Some(index)).await?;
     }
     Ok(())
-}
-
-pub(super) fn enabled(rules: &[LifecycleRule]) -> impl Iterator<Item = &LifecycleRule> {
-    rules.iter().filter(|rule| rule.status.as_str() == ExpirationStatus::ENABLED)
-}
-
-/// Things from before this time are `days` old at `now`. S3 rounds an age up to the next midnight.
-fn cutoff(now: u64, days: Option<i32>) -> u64 {
-    let days = days.map_or(u64::MAX, |days| days.unsigned_abs().into());
-    (now / DAY_SECONDS).saturating_sub(days) * DAY_SECONDS
-}
-
-fn is_due(rule: &LifecycleRule, version: &PathVersion, now: u64) -> bool {
-    let is_aged = |time_us: u64, days| time_us / 1_000_000 < cutoff(now, days);
-    if version.newer > 0 {
-        return rule.noncurrent_version_expiration.as_ref().is_some_and(|old| {
-            version.newer > old.newer_noncurrent_versions.unwrap_or(0) as usize
-                && is_aged(version.replaced_us, old.noncurrent_days)
-        });
-    }
-    let Some(expiry) = &rule.expiration else { return false };
-    let has_ended = is_aged(version.modified_us, expiry.days)
-        || expiry.date.as_ref().and_then(seconds).is_some_and(|date| date <= now);
-    match version.found {
-        Some(_) => has_ended,
-        None => {
-            version.is_oldest && (has_ended || expiry.expired_object_delete_marker == Some(true))
-        }
-    }
-}
-
-/// Whether the filter of `rule` takes `capsule`, or else a delete marker.
-fn is_chosen(rule: &LifecycleRule, key: &str, capsule: Option<&Capsule>) -> bool {
-    let filter = filter(rule);
-    let fits = |capsule: &Capsule| {
-        let (size, tags) = (capsule.size as i64, tags::of(capsule));
-        filter.object_size_greater_than.is_none_or(|above| size > above)
-            && filter.object_size_less_than.is_none_or(|below| size < below)
-            && filter.tags.iter().flatten().all(|tag| {
-                let value = tag.key.as_ref().and_then(|key| tags.get(key));
-                value.is_some_and(|value| value == tag.value.as_deref().unwrap_or_default())
-            })
-    };
-    key.starts_with(filter.prefix.as_deref().unwrap_or_default())
-        && (!needs_object(&filter) || capsule.is_some_and(fits))
 }

@@ -4,7 +4,7 @@ use super::uploads::{Name, Part, RequestHash};
 use crate::{
     conditions::{Conditions, Write},
     functions::Call,
-    notes::checksum_type,
+    notes::{ObjectChecksum, checksum_type},
     payload::{Algorithm, Payload, mismatch, with_checksum},
     refusal::{Answer, Refusal},
 };
@@ -56,36 +56,42 @@ async fn assemble(
     turn: OwnedMutexGuard<()>,
 ) -> Answer<dto::PutObjectOutput> {
     let Call { capsules, context, headers, .. } = &call;
-    let (mut plan, kept) =
+    let (mut plan, uploaded) =
         call.uploads.read(&name, |upload| (upload.plan.clone(), upload.parts.clone()))?;
-    let parts =
-        choose(&kept, &input.multipart_upload.and_then(|upload| upload.parts).unwrap_or_default())?;
+    let parts = choose(
+        &uploaded,
+        &input.multipart_upload.and_then(|upload| upload.parts).unwrap_or_default(),
+    )?;
     let size: u64 = parts.iter().map(|part| part.content.size()).sum();
     if input.mpu_object_size.is_some_and(|claimed| claimed != size as i64) {
         return Err(mismatch("x-amz-mp-object-size"));
     }
-    let (etag, claims) = (etag(&parts), open_claims(headers, &parts));
+    let etag = etag(&parts);
+    let claims = unverified_claims(headers, &parts);
     if plan.algorithm.is_none() {
         plan.algorithm = headers.keys().find_map(|name| Algorithm::of_header(name.as_str()));
         plan.is_composite = claims.is_empty();
     } else if input.checksum_type.is_some_and(|named| named != checksum_type(plan.is_composite)) {
         return Err(mismatch("x-amz-checksum-type"));
     }
-    let of_parts = plan.algorithm.filter(|_| plan.is_composite).and_then(|it| {
-        Some((it, format!("{}-{}", composite(it, &parts)?, parts.len()), etag.clone()))
+    let of_parts = plan.algorithm.filter(|_| plan.is_composite).and_then(|algorithm| {
+        let value = format!("{}-{}", composite(algorithm, &parts)?, parts.len());
+        Some(ObjectChecksum { algorithm, value, etag: etag.clone() })
     });
     plan.check(&call, &name.place()).await?;
     let write = Write::begin(&call, name.place(), Conditions::of(headers)).await?;
 
-    let (reader, payload) = (Arc::clone(capsules), Payload::new(&claims, None)?);
+    let reader = Arc::clone(capsules);
+    let payload = Payload::new(&claims, None)?;
     payload.compute(plan.algorithm.filter(|_| !plan.is_composite));
     let body = stream::iter(parts).flat_map(move |part| reader.read_part(&part.content)).boxed();
     // Hashing is the slowest stage, and each part has been hashed already.
     let body = if claims.is_empty() && plan.is_composite { body } else { payload.watch(body) };
-    let (place, attributes) = (&write.place, plan.attributes.clone());
+    let place = &write.place;
+    let attributes = plan.attributes.clone();
     let announced = Announced { size: Some(size), attributes, upload: Some(name.id.clone()) };
     let received = capsules.receive(context, &place.path, place.is_raw, announced, body).await?;
-    plan.notes.keep(&payload.verify()?.checksum, &etag);
+    plan.notes.set_checksum(&payload.verify()?.checksum, &etag);
     plan.notes.checksum = of_parts.or(plan.notes.checksum);
     let attributes = Attributes { etag: Some(etag.clone()), ..plan.attributes.clone() };
     let change = capsules.seal(context, &received, attributes).await?;
@@ -100,18 +106,21 @@ async fn assemble(
     commit.await.map_err(|error| Error::internal(format!("completion: {error}")))?
 }
 
-fn choose(kept: &BTreeMap<i32, Arc<Part>>, named: &[dto::CompletedPart]) -> Answer<Vec<Arc<Part>>> {
+fn choose(
+    uploaded: &BTreeMap<i32, Arc<Part>>,
+    named: &[dto::CompletedPart],
+) -> Answer<Vec<Arc<Part>>> {
     if named.is_empty() {
-        return Err(Refusal::new(Code::MalformedXML, "parts: are missing; name at least one"));
+        return Err(Refusal::new(Code::MalformedXML, "parts: none given; list at least one"));
     }
     if !named.is_sorted_by(|one, next| one.part_number < next.part_number) {
-        let message = "parts: are out of order; name each once, by ascending number";
+        let message = "parts: are out of order; list each once, in ascending order";
         return Err(Refusal::new(Code::InvalidPartOrder, message));
     }
     let find = |named: &dto::CompletedPart| {
         let number = named.part_number.unwrap_or_default();
-        let part = kept.get(&number).filter(|part| is_named(part, named)).cloned();
-        let reason = "is missing, or has another ETag or checksum; send it again";
+        let part = uploaded.get(&number).filter(|part| is_named(part, named)).cloned();
+        let reason = "is missing, or has a different ETag or checksum; send it again";
         part.ok_or_else(|| Refusal::new(Code::InvalidPart, format!("part {number}: {reason}")))
     };
     named.iter().map(find).collect()
@@ -133,8 +142,8 @@ fn etag(parts: &[Arc<Part>]) -> String {
     format!("{}-{}", HEXLOWER.encode(&Md5::checksum(&digests)), parts.len())
 }
 
-/// A checksum of the object is over the parts' checksums, or over all bytes. Gives those that the parts do not prove.
-fn open_claims(headers: &HeaderMap, parts: &[Arc<Part>]) -> HeaderMap {
+/// A checksum of the object is over the parts' checksums, or over all bytes. Returns those that the parts do not confirm.
+fn unverified_claims(headers: &HeaderMap, parts: &[Arc<Part>]) -> HeaderMap {
     let count = format!("-{}", parts.len());
     let open = headers.iter().filter(|(name, value)| {
         let claimed = value.to_str().unwrap_or_default();

@@ -16,25 +16,29 @@ use std::ops::Bound;
 
 pub(crate) async fn parts(call: Call, input: ListPartsInput) -> Answer<ListPartsOutput> {
     let name = Name::new(&call, input.bucket, input.key, input.upload_id);
-    let (limit, after) = (page_size(input.max_parts)?, input.part_number_marker.unwrap_or(0));
-    let (parts, is_truncated, algorithm, is_composite) = call.uploads.read(&name, |upload| {
+    let limit = page_size(input.max_parts)?;
+    let after = input.part_number_marker.unwrap_or(0);
+    let page = call.uploads.read(&name, |upload| {
         let mut rest = upload.parts.range((Bound::Excluded(after), Bound::Unbounded));
-        let page: Vec<_> =
+        let parts: Vec<_> =
             rest.by_ref().take(limit).map(|(number, part)| show(*number, part)).collect();
-        (page, rest.next().is_some(), upload.plan.algorithm, upload.plan.is_composite)
+        let plan = &upload.plan;
+        ListPartsOutput {
+            is_truncated: Some(rest.next().is_some()),
+            next_part_number_marker: parts.last().and_then(|part| part.part_number),
+            parts: Some(parts),
+            checksum_algorithm: plan.algorithm.map(|algorithm| algorithm.name().into()),
+            checksum_type: plan.algorithm.map(|_| checksum_type(plan.is_composite)),
+            ..ListPartsOutput::default()
+        }
     })?;
     Ok(ListPartsOutput {
         bucket: Some(name.bucket),
         key: Some(name.key),
         upload_id: Some(name.id),
-        is_truncated: Some(is_truncated),
         max_parts: Some(limit as i32),
         part_number_marker: Some(after),
-        next_part_number_marker: parts.last().and_then(|part| part.part_number),
-        parts: Some(parts),
-        checksum_algorithm: algorithm.map(|algorithm| algorithm.name().into()),
-        checksum_type: algorithm.map(|_| checksum_type(is_composite)),
-        ..ListPartsOutput::default()
+        ..page
     })
 }
 
@@ -53,8 +57,8 @@ pub(crate) async fn uploads(
     call: Call,
     input: ListMultipartUploadsInput,
 ) -> Answer<ListMultipartUploadsOutput> {
-    let (encoding, limit) =
-        (Encoding::of(input.encoding_type.as_ref())?, page_size(input.max_uploads)?);
+    let encoding = Encoding::of(input.encoding_type.as_ref())?;
+    let limit = page_size(input.max_uploads)?;
     let items = items(&call, &input);
     let encode = |key: Option<String>| key.map(|key| encoding.apply(&key));
     let mut output = ListMultipartUploadsOutput {
@@ -81,7 +85,7 @@ pub(crate) async fn uploads(
     Ok(output)
 }
 
-/// The uploads and folders behind the markers. A folder has only a key.
+/// The uploads and folders after the markers. A folder has only a key.
 fn items(call: &Call, input: &ListMultipartUploadsInput) -> Vec<MultipartUpload> {
     let prefix = input.prefix.as_deref().unwrap_or_default();
     let delimiter = input.delimiter.as_deref().filter(|text| !text.is_empty());
@@ -94,11 +98,11 @@ fn items(call: &Call, input: &ListMultipartUploadsInput) -> Vec<MultipartUpload>
         let key = folder.or(Some(key));
         Some(MultipartUpload { key, upload_id, initiated, ..MultipartUpload::default() })
     });
-    let is_behind = |item: &MultipartUpload| match input.upload_id_marker {
+    let is_after_marker = |item: &MultipartUpload| match input.upload_id_marker {
         Some(_) => (&item.key, &item.upload_id) > (&input.key_marker, &input.upload_id_marker),
         None => item.key > input.key_marker,
     };
-    let mut items: Vec<_> = items.filter(is_behind).collect();
+    let mut items: Vec<_> = items.filter(is_after_marker).collect();
     items.dedup();
     items
 }

@@ -65,24 +65,24 @@ pub(crate) async fn create(
 }
 
 /// As in S3, a SHA of an upload is always composite, and a CRC64NVME never.
-fn is_composite(algorithm: Option<Algorithm>, asked: Option<&str>) -> Answer<bool> {
+fn is_composite(algorithm: Option<Algorithm>, requested: Option<&str>) -> Answer<bool> {
     use Algorithm::{Crc32, Crc32c, Crc64Nvme, Sha1, Sha256};
-    match (algorithm, asked) {
+    match (algorithm, requested) {
         (Some(Crc32 | Crc32c | Sha1 | Sha256), None | Some(ChecksumType::COMPOSITE)) => Ok(true),
         (Some(Crc32 | Crc32c | Crc64Nvme), Some(ChecksumType::FULL_OBJECT)) | (_, None) => {
             Ok(false)
         }
         _ => Err(Refusal::new(
             Code::InvalidRequest,
-            "header x-amz-checksum-type: does not fit the algorithm; leave it out",
+            "header x-amz-checksum-type: is not valid for this algorithm; leave it out",
         )),
     }
 }
 
 pub(crate) async fn put_part(call: Call, input: UploadPartInput) -> Answer<UploadPartOutput> {
-    let sent = Payload::of(&call, input.body)?;
+    let (payload, body) = Payload::of(&call, input.body)?;
     let name = Name::new(&call, input.bucket, input.key, input.upload_id);
-    let part = store(&call, &name, input.part_number, sent).await?;
+    let part = store(&call, &name, input.part_number, payload, body).await?;
     let e_tag = Some(ETag::Strong(part.digests.etag()));
     let server_side_encryption = part.encryption.clone();
     let output = UploadPartOutput { e_tag, server_side_encryption, ..Default::default() };
@@ -98,20 +98,21 @@ pub(crate) async fn copy_part(
     let range = match input.copy_source_range.as_deref().map(Range::parse) {
         None => WHOLE,
         Some(Ok(range @ Range::Int { last: Some(last), .. })) => {
-            // Unlike a GET, a copy refuses a range that ends behind the source.
+            // Unlike a GET, a copy rejects a range that extends past the end of the source.
             source.cut(Range::Int { first: last, last: None })?;
             source.cut(range)?
         }
         Some(_) => {
-            let message = "header x-amz-copy-source-range: wants bytes=FIRST-LAST";
+            let message = "header x-amz-copy-source-range: expected bytes=FIRST-LAST";
             return Err(Refusal::argument(message));
         }
     };
     call.uploads.read(&name, |_| ())?;
     copy::guard_result(&call, &source, &name.place()).await?;
     let body = call.capsules.read(&call.context, &source.found, range).await?;
-    let part = store(&call, &name, input.part_number, (Payload::default(), body)).await?;
-    let (e_tag, last_modified) = (Some(ETag::Strong(part.digests.etag())), Some(part.time.into()));
+    let part = store(&call, &name, input.part_number, Payload::default(), body).await?;
+    let e_tag = Some(ETag::Strong(part.digests.etag()));
+    let last_modified = Some(part.time.into());
     let result = CopyPartResult { e_tag, last_modified, ..Default::default() };
     Ok(UploadPartCopyOutput {
         copy_part_result: Some(with_checksum!(part.digests.checksum => result)),
@@ -121,17 +122,23 @@ pub(crate) async fn copy_part(
     })
 }
 
-async fn store(call: &Call, name: &Name, number: i32, sent: (Payload, Body)) -> Answer<Arc<Part>> {
-    let (payload, body) = sent;
+async fn store(
+    call: &Call,
+    name: &Name,
+    number: i32,
+    payload: Payload,
+    body: Body,
+) -> Answer<Arc<Part>> {
     if !(1..=PART_NUMBER_MAX).contains(&number) {
-        let message = format!("part {number}: wants a number from 1 to {PART_NUMBER_MAX}");
+        let message = format!("part {number}: expected a number from 1 to {PART_NUMBER_MAX}");
         return Err(Refusal::argument(message));
     }
     let plan = call.uploads.read(name, |upload| upload.plan.clone())?;
     plan.check(call, &name.place()).await?;
     let encryption = attributes::encryption(plan.must_encrypt);
     payload.compute(plan.algorithm);
-    let (size, body) = (payload.claimed_length(), payload.watch(body));
+    let size = payload.claimed_length();
+    let body = payload.watch(body);
     let announced = Announced { size, attributes: plan.attributes, upload: Some(name.id.clone()) };
     let content =
         call.capsules.receive_part(&call.context, &name.place().path, announced, body).await?;
@@ -143,7 +150,9 @@ async fn store(call: &Call, name: &Name, number: i32, sent: (Payload, Body)) -> 
 
 pub(crate) async fn abort(call: Call, input: AbortMultipartUploadInput) -> Answer<()> {
     let name = Name::new(&call, input.bucket, input.key, input.upload_id);
-    call.uploads.read(&name, |_| ()).map(|()| call.uploads.forget(&name))
+    call.uploads.read(&name, |_| ())?;
+    call.uploads.forget(&name);
+    Ok(())
 }
 
 #[cfg(test)]

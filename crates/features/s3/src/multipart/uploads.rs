@@ -1,4 +1,4 @@
-//! The unfinished uploads of one node. Only the token that began an upload reaches it.
+//! The unfinished uploads of one node. Only the token that started an upload can access it.
 
 use crate::{
     limits::{
@@ -51,7 +51,14 @@ pub(super) struct Upload<P> {
 pub(crate) struct Uploads<P = Arc<Part>> {
     open: Mutex<HashMap<Name, Upload<P>>>,
     /// The oldest comes first.
-    completed: Mutex<VecDeque<(RequestHash, Instant, dto::PutObjectOutput)>>,
+    completed: Mutex<VecDeque<Completion>>,
+}
+
+/// A finished upload, remembered in case its client repeats the request.
+struct Completion {
+    request: RequestHash,
+    time: Instant,
+    answer: dto::PutObjectOutput,
 }
 
 impl<P> Default for Uploads<P> {
@@ -69,9 +76,14 @@ impl<P> Uploads<P> {
         if all.keys().filter(|other| other.owner == name.owner).count() >= TOKEN_UPLOADS_MAX {
             return Err(full("uploads of this token", TOKEN_UPLOADS_MAX));
         }
-        let (begun, touched) = (SystemTime::now(), Instant::now());
-        let (parts, completing) = Default::default();
-        all.insert(name, Upload { plan, parts, completing, begun, touched });
+        let upload = Upload {
+            plan,
+            parts: BTreeMap::new(),
+            completing: Arc::default(),
+            begun: SystemTime::now(),
+            touched: Instant::now(),
+        };
+        all.insert(name, upload);
         Ok(())
     }
 
@@ -101,13 +113,13 @@ impl<P> Uploads<P> {
         if completed.len() == COMPLETIONS_MAX {
             completed.pop_front();
         }
-        completed.push_back((request, Instant::now(), answer));
+        completed.push_back(Completion { request, time: Instant::now(), answer });
         self.forget(name);
     }
 
     pub(super) fn answer(&self, request: RequestHash) -> Option<dto::PutObjectOutput> {
         let completed = self.completed.lock();
-        completed.iter().find(|(hash, ..)| *hash == request).map(|(.., answer)| answer.clone())
+        completed.iter().find(|it| it.request == request).map(|it| it.answer.clone())
     }
 
     /// Aborts the uploads of all tokens below `prefix` that began before `time`, also in the raw bucket.
@@ -118,7 +130,7 @@ impl<P> Uploads<P> {
             .retain(|name, it| it.begun >= time || !name.place().path.starts_with(&prefix));
     }
 
-    /// The beginning of each upload of `owner` into `bucket`.
+    /// The start time of each upload of `owner` into `bucket`.
     pub(super) fn list(&self, owner: &PublicKey, bucket: &str) -> BTreeMap<Name, SystemTime> {
         let all = self.open.lock();
         let own = all.iter().filter(|(name, _)| name.owner == *owner && name.bucket == bucket);
@@ -127,21 +139,21 @@ impl<P> Uploads<P> {
 
     pub(crate) fn expire(&self, now: Instant) {
         self.open.lock().retain(|_, upload| now.duration_since(upload.touched) < UPLOAD_IDLE_MAX);
-        self.completed.lock().retain(|(_, time, _)| now.duration_since(*time) < COMPLETION_AGE_MAX);
+        self.completed.lock().retain(|it| now.duration_since(it.time) < COMPLETION_AGE_MAX);
     }
 }
 
 fn touch<'a, P>(all: &'a mut HashMap<Name, Upload<P>>, name: &Name) -> Answer<&'a mut Upload<P>> {
     let upload = all.get_mut(name).ok_or_else(|| {
-        Refusal::new(Code::NoSuchUpload, "upload: has ended, or began at another node, or this node started anew; begin it again")
+        Refusal::new(Code::NoSuchUpload, "upload: has ended, was started on another node, or was lost when this node restarted; start it again")
     })?;
     upload.touched = Instant::now();
     Ok(upload)
 }
 
-fn full(things: &str, limit: usize) -> Refusal {
+fn full(what: &str, limit: usize) -> Refusal {
     let message =
-        format!("{things}: this node holds {limit}, the limit; complete or abort an upload");
+        format!("{what}: this node has reached the limit of {limit}; complete or abort an upload");
     Refusal::new(Code::SlowDown, message)
 }
 

@@ -1,6 +1,6 @@
 //! Carries commands out, and tidies up after the commands that no machine takes.
 
-use super::store::{self, CommandStore, Record, Taken};
+use super::store::{self, ClaimedCommand, CommandStore, Record};
 use super::{CommandState, Obey, REASON_CHARS_MAX, Report};
 use crate::time_of_entry;
 use althing_operations::{Freshness, text::on_one_line};
@@ -24,7 +24,10 @@ pub(super) const RECORDS_MAX: usize = 32;
 pub(super) const RECORD_AGE_US_MAX: u64 = 86_400_000_000;
 
 /// Carries out one command, unless it is late.
-pub(crate) async fn carry_out(obey: Option<&Obey>, Taken { id, command, until }: Taken) -> Report {
+pub(crate) async fn carry_out(
+    obey: Option<&Obey>,
+    ClaimedCommand { id, command, until }: ClaimedCommand,
+) -> Report {
     let (obey, says) = (obey.map(Arc::clone), command.to_string());
     // The time is read on the thread that acts: the wait for a thread counts too.
     let done = blocking(move || {
@@ -38,13 +41,13 @@ pub(crate) async fn carry_out(obey: Option<&Obey>, Taken { id, command, until }:
     let (state, reason) = match done.await {
         Ok(true) => (CommandState::Done, None),
         Ok(false) => {
-            (CommandState::Late, Some("it came too late, so the machine dropped it".into()))
+            (CommandState::Late, Some("it arrived too late, so the machine dropped it".into()))
         }
         Err(error) => (CommandState::Failed, Some(on_one_line(&error.message, REASON_CHARS_MAX))),
     };
     match &reason {
-        None => tracing::info!(id, command = says, "a command is done"),
-        Some(reason) => tracing::warn!(id, command = says, reason, "a command is not done"),
+        None => tracing::info!(id, command = says, "a command was carried out"),
+        Some(reason) => tracing::warn!(id, command = says, reason, "a command was not carried out"),
     }
     Report { id, state, reason }
 }
@@ -55,7 +58,7 @@ pub(crate) async fn serve(store: CommandStore, wish: String, obey: Obey) {
     loop {
         let Err(error) = follow(&store, &wish, &obey, &mut unrecorded).await;
         if was_told.as_ref() != Some(&error.message) {
-            tracing::warn!(reason = error.message, "commands for this machine wait");
+            tracing::warn!(reason = error.message, "commands for this machine are waiting");
         }
         was_told = Some(error.message);
         sleep(RETRY).await;
@@ -95,7 +98,7 @@ pub(crate) async fn sweep(store: CommandStore) {
         if store.realm.leads()
             && let Err(error) = async { store.sweep(store.realm.grants()?.1).await }.await
         {
-            tracing::debug!(%error, "old commands stay for now");
+            tracing::debug!(%error, "could not delete old commands yet");
             althing_context::note_error(&error);
         }
     }
@@ -110,9 +113,9 @@ impl CommandStore {
         for waiting in waiting {
             let sent_us = time_of_entry(&self.realm, waiting.id).await;
             if waiting.asked.until_us(sent_us) < now_us {
-                let reason = "the machine did not fetch it in time, so it is dropped".to_owned();
+                let reason = "the machine did not fetch it in time, so it was dropped".to_owned();
                 let (id, node) = (waiting.id, waiting.node.as_str());
-                tracing::warn!(id, node, reason, "a command is not done");
+                tracing::warn!(id, node, reason, "a command was not carried out");
                 // A record without a time would be deleted before its sender could read it.
                 let (sent_us, reason) = (sent_us.or(Some(now_us)), Some(reason));
                 self.close(&Record { sent_us, state: CommandState::Late, reason, ..waiting })

@@ -1,10 +1,12 @@
 //! Sends commands, and tells their results.
 
 use super::obey::{RECORD_AGE_US_MAX, RECORDS_MAX};
-use super::store::{self, Asked, CommandStore, Record};
+use super::store::{self, CommandRequest, CommandStore, Record};
 use super::{Command, CommandState, ROOT, missing_grants};
 use crate::{api, time_of_entry};
-use althing_operations::{Context, GrantNeeded, Need, Operation, text::on_one_line, with};
+use althing_operations::{
+    Context, GrantTemplate, Operation, RequiredGrant, text::on_one_line, with,
+};
 use althing_protocol::{Error, Result, SYS, sys, v1};
 use althing_readings::transfer::{self, is_name};
 use althing_realm::{
@@ -32,7 +34,7 @@ pub struct BeepInput {
     pub frequency_hz: Option<u32>,
     /// The length, 1 to 10,000. Default: 200.
     pub duration_ms: Option<u32>,
-    /// If the command comes later, the machine drops it. An hour at most. Default: 30,000.
+    /// If the command takes longer to arrive, the machine drops it. An hour at most. Default: 30,000.
     pub within_ms: Option<u64>,
 }
 
@@ -44,7 +46,7 @@ pub struct FanInput {
     pub node: String,
     /// From 0, off, to 1. Null gives the fan back to the plugins.
     pub speed: Option<f64>,
-    /// If the command comes later, the machine drops it. An hour at most. Default: 30,000.
+    /// If the command takes longer to arrive, the machine drops it. An hour at most. Default: 30,000.
     pub within_ms: Option<u64>,
 }
 
@@ -54,11 +56,11 @@ pub struct FanInput {
 pub struct LedInput {
     /// The machine: a member with a board, or a spoke.
     pub node: String,
-    /// The place of the LED in its row, from 0.
+    /// The position of the LED in its row, from 0.
     pub index: u8,
     /// Like `#ff8000`. Null gives the LED back to the plugins.
     pub colour: Option<String>,
-    /// If the command comes later, the machine drops it. An hour at most. Default: 30,000.
+    /// If the command takes longer to arrive, the machine drops it. An hour at most. Default: 30,000.
     pub within_ms: Option<u64>,
 }
 
@@ -82,14 +84,14 @@ pub struct ListInput {
     pub node: Option<String>,
 }
 
-/// A command that waits for its machine.
+/// A command that is waiting for its machine.
 #[derive(Debug, Serialize, Deserialize, JsonSchema)]
 pub struct Sent {
-    /// The index of its entry. `query:command.show.v1` tells the result.
+    /// The index of its entry. `query:command.show.v1` returns the result.
     pub id: u64,
 }
 
-/// A command, and how far it has come.
+/// A command, and its progress.
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 pub struct CommandShown {
     /// The index of its entry.
@@ -98,22 +100,22 @@ pub struct CommandShown {
     pub node: String,
     /// `buzzer`, `fan` or `led/INDEX`.
     pub device: String,
-    /// The command in words. Empty if it is replaced.
+    /// The command in words. Empty if it was replaced.
     pub says: String,
-    /// `waiting` and `taken` pass. `done`, `failed`, `late`, `replaced` and `unknown` are results.
+    /// `waiting` and `taken` are temporary. `done`, `failed`, `late`, `replaced` and `unknown` are final.
     pub state: CommandState,
-    /// Why it is not done.
+    /// Why it was not carried out.
     pub reason: Option<String>,
     /// When it was sent, by the log's clock, in microseconds since the Unix epoch.
     pub sent_us: Option<u64>,
 }
 
-/// A machine that takes commands.
+/// A machine that accepts commands.
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 pub struct Target {
     /// The name with which its series begin.
     pub name: String,
-    /// Whether it is a spoke, and no member.
+    /// Whether it is a spoke rather than a member.
     pub is_spoke: bool,
 }
 
@@ -122,12 +124,12 @@ pub struct Target {
 pub struct Commands {
     /// The members that have or had a board, and the spokes, by name.
     pub machines: Vec<Target>,
-    /// The last commands, the newest first.
+    /// The last commands, newest first.
     pub commands: Visible<CommandShown>,
 }
 
 pub(crate) fn operations(store: &Arc<CommandStore>) -> Vec<Operation> {
-    let put = || GrantNeeded::new(SYS, "put");
+    let put = || GrantTemplate::new(SYS, "put");
     let sent =
         |outcomes: &[v1::Outcome]| Ok(Sent { id: outcomes.first().map_or(0, |it| it.index) });
     vec![
@@ -139,21 +141,23 @@ pub(crate) fn operations(store: &Arc<CommandStore>) -> Vec<Operation> {
             .example(json!({"node": "kitchen", "index": 0, "colour": "#ff8000"})),
         Operation::query(
             api::COMMAND_SHOW,
-            "Tells the result of a command, to each caller that may send such a command.",
+            "Returns the result of a command to any caller that may send such a command.",
             put(),
             |input: &ShowInput| {
-                Ok(Need::new(SYS, "put").at(store::key(name(&input.node)?, &input.device)))
+                Ok(RequiredGrant::new(SYS, "put").at(store::key(name(&input.node)?, &input.device)))
             },
             with(store, CommandStore::show),
         )
         .example(json!({"node": "kitchen", "device": "buzzer", "id": 17})),
         Operation::query(
             api::COMMAND_LIST,
-            "Lists the machines that take commands, and the last commands.",
-            GrantNeeded::new(SYS, "list"),
+            "Lists the machines that accept commands, and the last commands.",
+            GrantTemplate::new(SYS, "list"),
             |input: &ListInput| match &input.node {
-                Some(node) => Ok(Need::new(SYS, "list").at(format!("{ROOT}/{}", name(node)?))),
-                None => Ok(Need::new(SYS, "list").at(ROOT)),
+                Some(node) => {
+                    Ok(RequiredGrant::new(SYS, "list").at(format!("{ROOT}/{}", name(node)?)))
+                }
+                None => Ok(RequiredGrant::new(SYS, "list").at(ROOT)),
             },
             with(store, CommandStore::list),
         )
@@ -177,7 +181,7 @@ fn led(input: LedInput) -> Result<Vec<v1::Instruction>> {
 }
 
 fn plan(node: &str, command: Command, within_ms: Option<u64>) -> Result<Vec<v1::Instruction>> {
-    let asked = Asked { command, within_ms: within_ms.unwrap_or(WITHIN_MS_DEFAULT) };
+    let asked = CommandRequest { command, within_ms: within_ms.unwrap_or(WITHIN_MS_DEFAULT) };
     asked.check()?;
     Ok(vec![sys::put(store::key(name(node)?, &asked.command.device()), json!(asked).to_string())])
 }
@@ -188,7 +192,7 @@ fn name(node: &str) -> Result<&str> {
         return Ok(node);
     }
     Err(Error::invalid(format!(
-        "node {:?}: is no name of a machine; `althing command list` names the machines",
+        "node {:?}: is not a valid machine name; `althing command list` shows the machines",
         on_one_line(node, 64)
     )))
 }
@@ -217,15 +221,12 @@ impl CommandStore {
                 id,
                 says: String::new(),
                 state: CommandState::Replaced,
-                reason: Some(format!(
-                    "command {} for the same device has taken its place",
-                    newer.id
-                )),
+                reason: Some(format!("command {} for the same device has replaced it", newer.id)),
                 sent_us: None,
                 ..newer
             }),
             _ => Err(Error::not_found(format!(
-                "command {id} for {node}: is not known, or deleted by now; see `althing command list`"
+                "command {id} for {node}: is unknown, or has already been deleted; see `althing command list`"
             ))),
         }
     }
@@ -268,7 +269,9 @@ fn shown(record: Record, now_us: u64) -> CommandShown {
         sent_us.is_some() && now_us.saturating_sub(asked.until_us(sent_us)) > REPORT_US_MAX;
     if state == CommandState::Taken && is_overdue {
         state = CommandState::Unknown;
-        reason = Some("the machine took it and has not reported; it is not sent again".into());
+        reason = Some(
+            "the machine fetched it but has not reported back; it will not be sent again".into(),
+        );
     }
     let (device, says) = (asked.command.device(), asked.command.to_string());
     CommandShown { id, node, device, says, state, reason, sent_us }

@@ -26,13 +26,13 @@ const LOOKED_KEYS_MAX: usize = 4_096;
 /// The value of a command's key, as JSON.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub(super) struct Asked {
+pub(super) struct CommandRequest {
     pub(super) command: Command,
     /// From the time of the entry, by the log's clock.
     pub(super) within_ms: u64,
 }
 
-impl Asked {
+impl CommandRequest {
     pub(super) fn check(&self) -> Result<()> {
         self.command.check()?;
         within("within_ms", self.within_ms, 1..=WITHIN_MS_MAX)
@@ -49,7 +49,7 @@ impl Asked {
 pub(crate) struct Record {
     pub(super) node: String,
     pub(super) id: u64,
-    pub(super) asked: Asked,
+    pub(super) asked: CommandRequest,
     /// None if the log had lost the entry, or was not asked yet.
     pub(super) sent_us: Option<u64>,
     pub(super) state: CommandState,
@@ -58,7 +58,7 @@ pub(crate) struct Record {
 
 /// A command that this node must carry out, or hand to a spoke.
 #[derive(Clone, Debug)]
-pub(crate) struct Taken {
+pub(crate) struct ClaimedCommand {
     pub(crate) id: u64,
     pub(crate) command: Command,
     pub(crate) until: Instant,
@@ -77,7 +77,7 @@ pub(super) fn waiting(view: &View, node: Option<&str>) -> Result<Vec<Record>> {
     let prefix = format!("{ROOT}/{}", node.map(|node| format!("{node}/")).unwrap_or_default());
     // A dot comes before all digits and letters, so this start leaves the records out.
     let mut found = read(view, &prefix, Some(&format!("{prefix}0")), |at, stored| {
-        let asked: Asked = serde_json::from_slice(&stored.value).ok()?;
+        let asked: CommandRequest = serde_json::from_slice(&stored.value).ok()?;
         let (node, device) = at.strip_prefix(ROOT)?.strip_prefix('/')?.split_once('/')?;
         // The grant was for the key, so the value must not name another device.
         let is_command = is_name(node) && device == asked.command.device() && asked.check().is_ok();
@@ -127,14 +127,18 @@ impl CommandStore {
     }
 
     /// Takes a command. None if it is replaced, or if another node was quicker.
-    pub(crate) async fn take(&self, waiting: Record) -> Result<Option<Taken>> {
+    pub(crate) async fn take(&self, waiting: Record) -> Result<Option<ClaimedCommand>> {
         let (begun, sent_us) = (Instant::now(), time_of_entry(&self.realm, waiting.id).await);
         let record = Record { sent_us, state: CommandState::Taken, ..waiting };
         let Some(index) = self.close(&record).await? else { return Ok(None) };
         // The entry just written tells the log's time. This machine's clock may not be set yet.
         let now_us = self.realm.view(Freshness::AtLeast(index)).await?.applied().timestamp_us;
         let left = Duration::from_micros(record.asked.until_us(sent_us).saturating_sub(now_us));
-        Ok(Some(Taken { id: record.id, command: record.asked.command, until: begun + left }))
+        Ok(Some(ClaimedCommand {
+            id: record.id,
+            command: record.asked.command,
+            until: begun + left,
+        }))
     }
 
     /// Puts a record in the place of a command. Gives the entry, unless the command waits no more.

@@ -35,7 +35,7 @@ impl<B: AsRef<[u8]>, S: Stream<Item = Result<B>> + Unpin> Body<S> {
             return Ok(self.buffer);
         }
         Err(Error::invalid(format!(
-            "push: its head names {bytes} bytes of readings, and others came"
+            "push: its header announces {bytes} bytes of readings, but a different number arrived"
         )))
     }
 
@@ -51,7 +51,7 @@ impl<B: AsRef<[u8]>, S: Stream<Item = Result<B>> + Unpin> Body<S> {
 
 fn slow(patience: Duration) -> Error {
     Error::unavailable(format!(
-        "push: did not arrive within {} ms; on a slow line, raise http.body_timeout_ms of the hub",
+        "push: did not arrive within {} ms; on a slow connection, raise http.body_timeout_ms on the hub",
         patience.as_millis()
     ))
 }

@@ -32,7 +32,7 @@ impl FromStr for HubAddress {
         }
         let bare = lower.strip_prefix("http://").unwrap_or(&lower).trim_end_matches('/');
         let bare = bare.strip_suffix(PUSH).unwrap_or(bare);
-        check_address(bare).map_err(|_| refused("is no address of a hub with its port"))?;
+        check_address(bare).map_err(|_| refused("is not a hub address with a port"))?;
         Ok(Self(bare.to_owned()))
     }
 }
@@ -61,21 +61,21 @@ pub struct HubOptions {
 }
 
 /// The key that must sign the answers, and the realm that pushes are signed for.
-pub(super) struct Known {
+pub(super) struct HubIdentity {
     pub(super) key: PublicKey,
     pub(super) realm: RealmId,
 }
 
 impl HubOptions {
     /// Asks the machine at the address for its key and its realm.
-    pub(super) async fn greet(&self) -> Result<Known> {
+    pub(super) async fn greet(&self) -> Result<HubIdentity> {
         let endpoint = self.address.endpoint();
         let asked = async { endpoint.get(PUSH).await?.all(GREETING_BYTES_MAX).await };
         let body = tokio::time::timeout(GREETING_WAIT, asked)
             .await
             .map_err(|_| silent(GREETING_WAIT))??;
         let known = serde_json::from_slice(&body).ok().and_then(|Greeting { realm, node }| {
-            Some(Known { key: node.parse().ok()?, realm: realm.parse().ok()? })
+            Some(HubIdentity { key: node.parse().ok()?, realm: realm.parse().ok()? })
         });
         let known = known.ok_or_else(|| {
             Error::invalid(format!(
@@ -98,7 +98,7 @@ impl HubOptions {
             return Err(Error::denied(format!(
                 "hub: another machine answers in place of the hub with key {expected}. If you have replaced the \
                  hub, and `althing spokes` there shows the key {shown}, set cluster.hub_key of this spoke to \
-                 that key and start the spoke again"
+                 that key and restart the spoke"
             )));
         }
         if pinned != Ok(Some(shown)) {
@@ -122,7 +122,7 @@ impl HubOptions {
         let pair = text.trim().split_once(char::is_whitespace);
         let pair = pair.and_then(|(url, key)| Some((url.parse().ok()?, key.trim().parse().ok()?)));
         let (address, key): (HubAddress, _) =
-            pair.ok_or_else(|| damaged(&"names no hub and key"))?;
+            pair.ok_or_else(|| damaged(&"does not contain a hub address and key"))?;
         Ok((address == self.address).then_some(key))
     }
 }

@@ -111,10 +111,10 @@ async fn a_grant_reaches_one_device_and_bad_input_is_named() {
     for (kind, input, said) in [
         ("beep", json!({"node": "hall"}), "lacks a grant"),
         ("led", json!({"node": "shed", "index": 0}), "lacks a grant"),
-        ("led", json!({"node": "hall/led", "index": 0}), "no name"),
+        ("led", json!({"node": "hall/led", "index": 0}), "not a valid machine name"),
         ("led", json!({"node": "hall", "index": 0, "colour": "+12345"}), "#ff8000"),
         ("led", json!({"node": "hall", "index": 0, "within_ms": 3_600_001}), "within_ms"),
-        ("fan", json!({"node": "hall", "speed": 1.5}), "0 to 1"),
+        ("fan", json!({"node": "hall", "speed": 1.5}), "between 0 and 1"),
         ("beep", json!({"node": "hall", "duration_ms": 10_001}), "duration_ms"),
         ("beep", json!({"node": "hall", "frequency_hz": 0}), "frequency_hz"),
     ] {

@@ -52,7 +52,7 @@ async fn a_bad_push_is_refused_with_its_reason_and_costs_no_entry() {
         (&|| changed(at(now_us())), "signature"),
         (&|| changed(with_parcel(&hub, mark(), &[1])), "changed after"),
         (&|| with_parcel(&hub, mark(), b"rubbish"), "damaged"),
-        (&|| [at(now_us()), vec![0]].concat(), "names 0 bytes"),
+        (&|| [at(now_us()), vec![0]].concat(), "announces 0 bytes"),
         (
             &|| letter::seal(&key(SPOKE), Default::default(), &empty("shed")).unwrap(),
             "another realm",
@@ -61,10 +61,10 @@ async fn a_bad_push_is_refused_with_its_reason_and_costs_no_entry() {
         (&|| sealed(SPOKE, &hub, &empty("attic")), "--prefix /readings/attic"),
         (&|| sealed(7, &hub, &empty("shed")), "belongs to the spoke"),
         (&|| sealed(7, &hub, &empty("hall")), "belongs to a member"),
-        (&|| sealed(7, &hub, &empty("mqtt-in")), "topics of MQTT"),
+        (&|| sealed(7, &hub, &empty("mqtt-in")), "reserved for MQTT topics"),
         (&|| sealed(HUB, &hub, &empty("attic")), "is a member"),
-        (&|| sealed(7, &hub, &empty("a/../hall")), "no signed message"),
-        (&Vec::new, "no signed message"),
+        (&|| sealed(7, &hub, &empty("a/../hall")), "not a signed message"),
+        (&Vec::new, "not a signed message"),
     ];
     for (body, reason) in cases {
         let error = receive(&at_hub, body()).await.unwrap_err();
@@ -108,7 +108,7 @@ async fn pushes_that_stall_are_limited_and_end() {
     assert!(error.message.contains("did not arrive"), "{error}");
     let mut stalled: Vec<_> = (0..HEADS_MAX).map(|_| stall(vec![0])).collect();
     assert!(stalled.iter_mut().all(|push| push.now_or_never().is_none()));
-    assert!(stall(vec![0]).await.unwrap_err().message.contains("pushes already"));
+    assert!(stall(vec![0]).await.unwrap_err().message.contains("is already reading"));
     drop(stalled);
     receive(&at_hub, sealed(SPOKE, &hub, &empty("shed"))).await.unwrap();
 }
@@ -121,7 +121,7 @@ async fn a_key_with_a_wide_grant_gets_a_limited_number_of_names() {
         // The byte too many ends each push before it writes.
         let body = [sealed(7, &hub, &empty(&format!("m{n}"))), vec![0]].concat();
         let error = receive(&at_hub, body).await.unwrap_err();
-        assert_eq!(error.message.contains("spokes already"), n == SPOKES_MAX, "{error}");
+        assert_eq!(error.message.contains("is already serving"), n == SPOKES_MAX, "{error}");
     }
 }
 

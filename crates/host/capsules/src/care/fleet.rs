@@ -167,7 +167,8 @@ impl Records {
         self: &Arc<Self>,
         change: impl FnOnce(&mut Roster),
     ) -> Result<()> {
-        let (before, revision) = self.look(Freshness::Local, |_, view| Roster::get(view)).await?;
+        let (before, revision) =
+            self.inspect(Freshness::Local, |_, view| Roster::get(view)).await?;
         let mut roster = before.clone();
         change(&mut roster);
         if roster == before {

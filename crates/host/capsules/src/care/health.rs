@@ -11,14 +11,14 @@ use std::fmt;
 #[serde(rename_all = "kebab-case")]
 #[schemars(rename = "CapsuleState")]
 pub enum State {
-    /// All copies or shards are there.
+    /// All copies or shards are present.
     #[default]
     Whole,
     /// Copies or shards are missing, and members are making new ones.
     BeingRepaired,
     /// Copies or shards are missing, and no member can make new ones now. The capsule is readable.
     Degraded,
-    /// The members that answer have too little to give the capsule.
+    /// The responding members have too few copies or shards to rebuild the capsule.
     Lost,
 }
 
@@ -39,9 +39,9 @@ impl fmt::Display for State {
 pub struct Health {
     /// The worst state of any capsule.
     pub state: State,
-    /// Whether all capsules are whole, and nothing is left to check, decide, move or delete.
+    /// Whether all capsules are intact, and nothing is left to check, decide, move or delete.
     pub is_settled: bool,
-    /// Capsules, held ones too. A capsule with several paths counts once.
+    /// The number of capsules, including held ones. A capsule with several paths counts once.
     pub capsules: u64,
     /// The sum of their sizes.
     pub bytes: u64,
@@ -51,23 +51,23 @@ pub struct Health {
     pub being_repaired: Affected,
     /// The capsules that are lost.
     pub lost: Affected,
-    /// Capsules on their way to another layout.
+    /// Capsules that are being moved to another layout.
     pub moving: u64,
-    /// Capsules that move if the answer of their placement program stays the same.
+    /// Capsules that will be moved unless their placement program changes its decision.
     pub waiting: u64,
-    /// Capsules whose parts a member has yet to look for.
+    /// Capsules whose parts a member has yet to check.
     pub to_check: u64,
-    /// Capsules for which the leader has yet to decide.
+    /// Capsules whose placement the leader has yet to decide.
     pub to_decide: u64,
     /// Copies and shards that members have yet to delete.
     pub surplus: u64,
-    /// Bytes of capsules that the running repairs and moves have done, summed over the members.
+    /// Bytes that the running repairs and moves have processed, summed over the members.
     pub done_bytes: u64,
-    /// Bytes that they have left.
+    /// Bytes that they have yet to process.
     pub left_bytes: u64,
-    /// The time that the slowest member needs for them. Null if that time is unknown, or if no byte is left.
+    /// The time that the slowest member needs for them. Null if that time is unknown, or if nothing is left.
     pub seconds_left: Option<u64>,
-    /// The rate limit of the node that answers. Null for no limit.
+    /// The rate limit of the responding node. Null for no limit.
     pub bytes_per_second_max: Option<u64>,
     /// The members, in the order of their numbers.
     pub members: Vec<MemberHealth>,
@@ -85,7 +85,7 @@ pub struct Affected {
     pub paths: Vec<String>,
 }
 
-/// The part of one member in the health of the capsules.
+/// One member's share of the health report.
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 pub struct MemberHealth {
     /// The number of the member.
@@ -94,7 +94,7 @@ pub struct MemberHealth {
     pub state: Presence,
     /// Bytes of capsules that the member has yet to obtain or to read back.
     pub left_bytes: u64,
-    /// The reason why the member does not answer, or does not get on.
+    /// Why the member is not responding or not making progress.
     pub obstacle: Option<String>,
 }
 
@@ -103,11 +103,11 @@ pub struct MemberHealth {
 #[serde(rename_all = "kebab-case")]
 #[schemars(rename = "MemberPresence")]
 pub enum Presence {
-    /// The member answers.
+    /// The member is responding.
     Answers,
-    /// The member does not answer, and the others still wait for it.
+    /// The member is not responding, and the others are still waiting for it.
     Silent,
-    /// The member has been silent for so long that other members take its place.
+    /// The member has been offline for so long that other members take its place.
     Gone,
     /// The member is handing its data over.
     Leaving,
@@ -119,7 +119,7 @@ pub enum Presence {
 pub struct Warning {
     /// The id of the program.
     pub program: String,
-    /// The reason why its answer does not hold.
+    /// Why its decision was not applied.
     pub warning: String,
     /// The capsules with this warning.
     pub count: u64,

@@ -40,12 +40,14 @@ pub(super) struct Known {
 impl Known {
     /// The capsules `ids` in this node's state of now.
     pub(super) async fn read(records: &Arc<Records>, ids: Vec<Uuid>) -> Result<Vec<Self>> {
-        records.look(Freshness::Local, move |records, view| Self::read_in(records, view, ids)).await
+        records
+            .inspect(Freshness::Local, move |records, view| Self::read_in(records, view, ids))
+            .await
     }
 
     /// Blocks.
     pub(super) fn read_in(records: &Records, view: &View, ids: Vec<Uuid>) -> Result<Vec<Self>> {
-        let missing = || Error::unavailable("realm keys: are not here yet");
+        let missing = || Error::unavailable("realm keys: have not reached this node yet");
         let (keys, fleet) = (records.keyring.get(view)?.ok_or_else(missing)?, records.fleet(view)?);
         let read = |id| {
             let records = records_of(records, view, &keys, id)?;

@@ -138,7 +138,7 @@ pub(crate) fn start(capsules: &Arc<Capsules>) {
         this.care.collector.keep_room().await
     });
     repeat(tasks, trash, "taking snapshots of folders", SLOW_LOOK, Trash::take_due_snapshots);
-    repeat(tasks, capsules, "ending the time in the trash", SCHEDULE_LOOK, |this| async move {
+    repeat(tasks, capsules, "expiring the trash", SCHEDULE_LOOK, |this| async move {
         if this.realm.leads() { this.trash.expire().await } else { Ok(()) }
     });
     repeat(tasks, results, "measuring results", LOOK, Results::measure_backlog);
@@ -174,7 +174,7 @@ fn repeat<P: Send + Sync + 'static, F: Future<Output = Result<()>> + Send>(
             // An election fails a round or two. A fault that lasts is told once.
             if backoff == 8 {
                 let reason = error.message;
-                tracing::warn!(reason, "capsules: {work} fails; the node keeps trying");
+                tracing::warn!(reason, "capsules: {work} failed; the node will keep trying");
             }
             backoff = BACKOFF_MAX.min(backoff * 2);
         }
@@ -189,7 +189,7 @@ async fn if_due<T>(
     work: impl Future<Output = Result<T>>,
 ) -> Result<()> {
     let has_keys = records
-        .look(Freshness::Local, |records, view| Ok(records.keyring.get(view)?.is_some()))
+        .inspect(Freshness::Local, |records, view| Ok(records.keyring.get(view)?.is_some()))
         .await?;
     let Some(every) = every.filter(|_| has_keys) else { return Ok(()) };
     let done = tokio::fs::metadata(&stamp).await.and_then(|file| file.modified());

@@ -57,7 +57,7 @@ impl Capsules {
         if self.realm.observes() {
             return Ok(Redundancy::default());
         }
-        let read = self.look(Freshness::Local, |this, view| {
+        let read = self.inspect(Freshness::Local, |this, view| {
             let fleet = this.records.fleet(view)?;
             let nodes = this.records.nodes(view)?;
             let candidates =

@@ -21,19 +21,19 @@ pub struct Report {
     /// Capsules of which a placement program has given this node copies or shards.
     #[serde(default)]
     pub placed: u64,
-    /// Capsules whose chunks this node has yet to look for, and to fetch. At 0, its copy is complete.
+    /// Capsules whose chunks this node has yet to check and fetch. At 0, its copy is complete.
     pub to_fill: u64,
     /// Capsules whose transforms the leader has yet to run for size and ETag. 0 on other nodes.
     pub to_measure: u64,
     /// Capsules in which this node found a chunk that no node has.
     pub damaged: u64,
-    /// Capsules that lack copies or shards because members are gone, and that no repair makes whole.
+    /// Capsules that lack copies or shards because members are gone, and that cannot be fully repaired.
     #[serde(default)]
     pub degraded: u64,
     /// Capsules that cannot be read because members are gone.
     #[serde(default)]
     pub lost: u64,
-    /// Capsules on their way to another layout.
+    /// Capsules that are being moved to another layout.
     #[serde(default)]
     pub moving: u64,
     /// Bytes of capsules that this node has yet to obtain or to read back.
@@ -48,14 +48,14 @@ pub struct Report {
     /// Bytes of the versions that the trash and the snapshots keep, before compression and dedupe.
     #[serde(default)]
     pub trash_bytes: u64,
-    /// If versions had to leave the trash early in the last day: the time, in microseconds since the Unix epoch.
+    /// When versions were removed from the trash early, if within the last day, in microseconds since the Unix epoch.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub trash_cut_us: Option<u64>,
-    /// Uploads that run, or wait to be resumed.
+    /// Uploads that are in progress or waiting to be resumed.
     pub uploads: u64,
     /// Bytes in the cache of results.
     pub cache_bytes: u64,
-    /// Free bytes of the disk. Null if the system does not say.
+    /// Free space on the disk, in bytes. Null if the system does not report it.
     pub free_bytes: Option<u64>,
     /// Whether the disk is too full for new chunks.
     pub full: bool,
@@ -64,9 +64,9 @@ pub struct Report {
     pub is_other_disk: bool,
     /// The number of realm keys that this node has.
     pub keys: u64,
-    /// Whether the realm has keys that no member can open. `althing realm-keys import` brings them back.
+    /// Whether the realm has keys that no member can open. `althing realm-keys import` restores them.
     pub needs_import: bool,
-    /// Whether a former member has the newest realm key. `althing realm-keys rotate` makes another one.
+    /// Whether a former member has the newest realm key. `althing realm-keys rotate` creates a new one.
     pub needs_rotation: bool,
 }
 
@@ -87,7 +87,7 @@ impl Capsules {
         if self.realm.observes() {
             return Ok(Report::default());
         }
-        let report = self.look(Freshness::Local, |this, view| {
+        let report = self.inspect(Freshness::Local, |this, view| {
             let keys = this.keyring.get(view);
             let keeps = this.store.placement()?.keepers.contains(&this.realm.me());
             let needs_import = keys.as_ref().is_err_and(|error| error.kind == Kind::Conflict);

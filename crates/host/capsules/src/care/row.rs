@@ -1,4 +1,4 @@
-//! The layout in force. A record names the layout of its put, and a row of the leader overrides that layout.
+//! The current layout. A record names the layout of its put, and a row of the leader overrides that layout.
 //!
 //! The key of a row has the capsule's UUID. So a capsule keeps its layout when it is copied, renamed or held.
 

@@ -34,7 +34,7 @@ pub(super) fn links(dirs: &[PathBuf]) -> Result<HashSet<Link>> {
             if file.extension().is_some_and(|ending| ending == "snapshot") {
                 let records = records(&file).map_err(|error| {
                     Error::conflict(format!(
-                        "{}; gc cannot tell which chunks it needs, so move it away",
+                        "{}; gc cannot tell which chunks this snapshot needs, so move it out of that folder",
                         error.message
                     ))
                 })?;

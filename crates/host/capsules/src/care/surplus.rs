@@ -203,7 +203,7 @@ impl Surplus {
         let (fleet, mut linked) = (self.records.fleet(view)?, Vec::new());
         if !fleet.may_shed(self.records.realm.me()) {
             return Err(Error::unavailable(
-                "node: counts as absent, so it keeps its files for now",
+                "node: the realm considers it absent, so it keeps its surplus copies for now",
             ));
         }
         let Some(keys) = self.records.keyring.get(view)? else { return Ok(linked) };

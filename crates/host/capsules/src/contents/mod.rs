@@ -86,7 +86,9 @@ impl Supplier {
     fn member(&self) -> Result<Arc<Capsules>> {
         let capsules = self.capsules.get().and_then(Weak::upgrade);
         let capsules = capsules.filter(|_| self.outside.is_none());
-        capsules.ok_or_else(|| Error::unavailable("node: starts, stops or only observes"))
+        capsules.ok_or_else(|| {
+            Error::unavailable("node: is starting, shutting down or only an observer")
+        })
     }
 }
 

@@ -50,7 +50,7 @@ pub(super) async fn prepare(
 
 pub(super) fn unsealed(path: &str) -> Error {
     Error::invalid(format!(
-        "capsule {path}: no node sealed this record for this path; store files with `althing capsule put`"
+        "capsule {path}: no node sealed this record for this path; store files with `althing file put`"
     ))
 }
 
@@ -128,7 +128,5 @@ impl Leader {
 }
 
 fn still_fetches() -> Error {
-    Error::unavailable(
-        "the node still fetches or checks the capsules of the call, and goes on; try again",
-    )
+    Error::unavailable("the node is still fetching or checking the capsules of the call; try again")
 }

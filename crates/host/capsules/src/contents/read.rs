@@ -1,6 +1,6 @@
 //! A contract's reader. It holds no bytes: the machine keeps the one chunk that the contract is in.
 
-use super::{Supplier, quorum::unsealed, sources::Wanted};
+use super::{Supplier, quorum::unsealed, sources::ChunkRequest};
 use crate::{chunk::Link, record::Record, store::within};
 use althing_machine::capsules::{Capsule, Piece, Reader};
 use althing_protocol::{Error, Result};
@@ -10,7 +10,7 @@ use std::{future::ready, sync::Arc};
 pub(super) struct Reading {
     supplier: Arc<Supplier>,
     patience: Patience,
-    wanted: Wanted,
+    wanted: ChunkRequest,
     /// The capsule, in messages.
     thing: String,
     links: Vec<Link>,
@@ -38,7 +38,7 @@ impl Reading {
             }
         };
         let links = links.ok_or_else(|| unsealed(path))?;
-        let wanted = Wanted { id: *id, stays: entry.is_some() };
+        let wanted = ChunkRequest { id: *id, stays: entry.is_some() };
         Ok(Self { supplier, patience, wanted, thing, links })
     }
 
@@ -58,5 +58,6 @@ impl Reader for Reading {
 /// The link that has the byte at `offset`, and the offset of that byte in the link.
 fn locate(links: &[Link], offset: u64) -> Result<(Link, u64)> {
     let found = within(links, &(offset..offset + 1)).pop().map(|(link, part)| (link, part.start));
-    found.ok_or_else(|| Error::internal(format!("byte {offset}: lies behind the last chunk")))
+    found
+        .ok_or_else(|| Error::internal(format!("byte {offset}: is past the end of the last chunk")))
 }

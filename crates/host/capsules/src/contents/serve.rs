@@ -1,6 +1,6 @@
 //! Lends chunks and keys to other members, and to observers.
 
-use super::{Supplier, sources::Wanted, stock::Order};
+use super::{Supplier, sources::ChunkRequest, stock::Order};
 use crate::wire::Line;
 use althing_peers::Pipe;
 use althing_protocol::{Hash, PublicKey, Result};
@@ -58,7 +58,7 @@ impl Supplier {
     /// # Errors
     /// `unavailable` if the chunk may lie on a member that does not answer.
     pub async fn lend_chunk(self: &Arc<Self>, id: Hash, name: Hash) -> Result<Option<Vec<u8>>> {
-        match self.stored_here(Wanted { id, stays: false }, name).await? {
+        match self.stored_here(ChunkRequest { id, stays: false }, name).await? {
             None => self.member()?.stored_chunk(name).await,
             stored => Ok(stored),
         }

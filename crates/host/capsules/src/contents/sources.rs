@@ -27,7 +27,7 @@ pub trait Outside: Send + Sync {
 
 /// A capsule whose chunks are wanted.
 #[derive(Clone, Copy)]
-pub(super) struct Wanted {
+pub(super) struct ChunkRequest {
     pub(super) id: Hash,
     /// Whether an entry needs the chunks, so that they stay in the folder.
     pub(super) stays: bool,
@@ -35,7 +35,7 @@ pub(super) struct Wanted {
 
 impl Supplier {
     /// The plaintext of a chunk of data.
-    pub(super) async fn plain(self: &Arc<Self>, wanted: Wanted, link: Link) -> Result<Bytes> {
+    pub(super) async fn plain(self: &Arc<Self>, wanted: ChunkRequest, link: Link) -> Result<Bytes> {
         // Unpacking works in place, so a try with other keys reads the chunk again.
         let mut stored = Some(self.stored(wanted, link).await?);
         let plain = self.with_keys(move |keys| {
@@ -52,14 +52,18 @@ impl Supplier {
     }
 
     /// The chunks of data that `link` stands for.
-    pub(super) async fn leaves(self: &Arc<Self>, wanted: Wanted, link: Link) -> Result<Vec<Link>> {
+    pub(super) async fn leaves(
+        self: &Arc<Self>,
+        wanted: ChunkRequest,
+        link: Link,
+    ) -> Result<Vec<Link>> {
         if !link.is_list {
             return Ok(vec![link]);
         }
         chunk::unpack_list(&self.stored(wanted, link).await?).ok_or_else(|| lost(&link))
     }
 
-    async fn stored(self: &Arc<Self>, wanted: Wanted, link: Link) -> Result<Vec<u8>> {
+    async fn stored(self: &Arc<Self>, wanted: ChunkRequest, link: Link) -> Result<Vec<u8>> {
         let name = link.name;
         if let Some(stored) = self.stored_here(wanted, name).await? {
             return Ok(stored);
@@ -80,7 +84,7 @@ impl Supplier {
     /// A whole copy in the folder or on the local store's disk.
     pub(super) async fn stored_here(
         self: &Arc<Self>,
-        Wanted { id, stays }: Wanted,
+        ChunkRequest { id, stays }: ChunkRequest,
         name: Hash,
     ) -> Result<Option<Vec<u8>>> {
         blocking_with(self, move |this| {
@@ -158,7 +162,7 @@ impl Supplier {
 
     pub(super) async fn learn_own_keys(self: &Arc<Self>) -> Result<()> {
         let own = async {
-            self.member()?.look(Freshness::Local, |this, view| this.keyring.get(view)).await
+            self.member()?.inspect(Freshness::Local, |this, view| this.keyring.get(view)).await
         };
         let own = own.await.ok().flatten();
         blocking_with(self, move |this| {

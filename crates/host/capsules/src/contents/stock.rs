@@ -1,6 +1,6 @@
 //! Brings whole capsules into the folder, and reads each chunk once, before an entry names them.
 
-use super::{Supplier, sources::Wanted};
+use super::{Supplier, sources::ChunkRequest};
 use crate::{Capsules, chunk::Link, tasks::Task};
 use althing_machine::capsules::Capsule;
 use althing_protocol::{Error, Hash, Result, capsules::split};
@@ -122,7 +122,7 @@ impl Supplier {
         }
         if running.len() >= RUNNING_MAX {
             let full = format!(
-                "capsules: this node fetches {RUNNING_MAX} for contracts already; try again"
+                "capsules: this node is already fetching {RUNNING_MAX} for contracts; try again"
             );
             return Err(Error::exhausted(full).retry_after_ms(1_000));
         }
@@ -149,7 +149,7 @@ impl Supplier {
         }
         // The path may be deleted meanwhile.
         let _hold = capsules.store.ledger.hold(&links);
-        let wanted = Wanted { id, stays: true };
+        let wanted = ChunkRequest { id, stays: true };
         let check = |link: Link| async move {
             let _turn = self.stock.turns.acquire().await;
             capsules.store.local_chunks.disk.check_room(link.size)?;

@@ -77,7 +77,7 @@ impl Decisions {
             reads_a_day: 0,
         };
         let (id, rule, silent) = (target.announced.id(), target.rule.clone(), self.silent().await);
-        let placed = self.records.look_with(self, Freshness::Local, move |this, view| {
+        let placed = self.records.inspect_with(self, Freshness::Local, move |this, view| {
             let draw = Draw { seed: id, old: None, silent: &silent };
             Ok(this.decide(view, &rule, capsule, &this.records.nodes(view)?, draw))
         });

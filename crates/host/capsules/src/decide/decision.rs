@@ -11,13 +11,13 @@ use std::fmt;
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum Scheme {
-    /// So many whole copies, each on a node of its own.
+    /// This many full copies, each on a different node.
     Replicate(u8),
-    /// Shards, each on a node of its own.
+    /// Shards, each on a different node.
     Erasure(Stripe),
 }
 
-/// Where the bytes of a capsule lie, and how they are stored.
+/// Where and how the bytes of a capsule are stored.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct Decision {
     /// Copies or shards.
@@ -69,7 +69,7 @@ impl Scheme {
                 "without parity, the loss of any node would lose the capsule".to_owned()
             }
             _ if self.width() > MEMBERS_MAX => {
-                format!("a capsule lies on {MEMBERS_MAX} nodes at most")
+                format!("a file can be stored on {MEMBERS_MAX} nodes at most")
             }
             _ => return Ok(()),
         };

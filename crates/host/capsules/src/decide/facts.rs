@@ -15,7 +15,7 @@ const ZSTD_LEVEL: i32 = 1;
 /// Names and values.
 pub type Labels = BTreeMap<String, String>;
 
-/// All that a placement program knows.
+/// The input of a placement program.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct Facts {
     /// The capsule.
@@ -50,7 +50,7 @@ pub struct NodeFacts {
     pub labels: Labels,
     /// Free space, in coarse steps. A member with 0 is full.
     pub free_bytes: u64,
-    /// Whether the member has been away for so long that it counts as gone.
+    /// Whether the member has been offline for so long that it counts as gone.
     pub is_absent: bool,
 }
 

@@ -49,7 +49,7 @@ pub(crate) struct Placed {
     /// None if the facts were too large.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) facts: Option<Recorded>,
-    /// The reason why the default holds. Present exactly if `layout` is absent.
+    /// Why the default applies. Present exactly if `layout` is absent.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) warning: Option<String>,
     /// None stands for the default: the keepers, whichever members those are now.
@@ -94,7 +94,7 @@ impl Decisions {
         if let Some(warning) = &placed.warning {
             self.counters.placement_warnings.add(1);
             if self.warned.may_warn(Instant::now()) {
-                tracing::warn!(policy = ?rule.prefix, ?warning, "placement: the default holds");
+                tracing::warn!(policy = ?rule.prefix, ?warning, "placement: using the default");
             }
         }
         Some(placed)

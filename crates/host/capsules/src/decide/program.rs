@@ -20,13 +20,14 @@ impl Decisions {
         let about = |fault: &str| format!("program {program}: {fault}");
         let Some(info) = self.records.realm.program(view, program)? else {
             return Err(Error::not_found(about(
-                "is not in this realm; `althing deploy` adds it, and `althing packages install placement` the shipped one",
+                "is not in this realm; `althing deploy` adds it, or install the bundled one with \
+                 `althing packages install placement`",
             )));
         };
         match info.active {
             None => Err(Error::not_found(about("is staged but not active; activate it"))),
             Some(active) if active.kind() != Kind::Placement => Err(Error::invalid(about(
-                "is no placement program; `althing new placement NAME` makes one",
+                "is not a placement program; `althing new placement NAME` makes one",
             ))),
             Some(_) if info.disabled.is_some() => {
                 Err(Error::conflict(about(&format!("is disabled; run `althing enable {program}`"))))
@@ -55,7 +56,7 @@ impl Decisions {
         })?;
         if image.kind() != althing_sandbox::Kind::Placement {
             return Err(Error::invalid(format!(
-                "image {hash}: is no placement program; `althing new placement NAME` makes one"
+                "image {hash}: is not a placement program; `althing new placement NAME` makes one"
             )));
         }
         Ok(image)

@@ -70,7 +70,7 @@ impl Chains {
     pub(crate) async fn module(&self, keys: &Arc<Keys>, links: &[Link]) -> Result<Vec<u8>> {
         if links.iter().map(|link| link.size).sum::<u64>() > IMAGE_BYTES_MAX {
             return Err(Error::invalid(format!(
-                "image: has more than {IMAGE_BYTES_MAX} bytes; name a transform"
+                "image: has more than {IMAGE_BYTES_MAX} bytes; check that it is a transform module"
             )));
         }
         self.store.read(keys, links, WHOLE).map_ok(Vec::from).try_concat().await

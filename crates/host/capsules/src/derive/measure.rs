@@ -16,7 +16,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use std::{collections::HashSet, sync::Arc};
 
-/// Size and ETag of the bytes that a read gives.
+/// Size and ETag of the bytes that a read returns.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct Measure {
     /// The number of bytes.
@@ -168,7 +168,7 @@ impl Results {
 /// Deletes the measures of results that no capsule has any more.
 pub(crate) async fn prune_measures(records: &Arc<Records>) -> Result<()> {
     records.catch_up(Freshness::Local).await?;
-    let unused = records.look(Freshness::Local, |records, view| {
+    let unused = records.inspect(Freshness::Local, |records, view| {
         let all = kv::below(view, RESULTS)?.into_iter();
         let mut unused: HashSet<_> = all.map(|(name, _)| format!("{RESULTS}{name}")).collect();
         let paths = records.index().transformed("/");

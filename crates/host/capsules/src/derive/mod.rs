@@ -72,7 +72,7 @@ impl Results {
     async fn keepers_of(&self, found: &Found) -> Result<Vec<u64>> {
         let record = found.record.clone();
         let row = move |this: &Records, view: &View| Row::in_force(&this.keyring, view, &record);
-        let row = self.records.look(Freshness::Local, row).await?;
+        let row = self.records.inspect(Freshness::Local, row).await?;
         let mut keepers = self.store.layout(row.layout())?.members;
         keepers.sort_by_cached_key(|keeper| self.store.pulses.is_suspect(*keeper));
         Ok(keepers)
@@ -108,7 +108,7 @@ impl Results {
     ) -> Result<()> {
         let result = result.parse()?;
         let found = self.records.fetch(Freshness::AtLeast(index), path).await?;
-        let changed = || Error::conflict("capsule: has changed meanwhile; read it again");
+        let changed = || Error::conflict("capsule: has changed in the meantime; read it again");
         let found = found.filter(|found| found.result == Some(result)).ok_or_else(changed)?;
         let mut body = self.derive(&found, result, range);
         while let Some(piece) = body.try_next().await? {

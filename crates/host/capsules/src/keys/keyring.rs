@@ -58,13 +58,13 @@ impl Keyring {
 
     fn lacking(&self, wrapped: &Wrapped) -> Error {
         if self.members().is_ok_and(|members| members.iter().any(|key| wrapped.is_for(key))) {
-            let waits = "realm keys: this node waits for them; start a member that has them, or `althing member remove` \
-                         the members that are gone for good";
+            let waits = "realm keys: this node is waiting for them; start a member that has them, or \
+                         `althing member remove` the members that are permanently gone";
             return Error::unavailable(waits).retry_after_ms(500);
         }
         Error::conflict(
-            "realm keys: no member has them, so no capsule can be read; run `althing realm-keys import FILE` with the \
-             file of `althing realm-keys export`",
+            "realm keys: no member has them, so no file can be read; \
+             run `althing realm-keys import FILE` with the file from `althing realm-keys export`",
         )
     }
 
@@ -77,10 +77,10 @@ impl Keyring {
         self.provide_to(|view, keys| Ok((view, keys))).await
     }
 
-    /// The same for work that reads the view. `look` runs off the reactor, on the thread that has found the keys.
+    /// The same for work that reads the view. `reader` runs off the reactor, on the thread that has found the keys.
     pub(crate) async fn provide_to<T: Send + 'static>(
         self: &Arc<Self>,
-        look: impl FnOnce(View, Arc<Keys>) -> Result<T> + Clone + Send + 'static,
+        reader: impl FnOnce(View, Arc<Keys>) -> Result<T> + Clone + Send + 'static,
     ) -> Result<T> {
         // The second round finds the key of the node that was first.
         for _ in 0..2 {
@@ -89,17 +89,18 @@ impl Keyring {
             if !missing.is_empty() {
                 let commands = missing.join(" && ");
                 return Err(Error::denied(format!(
-                    "capsules: this realm lacks their grants; run: {commands}"
+                    "capsules: this realm is missing the grants for them; run: {commands}"
                 )));
             }
-            let look = look.clone();
-            let look = move |this: &Self| this.get(&view)?.map(|keys| look(view, keys)).transpose();
-            if let Some(found) = blocking_with(self, look).await? {
+            let reader = reader.clone();
+            let reader =
+                move |this: &Self| this.get(&view)?.map(|keys| reader(view, keys)).transpose();
+            if let Some(found) = blocking_with(self, reader).await? {
                 return Ok(found);
             }
             self.offer(self.replace(0, &Keys::of(Secret::random()))?).await?;
         }
-        Err(Error::unavailable("realm keys: the first one was not written; try again"))
+        Err(Error::unavailable("realm keys: the realm's first key could not be stored; try again"))
     }
 
     /// Wraps the keys for members that lack them. If the state has lost the keys, puts them back.

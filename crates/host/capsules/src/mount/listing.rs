@@ -102,7 +102,7 @@ impl<'a> Mounted<'a> {
         let args = json!({ "prefix": prefix, "delimiter": delimiter, "after": self.after, "limit": limit });
         let page: Page = ask(self.records, self.view, mount, "list", &args)?.unwrap_or_default();
         if page.items.is_empty() && page.next.is_some() {
-            return Err(fault(mount, "gives an empty page before the end of a list"));
+            return Err(fault(mount, "returned an empty page before the end of a list"));
         }
         for Item { path, id, .. } in &page.items {
             // A client may make a file of each path, so no path may lead out of its folder.
@@ -112,7 +112,12 @@ impl<'a> Mounted<'a> {
                 _ => false,
             };
             if !is_sound || *path <= self.after || !path.starts_with(prefix) {
-                return Err(fault(mount, format_args!("lists the bad or misplaced path {path:?}")));
+                return Err(fault(
+                    mount,
+                    format_args!(
+                        "returned the path {path:?}, which is invalid, out of order, or outside the listed folder"
+                    ),
+                ));
             }
             self.after.clone_from(path);
         }

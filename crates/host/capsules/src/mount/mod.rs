@@ -45,7 +45,7 @@ pub fn check_may_have_entry(view: &View, path: &str) -> Result<()> {
     let Some(mount) = of(view, path)? else { return Ok(()) };
     Err(Error::invalid(format!(
         "path {path}: the files below {} have no entries, metadata of entries or sidecars; use \
-         `althing capsule` for them",
+         `althing file` for them",
         mount.path
     )))
 }
@@ -56,13 +56,13 @@ pub(crate) fn check_is_writable(view: &View, path: &str) -> Result<()> {
     let top = &mount.path;
     if live(&mount, path).is_some() {
         return Err(Error::invalid(format!(
-            "path {path}: has an @ in its first folder below {top}, so it lies in a snapshot, which \
+            "path {path}: has an @ in its first folder below {top}, so it is in a snapshot, which \
              never changes; choose another path"
         )));
     }
     if !path[top.len() + 1..].contains('/') {
         return Err(Error::invalid(format!(
-            "path {path}: lies directly in {top}, which holds only folders; use a path like \
+            "path {path}: is directly in {top}, which holds only folders; use a path like \
              {top}/photos/a.jpg"
         )));
     }
@@ -79,7 +79,7 @@ pub(crate) fn live(mount: &Mount, path: &str) -> Option<String> {
 /// The error for an answer that breaks the rules of mounts.
 fn fault(Mount { path, program }: &Mount, reason: impl std::fmt::Display) -> Error {
     Error::guest_failed(format!(
-        "mount {path}: its program {program} {reason}; mend the program, or run `althing rollback {program}`"
+        "mount {path}: its program {program} {reason}; fix the program, or run `althing rollback {program}`"
     ))
 }
 
@@ -111,8 +111,8 @@ impl Records {
         });
         let clash = first.as_ref().filter(|_| here.has(Trigger::OnRead)).map(|first| {
             Error::denied(format!(
-                "the policies of {} and of {} have different on-read transforms, and both hold \
-                 here; make them equal, or read with --raw",
+                "the policies of {} and of {} have different on-read transforms, and both apply here; \
+                 make them equal, or read with --raw",
                 first.prefix, here.prefix
             ))
         });
@@ -137,9 +137,9 @@ fn ask<T: DeserializeOwned>(
     }
     let answer = records.realm.query(view, &mount.program, method, &json::encode(args));
     let answer = answer.map_err(|error| error.at(format_args!("mount {}", mount.path)))?;
-    serde_json::from_slice(&answer)
-        .map(Some)
-        .map_err(|error| fault(mount, format_args!("gives a bad answer to {method} ({error})")))
+    serde_json::from_slice(&answer).map(Some).map_err(|error| {
+        fault(mount, format_args!("returned an invalid response to {method} ({error})"))
+    })
 }
 
 #[cfg(test)]

@@ -4,7 +4,7 @@ use super::{capsule::Uploaded, on_sys, with};
 use crate::{
     Announced, Capsules, Found, UploadId, access::need, api, body_of, collect, path::rooted,
 };
-use althing_operations::{Context, Need, Operation, text};
+use althing_operations::{Context, Operation, RequiredGrant, text};
 use althing_protocol::{Result, limits::within};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -18,7 +18,7 @@ pub(super) fn operations(capsules: &Arc<Capsules>) -> Vec<Operation> {
     vec![
         Operation::query(
             api::CAPSULE_READ,
-            "Reads a piece of a capsule, after the transforms of its policy.",
+            "Reads a piece of a file, after the transforms of its policy.",
             on_sys("get").at("path"),
             |input: &ReadInput| Ok(need("get", &rooted(&input.path))),
             with(capsules, read),
@@ -29,7 +29,7 @@ pub(super) fn operations(capsules: &Arc<Capsules>) -> Vec<Operation> {
             "Adds a piece to an upload, as PUT /v1/capsules/PATH?upload=NAME does.",
             on_sys("put").at("path"),
             // `Capsules::append` takes either of two grants.
-            |_: &AppendInput| Ok(None::<Need>),
+            |_: &AppendInput| Ok(None::<RequiredGrant>),
             with(capsules, append),
         )
         .example(json!({"path": "/notes/a.txt", "upload": "first", "data_base64": "aGk="})),
@@ -45,7 +45,7 @@ pub struct ReadInput {
     /// The first byte. Default: 0.
     #[serde(default)]
     pub offset: u64,
-    /// Most bytes to return, up to 1 MiB, which is the default.
+    /// The maximum number of bytes to return, up to 1 MiB, which is the default.
     pub length: Option<usize>,
 }
 
@@ -54,7 +54,7 @@ pub struct ReadInput {
 pub struct Piece {
     /// The bytes, in base64.
     pub data_base64: String,
-    /// Names all bytes. If two pieces differ here, a writer came between them.
+    /// Identifies the whole content. If two pieces differ here, the content changed between the reads.
     pub hash: String,
     /// If more bytes follow, their `offset`.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -97,7 +97,7 @@ struct AppendInput {
     path: String,
     /// A name of the caller's choice.
     upload: String,
-    /// The number of bytes that were sent before. 0, the default, begins the upload anew.
+    /// The number of bytes that were sent before. 0, the default, restarts the upload.
     #[serde(default)]
     offset: u64,
     /// The bytes, in base64.

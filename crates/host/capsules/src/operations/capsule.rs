@@ -19,7 +19,7 @@ pub(super) fn queries(capsules: &Arc<Capsules>) -> Vec<Operation> {
     vec![
         Operation::query(
             api::CAPSULE_STAT,
-            "Describes a capsule, and names its paths.",
+            "Describes a file and lists its paths.",
             on_sys("get").at("path"),
             |input: &StatInput| Ok(need("get", &rooted(&input.path))),
             with(capsules, stat),
@@ -27,7 +27,7 @@ pub(super) fn queries(capsules: &Arc<Capsules>) -> Vec<Operation> {
         .example(json!({"path": "/photos/a.jpg"})),
         Operation::query(
             api::CAPSULE_LIST,
-            "Lists capsules and folders under a prefix, in order, a page at a time.",
+            "Lists files and folders under a prefix, in order, a page at a time.",
             on_sys("list").at("prefix"),
             |input: &ListInput| Ok(need("list", &rooted(&input.prefix))),
             with(capsules, list),
@@ -35,7 +35,7 @@ pub(super) fn queries(capsules: &Arc<Capsules>) -> Vec<Operation> {
         .example(json!({"prefix": "/photos/"})),
         Operation::query(
             "query:capsule.upload.v1",
-            "Says at which offset an upload goes on.",
+            "Returns the offset at which to resume an upload.",
             on_sys("put").at("path"),
             |input: &UploadInput| Ok(write_need(&rooted(&input.path), input.sign)),
             with(capsules, upload),
@@ -49,7 +49,7 @@ pub(super) fn actions(capsules: &Arc<Capsules>) -> Vec<Operation> {
     vec![
         Operation::local_action(
             api::CAPSULE_PUT,
-            "Makes a capsule of the bytes that PUT /v1/capsules/PATH?upload=NAME has sent.",
+            "Creates a file from the bytes sent with PUT /v1/capsules/PATH?upload=NAME.",
             on_sys("put").at("path"),
             |input: &PutInput| Ok(write_need(&rooted(&input.path), input.sign)),
             with(capsules, put),
@@ -65,7 +65,7 @@ pub(super) fn actions(capsules: &Arc<Capsules>) -> Vec<Operation> {
         .example(json!({"from": "/photos/a.jpg", "to": "/best/a.jpg"})),
         Operation::local_action(
             api::CAPSULE_MOVE,
-            "Copies a capsule and removes its old path, in one transaction.",
+            "Copies a file and removes its old path, in one transaction.",
             on_sys("put").at("to"),
             writes,
             with(capsules, rename),
@@ -83,7 +83,7 @@ pub(super) fn actions(capsules: &Arc<Capsules>) -> Vec<Operation> {
         .example(json!({"path": "/photos/a.jpg"})),
         Operation::needing(
             api::CAPSULE_CONFIRM,
-            "Ends a change that the client has signed. Success says that the node kept the chunks until now.",
+            "Completes a change that the client has signed. Success means that the node kept the chunks until now.",
             need("sessions", ""),
             with(capsules, confirm),
         ).example(json!({"ticket": "ab".repeat(32)})),
@@ -129,9 +129,9 @@ pub struct ListInput {
     /// List the capsules of deeper folders too, and no folders.
     #[serde(default)]
     pub recursive: bool,
-    /// The `next` of the page before.
+    /// The `next` value of the previous page.
     pub after: Option<String>,
-    /// Most capsules and folders to return, up to 1,000. Default: 100.
+    /// The maximum number of files and folders to return, up to 1,000. Default: 100.
     pub limit: Option<usize>,
 }
 
@@ -142,7 +142,7 @@ pub struct CapsulePage {
     pub capsules: Vec<Capsule>,
     /// The folders, each with a slash at its end.
     pub folders: Vec<String>,
-    /// If there is another page, its `after`.
+    /// The `after` value for the next page, if there is one.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub next: Option<String>,
 }
@@ -161,7 +161,7 @@ async fn list(capsules: Arc<Capsules>, context: Context, input: ListInput) -> Re
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 struct UploadInput {
-    /// The path of the capsule to be.
+    /// The path of the new capsule.
     path: String,
     /// The name that the caller gave the upload.
     upload: String,
@@ -192,14 +192,14 @@ pub struct PutInput {
     pub upload: String,
     /// The number of bytes that were sent. If the node has another number, nothing is written.
     pub size: u64,
-    /// The media type. Default: by the first bytes, or else by the ending of the path.
+    /// The media type. Default: by the first bytes, or else by the file extension.
     pub content_type: Option<String>,
     /// Names and values to keep with the capsule.
     #[serde(default)]
     pub metadata: BTreeMap<String, String>,
     /// Write only while the path has this revision. 0 stands for a free path.
     pub if_revision: Option<u64>,
-    /// Return the transaction for the client's own signature.
+    /// Return the transaction for the client to sign.
     #[serde(default)]
     pub sign: bool,
 }
@@ -221,11 +221,11 @@ async fn put(capsules: Arc<Capsules>, context: Context, input: PutInput) -> Resu
 pub struct CopyInput {
     /// The path of the capsule.
     pub from: String,
-    /// The new path. A value that is there is replaced.
+    /// The new path. An existing value is replaced.
     pub to: String,
     /// Write only while the new path has this revision. 0 stands for a free path.
     pub if_revision: Option<u64>,
-    /// Return the transaction for the client's own signature.
+    /// Return the transaction for the client to sign.
     #[serde(default)]
     pub sign: bool,
 }
@@ -250,7 +250,7 @@ pub struct RemoveInput {
     pub path: String,
     /// Remove only while the path has this revision.
     pub if_revision: Option<u64>,
-    /// Return the transaction for the client's own signature.
+    /// Return the transaction for the client to sign.
     #[serde(default)]
     pub sign: bool,
 }

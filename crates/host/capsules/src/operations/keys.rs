@@ -14,14 +14,14 @@ pub(super) fn operations(capsules: &Arc<Capsules>) -> Vec<Operation> {
     vec![
         Operation::local_action(
             api::KEYS_ROTATE,
-            "Makes a new realm key that only the members of now get. A realm without keys stays as it is.",
+            "Creates a new realm key that only the current members get. A realm without keys is not changed.",
             of_owner(),
             |input: &RotateInput| Ok(write_need(RESERVED, input.sign)),
             with(capsules, rotate),
         ),
         Operation::local_action(
             api::KEYS_EXPORT,
-            "Gives the realm keys in the clear. With them, anybody can read the chunks of this realm.",
+            "Returns the realm keys unencrypted. Anyone who has them can read the chunks of this realm.",
             of_owner(),
             |_: &Nothing| Ok(write_need(RESERVED, false)),
             with(capsules, export),
@@ -41,7 +41,7 @@ pub(super) fn operations(capsules: &Arc<Capsules>) -> Vec<Operation> {
 #[derive(Default, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct RotateInput {
-    /// Return the transaction for the client's own signature.
+    /// Return the transaction for the client to sign.
     #[serde(default)]
     pub sign: bool,
 }
@@ -52,7 +52,7 @@ async fn rotate(
     input: RotateInput,
 ) -> Result<Concluded> {
     let rotate = |this: &Capsules, view: &_| this.keyring.rotate(view, Vec::new());
-    let change = capsules.look(Freshness::Linearizable, rotate).await?;
+    let change = capsules.inspect(Freshness::Linearizable, rotate).await?;
     capsules.conclude(&context, change.unwrap_or_default(), input.sign).await
 }
 
@@ -72,13 +72,13 @@ async fn export(capsules: Arc<Capsules>, _: Context, _: Nothing) -> Result<Expor
     Ok(Export { realm: capsules.realm.id().to_string(), keys })
 }
 
-/// Keys to bring back.
+/// Keys to restore.
 #[derive(Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct ImportInput {
     /// The output of `action:keys.export.v1`.
     pub export: Export,
-    /// Return the transaction for the client's own signature.
+    /// Return the transaction for the client to sign.
     #[serde(default)]
     pub sign: bool,
 }
@@ -91,18 +91,20 @@ async fn import(
     let realm = capsules.realm.id();
     if input.export.realm.parse() != Ok(realm) {
         return Err(Error::invalid(format!(
-            "keys: are of another realm; import an export of realm {realm}"
+            "keys: belong to another realm; import an export of realm {realm}"
         )));
     }
     // The error of the parser would repeat the secret.
     let parse = |text: &String| text.parse().ok().map(|Hash(bytes)| Secret::new(bytes));
     let secrets: Option<Vec<_>> = input.export.keys.iter().map(parse).collect();
     let secrets = secrets.filter(|all| !all.is_empty()).ok_or_else(|| {
-        Error::invalid("keys: wants keys of 64 hexadecimal digits; the export is damaged")
+        Error::invalid("keys: expected keys of 64 hexadecimal digits; the export is damaged")
     })?;
     let rotate = |this: &Capsules, view: &_| this.keyring.rotate(view, secrets);
-    let change = capsules.look(Freshness::Linearizable, rotate).await?.ok_or_else(|| {
-        Error::conflict("keys: this state has no capsules; restore a later snapshot first")
+    let change = capsules.inspect(Freshness::Linearizable, rotate).await?.ok_or_else(|| {
+        Error::conflict(
+            "keys: the realm's current state has no files; restore a later snapshot first",
+        )
     })?;
     capsules.conclude(&context, change, input.sign).await
 }

@@ -14,7 +14,7 @@ pub mod trash;
 pub mod trust;
 
 use crate::Capsules;
-use althing_operations::{GrantNeeded, Operation, with};
+use althing_operations::{GrantTemplate, Operation, with};
 use althing_protocol::SYS;
 use std::sync::Arc;
 
@@ -35,11 +35,11 @@ pub fn all(capsules: &Arc<Capsules>) -> Vec<Operation> {
     lists.into_iter().flat_map(|list| list(capsules)).collect()
 }
 
-fn on_sys(method: &str) -> GrantNeeded {
-    GrantNeeded::new(SYS, method)
+fn on_sys(method: &str) -> GrantTemplate {
+    GrantTemplate::new(SYS, method)
 }
 
 /// The grant of the realm's owner.
-fn of_owner() -> GrantNeeded {
+fn of_owner() -> GrantTemplate {
     on_sys("put at /.althing")
 }

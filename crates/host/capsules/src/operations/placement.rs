@@ -31,7 +31,7 @@ pub(super) fn operations(capsules: &Arc<Capsules>) -> Vec<Operation> {
     vec![
         Operation::query(
             api::CAPSULE_EXPLAIN,
-            "Says where a capsule lies and why, and runs the decision again. Needs sys/members too.",
+            "Explains where a file is stored and why, and runs the decision again. Also requires sys/members.",
             on_sys("get").at("path"),
             |input: &ExplainInput| Ok(need("get", &rooted(&input.path))),
             with(capsules, explain),
@@ -39,7 +39,7 @@ pub(super) fn operations(capsules: &Arc<Capsules>) -> Vec<Operation> {
         .example(json!({"path": "/photos/a.jpg"})),
         Operation::needing(
             api::PLACEMENT_TEST,
-            "Runs an uploaded placement program on a page of capsules. Needs sys/list and sys/members too.",
+            "Runs an uploaded placement program on a page of files. Also requires sys/list and sys/members.",
             need("stage", ""),
             with(capsules, test),
         )
@@ -56,9 +56,9 @@ pub struct Run {
     pub image: Option<String>,
     /// Its answer. Null if it gave none.
     pub decision: Option<Decision>,
-    /// The members for that answer. Null if the default holds.
+    /// The members for that answer. Null if the default applies.
     pub layout: Option<Layout>,
-    /// The reason why the default holds.
+    /// Why the default applies.
     pub warning: Option<String>,
     /// Its input. Null if the facts were too large for a record, or if the caller may not see them.
     pub facts: Option<Facts>,
@@ -80,12 +80,12 @@ pub struct ExplainInput {
     pub path: String,
 }
 
-/// Where a capsule lies, and why.
+/// Where a capsule is stored, and why.
 #[derive(Debug, Serialize, Deserialize, JsonSchema)]
 pub struct Explanation {
     /// The path.
     pub path: String,
-    /// The members that are to keep the chunks.
+    /// The members that should store the chunks.
     pub layout: Layout,
     /// False while chunks are on their way to these members.
     pub is_settled: bool,
@@ -93,11 +93,11 @@ pub struct Explanation {
     pub decided: Option<Run>,
     /// The same image on the same facts, once more. Null if no program has decided.
     pub again: Option<Again>,
-    /// The active program on the facts of now. Null if the policy names no program.
+    /// The active program on the current facts. Null if the policy names no program.
     pub now: Option<Run>,
-    /// The number of chunks that were looked for: those of the capsule, up to 4,096. Null if their list is lost.
+    /// The number of chunks that were checked: those of the capsule, up to 4,096. Null if their list is lost.
     pub chunks: Option<u64>,
-    /// The members that have some of these chunks, or that do not answer.
+    /// The members that have some of these chunks, or that are not responding.
     pub members: Vec<Keeper>,
 }
 
@@ -117,7 +117,7 @@ pub struct Again {
 pub struct Keeper {
     /// The id of the member.
     pub member: u64,
-    /// The number of chunks in each form, like `copy` or `shard 1 of 2+1`. Null if the member does not answer.
+    /// The number of chunks in each form, like `copy` or `shard 1 of 2+1`. Null if the member is not responding.
     pub forms: Option<BTreeMap<String, u64>>,
 }
 
@@ -132,7 +132,7 @@ async fn explain(
     let (chunks, members) = keepers(&capsules, &found).await?;
     let reads = capsules.care.reads.of_all_members(&capsules.store).await;
     let reads = reads.get(&found.record.details.id).copied();
-    let explained = capsules.look(context.read, move |this, view| {
+    let explained = capsules.inspect(context.read, move |this, view| {
         let row = Row::in_force(&this.keyring, view, &found.record)?;
         let (chosen, is_settled) = (row.layout().cloned(), row.is_settled());
         let now = found.rule.policy.placement.as_ref().map(|Placement { program, args }| {
@@ -241,9 +241,9 @@ pub struct TestInput {
     pub prefix: String,
     /// The arguments. Default: those in the policy of each capsule.
     pub args: Option<Labels>,
-    /// The `next` of the page before.
+    /// The `next` value of the previous page.
     pub after: Option<String>,
-    /// Most capsules to return, up to 1,000. Default: 100.
+    /// The maximum number of files to return, up to 1,000. Default: 100.
     pub limit: Option<usize>,
 }
 
@@ -252,7 +252,7 @@ pub struct TestInput {
 pub struct Forecasts {
     /// The capsules, in the order of their paths.
     pub capsules: Vec<Forecast>,
-    /// If there is another page, its `after`.
+    /// The `after` value for the next page, if there is one.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub next: Option<String>,
 }
@@ -262,15 +262,15 @@ pub struct Forecasts {
 pub struct Forecast {
     /// The path.
     pub path: String,
-    /// Bytes of the original.
+    /// The size of the original, in bytes.
     pub size: u64,
-    /// The layout in force.
+    /// The current layout.
     pub before: Layout,
     /// The layout that a put would get, with each member that can stay.
     pub after: Layout,
     /// The answer of the program. Null if it gave none.
     pub decision: Option<Decision>,
-    /// The reason why the default would hold.
+    /// Why the default would apply.
     pub warning: Option<String>,
 }
 
@@ -282,7 +282,7 @@ async fn test(capsules: Arc<Capsules>, context: Context, input: TestInput) -> Re
     let selection = Selection { prefix, after, limit, ..Selection::default() };
     let listing = capsules.list(&context, selection).await?;
     let reads = capsules.care.reads.of_all_members(&capsules.store).await;
-    let forecasts = capsules.look(context.read, move |this, view| {
+    let forecasts = capsules.inspect(context.read, move |this, view| {
         // A wrong image is the caller's mistake, and no warning for each capsule.
         this.decisions.placement_program(&image)?;
         let (nodes, default, mut all) =

@@ -50,7 +50,7 @@ pub(super) fn operations(capsules: &Arc<Capsules>) -> Vec<Operation> {
         .example(json!({"prefix": "/videos"})),
         Operation::query(
             api::POLICY_GET,
-            "Gives the policy that holds for a path.",
+            "Returns the policy that applies to a path.",
             on_sys("get").at("path"),
             |input: &GetInput| Ok(need("get", &rooted(&input.path))),
             with(capsules, get),
@@ -70,7 +70,8 @@ pub(super) fn operations(capsules: &Arc<Capsules>) -> Vec<Operation> {
 #[derive(Default, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct SetInput {
-    /// The policy holds at this path and below it, unless a longer prefix has a policy. A final `/*` means the
+    /// The policy applies to this path and everything below it, unless a longer prefix has a policy. A final `/*` means
+    /// the
     /// folder; any other star needs a backslash before it.
     pub prefix: String,
     /// The policy.
@@ -81,7 +82,7 @@ pub struct SetInput {
     /// Whether the client signs with its own key.
     #[serde(default)]
     pub sign: bool,
-    /// A test reads at most this many capsules. Default and most: 10.
+    /// A test reads at most this many capsules. Default and maximum: 10.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub samples_max: Option<usize>,
 }
@@ -104,11 +105,11 @@ async fn set(capsules: Arc<Capsules>, context: Context, input: SetInput) -> Resu
 /// The changes that a policy would make.
 #[derive(Debug, Serialize, Deserialize, JsonSchema)]
 pub struct Trial {
-    /// The policy that holds at the prefix now.
+    /// The policy that currently applies at the prefix.
     pub before: Rule,
     /// The policy as it would be set.
     pub after: Rule,
-    /// The number of capsules for which it would hold.
+    /// The number of capsules to which it would apply.
     pub capsules: u64,
     /// Reads of the first ten of them.
     pub samples: Vec<Sample>,
@@ -122,9 +123,9 @@ pub struct Trial {
 pub struct Sample {
     /// The path.
     pub path: String,
-    /// Bytes that a read gives now. Null if the read fails.
+    /// Bytes that a read returns now. Null if the read fails.
     pub before_bytes: Option<u64>,
-    /// Bytes that a read would give. Null if the read would fail.
+    /// Bytes that a read would return. Null if the read would fail.
     pub after_bytes: Option<u64>,
     /// The reason why the read would fail.
     pub failure: Option<String>,
@@ -134,7 +135,7 @@ async fn test(capsules: Arc<Capsules>, context: Context, input: SetInput) -> Res
     let Pinned { rule, on_read, notes, .. } = pinned(&capsules, &context, &input).await?;
     capsules.records.catch_up(Freshness::Local).await?;
     let prefix = rule.prefix.clone();
-    let reach = capsules.look(Freshness::Local, move |this, view| {
+    let reach = capsules.inspect(Freshness::Local, move |this, view| {
         Ok((Rule::nearest(view, &prefix)?, reach(this, view, &context, &prefix)?))
     });
     let (before, (count, first)) = reach.await?;
@@ -182,7 +183,7 @@ fn reach(
 pub struct RemoveInput {
     /// The prefix for which the policy was set.
     pub prefix: String,
-    /// Return the transaction for the client's own signature.
+    /// Return the transaction for the client to sign.
     #[serde(default)]
     pub sign: bool,
 }
@@ -194,14 +195,14 @@ async fn remove(
 ) -> Result<Concluded> {
     let typed = path::prefix(&input.prefix)?;
     capsules.trash.fill(Freshness::Linearizable).await?;
-    let change = capsules.look(Freshness::Linearizable, move |_, view| {
+    let change = capsules.inspect(Freshness::Linearizable, move |_, view| {
         // A policy that was stored with a star goes before the policy of its folder.
         let is_stored = kv::get(view, &Rule::key(&typed))?.is_some();
         let prefix = if is_stored { typed } else { prefix::read(&typed)? };
         match kv::get(view, &Rule::key(&prefix))? {
             Some(_) => pin::removal(view, &prefix),
             None => Err(Error::not_found(format!(
-                "policy of {prefix}: does not exist; `althing policy list` shows all"
+                "policy of {prefix}: does not exist; see `althing policy list`"
             ))),
         }
     });
@@ -218,7 +219,7 @@ pub struct GetInput {
 
 async fn get(capsules: Arc<Capsules>, context: Context, input: GetInput) -> Result<Rule> {
     let path = path::prefix(&input.path)?;
-    capsules.look(context.read, move |_, view| Rule::nearest(view, &path)).await
+    capsules.inspect(context.read, move |_, view| Rule::nearest(view, &path)).await
 }
 
 /// All policies.
@@ -229,7 +230,7 @@ pub struct Policies {
 }
 
 async fn list(capsules: Arc<Capsules>, context: Context, _: Nothing) -> Result<Policies> {
-    let all = capsules.look(context.read, |_, view| kv::below(view, &Rule::key("/"))).await?;
+    let all = capsules.inspect(context.read, |_, view| kv::below(view, &Rule::key("/"))).await?;
     let rule = |(prefix, stored): (String, kv::Stored)| {
         Rule::decode(&Rule::key(&format!("/{prefix}")), &stored.value)
     };

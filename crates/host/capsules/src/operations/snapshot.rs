@@ -1,4 +1,4 @@
-//! Operations on the snapshots of folders. Those of the [trash](super::trash) bring files back from a snapshot.
+//! Operations on folder snapshots. To restore files from a snapshot, see the [trash](super::trash) operations.
 
 pub use crate::trash::{FolderSnapshot, SnapshotSchedule};
 
@@ -30,7 +30,7 @@ pub(super) fn operations(capsules: &Arc<Capsules>) -> Vec<Operation> {
     vec![
         Operation::local_action(
             api::FOLDER_SNAPSHOT,
-            "Keeps the present files of a folder under a name. The folder stays where it is.",
+            "Takes a named snapshot of the current files of a folder. The folder is not changed.",
             of_owner(),
             |input: &TakeInput| Ok(write_need(RESERVED, input.sign)),
             with(capsules, take),
@@ -46,7 +46,7 @@ pub(super) fn operations(capsules: &Arc<Capsules>) -> Vec<Operation> {
         .example(json!({"folder": "/photos", "name": "monday"})),
         Operation::local_action(
             api::FOLDER_SCHEDULE_SNAPSHOTS,
-            "Sets or ends the schedule for the snapshots of a folder.",
+            "Sets or removes the schedule for the snapshots of a folder.",
             of_owner(),
             |input: &ScheduleInput| Ok(write_need(RESERVED, input.sign)),
             with(capsules, schedule),
@@ -63,30 +63,30 @@ pub(super) fn operations(capsules: &Arc<Capsules>) -> Vec<Operation> {
     ]
 }
 
-/// The change that `plan` makes for `folder` in a fresh state.
-async fn planned(
+/// Runs `plan` for `folder` on an up-to-date state.
+async fn plan_change(
     capsules: &Arc<Capsules>,
     folder: &str,
     plan: impl FnOnce(&Capsules, &View, String) -> Result<Change> + Send + 'static,
 ) -> Result<Change> {
     let folder = path::prefix(folder)?;
     capsules.records.catch_up(Freshness::Linearizable).await?;
-    capsules.look(Freshness::Local, |this, view| plan(this, view, folder)).await
+    capsules.inspect(Freshness::Local, |this, view| plan(this, view, folder)).await
 }
 
-/// Refuses a folder whose snapshots would protect nothing, such as a mistyped one. Blocks.
+/// Rejects a folder whose snapshots would protect nothing, such as a mistyped one. Blocks.
 fn check_folder(capsules: &Capsules, view: &View, folder: &str) -> Result<()> {
     path::check_is_free(folder)?;
     let inside = format!("{}/", folder.trim_end_matches('/'));
     if mount::is_mounted(view, &inside)? {
         return Err(Error::invalid(format!(
-            "folder {folder}: lies in a dataset; use `althing zfs snapshot`"
+            "folder {folder}: is inside a dataset; use `althing zfs snapshot`"
         )));
     }
     match capsules.records.index().from(&inside).next() {
         Some(first) if first.starts_with(&inside) => Ok(()),
         _ => Err(Error::not_found(format!(
-            "folder {folder}: has no capsules; `althing capsule list` shows the folders"
+            "folder {folder}: has no files; `althing file list` shows the folders"
         ))),
     }
 }
@@ -99,24 +99,25 @@ pub struct TakeInput {
     pub folder: String,
     /// The name. Default: the time.
     pub name: Option<String>,
-    /// Return the transaction for the client's own signature.
+    /// Return the transaction for the client to sign.
     #[serde(default)]
     pub sign: bool,
 }
 
+fn is_valid_name(name: &str) -> bool {
+    let has_forbidden_char = name.contains(|c: char| c == '/' || c.is_control());
+    (1..=NAME_BYTES_MAX).contains(&name.len()) && !has_forbidden_char
+}
+
 async fn take(capsules: Arc<Capsules>, context: Context, input: TakeInput) -> Result<Concluded> {
-    let is_name = |name: &String| {
-        (1..=NAME_BYTES_MAX).contains(&name.len())
-            && !name.contains(|c: char| c == '/' || c.is_control())
-    };
-    if !input.name.as_ref().is_none_or(is_name) {
+    if input.name.as_deref().is_some_and(|name| !is_valid_name(name)) {
         return Err(Error::invalid(format!(
-            "name: wants 1 to {NAME_BYTES_MAX} bytes without a slash, like monday"
+            "name: expected 1 to {NAME_BYTES_MAX} bytes without a slash, like monday"
         )));
     }
-    let change = planned(&capsules, &input.folder, |this, view, folder| {
+    let change = plan_change(&capsules, &input.folder, |this, view, folder| {
         check_folder(this, view, &folder)?;
-        Snapshots::of(view)?.add(&FolderSnapshot::new(folder, input.name, false))
+        Snapshots::of(view)?.add(&FolderSnapshot::manual(folder, input.name))
     });
     capsules.conclude(&context, change.await?, input.sign).await
 }
@@ -129,7 +130,7 @@ pub struct RemoveInput {
     pub folder: String,
     /// The name.
     pub name: String,
-    /// Return the transaction for the client's own signature.
+    /// Return the transaction for the client to sign.
     #[serde(default)]
     pub sign: bool,
 }
@@ -139,12 +140,13 @@ async fn remove(
     context: Context,
     input: RemoveInput,
 ) -> Result<Concluded> {
-    let change = planned(&capsules, &input.folder, move |_, view, folder| {
-        match Snapshots::of(view)?.of_folder(&folder).find(|it| it.name == input.name) {
-            Some(snapshot) => Ok(Change::default().delete(&snapshot.key())),
-            None => Err(Snapshots::missing(&folder, &input.name)),
-        }
-    });
+    let change =
+        plan_change(&capsules, &input.folder, move |_, view, folder| {
+            match Snapshots::of(view)?.of_folder(&folder).find(|it| it.name == input.name) {
+                Some(snapshot) => Ok(Change::default().delete(&snapshot.key())),
+                None => Err(Snapshots::missing(&folder, &input.name)),
+            }
+        });
     capsules.conclude(&context, change.await?, input.sign).await
 }
 
@@ -154,11 +156,11 @@ async fn remove(
 pub struct ScheduleInput {
     /// The folder.
     pub folder: String,
-    /// The time between two snapshots. Without it, the schedule ends, and its snapshots stay.
+    /// The time between two snapshots. If omitted, the schedule is removed, and its snapshots are kept.
     pub every_seconds: Option<u64>,
     /// The number of its own snapshots that the schedule keeps. Default: as before, or 30.
     pub keep: Option<usize>,
-    /// Return the transaction for the client's own signature.
+    /// Return the transaction for the client to sign.
     #[serde(default)]
     pub sign: bool,
 }
@@ -168,21 +170,24 @@ async fn schedule(
     context: Context,
     input: ScheduleInput,
 ) -> Result<Concluded> {
-    let change = planned(&capsules, &input.folder, move |this, view, folder| {
-        let (key, all) = (SnapshotSchedule::key(&folder), SnapshotSchedule::all(view)?);
-        let before = all.iter().find(|it| it.folder == folder).map(|it| it.keep);
+    let change = plan_change(&capsules, &input.folder, move |this, view, folder| {
+        let key = SnapshotSchedule::key(&folder);
+        let all = SnapshotSchedule::all(view)?;
+        let previous_keep = all.iter().find(|it| it.folder == folder).map(|it| it.keep);
         let Some(every_seconds) = input.every_seconds else {
-            return before.map(|_| Change::default().delete(&key)).ok_or_else(|| {
-                Error::not_found(format!(
-                    "folder {folder}: has no schedule; `althing capsule snapshot list` shows all"
-                ))
-            });
+            if previous_keep.is_none() {
+                return Err(Error::not_found(format!(
+                    "folder {folder}: has no schedule; see `althing file snapshot list`"
+                )));
+            }
+            return Ok(Change::default().delete(&key));
         };
         check_folder(this, view, &folder)?;
         let every_seconds = within("every_seconds", every_seconds, 1..=u32::MAX.into())?;
-        let others: usize = all.iter().filter(|it| it.folder != folder).map(|it| it.keep).sum();
-        let keep = input.keep.or(before).unwrap_or(KEEP_DEFAULT);
-        let keep = within("keep", keep, 1..=SNAPSHOTS_MAX.saturating_sub(others))?;
+        let kept_by_others: usize =
+            all.iter().filter(|it| it.folder != folder).map(|it| it.keep).sum();
+        let keep = input.keep.or(previous_keep).unwrap_or(KEEP_DEFAULT);
+        let keep = within("keep", keep, 1..=SNAPSHOTS_MAX.saturating_sub(kept_by_others))?;
         let schedule = SnapshotSchedule { folder, every_seconds, keep };
         Ok(Change::default().put(&key, json::encode(&schedule)))
     });
@@ -213,20 +218,22 @@ async fn list(
     input: ListInput,
 ) -> Result<FolderSnapshots> {
     let path = path::prefix(&input.path)?;
-    let listed = capsules.look(context.read, move |this, view| {
+    let listed = capsules.inspect(context.read, move |this, view| {
         let check = ReadCheck::of_list(&this.realm, &context, path.as_str())?;
-        // A grant of the present alone shows no snapshot. `sys/*` covers both methods.
-        let shows = !may(&context, grant::PRESENT, &path) || may(&context, grant::PAST, &path);
-        // The snapshot of a folder above the path has the path's files too.
-        let clear = |folder: &str| {
+        // A grant that covers only the current state reveals no snapshots. `sys/*` covers both methods.
+        let may_see_past =
+            !may(&context, grant::PRESENT, &path) || may(&context, grant::PAST, &path);
+        // A snapshot of a parent folder also contains the files below the path.
+        let clearance = |folder: &str| {
             let inner = if is_prefix(folder.as_bytes(), path.as_bytes()) { &*path } else { folder };
-            check.present(inner).filter(|_| shows && is_prefix(path.as_bytes(), inner.as_bytes()))
+            let is_related = is_prefix(path.as_bytes(), inner.as_bytes());
+            check.present(inner).filter(|_| may_see_past && is_related)
         };
         let snapshots = Snapshots::of(view)?;
         let snapshots =
-            snapshots.iter().filter_map(|it| Some((clear(&it.folder)?, it.clone()))).collect();
+            snapshots.iter().filter_map(|it| Some((clearance(&it.folder)?, it.clone()))).collect();
         let schedules = SnapshotSchedule::all(view)?.into_iter();
-        let schedules = schedules.filter_map(|it| Some((clear(&it.folder)?, it))).collect();
+        let schedules = schedules.filter_map(|it| Some((clearance(&it.folder)?, it))).collect();
         Ok(FolderSnapshots { snapshots, schedules })
     });
     listed.await

@@ -7,7 +7,7 @@ use crate::{
     api, path,
     wire::Question,
 };
-use althing_operations::{Context, GrantNeeded, Need, Nothing, Operation};
+use althing_operations::{Context, GrantTemplate, Nothing, Operation, RequiredGrant};
 use althing_protocol::{Result, SYS};
 use althing_realm::{Freshness, access::is_private};
 use futures::{FutureExt, future::BoxFuture};
@@ -25,43 +25,43 @@ pub(super) fn operations(capsules: &Arc<Capsules>) -> Vec<Operation> {
     vec![
         Operation::needing(
             api::CAPSULE_STATUS,
-            "Says which members keep capsules, and how far their copies are.",
+            "Reports which members store files, and how complete their copies are.",
             need("status", ""),
             with(capsules, status),
         ),
         Operation::needing(
             api::CAPSULE_HEALTH,
-            "Says whether all capsules are whole, names those that are not, and gives the progress of repairs.",
+            "Reports whether all files are intact, which ones are not, and the progress of repairs.",
             need("status", ""),
             with(capsules, health),
         ),
         Operation::local_action(
             api::CAPSULE_DRAIN,
             "Moves the data of a member to other members, for as long as it is called once a minute.",
-            GrantNeeded::new(NODE, "leave, or sys/member_remove for another member"),
+            GrantTemplate::new(NODE, "leave, or sys/member_remove for another member"),
             |input: &DrainInput| match input.member {
-                None => Ok(Need::new(NODE, "leave")),
-                Some(_) => Ok(Need::new(SYS, "member_remove")),
+                None => Ok(RequiredGrant::new(NODE, "leave")),
+                Some(_) => Ok(RequiredGrant::new(SYS, "member_remove")),
             },
             with(capsules, drain),
         ),
         Operation::local_action(
             api::CAPSULE_VERIFY,
-            "Has every keeper read its chunks, and replace damaged ones from other members.",
+            "Makes every keeper read its chunks and replace damaged ones from other members.",
             on_sys("verify").at("prefix"),
             |input: &VerifyInput| Ok(need("verify", &path::rooted(&input.prefix))),
             with(capsules, verify),
         ),
         Operation::needing(
             api::CAPSULE_GC,
-            "Has every member delete the chunks that no capsule and no saved snapshot needs.",
+            "Makes every member delete the chunks that are not used by any file or saved snapshot.",
             need("gc", ""),
             with(capsules, collect),
         ),
     ]
 }
 
-/// The answers of all members that know capsules.
+/// The responses of all members that support capsules.
 #[derive(Debug, Serialize, Deserialize, JsonSchema)]
 #[schemars(rename = "{T}Answers")]
 pub struct Answers<T> {

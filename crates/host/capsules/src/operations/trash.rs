@@ -1,4 +1,4 @@
-//! Operations on the trash. An action changes as much as one transaction holds, and names the place to go on.
+//! Operations on the trash. An action does as much as fits in one transaction, and returns a cursor for the rest.
 
 use super::{of_owner, on_sys, with};
 use crate::{
@@ -7,11 +7,11 @@ use crate::{
     api,
     limits::PATHS_SHOWN_MAX,
     path::{RESERVED, rooted},
-    trash::{Choice, Filter, Snapshots},
+    trash::{Choice, Filter, Snapshots, Version},
 };
 use althing_operations::{Context, Operation};
 use althing_protocol::{Error, Result};
-use althing_realm::{Freshness, access::Visible, kv};
+use althing_realm::{Freshness, View, access::Visible, kv};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
@@ -29,7 +29,7 @@ pub(super) fn operations(capsules: &Arc<Capsules>) -> Vec<Operation> {
         .example(json!({"path": "/photos"})),
         Operation::local_action(
             api::TRASH_UNDELETE,
-            "Brings a file or a folder back from the trash, or from a snapshot. Also needs sys/get.",
+            "Restores a file or a folder from the trash, or from a snapshot. Also requires sys/get.",
             on_sys("put").at("path"),
             |input: &UndeleteInput| Ok(write_need(&rooted(&input.path), input.sign)),
             with(capsules, undelete),
@@ -37,7 +37,7 @@ pub(super) fn operations(capsules: &Arc<Capsules>) -> Vec<Operation> {
         .example(json!({"path": "/photos/a.jpg"})),
         Operation::local_action(
             api::TRASH_EMPTY,
-            "Destroys the versions of a file or a folder that lie in the trash.",
+            "Permanently deletes the versions of a file or a folder that are in the trash.",
             of_owner(),
             |input: &EmptyInput| Ok(write_need(RESERVED, input.sign)),
             with(capsules, empty),
@@ -56,28 +56,28 @@ pub struct TrashListInput {
     /// Leave out the paths below `path`.
     #[serde(default)]
     pub exact: bool,
-    /// List the files of this snapshot that have lost their paths since.
+    /// List the files of this snapshot that have since been deleted or replaced.
     pub snapshot: Option<String>,
-    /// The `next` of the page before.
+    /// The `next` value of the previous page.
     pub after: Option<String>,
-    /// Most versions to return, up to 1,000. Default: 100.
+    /// The maximum number of versions to return, up to 1,000. Default: 100.
     pub limit: Option<usize>,
 }
 
-/// A capsule that has lost its path. Times are microseconds since the Unix epoch.
+/// A deleted or replaced version of a file. Times are microseconds since the Unix epoch.
 #[derive(Debug, Serialize, Deserialize, JsonSchema)]
 pub struct TrashedVersion {
     /// The old path.
     pub path: String,
-    /// The UUID, which names the version.
+    /// The UUID, which identifies the version.
     pub id: String,
-    /// Bytes of the original.
+    /// The size of the original, in bytes.
     pub size: u64,
-    /// The time of the put.
+    /// When the file was written.
     pub modified_us: u64,
     /// The time at which the version was deleted or replaced.
     pub deleted_us: u64,
-    /// The end of its time in the trash. A snapshot may keep it for longer.
+    /// When it expires from the trash. A snapshot may keep it for longer.
     pub until_us: u64,
     /// Whether the path has another value now.
     pub replaced: bool,
@@ -88,7 +88,7 @@ pub struct TrashedVersion {
 pub struct TrashPage {
     /// The versions whose paths the caller may list.
     pub versions: Visible<TrashedVersion>,
-    /// If there is another page, its `after`.
+    /// The `after` value for the next page, if there is one.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub next: Option<String>,
 }
@@ -102,21 +102,23 @@ async fn list(
     let filter = Filter { path: rooted(&input.path), exact: input.exact, after: input.after };
     capsules.trash.catch_up(context.read).await?;
     let check = capsules.trash.read_check(&context, "list", &filter.path).await?;
-    let page = capsules.look(Freshness::Local, move |this, view| {
-        let (mut versions, mut last, mut listed) = (Visible::default(), None, HashSet::new());
+    let page = capsules.inspect(Freshness::Local, move |this, view| {
+        let mut versions = Visible::default();
+        let mut last_cursor = None;
+        let mut listed = HashSet::new();
         let all = this.trash.restorable(view, &filter, input.snapshot.as_deref(), &check)?;
         for (clearance, version) in all {
             let present = this.find(view, &version.path)?.map(|found| found.record.details.id);
-            // A version that came back may have lost its path again.
+            // A restored version may have been deleted again, and is then in the trash twice.
             if present == Some(version.id)
                 || !listed.insert((Arc::clone(&version.path), version.id))
             {
                 continue;
             }
             if versions.len() == limit {
-                return Ok(TrashPage { versions, next: last });
+                return Ok(TrashPage { versions, next: last_cursor });
             }
-            last = Some(version.cursor());
+            last_cursor = Some(version.cursor());
             let shown = TrashedVersion {
                 path: version.path.to_string(),
                 id: version.id.to_string(),
@@ -136,13 +138,13 @@ async fn list(
 /// One transaction on the trash.
 #[derive(Debug, Default, Serialize, Deserialize, JsonSchema)]
 pub struct TrashStep {
-    /// Capsules that came back, or that were destroyed.
+    /// Files that were restored or permanently deleted.
     pub capsules: u64,
     /// The sum of their sizes.
     pub bytes: u64,
-    /// Capsules that stay: their paths are taken, or a snapshot has them.
+    /// Files that were skipped because their paths are taken or a snapshot contains them.
     pub skipped: u64,
-    /// The paths that came back.
+    /// The paths that were restored.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub paths: Vec<String>,
     /// The first 100 paths that are taken.
@@ -151,29 +153,29 @@ pub struct TrashStep {
     /// If work may be left, call again with this as `after`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub next: Option<String>,
-    /// The fate of the transaction.
+    /// The result of the transaction.
     #[serde(flatten)]
     pub change: Concluded,
 }
 
-/// The versions to bring back. By default, the newest one of each free path.
+/// The versions to restore. By default, the newest one of each free path.
 #[derive(Default, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct UndeleteInput {
     /// A file or a folder.
     pub path: String,
-    /// Replace the present values too. Capsules among them go to the trash.
+    /// Also replace the current values. Files among them go to the trash.
     #[serde(default)]
     pub replace: bool,
-    /// Only the version of the file `path` whose UUID begins so.
+    /// Only the version of the file `path` whose UUID starts with this text.
     pub version: Option<String>,
-    /// Of each path, the first version that was deleted or replaced at this time or later.
+    /// For each path, the first version that was deleted or replaced at this time or later.
     pub since_us: Option<u64>,
     /// The versions of this snapshot.
     pub snapshot: Option<String>,
-    /// The `next` of the call before.
+    /// The `next` value of the previous call.
     pub after: Option<String>,
-    /// Return the transaction for the client's own signature.
+    /// Return the transaction for the client to sign.
     #[serde(default)]
     pub sign: bool,
 }
@@ -189,11 +191,11 @@ async fn undelete(
     let choice = Choice { snapshot, version, since_us, replace };
     let plan = capsules.trash.undelete(&context, filter, choice).await?;
     let change = capsules.conclude(&context, plan.change, sign).await?;
-    // A version that stays does no harm: lists hide it while its path has the same capsule.
+    // A leftover version is harmless: listings hide it while the same capsule is at its path.
     if change.index.is_some()
         && let Err(error) = capsules.trash.remove(&plan.spent).await
     {
-        tracing::debug!(%error, "trash: keeps versions that are back at their paths");
+        tracing::debug!(%error, "trash: could not remove the versions that were restored");
     }
     Ok(TrashStep {
         capsules: plan.paths.len() as u64,
@@ -206,7 +208,7 @@ async fn undelete(
     })
 }
 
-/// The versions to destroy.
+/// The versions to delete permanently.
 #[derive(Clone, Default, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct EmptyInput {
@@ -215,61 +217,78 @@ pub struct EmptyInput {
     /// Leave out the paths below `path`.
     #[serde(default)]
     pub exact: bool,
-    /// Destroy the versions that snapshots of folders have too, also under the earlier paths of these capsules.
+    /// Also delete the versions in folder snapshots, including those under earlier paths of these files.
     #[serde(default)]
     pub snapshots: bool,
-    /// Only count all these versions.
+    /// Count the versions without deleting them.
     #[serde(default)]
     pub dry_run: bool,
-    /// The `next` of the call before.
+    /// The `next` value of the previous call.
     pub after: Option<String>,
-    /// Return the transaction for the client's own signature.
+    /// Return the transaction for the client to sign.
     #[serde(default)]
     pub sign: bool,
 }
 
 async fn empty(capsules: Arc<Capsules>, context: Context, input: EmptyInput) -> Result<TrashStep> {
-    // An unset variable of a script must not stand for the whole trash.
+    // An unset variable in a script must not select the whole trash.
     if input.path.is_empty() {
-        return Err(Error::invalid("path: is empty; for the whole trash, name /"));
+        return Err(Error::invalid("path: is empty; use / for the whole trash"));
     }
-    let filter = Filter { path: rooted(&input.path), exact: input.exact, after: input.after };
+    let sign = input.sign;
     capsules.trash.catch_up(Freshness::Linearizable).await?;
-    let planned = capsules.look(Freshness::Local, move |this, view| {
-        let (snapshots, mut step, mut change) =
-            (Snapshots::of(view)?, TrashStep::default(), Change::default());
-        for version in this.trash.versions(&filter)? {
-            // Lists hide a version that is back at its path, and no file is lost with it.
-            let present = this.find(view, &version.path).ok().flatten();
-            let is_back = present.is_some_and(|found| found.record.details.id == version.id);
-            let count = u64::from(version.is_file() && !is_back);
-            if !input.snapshots && snapshots.have(&version) {
-                step.skipped += count;
-                continue;
-            }
-            if input.snapshots && !input.dry_run {
-                let places = this.records.index().census.only_in_trash(version.id);
-                // The version itself goes last, because it leads the next call to the rest.
-                for other in places.into_iter().flatten().filter(|it| *it != version.position) {
-                    if change.is_full() {
-                        step.next = Some(version.cursor_of_path());
-                        return Ok((step, change));
-                    }
-                    change = change.delete(&other.key());
+    let plan =
+        capsules.inspect(Freshness::Local, move |this, view| plan_emptying(this, view, input));
+    let Emptying { step, change } = plan.await?;
+    Ok(TrashStep { change: capsules.conclude(&context, change, sign).await?, ..step })
+}
+
+/// One transaction that empties a part of the trash, and its summary.
+struct Emptying {
+    step: TrashStep,
+    change: Change,
+}
+
+/// Blocks.
+fn plan_emptying(capsules: &Capsules, view: &View, input: EmptyInput) -> Result<Emptying> {
+    let filter = Filter { path: rooted(&input.path), exact: input.exact, after: input.after };
+    let snapshots = Snapshots::of(view)?;
+    let mut step = TrashStep::default();
+    let mut change = Change::default();
+    for version in capsules.trash.versions(&filter)? {
+        // Listings hide a version that is back at its path, and destroying it loses no file.
+        let is_restored = is_at_its_path(capsules, view, &version);
+        let file_count = u64::from(version.is_file() && !is_restored);
+        if !input.snapshots && snapshots.have(&version) {
+            step.skipped += file_count;
+            continue;
+        }
+        if input.snapshots && !input.dry_run {
+            let copies = capsules.records.index().census.only_in_trash(version.id);
+            // The version itself is deleted last, because the next call finds the remaining copies through it.
+            for copy in copies.into_iter().flatten().filter(|it| *it != version.position) {
+                if change.is_full() {
+                    step.next = Some(version.cursor_of_path());
+                    return Ok(Emptying { step, change });
                 }
-            }
-            step.capsules += count;
-            step.bytes += version.size;
-            if !input.dry_run {
-                change = change.delete(&version.position.key());
-            }
-            if change.is_full() {
-                step.next = Some(version.cursor());
-                break;
+                change = change.delete(&copy.key());
             }
         }
-        Ok((step, change))
-    });
-    let (step, change) = planned.await?;
-    Ok(TrashStep { change: capsules.conclude(&context, change, input.sign).await?, ..step })
+        step.capsules += file_count;
+        step.bytes += version.size;
+        if !input.dry_run {
+            change = change.delete(&version.position.key());
+        }
+        if change.is_full() {
+            step.next = Some(version.cursor());
+            break;
+        }
+    }
+    Ok(Emptying { step, change })
+}
+
+/// Blocks.
+fn is_at_its_path(capsules: &Capsules, view: &View, version: &Version) -> bool {
+    let present = capsules.find(view, &version.path).ok().flatten();
+    present.is_some_and(|found| found.record.details.id == version.id)
 }

@@ -29,7 +29,7 @@ pub(super) fn operations(capsules: &Arc<Capsules>) -> Vec<Operation> {
         ).example(json!({"key": "ab".repeat(32), "name": "workshop"})),
         Operation::local_action(
             api::TRUST_REMOVE,
-            "Ends the trust in a publisher. Policies with a signature of this publisher stop running.",
+            "Stops trusting a publisher. Policies with a signature from this publisher stop running.",
             of_owner(),
             |input: &RemoveInput| Ok(write_need(RESERVED, input.sign)),
             with(capsules, remove),
@@ -50,10 +50,10 @@ pub(super) fn operations(capsules: &Arc<Capsules>) -> Vec<Operation> {
 pub struct AddInput {
     /// The publisher's public key, in hexadecimal.
     pub key: String,
-    /// A name for people.
+    /// A display name.
     #[serde(default)]
     pub name: String,
-    /// Return the transaction for the client's own signature.
+    /// Return the transaction for the client to sign.
     #[serde(default)]
     pub sign: bool,
 }
@@ -75,7 +75,7 @@ async fn add(capsules: Arc<Capsules>, context: Context, input: AddInput) -> Resu
 pub struct RemoveInput {
     /// The publisher's public key, in hexadecimal.
     pub key: String,
-    /// Return the transaction for the client's own signature.
+    /// Return the transaction for the client to sign.
     #[serde(default)]
     pub sign: bool,
 }
@@ -86,9 +86,13 @@ async fn remove(
     input: RemoveInput,
 ) -> Result<Concluded> {
     let key = text::public_key("key", &input.key)?;
-    if !capsules.look(Freshness::Linearizable, |_, view| trusted_keys(view)).await?.contains(&key) {
+    if !capsules
+        .inspect(Freshness::Linearizable, |_, view| trusted_keys(view))
+        .await?
+        .contains(&key)
+    {
         return Err(Error::not_found(format!(
-            "publisher {key}: is not trusted; `althing trust list` shows all"
+            "publisher {key}: is not trusted; see `althing trust list`"
         )));
     }
     let change = Change::default().delete(&format!("{PUBLISHERS}{key}"));
@@ -107,12 +111,12 @@ pub struct Trusted {
 pub struct Publisher {
     /// The public key, in hexadecimal.
     pub key: String,
-    /// The name for people. It may be empty.
+    /// The display name. It may be empty.
     pub name: String,
 }
 
 async fn list(capsules: Arc<Capsules>, context: Context, _: Nothing) -> Result<Trusted> {
-    let all = capsules.look(context.read, |_, view| kv::below(view, PUBLISHERS)).await?;
+    let all = capsules.inspect(context.read, |_, view| kv::below(view, PUBLISHERS)).await?;
     let publisher = |(key, stored): (_, kv::Stored)| Publisher {
         key,
         name: String::from_utf8_lossy(&stored.value).into(),

@@ -167,7 +167,7 @@ impl Records {
     async fn advance(self: &Arc<Self>) -> Result<()> {
         let mut position = self.position.lock().await;
         let known = position.1;
-        let now = self.look(Freshness::Local, move |this, view| {
+        let now = self.inspect(Freshness::Local, move |this, view| {
             let Some(keys) = this.keyring.get(view)? else { return Ok(None) };
             // New holds come first and releases last. So a capsule that goes from a path to a hold, or back, is
             // never without a name, and keeps its row.
@@ -191,7 +191,7 @@ impl Records {
             index.census.set_fleet(fleet);
         } else {
             *position =
-                self.look(Freshness::Local, move |this, view| this.scan(view, &keys)).await?;
+                self.inspect(Freshness::Local, move |this, view| this.scan(view, &keys)).await?;
         }
         Ok(())
     }

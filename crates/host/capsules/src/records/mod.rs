@@ -32,23 +32,23 @@ impl Records {
     }
 
     /// Reads a state that is as fresh as `read`, off the reactor.
-    pub(crate) async fn look<T: Send + 'static>(
+    pub(crate) async fn inspect<T: Send + 'static>(
         self: &Arc<Self>,
         read: Freshness,
-        look: impl FnOnce(&Self, &View) -> Result<T> + Send + 'static,
+        reader: impl FnOnce(&Self, &View) -> Result<T> + Send + 'static,
     ) -> Result<T> {
-        self.look_with(self, read, look).await
+        self.inspect_with(self, read, reader).await
     }
 
     /// The same, for work that needs another `part`.
-    pub(crate) async fn look_with<P: Send + Sync + 'static, T: Send + 'static>(
+    pub(crate) async fn inspect_with<P: Send + Sync + 'static, T: Send + 'static>(
         &self,
         part: &Arc<P>,
         read: Freshness,
-        look: impl FnOnce(&P, &View) -> Result<T> + Send + 'static,
+        reader: impl FnOnce(&P, &View) -> Result<T> + Send + 'static,
     ) -> Result<T> {
         let view = self.realm.view(read).await?;
-        blocking_with(part, move |part| look(part, &view)).await
+        blocking_with(part, move |part| reader(part, &view)).await
     }
 
     /// The capsule at `path`, if there is one. Blocks.
@@ -87,7 +87,7 @@ impl Records {
         path: &str,
     ) -> Result<Option<Found>> {
         let path = path.to_owned();
-        self.look(read, move |this, view| this.find(view, &path)).await
+        self.inspect(read, move |this, view| this.find(view, &path)).await
     }
 
     /// The capsule at `path`, or `not-found`. Blocks.
@@ -95,9 +95,9 @@ impl Records {
         self.find(view, path)?.ok_or_else(|| {
             let fault = match kv::get(view, path) {
                 Ok(Some(_)) => "the key holds plain bytes; use `althing kv` for it",
-                _ => "does not exist; `althing capsule list` shows the capsules, and with --deleted the trash",
+                _ => "does not exist; `althing file list` shows the files, and with --deleted the trash",
             };
-            Error::not_found(format!("capsule {path}: {fault}"))
+            Error::not_found(format!("file {path}: {fault}"))
         })
     }
 

@@ -48,7 +48,7 @@ impl Store {
                 let _place = turn(&self.questions, "questions to other nodes").await?;
                 self.ask(member, request).await?.hear_at_last().await
             });
-            let silent = |_| Err(Error::unavailable("does not answer"));
+            let silent = |_| Err(Error::unavailable("is not responding"));
             answer.map(move |answer| (member, answer.unwrap_or_else(silent)))
         };
         let (own, others) = join(own, join_all(waits.into_iter().map(ask))).await;

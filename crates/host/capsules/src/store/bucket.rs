@@ -42,7 +42,7 @@ impl BucketOptions {
         // Without credentials, the library would ask the network for some.
         if self.access_key.is_empty() || self.secret_key.is_empty() {
             return Err(format!(
-                "needs credentials; set {section}.access_key and {section}.secret_key"
+                "requires credentials; set {section}.access_key and {section}.secret_key"
             ));
         }
         // This fails only if a provider is installed already.

@@ -2,7 +2,7 @@
 
 use super::{PART_BYTES_MAX, Part, disk_id, group_commit::Queue};
 use crate::layout::Form;
-use althing_protocol::{Error, Hash, Result, if_exists};
+use althing_protocol::{Cause, Error, Hash, Result, if_exists};
 use bytes::Bytes;
 use rustix::fs::{Advice, fadvise};
 use std::{
@@ -89,9 +89,10 @@ impl Disk {
         }
         let (dir, reserve) = (self.dir.display(), self.free_bytes_min);
         Err(Error::exhausted(format!(
-            "disk under {dir}: is too full for capsules, which leave {reserve} bytes free; remove capsules, empty the trash and run \
-             `althing capsule gc`, or lower capsules.reserve_bytes"
-        )))
+            "disk under {dir}: is too full for more files, since {reserve} bytes must stay free; \
+             delete files, empty the trash and run `althing file gc`, or lower capsules.reserve_bytes"
+        ))
+        .because(Cause::DiskFull))
     }
 
     pub(crate) fn put(&self, parts: &[(Part, Bytes)]) -> Result<()> {

@@ -37,7 +37,7 @@ pub fn is_other_disk(dir: &Path) -> bool {
 pub fn accept_disk(dir: &Path) -> Result<()> {
     if dir.is_symlink() && !dir.is_dir() {
         return Err(Error::not_found(format!(
-            "{}: is a link to no folder; mount the new disk, and make that folder",
+            "{}: is a link to a missing folder; mount the new disk and create that folder",
             dir.display()
         )));
     }

@@ -92,7 +92,7 @@ impl Store {
         line.say(&lacking).await?;
         let (mut parts, mut sum) = (Vec::new(), 0);
         for part in lacking {
-            let damaged = || Error::unavailable(format!("{part}: came damaged; try again"));
+            let damaged = || Error::unavailable(format!("{part}: arrived damaged; try again"));
             let bytes = receive(line, part).await?.ok_or_else(damaged)?;
             sum += bytes.len();
             if sum > LANE_BYTES_MAX {

@@ -117,7 +117,7 @@ impl Store {
         if (has_parts || is_other_disk(&options.dir))
             && let Err(error) = disk_id::claim(&options.dir)
         {
-            tracing::warn!(%error, "this disk takes no chunks");
+            tracing::warn!(%error, "this disk is not accepting chunks");
         }
         let ledger = match options.is_often_off {
             true => Ledger::often_off(realm.applied()),

@@ -53,7 +53,7 @@ impl Chunk {
 }
 
 fn impossible(form: Form) -> Error {
-    Error::invalid(format!("shard {form}: is no shard of any stripe"))
+    Error::invalid(format!("shard {form}: is not a valid shard of any stripe"))
 }
 
 impl fmt::Display for Part {

@@ -87,7 +87,7 @@ pub(crate) fn within(links: &[Link], range: &Range<u64>) -> Vec<(Link, Range<u64
 pub(crate) fn lost(link: &Link) -> Error {
     Error::internal(format!(
         "chunk {}: is missing or damaged on every node, or too many of its shards are; if a disk is missing, mount it. \
-         Otherwise get the file from a backup (`althing restore --path`), put it again, and run `althing capsule verify`",
+         Otherwise get the file from a backup (`althing restore --path`), put it again, and run `althing file verify`",
         link.name
     ))
 }

@@ -2,7 +2,7 @@
 
 use super::{PartRequest, Store};
 use crate::wire::Request;
-use althing_protocol::{Error, Result};
+use althing_protocol::{Cause, Error, Result};
 use futures::{StreamExt, stream::FuturesUnordered};
 use std::time::Duration;
 
@@ -36,11 +36,12 @@ impl Store {
         }
         let Some((member, room)) = short.filter(|_| needed > 0) else { return Ok(()) };
         Err(Error::exhausted(format!(
-            "disk of member {member}: is too full for capsules of {} MiB, and has room for {} MiB; free some space. \
+            "disk of member {member}: is too full for {} MiB of files, with room for only {} MiB; free some space. \
              If the file compresses well or is stored already, send it through a pipe, which announces no size",
             size.div_ceil(1 << 20),
             room >> 20
-        )))
+        ))
+        .because(Cause::DiskFull))
     }
 
     async fn room_at(&self, member: u64) -> Result<Option<u64>> {

@@ -80,7 +80,8 @@ impl Store {
             return Ok(());
         }
         let error = Error::unavailable(format!(
-            "node: has not told the realm its label `{LABEL}` yet; try again, and if this lasts, set fewer node.labels"
+            "node: has not reported its label `{LABEL}` to the realm yet; \
+             try again, and if this persists, set fewer node.labels"
         ));
         Err(error.retry_after_ms(500))
     }

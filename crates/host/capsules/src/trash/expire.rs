@@ -1,4 +1,4 @@
-//! Takes versions out of the trash. The next collection frees their chunks.
+//! Removes versions from the trash. The next collection frees their chunks.
 
 use super::{Position, Snapshots, Trash, Version};
 use crate::{Change, json, limits::TRASH_VERSIONS_MAX};
@@ -6,36 +6,38 @@ use althing_protocol::Result;
 use althing_realm::{Freshness, View, kv, now_us};
 use std::sync::Arc;
 
-/// Has the last time at which versions left before their time.
+/// Stores the last time that versions were removed early.
 const CUT: &str = "/.althing/nodes/trash-cut";
-/// The house tells of that for a day.
-const CUT_TOLD_US: u64 = 24 * 60 * 60 * 1_000_000;
+/// An early removal is reported for a day.
+const CUT_REPORTED_US: u64 = 24 * 60 * 60 * 1_000_000;
 
-/// Blocks.
+/// The time of the last early removal, if it is recent enough to report. Blocks.
 pub(crate) fn recent_cut_us(view: &View) -> Result<Option<u64>> {
     let cut_us = kv::get(view, CUT)?.and_then(|stored| json::decode(CUT, &stored.value).ok());
-    Ok(cut_us.filter(|cut_us| now_us().saturating_sub(*cut_us) < CUT_TOLD_US))
+    Ok(cut_us.filter(|cut_us| now_us().saturating_sub(*cut_us) < CUT_REPORTED_US))
 }
 
 impl Trash {
-    /// Removes the versions whose time has ended, and those beyond the limit.
+    /// Removes expired versions, and the oldest ones if the trash holds too many.
     pub(crate) async fn expire(self: &Arc<Self>) -> Result<()> {
         self.catch_up(Freshness::Linearizable).await?;
-        let due = self.records.look(Freshness::Local, |this, view| {
-            let (snapshots, index) = (Snapshots::of(view)?, this.index());
-            let free = index.trash.oldest_first().filter(|it| !it.is_kept() && !snapshots.have(it));
-            Ok(due(free, this.realm.earliest_now_us()))
+        let due = self.records.inspect(Freshness::Local, |this, view| {
+            let snapshots = Snapshots::of(view)?;
+            let index = this.index();
+            let is_removable = |version: &&Version| !version.is_kept() && !snapshots.have(version);
+            let removable = index.trash.oldest_first().filter(is_removable);
+            Ok(due(removable, this.realm.earliest_now_us()))
         });
-        let (ended, surplus) = due.await?;
-        self.remove(&ended).await?;
+        let Due { expired, surplus } = due.await?;
+        self.remove(&expired).await?;
         self.cut(&surplus).await
     }
 
-    /// Removes versions before their time, and tells the house.
+    /// Removes versions before they expire, and records this so that it is reported.
     pub(crate) async fn cut(&self, positions: &[Position]) -> Result<()> {
         if !positions.is_empty() {
             let versions = positions.len();
-            tracing::warn!(versions, "trash: room is short, so the oldest versions go");
+            tracing::warn!(versions, "trash: removing the oldest versions to free space");
             self.records.commit(Change::default().put(CUT, json::encode(&now_us()))).await?;
         }
         self.remove(positions).await
@@ -46,18 +48,27 @@ impl Trash {
     }
 }
 
-/// The versions whose time has ended, and the oldest of the others if these are too many.
-fn due<'a>(
-    oldest_first: impl Iterator<Item = &'a Version>,
-    now_us: u64,
-) -> (Vec<Position>, Vec<Position>) {
-    let (mut ended, mut others) = (Vec::new(), Vec::new());
+/// The versions to remove.
+#[derive(Debug, PartialEq)]
+struct Due {
+    expired: Vec<Position>,
+    /// The oldest unexpired versions, as many as exceed the limit.
+    surplus: Vec<Position>,
+}
+
+fn due<'a>(oldest_first: impl Iterator<Item = &'a Version>, now_us: u64) -> Due {
+    let mut expired = Vec::new();
+    let mut unexpired = Vec::new();
     for version in oldest_first {
-        let list = if version.until_us <= now_us { &mut ended } else { &mut others };
-        list.push(version.position);
+        if version.until_us <= now_us {
+            expired.push(version.position);
+        } else {
+            unexpired.push(version.position);
+        }
     }
-    others.truncate(others.len().saturating_sub(TRASH_VERSIONS_MAX));
-    (ended, others)
+    let excess = unexpired.len().saturating_sub(TRASH_VERSIONS_MAX);
+    unexpired.truncate(excess);
+    Due { expired, surplus: unexpired }
 }
 
 #[cfg(test)]
@@ -71,10 +82,18 @@ mod tests {
             until_us,
             ..Version::default()
         };
-        let (oldest, ended, young) = (version(1, 11), version(2, 10), version(3, 11));
+        let oldest = version(1, 11);
+        let ended = version(2, 10);
+        let young = version(3, 11);
         let with =
             |more| due([&oldest, &ended].into_iter().chain(std::iter::repeat_n(&young, more)), 10);
-        assert_eq!(with(TRASH_VERSIONS_MAX - 1), (vec![ended.position], vec![]));
-        assert_eq!(with(TRASH_VERSIONS_MAX), (vec![ended.position], vec![oldest.position]));
+        assert_eq!(
+            with(TRASH_VERSIONS_MAX - 1),
+            Due { expired: vec![ended.position], surplus: vec![] }
+        );
+        assert_eq!(
+            with(TRASH_VERSIONS_MAX),
+            Due { expired: vec![ended.position], surplus: vec![oldest.position] }
+        );
     }
 }

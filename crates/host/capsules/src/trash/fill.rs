@@ -1,11 +1,11 @@
 //! Writes the records that apply has dropped into the trash.
 //!
-//! All nodes see the same records. A cursor moves in the same transaction, so each record comes in once, and a node
-//! that lags brings back nothing that was destroyed.
+//! All nodes see the same records. A cursor advances in the same transaction, so each record is added exactly once,
+//! and a lagging node cannot bring back a version that was destroyed.
 
 use super::{
     KEPT_US, Origin, Position, Snapshots, Trash, VERSIONS, Version, VersionId, Versioning, file_of,
-    release::marker,
+    release::Marker,
 };
 use crate::{Change, Rule, attached, chunk::Link, json, keys::Keys, mount, record::Record};
 use althing_machine::capsules::{AtPath, Dropped};
@@ -20,22 +20,36 @@ use std::{
 };
 use uuid::Uuid;
 
-/// Has the first position that no node has dealt with.
+/// Stores the first position that no node has processed yet.
 const CURSOR: &str = "/.althing/nodes/trash-cursor";
 
+struct Cursor {
+    next: Position,
+    /// The revision of the cursor's key, or 0 if the key does not exist.
+    revision: u64,
+}
+
+/// One transaction that adds records to the trash and advances the cursor.
+struct Batch {
+    change: Change,
+    cursor_revision: u64,
+}
+
 impl Trash {
-    /// Returns once the trash has all records that were dropped up to a state as fresh as `read`.
+    /// Returns once the trash contains every record that was dropped up to a state as fresh as `read`.
     pub(crate) async fn fill(self: &Arc<Self>, read: Freshness) -> Result<()> {
         let last = self.records.realm.view(read).await?.applied().index;
-        let (_alone, mut read) = (self.filling.lock().await, Freshness::Local);
-        let mut refused = None;
-        let next = move |this: &Self, view: &View| this.next_filling(view, last);
-        while let Some((revision, change)) = self.records.look_with(self, read, next).await? {
-            match self.records.commit(change).await {
-                // Another node came first.
-                Err(error)
-                    if error.kind == Kind::Conflict
-                        && refused.replace(revision) != Some(revision) => {}
+        let _guard = self.filling.lock().await;
+        let mut read = Freshness::Local;
+        let mut conflict_revision = None;
+        let next_batch = move |this: &Self, view: &View| this.next_batch(view, last);
+        while let Some(batch) = self.records.inspect_with(self, read, next_batch).await? {
+            let is_retry = conflict_revision == Some(batch.cursor_revision);
+            match self.records.commit(batch.change).await {
+                // Another node advanced the cursor first. A second conflict at one revision has some other cause.
+                Err(error) if error.kind == Kind::Conflict && !is_retry => {
+                    conflict_revision = Some(batch.cursor_revision);
+                }
                 committed => committed?,
             }
             read = Freshness::Linearizable;
@@ -43,67 +57,64 @@ impl Trash {
         Ok(())
     }
 
-    /// The cursor and its revision. Blocks.
-    fn cursor(&self, view: &View) -> Result<(Position, u64)> {
-        let (cursor, revision) = match kv::get(view, CURSOR)? {
-            Some(stored) => (json::decode(CURSOR, &stored.value)?, stored.modify),
-            None => (Position::default(), 0),
+    /// Blocks.
+    fn cursor(&self, view: &View) -> Result<Cursor> {
+        let mut cursor = match kv::get(view, CURSOR)? {
+            Some(stored) => {
+                Cursor { next: json::decode(CURSOR, &stored.value)?, revision: stored.modify }
+            }
+            None => Cursor { next: Position::default(), revision: 0 },
         };
-        // A new member replays deletions whose chunks were collected without its testimony.
+        // A new member replays deletions from before it joined, whose chunks may have been collected already.
         let realm = &self.records.realm;
         let me = realm.members()?.into_iter().find(|member| member.id == realm.me());
         let joined = me.map_or(view.applied().index + 1, |member| member.joined);
-        Ok((cursor.max(Position { index: joined, number: 0 }), revision))
+        cursor.next = cursor.next.max(Position { index: joined, number: 0 });
+        Ok(cursor)
     }
 
-    /// The revision of the cursor, and the next transaction for the entries up to `last`. Blocks.
-    fn next_filling(&self, view: &View, last: u64) -> Result<Option<(u64, Change)>> {
-        let (mut next, revision) = self.cursor(view)?;
-        self.records.realm.forget_dropped(next.index);
-        let waiting = |index| {
-            self.records.realm.dropped_from(view, index).map(|it| it.filter(|(at, _)| *at <= last))
+    /// The next transaction for the entries up to `last`, or None if all are processed. Blocks.
+    fn next_batch(&self, view: &View, last: u64) -> Result<Option<Batch>> {
+        let realm = &self.records.realm;
+        let Cursor { mut next, revision } = self.cursor(view)?;
+        realm.forget_dropped(next.index);
+        let pending_from = |index| -> Result<_> {
+            Ok(realm.dropped_from(view, index)?.filter(|(at, _)| *at <= last))
         };
-        if waiting(next.index)?.is_none() {
+        if pending_from(next.index)?.is_none() {
             return Ok(None);
         }
         let Some(keys) = self.records.keyring.get(view)? else {
             // A realm without keys never had a capsule, so these values only look like records.
-            self.records.realm.forget_dropped(last + 1);
+            realm.forget_dropped(last + 1);
             return Ok(None);
         };
-        let (snapshots, mut change) = (Snapshots::of(view)?, Change::default());
+        let snapshots = Snapshots::of(view)?;
+        let mut change = Change::default();
         while !change.is_full()
-            && let Some((index, dropped)) = waiting(next.index)?
+            && let Some((index, dropped)) = pending_from(next.index)?
         {
             next = next.max(Position { index, number: 0 });
             let entry = Entry::new(view, &keys, index, &dropped);
             while !change.is_full()
                 && let Some(old) = dropped.old.get(next.number as usize)
             {
-                let successor = entry.successor(old)?;
-                if let Some(id) = successor.filter(|_| !entry.new.contains_key(old.path.as_str())) {
-                    let (position, marker) = marker(next, &old.path, id, dropped.time_us);
-                    change = change.put(&position.key(), marker.seal(&keys, &position.seal())?);
-                }
-                if let Some(record) = entry.for_trash(old, successor)?
-                    && let Some(version) = Version::of(next, &record)
-                    && (version.until_us > version.dropped_us || snapshots.have(&version))
-                {
-                    change = change.put(&next.key(), record.seal(&keys, &next.seal())?);
-                }
+                change = entry.add_to(change, old, next, &snapshots)?;
                 next.number += 1;
             }
             if next.number as usize >= dropped.old.len() {
                 next = Position { index: index + 1, number: 0 };
             }
         }
-        Ok(Some((revision, change.expect(CURSOR, Some(revision)).put(CURSOR, json::encode(&next)))))
+        let change = change.expect(CURSOR, Some(revision)).put(CURSOR, json::encode(&next));
+        Ok(Some(Batch { change, cursor_revision: revision }))
     }
 
-    /// The links of the records that came into the trash after the entry `index`, or still wait for that. A collection
-    /// that has read the state of that entry finds them nowhere else. Blocks.
+    /// The links of records that entered the trash after the entry `index`, or are still waiting to. A collection
+    /// that read the state at that entry would otherwise miss them. Blocks.
     pub(crate) fn new_links(&self, view: &View, index: u64) -> Result<HashSet<Link>> {
-        let (mut links, mut next) = (HashSet::new(), self.cursor(view)?.0.index);
+        let mut links = HashSet::new();
+        let mut next = self.cursor(view)?.next.index;
         while let Some((at, dropped)) = self.records.realm.dropped_from(view, next)? {
             let records = dropped.old.iter().filter_map(|old| Record::claimed_links(&old.value));
             links.extend(records.flatten());
@@ -119,7 +130,44 @@ impl Trash {
     }
 }
 
-/// The records of one entry of the log.
+/// What a log entry did to a file whose record it dropped.
+struct Loss {
+    /// The entry wrote the same capsule again, at another path or the same one.
+    is_moved: bool,
+    /// The entry wrote a new record at the file's path.
+    is_replaced: bool,
+    /// That new record has the same content.
+    has_same_content: bool,
+    /// Versioning applies, and the next version of the path has a different id.
+    has_newer_version: bool,
+}
+
+/// How long a dropped record stays in the trash.
+enum Retention {
+    /// Until it is released from the history of its path.
+    Versioning,
+    /// For the time that the policy of its path sets.
+    TrashTime,
+    /// Only while a snapshot contains it.
+    SnapshotsOnly,
+}
+
+impl Loss {
+    fn retention(&self) -> Retention {
+        // A copy onto its own path is not a move.
+        let has_left_its_path = self.is_moved && !self.is_replaced;
+        if self.has_newer_version && !has_left_its_path {
+            return Retention::Versioning;
+        }
+        // Readers of the old folder must not be able to restore a file that was moved to a private one.
+        if self.is_moved || self.has_same_content {
+            return Retention::SnapshotsOnly;
+        }
+        Retention::TrashTime
+    }
+}
+
+/// The records that one log entry dropped and wrote.
 struct Entry<'a> {
     view: &'a View,
     keys: &'a Keys,
@@ -134,56 +182,105 @@ struct Entry<'a> {
 impl<'a> Entry<'a> {
     fn new(view: &'a View, keys: &'a Keys, index: u64, dropped: &'a Dropped) -> Self {
         let mut old = HashMap::<_, Vec<_>>::new();
-        dropped.old.iter().for_each(|it| old.entry(file_of(&it.path)).or_default().push(it));
+        for value in &dropped.old {
+            old.entry(file_of(&value.path)).or_default().push(value);
+        }
         let new: HashMap<_, _> =
             dropped.new.iter().filter_map(|it| Some((it.path.as_str(), open(keys, it)?))).collect();
         let new_ids = new.values().map(|record| record.details.id).collect();
         Self { view, keys, index, time_us: dropped.time_us, old, new, new_ids }
     }
 
+    /// Extends `change` with what the trash stores for `old`: a delete marker, the record, both or neither. Blocks.
+    fn add_to(
+        &self,
+        mut change: Change,
+        old: &AtPath,
+        position: Position,
+        snapshots: &Snapshots,
+    ) -> Result<Change> {
+        let successor = self.successor(old)?;
+        let is_deleted = !self.new.contains_key(old.path.as_str());
+        if is_deleted && let Some(id) = successor {
+            let marker = Marker::new(position, &old.path, id, self.time_us);
+            change = change.put(&marker.key(), marker.seal(self.keys)?);
+        }
+        if let Some(record) = self.record_for_trash(old, successor)?
+            && let Some(version) = Version::of(position, &record)
+            && (version.until_us > version.dropped_us || snapshots.have(&version))
+        {
+            change = change.put(&position.key(), record.seal(self.keys, &position.seal())?);
+        }
+        Ok(change)
+    }
+
     /// If `old` was a file under versioning, the id of the capsule or delete marker that follows it. Blocks.
     fn successor(&self, old: &AtPath) -> Result<Option<VersionId>> {
         let path = old.path.as_str();
-        let is_file = || old.modify > 0 && file_of(path) == path && open(self.keys, old).is_some();
-        let new = self.new.get(path).map(|new| new.details.version_id);
-        let versioning = Versioning::of(self.view, path)?.filter(|_| is_file());
-        Ok(versioning.map(|versioning| new.unwrap_or(versioning.marker_id(self.index))))
+        let Some(versioning) = Versioning::of(self.view, path)? else { return Ok(None) };
+        let is_file = old.modify > 0 && file_of(path) == path && open(self.keys, old).is_some();
+        if !is_file {
+            return Ok(None);
+        }
+        Ok(Some(match self.new.get(path) {
+            Some(new) => new.details.version_id,
+            None => versioning.marker_id(self.index),
+        }))
     }
 
     /// The record of `old` with its origin. None if `old` was neither a file nor the sidecar of a lost one. Blocks.
-    fn for_trash(&self, old: &AtPath, successor: Option<VersionId>) -> Result<Option<Record>> {
+    fn record_for_trash(
+        &self,
+        old: &AtPath,
+        successor: Option<VersionId>,
+    ) -> Result<Option<Record>> {
         let path = file_of(&old.path);
-        let (is_sidecar, of_path) = (old.path != path, &self.old[path]);
-        let file = of_path.iter().find(|it| is_sidecar && it.path == path).unwrap_or(&old);
-        let (Some(mut record), Some(content)) = (open(self.keys, old), open(self.keys, file))
-        else {
+        let is_sidecar = old.path != path;
+        // A sidecar shares the fate of its file, if the entry dropped that too.
+        let file = if is_sidecar { self.dropped_at(path).unwrap_or(old) } else { old };
+        let Some(mut record) = open(self.keys, old) else { return Ok(None) };
+        let Some(content) = open(self.keys, file) else { return Ok(None) };
+
+        // Outside a mount, no capsule loses its path when a hold ends.
+        let was_only_held = file.modify == 0;
+        if was_only_held && !mount::is_mounted(self.view, path)? {
             return Ok(None);
+        }
+        let replacement = self.new.get(path);
+        let loss = Loss {
+            is_moved: self.new_ids.contains(&content.details.id),
+            is_replaced: replacement.is_some(),
+            has_same_content: replacement
+                .is_some_and(|new| new.details.hash == content.details.hash),
+            has_newer_version: successor.is_some_and(|id| id != record.details.version_id),
         };
-        // Outside a mount, the end of a hold costs no capsule its path.
-        if file.modify == 0 && !mount::is_mounted(self.view, path)? {
+        let predates_file = old.modify < file.create;
+        if is_sidecar && (loss.is_moved || predates_file) {
             return Ok(None);
         }
-        // Readers of the old folder must not get back a file that was moved to a private one.
-        let is_moved = self.new_ids.contains(&content.details.id);
-        let is_repeated =
-            self.new.get(path).is_some_and(|new| new.details.hash == content.details.hash);
-        if is_sidecar && (is_moved || old.modify < file.create) {
-            return Ok(None);
-        }
-        let kept_us = if is_moved || is_repeated { 0 } else { trash_time_us(self.view, path) };
-        // A copy onto its own path is no move.
-        let is_kept = successor.is_some_and(|id| id != record.details.version_id)
-            && (!is_moved || self.new.contains_key(path));
+
+        let until_us = match loss.retention() {
+            Retention::Versioning => KEPT_US,
+            Retention::TrashTime => self.time_us.saturating_add(trash_time_us(self.view, path)),
+            Retention::SnapshotsOnly => self.time_us,
+        };
+        let attached =
+            if is_sidecar || loss.is_moved { BTreeMap::new() } else { self.attached(file) };
         record.details.origin = Some(Origin {
             path: old.path.clone(),
             create: file.create,
             revision: file.modify,
             dropped_us: self.time_us,
-            until_us: if is_kept { KEPT_US } else { self.time_us.saturating_add(kept_us) },
+            until_us,
             is_marker: false,
-            attached: if is_sidecar || is_moved { BTreeMap::new() } else { self.attached(file) },
+            attached,
         });
         Ok(Some(record))
+    }
+
+    /// The value that the entry dropped at the path of a file.
+    fn dropped_at(&self, path: &str) -> Option<&AtPath> {
+        self.old[path].iter().copied().find(|value| value.path == path)
     }
 
     /// The dropped values that a node had sealed for `file`.
@@ -197,7 +294,7 @@ impl<'a> Entry<'a> {
     }
 }
 
-/// A policy that cannot be read must neither stop the trash nor switch it off. Blocks.
+/// How long the trash keeps versions of `path`. An unreadable policy must neither block nor disable the trash. Blocks.
 pub(super) fn trash_time_us(view: &View, path: &str) -> u64 {
     let time = Rule::nearest(view, path).and_then(|rule| rule.policy.trash_time());
     time.unwrap_or(TRASH_TIME_DEFAULT).as_micros().try_into().unwrap_or(u64::MAX)

@@ -1,4 +1,4 @@
-//! Reads the history of a path under versioning: its present capsule, its old versions and its delete markers.
+//! Reads the history of a path under versioning: its current capsule, its old versions and its delete markers.
 
 use super::{Position, Trash, Version, VersionId, Versioning, record};
 use crate::{Capsules, Found, Rule, Selection, path};
@@ -19,17 +19,17 @@ pub struct PathVersion {
     pub id: VersionId,
     /// None for a delete marker.
     pub found: Option<Found>,
-    /// The time of the put or the deletion.
+    /// When the file was written or the deletion.
     pub modified_us: u64,
     /// The number of later versions.
     pub newer: usize,
-    /// If there is a later version, the time at which the first one came.
+    /// If there is a later version, the time at which this one was replaced.
     pub replaced_us: u64,
     /// Whether the path has no earlier version.
     pub is_oldest: bool,
 }
 
-/// One page of versions: by path, and the newest first.
+/// One page of versions: sorted by path, and then newest first.
 #[derive(Default)]
 pub struct VersionListing {
     /// The versions.
@@ -45,7 +45,7 @@ pub struct VersionListing {
 impl Trash {
     /// The next older version of `path` that versioning keeps, or else the newest one of the next path.
     pub(super) fn kept_after(&self, path: &str, position: Position) -> Option<Version> {
-        self.records.index().trash.after(path.into(), position, true)
+        self.records.index().trash.kept_after(path.into(), position)
     }
 
     /// The versions of `path` that versioning keeps, the newest first.
@@ -55,19 +55,20 @@ impl Trash {
             .take_while(move |it| &*it.path == path)
     }
 
-    /// The versions of `path`, the newest first. A version hides the earlier ones that have its id.
+    /// The versions of `path`, the newest first. A version hides earlier ones with the same id.
     pub(super) fn history(
         &self,
         path: &str,
         present: Option<&Found>,
     ) -> impl Iterator<Item = Version> {
-        let (last, mut ids) = (present.map_or(u64::MAX, |found| found.index), HashSet::new());
+        let last = present.map_or(u64::MAX, |found| found.index);
         let old = self.kept(path).filter(move |it| it.position.index <= last);
         let all = present.map(Version::present).into_iter().chain(old);
-        all.filter(move |it| ids.insert(it.version_id))
+        let mut seen_ids = HashSet::new();
+        all.filter(move |it| seen_ids.insert(it.version_id))
     }
 
-    /// An old version under the policy that its path has now. None if it has just left the trash. Blocks.
+    /// Opens an old version under the current policy of its path. None if it was just removed. Blocks.
     fn open(&self, view: &View, version: &Version) -> Result<Option<Found>> {
         let Some(keys) = self.records.keyring.get(view)? else { return Ok(None) };
         let Some(record) = record(view, &keys, version.position)? else { return Ok(None) };
@@ -75,47 +76,51 @@ impl Trash {
         Found::new(view, keys, &version.path, record, version.revision, rule).map(Some)
     }
 
-    /// The versions of `path` that pass `check`, behind the version `after`. If that version is gone, the list begins
-    /// anew, and so leaves nothing out. Blocks.
-    fn shown(
+    /// The versions of `path` that pass `check` and are older than the version `after`. If that version is gone, the
+    /// list starts over, so that nothing is skipped. Blocks.
+    fn visible_versions(
         &self,
         view: &View,
         check: &ReadCheck,
-        (path, present): (&str, Option<&Found>),
+        path: &str,
+        present: Option<&Found>,
         after: Option<VersionId>,
         limit: usize,
     ) -> Result<Vec<PathVersion>> {
-        let passed =
+        let last_listed =
             after.and_then(|id| self.history(path, present).position(|it| it.version_id == id));
-        let (mut shown, mut successor_us) = (Vec::new(), 0);
+        let mut visible = Vec::new();
+        let mut successor_us = 0;
         let mut history = self.history(path, present).enumerate().peekable();
-        while shown.len() < limit
+        while visible.len() < limit
             && let Some((newer, version)) = history.next()
             && check.past(path, version.position.index).is_some()
         {
             let replaced_us = version.dropped_us.max(successor_us);
             successor_us = version.modified_us;
-            let found = match version.position {
-                _ if Some(newer) <= passed => continue,
-                _ if version.is_marker => None,
-                Position::LAST => present.cloned(),
-                _ => self.open(view, &version)?,
+            if last_listed.is_some_and(|last| newer <= last) {
+                continue;
+            }
+            let found = if version.is_marker {
+                None
+            } else if version.position == Position::LAST {
+                present.cloned()
+            } else {
+                self.open(view, &version)?
             };
             if found.is_some() || version.is_marker {
-                let (path, is_oldest) = (path.into(), history.peek().is_none());
-                let Version { version_id: id, modified_us, .. } = version;
-                shown.push(PathVersion {
-                    path,
-                    id,
+                visible.push(PathVersion {
+                    path: path.into(),
+                    id: version.version_id,
                     found,
-                    modified_us,
+                    modified_us: version.modified_us,
                     newer,
                     replaced_us,
-                    is_oldest,
+                    is_oldest: history.peek().is_none(),
                 });
             }
         }
-        Ok(shown)
+        Ok(visible)
     }
 
     /// The paths and folders of `selection` that have a kept version that passes `check`.
@@ -125,14 +130,14 @@ impl Trash {
         iter::from_fn(move || {
             loop {
                 let version = next.take().filter(|it| it.path.starts_with(&selection.prefix))?;
-                let is_shown = check.past(&*version.path, version.position.index).is_some();
-                let folder = selection.folder(&version.path).filter(|_| is_shown);
-                // One step leaves the whole folder behind, or all versions of the path.
-                let behind = folder.map(|folder| format!("{folder}{}", char::MAX));
-                let behind = behind.unwrap_or_default().max(version.path.to_string());
-                next = self.kept_after(&behind, Position::default());
+                let is_visible = check.past(&*version.path, version.position.index).is_some();
+                let folder = selection.folder(&version.path).filter(|_| is_visible);
+                // Skip the whole folder, or all versions of the path, in one step.
+                let folder_end = folder.map(|folder| format!("{folder}{}", char::MAX));
+                let skip_to = folder_end.unwrap_or_default().max(version.path.to_string());
+                next = self.kept_after(&skip_to, Position::default());
                 let item = folder.unwrap_or(&version.path);
-                if is_shown && item > after {
+                if is_visible && item > after {
                     return Some(item.to_owned());
                 }
             }
@@ -141,10 +146,10 @@ impl Trash {
 }
 
 impl Capsules {
-    /// The version `id` of `path`, or else its newest version. With `raw`, reads give the original.
+    /// The version `id` of `path`, or else its newest version. With `raw`, reads return the original.
     ///
     /// # Errors
-    /// `denied`. A version from before the caller's right does not exist for that caller.
+    /// `denied`. A version from before the caller's grant does not exist for that caller.
     pub async fn open_version(
         self: &Arc<Self>,
         context: &Context,
@@ -153,20 +158,24 @@ impl Capsules {
         raw: bool,
     ) -> Result<Option<PathVersion>> {
         let path = path::parse(path)?;
-        // The present comes first. So the trash has each version that this state lacks.
+        // Read the current capsule first, so that the trash has every version that this state lacks.
         let present = match self.open(context, &path, false).await {
             Err(error) if error.kind == Kind::NotFound => None,
             opened => Some(opened?),
         };
         self.trash.catch_up(context.read).await?;
         let check = self.trash.read_check(context, "get", &path).await?;
-        let shown = self.records.look_with(&self.trash, Freshness::Local, move |trash, view| {
-            let history = trash.history(&path, present.as_ref()).map(|it| it.version_id);
-            let after = history.take_while(|it| id.is_some_and(|id| id != *it)).last();
-            let mut shown = trash.shown(view, &check, (&path, present.as_ref()), after, 1)?;
-            Ok(shown.pop().filter(|it| id.is_none_or(|id| id == it.id)))
-        });
-        let mut version = shown.await?;
+        let version =
+            self.records.inspect_with(&self.trash, Freshness::Local, move |trash, view| {
+                let present = present.as_ref();
+                let after = id.and_then(|id| {
+                    let ids = trash.history(&path, present).map(|it| it.version_id);
+                    ids.take_while(|newer| *newer != id).last()
+                });
+                let mut visible = trash.visible_versions(view, &check, &path, present, after, 1)?;
+                Ok(visible.pop().filter(|it| id.is_none_or(|id| id == it.id)))
+            });
+        let mut version = version.await?;
         if raw && let Some(version) = &mut version {
             version.make_raw(context).await?;
         }
@@ -177,7 +186,7 @@ impl Capsules {
     /// versions of the path `selection.after`.
     ///
     /// # Errors
-    /// Those of [`list`](Self::list).
+    /// The same as [`list`](Self::list).
     pub async fn list_versions(
         self: &Arc<Self>,
         context: &Context,
@@ -191,19 +200,20 @@ impl Capsules {
         let is_listed = after.starts_with(&selection.prefix) && selection.folder(&after).is_none();
         if after_id.is_some() && is_listed && !path::is_reserved(&after) {
             let at = after.clone();
-            let resumed = self.look(Freshness::Local, move |this, view| {
+            let resumed = self.inspect(Freshness::Local, move |this, view| {
                 Versioning::of(view, &at)?.map(|_| this.find(view, &at)).transpose()
             });
             items.extend(resumed.await?.map(|present| (after.clone(), present)));
         }
         self.trash.catch_up(context.read).await?;
         let check = self.trash.read_check(context, "list", &selection.prefix).await?;
-        let (is_raw, end) = (selection.raw, present.next);
-        let page = self.records.look_with(&self.trash, Freshness::Local, move |trash, view| {
+        let is_raw = selection.raw;
+        let end = present.next;
+        let page = self.records.inspect_with(&self.trash, Freshness::Local, move |trash, view| {
             for item in trash.kept_items(&selection, &check).take(selection.limit + 1) {
                 items.entry(item).or_default();
             }
-            // Behind the end of the present capsules, a path would seem to have lost its capsule.
+            // Past the end of this page of current capsules, a path would wrongly appear to have no capsule.
             items.retain(|item, _| end.as_ref().is_none_or(|end| item <= end));
             let mut page = VersionListing::default();
             for (item, found) in items {
@@ -212,22 +222,33 @@ impl Capsules {
                     return Ok(page);
                 }
                 if selection.folder(&item).is_some() {
-                    (page.next, page.next_id) = (Some(item.clone()), None);
+                    page.next = Some(item.clone());
+                    page.next_id = None;
                     page.folders.push(item);
                     continue;
                 }
                 let after_id = after_id.filter(|_| item == after);
-                let shown =
-                    trash.shown(view, &check, (&item, found.as_ref()), after_id, room + 1)?;
-                let has_more = shown.len() > room;
-                page.versions.extend(shown.into_iter().take(room));
-                (page.next, page.next_id) = (Some(item), page.versions.last().map(|it| it.id));
+                let visible = trash.visible_versions(
+                    view,
+                    &check,
+                    &item,
+                    found.as_ref(),
+                    after_id,
+                    room + 1,
+                )?;
+                let has_more = visible.len() > room;
+                page.versions.extend(visible.into_iter().take(room));
+                page.next = Some(item);
+                page.next_id = page.versions.last().map(|it| it.id);
                 if has_more {
                     return Ok(page);
                 }
             }
-            let is_last = end.is_none();
-            Ok(if is_last { VersionListing { next: None, next_id: None, ..page } } else { page })
+            if end.is_none() {
+                page.next = None;
+                page.next_id = None;
+            }
+            Ok(page)
         });
         let mut page = page.await?;
         if is_raw {

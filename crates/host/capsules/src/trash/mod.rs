@@ -1,14 +1,14 @@
-//! The trash: capsules that lost their paths, each under a key of its own until its time ends.
+//! The trash: capsules that were deleted or replaced, each stored under its own key until it expires.
 //!
 //! ```text
 //!   apply reports dropped records ─> fill ─> keys of the trash ─> versions, in memory ─> select ─> undelete
-//!                                                  ├─> expire     when their time ends
-//!                                                  ├─> a cut      earlier, when a disk is short: care/collect/room
+//!                                                  ├─> expire     when their time is up
+//!                                                  ├─> a cut      earlier, when a disk runs low: care/collect/room
 //!                                                  ├─> snapshots  keep the versions of one moment
 //!                                                  └─> versioning keeps the history of a path, until a release
 //! ```
 //!
-//! `docs/internals/capsules.md` has the reasons.
+//! `docs/internals/capsules.md` explains the design.
 
 mod expire;
 mod fill;
@@ -35,19 +35,19 @@ use althing_realm::{View, kv};
 use serde::{Deserialize, Serialize};
 use std::{collections::BTreeMap, fmt, sync::Arc};
 
-/// Each version lies at this path and its position. The key does not tell the old path, which may be private.
+/// A version is stored at this prefix plus its position. The key does not reveal the old path, which may be private.
 const VERSIONS: &str = "/.althing/nodes/trash/";
 
-/// The `until_us` of a version that versioning keeps: the end of the year 9999, which each client can still show.
+/// The `until_us` of a version that versioning keeps: the end of the year 9999, which every client can still display.
 const KEPT_US: u64 = 253_402_300_799_000_000;
 
 /// Fills, searches and empties the trash.
 pub(crate) struct Trash {
     records: Arc<Records>,
     ledger: Ledger,
-    /// One task of a node fills the trash at a time.
+    /// Ensures that only one task per node fills the trash at a time.
     filling: tokio::sync::Mutex<()>,
-    /// One task of a node removes a version of a path at a time. The hash of the path chooses the lock.
+    /// Ensures that only one task per node removes versions of a path at a time. The path's hash picks the lock.
     removing: [tokio::sync::Mutex<()>; 32],
 }
 
@@ -62,14 +62,14 @@ impl Trash {
 pub(crate) struct Position {
     /// The entry that dropped the record.
     pub(crate) index: u64,
-    /// The number of the record among those of the entry.
+    /// The record's number within that entry.
     number: u32,
 }
 
 impl Position {
     const LAST: Self = Self { index: u64::MAX, number: u32::MAX };
 
-    /// The position at the beginning of `text`, and the rest.
+    /// Parses the position at the start of `text`, and returns it with the remaining text.
     fn split(text: &str) -> Option<(Self, &str)> {
         let index = u64::from_str_radix(text.get(..16)?, 16).ok()?;
         let number = u32::from_str_radix(text.get(16..24)?, 16).ok()?;
@@ -78,15 +78,16 @@ impl Position {
 
     pub(crate) fn of_key(key: &[u8]) -> Option<Self> {
         let name = str::from_utf8(key.strip_prefix(VERSIONS.as_bytes())?).ok()?;
-        Self::split(name).and_then(|(position, rest)| rest.is_empty().then_some(position))
+        let (position, rest) = Self::split(name)?;
+        rest.is_empty().then_some(position)
     }
 
     pub(crate) fn key(self) -> String {
         format!("{VERSIONS}{self}")
     }
 
-    /// The record is sealed for this text, which is no path. So no route reads it past the grants and the policy of
-    /// its old path, also not on an older node.
+    /// The text that the record is sealed for. It is not a path, so no route can read the record and bypass the
+    /// grants and policy of its old path, not even on an older node.
     pub(crate) fn seal(self) -> String {
         format!("trash {self}")
     }
@@ -98,20 +99,21 @@ impl fmt::Display for Position {
     }
 }
 
-/// The life of a record before the trash.
+/// Where a record in the trash came from, and how long it stays.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub(crate) struct Origin {
     pub(crate) path: String,
-    /// The entries that made the key and that wrote the record. A sidecar has those of its file.
+    /// The entry that created the key. For a sidecar, this and `revision` are copied from its file.
     create: u64,
+    /// The entry that wrote the record.
     revision: u64,
     dropped_us: u64,
     /// From this time on, only a snapshot keeps the version.
     until_us: u64,
-    /// Whether the record stands for a deletion under versioning, and has no bytes.
+    /// Whether the record is a delete marker, which has no content.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     is_marker: bool,
-    /// The attached values that went with the record, by name, in base64. Sidecars are versions of their own.
+    /// The attached values that were dropped with the record, by name, in base64. Sidecars are separate versions.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     attached: BTreeMap<String, String>,
 }

@@ -1,12 +1,15 @@
-//! Deletions under versioning. A version that leaves the history of its path begins its usual time in the trash.
+//! Deletions under versioning. A version that is released from its path's history starts its normal time in the trash.
 
 use super::{
-    Origin, Position, Trash, Version, VersionId, Versioning, fill::trash_time_us, record,
-    undelete::gone,
+    Origin, Position, Trash, Version, VersionId, Versioning,
+    fill::trash_time_us,
+    record,
+    undelete::{LeftoverKeys, gone},
 };
 use crate::{
-    Capsules, Change,
+    Capsules, Change, Found,
     access::need,
+    keys::Keys,
     path,
     record::{Details, Record},
     records::Records,
@@ -16,24 +19,52 @@ use althing_protocol::{Error, Hash, Kind, Result};
 use althing_realm::{Freshness, View, kv, now_us};
 use std::sync::Arc;
 
-/// Set in the number of a delete marker. So the marker follows the records that its entry has dropped.
+/// Set in the number of a delete marker, so that the marker sorts after the records that its entry dropped.
 const MARKER_BIT: u32 = 1 << 31;
 
-/// The position and the record of a delete marker. Its time has ended, so an older node never takes it for a file.
-pub(super) fn marker(at: Position, path: &str, id: VersionId, time_us: u64) -> (Position, Record) {
-    let origin = Origin { path: path.into(), is_marker: true, ..Origin::default() };
-    let details = Details {
-        version_id: id,
-        modified_us: time_us,
-        origin: Some(origin),
-        ..Details::default()
-    };
-    (Position { number: at.number | MARKER_BIT, ..at }, Record { links: Vec::new(), details })
+/// A new delete marker. It is already expired, so an older node never mistakes it for a file.
+pub(super) struct Marker {
+    position: Position,
+    record: Record,
+}
+
+impl Marker {
+    pub(super) fn new(at: Position, path: &str, id: VersionId, time_us: u64) -> Self {
+        let origin = Origin { path: path.into(), is_marker: true, ..Origin::default() };
+        let details = Details {
+            version_id: id,
+            modified_us: time_us,
+            origin: Some(origin),
+            ..Details::default()
+        };
+        Self {
+            position: Position { number: at.number | MARKER_BIT, ..at },
+            record: Record { links: Vec::new(), details },
+        }
+    }
+
+    pub(super) fn key(&self) -> String {
+        self.position.key()
+    }
+
+    pub(super) fn seal(&self, keys: &Keys) -> Result<Vec<u8>> {
+        self.record.seal(keys, &self.position.seal())
+    }
+}
+
+/// What happens at a path when one of its versions is removed.
+enum PathEffect {
+    /// The path keeps its capsule, or stays empty.
+    Unchanged,
+    /// This older version becomes the current one.
+    Promote(Version),
+    /// The path loses its capsule, and no version takes over.
+    Delete,
 }
 
 impl Capsules {
-    /// Ends a deletion of `path`. If versioning holds there, gives the id of the delete marker. `removed` is the entry
-    /// that removed the capsule, if the path had one.
+    /// Finishes a deletion of `path`. If versioning applies there, returns the id of the delete marker. `removed` is
+    /// the entry that removed the capsule, if the path had one.
     ///
     /// # Errors
     /// `denied` without the grant to delete.
@@ -44,18 +75,15 @@ impl Capsules {
         removed: Option<u64>,
     ) -> Result<Option<VersionId>> {
         let at = path.to_owned();
-        let state = self.look(Freshness::Local, move |_, view| Versioning::of(view, &at));
+        let state = self.inspect(Freshness::Local, move |_, view| Versioning::of(view, &at));
         let Some(versioning) = state.await? else { return Ok(None) };
         context.allow(&need("delete", path)).await?;
-        let id = removed.map_or(versioning.new_id(), |index| versioning.marker_id(index));
-        // Otherwise the marker comes into the trash with the dropped record.
-        if removed.is_none() {
-            let (view, keys) = self.keyring.provide().await?;
-            let next = Position { index: view.applied().index + 1, number: rand::random() };
-            let (position, marker) = marker(next, path, id, now_us());
-            let (key, value) = (position.key(), marker.seal(&keys, &position.seal())?);
-            self.records.commit(Change::default().expect(&key, Some(0)).put(&key, value)).await?;
-        }
+        let id = match removed {
+            // The marker enters the trash together with the dropped record.
+            Some(index) => versioning.marker_id(index),
+            None => self.write_marker(path, versioning.new_id()).await?,
+        };
+        // A path has only one version `null`, so the new marker replaces any earlier ones.
         if id.is_null() {
             self.trash.catch_up(Freshness::Linearizable).await?;
             let hidden =
@@ -65,7 +93,18 @@ impl Capsules {
         Ok(Some(id))
     }
 
-    /// Takes the old version or delete marker `id` out of the history of `path`. The present capsule always stays.
+    /// Writes a delete marker for a path that has no capsule, and returns its id.
+    async fn write_marker(self: &Arc<Self>, path: &str, id: VersionId) -> Result<VersionId> {
+        let (view, keys) = self.keyring.provide().await?;
+        let position = Position { index: view.applied().index + 1, number: rand::random() };
+        let marker = Marker::new(position, path, id, now_us());
+        let key = marker.key();
+        let change = Change::default().expect(&key, Some(0)).put(&key, marker.seal(&keys)?);
+        self.records.commit(change).await?;
+        Ok(id)
+    }
+
+    /// Removes the old version or delete marker `id` from the history of `path`. Never touches the current capsule.
     ///
     /// # Errors
     /// `denied` without the grant to delete.
@@ -80,79 +119,114 @@ impl Capsules {
         self.trash.release(versions).await
     }
 
-    /// Takes the version `id` out of the history of `path`, if it is there. If it was the newest one, the version
-    /// before it gets the path. Tells whether the version was a delete marker.
+    /// Removes the version `id` from the history of `path`, if it exists. If it was the newest one, the previous
+    /// version becomes current. Returns whether the version was a delete marker.
     ///
     /// # Errors
-    /// `denied` without the grant to delete, or without those to read and put the version that gets the path.
+    /// `denied` without the grant to delete, or without the grants to read and put the version that becomes current.
     pub async fn remove_version(
         self: &Arc<Self>,
         context: &Context,
         path: &str,
         id: VersionId,
     ) -> Result<bool> {
-        let (this, context, path) = (Arc::clone(self), context.clone(), path::parse(path)?);
+        let path = path::parse(path)?;
         context.allow(&need("delete", &path)).await?;
-        // A task, because a client that hangs up must not leave the steps half done.
+        let this = Arc::clone(self);
+        let context = context.clone();
+        // Runs as a task, so that a client that disconnects cannot leave the removal half done.
         let removal = self.tasks.spawn(async move {
-            let turns = &this.trash.removing;
-            let turn = usize::from(Hash::of(path.as_bytes()).0[0]) % turns.len();
-            let _alone = turns[turn].lock().await;
-            let present = this.records.fetch(Freshness::Linearizable, &path).await?;
-            this.trash.catch_up(Freshness::Linearizable).await?;
-            let check = this.trash.read_check(&context, "delete", &path).await?;
-            let history = || this.trash.history(&path, present.as_ref());
-            let version = history().find(|it| it.version_id == id);
-            let Some(version) = version.filter(|it| check.past(&path, it.position.index).is_some())
-            else {
-                return Ok(false);
-            };
-            let is_newest = history().next().is_some_and(|it| it.version_id == id);
-            let heir = history().nth(1).filter(|it| is_newest && !it.is_marker);
-            let change = match &heir {
-                Some(heir) => Some(this.trash.promotion(&context, heir.clone()).await?),
-                None if is_newest && present.is_some() => Some(this.remove(&context, &path).await?),
-                None => None,
-            };
-            if let Some(change) = change {
-                let revision = present.as_ref().map_or(0, |found| found.revision);
-                let index = this.commit(&context, change.expect(&path, Some(revision))).await?;
-                this.trash.catch_up(Freshness::Linearizable).await?;
-                // The trash took the change for a put or a deletion like any other.
-                let dropped = this.trash.kept(&path).filter(|it| it.position.index == index);
-                let spent = dropped.chain(heir).collect();
-                this.trash.release(spent).await?;
-                this.trash.catch_up(Freshness::Linearizable).await?;
-            }
-            this.release_version(&context, &path, id).await.map(|()| version.is_marker)
+            let _guard = this.trash.removal_lock(&path).lock().await;
+            this.remove_version_locked(&context, &path, id).await
         });
         removal.await
+    }
+
+    async fn remove_version_locked(
+        self: &Arc<Self>,
+        context: &Context,
+        path: &str,
+        id: VersionId,
+    ) -> Result<bool> {
+        let present = self.records.fetch(Freshness::Linearizable, path).await?;
+        self.trash.catch_up(Freshness::Linearizable).await?;
+        let check = self.trash.read_check(context, "delete", path).await?;
+        let version = self.trash.history(path, present.as_ref()).find(|it| it.version_id == id);
+        let Some(version) = version else { return Ok(false) };
+        // A version from before the caller's grant does not exist for that caller.
+        if check.past(path, version.position.index).is_none() {
+            return Ok(false);
+        }
+
+        let effect = self.trash.effect_of_removing(path, present.as_ref(), id);
+        let change = match &effect {
+            PathEffect::Unchanged => None,
+            PathEffect::Promote(previous) => {
+                Some(self.trash.promotion(context, previous.clone()).await?)
+            }
+            PathEffect::Delete => Some(self.remove(context, path).await?),
+        };
+        if let Some(change) = change {
+            let revision = present.as_ref().map_or(0, |found| found.revision);
+            let index = self.commit(context, change.expect(path, Some(revision))).await?;
+            self.trash.catch_up(Freshness::Linearizable).await?;
+            // The trash treated the change as an ordinary put or deletion, and added to the history. Undo that.
+            let mut obsolete: Vec<_> =
+                self.trash.kept(path).filter(|it| it.position.index == index).collect();
+            if let PathEffect::Promote(previous) = effect {
+                obsolete.push(previous);
+            }
+            self.trash.release(obsolete).await?;
+            self.trash.catch_up(Freshness::Linearizable).await?;
+        }
+        self.release_version(context, path, id).await?;
+        Ok(version.is_marker)
     }
 }
 
 impl Trash {
-    /// The change that gives an old version its path back.
+    fn removal_lock(&self, path: &str) -> &tokio::sync::Mutex<()> {
+        let hash = Hash::of(path.as_bytes());
+        &self.removing[usize::from(hash.0[0]) % self.removing.len()]
+    }
+
+    fn effect_of_removing(&self, path: &str, present: Option<&Found>, id: VersionId) -> PathEffect {
+        let history = || self.history(path, present);
+        let is_newest = history().next().is_some_and(|newest| newest.version_id == id);
+        if !is_newest {
+            return PathEffect::Unchanged;
+        }
+        let previous = history().nth(1);
+        match previous {
+            Some(previous) if !previous.is_marker => PathEffect::Promote(previous),
+            _ if present.is_some() => PathEffect::Delete,
+            _ => PathEffect::Unchanged,
+        }
+    }
+
+    /// The change that makes an old version the current one.
     async fn promotion(self: &Arc<Self>, context: &Context, version: Version) -> Result<Change> {
         let check = self.read_check(context, "get", &version.path).await?;
         if check.past(&*version.path, version.position.index).is_none() {
             return Err(Error::denied(format!(
-                "capsule {}: an earlier version that the caller may not read would come back; ask an operator",
+                "file {}: this would restore an earlier version that you may not read; ask an operator",
                 version.path
             )));
         }
-        let restored = self.records.look_with(self, Freshness::Local, move |this, view| {
+        let restoration = self.records.inspect_with(self, Freshness::Local, move |this, view| {
             let keys = this.records.keyring.get(view)?.ok_or_else(|| gone(&version))?;
-            let mut sources = Vec::new();
-            Ok((this.restore(view, &keys, &version, false, &mut sources)?, sources))
+            this.restore(view, &keys, &version, LeftoverKeys::Ignore)
         });
-        let (change, sources) = restored.await?;
-        self.check_are_there(sources).await.map(|()| change)
+        let restoration = restoration.await?;
+        self.check_still_in_trash(restoration.sources).await?;
+        Ok(restoration.change)
     }
 
     async fn release(&self, versions: Vec<Version>) -> Result<()> {
         for version in versions {
-            let look = move |records: &Records, view: &View| released(records, view, &version);
-            let change = self.records.look(Freshness::Local, look).await?;
+            let plan =
+                move |records: &Records, view: &View| release_change(records, view, &version);
+            let change = self.records.inspect(Freshness::Local, plan).await?;
             match self.records.commit(change).await {
                 // Another node has released or destroyed the version.
                 Err(error) if error.kind == Kind::Conflict => {}
@@ -163,19 +237,19 @@ impl Trash {
     }
 }
 
-/// The change that begins the time of `version` in the trash. A delete marker goes at once. Blocks.
-fn released(records: &Records, view: &View, version: &Version) -> Result<Change> {
-    let (position, key) = (version.position, version.position.key());
-    if !version.is_marker
-        && let Some(keys) = records.keyring.get(view)?
-        && let Some(mut record) = record(view, &keys, position)?
-        && let Some(origin) = &mut record.details.origin
-    {
-        // A clock that is behind must not shorten the time in the trash.
-        let begin_us = now_us().max(view.applied().timestamp_us);
-        origin.until_us = begin_us.saturating_add(trash_time_us(view, &version.path));
-        let change = Change::default().expect(&key, Some(kv::revision(view, &key)?));
-        return Ok(change.put(&key, record.seal(&keys, &position.seal())?));
+/// The change that starts the trash time of `version`. A delete marker is removed immediately. Blocks.
+fn release_change(records: &Records, view: &View, version: &Version) -> Result<Change> {
+    let position = version.position;
+    let key = position.key();
+    if version.is_marker {
+        return Ok(Change::default().delete(&key));
     }
-    Ok(if version.is_marker { Change::default().delete(&key) } else { Change::default() })
+    let Some(keys) = records.keyring.get(view)? else { return Ok(Change::default()) };
+    let Some(mut record) = record(view, &keys, position)? else { return Ok(Change::default()) };
+    let Some(origin) = &mut record.details.origin else { return Ok(Change::default()) };
+    // A clock that is behind must not shorten the time in the trash.
+    let start_us = now_us().max(view.applied().timestamp_us);
+    origin.until_us = start_us.saturating_add(trash_time_us(view, &version.path));
+    let change = Change::default().expect(&key, Some(kv::revision(view, &key)?));
+    Ok(change.put(&key, record.seal(&keys, &position.seal())?))
 }

@@ -10,7 +10,7 @@ use althing_realm::{
 };
 use std::{iter, sync::Arc};
 
-/// The part of the trash that a caller means.
+/// Selects a part of the trash.
 pub(crate) struct Filter {
     /// A file or a folder.
     pub(crate) path: String,
@@ -20,6 +20,16 @@ pub(crate) struct Filter {
     pub(crate) after: Option<String>,
 }
 
+impl Filter {
+    fn matches(&self, version: &Version) -> bool {
+        if self.exact {
+            file_of(&version.path) == self.path
+        } else {
+            is_prefix(self.path.as_bytes(), version.path.as_bytes())
+        }
+    }
+}
+
 impl Trash {
     /// Brings the trash and the catalog to a state that is as fresh as `read`.
     pub(crate) async fn catch_up(self: &Arc<Self>, read: Freshness) -> Result<()> {
@@ -27,25 +37,24 @@ impl Trash {
         self.records.catch_up(Freshness::Local).await
     }
 
-    /// All versions that `filter` means, and their sidecars: by path, and the newest first.
+    /// All versions that match `filter`, with their sidecars, sorted by path and then newest first.
     pub(crate) fn versions(&self, filter: &Filter) -> Result<impl Iterator<Item = Version>> {
         let (position, path) = match &filter.after {
             None => (Position::LAST, filter.path.as_str()),
-            Some(after) => Position::split(after)
-                .ok_or_else(|| Error::invalid("after: is not the `next` of an earlier answer"))?,
+            Some(after) => Position::split(after).ok_or_else(|| {
+                Error::invalid("after: expected the `next` value of an earlier response")
+            })?,
         };
-        // The lock is free between two steps, because callers read the disk.
-        let after = |path: Path, position| self.records.index().trash.after(path, position, false);
+        // The lock is released between steps, because callers read from disk.
+        let after = |path: Path, position| self.records.index().trash.after(path, position);
         let all = iter::successors(after(path.into(), position), move |last| {
             after(Arc::clone(&last.path), last.position)
         });
-        Ok(all.take_while(|it| it.path.starts_with(&filter.path)).filter(|it| match filter.exact {
-            true => file_of(&it.path) == filter.path,
-            false => is_prefix(filter.path.as_bytes(), it.path.as_bytes()),
-        }))
+        let candidates = all.take_while(|it| it.path.starts_with(&filter.path));
+        Ok(candidates.filter(|it| filter.matches(it)))
     }
 
-    /// The check for a caller that wants to use `method` on the versions at `path`, or below it.
+    /// The access check for using `method` on the versions at or below `path`.
     pub(crate) async fn read_check(
         &self,
         context: &Context,
@@ -57,7 +66,7 @@ impl Trash {
         check.with_past(&self.records.realm, first.unwrap_or(u64::MAX)).await
     }
 
-    /// The files among these versions that pass `check`, and that are still in their time or else in `snapshot`. Blocks.
+    /// The matching files that pass `check`: those in `snapshot` if one is given, otherwise the unexpired ones. Blocks.
     pub(crate) fn restorable(
         &self,
         view: &View,
@@ -65,12 +74,19 @@ impl Trash {
         snapshot: Option<&str>,
         check: &ReadCheck,
     ) -> Result<impl Iterator<Item = (Clearance, Version)>> {
-        let find = |name| Snapshots::of(view)?.find(&filter.path, name).map(|it| it.index);
-        let index = snapshot.map(find).transpose()?;
+        let snapshot_index = match snapshot {
+            Some(name) => Some(Snapshots::of(view)?.find(&filter.path, name)?.index),
+            None => None,
+        };
         let now_us = self.records.realm.earliest_now_us();
-        let files = self.versions(filter)?.filter(Version::is_file);
-        let kept =
-            files.filter(move |it| index.map_or(it.until_us > now_us, |index| it.lived_at(index)));
-        Ok(kept.filter_map(|it| Some((check.past(&*it.path, it.position.index)?, it))))
+        let is_available = move |version: &Version| match snapshot_index {
+            Some(index) => version.lived_at(index),
+            None => version.until_us > now_us,
+        };
+        let files = self.versions(filter)?.filter(Version::is_file).filter(is_available);
+        Ok(files.filter_map(|version| {
+            let clearance = check.past(&*version.path, version.position.index)?;
+            Some((clearance, version))
+        }))
     }
 }

@@ -1,6 +1,6 @@
 //! Snapshots of folders, and their schedules.
 //!
-//! A snapshot is one key, and copies nothing. Its files are those that had their paths when the key was written.
+//! A snapshot is a single key, and copies nothing. It contains the files that existed when the key was written.
 //! Each of them is still at its path, or it is a version that the trash keeps for as long as the key exists.
 
 use super::{Trash, Version};
@@ -15,9 +15,9 @@ use std::{
     time::{Duration, UNIX_EPOCH},
 };
 
-/// Each snapshot lies at this path, its name and its folder.
+/// A snapshot is stored at this prefix plus its name and its folder.
 const SNAPSHOTS: &str = "/.althing/nodes/snapshots/";
-/// Each schedule lies at this path and its folder.
+/// A schedule is stored at this prefix plus its folder.
 const SCHEDULES: &str = "/.althing/snapshot-schedules";
 
 /// The files that a folder had at one moment.
@@ -36,12 +36,16 @@ pub struct FolderSnapshot {
 }
 
 impl FolderSnapshot {
-    /// A snapshot of now. Without a name, its time names it.
-    pub(crate) fn new(folder: String, name: Option<String>, scheduled: bool) -> Self {
+    /// A snapshot that a user requests. Without a name, it is named after the current time.
+    pub(crate) fn manual(folder: String, name: Option<String>) -> Self {
         let time_us = now_us();
         let time = humantime::format_rfc3339_seconds(UNIX_EPOCH + Duration::from_micros(time_us));
         let name = name.unwrap_or_else(|| time.to_string());
-        Self { folder, name, time_us, index: 0, scheduled }
+        Self { folder, name, time_us, index: 0, scheduled: false }
+    }
+
+    fn scheduled(folder: String) -> Self {
+        Self { scheduled: true, ..Self::manual(folder, None) }
     }
 
     pub(crate) fn key(&self) -> String {
@@ -71,7 +75,7 @@ impl SnapshotSchedule {
         all.iter().map(|(folder, stored)| json::decode(&Self::key(folder), &stored.value)).collect()
     }
 
-    /// The next step: a snapshot that is due, or the removal of one too many.
+    /// The next step: remove the oldest snapshot if there are too many, or else take one if it is due.
     fn step(&self, snapshots: &Snapshots) -> Result<Change> {
         let own = Vec::from_iter(snapshots.of_folder(&self.folder).filter(|it| it.scheduled));
         if own.len() > self.keep {
@@ -82,7 +86,7 @@ impl SnapshotSchedule {
         if age_seconds.is_some_and(|age| age < self.every_seconds) {
             return Ok(Change::default());
         }
-        snapshots.add(&FolderSnapshot::new(self.folder.clone(), None, true))
+        snapshots.add(&FolderSnapshot::scheduled(self.folder.clone()))
     }
 }
 
@@ -97,7 +101,8 @@ pub(crate) struct Snapshots {
 impl Snapshots {
     /// Blocks.
     pub(crate) fn of(view: &View) -> Result<Self> {
-        let (mut all, mut keys) = (BTreeMap::<_, Vec<_>>::new(), kv::below(view, SNAPSHOTS)?);
+        let mut all = BTreeMap::<_, Vec<_>>::new();
+        let mut keys = kv::below(view, SNAPSHOTS)?;
         keys.sort_by_key(|(_, stored)| stored.create);
         for (name, stored) in keys {
             let snapshot = json::decode(&format!("{SNAPSHOTS}{name}"), &stored.value)?;
@@ -118,7 +123,7 @@ impl Snapshots {
         self.all.get(folder).into_iter().flatten()
     }
 
-    /// Whether a snapshot has `version`. A version from after this state may be in a snapshot from after it.
+    /// Whether a snapshot contains `version`. A version dropped after this state counts, as a later snapshot might.
     pub(crate) fn have(&self, version: &Version) -> bool {
         let mut above = path::prefixes(&version.path).flat_map(|folder| self.of_folder(folder));
         version.position.index > self.index
@@ -133,22 +138,22 @@ impl Snapshots {
 
     pub(crate) fn missing(path: &str, name: &str) -> Error {
         Error::not_found(format!(
-            "snapshot {name:?} of {path}: does not exist; `althing capsule snapshot list` shows all"
+            "snapshot {name:?} of {path}: does not exist; see `althing file snapshot list`"
         ))
     }
 
-    /// The change that takes `new`.
+    /// The change that creates the snapshot `new`.
     pub(crate) fn add(&self, new: &FolderSnapshot) -> Result<Change> {
         let FolderSnapshot { folder, name, .. } = new;
         if self.of_folder(folder).any(|it| it.name == *name) {
             return Err(Error::conflict(format!(
-                "snapshot {name} of {folder}: exists; choose another name"
+                "snapshot {name} of {folder}: already exists; choose another name"
             )));
         }
-        // The schedules have a limit of their own, so none of them stops in silence.
+        // Schedules have a separate limit, so that manual snapshots cannot silently stop them.
         if !new.scheduled && self.iter().filter(|it| !it.scheduled).count() >= SNAPSHOTS_MAX {
             return Err(Error::conflict(format!(
-                "snapshots: there are {SNAPSHOTS_MAX}; remove one with `althing capsule snapshot rm`"
+                "snapshots: the limit of {SNAPSHOTS_MAX} is reached; remove one with `althing file snapshot rm`"
             )));
         }
         Ok(Change::default().expect(&new.key(), Some(0)).put(&new.key(), json::encode(new)))
@@ -160,8 +165,9 @@ impl Trash {
         if !self.records.realm.leads() {
             return Ok(());
         }
-        let steps = self.records.look(Freshness::Local, |_, view| {
-            let (snapshots, schedules) = (Snapshots::of(view)?, SnapshotSchedule::all(view)?);
+        let steps = self.records.inspect(Freshness::Local, |_, view| {
+            let snapshots = Snapshots::of(view)?;
+            let schedules = SnapshotSchedule::all(view)?;
             schedules.iter().map(|it| it.step(&snapshots)).collect::<Result<Vec<_>>>()
         });
         for change in steps.await? {

@@ -1,7 +1,7 @@
-//! Gives versions their old paths back. No other way leads out of the trash, so the grants and the policy of that
-//! path always hold.
+//! Restores versions to their old paths. This is the only way out of the trash, so the grants and the policy of the
+//! old path always apply.
 
-use super::{Filter, Position, Snapshots, Trash, Version, record};
+use super::{Filter, Origin, Position, Snapshots, Trash, Version, record};
 use crate::{
     Change,
     access::{SEAL, may},
@@ -18,7 +18,7 @@ use uuid::Uuid;
 /// Chooses one version of each path. By default, that is the newest one.
 pub(crate) struct Choice {
     pub(crate) snapshot: Option<String>,
-    /// The beginning of the version's UUID.
+    /// A prefix of the version's UUID.
     pub(crate) version: Option<String>,
     /// Chooses the first version that lost its path at this time or later.
     pub(crate) since_us: Option<u64>,
@@ -26,28 +26,59 @@ pub(crate) struct Choice {
 }
 
 impl Choice {
-    /// None if the path has the wanted version already.
+    /// The version to restore. None if no version matches, or if the match is already at the path.
     fn among<'a>(&self, newest_first: &'a [Version], present: Option<Uuid>) -> Option<&'a Version> {
-        let id = self.version.as_deref().unwrap_or_default();
-        let mut named = newest_first.iter().filter(|it| it.id.to_string().starts_with(id));
-        let is_other = |it: &&Version| Some(it.id) != present;
-        // A client of S3 that deletes all versions by id gives each older one its path for a moment.
-        let is_purged = newest_first.first().is_some_and(|it| !it.is_kept())
-            && newest_first.iter().any(|it| !it.version_id.is_null());
-        match self.since_us {
-            Some(since_us) => named.rfind(|it| it.dropped_us >= since_us).filter(is_other),
-            None if is_purged => named.filter(is_other).max_by_key(|it| it.modified_us),
-            None => named.find(is_other),
+        let id_prefix = self.version.as_deref().unwrap_or_default();
+        let mut matching =
+            newest_first.iter().filter(|it| it.id.to_string().starts_with(id_prefix));
+        let is_not_present = |it: &&Version| Some(it.id) != present;
+        if let Some(since_us) = self.since_us {
+            let first_since = matching.rfind(|it| it.dropped_us >= since_us);
+            return first_since.filter(is_not_present);
         }
+        if was_deleted_by_version_id(newest_first) {
+            return matching.filter(is_not_present).max_by_key(|it| it.modified_us);
+        }
+        matching.find(is_not_present)
     }
 }
 
+/// When an S3 client deletes all versions by id, each older version is current for a moment. The version that was
+/// dropped last is then not the one that was written last.
+fn was_deleted_by_version_id(newest_first: &[Version]) -> bool {
+    let last_is_released = newest_first.first().is_some_and(|it| !it.is_kept());
+    let was_versioned = newest_first.iter().any(|it| !it.version_id.is_null());
+    last_is_released && was_versioned
+}
+
+/// What to do with attached keys that `kv del` left behind when it deleted a file.
+#[derive(Clone, Copy, PartialEq)]
+pub(super) enum LeftoverKeys {
+    /// Write them again. They count only if they are at least as new as the file's key.
+    Restore,
+    Ignore,
+}
+
+/// The change that restores one file.
+pub(super) struct Restoration {
+    pub(super) change: Change,
+    /// The versions that the change copies: the file and its sidecars.
+    pub(super) sources: Vec<Version>,
+}
+
+/// A record from the trash, sealed for its old path again.
+struct Resealed {
+    value: Vec<u8>,
+    origin: Origin,
+}
+
+/// One transaction that restores files.
 #[derive(Default)]
 pub(crate) struct Undeletion {
     pub(crate) change: Change,
     pub(crate) paths: Vec<String>,
     pub(crate) bytes: u64,
-    /// Paths that stay as they are, because they have another value.
+    /// Paths that are skipped because they already have a value.
     pub(crate) occupied: Vec<String>,
     pub(crate) next: Option<String>,
     sources: Vec<Version>,
@@ -56,7 +87,7 @@ pub(crate) struct Undeletion {
 }
 
 impl Trash {
-    /// Prepares the next transaction. It leaves out the paths that the caller may not read and write.
+    /// Prepares the next transaction. It skips the paths that the caller may not read and write.
     pub(crate) async fn undelete(
         self: &Arc<Self>,
         context: &Context,
@@ -66,16 +97,17 @@ impl Trash {
         self.catch_up(Freshness::Linearizable).await?;
         let check = self.read_check(context, "get", &filter.path).await?;
         let context = context.clone();
-        let plan = self.records.look_with(self, Freshness::Local, move |this, view| {
+        let plan = self.records.inspect_with(self, Freshness::Local, move |this, view| {
             this.plan_undeletion(view, &context, &check, &filter, &choice)
         });
         let plan = plan.await?;
-        self.check_are_there(plan.sources.clone()).await.map(|()| plan)
+        self.check_still_in_trash(plan.sources.clone()).await?;
+        Ok(plan)
     }
 
-    /// If the sources are still there after a change has begun to hold their chunks, no collection came before.
-    pub(super) async fn check_are_there(&self, sources: Vec<Version>) -> Result<()> {
-        let checked = self.records.look(Freshness::Linearizable, move |_, view| {
+    /// If the sources are still in the trash once a change holds their chunks, no collection can have freed those.
+    pub(super) async fn check_still_in_trash(&self, sources: Vec<Version>) -> Result<()> {
+        let checked = self.records.inspect(Freshness::Linearizable, move |_, view| {
             for version in &sources {
                 kv::get(view, &version.position.key())?.ok_or_else(|| gone(version))?;
             }
@@ -92,12 +124,14 @@ impl Trash {
         filter: &Filter,
         choice: &Choice,
     ) -> Result<Undeletion> {
-        let (mut plan, snapshots) = (Undeletion::default(), Snapshots::of(view)?);
+        let snapshots = Snapshots::of(view)?;
+        let mut plan = Undeletion::default();
         let Some(keys) = self.records.keyring.get(view)? else { return Ok(plan) };
         let all = self.restorable(view, filter, choice.snapshot.as_deref(), check)?;
         let mut all = all.map(|(_, version)| version).peekable();
         while let Some(newest) = all.next() {
-            let (path, mut versions) = (Arc::clone(&newest.path), vec![newest]);
+            let path = Arc::clone(&newest.path);
+            let mut versions = vec![newest];
             versions.extend(std::iter::from_fn(|| all.next_if(|it| it.path == path)));
             let may = |method| may(context, method, &path);
             if !may("put") && !may(SEAL) {
@@ -110,16 +144,18 @@ impl Trash {
             let Some(version) = choice.among(&versions, present) else {
                 continue;
             };
-            if revision != 0 && !choice.replace {
+            let is_free = revision == 0;
+            if !is_free && !choice.replace {
                 plan.occupied.push(path.to_string());
                 continue;
             }
-            let first = plan.sources.len();
-            let change = self.restore(view, &keys, version, revision == 0, &mut plan.sources)?;
-            // A longer history stays whole, or a later choice by time would take the wrong version.
-            if revision == 0 && versions.len() == 1 && !snapshots.have(version) {
-                plan.spent.extend(plan.sources[first..].iter().map(|source| source.position));
+            let leftovers = if is_free { LeftoverKeys::Restore } else { LeftoverKeys::Ignore };
+            let Restoration { change, sources } = self.restore(view, &keys, version, leftovers)?;
+            // A longer history must stay complete, or a later choice by time would pick the wrong version.
+            if is_free && versions.len() == 1 && !snapshots.have(version) {
+                plan.spent.extend(sources.iter().map(|source| source.position));
             }
+            plan.sources.extend(sources);
             plan.change = plan.change.and(change).expect(&path, Some(revision));
             plan.paths.push(path.to_string());
             plan.bytes += version.size;
@@ -137,49 +173,60 @@ impl Trash {
         view: &View,
         keys: &Keys,
         file: &Version,
-        is_free: bool,
-        sources: &mut Vec<Version>,
-    ) -> Result<Change> {
+        leftovers: LeftoverKeys,
+    ) -> Result<Restoration> {
         let path = &*file.path;
-        let mut take = |version: &Version| -> Result<_> {
-            let mut record = record(view, keys, version.position)?.ok_or_else(|| gone(version))?;
-            let origin = record.details.origin.take().ok_or_else(|| gone(version))?;
-            sources.push(version.clone());
-            Ok((record.seal(keys, &version.path)?, origin))
-        };
-        let ((value, origin), mut values) = (take(file)?, BTreeMap::new());
-        // `kv del` leaves the attached keys behind. They count again only if they are as new as the file's key.
+        let Resealed { value: file_value, origin } = reseal(view, keys, file)?;
+        let mut sources = vec![file.clone()];
+
+        let mut attached_values = BTreeMap::new();
         for name in attached::names(view, path, origin.create)? {
             let key = attached::key(path, &name);
-            let left =
-                kv::get(view, &key)?.filter(|it| is_free && it.modify <= file.position.index);
-            values.extend(left.map(|stored| (key, stored.value)));
+            if let Some(stored) = kv::get(view, &key)?
+                && leftovers == LeftoverKeys::Restore
+                && stored.modify <= file.position.index
+            {
+                attached_values.insert(key, stored.value);
+            }
         }
         for (name, value) in &origin.attached {
-            values.insert(attached::key(path, name), decode_base64(name, value)?);
+            attached_values.insert(attached::key(path, name), decode_base64(name, value)?);
         }
         let sidecars = Filter { path: attached::key(path, ""), exact: false, after: None };
-        for sidecar in
-            self.versions(&sidecars)?.filter(|it| it.position.index == file.position.index)
-        {
-            values.insert(sidecar.path.to_string(), take(&sidecar)?.0);
+        for sidecar in self.versions(&sidecars)? {
+            let was_dropped_with_file = sidecar.position.index == file.position.index;
+            if was_dropped_with_file {
+                attached_values
+                    .insert(sidecar.path.to_string(), reseal(view, keys, &sidecar)?.value);
+                sources.push(sidecar);
+            }
         }
-        // A version that lost only its content keeps the entry that the path has now.
-        let mut change =
-            if values.is_empty() { Change::default() } else { attached::removal(view, path)? };
-        for (key, value) in
-            values.into_iter().take(attached::KEYS_MAX).chain([(path.to_owned(), value)])
-        {
+
+        // If only the content was replaced, the path keeps its current attached keys.
+        let mut change = if attached_values.is_empty() {
+            Change::default()
+        } else {
+            attached::removal(view, path)?
+        };
+        let attached_values = attached_values.into_iter().take(attached::KEYS_MAX);
+        for (key, value) in attached_values.chain([(path.to_owned(), file_value)]) {
             let links = Record::claimed_links(&value).unwrap_or_default();
             change = change.put(&key, value).holding(self.ledger.hold(&links));
         }
-        Ok(change)
+        Ok(Restoration { change, sources })
     }
+}
+
+/// Blocks.
+fn reseal(view: &View, keys: &Keys, version: &Version) -> Result<Resealed> {
+    let mut record = record(view, keys, version.position)?.ok_or_else(|| gone(version))?;
+    let origin = record.details.origin.take().ok_or_else(|| gone(version))?;
+    Ok(Resealed { value: record.seal(keys, &version.path)?, origin })
 }
 
 pub(super) fn gone(version: &Version) -> Error {
     Error::conflict(format!(
-        "capsule {}: has just left the trash; run the command again",
+        "file {}: was just removed from the trash; run the command again",
         version.path
     ))
 }

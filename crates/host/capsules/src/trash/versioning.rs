@@ -1,4 +1,4 @@
-//! Top folders whose paths keep their old versions, as the buckets of S3 do.
+//! Top-level folders that keep old versions of their files, like versioned S3 buckets.
 
 use super::Position;
 use crate::{Capsules, Change, Found, path::is_reserved};
@@ -8,21 +8,22 @@ use serde::{Deserialize, Serialize};
 use std::{fmt, str::FromStr};
 use uuid::Uuid;
 
-/// The state of each top folder that has versioning lies at this path and the folder's name.
+/// The versioning state of a top-level folder is stored at this prefix plus the folder's name.
 const VERSIONING: &str = "/.althing/nodes/versioning/";
+const ENABLED: &[u8] = b"enabled";
 const SUSPENDED: &[u8] = b"suspended";
 
-/// The state of a top folder that keeps old versions.
+/// The state of a top-level folder that keeps old versions.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Versioning {
-    /// Each put and each deletion is a version with an id of its own.
+    /// Each put and each deletion is a version with its own id.
     Enabled,
     /// Each put and each deletion replaces the version `null`.
     Suspended,
 }
 
 impl Versioning {
-    /// The state that holds for `path`. The mark of the top folder has no versions. Blocks.
+    /// The state that applies to `path`. The empty capsule that marks a top-level folder is not versioned. Blocks.
     pub(crate) fn of(view: &View, path: &str) -> Result<Option<Self>> {
         match path.strip_prefix('/').and_then(|path| path.split_once('/')) {
             Some((name, rest)) if !rest.is_empty() => Self::of_folder(view, name),
@@ -30,7 +31,7 @@ impl Versioning {
         }
     }
 
-    /// The state of the top folder `name`. Blocks.
+    /// The state of the top-level folder `name`. Blocks.
     pub fn of_folder(view: &View, name: &str) -> Result<Option<Self>> {
         let stored = kv::get(view, &format!("{VERSIONING}{name}"))?;
         Ok(stored.map(|it| if it.value == SUSPENDED { Self::Suspended } else { Self::Enabled }))
@@ -50,7 +51,7 @@ impl Versioning {
     }
 }
 
-/// Names one version of a path. The UUID of the capsule cannot, because a copy keeps it. The default is `null`.
+/// Identifies one version of a path. The capsule's UUID cannot do that, because copies share it. The default is `null`.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct VersionId(Option<Uuid>);
 
@@ -74,7 +75,10 @@ impl FromStr for VersionId {
     type Err = uuid::Error;
 
     fn from_str(text: &str) -> Result<Self, uuid::Error> {
-        (text != "null").then(|| Uuid::try_parse(text)).transpose().map(Self)
+        if text == "null" {
+            return Ok(Self(None));
+        }
+        Ok(Self(Some(Uuid::try_parse(text)?)))
     }
 }
 
@@ -84,37 +88,44 @@ impl Found {
         self.record.details.version_id
     }
 
-    /// Whether the capsule has lost its path to a later version.
+    /// Whether a later version has replaced this one.
     pub fn is_old(&self) -> bool {
         self.record.details.origin.is_some()
     }
 }
 
 impl Capsules {
-    /// Sets the state of the top folder `name`, in the name of this node.
+    /// Sets the state of the top-level folder `name`, on behalf of this node.
     ///
     /// # Errors
-    /// `conflict` for the end of versioning, unless the folder is empty. Private capsules and old versions count.
+    /// `conflict` when turning versioning off for a folder that is not empty. Private capsules and old versions count.
     pub async fn set_versioning(&self, name: &str, versioning: Option<Versioning>) -> Result<()> {
-        // Earlier deletions fare as the old state promised.
+        // Earlier deletions must be processed under the old state.
         self.trash.catch_up(Freshness::Linearizable).await?;
-        let (key, folder) = (format!("{VERSIONING}{name}"), format!("/{name}/"));
-        let first = self.trash.kept_after(&folder, Position::LAST);
-        let has_capsules = || {
-            let index = self.records.index();
-            let behind = index.from(&folder).skip_while(|it| **it == *folder);
-            behind.take_while(|it| it.starts_with(&folder)).any(|path| !is_reserved(&path))
-        };
+        let key = format!("{VERSIONING}{name}");
+        let folder = format!("/{name}/");
         let change = match versioning {
-            Some(Versioning::Enabled) => Change::default().put(&key, b"enabled".into()),
+            Some(Versioning::Enabled) => Change::default().put(&key, ENABLED.into()),
             Some(Versioning::Suspended) => Change::default().put(&key, SUSPENDED.into()),
-            None if first.is_some_and(|it| it.path.starts_with(&folder)) || has_capsules() => {
+            None if self.has_kept_versions(&folder) || self.has_capsules_below(&folder) => {
                 return Err(Error::conflict(format!(
-                    "folder {folder}: has capsules, old versions or delete markers; delete them first"
+                    "folder {folder}: still contains files, old versions or delete markers; delete them first"
                 )));
             }
             None => Change::default().delete(&key),
         };
         self.records.commit(change).await
+    }
+
+    fn has_kept_versions(&self, folder: &str) -> bool {
+        let first = self.trash.kept_after(folder, Position::LAST);
+        first.is_some_and(|version| version.path.starts_with(folder))
+    }
+
+    /// Ignores the empty capsule that marks the folder itself.
+    fn has_capsules_below(&self, folder: &str) -> bool {
+        let index = self.records.index();
+        let paths = index.from(folder).skip_while(|path| **path == *folder);
+        paths.take_while(|path| path.starts_with(folder)).any(|path| !is_reserved(&path))
     }
 }

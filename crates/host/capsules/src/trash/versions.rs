@@ -10,7 +10,7 @@ use std::{
 };
 use uuid::Uuid;
 
-/// The facts about a record in the trash that a search needs.
+/// What a search needs to know about a record in the trash.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Version {
     pub(crate) path: Path,
@@ -43,13 +43,17 @@ impl Version {
         })
     }
 
-    /// Stands for the capsule that has its path.
+    /// A stand-in for the capsule that is currently at its path.
     pub(super) fn present(found: &Found) -> Self {
-        let (version_id, modified_us) = (found.version_id(), found.record.details.modified_us);
-        Self { position: Position::LAST, version_id, modified_us, ..Self::default() }
+        Self {
+            position: Position::LAST,
+            version_id: found.version_id(),
+            modified_us: found.record.details.modified_us,
+            ..Self::default()
+        }
     }
 
-    /// Whether versioning keeps the version. Then neither time nor a lack of room takes it.
+    /// Whether versioning keeps the version. If so, it neither expires nor is removed to free space.
     pub(crate) fn is_kept(&self) -> bool {
         self.is_marker || self.until_us == KEPT_US
     }
@@ -60,7 +64,7 @@ impl Version {
 
     /// Whether the version had its path in the state after the entry `index`.
     pub(super) fn lived_at(&self, index: u64) -> bool {
-        // A file of a mount has no revision, and the snapshots of its own dataset.
+        // A file in a mount has no revision. Its dataset has separate snapshots.
         self.revision > 0 && (self.revision..self.position.index).contains(&index)
     }
 
@@ -75,13 +79,16 @@ impl Version {
     }
 }
 
+/// Versions sorted by path, and newest first within a path.
+type PathIndex = BTreeSet<(Path, Reverse<Position>)>;
+
 #[derive(Default)]
 pub(crate) struct Versions {
     by_age: BTreeMap<Position, Version>,
-    by_path: BTreeSet<(Path, Reverse<Position>)>,
+    by_path: PathIndex,
     /// The part of `by_path` that versioning keeps.
-    kept: BTreeSet<(Path, Reverse<Position>)>,
-    /// Only files count here.
+    kept: PathIndex,
+    /// The number of files, without sidecars and delete markers.
     pub(crate) count: u64,
     pub(crate) bytes: u64,
 }
@@ -91,7 +98,9 @@ impl Versions {
         self.count += u64::from(version.is_file());
         self.bytes += version.size;
         let name = (Arc::clone(&version.path), Reverse(version.position));
-        self.kept.extend(version.is_kept().then(|| name.clone()));
+        if version.is_kept() {
+            self.kept.insert(name.clone());
+        }
         self.by_path.insert(name);
         self.by_age.insert(version.position, version);
     }
@@ -110,8 +119,16 @@ impl Versions {
     }
 
     /// The next older version of `path`, or else the newest version of the next path.
-    pub(super) fn after(&self, path: Path, position: Position, only_kept: bool) -> Option<Version> {
-        let names = if only_kept { &self.kept } else { &self.by_path };
+    pub(super) fn after(&self, path: Path, position: Position) -> Option<Version> {
+        self.next_in(&self.by_path, path, position)
+    }
+
+    /// Like [`Self::after`], but only among the versions that versioning keeps.
+    pub(super) fn kept_after(&self, path: Path, position: Position) -> Option<Version> {
+        self.next_in(&self.kept, path, position)
+    }
+
+    fn next_in(&self, names: &PathIndex, path: Path, position: Position) -> Option<Version> {
         let start = Bound::Excluded((path, Reverse(position)));
         let (_, Reverse(position)) = names.range((start, Bound::Unbounded)).next()?;
         self.by_age.get(position).cloned()

@@ -1,6 +1,7 @@
 //! The list of features, their tasks, and the work that only one node of a cluster does.
 #![allow(clippy::unwrap_used, missing_docs)]
 
+mod records;
 mod stops;
 mod tasks;
 mod turns;

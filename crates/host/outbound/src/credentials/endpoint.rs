@@ -9,7 +9,7 @@ use crate::http::{
     header::{ACCEPT, AUTHORIZATION, CONTENT_TYPE, HeaderValue},
 };
 use althing_operations::text::on_one_line;
-use althing_protocol::{Error, Result};
+use althing_protocol::{Error, MessageParts, Result};
 use althing_realm::now_us;
 use oauth2::url::form_urlencoded::{Serializer, byte_serialize};
 use serde_json::Value;
@@ -97,8 +97,8 @@ async fn ask(
     let asked_us = now_us();
     let sent = async { http::send(request(client, client_secret, fields)?, bounds).await };
     let answer = sent.await.map_err(|error| {
-        let fault = error.message.split("; ").next().unwrap_or_default();
-        Refusal::passing(format!("the token endpoint fails ({fault})"))
+        let fault = MessageParts::of(&error.message).reason;
+        Refusal::passing(format!("the token endpoint failed ({fault})"))
     })?;
     read(&answer, asked_us, old)
 }
@@ -116,7 +116,10 @@ fn request(
     form.extend_pairs(fields);
     if let Some(secret) = client_secret {
         let value = login(client, secret).parse();
-        headers.insert(AUTHORIZATION, value.map_err(|_| Error::internal("base64 is no header"))?);
+        headers.insert(
+            AUTHORIZATION,
+            value.map_err(|_| Error::internal("base64 is not a valid header value"))?,
+        );
     } else {
         form.append_pair("client_id", &client.client_id);
     }
@@ -136,7 +139,7 @@ fn encoded(text: &str) -> String {
 fn read(answer: &Response, asked_us: u64, old: Option<&Tokens>) -> Result<Tokens, Refusal> {
     let status = answer.status;
     let json: Value = serde_json::from_slice(&answer.body).map_err(|_| {
-        Refusal::passing(format!("the token endpoint answers {status}, and not in JSON"))
+        Refusal::passing(format!("the token endpoint returned {status} without JSON"))
     })?;
     if !status.is_success() || json["error"].is_string() {
         return Err(refusal(answer, &json));
@@ -154,7 +157,7 @@ fn read(answer: &Response, asked_us: u64, old: Option<&Tokens>) -> Result<Tokens
     let life = &json["expires_in"];
     let life_s = life.as_u64().or_else(|| life.as_str()?.parse().ok());
     let reason =
-        format!("the token endpoint gives no bearer token of at most {SECRET_BYTES_MAX} bytes");
+        format!("the token endpoint returned no bearer token of at most {SECRET_BYTES_MAX} bytes");
     match (token("access_token").filter(|_| is_bearer), old) {
         (Some(access_token), _) => Ok(Tokens::new(access_token, refresh_token, asked_us, life_s)),
         // The provider may have ended the old refresh token.
@@ -172,11 +175,11 @@ fn refusal(answer: &Response, json: &Value) -> Refusal {
     let (status, error) = (answer.status, json["error"].as_str().unwrap_or_default());
     let may_pass = !FINAL.contains(&error) || !matches!(status.as_u16(), 200 | 400 | 401 | 403);
     let reason = if !may_pass {
-        format!("the provider refuses the grant ({error})")
+        format!("the provider refused the grant ({error})")
     } else if KNOWN.contains(&error) {
-        format!("the token endpoint answers {status} ({error})")
+        format!("the token endpoint returned {status} ({error})")
     } else {
-        format!("the token endpoint answers {status}")
+        format!("the token endpoint returned {status}")
     };
     Refusal { reason, may_pass, description: json["error_description"].as_str().map(str::to_owned) }
 }

@@ -47,7 +47,7 @@ async fn keep(outbound: &Arc<Outbound>) {
                 let _ = timeout(Duration::from_micros(wait_us), applied.changed()).await;
             }
             Err(error) => {
-                tracing::debug!(%error, "the refresh of tokens waits");
+                tracing::debug!(%error, "the token refresh is delayed");
                 althing_context::note_error(&error);
                 sleep(FAULT_PAUSE).await;
             }
@@ -57,7 +57,7 @@ async fn keep(outbound: &Arc<Outbound>) {
 
 /// Gives the time of the next refresh.
 async fn round(outbound: &Arc<Outbound>) -> Result<Option<u64>> {
-    let Plan { due, next_us, orphans } = outbound.capsules.look(Freshness::Local, plan).await?;
+    let Plan { due, next_us, orphans } = outbound.capsules.inspect(Freshness::Local, plan).await?;
     let renewals = stream::iter(due).map(|(account, revision)| {
         let outbound = Arc::clone(outbound);
         async move { refresh::renew(&outbound, &account, revision).await }

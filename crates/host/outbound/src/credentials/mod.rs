@@ -13,9 +13,9 @@
 pub mod api;
 mod endpoint;
 mod keeper;
-mod needs;
 mod oauth;
 pub(crate) mod operations;
+mod problems;
 mod receiver;
 mod refresh;
 mod sealed;
@@ -24,8 +24,8 @@ mod shown;
 mod tokens;
 
 pub(crate) use keeper::run;
-pub(crate) use needs::needs;
 pub use oauth::{Login, OauthClient};
+pub(crate) use problems::problems;
 pub(crate) use receiver::HOST_BYTES_MAX;
 pub use receiver::{Receiver, check_receivers};
 pub(crate) use refresh::Refreshes;
@@ -35,7 +35,7 @@ pub use shown::{Credential, CredentialKind, CredentialList, CredentialState, lis
 
 use crate::{Outbound, http, stored};
 use althing_capsules::{Capsules, Change};
-use althing_protocol::{Error, Need, Result};
+use althing_protocol::{Error, RequiredGrant, Result};
 use althing_realm::Freshness;
 use reqwest::Url;
 use sealed::{Sealed, open};
@@ -50,7 +50,7 @@ const NODE: &str = "node";
 ///
 /// # Errors
 /// `invalid` if `name` is no name of a credential.
-pub fn use_need(name: &str) -> Result<Need> {
+pub fn use_need(name: &str) -> Result<RequiredGrant> {
     need("credential_use", name)
 }
 
@@ -58,7 +58,7 @@ pub fn use_need(name: &str) -> Result<Need> {
 ///
 /// # Errors
 /// `invalid` if `name` is no name of a credential.
-pub fn get_need(name: &str) -> Result<Need> {
+pub fn get_need(name: &str) -> Result<RequiredGrant> {
     need("credential_get", name)
 }
 
@@ -68,10 +68,10 @@ pub fn own_prefix(extension: &str) -> String {
     format!("ext:{extension}/")
 }
 
-fn need(method: &str, name: &str) -> Result<Need> {
+fn need(method: &str, name: &str) -> Result<RequiredGrant> {
     key(name)?;
     let own = name.split_once('/').map(|(extension, rest)| own_prefix(extension) + rest);
-    Ok(Need::new(NODE, method).at(own.as_deref().unwrap_or(name)))
+    Ok(RequiredGrant::new(NODE, method).at(own.as_deref().unwrap_or(name)))
 }
 
 /// Whether `name` is `EXTENSION/NAME`. An extension has chosen the receivers of such a credential.
@@ -107,7 +107,7 @@ pub async fn check_receiver(outbound: &Outbound, name: &str, receiver: &str) -> 
 /// `unavailable` if the realm takes no writes.
 pub async fn remove_of(capsules: &Arc<Capsules>, extension: &str) -> Result<()> {
     let folder = sealed::folder(Some(extension))?;
-    let change = capsules.look(Freshness::Linearizable, move |_, view| {
+    let change = capsules.inspect(Freshness::Linearizable, move |_, view| {
         let all = stored::below(view, &folder, usize::MAX)?;
         let delete = |change: Change, (name, _): &(_, _)| change.delete(&format!("{folder}{name}"));
         Ok(all.iter().fold(Change::default(), delete))
@@ -123,7 +123,7 @@ async fn open_for(capsules: &Arc<Capsules>, name: &str, to: &str) -> Result<Seal
     if sealed.receivers().iter().any(|receiver| receiver == to) {
         return Ok(sealed);
     }
-    let only = format!("may go only to {}", sealed.receivers().join(", "));
+    let only = format!("may only be sent to {}", sealed.receivers().join(", "));
     let (fault, command) = match &sealed {
         Sealed::Webhook { .. } => ("is a webhook, not a password".to_owned(), store),
         Sealed::Oauth(_) => (only, format!("althing credentials connect {name} --for {to}")),
@@ -138,7 +138,7 @@ pub(crate) async fn webhook(
 ) -> Result<(Url, Option<http::WebhookFormat>)> {
     if http::address(name).is_some() {
         return Err(Error::invalid(
-            "webhook: is named by its address, which is a secret; run `althing credentials store NAME`, and give NAME",
+            "webhook: expected a name, not the address, which is a secret; run `althing credentials store NAME`, and give NAME",
         ));
     }
     let command = format!("althing credentials store {name}");
@@ -148,7 +148,7 @@ pub(crate) async fn webhook(
     };
     address.ok_or_else(|| {
         Error::invalid(format!(
-            "credential {name}: is no webhook; `althing credentials list` shows the webhooks"
+            "credential {name}: is not a webhook; `althing credentials list` shows the webhooks"
         ))
     })
 }
@@ -161,7 +161,7 @@ pub async fn password(capsules: &Arc<Capsules>, name: &str, to: &Receiver) -> Re
     match &open_for(capsules, name, &to.to_string()).await? {
         Sealed::Password { password, .. } => Ok(password.clone()),
         _ => Err(Error::denied(format!(
-            "credential {name}: is no password; run `althing credentials store {name} --for {to}`"
+            "credential {name}: is not a password; run `althing credentials store {name} --for {to}`"
         ))),
     }
 }

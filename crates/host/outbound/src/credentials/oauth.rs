@@ -20,9 +20,9 @@ const SETTINGS_BYTES_MAX: usize = 4 << 10;
 pub struct OauthClient {
     /// The provider's authorization endpoint, which the browser opens.
     pub auth_url: String,
-    /// The provider's token endpoint, which the nodes ask.
+    /// The provider's token endpoint, which the nodes call.
     pub token_url: String,
-    /// The id that the provider gave.
+    /// The client id that the provider issued.
     pub client_id: String,
     /// The permissions to ask for.
     #[serde(default)]
@@ -68,14 +68,14 @@ impl OauthClient {
             [&self.auth_url, &self.token_url, &self.client_id].into_iter().chain(&self.scopes);
         if texts.map(|text| text.len() + 1).sum::<usize>() > SETTINGS_BYTES_MAX {
             return Err(Error::invalid(format!(
-                "OAuth client: its settings have more than {SETTINGS_BYTES_MAX} bytes; ask for fewer scopes"
+                "OAuth client: its settings exceed {SETTINGS_BYTES_MAX} bytes; ask for fewer scopes"
             )));
         }
         let is_word =
             |text: &String| !text.is_empty() && text.bytes().all(|b| b.is_ascii_graphic());
         if !is_word(&self.client_id) || !self.scopes.iter().all(is_word) {
             return Err(Error::invalid(
-                "OAuth client: wants printable ASCII without spaces for --client-id and for each --scope",
+                "OAuth client: expected printable ASCII without spaces for --client-id and for each --scope",
             ));
         }
         endpoint("--auth-url", &self.auth_url)?;
@@ -123,7 +123,7 @@ fn endpoint(option: &str, text: &str) -> Result<Url> {
     };
     crate::http::address(text).filter(is_protected).filter(is_plain).ok_or_else(|| {
         Error::invalid(format!(
-            "{option}: wants https://HOST/PATH without a user and without #; only loopback may use http://"
+            "{option}: expected https://HOST/PATH without a user and without #; only loopback may use http://"
         ))
     })
 }

@@ -20,7 +20,7 @@ const USUAL_PORTS: [(&str, u16); 4] = [("https", 443), ("http", 80), ("imaps", 9
 pub fn check_receivers(texts: &[String]) -> Result<Vec<String>> {
     if !(1..=RECEIVERS_MAX).contains(&texts.len()) {
         return Err(Error::invalid(format!(
-            "receivers: wants 1 to {RECEIVERS_MAX}; name each with --for, like --for https://HOST"
+            "receivers: expected 1 to {RECEIVERS_MAX}; name each with --for, like --for https://HOST"
         )));
     }
     let mut all = texts.iter().map(|text| named(text)).collect::<Result<Vec<_>>>()?;
@@ -75,7 +75,7 @@ impl FromStr for Receiver {
         let rest = text.split_once("://").ok_or_else(malformed)?.1;
         if rest.strip_suffix('/').unwrap_or(rest).contains(['/', '\\', '?', '#', '@']) {
             return Err(Error::invalid(
-                "receiver: has a path or a user in it; give only SCHEME://HOST[:PORT]",
+                "receiver: must not contain a path or a user; give only SCHEME://HOST[:PORT]",
             ));
         }
         Self::of(text).ok_or_else(malformed)
@@ -94,7 +94,7 @@ impl fmt::Display for Receiver {
 
 fn malformed() -> Error {
     Error::invalid(
-        "receiver: is no address of one host; give SCHEME://HOST[:PORT] with https, http, imaps, imap, mqtts or mqtt",
+        "receiver: is not the address of a single host; give SCHEME://HOST[:PORT] with https, http, imaps, imap, mqtts or mqtt",
     )
 }
 

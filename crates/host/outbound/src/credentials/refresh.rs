@@ -98,7 +98,8 @@ fn usable(name: &str, tokens: Tokens) -> Result<Tokens> {
         ))),
         _ if !tokens.has_expired(now_us()) => Ok(tokens),
         failure => Err(Error::unavailable(format!(
-            "credential {name}: the access token has expired{}; the nodes keep the grant, so try again later",
+            "credential {name}: the access token has expired{}; the nodes still have the refresh token, so \
+                 try again later",
             failure.as_ref().map(|failure| format!(", and {}", failure.reason)).unwrap_or_default()
         ))),
     }
@@ -132,14 +133,14 @@ pub(super) async fn renew(
     });
     renewed.await.unwrap_or_else(|_| {
         Err(Error::unavailable(format!(
-            "credential {name}: a refresh has not ended within {} s; try again later",
+            "credential {name}: a refresh did not finish within {} s; try again later",
             REFRESH_WAIT.as_secs()
         )))
     })
 }
 
 fn stopping() -> Error {
-    Error::unavailable("node: stops; ask another node")
+    Error::unavailable("this node is shutting down; try another node")
 }
 
 /// A node that could not keep new tokens must not ask for them.
@@ -164,7 +165,7 @@ fn lease_name(name: &str) -> String {
 
 async fn read(outbound: &Outbound, account: &Account) -> Result<Newest> {
     let Account { name, grant } = account.clone();
-    let newest = outbound.capsules.look(Freshness::Linearizable, move |capsules, view| {
+    let newest = outbound.capsules.inspect(Freshness::Linearizable, move |capsules, view| {
         let key = key(&name)?;
         let stored = kv::get(view, &key)?.map(|stored| stored.value).unwrap_or_default();
         match &unseal(capsules, view, &key, &stored)? {

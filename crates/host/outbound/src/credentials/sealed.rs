@@ -2,8 +2,9 @@
 
 use super::oauth::Grant;
 use crate::http::WebhookFormat;
-use crate::stored::{self, check_name};
+use crate::stored;
 use althing_capsules::{Capsules, Change};
+use althing_context::records::check_name;
 use althing_protocol::{Error, Result};
 use althing_realm::{Freshness, View, kv};
 use serde::{Deserialize, Deserializer, Serialize, de::DeserializeOwned};
@@ -105,7 +106,7 @@ pub(super) fn unseal<T: DeserializeOwned>(
 pub(super) async fn open(capsules: &Arc<Capsules>, name: &str, command: String) -> Result<Sealed> {
     let (key, name) = (key(name)?, name.to_owned());
     // A deleted credential must not be used once more by a node that lags.
-    let opened = capsules.look(Freshness::Linearizable, move |capsules, view| {
+    let opened = capsules.inspect(Freshness::Linearizable, move |capsules, view| {
         let stored = kv::get(view, &key)?.ok_or_else(|| {
             Error::not_found(format!("credential {name}: does not exist; run `{command}`"))
         })?;

@@ -22,7 +22,7 @@ pub struct CredentialSecret {
     /// `password`, `api-key` or `oauth`.
     #[zeroize(skip)]
     pub kind: CredentialKind,
-    /// The password, the key or the access token. No operation gives a refresh token.
+    /// The password, the key or the access token. No operation returns a refresh token.
     pub secret: String,
     /// The user that goes with the password or the token.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -30,7 +30,7 @@ pub struct CredentialSecret {
     /// The header that takes the API key, unless the key is a bearer token.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub header: Option<String>,
-    /// The end of the access token, in microseconds since the Unix epoch.
+    /// When the access token expires, in microseconds since the Unix epoch.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub expires_us: Option<u64>,
 }
@@ -78,7 +78,7 @@ pub(super) async fn of(
         }
         Sealed::Webhook { .. } => {
             return Err(Error::invalid(format!(
-                "credential {name}: is a webhook, whose address no caller reads; name a password, an API key or an account"
+                "credential {name}: is a webhook, whose address cannot be read back; name a password, an API key or an account"
             )));
         }
     };

@@ -41,10 +41,10 @@ pub struct Credential {
     /// For `oauth`: `connected`, `failing` while the nodes try again, or `reconnect` if a person must log in again.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub state: Option<CredentialState>,
-    /// The last refresh if `connected`, else the beginning of the state. In microseconds since the Unix epoch.
+    /// The last refresh if `connected`, otherwise when the state began. In microseconds since the Unix epoch.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub since_us: Option<u64>,
-    /// The end of the access token, in microseconds since the Unix epoch.
+    /// When the access token expires, in microseconds since the Unix epoch.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub expires_us: Option<u64>,
     /// Why the last refresh failed.
@@ -55,7 +55,7 @@ pub struct Credential {
     pub command: Option<String>,
 }
 
-/// The use of a credential.
+/// What a credential is used for.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
 #[allow(missing_docs, reason = "with comments on the variants, the schema is no plain enum")]
@@ -83,7 +83,7 @@ pub enum CredentialState {
 /// # Errors
 /// `unavailable` when the state cannot be as fresh as `read`.
 pub async fn list(outbound: &Outbound, read: Freshness) -> Result<CredentialList> {
-    let all = outbound.capsules.look(read, |capsules, view| {
+    let all = outbound.capsules.inspect(read, |capsules, view| {
         let mut all = below(capsules, view, CREDENTIALS, "")?;
         all.extend(below(capsules, view, OWN, "")?);
         all.sort_by(|a, b| a.name.cmp(&b.name));

@@ -39,7 +39,7 @@ impl Reader {
             [only] if only == b"gzip" || only == b"x-gzip" => Some(MultiGzDecoder::new(Vec::new())),
             _ => {
                 return Err(Error::invalid(
-                    "the answer has an encoding for which the node did not ask; let the server send gzip or plain bytes",
+                    "the response uses an encoding that the node did not request; have the server send gzip or plain bytes",
                 ));
             }
         };
@@ -73,7 +73,7 @@ impl Reader {
             self.decoded += step.len() as u64;
             if self.decoded > self.bytes_max {
                 return Err(Error::invalid(format!(
-                    "the answer has more than {} bytes; ask the server for less",
+                    "the response is larger than {} bytes; ask the server for less",
                     self.bytes_max
                 )));
             }
@@ -85,7 +85,7 @@ impl Reader {
     async fn step(&mut self) -> Result<Vec<u8>> {
         if self.pending.is_empty() {
             let chunk = self.answer.chunk().await.map_err(|_| {
-                Error::unavailable("the answer ends before its announced end; look at the server")
+                Error::unavailable("the response is shorter than announced; check the server")
             })?;
             self.has_ended = chunk.is_none();
             self.pending = chunk.unwrap_or_default();
@@ -102,7 +102,7 @@ impl Reader {
         // Empty blocks would keep the processor busy, and never reach the limit.
         let is_padded = self.arrived > self.bytes_max.saturating_mul(2).saturating_add(1 << 20);
         if written.is_err() || is_padded {
-            return Err(Error::invalid("the answer is damaged gzip; look at the server"));
+            return Err(Error::invalid("the response is damaged gzip; check the server"));
         }
         let step = mem::take(gzip.get_mut());
         tokio::task::coop::consume_budget().await;

@@ -63,7 +63,7 @@ impl Echo {
         };
         if has_secret(&text) || readings.iter().filter(|it| **it != text).any(has_secret) {
             return Err(Error::invalid(
-                "the answer repeats the credential, so the node withholds it; use an address that does not echo requests",
+                "the response repeats the credential, so the node withholds it; use an address that does not echo requests",
             ));
         }
         Ok(())

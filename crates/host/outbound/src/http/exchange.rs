@@ -81,7 +81,7 @@ impl Deadline {
     pub(super) async fn keep<T>(self, work: impl Future<Output = Result<T>>) -> Result<T> {
         let late = || {
             let seconds = self.after.as_secs_f64();
-            Err(Error::unavailable(format!("no answer within {seconds} s; look at the server")))
+            Err(Error::unavailable(format!("no response within {seconds} s; check the server")))
         };
         // Work that never waits would never notice the timer.
         if Instant::now() >= self.at {
@@ -144,11 +144,11 @@ fn failure(error: &reqwest::Error, address: &str) -> Error {
     {
         return Error::unavailable(words);
     } else if causes().any(|cause| cause.to_string().contains("dns error")) {
-        "the name of the host is unknown".to_owned()
+        "the host name is unknown".to_owned()
     } else if let Some(kind) = system {
         kind.to_string()
     } else {
-        "the answer is not in the protocol that the address names".to_owned()
+        "the response is not in the protocol that the address names".to_owned()
     };
-    Error::unavailable(format!("{reason}; look at the server, and check {address}"))
+    Error::unavailable(format!("{reason}; check the server and {address}"))
 }

@@ -6,7 +6,7 @@ use super::{
     scope::{Scope, scope},
 };
 use althing_operations::Context;
-use althing_protocol::{Error, Kind, Need, Result};
+use althing_protocol::{Error, Kind, RequiredGrant, Result};
 use futures::future::BoxFuture;
 use std::{
     io,
@@ -77,7 +77,7 @@ impl Guard {
         for address in addresses.iter().map(SocketAddr::ip) {
             let Some(kind) = restricted(address)? else { continue };
             let [at_origin, at_address] = [origin.to_owned(), address.to_string()]
-                .map(|at| Need::new(PROGRAM, PRIVATE).at(at));
+                .map(|at| RequiredGrant::new(PROGRAM, PRIVATE).at(at));
             let allowed = allow_any(context, &at_origin, Some(at_address)).await;
             allowed.map_err(|error| match error.kind {
                 Kind::Denied => {
@@ -96,7 +96,7 @@ impl Guard {
         };
         if found.is_empty() {
             return Err(Error::unavailable(
-                "the name of the host is unknown; check the address, and the machine's DNS",
+                "the host name is unknown; check the address, and the machine's DNS",
             ));
         }
         Ok(found.into_iter().map(|address| SocketAddr::new(address, port)).collect())
@@ -111,14 +111,18 @@ fn restricted(address: IpAddr) -> Result<Option<&'static str>> {
         Scope::Private => Ok(Some("a private")),
         Scope::LinkLocal => Ok(Some("a link-local")),
         Scope::Unusable => Err(Error::invalid(
-            "the host has an unspecified, multicast or reserved address, which no grant opens; use the address of one server",
+            "the host has an unspecified, multicast or reserved address, which no grant can allow; use the address of one server",
         )),
     }
 }
 
 /// Passes with a grant for `need`, for a wildcard above its host, or for `other`. A denial names `need`.
-async fn allow_any(context: &Context, need: &Need, other: Option<Need>) -> Result<()> {
-    let is_held = |need: &Need| context.authority.allow(&context.caller, need).is_ok();
+async fn allow_any(
+    context: &Context,
+    need: &RequiredGrant,
+    other: Option<RequiredGrant>,
+) -> Result<()> {
+    let is_held = |need: &RequiredGrant| context.authority.allow(&context.caller, need).is_ok();
     let others: Vec<_> = place::wider(need).into_iter().chain(other).collect();
     if others.iter().any(is_held) {
         return Ok(());

@@ -24,7 +24,7 @@ const REFUSED: &str = "host content-length transfer-encoding accept-encoding con
 pub(super) struct Input {
     /// The address, like `https://api.example.com/v1/rates?of=EUR`.
     url: String,
-    /// Default: `GET`. The query takes only `GET` and `HEAD`.
+    /// Default: `GET`. The query accepts only `GET` and `HEAD`.
     method: Option<String>,
     /// Names and values of headers.
     #[serde(default)]
@@ -35,9 +35,9 @@ pub(super) struct Input {
     body_base64: Option<String>,
     /// The name of a credential. The node adds its header, and the caller never sees the secret.
     pub(super) credential: Option<String>,
-    /// Only for the action: if the status is 2xx, the body becomes the capsule at this path.
+    /// Only for the action: if the status is 2xx, the body is stored as a file at this path.
     pub(super) capsule: Option<String>,
-    /// With `false`, a redirect is the answer. Default: `true`.
+    /// With `false`, a redirect is returned instead of followed. Default: `true`.
     pub(super) follow_redirects: Option<bool>,
     /// The time for all hops and the whole body. Default: 30,000. At most 300,000.
     timeout_ms: Option<u64>,
@@ -59,7 +59,7 @@ impl Input {
     pub(super) fn request(&mut self) -> Result<Request> {
         let url = address(&self.url).ok_or_else(|| {
             Error::invalid(
-                "url: is no address of HTTP; use one like https://HOST/PATH, with %20 for a space",
+                "url: is not an HTTP address; use one like https://HOST/PATH, with %20 for a space",
             )
         })?;
         place::check(&url).map_err(|error| Error::invalid(format!("url: {}", error.message)))?;
@@ -72,7 +72,7 @@ impl Input {
         let bytes: usize = self.headers.iter().map(|(name, value)| name.len() + value.len()).sum();
         if self.headers.len() > HEADERS_MAX || bytes > HEADER_BYTES_MAX {
             return Err(Error::invalid(format!(
-                "headers: are too many or too long; use at most {HEADERS_MAX}, with {HEADER_BYTES_MAX} bytes in all"
+                "headers: too many or too long; use at most {HEADERS_MAX}, with {HEADER_BYTES_MAX} bytes in all"
             )));
         }
         let each = self.headers.iter().map(|(name, value)| {
@@ -85,16 +85,21 @@ impl Input {
 
     fn header(&self, name: &str, value: &str) -> Result<(HeaderName, HeaderValue), &'static str> {
         let name = HeaderName::from_bytes(name.as_bytes())
-            .map_err(|_| "is no name; use letters, digits and -")?;
+            .map_err(|_| "is not a valid name; use letters, digits and -")?;
         // Some servers take `_` for `-`.
         let read_as = name.as_str().replace('_', "-");
         if REFUSED.split(' ').any(|refused| refused == read_as) {
-            return Err("only the node decides about this header; leave it out");
+            return Err("only the node may set this header; leave it out");
         }
         if self.credential.is_some() && matches!(read_as.as_str(), "range" | "request-range") {
-            return Err("could fetch an echo of the credential in parts; leave it out");
+            return Err(
+                "could leak the credential piece by piece if the server echoes it; leave it out",
+            );
         }
         let value = HeaderValue::from_bytes(value.as_bytes());
-        Ok((name, value.map_err(|_| "has a line end or a control character; give one line")?))
+        Ok((
+            name,
+            value.map_err(|_| "contains a line break or a control character; give one line")?,
+        ))
     }
 }

@@ -96,7 +96,7 @@ impl Journey {
         let secret =
             credentials::secret_for(outbound, name, &place::origin(&self.request.url)).await?;
         let (header, value) = secret.header().ok_or_else(|| {
-            Error::invalid(format!("credential {name}: cannot stand in a header; store it again"))
+            Error::invalid(format!("credential {name}: cannot be used in a header; store it again"))
         })?;
         self.echo.watch(&secret.secret);
         if let Some(encoded) = String::from_utf8_lossy(value.as_bytes()).strip_prefix("Basic ") {

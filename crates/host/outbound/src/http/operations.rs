@@ -13,7 +13,7 @@ use super::{
 };
 use crate::{Outbound, credentials};
 use althing_capsules::{Announced, Attributes, Body, collect, path, write_need};
-use althing_operations::{Context, GrantNeeded, Need, Operation, RateLimit, text, with};
+use althing_operations::{Context, GrantTemplate, Operation, RateLimit, RequiredGrant, text, with};
 use althing_protocol::{Error, PublicKey, Result};
 use parking_lot::Mutex;
 use schemars::JsonSchema;
@@ -34,17 +34,17 @@ pub fn operations(outbound: &Arc<Outbound>, guard: Guard) -> Vec<Operation> {
         Operation::query(
             "query:http.request.v1",
             "Sends GET or HEAD to a web server.",
-            GrantNeeded::new(PROGRAM, "http_get").at("url"),
-            |input: &Input| check_is_query(input).map(|()| None::<Need>),
+            GrantTemplate::new(PROGRAM, "http_get").at("url"),
+            |input: &Input| check_is_query(input).map(|()| None::<RequiredGrant>),
             with(&gateway, request),
         )
         .example(json!({"url": "https://api.example.com/v1/rates"})),
         Operation::local_action(
             "action:http.request.v1",
-            "Sends a request with any method to a web server. The answer can become a capsule.",
-            GrantNeeded::new(PROGRAM, "http_get, http_post, http_put, http_patch, http_delete")
+            "Sends a request with any method to a web server. The response can be stored as a file.",
+            GrantTemplate::new(PROGRAM, "http_get, http_post, http_put, http_patch, http_delete")
                 .at("url"),
-            |_: &Input| Ok(None::<Need>),
+            |_: &Input| Ok(None::<RequiredGrant>),
             with(&gateway, request),
         )
         .example(
@@ -53,7 +53,7 @@ pub fn operations(outbound: &Arc<Outbound>, guard: Guard) -> Vec<Operation> {
     ]
 }
 
-/// The answer of a web server, whatever its status.
+/// The response of a web server, whatever its status.
 #[derive(Debug, Serialize, Deserialize, JsonSchema)]
 #[serde(rename = "HttpAnswer")]
 pub struct Answer {
@@ -61,8 +61,8 @@ pub struct Answer {
     pub status: u16,
     /// The address that answered, after all redirects.
     pub url: String,
-    /// The headers, with names in small letters. The values of one name have `, ` between them; those of
-    /// `set-cookie` have a line end.
+    /// The headers, with names in lower case. Several values of one name are separated by `, `; those of
+    /// `set-cookie` by a line break.
     pub headers: BTreeMap<String, String>,
     /// The body, if it is UTF-8.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -70,7 +70,7 @@ pub struct Answer {
     /// Any other body, in base64.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub body_base64: Option<String>,
-    /// The path of the capsule, if the body is there.
+    /// The path of the file, if the body was stored in one.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub capsule: Option<String>,
 }
@@ -78,9 +78,9 @@ pub struct Answer {
 fn check_is_query(input: &Input) -> Result<()> {
     let fault = match input.method()? {
         Method::GET | Method::HEAD if input.capsule.is_none() => return Ok(()),
-        Method::GET | Method::HEAD => "capsule: a query writes nothing".to_owned(),
+        Method::GET | Method::HEAD => "capsule: a query cannot write a file".to_owned(),
         method => {
-            format!("method {method}: clients repeat queries, so a query sends only GET and HEAD")
+            format!("method {method}: queries may be retried, so they can only send GET or HEAD")
         }
     };
     Err(Error::invalid(format!("{fault}; use action:http.request.v1")))
@@ -120,7 +120,7 @@ async fn allow(context: &Context, journey: &Journey, capsule: Option<&str>) -> R
     let Some(path) = capsule else { return Ok(()) };
     if journey.request.method == Method::HEAD || path.ends_with('/') {
         return Err(Error::invalid(format!(
-            "capsule {path}: needs the path of a file, and another method than HEAD"
+            "capsule {path}: requires the path of a file, and a method other than HEAD"
         )));
     }
     path::check_is_free(path)?;

@@ -6,7 +6,7 @@
 use super::{Method, Url};
 use crate::credentials::HOST_BYTES_MAX;
 use althing_operations::text::on_one_line;
-use althing_protocol::{Error, Need, Result};
+use althing_protocol::{Error, RequiredGrant, Result};
 use percent_encoding::percent_decode_str;
 use std::net::IpAddr;
 
@@ -32,9 +32,7 @@ pub fn method(name: &str) -> Result<Method> {
     let is_sent = is_word && !matches!(upper.as_str(), "CONNECT" | "TRACE" | "TRACK" | "PRIVATE");
     Method::from_bytes(upper.as_bytes()).ok().filter(|_| is_sent).ok_or_else(|| {
         let name = on_one_line(name, METHOD_BYTES_MAX);
-        Error::invalid(format!(
-            "method {name:?}: the node does not send it; use one like GET or POST"
-        ))
+        Error::invalid(format!("method {name:?}: is not supported; use one like GET or POST"))
     })
 }
 
@@ -77,10 +75,10 @@ pub(super) fn literal(host: &str) -> Option<IpAddr> {
 }
 
 /// The grant for a request. The query plays no part.
-pub(super) fn need(method: &Method, url: &Url) -> Need {
+pub(super) fn need(method: &Method, url: &Url) -> RequiredGrant {
     // A server may read such a path as another path. So only a grant for the whole host opens it.
     let path = if may_climb(url.path()) { "/" } else { url.path() };
-    Need::new(PROGRAM, granted_as(method)).at(format!("{}{path}", origin(url)))
+    RequiredGrant::new(PROGRAM, granted_as(method)).at(format!("{}{path}", origin(url)))
 }
 
 /// The parser has resolved `..` and `%2e%2e`. Some servers also resolve `..%2f`, `..;` and `%252e%252e`.
@@ -91,7 +89,7 @@ fn may_climb(path: &str) -> bool {
 }
 
 /// The other needs that open `need`: the same one at `*.PARENT`, for each parent of its host.
-pub fn wider(need: &Need) -> Vec<Need> {
+pub fn wider(need: &RequiredGrant) -> Vec<RequiredGrant> {
     let place = String::from_utf8_lossy(&need.path);
     let is_http = need.program == PROGRAM && need.method.starts_with(METHODS);
     let Some((scheme, rest)) = place.split_once("://").filter(|_| is_http) else {
@@ -130,7 +128,7 @@ impl Allowed {
     fn read(item: &str) -> Result<Self> {
         let malformed = || {
             Error::invalid(
-                "is no place; use one like api.example.com or GET https://*.example.com:8443/v1",
+                "is not a valid destination; use one like api.example.com or GET https://*.example.com:8443/v1",
             )
         };
         let (methods, place) = item.trim().rsplit_once(' ').unwrap_or(("", item.trim()));

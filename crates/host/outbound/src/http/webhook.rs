@@ -20,7 +20,7 @@ const NTFY_BYTES_MAX: usize = 4_000;
 /// Gotify's app makes a sound from priority 4 on.
 const GOTIFY_PRIORITY: u8 = 5;
 
-/// A service that wants a notice in a form of its own.
+/// A service that expects notices in its own format.
 #[derive(Clone, Copy, Debug, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "lowercase")]
 #[allow(missing_docs, reason = "with comments on the variants, the schema is no plain enum")]
@@ -65,7 +65,7 @@ pub(crate) async fn post(
     notice: &Value,
 ) -> Result<()> {
     let id = HeaderValue::from_str(id)
-        .map_err(|_| Error::invalid("the id cannot stand in a header; use printable ASCII"))?;
+        .map_err(|_| Error::invalid("the id cannot be used in a header; use printable ASCII"))?;
     let (media_type, body) = render(format, notice);
     let mut request = Request { body: body.into(), ..Request::new(Method::POST, address) };
     request.headers.insert(CONTENT_TYPE, HeaderValue::from_static(media_type));
@@ -78,14 +78,14 @@ fn judge(status: StatusCode) -> Result<()> {
     match status.as_u16() {
         200..300 => Ok(()),
         300..400 => Err(Error::invalid(format!(
-            "the server redirects ({status}), and the node follows no redirect; store the final address"
+            "the server redirects ({status}), and the node does not follow redirects; store the final address"
         ))),
         400 | 415 | 422 => Err(Error::invalid(format!(
-            "the server refuses the message ({status}); store the webhook with --format ntfy, gotify, discord or slack"
+            "the server refused the message ({status}); store the webhook with --format ntfy, gotify, discord or slack"
         ))),
         408 | 425 | 429 | 500.. => {
-            Err(Error::unavailable(format!("the server answers {status}; look at the server")))
+            Err(Error::unavailable(format!("the server returned {status}; check the server")))
         }
-        _ => Err(Error::invalid(format!("the server answers {status}; check the stored address"))),
+        _ => Err(Error::invalid(format!("the server returned {status}; check the stored address"))),
     }
 }

@@ -92,10 +92,10 @@ async fn a_node_that_stops_first_writes_the_token_that_is_on_its_way() {
 #[tokio::test]
 async fn the_grant_outlasts_a_provider_in_trouble_and_the_leader_tries_again_by_itself() {
     let faults = [
-        (String::new(), "the token endpoint fails"),
-        (answer(200, &"<html>Log in to this network</html>"), "200 OK, and not in JSON"),
+        (String::new(), "the token endpoint failed"),
+        (answer(200, &"<html>Log in to this network</html>"), "200 OK without JSON"),
         (answer(503, &json!({"error": "invalid_grant"})), "503"),
-        (answer(200, &" ".repeat((64 << 10) + 1)), "the token endpoint fails"),
+        (answer(200, &" ".repeat((64 << 10) + 1)), "the token endpoint failed"),
         ("HTTP/1.1 307 x\r\nlocation: /b\r\n\r\n".to_owned(), "307"),
     ];
     let node = Node::new().await;
@@ -128,7 +128,7 @@ async fn a_slow_provider_holds_no_caller_for_long() {
     let account =
         until("a failure", async || Some(shown(&node).await).filter(|it| it["state"] == "failing"))
             .await;
-    assert!(account["reason"].to_string().contains("no answer within 10 s"), "{account}");
+    assert!(account["reason"].to_string().contains("no response within 10 s"), "{account}");
 }
 
 #[tokio::test]

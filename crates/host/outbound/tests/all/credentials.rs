@@ -56,7 +56,7 @@ async fn a_refusal_does_not_repeat_the_secret() {
     let long = format!("{HOOK}{}", "a".repeat(SECRET_BYTES_MAX));
     for (name, secret, words) in [
         ("a", "sesame", "--for"),
-        ("a", "ftp://host/sesame", "no address"),
+        ("a", "ftp://host/sesame", "not an address"),
         ("a", "http://host/sesame\nhttp://host/2", "one line"),
         ("a", "", "1 to 8192 bytes"),
         ("a", &long, "1 to 8192 bytes"),
@@ -106,7 +106,7 @@ async fn each_kind_becomes_its_header_and_goes_only_to_its_receivers() {
         (json!({"header": "Host"}), "cannot carry"),
         (json!({"header": "a: b"}), "cannot carry"),
         (json!({"api_key": true, "user": "me"}), "has no user"),
-        (json!({"api_key": true, "receiver": "imaps://a.example"}), "goes only to https"),
+        (json!({"api_key": true, "receiver": "imaps://a.example"}), "can only be sent to https"),
         (json!({"user": "me\r\n"}), "one line"),
         (json!({"user": "a".repeat(257)}), "1 to 256 bytes"),
     ] {

@@ -61,7 +61,11 @@ async fn a_failure_says_whether_to_try_again_and_hides_the_address() {
     let node = Node::new().await;
     let server = server(&node).await;
     for (head, kind, words) in [
-        ("HTTP/1.1 307 x\r\nlocation: /sesame/2\r\n\r\n", Kind::Invalid, "follows no redirect"),
+        (
+            "HTTP/1.1 307 x\r\nlocation: /sesame/2\r\n\r\n",
+            Kind::Invalid,
+            "does not follow redirects",
+        ),
         ("HTTP/1.1 404 sesame\r\n\r\nsesame", Kind::Invalid, "404 Not Found"),
         ("HTTP/1.1 503 x\r\n\r\n", Kind::Unavailable, "503"),
         ("220 sesame ESMTP\r\n", Kind::Unavailable, "not in the protocol"),
@@ -83,5 +87,5 @@ async fn a_port_without_tls_is_named_in_plain_words() {
         stream.write_all(b"HTTP/1.1 400 Bad Request\r\n\r\n").await.unwrap();
         stream.read_to_end(&mut Vec::new()).await
     });
-    check(&post(&node).await.unwrap_err(), Kind::Unavailable, "does not answer in TLS");
+    check(&post(&node).await.unwrap_err(), Kind::Unavailable, "did not respond with TLS");
 }

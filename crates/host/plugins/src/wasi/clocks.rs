@@ -25,7 +25,7 @@ impl<T> State<T> {
     fn sleep_until(&self, ns: u64) -> Result<()> {
         let time = Duration::from_nanos(ns.saturating_sub(self.now_ns()));
         if !time.is_zero() && self.stop.sleep(time) {
-            return Err(wasmtime::Error::msg("was ended while it slept"));
+            return Err(wasmtime::Error::msg("was stopped while sleeping"));
         }
         Ok(())
     }

@@ -38,7 +38,7 @@ fn stub<T: 'static>(
     _: &[Val],
     results: &mut [Val],
 ) -> Result<()> {
-    let refused = || wasmtime::Error::msg(format!("called {name}: there is no such thing here"));
+    let refused = || wasmtime::Error::msg(format!("called {name}: it is not available here"));
     for (ty, result) in ty.results().zip(results) {
         *result = stub_value(&mut store, &ty)?.ok_or_else(refused)?;
     }

@@ -28,7 +28,7 @@ pub(super) fn define<T: 'static>(linker: &mut Linker<State<T>>) -> Result<()> {
 }
 
 fn exited() -> wasmtime::Error {
-    wasmtime::Error::msg("ended itself; return from the function instead")
+    wasmtime::Error::msg("called exit; return from the function instead")
 }
 
 fn input<T: 'static>(streams: &mut LinkerInstance<'_, State<T>>) -> Result<()> {

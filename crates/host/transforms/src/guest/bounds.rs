@@ -75,7 +75,7 @@ impl Bounds {
             self.output_bytes_left.saturating_add(input_bytes as u64 * limits::OUTPUT_FACTOR_MAX);
         self.output_bytes_left = allowed.checked_sub(output_bytes as u64).ok_or_else(|| {
             Error::guest_failed(format!(
-                "gives too much output: the limit is {} MiB plus {} times its input; mend the transform",
+                "produced too much output: the limit is {} MiB plus {} times its input; fix the transform",
                 limits::OUTPUT_BASE_BYTES >> 20,
                 limits::OUTPUT_FACTOR_MAX
             ))
@@ -117,7 +117,7 @@ impl Bounds {
                 self.fuel()
             ),
             Some(Trap::Interrupt) => format!(
-                "a call took longer than {} s; use a smaller input, or mend the transform",
+                "a call took longer than {} s; use a smaller input, or fix the transform",
                 self.call_time.as_secs_f64()
             ),
             _ if self.memory_bytes.was_short && pages == limits::MEMORY_PAGES_MAX => format!(
@@ -129,7 +129,7 @@ impl Bounds {
                 limits::MEMORY_PAGES_MAX
             ),
             _ if self.table_elements.was_short => format!(
-                "its tables need more than {} elements; mend the transform",
+                "its tables need more than {} elements; fix the transform",
                 limits::TABLE_ELEMENTS_MAX
             ),
             Some(Trap::UnreachableCodeReached) => {

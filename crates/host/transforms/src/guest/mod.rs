@@ -52,7 +52,7 @@ impl Image {
             Some([1, 0, 0, 0, ..]) => v0::compile(engine, bytes).map(Self::V0),
             Some(_) => v1::compile(engine, bytes).map(Self::V1),
             None => Err(Error::invalid(
-                "image: is no WebAssembly binary; name the .wasm file that a build made, not text",
+                "image: is not a WebAssembly binary; use the compiled .wasm file, not text",
             )),
         }
     }
@@ -106,9 +106,9 @@ pub(crate) fn spawn<T: Send + 'static>(
 ) -> Result<JoinHandle<T>> {
     let thread =
         thread::Builder::new().name("althing-transform".into()).stack_size(THREAD_STACK_BYTES);
-    thread
-        .spawn(work)
-        .map_err(|error| Error::unavailable(format!("thread for a transform: {error}")))
+    thread.spawn(work).map_err(|error| {
+        Error::unavailable(format!("cannot start a thread for a transform: {error}"))
+    })
 }
 
 /// Passes `output` on in pieces of their own. A slice would keep all of a large output alive in a pipe.

@@ -21,7 +21,7 @@ pub(super) fn compile(engine: &Engine, bytes: &[u8]) -> Result<Module> {
     let module = engine.load_module(bytes)?;
     if let Some(import) = module.imports().next() {
         return Err(Error::invalid(format!(
-            "image: imports {} of {:?}; a transform imports nothing",
+            "image: imports {} of {:?}; a transform must not import anything",
             import.name().escape_debug(),
             import.module()
         )));
@@ -42,7 +42,7 @@ pub(crate) struct Guest {
 impl Guest {
     pub(super) fn start(mut store: Store, module: &Module, transform: &Transform) -> Result<Self> {
         let instance =
-            call(&mut store, "does not start", |store| Instance::new(store, module, &[]))?;
+            call(&mut store, "failed to start", |store| Instance::new(store, module, &[]))?;
         let memory = instance.get_memory(&mut store, "memory");
         let mut exports = Exports { instance, store: &mut store };
         let configure = exports.optional("configure(i32, i32) -> ()")?;
@@ -65,12 +65,12 @@ impl Guest {
 
     fn configure(&mut self, configure: &TypedFunc<(u32, u32), ()>, args: &str) -> Result<()> {
         let buffer = self.give(args.as_bytes())?;
-        let configured = call(&mut self.store, "does not start", |store| {
+        let configured = call(&mut self.store, "failed to start", |store| {
             configure.call(store, address(&buffer))
         });
         if self.store.data().has_refused {
             let reason = self.refusal().unwrap_or_else(|| {
-                "one is missing, unknown or wrong; see the transform's documentation".into()
+                "an argument is missing, unknown or wrong; see the transform's documentation".into()
             });
             return Err(Error::invalid(format!("refuses its args {args}: {reason}")));
         }
@@ -115,8 +115,9 @@ impl Guest {
     /// Copies a chunk or the arguments into a buffer that the guest provides.
     fn give(&mut self, bytes: &[u8]) -> Result<Buffer> {
         let len = bytes.len() as u32;
-        let at =
-            call(&mut self.store, "failed to take memory", |store| self.alloc.call(store, len))?;
+        let at = call(&mut self.store, "failed to allocate memory", |store| {
+            self.alloc.call(store, len)
+        })?;
         let buffer = self.buffer(at, len)?;
         self.memory.data_mut(&mut self.store)[buffer.clone()].copy_from_slice(bytes);
         Ok(buffer)
@@ -140,7 +141,7 @@ impl Guest {
         match at.checked_add(len) {
             Some(end) if end as usize <= size => Ok(at as usize..end as usize),
             _ => Err(Error::guest_failed(format!(
-                "names {len} bytes at {at} of its memory, which has {size}; mend the transform"
+                "refers to {len} bytes at {at} of its memory, which has {size}; fix the transform"
             ))),
         }
     }
@@ -168,7 +169,7 @@ impl Exports<'_> {
         }
         let function = self.instance.get_typed_func(&mut *self.store, name).map(Some);
         function
-            .map_err(|_| Error::invalid(format!("image: the export {export} is something else")))
+            .map_err(|_| Error::invalid(format!("image: the export {export} has the wrong type")))
     }
 
     fn needed<A: WasmParams, R: WasmResults>(&mut self, export: &str) -> Result<TypedFunc<A, R>> {

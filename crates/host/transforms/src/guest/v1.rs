@@ -19,7 +19,7 @@ pub(super) fn compile(engine: &Engine, bytes: &[u8]) -> Result<Component> {
     let component = engine.load_component(bytes)?;
     if let Some((name, _)) = component.component_type().imports(engine.wasmtime()).next() {
         return Err(Error::invalid(format!(
-            "image: imports {name:?}; a transform imports nothing"
+            "image: imports {name:?}; a transform must not import anything"
         )));
     }
     Ok(component)
@@ -37,11 +37,11 @@ impl Guest {
         component: &Component,
         transform: &Transform,
     ) -> Result<Self> {
-        let (linker, failure) = (Linker::new(component.engine()), "does not start");
+        let (linker, failure) = (Linker::new(component.engine()), "failed to start");
         let instance = call(&mut store, failure, |store| linker.instantiate(store, component))?;
         let world = bindings::Transform::new(&mut store, &instance).map_err(|error| {
             Error::invalid(format!(
-                "image: is no transform: {error:#}; build it for the world althing:transform/transform"
+                "image: is not a transform: {error:#}; build it for the world althing:transform/transform"
             ))
         })?;
         let exports = world.althing_transform_transformer();
@@ -68,7 +68,7 @@ impl Guest {
     fn pass_on(&mut self, input_bytes: usize, output: Vec<u8>, take: Take<'_>) -> Result<()> {
         if self.is_seekable && output.len() != input_bytes {
             return Err(Error::guest_failed(format!(
-                "says that it is seekable, but gave {} bytes for {input_bytes}; mend the transform",
+                "claims to be seekable, but returned {} bytes for {input_bytes}; fix the transform",
                 output.len()
             )));
         }

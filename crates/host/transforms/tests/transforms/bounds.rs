@@ -90,7 +90,7 @@ async fn waiting_for_a_slow_reader_costs_a_guest_no_time() {
 async fn the_output_of_all_calls_together_is_bounded() {
     let all = module(4096, &gives("(i32.const 0)", "(i32.const 0x10000000)"));
     let output = Host::new().chain(&[all], "").unwrap().stream(body(&vec![0; CHUNK_BYTES + 1]));
-    says(&length(output).await.unwrap_err(), "gives too much output");
+    says(&length(output).await.unwrap_err(), "produced too much output");
 }
 
 #[test]

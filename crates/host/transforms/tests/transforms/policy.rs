@@ -52,7 +52,7 @@ fn a_wrong_signature_and_an_untrusted_publisher_are_refused() {
     transform.verification.signature = Verification::signed(b"other", &key(1)).signature;
     assert_eq!(transform.publisher(&[key(1).public()]).unwrap_err().kind, Kind::Denied);
     let chain = Host::new().transforms.chain(vec![transform.clone()], |_| Ok(image()));
-    says(&chain.err().unwrap(), "is no signature of the image");
+    says(&chain.err().unwrap(), "is not a valid signature for the image");
     transform.verification.signature = None;
     assert_eq!(transform.publisher(&[]), Ok(None));
     let policy =
@@ -100,7 +100,7 @@ fn a_wrong_field_is_named() {
     let many = format!("transform:{}", "\n  - {name: a, image: b}".repeat(16));
     for (right, wrong, named) in [
         ("transform:", "transforms:", "unknown field `transforms`"),
-        ("transform:", &many, "16 are the most"),
+        ("transform:", &many, "the limit is 16"),
         ("max_memory_pages", "max_memory", "unknown field `max_memory`"),
         ("fuel_limit: 10000000", "fuel_limit: 0", "resources.fuel_limit"),
         ("max_memory_pages: 16", "max_memory_pages: 5000", "resources.max_memory_pages"),

@@ -23,7 +23,10 @@ fn what_lies_outside_of_a_guests_memory_is_not_read() {
     for (at, len) in [("65530", "7"), ("-1", "1"), ("0", "-1"), ("-1", "-1"), ("65536", "1")] {
         let constant = |n: &str| format!("(i32.const {n})");
         let error = fails(module(1, &gives(&constant(at), &constant(len))), "");
-        assert!(error.kind == Kind::GuestFailed && error.message.contains("t0: names"), "{error}");
+        assert!(
+            error.kind == Kind::GuestFailed && error.message.contains("t0: refers to"),
+            "{error}"
+        );
     }
     let alloc = r#"(module (memory (export "memory") 1)
         (func (export "alloc") (param i32) (result i32) i32.const 65535)
@@ -39,9 +42,9 @@ fn a_module_that_does_not_fit_is_refused_with_the_reason() {
     for (bytes, reason) in [
         (wat::parse_str(imports).unwrap(), "imports open of \"env\""),
         (module(1, ""), "process(i32, i32) -> (i64) is missing"),
-        (with(r#"(func (export "finish"))"#), "finish() -> (i64) is something else"),
+        (with(r#"(func (export "finish"))"#), "finish() -> (i64) has the wrong type"),
         (wat::parse_str("(module)").unwrap(), "no memory"),
-        (wat::parse_str("(component)").unwrap(), "is no transform"),
+        (wat::parse_str("(component)").unwrap(), "is not a transform"),
         (b"(module)".to_vec(), "not text"),
         (b"\0asm\x01\0\0\0junk".to_vec(), "does not compile"),
     ] {
@@ -109,7 +112,7 @@ fn a_module_without_configure_runs_with_args_and_gets_a_note() {
         let chain = Host::new().chain(images, lines).unwrap();
         String::from_iter(chain.unused_args().map(|(_, note)| note))
     };
-    assert!(notes(&plain, args).contains("t0: its args are dropped"));
+    assert!(notes(&plain, args).contains("t0: its args are ignored"));
     assert_eq!(notes(&plain, ""), "");
     let takes = format!(r#"{} (func (export "configure") (param i32 i32))"#, same());
     assert_eq!(notes(&[module(1, &takes)], args), "");

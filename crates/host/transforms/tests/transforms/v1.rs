@@ -31,8 +31,8 @@ fn a_chain_mixes_both_abis_and_is_seekable_if_all_its_transforms_are() {
 #[test]
 fn only_a_seekable_guest_must_keep_the_length() {
     let long = "(call $ok (i32.const 0) (i32.const 70000))";
-    says(&fails(changed(&[(PROCESS, long)]), ""), "gave 70000 bytes for 10");
-    says(&fails(changed(&[(FINISH, long)]), ""), "gave 70000 bytes for 0");
+    says(&fails(changed(&[(PROCESS, long)]), ""), "returned 70000 bytes for 10");
+    says(&fails(changed(&[(FINISH, long)]), ""), "returned 70000 bytes for 0");
     let free = [changed(&[(FINISH, long), ("(i32.const 1)", "(i32.const 0)")])];
     assert!(!Host::new().chain(&free, "").unwrap().is_seekable());
     assert_eq!(run(&free, "", b"a").output.len(), 70_001);
@@ -72,7 +72,7 @@ fn a_component_has_the_bounds_of_a_module() {
         (INSTANCE, &second, "more than 3 pages"),
         (INSTANCE, &many, "instance count too high"),
         ("(component", r#"(component (import "now" (func))"#, "imports \"now\""),
-        ("(result bool)", "(result u32)", "is no transform"),
+        ("(result bool)", "(result u32)", "is not a transform"),
     ] {
         says(&fails(changed(&[(old, new)]), lines), words);
     }

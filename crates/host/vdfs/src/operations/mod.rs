@@ -12,7 +12,7 @@ pub use unread::Unread;
 
 use crate::tree::Tree;
 use althing_capsules::{Announced, Received, Upload, body_of};
-use althing_operations::{Context, GrantNeeded, Need, Operation};
+use althing_operations::{Context, GrantTemplate, Operation, RequiredGrant};
 use althing_protocol::{Error, Result, SYS};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -49,12 +49,12 @@ impl From<(u64, (uuid::Uuid, String))> for Changed {
     }
 }
 
-fn on_sys(methods: &str, field: &str) -> GrantNeeded {
-    GrantNeeded::new(SYS, methods).at(field)
+fn on_sys(methods: &str, field: &str) -> GrantTemplate {
+    GrantTemplate::new(SYS, methods).at(field)
 }
 
 /// Only the state knows the path of a UUID. So each [`Place`](crate::tree::Place) checks the grants when it is made.
-fn by_place<I>(_: &I) -> Result<Option<Need>> {
+fn by_place<I>(_: &I) -> Result<Option<RequiredGrant>> {
     Ok(None)
 }
 

@@ -46,7 +46,7 @@ pub(super) fn operations(tree: &Arc<Tree>) -> Vec<Operation> {
 
 async fn get(tree: Arc<Tree>, context: Context, input: EntryInput) -> Result<Entry> {
     let place = tree.place(&context, &input.entry, &[]).await?;
-    tree.look(&place, context.read, move |_, _, entry| Ok(entry.show(&context))).await
+    tree.inspect(&place, context.read, move |_, _, entry| Ok(entry.show(&context))).await
 }
 
 /// Entries and folders, each in the order of their paths.
@@ -56,7 +56,7 @@ pub struct EntryPage {
     pub entries: Visible<Entry>,
     /// The folders, each with a slash at its end.
     pub folders: Visible<String>,
-    /// If there is another page, its `after`. A short or empty page may have one, too.
+    /// The `after` value for the next page, if there is one. A short or empty page may have one, too.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub next: Option<String>,
 }
@@ -71,9 +71,9 @@ struct ListInput {
     /// List the entries of deeper folders too, and no folders.
     #[serde(default)]
     recursive: bool,
-    /// The `next` of the page before.
+    /// The `next` value of the previous page.
     after: Option<String>,
-    /// Most entries and folders to return, up to 1,000. Default: 100.
+    /// The maximum number of entries and folders to return, up to 1,000. Default: 100.
     limit: Option<usize>,
 }
 
@@ -82,7 +82,9 @@ async fn list(tree: Arc<Tree>, context: Context, input: ListInput) -> Result<Ent
     let walk =
         Walk { folder: folder(&path), is_recursive: recursive, after, limit, ..Walk::default() };
     tree.capsules
-        .look(context.read, move |capsules, view| walk.page(capsules, view, &context, |_, _| true))
+        .inspect(context.read, move |capsules, view| {
+            walk.page(capsules, view, &context, |_, _| true)
+        })
         .await
 }
 
@@ -101,9 +103,9 @@ pub struct SearchInput {
     /// Namespaces that the entry has, each with the fields that must be equal.
     #[serde(default)]
     pub metadata: Metadata,
-    /// The `next` of the page before.
+    /// The `next` value of the previous page.
     pub after: Option<String>,
-    /// Most entries to return, up to 1,000. Default: 100.
+    /// The maximum number of entries to return, up to 1,000. Default: 100.
     pub limit: Option<usize>,
 }
 
@@ -111,7 +113,7 @@ async fn search(tree: Arc<Tree>, context: Context, input: SearchInput) -> Result
     let SearchInput { path, text, entry_type, metadata, after, limit } = input;
     let text = text.to_lowercase();
     let walk = Walk { folder: folder(&path), is_recursive: true, after, limit, text };
-    let page = tree.capsules.look(context.read, move |capsules, view| {
+    let page = tree.capsules.inspect(context.read, move |capsules, view| {
         walk.page(capsules, view, &context, |entry, _| {
             entry_type.as_ref().is_none_or(|wanted| *wanted == entry.entry_type)
                 && has_fields(entry, &metadata)

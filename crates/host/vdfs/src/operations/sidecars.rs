@@ -24,7 +24,7 @@ pub(super) fn operations(tree: &Arc<Tree>) -> Vec<Operation> {
     vec![
         Operation::local_action(
             api::VDFS_WRITE_SIDECAR,
-            "Writes the caller's sidecar of this name. Sidecars of other writers stay.",
+            "Writes the caller's sidecar of this name. Sidecars of other writers are not changed.",
             on_sys("get and put", "entry"),
             by_place,
             with(tree, write),
@@ -95,7 +95,7 @@ fn all(
 
 async fn of_entry(tree: &Tree, context: &Context, entry: &str) -> Result<Vec<(Sidecar, Found)>> {
     let (place, context) = (tree.place(context, entry, &[]).await?, context.clone());
-    tree.look(&place, context.read, move |capsules, view, entry| {
+    tree.inspect(&place, context.read, move |capsules, view, entry| {
         all(capsules, view, &context, &entry)
     })
     .await
@@ -119,7 +119,7 @@ pub struct ReadInput {
     /// The first byte. Default: 0.
     #[serde(default)]
     pub offset: u64,
-    /// Most bytes to return, up to 1 MiB, which is the default.
+    /// The maximum number of bytes to return, up to 1 MiB, which is the default.
     pub length: Option<usize>,
 }
 
@@ -153,7 +153,7 @@ pub struct WriteInput {
     pub data: Option<String>,
     /// The bytes, in base64.
     pub data_base64: Option<String>,
-    /// The bytes, as an upload for the path of the entry with `/.vdfs` behind it.
+    /// The bytes, as an upload for the path of the entry followed by `/.vdfs`.
     pub upload: Option<Upload>,
     /// Write only while the entry's content has this revision.
     pub if_revision: Option<u64>,
@@ -168,7 +168,7 @@ async fn write(tree: Arc<Tree>, context: Context, input: WriteInput) -> Result<C
     let name =
         format!("{SIDECARS}{}/{}", writer(tree.capsules.realm(), &context.caller.key)?, input.name);
     let prepare = || async {
-        let found = tree.look(&place, Freshness::Linearizable, |_, view, entry| {
+        let found = tree.inspect(&place, Freshness::Linearizable, |_, view, entry| {
             Ok((attached::names(view, &entry.path, entry.content.create)?, entry))
         });
         let (names, entry) = found.await?;

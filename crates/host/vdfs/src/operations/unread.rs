@@ -43,7 +43,7 @@ pub struct UnreadInput {
     pub path: String,
     /// The namespace of the metadata.
     pub namespace: String,
-    /// Endings of names that do not count, in lower case and without the dot.
+    /// File extensions to ignore, in lower case and without the dot.
     #[serde(default)]
     #[schemars(with = "Vec<String>")]
     pub except: BTreeSet<String>,

@@ -19,7 +19,7 @@ pub(super) fn operations(tree: &Arc<Tree>) -> Vec<Operation> {
     vec![
         Operation::local_action(
             "action:vdfs.create_entry.v1",
-            "Makes an entry at a free path. Its content is a capsule, which may be empty.",
+            "Creates an entry at a free path. Its content is a capsule, which may be empty.",
             on_sys("get and put", "path"),
             by_place,
             with(tree, create),
@@ -54,7 +54,7 @@ pub(super) fn operations(tree: &Arc<Tree>) -> Vec<Operation> {
     ]
 }
 
-/// The way out if a path is taken.
+/// What to do if a path is taken.
 #[derive(Clone, Copy, Default, PartialEq, Deserialize, JsonSchema)]
 #[serde(rename_all = "lowercase")]
 enum OnConflict {
@@ -71,7 +71,7 @@ enum OnConflict {
 struct CreateInput {
     /// The path. A missing slash in front is added.
     path: String,
-    /// The name for people. Default: the last part of the path.
+    /// The display name. Default: the last part of the path.
     name: Option<String>,
     /// A type of the caller's choice. Default: `file`.
     entry_type: Option<String>,
@@ -84,7 +84,7 @@ struct CreateInput {
     data_base64: Option<String>,
     /// The content, as an upload for `path`.
     upload: Option<Upload>,
-    /// The media type. Default: by the ending of the path.
+    /// The media type. Default: by the file extension.
     content_type: Option<String>,
     /// Default: `fail`.
     #[serde(default)]
@@ -103,7 +103,7 @@ async fn create(tree: Arc<Tree>, context: Context, input: CreateInput) -> Result
     let (capsules, renames) = (&tree.capsules, input.on_conflict == OnConflict::Rename);
     let prepare = || async {
         let place = place.clone();
-        let path = capsules.look(Linearizable, move |_, view| place.free(view, renames)).await?;
+        let path = capsules.inspect(Linearizable, move |_, view| place.free(view, renames)).await?;
         let content =
             capsules.seal(&context, &received.clone().at(&path), attributes.clone()).await?;
         Ok((content.expect(&path, Some(0)).and(head.write(capsules, &path).await?), (id, path)))
@@ -117,7 +117,7 @@ async fn create(tree: Arc<Tree>, context: Context, input: CreateInput) -> Result
 pub struct UpdateInput {
     /// The UUID or the path of the entry.
     pub entry: String,
-    /// The namespace. It goes with its last field.
+    /// The namespace. It is removed along with its last field.
     pub namespace: String,
     /// The fields to set. `null` removes a field.
     pub fields: Map<String, Value>,
@@ -141,7 +141,7 @@ impl UpdateInput {
 async fn update(tree: Arc<Tree>, context: Context, input: UpdateInput) -> Result<Changed> {
     let place = tree.place(&context, &input.entry, &["put"]).await?;
     let prepare = || async {
-        let mut entry = tree.look(&place, Linearizable, |_, _, entry| Ok(entry)).await?;
+        let mut entry = tree.inspect(&place, Linearizable, |_, _, entry| Ok(entry)).await?;
         entry.check_revision(input.if_revision)?;
         input.apply(&mut entry.head.metadata);
         let head = entry.head.write(&tree.capsules, &entry.path).await?;
@@ -169,7 +169,7 @@ async fn rename(tree: Arc<Tree>, context: Context, input: MoveInput) -> Result<C
     let renames = input.on_conflict == OnConflict::Rename;
     let prepare = || async {
         let to = to.clone();
-        let found = tree.look(&from, Linearizable, move |capsules, view, entry| {
+        let found = tree.inspect(&from, Linearizable, move |capsules, view, entry| {
             let to = to.free(view, renames)?;
             Ok((capsules.reattach(view, &entry.path, &to)?, entry, to))
         });
@@ -189,7 +189,7 @@ async fn rename(tree: Arc<Tree>, context: Context, input: MoveInput) -> Result<C
 async fn delete(tree: Arc<Tree>, context: Context, input: EntryInput) -> Result<Changed> {
     let place = tree.place(&context, &input.entry, &["delete"]).await?;
     let prepare = || {
-        tree.look(&place, Linearizable, |_, view, entry| {
+        tree.inspect(&place, Linearizable, |_, view, entry| {
             let change = entry.guard().and(attached::removal(view, &entry.path)?);
             Ok((change.delete(&entry.path), (entry.head.id, entry.path)))
         })

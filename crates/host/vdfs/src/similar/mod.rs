@@ -75,7 +75,7 @@ impl Tree {
             ..Walk::default()
         };
         let context = context.clone();
-        let page = self.capsules.look(context.read, move |capsules, view| {
+        let page = self.capsules.inspect(context.read, move |capsules, view| {
             let current = Cell::new(0);
             let page = walk.page(capsules, view, &context, |entry, embedding| {
                 let Some(source) = source_of(entry) else { return false };
@@ -110,7 +110,7 @@ impl Tree {
         }
         let prepare = || async {
             let placed = placed.clone();
-            let heads = self.capsules.look(Freshness::Linearizable, move |capsules, view| {
+            let heads = self.capsules.inspect(Freshness::Linearizable, move |capsules, view| {
                 let mut heads = Vec::new();
                 for (place, new) in placed {
                     match place.load(capsules, view)? {

@@ -95,13 +95,13 @@ impl Tree {
     /// The path and the vector of `entry`, which is a UUID or a path.
     ///
     /// # Errors
-    /// `denied`, `not-found`; `conflict` if the entry has no embedding of its present content.
+    /// `denied`, `not-found`; `conflict` if the entry has no embedding of its current content.
     pub async fn vector_of(&self, context: &Context, entry: &str) -> Result<(String, Vector)> {
         let place = self.place(context, entry, &[]).await?;
-        let found = self.look(&place, context.read, |_, _, entry| match entry.embedding() {
+        let found = self.inspect(&place, context.read, |_, _, entry| match entry.embedding() {
             Some(embedding) => Ok((entry.path.clone(), embedding.vector.clone())),
             None => Err(Error::conflict(format!(
-                "entry {}: has no embedding of its present content; run `althing ai index` on its folder",
+                "entry {}: has no embedding of its current content; run `althing ai index` on its folder",
                 entry.path
             ))),
         });
@@ -123,7 +123,7 @@ impl Tree {
         within("limit", limit, 1..=SIMILAR_ENTRIES_MAX)?;
         let vectors = self.vectors.facts(&self.capsules, context.read).await?;
         let (folder, context) = (folder(path), context.clone());
-        let found = self.capsules.look(Freshness::Local, move |capsules, view| {
+        let found = self.capsules.inspect(Freshness::Local, move |capsules, view| {
             let check = |method| ReadCheck::of(capsules.realm(), &context, need(method, &folder));
             let (get, list) = (check("get")?, check("list")?);
             let similarity = wanted.similarity();

@@ -26,8 +26,8 @@ impl Vector {
         let largest = embedding.iter().fold(0.0_f32, |largest, number| largest.max(number.abs()));
         if embedding.len() != DIMENSIONS || !largest.is_normal() {
             return Err(Error::invalid(format!(
-                "embedding: wants {DIMENSIONS} numbers that are not all 0; \
-                 query:ai.generate_embedding.v1 gives them"
+                "embedding: expected {DIMENSIONS} numbers that are not all 0; \
+                 query:ai.generate_embedding.v1 returns them"
             )));
         }
         Ok(Self::of(std::array::from_fn(|at| (embedding[at] / largest * 127.0).round() as i8)))

@@ -24,7 +24,7 @@ fn texts(facts: &Facts, absent: &[u64]) -> Vec<String> {
 fn voters_that_do_not_reach_each_other_are_no_spare_votes() {
     let told = told(part, 3);
     assert_eq!(told[1], "3 machines agree. Without kitchen-pi, nothing can be written.");
-    assert!(told[2].starts_with("members-apart: desktop and attic do not reach"), "{told:?}");
+    assert!(told[2].starts_with("members-apart: desktop and attic cannot reach"), "{told:?}");
     let mut facts = well(3);
     part(&mut facts);
     assert_eq!((House::of(&facts).spare, texts(&facts, &[2])), (0, vec![]));
@@ -34,23 +34,26 @@ fn voters_that_do_not_reach_each_other_are_no_spare_votes() {
 fn a_voter_that_takes_no_entries_is_no_spare_vote() {
     let told = told(|facts| live(facts, 3).stalled_ms = Some(60_000), 3);
     assert_eq!(told[1], "3 machines agree. Without kitchen-pi, nothing can be written.");
-    assert!(told[2].starts_with("member-3-stalled: attic takes no entries."), "{told:?}");
+    assert!(
+        told[2].starts_with("member-3-stalled: attic is not accepting log entries."),
+        "{told:?}"
+    );
 }
 
 #[test]
 fn a_clock_is_called_wrong_only_if_a_majority_shares_another() {
-    let need = |seconds: [i64; 3]| {
+    let problem = |seconds: [i64; 3]| {
         let shift = |facts: &mut Facts| {
             for (id, seconds) in (1..).zip(seconds) {
                 live(facts, id).clock_us = Some(seconds * 1_000_000);
             }
         };
-        told(shift, 3).get(2).and_then(|need| Some(need.split_once(':')?.0.to_owned()))
+        told(shift, 3).get(2).and_then(|problem| Some(problem.split_once(':')?.0.to_owned()))
     };
-    assert_eq!(need([0, 0, 60]), None);
-    assert_eq!(need([0, 0, 100]).unwrap(), "member-3-clock");
-    assert_eq!(need([0, -100, 0]).unwrap(), "member-2-clock");
-    assert_eq!(need([0, -100, 100]).unwrap(), "clocks-differ");
+    assert_eq!(problem([0, 0, 60]), None);
+    assert_eq!(problem([0, 0, 100]).unwrap(), "member-3-clock");
+    assert_eq!(problem([0, -100, 0]).unwrap(), "member-2-clock");
+    assert_eq!(problem([0, -100, 100]).unwrap(), "clocks-differ");
 }
 
 #[test]
@@ -92,9 +95,9 @@ fn the_only_owner_and_the_only_voter_are_named() {
 fn each_machine_shows_the_needs_of_the_others() {
     let full = althing_capsules::Report { full: true, paths: 1, ..Default::default() };
     let told =
-        told(|facts| facts.reports.get_mut(&3).unwrap().needs.extend(capsules::needs(&full)), 3);
+        told(|facts| facts.reports.get_mut(&3).unwrap().needs.extend(capsules::problems(&full)), 3);
     assert!(
-        told[2].starts_with("capsules-full@3: At attic: This machine takes no more"),
+        told[2].starts_with("capsules-full@3: At attic: This machine cannot store more"),
         "{told:?}"
     );
 }
@@ -134,10 +137,11 @@ fn many_elections_name_the_slow_machine_and_the_setting() {
         told(|facts| facts.elections = elections, 3)
     };
     assert_eq!(elections(5).len(), 2);
-    let need = &elections(92)[2];
+    let problem = &elections(92)[2];
     assert!(
-        need.contains("of attic, took 900 ms") && need.ends_with("timings.election_ms 1000]"),
-        "{need}"
+        problem.contains("from attic, took 900 ms")
+            && problem.ends_with("timings.election_ms 1000]"),
+        "{problem}"
     );
 }
 

@@ -61,18 +61,21 @@ fn unfit(facts: &mut Facts, id: usize, why: &str, us: u64) {
     member.shown.live.as_mut().unwrap().unfit = Some(why.into());
 }
 
-/// What a house says, a line each: the sentence, the rest, and each need in full.
+/// What a house says, a line each: the sentence, the rest, and each problem in full.
 fn told(change: impl FnOnce(&mut Facts), voters: u64) -> Vec<String> {
     let mut facts = well(voters);
     change(&mut facts);
     let house = House::of(&facts);
-    let need = |need: &Need| {
-        let command = need.command.as_deref().unwrap_or("-");
-        format!("{}: {}. {} {} [{command}]", need.id, need.title, need.reason, need.remedy)
+    let problem = |problem: &Problem| {
+        let command = problem.command.as_deref().unwrap_or("-");
+        format!(
+            "{}: {}. {} {} [{command}]",
+            problem.id, problem.title, problem.reason, problem.remedy
+        )
     };
     [house.sentence.clone(), house.rest.clone()]
         .into_iter()
-        .chain(house.needs.iter().map(need))
+        .chain(house.needs.iter().map(problem))
         .collect()
 }
 
@@ -90,14 +93,15 @@ fn a_house_that_is_well_needs_nobody() {
 
 #[test]
 fn a_machine_that_is_away_has_a_time_and_a_consequence() {
-    let remedy = "Start the machine. If it is gone for good, see first what depends on it. [althing status --without 3]";
+    let remedy = "Start the machine. If it is gone for good, first check what depends on it. [althing status \
+                  --without 3]";
     assert_eq!(
         told(|facts| silence(facts, 3, 2 * MINUTE_US), 3),
         [
             "One thing needs you.".to_owned(),
             "2 of 3 machines agree. If one more fails, nothing can be written.".to_owned(),
             format!(
-                "member-3-away: attic is away. It has not answered since 16:58 UTC. If one more \
+                "member-3-away: attic is offline. It has not responded since 16:58 UTC. If one more \
                  machine fails, nothing can be written. {remedy}"
             ),
         ]
@@ -107,7 +111,7 @@ fn a_machine_that_is_away_has_a_time_and_a_consequence() {
     assert_eq!(
         long[2],
         format!(
-            "member-3-away: attic is away. It has not answered since 2026-03-01 17:00 UTC. {remedy}"
+            "member-3-away: attic is offline. It has not responded since 2026-03-01 17:00 UTC. {remedy}"
         )
     );
 }
@@ -121,16 +125,16 @@ fn without_a_quorum_that_comes_first() {
     };
     let told = told(change, 3);
     assert_eq!(told[0], "Three things need you.");
-    assert_eq!(told[1], "1 of 3 machines answers, and writes need 2.");
+    assert_eq!(told[1], "1 of 3 machines is responding, and writes need 2.");
     assert_eq!(
         told[2],
-        "no-leader: Nothing can be written. Of 3 machines that vote, one answers. Writes need 2. \
-         Start the machines that are away. If they run, all addresses may have changed: start this node \
+        "no-leader: Nothing can be written. Of 3 voting machines, one is responding. Writes need 2. \
+         Start the machines that are offline. If they are running, all addresses may have changed: start this node \
          with `--meet`, as `althing up --help` shows. If they are gone for good, stop this node, and see \
          what `althing recover --alone --dry-run` would lose. [althing members]"
     );
     assert!(
-        told[3].starts_with("member-2-away: desktop is away. ") && !told[3].contains("one more")
+        told[3].starts_with("member-2-away: desktop is offline. ") && !told[3].contains("one more")
     );
     assert!(!told[3].contains("remove"), "no removal is decided");
 }
@@ -146,8 +150,8 @@ fn an_election_needs_nobody_until_it_lasts() {
     assert_eq!(told(since(2_000_000), 3)[0], "All is well.");
     assert_eq!(
         told(since(MINUTE_US), 3)[2],
-        "no-leader: Nothing can be written. No machine leads since 16:59 UTC. This one waits for a \
-         leader; too few voters reach each other. Look whether the machines reach each other. \
+        "no-leader: Nothing can be written. There has been no leader since 16:59 UTC. This machine is waiting for a \
+         leader; too few voters reach each other. Check that the machines can reach each other. \
          [althing members]"
     );
 }
@@ -159,14 +163,14 @@ fn what_a_machine_says_of_itself_is_told() {
             1,
             "too little of its disk is free",
             0,
-            "member-1-disk: The disk of kitchen-pi is nearly full. Only 120 MiB are free. It takes no \
-             writes until there is more room. Delete or move what is not needed there. [-]",
+            "member-1-disk: The disk of kitchen-pi is nearly full. Only 120 MiB are free. It refuses writes until \
+             there is more room. Delete or move what is not needed there. [-]",
         ),
         (
             2,
             "too little of its disk is free",
             0,
-            "member-2-disk: The disk of desktop is nearly full. It takes no writes until there is more \
+            "member-2-disk: The disk of desktop is nearly full. It refuses writes until there is more \
              room. Delete or move what is not needed there. [-]",
         ),
         (
@@ -174,15 +178,15 @@ fn what_a_machine_says_of_itself_is_told() {
             "its clock is 61 s ahead of that of the majority; set it right",
             0,
             "member-2-clock: The clock of desktop is wrong. Its clock is 61 s ahead of that of the \
-             majority; set it right. Let the machine take its time from the network. \
+             majority; set it right. Turn on network time on that machine. \
              [timedatectl set-ntp true]",
         ),
         (
             3,
             "it waits for image abc",
             2 * MINUTE_US,
-            "member-3-unfit: attic cannot lead. It waits for image abc. Look at what its node says, \
-             then start it again. [-]",
+            "member-3-unfit: attic cannot lead. It waits for image abc. Check its node's messages, then restart it. \
+             [-]",
         ),
     ] {
         assert_eq!(told(|facts| unfit(facts, id, why, us), 3)[2..], [expected]);
@@ -239,7 +243,7 @@ fn machines_say_what_they_do() {
         (State::Well, "leads"),
         (State::Away, "away"),
         (State::Unfit, "its clock is wrong"),
-        (State::CatchingUp, "catches up"),
+        (State::CatchingUp, "catching up"),
         (State::Well, "follows"),
     ];
     assert_eq!(says.collect::<Vec<_>>(), expected);
@@ -292,8 +296,8 @@ fn sensors_that_are_silent_are_named_unless_their_machine_is_away() {
     assert_eq!(
         one[2..],
         [
-            "silent-attic/bme680: bme680 at attic is silent. No reading of bme680 has come since 16:58 UTC. \
-          Look at the sensor. If it is gone for good, delete its readings; their history stays. \
+            "silent-attic/bme680: bme680 at attic is silent. No reading of bme680 has arrived since 16:58 UTC. \
+          Check the sensor. If it is gone for good, delete its readings; their history stays. \
           [althing kv del --prefix /readings/attic/bme680/]"
         ]
     );
@@ -302,15 +306,16 @@ fn sensors_that_are_silent_are_named_unless_their_machine_is_away() {
     assert!(many[2].starts_with("silent-attic: Two sensors at attic are silent. "), "{many:?}");
     let each = "/readings/attic/bme680/; althing kv del --prefix /readings/attic/dht22/]";
     assert!(many[2].ends_with(each), "{many:?}");
-    for (unheard_us, words) in [(0, "Two sensors at attic"), (MINUTE_US, "The spoke attic is away")]
+    for (unheard_us, words) in
+        [(0, "Two sensors at attic"), (MINUTE_US, "The spoke attic is offline")]
     {
         let spoke = althing_spokes::SpokeShown {
             name: "attic".into(),
             key: String::new(),
             heard_us: NOW_US - unheard_us,
         };
-        let needs = told(|facts| (facts.silences, facts.spokes) = (two.clone(), vec![spoke]), 3);
-        assert!(needs.len() == 3 && needs[2].contains(words), "{needs:?}");
+        let problems = told(|facts| (facts.silences, facts.spokes) = (two.clone(), vec![spoke]), 3);
+        assert!(problems.len() == 3 && problems[2].contains(words), "{problems:?}");
     }
     let away = told(
         |facts| {
@@ -329,7 +334,7 @@ fn a_report_does_not_cover_a_need_that_is_hidden_or_unread() {
     let mut facts = well(3);
     assert!(report::of(&facts).unknown.is_empty());
     silence(&mut facts, 2, MINUTE_US);
-    facts.unknown.needs.push("backup-*");
+    facts.unknown.problem_ids.push("backup-*");
     let report = report::of(&facts);
     let covered = ["member-2-disk", "backup-key", "member-3-disk"].map(|id| report.covers(id));
     assert_eq!(covered, [false, false, true]);
@@ -339,8 +344,8 @@ fn a_report_does_not_cover_a_need_that_is_hidden_or_unread() {
 fn a_report_names_the_machine_that_is_full() {
     let mut facts = well(3);
     (facts.me, facts.capsules.full, facts.capsules.paths) = (3, true, 1);
-    let need = &report::of(&facts).needs[0];
-    assert!(need.id == "capsules-full@3" && need.title.ends_with("(attic)"), "{need:?}");
+    let problem = &report::of(&facts).needs[0];
+    assert!(problem.id == "capsules-full@3" && problem.title.ends_with("(attic)"), "{problem:?}");
 }
 
 #[test]
@@ -350,17 +355,20 @@ fn a_fact_that_cannot_be_read_is_a_need() {
     facts.silences = facts.unknown.unless("sensors", failed, &["silent-*"]);
     let house = House::of(&facts);
     assert_ne!(house.sentence, "All is well.");
-    let need = &house.needs[0];
-    assert!(need.title.ends_with("sensors") && need.reason.contains("disk fails"), "{need:?}");
+    let problem = &house.needs[0];
+    assert!(
+        problem.title.ends_with("sensors") && problem.reason.contains("disk fails"),
+        "{problem:?}"
+    );
 }
 
 #[test]
 fn a_machine_needs_a_board_only_if_it_is_meant_to_measure() {
     let dir = tempfile::tempdir().unwrap();
     let check = |text: &str, effect: Option<&str>| {
-        let need = board::need(dir.path(), &toml::from_str(text).unwrap());
+        let problem = board::problem(dir.path(), &toml::from_str(text).unwrap());
         let reason = effect.map(|effect| format!("Its board.kind is \"none\", so {effect}."));
-        assert_eq!(need.map(|need| need.reason), reason, "{text}");
+        assert_eq!(problem.map(|problem| problem.reason), reason, "{text}");
     };
     check("", None);
     check("cluster.role = 'hub'\nplugins.dht22.enabled = false", None);

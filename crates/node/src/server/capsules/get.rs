@@ -75,8 +75,7 @@ pub(super) async fn get(
 }
 
 fn beyond(size: u64) -> Response {
-    let error =
-        Error::invalid(format!("range: begins behind the end; the capsule gives {size} bytes"));
+    let error = Error::invalid(format!("range: starts past the end; the file has {size} bytes"));
     let refusal = Refusal::with_status(error, StatusCode::RANGE_NOT_SATISFIABLE);
     ([(header::CONTENT_RANGE, format!("bytes */{size}"))], refusal).into_response()
 }

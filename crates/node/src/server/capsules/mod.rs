@@ -53,7 +53,7 @@ pub(super) async fn serve(
         }
         _ => {
             let error = Error::invalid(format!(
-                "{ROOT}: does not take this method; use GET, HEAD, PUT or DELETE"
+                "{ROOT}: does not support this method; use GET, HEAD, PUT or DELETE"
             ));
             let refusal = Refusal::with_status(error, StatusCode::METHOD_NOT_ALLOWED);
             Ok(([(header::ALLOW, "GET, HEAD, PUT, DELETE")], refusal).into_response())

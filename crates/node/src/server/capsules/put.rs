@@ -44,7 +44,7 @@ pub(super) async fn put(
     let given: Parameters = parameters(&head.uri)?;
     let metadata = serde_json::from_str(given.metadata.as_deref().unwrap_or("{}"));
     let metadata = metadata.map_err(|error| {
-        Error::invalid(format!("parameter metadata: wants an object of texts: {error}"))
+        Error::invalid(format!("parameter metadata: expected an object of strings: {error}"))
     })?;
     let Parameters { raw, if_revision, offset, size, .. } = given;
     if let (Some(name), None) = (&given.upload, if_revision) {
@@ -58,7 +58,8 @@ pub(super) async fn put(
     let texts = [given.upload, given.content_type, given.metadata];
     if offset.is_some() || size.is_some() || texts.iter().any(Option::is_some) {
         return Err(Error::invalid(
-            "parameters: `offset`, `size`, `type` and `metadata` need `upload`, and `if_revision` excludes it",
+            "parameters: `offset`, `size`, `type` and `metadata` need `upload`, and `if_revision` \
+             cannot be combined with `upload`",
         ));
     }
     let given = head.headers.get(header::CONTENT_TYPE).filter(|given| *given != FORM);
@@ -81,5 +82,5 @@ fn check_headers(head: &Parts) -> Result<()> {
     ];
     let found = instead.iter().find(|(name, _)| head.headers.contains_key(name));
     let Some((name, remedy)) = found else { return Ok(()) };
-    Err(Error::invalid(format!("header {name}: is not for a put; use {remedy}")))
+    Err(Error::invalid(format!("header {name}: is not supported in a put; use {remedy}")))
 }

@@ -9,8 +9,8 @@ pub(super) fn methods() -> Value {
     let path = json!({ "name": "path", "in": "path", "required": true, "description": about, "schema": text() });
     json!({
         "parameters": [path],
-        "get": read("GetCapsule", "Gives the bytes of a capsule, after its transforms."),
-        "head": read("HeadCapsule", "Gives the headers of a read. If the size is not known, the transforms run."),
+        "get": read("GetCapsule", "Returns the bytes of a capsule, after its transforms."),
+        "head": read("HeadCapsule", "Returns the headers of a read. If the size is not known, the transforms run."),
         "put": put(),
         "delete": delete(),
     })
@@ -21,7 +21,7 @@ fn raw(about: &str) -> Value {
 }
 
 fn read(id: &str, summary: &str) -> Value {
-    let about = "The bytes. If a fault comes after the first byte, the connection breaks.";
+    let about = "The bytes. If an error occurs after the first byte, the connection breaks.";
     let mut responses = answers(refusals::all(), about, "*/*", json!({}));
     responses.insert("206".into(), json!({ "description": "The bytes of the header `Range`." }));
     responses.insert("304".into(), json!({ "description": "`If-None-Match` names these bytes." }));
@@ -30,9 +30,9 @@ fn read(id: &str, summary: &str) -> Value {
         "operationId": id,
         "tags": ["bytes"],
         "summary": summary,
-        "description": "Needs the grant `sys/get` at the path.",
+        "description": "Requires the grant `sys/get` at the path.",
         "parameters": [
-            raw("Give the original. Under `on-read` transforms, this needs `sys/get_raw`."),
+            raw("Return the original. Under `on-read` transforms, this requires `sys/get_raw`."),
             parameter("read", "`linearizable`, `local` or `at-least=INDEX`.", text()),
         ],
         "responses": responses,
@@ -47,15 +47,15 @@ fn put() -> Value {
         "operationId": "PutCapsule",
         "tags": ["bytes"],
         "summary": "Writes a capsule, or the next part of an upload.",
-        "description": "Needs the grant `sys/put` at the path. `action:capsule.put.v1` ends an upload.",
+        "description": "Requires the grant `sys/put` at the path. `action:capsule.put.v1` ends an upload.",
         "parameters": [
-            raw("Skip the `on-write` transforms. If there are any, this needs `sys/put_raw`."),
+            raw("Skip the `on-write` transforms. If there are any, this requires `sys/put_raw`."),
             parameter("if_revision", "Write only while the path has this revision; 0 for a free path.", schemas::index()),
             parameter("upload", "A name of your choice for an upload that can be resumed.", text()),
-            parameter("offset", "Bytes of the upload before this body. 0 begins it anew.", schemas::index()),
-            parameter("size", "With `upload`: the size of the whole, for the placement program.", schemas::index()),
+            parameter("offset", "Bytes of the upload before this body. 0 restarts it.", schemas::index()),
+            parameter("size", "With `upload`: the total size, for the placement program.", schemas::index()),
             parameter("type", "With `upload`: the media type, for the placement program.", text()),
-            parameter("metadata", "With `upload`: a JSON object of texts, for the placement program.", text()),
+            parameter("metadata", "With `upload`: a JSON object of strings, for the placement program.", text()),
         ],
         "requestBody": { "content": { "*/*": {} } },
         "responses": answers(refusals::all(), about, "application/json", json!({ "anyOf": either })),

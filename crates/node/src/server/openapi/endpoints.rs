@@ -21,8 +21,11 @@ pub(super) fn paths() -> Object {
         ("/v1/watch", json!({ "get": watch() })),
         ("/v1/live", json!({ "get": live() })),
         ("/metrics", json!({ "get": metrics() })),
-        ("/healthz", json!({ "get": probe("Healthz", "the process lives") })),
-        ("/readyz", json!({ "get": probe("Readyz", "the node takes requests, and why not") })),
+        ("/healthz", json!({ "get": probe("Healthz", "the process is alive") })),
+        (
+            "/readyz",
+            json!({ "get": probe("Readyz", "the node accepts requests, and if not, why not") }),
+        ),
     ];
     paths.map(|(path, methods)| (path.into(), methods)).into_iter().collect()
 }
@@ -54,7 +57,7 @@ fn submit() -> Value {
     json!({
         "operationId": "Submit",
         "tags": ["any"],
-        "summary": "Takes instructions that their author signed.",
+        "summary": "Accepts instructions that their author signed.",
         "requestBody": {
             "required": true,
             "content": {
@@ -74,7 +77,7 @@ fn operations() -> Value {
 
 fn document() -> Value {
     let (about, schema) = ("An OpenAPI document.", json!({ "type": "object" }));
-    of_node("Document", "Gives this document.", about, "application/json", schema)
+    of_node("Document", "Returns this document.", about, "application/json", schema)
 }
 
 fn identity() -> Value {
@@ -94,13 +97,13 @@ fn identity() -> Value {
             },
         },
     });
-    let summary = "Tells who the node is, so that a client can check its certificate.";
-    let about = "Its key, and its word for its certificate if connections are encrypted.";
+    let summary = "Identifies the node, so that a client can check its certificate.";
+    let about = "Its key, and its signature of its certificate if connections are encrypted.";
     without_token("Identity", summary, about, "application/json", told)
 }
 
 fn certificate() -> Value {
-    let summary = "Gives the certificate by which a client can trust this node, in PEM.";
+    let summary = "Returns the certificate by which a client can trust this node, in PEM.";
     let about = "The certificate of the authority that the node made for itself.";
     without_token("Certificate", summary, about, "application/x-x509-ca-cert", text())
 }
@@ -110,12 +113,12 @@ fn log() -> Value {
     json!({
         "operationId": "Log",
         "tags": ["stream"],
-        "summary": "Gives the log, one line for each entry.",
-        "description": "Needs the grant `sys/log_read`. Each line is an `Entry` in JSON. If the stream ends for a \
+        "summary": "Streams the log, one line for each entry.",
+        "description": "Requires the grant `sys/log_read`. Each line is an `Entry` in JSON. If the stream ends for a \
             reason, its last line is a `Refusal`.",
         "parameters": [
             parameter("from", "Index of the first entry.", schemas::index()),
-            parameter("limit", "Most entries to give. 0 is no limit.", schemas::index()),
+            parameter("limit", "Maximum number of entries. 0 is no limit.", schemas::index()),
             parameter("follow", "Wait for new entries at the end of the log.", follow),
         ],
         "responses": answers(refusals::without_body(), "Entries.", "application/x-ndjson", text()),
@@ -126,8 +129,8 @@ fn events() -> Value {
     json!({
         "operationId": "Events",
         "tags": ["stream"],
-        "summary": "Gives the events that programs emit.",
-        "description": "Needs the grant `PROGRAM/events`, or `sys/log_read` if no program is named. The data of an \
+        "summary": "Streams the events that programs emit.",
+        "description": "Requires the grant `PROGRAM/events`, or `sys/log_read` if no program is named. The data of an \
             event is an `Event` in JSON, and its id is INDEX.POSITION. If the stream ends for a reason, its last \
             event is named `refused` and has a `Refusal`.",
         "parameters": [
@@ -144,8 +147,8 @@ fn watch() -> Value {
     json!({
         "operationId": "Watch",
         "tags": ["stream"],
-        "summary": "Gives changes of keys.",
-        "description": "Needs the grant that reading these keys needs. Give exactly one of key, key_base64, prefix \
+        "summary": "Streams changes of keys.",
+        "description": "Requires the same grant as reading these keys. Give exactly one of key, key_base64, prefix \
             and prefix_base64. The data of an event is a `KeyChange` in JSON, and its id is INDEX.POSITION. If the \
             stream ends for a reason, its last event is named `refused` and has a `Refusal`.",
         "parameters": [
@@ -170,7 +173,7 @@ fn live() -> Value {
     json!({
         "operationId": "Live",
         "tags": ["stream"],
-        "summary": "Tells when the state of the house, the readings or the log change.",
+        "summary": "Reports when the state of the house, the readings or the log change.",
         "description": "The event `house` has the output of `query:house.show.v1`, `log` has the index of the last \
             entry, and `readings` has readings that are new.",
         "parameters": [id],
@@ -179,7 +182,7 @@ fn live() -> Value {
 }
 
 fn metrics() -> Value {
-    let summary = "Gives metrics in the OpenMetrics text format.";
+    let summary = "Returns metrics in the OpenMetrics text format.";
     of_node("Metrics", summary, "Metrics.", "application/openmetrics-text", text())
 }
 
@@ -187,7 +190,7 @@ fn metrics() -> Value {
 fn probe(id: &str, whether: &str) -> Value {
     let ok =
         json!({ "type": "object", "required": ["ok"], "properties": { "ok": { "const": true } } });
-    without_token(id, &format!("Tells whether {whether}."), "It does.", "application/json", ok)
+    without_token(id, &format!("Reports whether {whether}."), "Yes.", "application/json", ok)
 }
 
 /// An endpoint without parameters that tells of the node itself.
@@ -218,7 +221,7 @@ fn resumable(about: &str) -> Object {
     answers["200"]["headers"] = json!({
         "Althing-Index": {
             "description": "Index of the last entry that the node had applied when the stream began. If the connection \
-                breaks before the first event, go on with the entry after it.",
+                breaks before the first event, continue with the entry after it.",
             "schema": schemas::index(),
         },
     });

@@ -84,7 +84,7 @@ fn parameters() -> Value {
         "LastEventId": {
             "name": "Last-Event-ID",
             "in": "header",
-            "description": "Id of the last event that the client has: the stream goes on after it.",
+            "description": "Id of the last event that the client has: the stream continues after it.",
             "schema": { "type": "string", "pattern": "^[0-9]{1,19}\\.[0-9]{1,9}$" },
         },
     })

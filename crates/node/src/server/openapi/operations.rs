@@ -26,7 +26,7 @@ pub(super) fn path(descriptor: &Descriptor) -> Value {
             "operationId": id,
             "tags": [tag],
             "summary": descriptor.summary,
-            "description": format!("Needs {article}{}.", descriptor.grant),
+            "description": format!("Requires {article}{}.", descriptor.grant),
             "x-althing-operation": descriptor.name,
             "x-althing-grant": descriptor.grant,
             "parameters": parameters,

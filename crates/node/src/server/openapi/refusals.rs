@@ -32,7 +32,7 @@ const REALM: [Answer; 5] = [
 
 /// A request with a body, too.
 const BODY: [Answer; 3] = [
-    (408, "Late", "`invalid`: the body did not come in time."),
+    (408, "Late", "`invalid`: the body did not arrive in time."),
     (413, "TooLarge", "`invalid`: the body was cut off, or is too large."),
     (422, "GuestFailed", "`contract-violation` or `guest-failed`: a program refused, or failed."),
 ];

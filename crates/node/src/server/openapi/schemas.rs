@@ -3,8 +3,8 @@
 use super::types::{self, Types};
 use super::{Object, operations::identifier, shared};
 use althing_operations::Registry;
-use althing_protocol::Kind;
-use althing_realm::{ShownEntry, ShownEvent, ShownOutcome};
+use althing_protocol::{Cause, Kind};
+use althing_realm_api::{ShownEntry, ShownEvent, ShownOutcome};
 use schemars::SchemaGenerator;
 use serde_json::{Value, json};
 
@@ -13,6 +13,7 @@ pub(super) fn all(registry: &Registry) -> Object {
     let (mut read, mut written) = (Types::read(), Types::written());
     let common = [
         ("Error", error()),
+        ("MissingGrant", missing_grant()),
         ("Refusal", refusal()),
         ("KeyChange", key_change()),
         ("Event", written.add("log", SchemaGenerator::subschema_for::<ShownEvent>)),
@@ -30,6 +31,7 @@ pub(super) fn all(registry: &Registry) -> Object {
 }
 
 fn error() -> Value {
+    let causes = Vec::from_iter(Cause::ALL.iter().map(|cause| format!("`{cause}`"))).join(", ");
     json!({
         "description": "Why a request failed.",
         "type": "object",
@@ -44,11 +46,28 @@ fn error() -> Value {
                 "description": "The thing, the reason and the remedy, for people.",
                 "type": "string",
             },
+            "cause": {
+                "description": format!("A more exact cause than the kind, if there is one. Later versions add to these: {causes}."),
+                "type": "string",
+            },
+            "grant": shared("schemas", "MissingGrant"),
             "retry_after_ms": {
                 "description": "Milliseconds after which it is worth trying again, if the node can tell.",
                 "type": "integer",
                 "minimum": 0,
             },
+        },
+    })
+}
+
+fn missing_grant() -> Value {
+    json!({
+        "description": "The grant that a refused caller lacks.",
+        "type": "object",
+        "required": ["name"],
+        "properties": {
+            "name": { "description": "Program and method, like `sys/put`.", "type": "string" },
+            "command": { "description": "The command that gives it, quoted for a shell.", "type": "string" },
         },
     })
 }

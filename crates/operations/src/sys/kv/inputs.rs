@@ -147,7 +147,7 @@ pub enum Comparison {
     /// The current state is the given one.
     #[default]
     Equal,
-    /// The current state is another one.
+    /// The current state differs from the given one.
     NotEqual,
     /// The current state is less.
     Less,

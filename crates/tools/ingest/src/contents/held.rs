@@ -17,7 +17,7 @@ const STAMP: &str = "ingest-stamp";
 const FOLDER: &str = "ingest-folder";
 
 /// The facts about a capsule that an ingest needs.
-pub(super) struct Held {
+pub(super) struct StoredCapsule {
     pub revision: u64,
     pub size: u64,
     pub hash: Option<String>,
@@ -59,7 +59,7 @@ impl Marks {
         client: &Client,
         read: Freshness,
         top: &str,
-    ) -> Result<BTreeMap<String, Held>> {
+    ) -> Result<BTreeMap<String, StoredCapsule>> {
         let limit = Some(PAGE_ITEMS_MAX);
         let mut input = ListInput { prefix: top.into(), recursive: true, after: None, limit };
         let mut all = BTreeMap::new();
@@ -72,11 +72,11 @@ impl Marks {
         }
     }
 
-    fn read(&self, capsule: Capsule) -> (String, Held) {
+    fn read(&self, capsule: Capsule) -> (String, StoredCapsule) {
         let Capsule { path, revision, size, hash, mut metadata, .. } = capsule;
         let [source, stamp, folders] =
             [SOURCE, STAMP, FOLDER].map(|name| metadata.remove(name).unwrap_or_default());
         let is_own = source == self.source(&path);
-        (path, Held { revision, size, hash, is_own, stamp, folders })
+        (path, StoredCapsule { revision, size, hash, is_own, stamp, folders })
     }
 }

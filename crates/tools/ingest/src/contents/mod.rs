@@ -12,9 +12,9 @@ use crate::{Event, Listener, Options, Problem, Reach, Summary, Touched, guard};
 use althing_capsules::api::{PutInput, RemoveInput};
 use althing_client::{Client, Upload};
 use althing_operations::shown::printable;
-use althing_protocol::{Error, Kind, Result};
+use althing_protocol::{Cause, Error, Kind, Result, without_subject};
 use futures::{StreamExt as _, stream};
-use held::{Held, Marks};
+use held::{Marks, StoredCapsule};
 use local::Stamp;
 use plan::{Plan, Put};
 use std::{
@@ -25,7 +25,7 @@ use std::{
 
 /// Capsules under way at once. Their records share the flushes of the log.
 const AT_ONCE: usize = 8;
-const REPLACED: &str = "is another folder than at the last ingest, and lacks its files";
+const REPLACED: &str = "is not the same folder as at the last ingest, and its files are missing";
 
 /// The result for one file.
 enum Done {
@@ -171,7 +171,7 @@ impl<'a, W: CapsuleWriter> Contents<'a, W> {
         Ok(if *revision == 0 { Done::Added } else { Done::Changed })
     }
 
-    async fn delete(&self, file: &Path, path: &str, held: &Held) -> Result<Done> {
+    async fn delete(&self, file: &Path, path: &str, held: &StoredCapsule) -> Result<Done> {
         if !local::is_gone(file) {
             return Ok(Done::Nothing);
         }
@@ -216,7 +216,10 @@ impl Tally<'_> {
             Done::Changed => (&mut self.summary.changed, '~'),
             Done::Deleted => (&mut self.summary.deleted, '-'),
             Done::Unfinished if self.is_whole => {
-                return self.problem(file, "a program still writes to it; a later run takes it");
+                return self.problem(
+                    file,
+                    "a program is still writing to it; a later run will pick it up",
+                );
             }
             Done::Unfinished | Done::Nothing => return,
         };
@@ -226,14 +229,14 @@ impl Tally<'_> {
 
     fn problem(&mut self, file: &Path, reason: &str) {
         let path = file.display().to_string();
-        let reason = reason.trim_start_matches(&format!("{path}: ")).to_owned();
+        let reason = without_subject(reason, &path).to_owned();
         (self.listener)(Event::Skipped(&printable(&path), &printable(&reason)));
         self.summary.problem(Problem { path, reason });
     }
 }
 
-/// Whether the other files would fail too. An error of this machine's disk begins with the file.
+/// Whether the other files would fail too.
 fn is_of_node(file: &Path, error: &Error) -> bool {
-    matches!(error.kind, Kind::Unavailable | Kind::Exhausted | Kind::Denied)
-        && !error.message.starts_with(&*file.to_string_lossy())
+    let is_of_file = error.is(Cause::LocalFile) && error.mentions(&file.to_string_lossy());
+    matches!(error.kind, Kind::Unavailable | Kind::Exhausted | Kind::Denied) && !is_of_file
 }

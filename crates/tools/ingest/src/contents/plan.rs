@@ -2,7 +2,7 @@
 
 use super::{
     Options,
-    held::Held,
+    held::StoredCapsule,
     local::{self, Stamp},
 };
 use althing_capsules::path;
@@ -21,7 +21,7 @@ pub(super) struct Plan {
     pub unchanged: u64,
     pub puts: Vec<Put>,
     /// File, path and facts of each own capsule whose file is gone.
-    pub missing: Vec<(PathBuf, String, Held)>,
+    pub missing: Vec<(PathBuf, String, StoredCapsule)>,
     /// Each file that is unchanged since its put, with the mark of its folders.
     pub intact: Vec<(PathBuf, String)>,
     /// The same for each file that replaces its own capsule.
@@ -43,7 +43,12 @@ pub(super) struct Put {
 
 impl Plan {
     /// Compares the files at `top` and below it with the capsules `held` there. Blocks.
-    pub(super) fn add(&mut self, options: &Options, top: &Path, mut held: BTreeMap<String, Held>) {
+    pub(super) fn add(
+        &mut self,
+        options: &Options,
+        top: &Path,
+        mut held: BTreeMap<String, StoredCapsule>,
+    ) {
         let walk = WalkDir::new(top).follow_root_links(false).sort_by_file_name().into_iter();
         for entry in walk.filter_entry(|entry| options.without.as_deref() != Some(entry.path())) {
             match entry {
@@ -78,7 +83,7 @@ impl Plan {
         &mut self,
         options: &Options,
         file: &Path,
-        held: &mut BTreeMap<String, Held>,
+        held: &mut BTreeMap<String, StoredCapsule>,
     ) -> Result<Option<Put>> {
         let (path, stamp) = (path_of(options, file)?, Stamp::of(file)?);
         let revision = match held.remove(&path) {
@@ -97,7 +102,7 @@ impl Plan {
             }
             Some(_) => {
                 return Err(Error::conflict(format!(
-                    "the capsule {path} came from elsewhere; rename the file, or add --replace"
+                    "the realm's file {path} came from elsewhere; rename the local file, or add --replace"
                 )));
             }
         };

@@ -69,7 +69,7 @@ impl Described {
 
 fn methods(source: &str) -> Result<Vec<Method>, String> {
     let input: DeriveInput = syn::parse_str(source).map_err(|error| error.to_string())?;
-    let Data::Enum(data) = &input.data else { return Err("its messages are no enum".into()) };
+    let Data::Enum(data) = &input.data else { return Err("its messages are not an enum".into()) };
     for (name, _) in Attributes::read(&input.attrs)?.serde {
         if !["bound", "expecting", "rename"].contains(&name.as_str()) {
             return Err(format!("the enum `{}` has #[serde({name})]", input.ident));

@@ -231,7 +231,7 @@ impl WrittenStep {
         if let Some((Value::Object(fields), Extent::Part)) = &state
             && fields.is_empty()
         {
-            return invalid("contains: is empty, which fits every state; name a field");
+            return invalid("contains: is empty, which matches every state; name a field");
         }
         let state = match state {
             Some((state, extent)) => Some((as_stored("state", &state)?, extent)),

@@ -103,7 +103,7 @@ fn step(stage: &mut Stage<'_>, step: &Step) -> Result<Done> {
     }
     let does = match &step.message {
         Some(message) => format!("send {} to {}", preview(message, WIDTH), step.to),
-        None => format!("look at {}", step.to),
+        None => format!("check {}", step.to),
     };
     let passed = differences.is_empty();
     let logs = came.as_ref().map_or(&[][..], |came| &came.logs);
@@ -146,8 +146,8 @@ fn judge(step: &Step, came: &Came) -> Vec<String> {
     };
     if came.is_endless {
         lines.push(format!(
-            "actors: after {DELIVERIES_MAX} messages, they still send each other more; use a timer for a \
-             chain without an end"
+            "actors: after {DELIVERIES_MAX} messages, they are still sending each other more; \
+             use a timer for an endless chain"
         ));
         return lines;
     }

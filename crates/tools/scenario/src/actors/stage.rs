@@ -147,7 +147,10 @@ impl<'a> Stage<'a> {
         }
         let inbox = self.inboxes.entry(to.clone()).or_default();
         if inbox.len() as u64 >= limits::ACTOR_WAITING_MAX {
-            return Err(Error::exhausted(format!("actor {to}: {} messages wait", inbox.len())));
+            return Err(Error::exhausted(format!(
+                "actor {to}: {} messages are waiting",
+                inbox.len()
+            )));
         }
         if inbox.is_empty() {
             self.turns.push_back(to);

@@ -12,7 +12,7 @@ use std::{path::Path, time::UNIX_EPOCH};
 /// A year of ten series, measured every 5 s, has about 400 MiB.
 const FILE_BYTES_MAX: usize = 1 << 30;
 
-/// Make series of a logger's CSV file, or of a file that `export --csv` wrote
+/// Import series from a logger's CSV file, or from a file that `export --csv` wrote
 #[derive(Debug, clap::Args)]
 pub(crate) struct Args {
     /// The file, or - for stdin
@@ -97,8 +97,9 @@ fn report(sheet: &Sheet, imported: Option<Imported>) -> String {
         None => "Nothing was imported. To import, run the command without --dry-run.".to_owned(),
         Some(Imported { added, known: 0 }) => format!("Added {}.", output::counted(added, "value")),
         Some(Imported { added, known }) => format!(
-            "Added {}. Left out {}, because the history has values of these times. Those stay, also if they \
-             differ; docs/guides/sensors/readings.md says how to undo an import.",
+            "Added {}. Left out {}, because the history already has values for these times. Those \
+             are kept, even if they differ; docs/guides/sensors/readings.md says how to undo an \
+             import.",
             output::counted(added, "value"),
             output::number(known)
         ),

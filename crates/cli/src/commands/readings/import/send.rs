@@ -43,7 +43,7 @@ fn cut_short(error: Error, Imported { added, .. }: Imported) -> Error {
     if added == 0 {
         return error;
     }
-    let rest = format!("; {added} values are imported, and the same command adds the rest");
+    let rest = format!("; {added} values were imported, and the same command adds the rest");
     Error { message: error.message + &rest, ..error }
 }
 

@@ -55,7 +55,7 @@ async fn a_node_without_models_asks_a_member_that_has_them() {
     assert!(found["results"][0]["score"].as_f64().unwrap() > 0.9, "{found}");
 
     cluster.machines[1].kill();
-    let silent = format!("member {large} does not answer");
+    let silent = format!("member {large} is not responding");
     // The command line would try again for half a minute.
     let http = cluster.machines[0].http();
     http.try_call("query:ai.generate_embedding.v1", json!({"text": "tea"})).refused(503, &silent);

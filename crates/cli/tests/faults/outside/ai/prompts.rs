@@ -90,7 +90,7 @@ fn bad_answers_are_refused(user: &User, server: &ModelServer) {
         // A refusal is not cached.
         ("prose", "invalid", "second try", 4),
         ("dollars", "invalid", "`currency`", 2),
-        ("html", "conflict", "no chat completion", 1),
+        ("html", "conflict", "did not return a chat completion", 1),
         ("wrong key", "conflict", "ai.credential", 1),
         ("flood", "invalid", "endpoint http", 1),
     ] {
@@ -153,7 +153,7 @@ async fn a_text_or_an_answer_that_the_server_has_cut_is_refused() {
     for (text, words) in [
         ("x ".repeat(3_000), "only 2048 tokens"),
         ("x".repeat(3_000), "OLLAMA_CONTEXT_LENGTH"),
-        ("long answer".into(), "has cut the answer"),
+        ("long answer".into(), "truncated the answer"),
     ] {
         refuses(&machine.user, &ask(&text), "invalid", words);
     }

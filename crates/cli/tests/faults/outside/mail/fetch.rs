@@ -82,7 +82,7 @@ async fn a_fetch_needs_its_grants_and_runs_alone() {
         machine.user.says(&["grant", "guest", method, "--prefix", at]);
     }
     let elsewhere = server.address.replace(&PORT.to_string(), "3144");
-    guest.try_call(FETCH, input(&elsewhere, json!({}))).refused(403, "may go only to");
+    guest.try_call(FETCH, input(&elsewhere, json!({}))).refused(403, "may only be sent to");
     assert!(!server.log().contains("Login"));
 
     fetch["wait_s"] = 100.into();
@@ -91,7 +91,7 @@ async fn a_fetch_needs_its_grants_and_runs_alone() {
         move || guest.call(FETCH, fetch)
     });
     until("the first fetch has logged in", async || server.log().contains("Login")).await;
-    http.try_call(FETCH, fetch).refused(409, "another fetch runs");
+    http.try_call(FETCH, fetch).refused(409, "another fetch is running");
     server.deliver("INBOX", "1", letter(1));
     assert_eq!(counts(&waiting.join().unwrap()), (1, 0));
 

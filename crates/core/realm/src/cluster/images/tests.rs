@@ -24,7 +24,7 @@ async fn voters_compile_an_image_that_no_entry_names_yet() {
 
     end(third).await;
     let report = progress().await;
-    assert!(report[2].starts_with("member 3 gives no status"), "{report:?}");
+    assert!(report[2].starts_with("member 3 did not report its status"), "{report:?}");
     end(first).await;
     end(second).await;
 }

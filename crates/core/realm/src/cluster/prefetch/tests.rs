@@ -139,7 +139,7 @@ async fn what_the_log_had_when_it_was_opened_is_looked_at() {
     run(&realm, stage("p", &image)).await;
     put(&realm, "after", 1).await;
     realm.core.execution.images.forget(&image);
-    look_at_what_was_there(&realm.core, 1).await.unwrap();
+    scan_existing_entries(&realm.core, 1).await.unwrap();
     let state = || realm.core.execution.images.status(&image).state;
     assert!([ImageState::Compiling, ImageState::Ready].contains(&state()), "{:?}", state());
     until("the image is ready", async || state() == ImageState::Ready).await;

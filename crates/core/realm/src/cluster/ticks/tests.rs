@@ -2,13 +2,13 @@
 #![allow(clippy::unwrap_used, clippy::expect_used)]
 
 use crate::{
-    Options, Realm, show_entry,
+    Options, Realm,
     testing::{
         activate, options, realm, run, stage,
         three::{Three, end, until},
     },
 };
-use althing_protocol::{Hash, Kind, actor, sys, v1};
+use althing_protocol::{Hash, Kind, actor, decode, sys, v1};
 use std::sync::{
     Arc,
     atomic::{AtomicBool, Ordering},
@@ -92,12 +92,17 @@ fn active(realm: &Realm) -> Vec<u8> {
 /// The number of ticks in a node's log, and the topics of their events.
 async fn ticks(realm: &Realm) -> (usize, Vec<String>) {
     let entries = realm.entries(1, 10_000, usize::MAX).await.unwrap();
-    let shown: Vec<_> = entries.iter().map(|entry| show_entry(entry).unwrap()).collect();
-    let ticks = shown.into_iter().filter(|shown| shown.kind == "tick");
     let (mut count, mut topics) = (0, Vec::new());
-    for tick in ticks {
+    for item in entries {
+        let Some(bytes) = item.entry else { continue };
+        let entry: v1::Entry = decode("entry", &bytes).unwrap();
+        if !matches!(entry.kind, Some(v1::entry::Kind::Tick(_)) | None) {
+            continue;
+        }
         count += 1;
-        topics.extend(tick.outcome.into_iter().flat_map(|o| o.events).map(|event| event.topic));
+        let result: v1::Result = decode("result", &item.result.unwrap_or_default()).unwrap();
+        let events = result.outcomes.into_iter().flat_map(|outcome| outcome.events);
+        topics.extend(events.map(|event| event.topic));
     }
     (count, topics)
 }

@@ -1,12 +1,9 @@
-//! A realm in a temporary directory, with a founder to act.
+//! A realm in a temporary directory, with a founder to act. The tests of `althing-realm-api` use it too.
 #![allow(dead_code, unreachable_pub, clippy::unwrap_used, clippy::expect_used)]
 
-use althing_operations::{Authority, Caller, Context, Freshness, Need, Registry};
-use althing_protocol::{Batch, Error, PublicKey, Result, SecretKey, sign, sys, v1};
+use althing_protocol::{Batch, Error, PublicKey, SecretKey, sign, sys, v1};
 use althing_realm::{Founding, Options, Realm};
-use futures::future::BoxFuture;
 use prost::Message;
-use serde_json::Value;
 use std::sync::Arc;
 use tempfile::TempDir;
 
@@ -80,23 +77,6 @@ impl World {
     }
 }
 
-/// The authority of an operation, which signs with the given key.
-struct Founder(Arc<Realm>, SecretKey);
-
-impl Authority for Founder {
-    fn allow(&self, caller: &Caller, need: &Need) -> Result<()> {
-        self.0.allow(&caller.key, need)
-    }
-
-    fn submit<'a>(
-        &'a self,
-        _: &'a Caller,
-        instructions: Vec<v1::Instruction>,
-    ) -> BoxFuture<'a, Result<Vec<v1::Outcome>>> {
-        Box::pin(self.0.submit_as(&self.1, instructions))
-    }
-}
-
 impl World {
     /// A world whose realm was opened with `change`d options.
     pub async fn with(change: impl Fn(Options) -> Options) -> Self {
@@ -105,11 +85,6 @@ impl World {
         drop(realm);
         let realm = Realm::open(change(options(&dir))).await.unwrap();
         Self { dir, founder, realm }
-    }
-
-    /// Runs an operation as the founder.
-    pub async fn call(&self, name: &str, input: Value) -> Result<Value> {
-        call(&self.realm, &self.founder, name, input).await
     }
 
     /// Uploads, stages and activates `component` as `program`, with all the fuel there is.
@@ -123,17 +98,6 @@ impl World {
         output(&self.run(sys::stage(&stage)).await);
         output(&self.run(sys::activate(&v1::Activate { program, image })).await);
     }
-}
-
-/// Runs an operation as `key`.
-pub async fn call(realm: &Arc<Realm>, key: &SecretKey, name: &str, input: Value) -> Result<Value> {
-    Registry::new(realm.operations()).unwrap().dispatch(context(realm, key), name, input).await
-}
-
-pub fn context(realm: &Arc<Realm>, key: &SecretKey) -> Context {
-    let caller = Caller { key: key.public(), name: "founder".into() };
-    let authority = Arc::new(Founder(Arc::clone(realm), key.clone()));
-    Context { caller, read: Freshness::Local, authority }
 }
 
 /// A contract whose `apply` does `apply`, and whose `query` does `query`; they return `$done`.

@@ -119,7 +119,7 @@ impl Bucket {
 
     fn failed(&self, why: &str) -> Error {
         Error::unavailable(format!(
-            "bucket {}: {why}; check that the bucket exists and answers, and check its endpoint and credentials",
+            "bucket {}: {why}; check that the bucket exists and is reachable, and check its endpoint and credentials",
             self.place
         ))
     }
@@ -144,7 +144,8 @@ impl Fault {
             Some(_) => code == Some("RequestTimeout"),
             None => has_answered && causes().any(|cause| cause.is::<HttpError>()),
         };
-        let reason = code.map_or_else(|| text.clone(), |code| format!("the server answers {code}"));
+        let reason =
+            code.map_or_else(|| text.clone(), |code| format!("the server returned {code}"));
         Self { reason, may_pass }
     }
 }

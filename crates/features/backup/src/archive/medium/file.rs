@@ -41,25 +41,26 @@ impl OneFile {
         // Opening a pipe would wait for ever.
         let metadata = fs::metadata(path).map_err(failed(path))?;
         if !metadata.is_file() {
-            return Err(refused("is no regular file; copy the backup into a file first"));
+            return Err(refused("is not a regular file; copy the backup into a file first"));
         }
         let file = File::open(path).map_err(failed(path))?;
         let first = read_range(&file, 0..FIRST_LINE.len() as u64).map_err(failed(path))?;
         if !FIRST_LINE.starts_with(&first) {
             return Err(refused(match first.starts_with(b"althing backup file ") {
                 true if first.ends_with(b"\r") => {
-                    "was copied as text, with new line ends; copy it as binary"
+                    "was copied as text, which changed its line endings; copy it as binary"
                 }
                 true => "has a newer format; use a newer althing",
                 false => {
-                    "is no backup, or its start is altered; name the file or the folder that \
+                    "is not a backup, or its header has been altered; name the file or the folder that \
                           `althing backup` wrote"
                 }
             }));
         }
         let table = table_of(&file, metadata.len()).map_err(failed(path))?;
-        let table =
-            table.ok_or_else(|| refused("is cut, or its end is altered; use another copy"))?;
+        let table = table.ok_or_else(|| {
+            refused("is truncated, or its end has been altered; use another copy")
+        })?;
         Ok(Self::of(path, file, Reserve::default(), Contents { table, ..Contents::default() }))
     }
 
@@ -75,7 +76,7 @@ impl OneFile {
         file.try_lock().map_err(|error| match error {
             TryLockError::Error(error) => failed(path)(error),
             TryLockError::WouldBlock => Error::conflict(format!(
-                "backup {}: another backup writes this file; wait for it, or choose another name",
+                "backup {}: another backup is writing to this file; wait for it, or choose another name",
                 path.display()
             )),
         })?;

@@ -121,7 +121,7 @@ pub(super) fn failed(path: &Path) -> impl Fn(io::Error) -> Error + '_ {
             StorageFull | QuotaExceeded => Error::exhausted(said(
                 "the disk is full, so free some space or choose another place",
             )),
-            FileTooLarge => Error::exhausted(said("back up to a folder, whose files are small")),
+            FileTooLarge => Error::exhausted(said("back up to a folder, which uses smaller files")),
             NotFound => Error::not_found(said("check the path, and whether its disk is mounted")),
             NotADirectory => Error::not_found(said(
                 "a part of the path is a file, so choose another name for the folder",

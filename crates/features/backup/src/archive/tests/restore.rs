@@ -24,7 +24,9 @@ fn a_stream_with_a_known_hash_comes_only_with_that_hash_and_within_its_limit() {
     let [mut whole, mut other, mut large] = at_start(&store, [&chunk[..]; 3]);
     let name = Hash::of(&chunk);
     assert!(whole.pieces(name, 2 * MIB).unwrap().concat() == chunk);
-    assert!(refusal(other.pieces(Hash::of(b"other"), 2 * MIB)).contains("has other bytes"));
+    assert!(
+        refusal(other.pieces(Hash::of(b"other"), 2 * MIB)).contains("in the backup do not match")
+    );
     assert!(refusal(large.pieces(name, MIB)).contains("has more than"));
     assert_eq!(store.files("b/packs").len(), 1, "a whole pack gets no mark");
 }

@@ -31,7 +31,7 @@ fn behind_a_transfer_that_hangs_nothing_piles_up() {
     let port = Log::new(Path::new("/dev/i2c-7"));
     let (release, end) = mpsc::channel();
     let fault = blocked(&port, Duration::from_millis(20), end).unwrap_err();
-    assert!(fault.to_string().starts_with("/dev/i2c-7: a transfer has not ended in time"));
+    assert!(fault.to_string().starts_with("/dev/i2c-7: a transfer timed out"));
     for number in 0..1000 {
         assert_eq!(note(&port, number), Err(fault.clone()));
     }

@@ -122,7 +122,7 @@ fn a_refusal_names_its_own_cause() {
         ("hoboconnect", "\"Date-Time (CST)\" names a zone"),
         ("cet", "line 2: \"2026-01-20 14:00:00 CET\" names a zone"),
         ("serial", "spreadsheet's day number"),
-        ("ha-energy", "has times in place of titles"),
+        ("ha-energy", "has times instead of column names"),
     ] {
         let fault = outcome(&file(name), Choices::default());
         assert!(fault.contains(words), "{fault}");

@@ -70,7 +70,7 @@ fn a_date_or_number_with_two_meanings_needs_a_choice() {
     );
 
     let numbers = "time;a\r\n\r\n2026-01-20 01:00;1,234\r\n";
-    assert!(refused(numbers).starts_with("line 3: \"1,234\" has a mark"));
+    assert!(refused(numbers).starts_with("line 3: \"1,234\" could have a decimal mark"));
     let english = Choices { decimal: Some(Mark::Point), ..choices() };
     assert!(read_with(numbers, &english).unwrap()[0].ends_with("=1234"));
     assert!(read(&format!("{numbers}2026-01-20 02:00;0,5\n"))[0].contains("=1.234 "));
@@ -100,11 +100,11 @@ fn a_zone_in_the_header_counts_unless_the_user_names_one() {
 fn a_fault_names_its_line_and_a_remedy() {
     let table = |rows: &str| format!("time,a\n2026-01-20 14:00,1\n2026-01-20 14:01,1\n{rows}\n");
     for (rows, words) in [
-        ("2026-01-20 14:02,2l.5", "line 4: \"2l.5\" is no number"),
+        ("2026-01-20 14:02,2l.5", "line 4: \"2l.5\" is not a number"),
         ("2026-01-20 14:02,21,5", "line 4: has more cells"),
-        ("later,2", "line 4: \"later\" is no time"),
-        ("2026-02-30 14:02,2", "line 4: \"2026-02-30 14:02\" is no time"),
-        ("2031-01-20 14:02,2", "line 4: \"2031-01-20 14:02\" lies in the future"),
+        ("later,2", "line 4: \"later\" is not a time"),
+        ("2026-02-30 14:02,2", "line 4: \"2026-02-30 14:02\" is not a time"),
+        ("2031-01-20 14:02,2", "line 4: \"2031-01-20 14:02\" is in the future"),
         ("1969-01-20 14:02,2", "before 1970"),
     ] {
         let fault = refused(&table(rows));
@@ -123,7 +123,7 @@ fn a_wrong_row_at_the_top_is_not_taken_for_a_title() {
     for top in ["2026-01-20 14:00,1\nbroken,2\n", "broken,2\n", "2026-01-20 14:00,1\nrestart,now\n"]
     {
         let fault = refused(&format!("time,a\n{top}{rest}"));
-        assert!(fault.contains("is no time"), "{fault}");
+        assert!(fault.contains("is not a time"), "{fault}");
     }
 }
 
@@ -135,10 +135,10 @@ fn everything_that_is_left_out_is_noted() {
     let expected = ["import/cellar-1/t °C 01-20T13:00=1", "import/cellar-1/t-2 K 01-20T13:00=2"];
     assert_eq!(read_with(text, &choices).unwrap(), expected);
     let notes = Sheet::read(text, &choices).unwrap().notes;
-    assert!(notes[0].starts_with("line 4: \"Total 2\" is passed over"), "{notes:?}");
+    assert!(notes[0].starts_with("line 4: \"Total 2\" is skipped"), "{notes:?}");
     assert_eq!(
         notes[1..],
-        ["\"state\" is left out: it holds text", "\"B\" is left out: --skip names it"]
+        ["\"state\" is left out: it contains text", "\"B\" is left out: --skip names it"]
     );
 }
 

@@ -21,7 +21,10 @@ fn a_column_that_may_be_a_key_needs_a_choice() {
     for [a, b] in [["pince", "padlas"], ["1", "2"]] {
         let rows = [format!("{a},1.5"), format!("{b},7"), format!("{a},2"), format!("{b},8")];
         let text = table("hely,t", &rows.each_ref().map(String::as_str));
-        assert!(plain(&text).ends_with("if so, give --by hely; if not, give --by none"), "{text}");
+        assert!(
+            plain(&text).ends_with("if it does, use --by hely; if not, use --by none"),
+            "{text}"
+        );
         let split = format!("{a}-t  20T14:00=1.5 20T14:20=2; {b}-t  20T14:10=7 20T14:30=8");
         assert_eq!(outcome(&text, by("hely")), split);
         assert!(
@@ -53,7 +56,7 @@ fn remarks_need_no_choice() {
 fn two_columns_that_may_be_the_time_need_a_choice() {
     let text =
         "from,to,a\n2026-01-20 14:00,2026-01-20 14:15,1\n2026-01-20 14:15,2026-01-20 14:30,2\n";
-    assert!(plain(text).ends_with("give --time from, or --time to"));
+    assert!(plain(text).ends_with("use --time from, or --time to"));
     let to = Choices { time: vec!["to".into()], ..Choices::default() };
     assert_eq!(outcome(text, to), "a  20T14:15=1 20T14:30=2");
 }
@@ -86,7 +89,7 @@ fn a_time_of_day_has_many_forms() {
     assert_eq!(plain("Fecha,Hora,Min\n2026-01-20,14:10,11\n"), "min  20T14:10=11");
     for cell in ["14.5", "0-1", "14", "noon", "14:10 soon", "25:00", "13:00 AM"] {
         let fault = plain(&format!("Date,Time,a\n2026-01-20,{cell},1\n"));
-        assert!(fault.contains(&format!("{cell}\" is no time")), "{fault}");
+        assert!(fault.contains(&format!("{cell}\" is not a time")), "{fault}");
     }
 }
 
@@ -95,14 +98,16 @@ fn units_of_one_quantity_are_converted_and_others_stay_apart() {
     let power = table("p", &["850 W", "1.35 kW"]);
     let kw = Choices { units: vec![("p".into(), "kW".into())], ..Choices::default() };
     assert_eq!(outcome(&power, kw), "p kW 20T14:00=0.85 20T14:10=1.35");
-    assert!(plain(&table("p", &["850 W", "2 kWh"])).contains("\"2 kWh\" is no number like"));
+    assert!(plain(&table("p", &["850 W", "2 kWh"])).contains("\"2 kWh\" is not a number like"));
     let long = table("sensor,value,unit", &["a,5,W", "a,1,kW", "a,71,%"]);
     assert_eq!(plain(&long), "a W 20T14:00=5 20T14:10=1000; a-2 % 20T14:20=71");
 }
 
 #[test]
 fn a_few_values_among_texts_are_not_dropped() {
-    assert!(plain(&table("t,u", &["LOW,1", "LOW,1", "11.5,1"])).contains("\"LOW\" is no number"));
+    assert!(
+        plain(&table("t,u", &["LOW,1", "LOW,1", "11.5,1"])).contains("\"LOW\" is not a number")
+    );
 }
 
 #[test]
@@ -138,5 +143,8 @@ fn a_second_table_with_another_title_is_refused() {
 #[test]
 fn a_number_that_often_marks_a_gap_gets_a_note() {
     let sheet = Sheet::read(&table("t", &["1", "-999"]), &choices()).unwrap();
-    assert_eq!(sheet.notes, ["\"t\" has -999; if that marks a gap, empty these cells"]);
+    assert_eq!(
+        sheet.notes,
+        ["\"t\" contains -999; if that marks a missing value, clear those cells"]
+    );
 }

@@ -158,7 +158,7 @@ async fn kept_headers_come_back_as_sent_and_some_answers_have_no_body() {
         [reply.header("content-disposition"), reply.header("expires")],
         [Some("ä"), Some("-1")]
     );
-    node.get("/box/a?response-expires=%0A").await.is(400, "fits no header");
+    node.get("/box/a?response-expires=%0A").await.is(400, "not allowed in a header");
 }
 
 #[tokio::test(start_paused = true)]

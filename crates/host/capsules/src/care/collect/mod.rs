@@ -34,11 +34,11 @@ pub struct Collected {
     pub freed_chunks: u64,
     /// Their stored bytes.
     pub freed_bytes: u64,
-    /// Chunks that stay.
+    /// Chunks that were kept.
     pub kept_chunks: u64,
     /// Their stored bytes.
     pub kept_bytes: u64,
-    /// The part of these bytes that only saved snapshots, or running puts and reads, need.
+    /// How many of these bytes are needed only by saved snapshots, or by writes and reads in progress.
     pub held_bytes: u64,
 }
 
@@ -67,7 +67,7 @@ impl Collector {
         let _alone = self.collecting.lock().await;
         // If the log takes no write now, the witnesses still protect the records that wait for the trash.
         if let Err(error) = self.trash.expire().await {
-            tracing::debug!(%error, "gc: the trash stays as it is");
+            tracing::debug!(%error, "gc: could not clean up the trash");
         }
         let mut here = self.store.local_chunks.list().await?;
         here.sort_unstable();
@@ -75,7 +75,9 @@ impl Collector {
         let placement = self.fresh_placement().await?;
         let (unused, unrecorded) = self.unused(&placement, Arc::clone(&here)).await?;
         if self.fresh_placement().await? != placement {
-            return Err(Error::unavailable("gc: the members have changed meanwhile; run it again"));
+            return Err(Error::unavailable(
+                "gc: the members changed while it was running; run it again",
+            ));
         }
         for (part, _) in here.iter().filter(|(part, _)| unused.contains(&part.name)) {
             self.store.local_chunks.remove(*part).await?;
@@ -127,7 +129,7 @@ impl Collector {
         }
         let read = move |records: &Records, view: &View| recorded(records, view, &here);
         let Recorded { index, mut names, lists, owners } =
-            self.records.look(Freshness::Linearizable, read).await?;
+            self.records.inspect(Freshness::Linearizable, read).await?;
         let lost = strike(&self.store, &mut names, lists).await?;
         // The list may be on its way back from a backup, and its chunks look unused until then.
         if let Some(path) = lost.iter().find_map(|list| owners.get(list)) {
@@ -185,7 +187,7 @@ fn recorded(records: &Records, view: &View, here: &[(Part, u64)]) -> Result<Reco
 fn silent(member: u64) -> impl Fn(Error) -> Error {
     move |error| {
         Error::unavailable(format!(
-            "gc: member {member} does not say which chunks it needs ({}), so nothing was deleted; start it. If \
+            "gc: member {member} did not report which chunks it needs ({}), so nothing was deleted; start it. If \
              it is a learner that is often off, set node.often_off there",
             error.message
         ))

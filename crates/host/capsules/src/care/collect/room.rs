@@ -36,7 +36,7 @@ impl Collector {
             && self.lack(bytes).await? <= trash
             && let Err(error) = self.make_room(wanted).boxed().await
         {
-            tracing::debug!(%error, "trash: makes no room for a put");
+            tracing::debug!(%error, "trash: could not free space for a write");
         }
         Ok(())
     }
@@ -52,10 +52,10 @@ impl Collector {
             let index = *self.records.realm.applied().borrow();
             let held = self.testify(self.store.ledger.witness(), Some((index, &[]))).await?;
             let oldest = move |this: &Self, view: &View| this.oldest(view, lack, &held);
-            let oldest = self.records.look_with(self, Freshness::Local, oldest).await?;
+            let oldest = self.records.inspect_with(self, Freshness::Local, oldest).await?;
             if oldest.is_empty() {
                 return Err(Error::exhausted(
-                    "disk: is short, and the trash has nothing to give; make room",
+                    "disk: is low on space, and nothing can be removed from the trash; free some space",
                 ));
             }
             // The first collection may free enough. If it fails, no version goes in vain.

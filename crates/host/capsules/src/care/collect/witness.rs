@@ -29,7 +29,7 @@ pub(crate) async fn hear(mut line: Line, unrecorded: Unrecorded<'_>) -> Result<V
     line.send_list(Vec::from_iter(names.unwrap_or_default().iter().flat_map(|it| it.0))).await?;
     line.hear_at_last::<()>().await?;
     let links = Link::decode_all(&line.list().await?);
-    links.ok_or_else(|| Error::invalid("list of chunks: is cut off"))
+    links.ok_or_else(|| Error::invalid("list of chunks: is truncated"))
 }
 
 impl Collector {

@@ -223,12 +223,14 @@ impl Repair {
         self.store.local_chunks.check_is_mounted()?;
         if self.store.local_chunks.is_full() {
             return Err(Error::exhausted(
-                "disk: is too full for further parts; make room, or lower capsules.reserve_bytes",
+                "disk: is too full for more parts; free some space, or lower capsules.reserve_bytes",
             ));
         }
         let Some(written) = self.store.obtain(part).await? else { return Ok(None) };
         if reads_back && self.store.local_chunks.read_back(part).await?.is_none() {
-            return Err(Error::unavailable(format!("{part}: reads back damaged; check this disk")));
+            return Err(Error::unavailable(format!(
+                "{part}: was damaged when read back; check this disk"
+            )));
         }
         let bytes = written * part.form.stripe().map_or(1, |stripe| stripe.data.into());
         self.store.counters.repaired_bytes.add(bytes);

@@ -12,7 +12,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use std::collections::{HashMap, hash_map::Entry};
 
-/// The findings of one node. A node that keeps no chunks checks nothing.
+/// The results from one node. A node that stores no chunks checks nothing.
 #[derive(Debug, Default, Serialize, Deserialize, JsonSchema)]
 pub struct Checked {
     /// Chunks that were read.

@@ -93,7 +93,7 @@ impl Reviewer {
     /// Reads the basis. On the leader, queues the capsules whose decision is due.
     pub(super) async fn queue_decisions(self: &Arc<Self>) -> Result<()> {
         self.records.catch_up(Freshness::Local).await?;
-        let queued = self.records.look_with(self, Freshness::Local, |this, view| {
+        let queued = self.records.inspect_with(self, Freshness::Local, |this, view| {
             let index = view.applied().index;
             let is_new =
                 this.reviews.lock().index < index && this.records.keyring.get(view)?.is_some();
@@ -201,7 +201,7 @@ impl Reviewer {
             return Ok(());
         }
         let reads = self.reads_for_review().await;
-        let changes = self.records.look_with(self, Freshness::Local, move |this, view| {
+        let changes = self.records.inspect_with(self, Freshness::Local, move |this, view| {
             let (fleet, nodes) = (this.records.fleet(view)?, this.records.nodes(view)?);
             let situation =
                 Situation { fleet: &fleet, now_us: now_us(), steady_us: this.steady_us() };

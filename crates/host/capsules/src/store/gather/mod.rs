@@ -260,7 +260,9 @@ impl<'a> Search<'a> {
 
 /// The chunk is not known to be lost, so a reader may try again.
 fn out_of_reach(name: Hash, error: Error) -> Error {
-    let message =
-        format!("chunk {name}: the members that answer have too little of it; {}", error.message);
+    let message = format!(
+        "chunk {name}: the responding members have too few copies or shards of it; {}",
+        error.message
+    );
     Error { message, ..error }
 }

@@ -92,7 +92,7 @@ impl Goal {
             _ if all <= 1 => return last,
             Need::Copies(count) => format!("copies: a put needs {count} of {all}"),
             Need::List(_) | Need::Shards => {
-                "shards: a put needs room on 2 members, so that one may die".into()
+                "shards: a put needs room on 2 members, so that one can fail".into()
             }
         };
         Error { message: format!("{lack}, and got {}: {}", got.len(), last.message), ..last }

@@ -27,7 +27,7 @@ pub struct ConnectInput {
     pub name: String,
     /// The only addresses that may receive the access token, such as `imaps://imap.example.com`.
     pub receivers: Vec<String>,
-    /// The user that goes with the token. IMAP needs the user.
+    /// The user that goes with the token. IMAP requires it.
     pub user: Option<String>,
     /// The registered program.
     pub client: OauthClient,
@@ -35,11 +35,11 @@ pub struct ConnectInput {
     pub client_secret: Option<String>,
     /// The authorization code.
     pub code: String,
-    /// The verifier of PKCE.
+    /// The PKCE verifier.
     pub verifier: String,
     /// The address to which the provider sent the code.
     pub redirect_uri: String,
-    /// Return the transaction for the client's own signature.
+    /// Return the transaction for the client to sign.
     #[serde(default)]
     pub sign: bool,
 }

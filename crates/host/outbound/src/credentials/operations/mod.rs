@@ -13,7 +13,7 @@ use super::{
 };
 use crate::{Outbound, stored};
 use althing_capsules::{Change, Concluded, write_need};
-use althing_operations::{Context, GrantNeeded, Need, Operation, with};
+use althing_operations::{Context, GrantTemplate, Operation, RequiredGrant, with};
 use althing_protocol::{Error, Result, SYS};
 use althing_realm::{Freshness, kv};
 use connect::connect;
@@ -31,16 +31,16 @@ pub(crate) fn all(outbound: &Arc<Outbound>) -> Vec<Operation> {
     vec![
         Operation::local_action(
             api::CREDENTIALS_STORE,
-            "Keeps the address of a webhook, a password or an API key, encrypted with the realm keys.",
-            GrantNeeded::new(SYS, or_own("put at /.althing/credentials/NAME")),
+            "Stores the address of a webhook, a password or an API key, encrypted with the realm keys.",
+            GrantTemplate::new(SYS, or_own("put at /.althing/credentials/NAME")),
             |input: &StoreInput| change_need(&input.name, input.sign, write_need),
             with(outbound, store),
         )
         .example(json!({"name": "phone", "secret": "http://127.0.0.1:8123/api/webhook/abc"})),
         Operation::local_action(
             api::CREDENTIALS_CONNECT,
-            "Exchanges an authorization code of OAuth 2 for tokens, and keeps the tokens as a credential.",
-            GrantNeeded::new(NODE, "credential_connect at NAME, and sys/put at /.althing/credentials/NAME"),
+            "Exchanges an OAuth 2 authorization code for tokens, and stores them as a credential.",
+            GrantTemplate::new(NODE, "credential_connect at NAME, and sys/put at /.althing/credentials/NAME"),
             |input: &ConnectInput| need("credential_connect", &input.name),
             with(outbound, connect),
         )
@@ -52,7 +52,7 @@ pub(crate) fn all(outbound: &Arc<Outbound>) -> Vec<Operation> {
         Operation::local_action(
             api::CREDENTIALS_DELETE,
             "Deletes a credential.",
-            GrantNeeded::new(SYS, or_own("delete at /.althing/credentials/NAME")),
+            GrantTemplate::new(SYS, or_own("delete at /.althing/credentials/NAME")),
             |input: &DeleteInput| change_need(&input.name, input.sign, stored::delete_need),
             with(outbound, delete),
         )
@@ -60,14 +60,14 @@ pub(crate) fn all(outbound: &Arc<Outbound>) -> Vec<Operation> {
         Operation::query(
             api::CREDENTIALS_LIST,
             "Lists the names, kinds and states of the credentials, without their secrets.",
-            GrantNeeded::new(SYS, or_own("list at /.althing/credentials")),
+            GrantTemplate::new(SYS, or_own("list at /.althing/credentials")),
             list_need,
             with(outbound, list),
         ),
         Operation::query(
             api::CREDENTIALS_GET,
-            "Gives the secret of a credential. An access token near its end is refreshed first.",
-            GrantNeeded::new(NODE, "credential_get at NAME"),
+            "Returns the secret of a credential. An access token that is about to expire is refreshed first.",
+            GrantTemplate::new(NODE, "credential_get at NAME"),
             |input: &GetInput| get_need(&input.name),
             with(outbound, get),
         )
@@ -75,7 +75,11 @@ pub(crate) fn all(outbound: &Arc<Outbound>) -> Vec<Operation> {
     ]
 }
 
-fn change_need(name: &str, sign: bool, of_key: fn(&str, bool) -> Need) -> Result<Need> {
+fn change_need(
+    name: &str,
+    sign: bool,
+    of_key: fn(&str, bool) -> RequiredGrant,
+) -> Result<RequiredGrant> {
     if is_own(name) { need(STORE, name) } else { Ok(of_key(&key(name)?, sign)) }
 }
 
@@ -101,7 +105,7 @@ async fn conclude(
 pub struct DeleteInput {
     /// Its name.
     pub name: String,
-    /// Return the transaction for the client's own signature.
+    /// Return the transaction for the client to sign.
     #[serde(default)]
     pub sign: bool,
 }
@@ -112,7 +116,7 @@ async fn delete(
     input: DeleteInput,
 ) -> Result<Concluded> {
     let (key, name) = (key(&input.name)?, input.name.clone());
-    let change = outbound.capsules.look(Freshness::Linearizable, move |_, view| {
+    let change = outbound.capsules.inspect(Freshness::Linearizable, move |_, view| {
         kv::get(view, &key)?.map(|_| Change::default().delete(&key)).ok_or_else(|| {
             Error::not_found(format!(
                 "credential {name}: does not exist; `althing credentials list` shows all"
@@ -130,11 +134,11 @@ pub struct ListInput {
     pub extension: Option<String>,
 }
 
-fn list_need(input: &ListInput) -> Result<Need> {
+fn list_need(input: &ListInput) -> Result<RequiredGrant> {
     let folder = sealed::folder(input.extension.as_deref())?;
     Ok(match &input.extension {
-        Some(extension) => Need::new(NODE, STORE).at(own_prefix(extension)),
-        None => Need::new(SYS, "list").at(folder.trim_end_matches('/')),
+        Some(extension) => RequiredGrant::new(NODE, STORE).at(own_prefix(extension)),
+        None => RequiredGrant::new(SYS, "list").at(folder.trim_end_matches('/')),
     })
 }
 
@@ -146,7 +150,7 @@ async fn list(
     let Some(extension) = input.extension else {
         return shown::list(&outbound, context.read).await;
     };
-    let credentials = outbound.capsules.look(context.read, move |capsules, view| {
+    let credentials = outbound.capsules.inspect(context.read, move |capsules, view| {
         shown::below(capsules, view, OWN, &format!("{extension}/"))
     });
     Ok(CredentialList { credentials: credentials.await? })

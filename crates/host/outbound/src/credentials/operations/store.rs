@@ -37,7 +37,7 @@ pub struct StoreInput {
     /// The only addresses that may receive the secret, such as `https://api.example.com` or `imaps://nas:993`.
     #[serde(default)]
     pub receivers: Vec<String>,
-    /// One more of the `receivers`.
+    /// An additional entry for `receivers`.
     pub receiver: Option<String>,
     /// The user that goes with the password.
     pub user: Option<String>,
@@ -49,7 +49,7 @@ pub struct StoreInput {
     /// The service behind a webhook. Without one, the webhook gets the whole notice as JSON.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub format: Option<http::WebhookFormat>,
-    /// Return the transaction for the client's own signature.
+    /// Return the transaction for the client to sign.
     #[serde(default)]
     pub sign: bool,
 }
@@ -77,7 +77,7 @@ fn checked(input: StoreInput) -> Result<Sealed> {
         return match http::address(&secret) {
             Some(_) => Ok(Sealed::Webhook { address: secret, format: input.format }),
             None => refused(
-                "the secret is no address like https://HOST/PATH; for a password, name its receiver with --for",
+                "the secret is not an address like https://HOST/PATH; for a password, name its receiver with --for",
             ),
         };
     }
@@ -91,11 +91,11 @@ fn checked(input: StoreInput) -> Result<Sealed> {
         refused("an API key has no user; leave --user out")
     } else if !receivers.iter().all(|receiver| receiver.starts_with("http")) {
         refused(
-            "an API key goes only to https:// and http://; store a password for other receivers",
+            "an API key can only be sent to https:// and http://; store a password for other receivers",
         )
     } else if !secret.is_ascii() || secret.trim() != secret {
         refused(
-            "the API key has a character outside ASCII, or a space at an end; copy the key again",
+            "the API key has a non-ASCII character, or a leading or trailing space; copy the key again",
         )
     } else if header.as_deref().is_some_and(|header| !carries_keys(header)) {
         refused("this header cannot carry a key; name a header like X-Api-Key")
@@ -117,9 +117,9 @@ pub(super) fn check_user(name: &str, user: Option<&str>) -> Result<()> {
 /// `what` names the text, which no error repeats.
 pub(super) fn check_line(name: &str, what: &str, text: &str, bytes_max: usize) -> Result<()> {
     let fault = if text.is_empty() || text.len() > bytes_max {
-        format!("wants a {what} of 1 to {bytes_max} bytes")
+        format!("expected a {what} of 1 to {bytes_max} bytes")
     } else if text.contains(char::is_control) {
-        format!("the {what} has a line end or a control character; give one line")
+        format!("the {what} contains a line break or a control character; give one line")
     } else {
         return Ok(());
     };
@@ -129,7 +129,7 @@ pub(super) fn check_line(name: &str, what: &str, text: &str, bytes_max: usize) -
 /// Extensions have a limit of their own, so that they cannot use up the room of people.
 pub(super) async fn check_room(outbound: &Outbound, name: &str) -> Result<()> {
     let name = name.to_owned();
-    let checked = outbound.capsules.look(Freshness::Linearizable, move |_, view| {
+    let checked = outbound.capsules.inspect(Freshness::Linearizable, move |_, view| {
         let Some((extension, rest)) = name.split_once('/') else {
             return has_room(view, CREDENTIALS, &name, CREDENTIALS_MAX, "the realm has");
         };

@@ -22,19 +22,19 @@ async fn size_and_time_have_bounds_whatever_the_server_does() {
     let largest = world.get(&format!("/size?{INLINE_BYTES_MAX}")).await.unwrap();
     assert_eq!(largest["body"].as_str().unwrap().len() as u64, INLINE_BYTES_MAX);
     for (path, kind, words) in [
-        (format!("/size?{}", INLINE_BYTES_MAX + 1).as_str(), Invalid, "more than 2097152 bytes"),
-        ("/endless", Invalid, "more than 2097152 bytes"),
-        ("/bomb", Invalid, "more than 2097152 bytes"),
+        (format!("/size?{}", INLINE_BYTES_MAX + 1).as_str(), Invalid, "larger than 2097152 bytes"),
+        ("/endless", Invalid, "larger than 2097152 bytes"),
+        ("/bomb", Invalid, "larger than 2097152 bytes"),
         ("/cut-gzip", Invalid, "damaged gzip"),
         ("/brotli", Invalid, "encoding"),
-        ("/short", Unavailable, "ends before"),
+        ("/short", Unavailable, "shorter than announced"),
         ("/smtp", Unavailable, "not in the protocol"),
     ] {
         refused(world.get(path).await, kind, words);
     }
     let hurried = async |path| world.call(QUERY, path, json!({"timeout_ms": 300})).await;
     for path in ["/stall", "/stall-body"] {
-        refused(hurried(path).await, Unavailable, "no answer within 0.3 s");
+        refused(hurried(path).await, Unavailable, "no response within 0.3 s");
     }
 
     world.open.take();
@@ -72,6 +72,6 @@ async fn only_a_whole_and_successful_answer_becomes_a_capsule() {
     let stored = world.node.get("/files/a").await;
     let missing = fetch("/missing").await.unwrap();
     assert!(missing["body"] == "no such page" && missing.get("capsule").is_none(), "{missing}");
-    refused(fetch("/short").await, Unavailable, "ends before");
+    refused(fetch("/short").await, Unavailable, "shorter than announced");
     assert_eq!(world.node.get("/files/a").await, stored);
 }

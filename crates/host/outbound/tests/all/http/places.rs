@@ -88,7 +88,7 @@ async fn a_credential_reaches_only_its_receiver_and_never_the_caller() {
     }
     assert_eq!((world.open.count(), world.node.get("/files/echo").await), (10, None));
     let in_parts = json!({"credential": "key", "headers": {"Range": "bytes=0-3"}});
-    refused(world.call(QUERY, "/echo", in_parts).await, Invalid, "in parts");
+    refused(world.call(QUERY, "/echo", in_parts).await, Invalid, "piece by piece");
     assert_eq!(world.get("/echo").await.unwrap()["status"], 401);
 }
 
@@ -112,11 +112,11 @@ async fn methods_follow_redirects_as_in_a_browser_and_bad_input_sends_nothing() 
     for (input, words) in [
         (post(), "use action:http.request.v1"),
         (json!({"capsule": "/a"}), "use action:http.request.v1"),
-        (json!({"method": "TRACE"}), "does not send it"),
+        (json!({"method": "TRACE"}), "is not supported"),
         (json!({"headers": {"Host": "other"}}), "only the node"),
         (json!({"headers": {"X_HTTP_Method_Override": "DELETE"}}), "only the node"),
-        (json!({"headers": {"a": "sesame\r\nhost: other"}}), "line end"),
-        (json!({"headers": {"a b": ""}}), "is no name"),
+        (json!({"headers": {"a": "sesame\r\nhost: other"}}), "line break"),
+        (json!({"headers": {"a b": ""}}), "is not a valid name"),
         (json!({"headers": many}), "too many"),
         (json!({"headers": {"a": "b".repeat(HEADER_BYTES_MAX)}}), "too long"),
         (json!({"body": "", "body_base64": ""}), "given twice"),
@@ -129,11 +129,11 @@ async fn methods_follow_redirects_as_in_a_browser_and_bad_input_sends_nothing() 
         Invalid,
         "as a credential",
     );
-    refused(world.get("localhost/sesame").await, Invalid, "is no address");
+    refused(world.get("localhost/sesame").await, Invalid, "is not an HTTP address");
     assert_eq!(world.open.count(), 0);
 
     world.resolve(&[&[]]);
-    refused(world.get("/a").await, Unavailable, "name of the host is unknown");
+    refused(world.get("/a").await, Unavailable, "host name is unknown");
     let mut last = world.get("/a").await;
     for _ in 0..10 * REQUESTS_PER_MINUTE.get() {
         last = world.get("/a").await;

@@ -1,0 +1,213 @@
+//! The members, their liveness and the open invitations, as this node knows them.
+
+use crate::{
+    Realm, View, blocking,
+    cluster::{InLog, Live, LiveMember, SILENT_MS_MAX},
+    halt::internal,
+};
+use althing_protocol::{PublicKey, Result, UnfitCause, v1};
+use data_encoding::HEXLOWER;
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+use std::{collections::BTreeMap, sync::Arc};
+
+/// The members of a realm, as one of them knows them.
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+pub struct MemberList {
+    /// Id of the realm.
+    pub realm: String,
+    /// The current leader.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub leader: Option<u64>,
+    /// The member that reported the status of the others: the leader, if it is reachable.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub seen_by: Option<u64>,
+    /// How long this node has been unable to reach a leader, in milliseconds. Absent while it can.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub leaderless_ms: Option<u64>,
+    /// Why the list is only the last one known to this node, and may be out of date.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub unsettled: Option<String>,
+    /// The members, sorted by id.
+    pub members: Vec<MemberShown>,
+    /// Invitations that have been neither used nor revoked. Some may have expired.
+    pub invites: Vec<InviteShown>,
+}
+
+/// A member's configuration and current status.
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+pub struct MemberShown {
+    /// Its number, which no other member ever has.
+    pub id: u64,
+    /// The node's public key, in hexadecimal.
+    pub key: String,
+    /// `voter` or `learner`.
+    pub role: String,
+    /// The voter with the highest priority becomes the leader, if it is able to.
+    pub priority: u32,
+    /// `HOST:PORT` at which other members reach it.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub address: Option<String>,
+    /// Its own labels and those that others have set for it, which take precedence.
+    pub labels: BTreeMap<String, String>,
+    /// Index of the entry that made it a member; 0 for the first one.
+    pub joined: u64,
+    /// Index of the entry that ended its membership.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub removed: Option<u64>,
+    /// Its current status.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub live: Option<MemberNow>,
+}
+
+/// The status of a member, as seen by another member.
+#[derive(Clone, Debug, Default, Serialize, Deserialize, JsonSchema)]
+pub struct MemberNow {
+    /// Its role in the log: `leader`, `voter`, `learner`, or `none` before it is added.
+    pub is: String,
+    /// Number of entries by which it is behind the leader.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub behind: Option<u64>,
+    /// Time since it last responded, in milliseconds. Absent if it never has.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub heard_ms_ago: Option<u64>,
+    /// How long it has been unresponsive, in milliseconds. Absent while it is responding.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub silent_ms: Option<u64>,
+    /// Why it cannot lead, in its own words.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub unfit: Option<String>,
+    /// The same for programs: `stopped`, `disk-low`, `wrong-clock`, `awaits-image`, `compiling` or `other`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub unfit_cause: Option<String>,
+    /// Version of its binary.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub version: Option<String>,
+    /// The highest number of the semantics that its binary runs.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub semantics: Option<u32>,
+    /// Its clock minus that of the reporting member, in microseconds.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub clock_us: Option<i64>,
+    /// How long it has been behind without applying an entry, in milliseconds. Absent below ten seconds.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub stalled_ms: Option<u64>,
+    /// The members that answer it. Each member polls the voters. Absent if a binary is too old to say.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub reaches: Option<Vec<u64>>,
+    /// The members that have not answered its last five polls.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub misses: Vec<u64>,
+}
+
+/// An open invitation.
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+pub struct InviteShown {
+    /// Its public key, in hexadecimal. Use it to revoke the invitation.
+    pub invite: String,
+    /// What the machine becomes: `voter` or `learner`.
+    pub role: String,
+    /// Not valid from this time on, in microseconds since the Unix epoch.
+    pub expires_us: u64,
+    /// Index of the entry that made it.
+    pub index: u64,
+    /// Public key of its creator.
+    pub author: String,
+}
+
+impl Realm {
+    /// The members in this node's state, with their liveness. Waits for no election, and works after the realm has
+    /// stopped.
+    ///
+    /// # Errors
+    /// `internal` when the state cannot be read.
+    pub async fn members_now(self: &Arc<Self>) -> Result<MemberList> {
+        self.members_in(self.core.store.view(), false).await
+    }
+
+    /// The members in `view`, with their liveness. With `removed`, also those whose membership has ended.
+    pub async fn members_in(self: &Arc<Self>, view: View, removed: bool) -> Result<MemberList> {
+        let live = self.core.cluster.live(Some(self.core.health())).await.ok();
+        let realm = Arc::clone(self);
+        blocking(move || {
+            let machine = &realm.core.machine;
+            let members = machine.members(&view).map_err(internal)?;
+            let invites = machine.invites(&view).map_err(internal)?;
+            let wanted = |member: &v1::Member| removed || member.is_current();
+            let with_life = |listed: v1::Member| {
+                let now = live.as_ref().and_then(|live| now(live, listed.id));
+                MemberShown { live: now, ..member(listed) }
+            };
+            let leader = live.as_ref().and_then(|live| live.leader);
+            let leaderless_ms = realm.core.cluster.pulse.leaderless_ms();
+            Ok(MemberList {
+                realm: realm.id().to_string(),
+                leader,
+                seen_by: live.as_ref().map(|live| live.by),
+                leaderless_ms: leaderless_ms.filter(|_| leader.is_none()),
+                unsettled: None,
+                members: members.into_iter().filter(wanted).map(with_life).collect(),
+                invites: invites.into_iter().map(invite).collect(),
+            })
+        })
+        .await
+    }
+}
+
+fn now(live: &Live, id: u64) -> Option<MemberNow> {
+    let LiveMember { behind, heard_ms_ago, health, clock_us, stalled_ms, .. } =
+        live.members.get(&id)?;
+    let is = match live.members[&id].in_log() {
+        _ if live.leader == Some(id) => "leader",
+        InLog::Voter => "voter",
+        InLog::Learner => "learner",
+        InLog::Not => "none",
+    };
+    let health = health.as_ref();
+    let reach = health.and_then(|health| health.reach.as_ref());
+    let unfit = health.filter(|health| !health.unfit.is_empty());
+    let silent_ms = heard_ms_ago.filter(|ms| *ms > SILENT_MS_MAX);
+    // A silent member without a health report was never heard. Its time counts from the first poll.
+    let was_heard = health.is_some() || silent_ms.is_none();
+    Some(MemberNow {
+        is: is.to_owned(),
+        behind: *behind,
+        heard_ms_ago: heard_ms_ago.filter(|_| was_heard),
+        silent_ms,
+        unfit: unfit.map(|health| health.unfit.clone()),
+        unfit_cause: unfit
+            .map(|health| UnfitCause::received(&health.unfit_cause, &health.unfit).name().into()),
+        version: health.map(|health| health.version.clone()),
+        semantics: health.map(|health| health.semantics),
+        clock_us: *clock_us,
+        stalled_ms: *stalled_ms,
+        reaches: reach.map(|reach| reach.reached.clone()),
+        misses: reach.map(|reach| reach.missed.clone()).unwrap_or_default(),
+    })
+}
+
+pub(crate) fn member(member: v1::Member) -> MemberShown {
+    let labels = member.labels();
+    let labels = labels.into_iter().map(|(name, value)| (name.to_owned(), value.to_owned()));
+    MemberShown {
+        id: member.id,
+        key: HEXLOWER.encode(&member.key),
+        role: member.role().to_string(),
+        priority: member.priority,
+        labels: labels.collect(),
+        joined: member.joined,
+        removed: (!member.is_current()).then_some(member.removed),
+        address: Some(member.address).filter(|address| !address.is_empty()),
+        live: None,
+    }
+}
+
+fn invite((key, invite): (PublicKey, v1::Invite)) -> InviteShown {
+    InviteShown {
+        invite: key.to_string(),
+        role: invite.role().to_string(),
+        expires_us: invite.expires_us,
+        index: invite.index,
+        author: HEXLOWER.encode(&invite.author),
+    }
+}

@@ -1,0 +1,57 @@
+//! Passes the problem reports that the leader collects on to other features.
+
+use super::record::Reports;
+use crate::series::Observation;
+use tokio::sync::{Notify, watch};
+
+/// The latest reports of the members.
+#[derive(Default)]
+pub(crate) struct ProblemFeed {
+    reports: watch::Sender<Reports>,
+    new_subscriber: Notify,
+}
+
+impl ProblemFeed {
+    pub(crate) fn subscribe(&self) -> ProblemSubscription {
+        let reports = self.reports.subscribe();
+        self.new_subscriber.notify_one();
+        ProblemSubscription { reports }
+    }
+
+    pub(super) fn has_subscribers(&self) -> bool {
+        self.reports.receiver_count() > 0
+    }
+
+    /// Returns when a new subscriber is waiting for its first reports.
+    pub(super) async fn wait_for_subscriber(&self) {
+        self.new_subscriber.notified().await;
+    }
+
+    pub(super) fn publish(&self, reports: Reports) {
+        self.reports.send_replace(reports);
+    }
+}
+
+/// The problems that the members report to this node while it leads. Subscribe again for each term as leader.
+pub struct ProblemSubscription {
+    reports: watch::Receiver<Reports>,
+}
+
+impl ProblemSubscription {
+    /// Whether there is a problem whose id starts with `id_prefix`. Unknown if no member reports one or can rule it out.
+    pub fn observe(&self, id_prefix: &str) -> Observation {
+        let latest = self.reports.borrow();
+        // Reports from before the subscription may date from an earlier term.
+        if !latest.has_changed() {
+            return Observation::Unknown;
+        }
+        let mut problems = latest.values().flatten().flat_map(|report| &report.needs);
+        if problems.any(|problem| problem.id.starts_with(id_prefix)) {
+            Observation::PRESENT
+        } else if latest.values().flatten().any(|report| report.covers(id_prefix)) {
+            Observation::ABSENT
+        } else {
+            Observation::Unknown
+        }
+    }
+}

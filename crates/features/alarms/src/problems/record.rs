@@ -1,0 +1,263 @@
+//! The stored state of an alarm on problems, and how reports change it. Knows no realm.
+//!
+//! The serialized names are version 1 of the stored format.
+
+use crate::data::{Delivery, Fate, Notice, Rule};
+use crate::evaluator::doubled_calm_ms;
+use crate::series::Now;
+use althing_context::records::Record;
+use althing_context::{ProblemReport, ReportedProblem};
+use serde::{Deserialize, Serialize};
+use std::collections::{BTreeMap, BTreeSet};
+
+/// Each alarm is stored at this prefix followed by its name.
+pub(crate) const PREFIX: &str = "/.althing/nodes/alarms/";
+/// Alarms on problems in a realm.
+pub(crate) const RECORDS_MAX: usize = 8;
+/// Open problems of one alarm. Further ones wait until there is room.
+pub(super) const PROBLEMS_MAX: usize = 64;
+/// Enough for every problem to start and end while a receiver is down.
+pub(super) const EVENTS_MAX: usize = 2 * PROBLEMS_MAX;
+/// This many of the newest events are kept even after they are delivered.
+const HISTORY_MAX: usize = 20;
+/// With this limit for each text of a problem, a full record fits into one value.
+const TEXT_BYTES_MAX: usize = 600;
+
+/// The report of each member. None if the member did not answer.
+pub(crate) type Reports = BTreeMap<u64, Option<ProblemReport>>;
+/// Since when each problem has been gone, by the leader's own clock.
+pub(super) type Absences = BTreeMap<String, u64>;
+
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub(crate) struct ProblemAlarm {
+    /// Its condition is empty.
+    pub(crate) rule: Rule,
+    /// A removed alarm stays only to send its last notices.
+    pub(crate) removed: bool,
+    pub(super) open: Vec<OpenProblem>,
+    /// Oldest first.
+    pub(crate) events: Vec<Event>,
+    /// Counts the firings, for their ids.
+    firings: u64,
+    /// Events that were dropped for newer ones before every receiver had them.
+    pub(super) lost: u64,
+}
+
+/// A problem that has not ended.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub(super) struct OpenProblem {
+    /// Keeps the wording that the receivers got.
+    #[serde(rename = "need")]
+    pub(super) problem: ReportedProblem,
+    pub(super) since_ms: u64,
+    /// The members that have reported it. Another member may be unable to see it, and so cannot end it.
+    seen_by: BTreeSet<u64>,
+    /// None until the problem has lasted long enough.
+    pub(super) firing: Option<String>,
+    /// The receivers that were notified of the start, and will be notified of the end.
+    #[serde(rename = "told")]
+    notified: Vec<String>,
+}
+
+/// The start or the end of a problem.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub(crate) struct Event {
+    pub(crate) notice: Notice,
+    pub(super) firing: String,
+    #[serde(rename = "need")]
+    pub(super) problem: ReportedProblem,
+    pub(super) since_ms: u64,
+    /// None for a start.
+    pub(super) end: Option<End>,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
+#[serde(rename_all = "lowercase")]
+pub(super) enum End {
+    Back,
+    Removed,
+}
+
+impl Record for ProblemAlarm {
+    const NOUN: &str = "alarm";
+    const VERSION: u32 = 1;
+
+    fn has_same_settings(&self, other: &Self) -> bool {
+        self.rule == other.rule && self.removed == other.removed
+    }
+
+    fn is_finished(&self) -> bool {
+        self.removed && self.pending().next().is_none()
+    }
+}
+
+impl ProblemAlarm {
+    /// A new rule keeps the problems that the receivers already know about.
+    pub(crate) fn with_rule(old: Option<Self>, rule: Rule) -> Self {
+        match old {
+            Some(old) => Self { rule, removed: false, ..old },
+            None => Self {
+                rule,
+                removed: false,
+                open: Vec::new(),
+                events: Vec::new(),
+                firings: 0,
+                lost: 0,
+            },
+        }
+    }
+
+    pub(crate) fn remove(&mut self, at_ms: u64) {
+        self.removed = true;
+        for open in std::mem::take(&mut self.open) {
+            self.add_event(&open, &open.notified, Some(End::Removed), at_ms);
+        }
+    }
+
+    /// The pending deliveries, oldest first.
+    pub(crate) fn pending(&self) -> impl Iterator<Item = (&Event, &Delivery)> {
+        self.events
+            .iter()
+            .flat_map(|event| event.notice.owed().map(move |delivery| (event, delivery)))
+    }
+
+    /// Records the result of sending the notice `id` to one receiver.
+    pub(crate) fn record_attempt(&mut self, id: &str, result: &Delivery) {
+        for event in self.events.iter_mut().filter(|event| event.notice.id == id) {
+            for delivery in &mut event.notice.deliveries {
+                if delivery.to == result.to && delivery.fate == Fate::Owed {
+                    delivery.clone_from(result);
+                    return;
+                }
+            }
+        }
+    }
+
+    /// Starts and ends problems. As long as the same problems last, the record stays the same.
+    pub(super) fn evaluate(&mut self, reports: &Reports, absences: &mut Absences, now: Now) {
+        if self.removed {
+            return;
+        }
+        let reported = self.open_new_problems(reports, now.log_ms);
+        let earlier_absences = std::mem::take(absences);
+        for mut open in std::mem::take(&mut self.open) {
+            if let Some(problem) = reported.get(&open.problem.id) {
+                self.fire_if_due(&mut open, problem, now.log_ms);
+            } else if open.is_gone(reports) {
+                let id = &open.problem.id;
+                let gone_since_ms = earlier_absences.get(id).copied().unwrap_or(now.watched_ms);
+                let is_calm = now.watched_ms - gone_since_ms >= self.calm_ms(id, now);
+                if open.firing.is_none() || is_calm {
+                    self.add_event(&open, &open.notified, Some(End::Back), now.log_ms);
+                    continue;
+                }
+                absences.insert(id.clone(), gone_since_ms);
+            }
+            self.open.push(open);
+        }
+    }
+
+    /// Returns all reported problems by their ids.
+    fn open_new_problems(
+        &mut self,
+        reports: &Reports,
+        now_ms: u64,
+    ) -> BTreeMap<String, ReportedProblem> {
+        let mut reported = BTreeMap::new();
+        for (&member, report) in reports {
+            let Some(report) = report else { continue };
+            for problem in report.needs.iter().map(shortened) {
+                if let Some(open) = self.open.iter_mut().find(|open| open.problem.id == problem.id)
+                {
+                    open.seen_by.insert(member);
+                } else if self.open.len() < PROBLEMS_MAX {
+                    self.open.push(OpenProblem {
+                        problem: problem.clone(),
+                        since_ms: now_ms,
+                        seen_by: [member].into(),
+                        firing: None,
+                        notified: Vec::new(),
+                    });
+                }
+                reported.entry(problem.id.clone()).or_insert(problem);
+            }
+        }
+        reported
+    }
+
+    fn fire_if_due(&mut self, open: &mut OpenProblem, problem: &ReportedProblem, at_ms: u64) {
+        let mut receivers = self.rule.receivers.clone();
+        if open.firing.is_some() {
+            // A problem may last for months, so a receiver that was added to the rule is notified too.
+            receivers.retain(|to| !open.notified.contains(to));
+            if receivers.is_empty() {
+                return;
+            }
+        } else if at_ms.saturating_sub(open.since_ms) >= self.rule.for_ms {
+            self.firings += 1;
+            open.firing = Some(format!("{}-{at_ms}-{}", self.rule.name, self.firings));
+            open.problem.clone_from(problem);
+        } else {
+            return;
+        }
+        self.add_event(open, &receivers, None, at_ms);
+        // This drops former receivers, so that changes to the rule cannot grow the list.
+        open.notified.clone_from(&self.rule.receivers);
+    }
+
+    fn calm_ms(&self, id: &str, now: Now) -> u64 {
+        let ends = self.events.iter().filter(|event| event.end.is_some() && event.problem.id == id);
+        doubled_calm_ms(ends.map(|event| &event.notice), &self.rule, now)
+    }
+
+    /// Does nothing for a problem that never fired.
+    fn add_event(
+        &mut self,
+        open: &OpenProblem,
+        receivers: &[String],
+        end: Option<End>,
+        at_ms: u64,
+    ) {
+        let OpenProblem { firing: Some(firing), problem, since_ms, .. } = open.clone() else {
+            return;
+        };
+        let id = format!("{firing}-{}", if end.is_some() { "off" } else { "on" });
+        let pending = |to: &String| Delivery { to: to.clone(), fate: Fate::Owed, reason: None };
+        let notice = Notice { id, at_ms, deliveries: receivers.iter().map(pending).collect() };
+        self.events.push(Event { notice, firing, problem, since_ms, end });
+        self.drop_old_events();
+    }
+
+    fn drop_old_events(&mut self) {
+        let older = ..self.events.len().saturating_sub(HISTORY_MAX);
+        let is_delivered = |event: &mut Event| event.notice.owed().next().is_none();
+        self.events.extract_if(older, is_delivered).for_each(drop);
+        if self.events.len() > EVENTS_MAX {
+            self.events.remove(0);
+            self.lost += 1;
+        }
+    }
+}
+
+impl OpenProblem {
+    /// For a problem that no member reports: whether a member that saw it can rule it out, or all such members have left.
+    fn is_gone(&self, reports: &Reports) -> bool {
+        let witnesses =
+            Vec::from_iter(self.seen_by.iter().filter_map(|member| reports.get(member)));
+        witnesses.is_empty()
+            || witnesses.into_iter().flatten().any(|report| report.covers(&self.problem.id))
+    }
+}
+
+fn shortened(problem: &ReportedProblem) -> ReportedProblem {
+    let short = |text: &String| {
+        text[..text.floor_char_boundary(TEXT_BYTES_MAX)].replace(char::is_control, " ")
+    };
+    ReportedProblem {
+        id: short(&problem.id),
+        title: short(&problem.title),
+        reason: short(&problem.reason),
+        remedy: short(&problem.remedy),
+        command: problem.command.as_ref().map(short),
+    }
+}

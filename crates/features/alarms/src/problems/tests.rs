@@ -1,0 +1,103 @@
+//! Reports, and the events that they cause.
+#![allow(clippy::unwrap_used)]
+
+use super::record::{Absences, EVENTS_MAX, PROBLEMS_MAX, ProblemAlarm};
+use crate::{data::Rule, series::Now, tests::rule};
+use althing_context::{ProblemReport, ReportedProblem};
+
+/// Polls once a minute, which is the calm period.
+struct Leader {
+    record: ProblemAlarm,
+    absences: Absences,
+    ms: u64,
+}
+
+impl Leader {
+    fn new(for_ms: u64) -> Self {
+        Self {
+            record: ProblemAlarm::with_rule(None, rule(for_ms)),
+            absences: Absences::new(),
+            ms: 0,
+        }
+    }
+
+    /// Each member lists ids, `?ID` for unknown ones, or `-` for no report. Returns the new events.
+    fn poll(&mut self, members: &[&str]) -> String {
+        self.ms += 60_000;
+        let ms = self.ms;
+        let problem = |id: &str| {
+            let text = format!("{ms} {}", "€".repeat(999));
+            let (title, reason, remedy) = (text.clone(), text.clone(), text.clone());
+            ReportedProblem { id: id.into(), title, reason, remedy, command: Some(text) }
+        };
+        let report = |ids: &&str| {
+            let words = ids.split_whitespace();
+            (*ids != "-").then(|| ProblemReport {
+                needs: words.clone().filter(|id| !id.starts_with('?')).map(problem).collect(),
+                unknown: words.filter_map(|id| id.strip_prefix('?')).map(Into::into).collect(),
+            })
+        };
+        let reports = (1..).zip(members.iter().map(report)).collect();
+        self.record.evaluate(&reports, &mut self.absences, Now { watched_ms: ms, log_ms: ms });
+        let new = self.record.events.iter().filter(|event| event.notice.at_ms == ms);
+        new.map(|it| [if it.end.is_some() { "-" } else { "+" }, &it.problem.id].concat()).collect()
+    }
+}
+
+#[test]
+fn other_words_are_the_same_need_and_write_nothing() {
+    let mut leader = Leader::new(0);
+    assert_eq!(leader.poll(&["a b", "a"]), "+a+b");
+    let before = leader.record.clone();
+    leader.poll(&["b a", "a"]);
+    assert_eq!(leader.record, before);
+}
+
+#[test]
+fn an_unknown_need_has_not_ended() {
+    let mut leader = Leader::new(0);
+    let events = ["ab", "", "?a*", "?ab", "-", "-", "?a", ""].map(|ids| leader.poll(&[ids]));
+    assert_eq!(events, ["+ab", "", "", "", "", "", "", "-ab"]);
+}
+
+#[test]
+fn only_a_member_that_saw_a_need_ends_it_unless_that_member_has_left() {
+    let mut leader = Leader::new(0);
+    assert_eq!(leader.poll(&["shared", "shared own"]), "+shared+own");
+    assert_eq!([(); 3].map(|()| leader.poll(&["", "-"])), ["", "-shared", ""]);
+    assert_eq!([(); 2].map(|()| leader.poll(&[""])), ["", "-own"]);
+}
+
+#[test]
+fn a_short_need_is_not_sent_and_a_returning_need_doubles_the_calm() {
+    let mut leader = Leader::new(60_000);
+    let events = ["a", "", "a", "a", "", "", "a", "a", "", "", ""].map(|ids| leader.poll(&[ids]));
+    assert_eq!(events, ["", "", "", "+a", "", "-a", "", "+a", "", "", "-a"]);
+}
+
+#[test]
+fn another_rule_tells_only_its_new_receiver() {
+    let mut leader = Leader::new(0);
+    leader.poll(&["a"]);
+    let rule = Rule { receivers: vec!["mqtt".into(), "webhook:new".into()], ..rule(0) };
+    leader.record = ProblemAlarm::with_rule(Some(leader.record), rule);
+    assert_eq!([(); 2].map(|()| leader.poll(&["a"])), ["+a", ""]);
+    leader.record.remove(0);
+    let owed: Vec<_> = leader.record.pending().map(|(_, owed)| &owed.to).collect();
+    assert_eq!(owed, ["mqtt", "webhook:new", "mqtt", "webhook:new"]);
+}
+
+#[test]
+fn a_full_record_fits_into_a_value() {
+    let mut leader = Leader::new(0);
+    let all = (0..=PROBLEMS_MAX).map(|n| n.to_string()).collect::<Vec<_>>().join(" ");
+    for ids in [&all, "", "", &all] {
+        leader.poll(&[ids]);
+    }
+    let ProblemAlarm { open, events, lost, .. } = &leader.record;
+    assert_eq!((open.len(), events.len(), *lost), (PROBLEMS_MAX, EVENTS_MAX, PROBLEMS_MAX as u64));
+    assert!(
+        althing_context::records::encode(&leader.record).unwrap().len()
+            < althing_protocol::limits::VALUE_BYTES_MAX
+    );
+}

@@ -1,0 +1,124 @@
+//! While this node is the leader, it asks each member for its problems, records the changes, and sends the notices.
+
+use super::record::{Absences, Reports};
+use crate::Alarms;
+use crate::sender::{NoticeSenders, Outbox};
+use crate::series::Now;
+use althing_protocol::{Error, Result};
+use althing_realm::{Freshness, PeerService, Realm};
+use futures::future::{BoxFuture, join_all};
+use prost::bytes::Bytes;
+use std::{collections::BTreeMap, sync::Arc, time::Duration};
+use tokio::time::{Instant, sleep, timeout};
+
+/// The request is a log index, and the answer a `ProblemReport`. Both are JSON. Released nodes know the topic by
+/// this name.
+pub(crate) const TOPIC: &str = "needs";
+const POLL_INTERVAL: Duration = Duration::from_secs(2);
+/// For this long, a new leader cannot tell a dead member from a live one.
+const SETTLE_TIME: Duration = Duration::from_secs(4);
+const ANSWER_TIMEOUT: Duration = Duration::from_secs(5);
+
+pub(crate) async fn run(alarms: Arc<Alarms>) {
+    let watch = || async {
+        let started = Instant::now();
+        let mut absences = BTreeMap::new();
+        let mut senders = NoticeSenders::default();
+        loop {
+            if let Err(error) = poll(&alarms, &mut senders, &mut absences, started.elapsed()).await
+            {
+                tracing::warn!(%error, "the leader cannot record the problems for an alarm; retrying");
+                althing_context::note_error(&error);
+            }
+            tokio::select! {
+                () = sleep(POLL_INTERVAL) => {}
+                () = alarms.problem_feed.wait_for_subscriber() => {}
+            }
+        }
+    };
+    alarms.node.while_leader(watch).await;
+}
+
+async fn poll(
+    alarms: &Arc<Alarms>,
+    senders: &mut NoticeSenders,
+    absences: &mut BTreeMap<String, Absences>,
+    time_as_leader: Duration,
+) -> Result<()> {
+    // A poll that ends early has not seen that a problem is still gone, so its absence counts from the next poll.
+    let mut earlier_absences = std::mem::take(absences);
+    // Both reads below fail if the realm has stopped or lacks a majority. That is reported elsewhere.
+    let problem_alarms = alarms.problem_alarms.all(Freshness::Local).await.unwrap_or_default();
+    if problem_alarms.is_empty() && !alarms.problem_feed.has_subscribers() {
+        alarms.problem_feed.publish(Reports::new());
+        return Ok(());
+    }
+    let Ok(mut reports) = collect_reports(&alarms.node.realm).await else { return Ok(()) };
+    if time_as_leader < SETTLE_TIME {
+        for report in reports.values_mut().flatten() {
+            // `*` stands for all problems: none may count as resolved yet.
+            report.unknown.push("*".into());
+        }
+    }
+    alarms.problem_feed.publish(reports.clone());
+
+    let now =
+        Now { watched_ms: time_as_leader.as_millis() as u64, log_ms: alarms.node.log_time_ms()? };
+    // A write that fails for one alarm must not hold up the others.
+    let mut result = Ok(());
+    for name in problem_alarms.into_keys() {
+        let mut absent = earlier_absences.remove(&name).unwrap_or_default();
+        let updated = alarms
+            .problem_alarms
+            .update(&name, |alarm| alarm.evaluate(&reports, &mut absent, now))
+            .await;
+        result = result.and(updated);
+        absences.insert(name, absent);
+    }
+    for (name, alarm) in alarms.problem_alarms.all(Freshness::Local).await? {
+        for (_, delivery) in alarm.pending() {
+            senders.start(alarms, &name, &delivery.to, Outbox::Record);
+        }
+    }
+    result
+}
+
+async fn collect_reports(realm: &Arc<Realm>) -> Result<Reports> {
+    let index = realm.view(Freshness::Linearizable).await?.applied().index;
+    let ask = |member| async move {
+        let request = realm.ask_member(member, TOPIC, index.to_string().into(), ANSWER_TIMEOUT);
+        let answer = timeout(ANSWER_TIMEOUT, request).await.ok().and_then(Result::ok);
+        (member, answer.and_then(|json| serde_json::from_slice(&json).ok()))
+    };
+    let mut reports = Reports::new();
+    let mut requests = Vec::new();
+    for member in realm.members_now().await?.members {
+        reports.insert(member.id, None);
+        // Asking a silent member would delay every poll by the timeout.
+        let is_silent = member.live.is_some_and(|live| live.silent_ms.is_some());
+        if !is_silent {
+            requests.push(ask(member.id));
+        }
+    }
+    reports.extend(join_all(requests).await);
+    Ok(reports)
+}
+
+impl PeerService for Alarms {
+    fn answer(self: Arc<Self>, request: Bytes) -> BoxFuture<'static, Result<Bytes>> {
+        Box::pin(async move {
+            let index = serde_json::from_slice(&request).map_err(|_| {
+                Error::invalid(
+                    "problem report: cannot parse the leader's request; run the same version on all nodes",
+                )
+            })?;
+            // A member that was offline would otherwise report problems that have since been resolved.
+            self.node.realm.view(Freshness::AtLeast(index)).await?;
+            let report = self.running_node()?.problem_report().await?;
+            let answer = serde_json::to_vec(&report).map_err(|error| {
+                Error::internal(format!("problem report: cannot be encoded: {error}"))
+            })?;
+            Ok(answer.into())
+        })
+    }
+}

@@ -1,0 +1,170 @@
+//! The rights of an automation. Every check uses the grants of its author.
+//!
+//! No node has the author's secret key. So an automation signs with a key of its own, which the nodes derive from the
+//! realm keys. That key has grants only for the instructions of its actions.
+
+use crate::{Automations, automation::Automation};
+use althing_alarms::series;
+use althing_capsules::path::RESERVED;
+use althing_operations::{Authority, Caller, Context, Freshness, OperationKind, RequiredGrant};
+use althing_protocol::{Error, Result, SYS, SecretKey, TOKEN_ROLE, is_prefix, sys, v1};
+use futures::future::BoxFuture;
+use serde_json::json;
+use std::sync::Arc;
+
+/// The method of `sys` in the grant to set, pause and remove automations. Its path is the automation's name.
+pub(crate) const MANAGE: &str = "automation";
+
+/// Checks the grants of the author, and signs with the key of the automation.
+struct AutomationAuthority {
+    automations: Arc<Automations>,
+    name: String,
+}
+
+impl Authority for AutomationAuthority {
+    fn allow(&self, caller: &Caller, required: &RequiredGrant) -> Result<()> {
+        self.automations.node.realm.allow(&caller.key, required)
+    }
+
+    fn submit<'a>(
+        &'a self,
+        caller: &'a Caller,
+        instructions: Vec<v1::Instruction>,
+    ) -> BoxFuture<'a, Result<Vec<v1::Outcome>>> {
+        Box::pin(async move {
+            let realm = &self.automations.node.realm;
+            let required = realm.needs_of(&instructions)?;
+            for grant in &required {
+                self.allow(caller, grant)?;
+            }
+            for key in keys(&self.automations, &self.name).await? {
+                if required.iter().all(|grant| realm.allow(&key.public(), grant).is_ok()) {
+                    return realm.submit_as(&key, instructions).await;
+                }
+            }
+            Err(Error::denied("the automation's key is missing a grant; set the rule again"))
+        })
+    }
+}
+
+/// The context in which the actions run. Fails unless the author could still set this automation.
+pub(crate) async fn context(
+    automations: &Arc<Automations>,
+    automation: &Automation,
+) -> Result<Context> {
+    let Automation { rule, author, .. } = automation;
+    let key = author.key.parse()?;
+    let (grants, now_us) = automations.node.realm.grants()?;
+    // Grants for everybody outlast a token, so the checks below would not notice that it has ended.
+    let can_end = author.name.starts_with(TOKEN_ROLE) || author.name.starts_with("key:");
+    if can_end && !grants.names(&key, now_us) {
+        return Err(Error::denied(format!(
+            "its author {}: was revoked or has expired; set the automation again with another token",
+            author.name
+        )));
+    }
+    // The author's name is not used, because a name like `local` has rights of its own on each node.
+    let caller = Caller { key, name: format!("automation {}", rule.name) };
+    let authority =
+        AutomationAuthority { automations: Arc::clone(automations), name: rule.name.clone() };
+    let context = Context { caller, read: Freshness::Linearizable, authority: Arc::new(authority) };
+    context.allow(&RequiredGrant::new(SYS, MANAGE).at(rule.name.as_str())).await?;
+    for name in rule.all_series() {
+        series::check_readable(&automations.node.realm, &context, name).await?;
+    }
+    Ok(context)
+}
+
+/// Checks the inputs of the actions, and the author's rights. Returns the grants that the automation's key requires.
+pub(crate) async fn check(
+    automations: &Arc<Automations>,
+    automation: &Automation,
+) -> Result<Vec<RequiredGrant>> {
+    let context = context(automations, automation).await?;
+    let node = automations.running_node()?;
+    let mut for_key = Vec::new();
+    for action in [&automation.rule.on].into_iter().chain(&automation.rule.off) {
+        let operation = node.registry().resolve(&action.operation)?;
+        let input = json!(action.input);
+        let for_instructions = automations.node.realm.needs_of(&operation.plan(input.clone())?)?;
+        let for_operation = operation.need(input)?;
+        let is_supported = operation.descriptor().kind == OperationKind::Action
+            && !for_operation.as_ref().is_some_and(has_unplanned_instructions)
+            && for_instructions.iter().all(may_be_granted);
+        if !is_supported {
+            let name = &action.operation;
+            return Err(Error::invalid(format!("{name}: no automation can run this; use a job")));
+        }
+        for grant in for_operation.iter().chain(&for_instructions) {
+            context.allow(grant).await?;
+        }
+        if let Some(credential) = action.webhook() {
+            automations.alarms.check_webhook(credential).await?;
+        }
+        for_key.extend(for_instructions);
+    }
+    Ok(for_key)
+}
+
+/// Such an operation builds its instructions as it runs, so their grants cannot be given in advance.
+fn has_unplanned_instructions(grant: &RequiredGrant) -> bool {
+    grant.program == SYS && (is_write(grant) || grant.method == MANAGE)
+}
+
+/// The key of an automation never gets a grant that could change the rules of the realm.
+fn may_be_granted(grant: &RequiredGrant) -> bool {
+    let is_plain_write = is_write(grant) && !is_prefix(RESERVED.as_bytes(), &grant.path);
+    grant.program != SYS
+        || is_plain_write
+        || grant.method == "get"
+        || grant.method == "jobs.request"
+}
+
+fn is_write(grant: &RequiredGrant) -> bool {
+    ["put", "put_raw", "delete"].contains(&grant.method.as_str())
+}
+
+/// Leaves the automation's key with exactly the `required` grants. The caller of `context` grants and revokes.
+pub(crate) async fn set_grants(
+    automations: &Automations,
+    context: &Context,
+    name: &str,
+    required: Vec<RequiredGrant>,
+) -> Result<()> {
+    automations.capsules.provide_keys().await?;
+    let keys = keys(automations, name).await?;
+    let subjects = Vec::from_iter(keys.iter().map(|key| format!("key:{}", key.public())));
+    let mut wanted: Vec<v1::Grant> = Vec::new();
+    for RequiredGrant { program, method, path: prefix } in required {
+        let subject = subjects.first().cloned().unwrap_or_default();
+        let grant = v1::Grant { subject, program, method, prefix, ..v1::Grant::default() };
+        if !wanted.contains(&grant) {
+            wanted.push(grant);
+        }
+    }
+    let realm = Arc::clone(&automations.node.realm);
+    let mut held =
+        automations.node.read(Freshness::Linearizable, move |view| realm.grant_list(view)).await?;
+    held.retain(|(_, grant)| subjects.contains(&grant.subject));
+
+    let mut instructions = Vec::new();
+    for grant in &wanted {
+        if held.iter().all(|(_, existing)| existing != grant) {
+            instructions.push(sys::grant(grant));
+        }
+    }
+    for (id, grant) in &held {
+        if !wanted.contains(grant) {
+            instructions.push(sys::revoke(*id));
+        }
+    }
+    // One at a time: a caller that may not grant must leave the old grants in place.
+    context.submit_each(instructions).await
+}
+
+/// One key for each realm key, the newest first.
+pub(crate) async fn keys(automations: &Automations, name: &str) -> Result<Vec<SecretKey>> {
+    let signer = format!("{MANAGE}-{name}");
+    let capsules = Arc::clone(&automations.capsules);
+    automations.node.read(Freshness::Local, move |view| capsules.signing_keys(view, &signer)).await
+}

@@ -1,0 +1,191 @@
+//! The working state of an automation, and the changes to it. Knows no realm and no clock.
+
+use crate::decision::{Decision, LastActions, Memory, Step};
+use crate::history::{EventKind, History};
+use crate::rule::{AutomationRule, Inputs};
+use crate::stored::AutomationV1;
+use crate::words;
+use althing_alarms::series::Observation;
+use serde::{Deserialize, Serialize};
+
+/// A rule with its author and its state. It is stored as an [`AutomationV1`].
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[serde(from = "AutomationV1", into = "AutomationV1")]
+pub(crate) struct Automation {
+    pub(crate) rule: AutomationRule,
+    pub(crate) author: Author,
+    /// A POSIX time zone rule, because the time zone tables of two machines may differ.
+    pub(crate) zone: String,
+    /// The units that the series had when the rule was set.
+    pub(crate) units: Inputs<String>,
+    /// The paths at which its key has grants. Empty if no action needs an instruction.
+    pub(crate) granted_paths: Vec<String>,
+    pub(crate) is_paused: bool,
+    pub(crate) state: State,
+}
+
+/// The caller that set the rule. The actions run with this caller's rights.
+#[derive(Clone, Debug, PartialEq)]
+pub(crate) struct Author {
+    /// The public key, in hexadecimal.
+    pub(crate) key: String,
+    pub(crate) name: String,
+}
+
+#[derive(Clone, Debug, Default, PartialEq)]
+pub(crate) struct State {
+    pub(crate) is_on: bool,
+    /// The reason for the last decision, in words. Empty before the first one.
+    pub(crate) explanation: String,
+    /// The last switch that has an action.
+    pub(crate) last_switch: Option<Switch>,
+    /// Whether that action has yet to succeed.
+    pub(crate) is_pending: bool,
+    /// The error, while the action keeps failing.
+    pub(crate) failure: Option<String>,
+    /// Whether it was stopped for being part of a loop.
+    pub(crate) is_stopped: bool,
+    pub(crate) history: History,
+    pub(crate) memory: Memory,
+}
+
+/// One occasion on which the automation turned on or off.
+#[derive(Clone, Copy, Debug, PartialEq)]
+pub(crate) struct Switch {
+    /// Identifies the switch: a later one always has a greater time.
+    pub(crate) at_ms: u64,
+    pub(crate) turns_on: bool,
+    /// Grows when the action of an older switch may have overtaken this one. An attempt that is under way then no longer
+    /// counts.
+    pub(crate) round: u32,
+}
+
+/// The result of running an action once.
+#[derive(Clone, Copy, Debug, PartialEq)]
+pub(crate) enum Attempt {
+    Succeeded,
+    Failed,
+}
+
+impl Automation {
+    pub(crate) fn is_active(&self) -> bool {
+        !self.is_paused && !self.state.is_stopped
+    }
+
+    /// Whether it is not paused and depends on a sensor of the machine `node`.
+    pub(crate) fn reads_from(&self, node: &str) -> bool {
+        let is_on_node = |series: &String| series.split('/').next() == Some(node);
+        !self.is_paused && self.rule.all_series().into_iter().any(is_on_node)
+    }
+
+    /// The state that `new_rule` starts with when it replaces this rule. A state is only valid for the same device and
+    /// the same series.
+    pub(crate) fn into_state_for(self, new_rule: &AutomationRule, now_ms: u64) -> State {
+        let has_same_on = self.rule.on == new_rule.on;
+        let has_same_off = new_rule.off.is_some() && self.rule.off == new_rule.off;
+        if (has_same_on || has_same_off) && self.rule.series() == new_rule.series() {
+            return self.state;
+        }
+        let mut state = State::default();
+        if self.state.is_on && self.rule.off.is_some() {
+            state.history.add(EventKind::Note, words::DEVICE_LEFT_ON, now_ms);
+        }
+        state
+    }
+
+    /// Keeps the state of the device and the history, and forgets everything else.
+    pub(crate) fn restart(&mut self) {
+        let State { is_on, last_switch, is_pending, history, .. } = std::mem::take(&mut self.state);
+        let is_on = is_on && !self.rule.is_momentary();
+        self.state = State { is_on, last_switch, is_pending, history, ..State::default() };
+    }
+
+    /// Decides, and applies the decision. As long as the decision and its reason stay the same, nothing changes, so
+    /// nothing has to be written.
+    pub(crate) fn evaluate(
+        &mut self,
+        inputs: Inputs<Observation>,
+        last_actions: &LastActions,
+        now_ms: u64,
+    ) {
+        if let Some(step) = self.decide(inputs, last_actions, now_ms) {
+            self.apply(step, inputs.trigger, now_ms);
+        }
+    }
+
+    fn apply(&mut self, Step { decision, memory }: Step, trigger: Observation, now_ms: u64) {
+        let was_waiting = self.state.memory.met_since_ms.is_some() && !self.state.is_on;
+        self.state.memory = memory;
+        match decision {
+            Decision::Switch { turns_on, reason } => {
+                self.state.explanation = words::reason(&reason, &self.units);
+                let text = words::switched(self, turns_on, trigger);
+                let kind = if turns_on { EventKind::On } else { EventKind::Off };
+                self.state.history.add(kind, text, now_ms);
+                self.state.is_on = turns_on && !self.rule.is_momentary();
+                if self.rule.action(turns_on).is_some() {
+                    self.state.request_action(turns_on, now_ms);
+                }
+            }
+            Decision::Hold(reason) => {
+                let explanation = words::reason(&reason, &self.units);
+                // The history explains a switch that a person might have expected, and does so once.
+                let was_expected = reason.blocker.is_some() || was_waiting;
+                if was_expected && explanation != self.state.explanation {
+                    self.state.history.add(EventKind::Held, words::held(&explanation), now_ms);
+                }
+                self.state.explanation = explanation;
+            }
+            Decision::Stop => {
+                let partners = self.state.memory.echoes.partners.join(", ");
+                self.state.stop(&partners, now_ms);
+            }
+        }
+    }
+}
+
+impl State {
+    /// The switch whose action has yet to succeed.
+    pub(crate) fn pending_switch(&self) -> Option<Switch> {
+        self.last_switch.filter(|_| self.is_pending)
+    }
+
+    fn request_action(&mut self, turns_on: bool, now_ms: u64) {
+        if self.is_pending {
+            self.history.add(EventKind::Note, words::REPLACES_UNCONFIRMED, now_ms);
+        }
+        let earliest_ms = self.last_switch.map_or(0, |last| last.at_ms + 1);
+        self.last_switch = Some(Switch { at_ms: now_ms.max(earliest_ms), turns_on, round: 0 });
+        self.is_pending = true;
+    }
+
+    /// Records an attempt to run the action of `switch`.
+    pub(crate) fn record_attempt(&mut self, switch: Switch, attempt: Attempt, now_ms: u64) {
+        let Some(last) = &mut self.last_switch else { return };
+        if last.turns_on != switch.turns_on {
+            // Even a failed attempt may have reached the device, and undone the last switch.
+            last.round = last.round.wrapping_add(1);
+            self.is_pending = true;
+        } else if *last == switch && attempt == Attempt::Succeeded {
+            self.is_pending = false;
+            if self.failure.take().is_some() {
+                self.history.add(EventKind::Note, words::RECOVERED, now_ms);
+            }
+        }
+    }
+
+    /// Records only the first failure: a device that is down for a month must not fill the history.
+    pub(crate) fn record_failure(&mut self, error: String, now_ms: u64) {
+        if self.failure.is_none() {
+            self.history.add(EventKind::Failed, words::failing(&error), now_ms);
+            self.failure = Some(error);
+        }
+    }
+
+    /// Stops the automation, because it forms a loop with `partners`.
+    pub(crate) fn stop(&mut self, partners: &str, now_ms: u64) {
+        self.is_stopped = true;
+        self.explanation = words::in_loop_with(partners);
+        self.history.add(EventKind::Failed, words::stopped(&self.explanation), now_ms);
+    }
+}

@@ -1,0 +1,146 @@
+//! Automations: rules that switch devices on and off.
+//!
+//! ```text
+//!   on the leader:   readings, problems, clock ──> watch ──> decision ──> automation ── pending ──> runner ──> any action
+//!   on any node:     past readings ──────────────> trial ──> decision
+//! ```
+//!
+//! Start at `decision`, which has the rule for switching. `automation` applies a decision, `words` describes it, and
+//! `stored` is the format in the realm. `acting` limits each action to the rights of the automation's author.
+//!
+//! Does not know: the source of a reading, the address of a webhook.
+
+mod acting;
+pub mod api;
+mod automation;
+mod decision;
+mod echoes;
+mod history;
+mod operations;
+mod rule;
+mod runner;
+mod shown;
+mod stored;
+#[cfg(test)]
+mod tests;
+mod trial;
+mod watch;
+mod words;
+
+use althing_alarms::Alarms;
+use althing_capsules::Capsules;
+use althing_context::records::{self, NAME_BYTES_MAX, Records};
+use althing_context::{
+    Duty, Feature, NamedKey, NodeContext, Problem, ProblemKinds, Problems, RunningNode, Urgency,
+};
+use althing_mqtt::Mqtt;
+use althing_operations::{Operation, text::on_one_line};
+use althing_protocol::{Error, Result};
+use althing_realm::Freshness;
+use automation::Automation;
+use futures::future::BoxFuture;
+use std::sync::{Arc, OnceLock, Weak};
+
+/// The automations of a realm, on one node. The node evaluates them while it leads.
+pub struct Automations {
+    node: NodeContext,
+    records: Records<Automation>,
+    /// Derives the signing keys from the realm keys.
+    capsules: Arc<Capsules>,
+    alarms: Arc<Alarms>,
+    running_node: OnceLock<Weak<dyn RunningNode>>,
+    /// Setting and removing take several entries each, so this node does one at a time.
+    changing: tokio::sync::Mutex<()>,
+}
+
+impl Automations {
+    /// Starts nothing yet.
+    pub fn new(
+        node: NodeContext,
+        capsules: &Arc<Capsules>,
+        alarms: &Arc<Alarms>,
+        mqtt: &Mqtt,
+    ) -> Arc<Self> {
+        // Any automation may be waiting for an MQTT input.
+        mqtt.prefer_short_lease(|view| Ok(!records::names(view, stored::PREFIX, 1)?.is_empty()));
+        Arc::new(Self {
+            records: node.records(stored::PREFIX),
+            node,
+            capsules: Arc::clone(capsules),
+            alarms: Arc::clone(alarms),
+            running_node: OnceLock::new(),
+            changing: tokio::sync::Mutex::default(),
+        })
+    }
+
+    fn running_node(&self) -> Result<Arc<dyn RunningNode>> {
+        let node = self.running_node.get().and_then(Weak::upgrade);
+        node.ok_or_else(|| Error::unavailable("this node is shutting down; try another node"))
+    }
+}
+
+impl Feature for Automations {
+    fn name(&self) -> &'static str {
+        "automations"
+    }
+
+    fn operations(self: Arc<Self>) -> Vec<Operation> {
+        operations::all(&self)
+    }
+
+    fn start(self: Arc<Self>, node: Weak<dyn RunningNode>) {
+        self.running_node.get_or_init(|| node);
+        self.node.spawn("evaluating the automations", watch::run(Arc::clone(&self)));
+    }
+
+    fn problem_kinds(&self) -> ProblemKinds {
+        ProblemKinds { ids: &["automation-*"], urgency: Urgency::Requested, are_found_late: false }
+    }
+
+    fn problems(&self, _now_us: u64) -> BoxFuture<'_, Result<Problems>> {
+        Box::pin(async move {
+            let records = self.records.all(Freshness::Local).await?;
+            let mut present = Vec::from_iter(records.values().filter_map(Automation::problem));
+            for name in self.records.unreadable(Freshness::Local).await? {
+                // If someone wrote the key by hand, its name can be anything.
+                let name = on_one_line(&name, NAME_BYTES_MAX);
+                let subject = format!("The automation {name}");
+                present.push(Problem::unreadable(format!("automation-{name}"), &subject));
+            }
+            Ok(Problems { present, pending: Vec::new() })
+        })
+    }
+
+    fn named_keys(&self) -> BoxFuture<'_, Result<Vec<NamedKey>>> {
+        Box::pin(async move {
+            let mut named = Vec::new();
+            for name in self.records.all(Freshness::Local).await?.into_keys() {
+                for key in acting::keys(self, &name).await? {
+                    let name = format!("automation {name}");
+                    named.push(NamedKey { key: key.public(), name, kind: "automation" });
+                }
+            }
+            Ok(named)
+        })
+    }
+
+    fn duties(&self) -> BoxFuture<'_, Result<Vec<Duty>>> {
+        Box::pin(async move {
+            let automations = self.records.all(Freshness::Local).await?;
+            let mut duties = Vec::new();
+            if automations.is_empty() {
+                return Ok(duties);
+            }
+            let key = self.node.key.public();
+            let node = althing_readings::node_name(&self.node.realm, &key, "").await?;
+            for (name, automation) in automations {
+                if automation.reads_from(&node) {
+                    // No other machine can stand in for a sensor, so the id names this one.
+                    let loss = format!("the automation {name} gets no readings");
+                    duties.push(Duty::new(format!("automation/{name}/{node}"), loss));
+                }
+            }
+            Ok(duties)
+        })
+    }
+}

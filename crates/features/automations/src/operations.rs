@@ -1,0 +1,302 @@
+//! The operations: set, pause, remove, list, show and try automations.
+
+use crate::acting::{self, MANAGE};
+use crate::automation::{Author, Automation, State};
+use crate::history::EventKind;
+use crate::rule::{AutomationRule, Inputs, daily};
+use crate::shown::{AutomationList, AutomationShown};
+use crate::{Automations, api, api::NameInput};
+use althing_alarms::{check_name, series};
+use althing_context::{records::NAME_BYTES_MAX, words::quoted, zone::Zone};
+use althing_operations::{
+    Context, GrantTemplate, Nothing, Operation, RequiredGrant, text::on_one_line, with,
+};
+use althing_protocol::{Error, Result, SYS};
+use althing_realm::{Freshness, access::is_private, blocking};
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+use serde_json::json;
+use std::sync::Arc;
+
+/// The maximum number of automations in a realm.
+const AUTOMATIONS_MAX: usize = 64;
+/// Viewing automations and problems requires the grant `sys/status`.
+const SEE: &str = "status";
+
+/// Pauses or resumes an automation.
+#[derive(Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct PauseInput {
+    /// The automation's name.
+    pub name: String,
+    /// False resumes the automation, even if it was stopped for triggering itself.
+    pub paused: bool,
+}
+
+pub(crate) fn all(automations: &Arc<Automations>) -> Vec<Operation> {
+    let managing = || GrantTemplate::new(SYS, MANAGE).at("name");
+    let see = || RequiredGrant::new(SYS, SEE);
+    let manage = |name: &str| Ok(RequiredGrant::new(SYS, MANAGE).at(check_name(MANAGE, name)?));
+    let when = json!({"kind": "limit", "series": "cellar/dht22/humidity", "above": 65});
+    let input = json!({"topic": "cmnd/plug/POWER", "payload": "ON"});
+    let on = json!({"operation": "action:mqtt.publish.v1", "input": input});
+    let rule = json!({"name": "dry", "when": when, "on": on});
+    vec![
+        Operation::local_action(
+            api::AUTOMATION_SET,
+            "Creates or replaces an automation. Also requires the grants to read its series and to run its actions.",
+            managing(),
+            move |rule: &AutomationRule| manage(&rule.name),
+            with(automations, set),
+        )
+        .example(rule.clone()),
+        Operation::local_action(
+            api::AUTOMATION_PAUSE,
+            "Pauses or resumes an automation. Does not switch its device.",
+            managing(),
+            move |input: &PauseInput| manage(&input.name),
+            with(automations, pause),
+        )
+        .example(json!({"name": "dry", "paused": true})),
+        Operation::local_action(
+            api::AUTOMATION_REMOVE,
+            "Removes an automation, and revokes its grants. Does not switch its device.",
+            managing(),
+            move |input: &NameInput| manage(&input.name),
+            with(automations, remove),
+        )
+        .example(json!({"name": "dry"})),
+        Operation::needing(
+            api::AUTOMATION_LIST,
+            "Lists automations.",
+            see(),
+            with(automations, list),
+        ),
+        Operation::needing(
+            api::AUTOMATION_SHOW,
+            "Shows an automation.",
+            see(),
+            with(automations, show),
+        )
+        .example(json!({"name": "dry"})),
+        Operation::needing(
+            api::AUTOMATION_TRY,
+            "Shows when a rule would have switched in recent days. Switches nothing.",
+            see(),
+            with(automations, crate::trial::run),
+        )
+        .example(json!({"rule": rule})),
+    ]
+}
+
+/// Builds an automation that has no state yet. The caller must be allowed to read what `rule` watches.
+pub(crate) async fn new_automation(
+    automations: &Automations,
+    context: &Context,
+    rule: AutomationRule,
+) -> Result<Automation> {
+    rule.check()?;
+    let zone_name = rule.zone.clone().filter(|_| !rule.times_of_day().is_empty());
+    let zone = blocking(move || Zone::of_caller(zone_name.as_deref().unwrap_or("UTC"))).await?.rule;
+    // Rejects a time that cannot be parsed.
+    for time in rule.times_of_day() {
+        daily(time, &zone)?;
+    }
+    if rule.watches_problems() {
+        context.allow(&RequiredGrant::new(SYS, SEE)).await?;
+    }
+    let series = rule.series();
+    let units = Inputs {
+        trigger: readable_unit(automations, context, series.trigger).await?,
+        condition: readable_unit(automations, context, series.condition).await?,
+    };
+    Ok(Automation {
+        rule,
+        author: Author { key: context.caller.key.to_string(), name: caller_name(context) },
+        zone,
+        units,
+        granted_paths: Vec::new(),
+        is_paused: false,
+        state: State::default(),
+    })
+}
+
+/// The unit of a series, if the caller may read it. Empty if there is no series.
+async fn readable_unit(
+    automations: &Automations,
+    context: &Context,
+    name: Option<&String>,
+) -> Result<String> {
+    let Some(name) = name else { return Ok(String::new()) };
+    let realm = &automations.node.realm;
+    series::check_readable(realm, context, name).await?;
+    series::current_unit(realm, context, name.parse()?).await
+}
+
+async fn set(
+    automations: Arc<Automations>,
+    context: Context,
+    rule: AutomationRule,
+) -> Result<AutomationShown> {
+    check_is_member(&automations)?;
+    let name = rule.name.clone();
+    let mut new = new_automation(&automations, &context, rule).await?;
+    let required = acting::check(&automations, &new).await?;
+    for grant in &required {
+        new.granted_paths.push(String::from_utf8_lossy(&grant.path).into_owned());
+    }
+
+    let _changing = automations.changing.lock().await;
+    let mut others = automations.records.all(Freshness::Linearizable).await?;
+    others.remove(&name);
+    if others.len() >= AUTOMATIONS_MAX {
+        return Err(Error::exhausted(format!(
+            "automation {name}: the realm has {AUTOMATIONS_MAX} automations, which is the limit; remove one with `althing automation rm`"
+        )));
+    }
+    if !required.is_empty() || existing(&automations, &name).await? == Existing::MayHaveGrants {
+        acting::set_grants(&automations, &context, &name, required).await?;
+    }
+
+    let now_ms = automations.node.log_time_ms()?;
+    let mut merge = |old: Option<Automation>| {
+        let mut automation = new.clone();
+        if let Some(old) = old {
+            automation.is_paused = old.is_paused;
+            automation.state = old.into_state_for(&new.rule, now_ms);
+        }
+        automation.restart();
+        Some(automation)
+    };
+    let stored = automations.records.replace(&name, &mut merge).await?;
+    Ok(stored.ok_or_else(|| not_found(&name))?.shown())
+}
+
+async fn pause(
+    automations: Arc<Automations>,
+    context: Context,
+    input: PauseInput,
+) -> Result<AutomationShown> {
+    let PauseInput { name, paused } = input;
+    check_is_member(&automations)?;
+    find(&automations, &context, &name).await?;
+    let now_ms = automations.node.log_time_ms()?;
+    let verb = if paused { "Paused" } else { "Resumed" };
+    let note = format!("{verb} by {}.", caller_name(&context));
+    let change = |automation: &mut Automation| {
+        if paused != automation.is_paused || automation.state.is_stopped {
+            automation.is_paused = paused;
+            automation.restart();
+            automation.state.history.add(EventKind::Note, &note, now_ms);
+        }
+    };
+    automations.records.update(&name, change).await?;
+    show(automations, context, NameInput { name }).await
+}
+
+async fn remove(
+    automations: Arc<Automations>,
+    context: Context,
+    input: NameInput,
+) -> Result<NameInput> {
+    check_is_member(&automations)?;
+    let _changing = automations.changing.lock().await;
+    let name = &input.name;
+    match existing(&automations, name).await? {
+        Existing::Absent => return Err(not_found(name)),
+        Existing::WithoutGrants => {}
+        Existing::MayHaveGrants => {
+            acting::set_grants(&automations, &context, name, Vec::new()).await?
+        }
+    }
+    automations.records.remove(name).await?;
+    Ok(input)
+}
+
+/// What is stored under a name.
+#[derive(PartialEq)]
+enum Existing {
+    Absent,
+    WithoutGrants,
+    /// An automation whose key has grants, or a record that cannot be read.
+    MayHaveGrants,
+}
+
+async fn existing(automations: &Automations, name: &str) -> Result<Existing> {
+    let records = &automations.records;
+    if records.is_unreadable(name, Freshness::Linearizable).await? {
+        return Ok(Existing::MayHaveGrants);
+    }
+    Ok(match records.get(name, Freshness::Linearizable).await? {
+        None => Existing::Absent,
+        Some(automation) if automation.granted_paths.is_empty() => Existing::WithoutGrants,
+        Some(_) => Existing::MayHaveGrants,
+    })
+}
+
+async fn list(
+    automations: Arc<Automations>,
+    context: Context,
+    _: Nothing,
+) -> Result<AutomationList> {
+    let all = automations.records.all(context.read).await?;
+    let is_visible = visibility_filter(&automations, &context)?;
+    let mut shown = Vec::new();
+    for automation in all.into_values() {
+        if is_visible(&automation) {
+            shown.push(AutomationShown { history: Vec::new(), ..automation.shown() });
+        }
+    }
+    Ok(AutomationList { automations: shown })
+}
+
+async fn show(
+    automations: Arc<Automations>,
+    context: Context,
+    input: NameInput,
+) -> Result<AutomationShown> {
+    Ok(find(&automations, &context, &input.name).await?.shown())
+}
+
+async fn find(automations: &Automations, context: &Context, name: &str) -> Result<Automation> {
+    let found = automations.records.get(name, context.read).await?;
+    found.filter(visibility_filter(automations, context)?).ok_or_else(|| not_found(name))
+}
+
+/// A caller sees an automation only if it may read its series, and every private path that its actions touch.
+fn visibility_filter(
+    automations: &Automations,
+    context: &Context,
+) -> Result<impl Fn(&Automation) -> bool + use<>> {
+    let may_read = series::read_filter(&automations.node.realm, context)?;
+    let (grants, now_us) = automations.node.realm.grants()?;
+    let caller = context.caller.key;
+    let is_hidden = move |path: &String| {
+        let required = RequiredGrant::new(SYS, "get").at(path.as_str());
+        is_private(&grants, path.as_bytes(), now_us) && !grants.allows(&caller, &required, now_us)
+    };
+    Ok(move |automation: &Automation| {
+        automation.rule.all_series().into_iter().all(|series| may_read(series))
+            && !automation.granted_paths.iter().any(&is_hidden)
+    })
+}
+
+fn caller_name(context: &Context) -> String {
+    on_one_line(&context.caller.name, NAME_BYTES_MAX)
+}
+
+fn check_is_member(automations: &Automations) -> Result<()> {
+    if automations.node.realm.observes() {
+        return Err(Error::conflict(
+            "automations: this node only observes the realm; use a node that is a member",
+        ));
+    }
+    Ok(())
+}
+
+fn not_found(name: &str) -> Error {
+    Error::not_found(format!(
+        "automation {}: does not exist, or uses a series or a private path that you may not read; see `althing automation list`",
+        quoted(name)
+    ))
+}

@@ -1,0 +1,227 @@
+//! Automations in a realm of one node. The plug is a list in memory.
+
+use super::{FOUNDER, SERIES, World, with};
+use crate::api::NameInput;
+use althing_context::Feature as _;
+use althing_operations::{GrantTemplate, Nothing, Operation, RequiredGrant};
+use althing_protocol::{Kind, Result, SYS, sys, v1};
+use althing_realm::Freshness;
+use althing_test_host::{key, refused, until};
+use serde_json::{Value, json};
+use std::sync::{Arc, Mutex};
+
+const SET: &str = "action:automation.set.v1";
+const REMOVE: &str = "action:automation.remove.v1";
+const AUTHOR: u8 = 2;
+
+type Plug = Mutex<Vec<String>>;
+
+/// The message `hang` never gets an answer.
+fn plug_operations(plug: &Arc<Plug>) -> Vec<Operation> {
+    let run = althing_operations::with(plug, |plug: Arc<Plug>, _, input: NameInput| async move {
+        if input.name == "hang" {
+            std::future::pending::<()>().await;
+        }
+        plug.lock().unwrap().push(input.name);
+        Ok(Nothing {})
+    });
+    let need = |_: &NameInput| Ok(RequiredGrant::new(SYS, "plug"));
+    let grant = GrantTemplate::new(SYS, "plug");
+    vec![Operation::local_action("action:plug.set.v1", "Switches.", grant, need, run)]
+}
+
+async fn house() -> (World, Arc<Plug>) {
+    let mut world = World::new().await;
+    let plug = Arc::<Plug>::default();
+    world.node.offer(&plug, plug_operations);
+    world.restart().await;
+    (world, plug)
+}
+
+fn send(message: &str) -> Value {
+    json!({"operation": "action:plug.set.v1", "input": {"name": message}})
+}
+
+fn cool(fields: Value) -> Value {
+    let when = json!({"kind": "limit", "series": SERIES, "above": -15});
+    with(json!({"name": "cool", "when": when, "on": send("on"), "off": send("off")}), fields)
+}
+
+async fn has(plug: &Plug, messages: &[&str]) {
+    until("the messages", async || plug.lock().unwrap().len() >= messages.len()).await;
+    assert_eq!(*plug.lock().unwrap(), messages);
+}
+
+impl World {
+    async fn automation_as(&self, caller: u8) -> Result<Value> {
+        self.call_as(caller, "query:automation.show.v1", json!({"name": "cool"})).await
+    }
+
+    async fn give(&self, caller: u8, method: &str) {
+        let subject = format!("key:{}", key(caller).public());
+        let (program, method) = (SYS.into(), method.into());
+        self.run(sys::grant(&v1::Grant { subject, program, method, ..v1::Grant::default() })).await;
+    }
+
+    /// The ids of the grants that have exactly this method.
+    async fn grants_for(&self, method: &str) -> Vec<u64> {
+        let view = self.realm.view(Freshness::Linearizable).await.unwrap();
+        let all = self.realm.grant_list(&view).unwrap();
+        all.into_iter().filter(|(_, grant)| grant.method == method).map(|(id, _)| id).collect()
+    }
+
+    async fn automation_fails(&self, words: &str) {
+        let has_failed =
+            |shown: Value| shown["failure"].as_str().is_some_and(|it| it.contains(words));
+        until(words, async || has_failed(self.automation_as(FOUNDER).await.unwrap())).await;
+    }
+}
+
+#[tokio::test]
+async fn an_automation_that_hangs_holds_up_no_other_and_a_pause_holds() {
+    let (world, plug) = house().await;
+    world.call(SET, cool(json!({"name": "a", "on": send("hang")}))).await.unwrap();
+    world.call(SET, cool(json!({}))).await.unwrap();
+    world.measure(-9.0).await;
+    has(&plug, &["on"]).await;
+    let hanging = world.call(REMOVE, json!({"name": "a"})).await.unwrap();
+    assert_eq!(hanging["name"], "a");
+
+    let pause = async |paused: bool| {
+        let input = json!({"name": "cool", "paused": paused});
+        world.call("action:automation.pause.v1", input).await.unwrap()
+    };
+    assert_eq!(pause(true).await["state"], "paused");
+    world.measure(-18.0).await;
+    world.call(SET, cool(json!({"name": "witness", "when": {"kind": "limit", "series": SERIES, "below": 0}, "on": send("seen")}))).await.unwrap();
+    has(&plug, &["on", "seen"]).await;
+    pause(false).await;
+    has(&plug, &["on", "seen", "off"]).await;
+}
+
+#[tokio::test]
+async fn an_automation_has_the_rights_of_its_author_at_each_act() {
+    let (world, plug) = house().await;
+    for method in ["automation", "list", "plug"] {
+        refused(world.call_as(AUTHOR, SET, cool(json!({}))).await, Kind::Denied, method);
+        world.give(AUTHOR, method).await;
+    }
+    world.call_as(AUTHOR, SET, cool(json!({}))).await.unwrap();
+    world.measure(-9.0).await;
+    has(&plug, &["on"]).await;
+    until("the record", async || world.automation_as(FOUNDER).await.unwrap()["owes"] == false)
+        .await;
+
+    world.run(sys::revoke(world.grants_for("plug").await[0])).await;
+    world.measure(-18.0).await;
+    world.automation_fails("sys/plug").await;
+    let problems = world.automations.problems(0).await.unwrap().present;
+    assert!(problems[0].id == "automation-cool" && !format!("{problems:?}").contains(SERIES));
+    assert_eq!(*plug.lock().unwrap(), ["on"]);
+    world.give(AUTHOR, "plug").await;
+    has(&plug, &["on", "off"]).await;
+
+    world.give(3, "status").await;
+    refused(world.automation_as(3).await, Kind::NotFound, "does not exist");
+}
+
+#[tokio::test]
+async fn bad_rules_and_hostile_names_are_refused() {
+    let (world, _) = house().await;
+    let call =
+        |operation: &str, input: Value| json!({"on": {"operation": operation, "input": input}});
+    let limit = |fields| json!({"when": with(json!({"kind": "limit", "series": SERIES}), fields)});
+    let night = json!({"from": "22:00", "to": "06:00"});
+    for (fields, words) in [
+        (json!({"name": "../alarms/x"}), "is not a valid name"),
+        (json!({"name": "<b>\u{1b}[2J"}), "is not a valid name"),
+        (limit(json!({})), "exactly one limit"),
+        (limit(json!({"above": 1, "release": 2})), "swap"),
+        (json!({"when": {"kind": "change", "series": SERIES}}), "is a single moment"),
+        (json!({"when": {"kind": "time", "at": "24:00", "until": "*:*"}}), "like 18:30"),
+        (json!({"only_between": night, "zone": "../zoneinfo/UTC"}), "is a path"),
+        (json!({"gap_seconds": u64::MAX}), "31 days"),
+        (json!({"on": send(&"x".repeat(9_000))}), "8 KiB"),
+        (call("action:plug.set.v1", json!({"nmae": "on"})), "unknown field"),
+        (call("query:alarm.list.v1", json!({})), "no automation can run this"),
+        (call(REMOVE, json!({"name": "cool"})), "no automation can run this"),
+        (call("action:grant.revoke.v1", json!({"id": 1})), "no automation can run this"),
+    ] {
+        refused(world.call(SET, cool(fields)).await, Kind::Invalid, words);
+    }
+    for name in 0..64 {
+        world.call(SET, cool(json!({"name": name.to_string()}))).await.unwrap();
+    }
+    refused(world.call(SET, cool(json!({}))).await, Kind::Exhausted, "which is the limit");
+}
+
+#[tokio::test]
+async fn an_instruction_is_signed_by_a_key_with_only_its_grant() {
+    let (world, _) = house().await;
+    let put = |key: &str| {
+        let on = json!({"operation": "action:kv.put.v1", "input": {"key": key, "value": "1"}});
+        cool(json!({"on": on, "off": null}))
+    };
+    refused(world.call(SET, put("/.althing/x")).await, Kind::Invalid, "no automation can run this");
+    world.give(AUTHOR, "automation|list|put").await;
+    refused(world.call_as(AUTHOR, SET, put("/warm")).await, Kind::Denied, "sys/grant");
+    world.give(AUTHOR, "grant|revoke").await;
+    for key in ["/first", "/warm"] {
+        world.call_as(AUTHOR, SET, put(key)).await.unwrap();
+        assert_eq!(world.grants_for("put").await.len(), 1);
+    }
+    world.measure(-9.0).await;
+    until("the key", async || world.node.get("/warm").await.is_some()).await;
+
+    // The key keeps its grant, and the author's loss counts all the same.
+    world.give(AUTHOR, "automation|list").await;
+    world.run(sys::revoke(world.grants_for("automation|list|put").await[0])).await;
+    world.measure(-18.0).await;
+    until("off", async || world.automation_as(FOUNDER).await.unwrap()["state"] == "off").await;
+    world.measure(-9.0).await;
+    world.automation_fails("sys/put").await;
+    world.call(REMOVE, json!({"name": "cool"})).await.unwrap();
+    assert!(world.grants_for("put").await.is_empty());
+}
+
+#[tokio::test]
+async fn a_notice_needs_no_right_to_grant_and_names_its_switching() {
+    let (world, _) = house().await;
+    let input = json!({"text": "warm\u{1b}", "webhook": "phone"});
+    let rule =
+        cool(json!({"on": {"operation": "action:alarm.notify.v1", "input": input}, "off": null}));
+    world.give(AUTHOR, "automation|list|alarm").await;
+    world.call_as(AUTHOR, SET, rule).await.unwrap();
+    world.measure(-9.0).await;
+    until("the notice", async || !world.phone.notices().is_empty()).await;
+    let [body] = &world.phone.notices()[..] else { panic!("expected exactly one notice") };
+    assert_eq!(body["event"], "notice");
+    assert!(body["text"] == "warm\u{fffd}" && body["id"].as_str().unwrap().starts_with("cool-"));
+}
+
+#[tokio::test]
+async fn a_changed_rule_still_switches_its_device_off_or_says_that_it_cannot() {
+    let (world, plug) = house().await;
+    world.call(SET, cool(json!({}))).await.unwrap();
+    world.measure(-9.0).await;
+    has(&plug, &["on"]).await;
+    until("the record", async || world.automation_as(FOUNDER).await.unwrap()["owes"] == false)
+        .await;
+    world.call(SET, cool(json!({"on": send("1")}))).await.unwrap();
+    world.measure(-20.0).await;
+    has(&plug, &["on", "off"]).await;
+
+    world.measure(-9.0).await;
+    has(&plug, &["on", "off", "1"]).await;
+    let other = world.call(SET, cool(json!({"on": send("a"), "off": send("b")}))).await.unwrap();
+    assert!(other["history"][0]["text"].as_str().unwrap().contains("Switch it off yourself"));
+}
+
+#[tokio::test]
+async fn a_notice_to_an_unknown_webhook_is_refused_at_once() {
+    let (world, _) = house().await;
+    world.measure(-20.0).await;
+    let input = json!({"text": "warm", "webhook": "nowhere"});
+    let rule = cool(json!({"on": {"operation": "action:alarm.notify.v1", "input": input}}));
+    assert_eq!(world.call(SET, rule).await.unwrap_err().message, "credential nowhere");
+}

@@ -1,0 +1,265 @@
+//! The decisions, without a realm.
+
+use crate::automation::{Attempt, Author, Automation, State};
+use crate::decision::LastActions;
+use crate::history::{EVENTS_MAX, EventKind};
+use crate::rule::Inputs;
+use crate::watch::last_actions;
+use althing_alarms::series::Observation::{self, Silent, Unknown, Value};
+use serde_json::json;
+use std::collections::BTreeMap;
+
+const BERLIN: &str = "CET-1CEST,M3.5.0,M10.5.0/3";
+
+/// On above 65 %, and off below 55 %, unless `fields` say otherwise.
+fn dry(fields: serde_json::Value) -> Automation {
+    let action = json!({"operation": "action:plug.set.v1", "input": {}});
+    let when = json!({"kind": "limit", "series": "a/b/c", "above": 65, "release": 55});
+    let mut rule = json!({"name": "dry", "when": when, "on": action, "off": action});
+    rule.as_object_mut().unwrap().extend(fields.as_object().unwrap().clone());
+    Automation {
+        rule: serde_json::from_value(rule).unwrap(),
+        author: Author { key: String::new(), name: "me".into() },
+        zone: BERLIN.into(),
+        units: Inputs { trigger: "%".into(), condition: "°C".into() },
+        granted_paths: Vec::new(),
+        is_paused: false,
+        state: State::default(),
+    }
+}
+
+fn second(utc: &str) -> u64 {
+    let time = humantime::parse_rfc3339(&format!("{utc}:00Z")).unwrap();
+    time.duration_since(std::time::UNIX_EPOCH).unwrap().as_secs()
+}
+
+/// The inputs of a rule without a condition.
+fn only(trigger: Observation) -> Inputs<Observation> {
+    Inputs { trigger, condition: Unknown }
+}
+
+/// Returns the new action, and confirms it. The automation passes through JSON, as it does on its way to a new leader.
+fn step(
+    automation: &mut Automation,
+    inputs: Inputs<Observation>,
+    last_actions: &LastActions,
+    second: u64,
+) -> Option<bool> {
+    *automation = serde_json::from_value(json!(automation)).unwrap();
+    automation.evaluate(inputs, last_actions, second * 1_000);
+    let switch = automation.state.pending_switch()?;
+    automation.state.record_attempt(switch, Attempt::Succeeded, 0);
+    Some(switch.turns_on)
+}
+
+/// Each step is a time, an observation of the trigger, and the action that must follow.
+#[track_caller]
+fn plays(automation: &mut Automation, steps: &[(u64, Observation, Option<bool>)]) {
+    for (second, trigger, expected) in steps {
+        let action = step(automation, only(*trigger), &LastActions::new(), *second);
+        assert_eq!(action, *expected, "at {second}: {}", automation.state.explanation);
+    }
+}
+
+const ON: Option<bool> = Some(true);
+const OFF: Option<bool> = Some(false);
+
+#[test]
+fn between_limit_and_release_the_state_and_the_record_stay() {
+    let mut automation = dry(json!({}));
+    plays(&mut automation, &[(1, Value(65.0), None), (2, Value(66.0), ON), (3, Value(60.0), None)]);
+    let quiet = automation.clone();
+    plays(&mut automation, &[(4, Value(70.0), None), (5, Value(55.0), None)]);
+    assert_eq!(automation, quiet);
+    plays(&mut automation, &[(6, Value(54.0), OFF), (7, Value(60.0), None)]);
+    assert_eq!(
+        automation.state.history.events[0].text,
+        "Switched on, because a/b/c is above 65 % (now 66 %)."
+    );
+
+    let mut door = dry(json!({"when": {"kind": "limit", "series": "a/b/c", "above": 0}}));
+    plays(&mut door, &[(1, Value(1.0), ON), (2, Value(0.0), OFF)]);
+}
+
+#[test]
+fn a_wait_begins_anew_after_a_dip_and_the_history_says_why() {
+    let (mut automation, wet) = (dry(json!({"for_seconds": 300})), Value(70.0));
+    plays(&mut automation, &[(1, wet, None), (200, Value(60.0), None), (210, wet, None)]);
+    assert_eq!(automation.state.explanation, "a/b/c is above 65 %, but not yet for 5m");
+    assert_eq!(
+        automation.state.history.events[1].text,
+        "Did not switch, because a/b/c is not above 65 %."
+    );
+    plays(&mut automation, &[(509, wet, None), (510, wet, ON), (511, Value(50.0), OFF)]);
+}
+
+#[test]
+fn the_gap_delays_a_switching_and_loses_no_change() {
+    let (wet, arid) = (Value(70.0), Value(50.0));
+    let steps = [(1, wet, ON), (2, arid, None), (60, arid, None), (61, arid, OFF)];
+    plays(&mut dry(json!({"gap_seconds": 60})), &steps);
+    let when = json!({"kind": "change", "series": "a/b/c"});
+    let mut bell = dry(json!({"when": when, "off": null, "gap_seconds": 60}));
+    plays(&mut bell, &[(1, arid, None), (2, wet, ON), (3, arid, None), (4, wet, None)]);
+    plays(&mut bell, &[(62, wet, ON), (200, wet, None)]);
+}
+
+#[test]
+fn silence_does_what_the_rule_says() {
+    let (wet, arid) = (Value(70.0), Value(50.0));
+    plays(&mut dry(json!({})), &[(1, wet, ON), (2, Unknown, None), (3, Silent, OFF)]);
+    plays(&mut dry(json!({"silent": "keep"})), &[(1, wet, ON), (2, Silent, None), (3, arid, OFF)]);
+    let mut automation = dry(json!({"silent": "on", "for_seconds": 9}));
+    plays(&mut automation, &[(1, Silent, ON), (2, arid, OFF)]);
+}
+
+#[test]
+fn another_series_holds_the_automation_off() {
+    let mut automation = dry(json!({"only_if": {"series": "a/b/t", "above": 10}}));
+    for (other, action) in [(Value(5.0), None), (Value(12.0), ON), (Unknown, None), (Silent, OFF)] {
+        let inputs = Inputs { trigger: Value(70.0), condition: other };
+        assert_eq!(step(&mut automation, inputs, &LastActions::new(), 1), action, "{other:?}");
+    }
+    assert!(automation.state.history.events[0].text.ends_with("but a/b/t is not above 10 °C."));
+}
+
+#[test]
+fn a_window_spans_midnight_and_the_start_of_summer_time() {
+    let mut automation = dry(json!({"only_between": {"from": "22:00", "to": "06:00"}}));
+    let steps = [
+        ("2026-03-28T20:59", None),
+        ("2026-03-28T21:00", ON),
+        ("2026-03-29T03:59", None),
+        ("2026-03-29T04:00", OFF),
+        ("2026-03-29T20:00", ON),
+    ];
+    plays(&mut automation, &steps.map(|(time, action)| (second(time), Value(70.0), action)));
+}
+
+#[test]
+fn a_time_that_the_clock_repeats_comes_once_and_missed_days_come_as_one() {
+    let mut automation = dry(json!({"when": {"kind": "time", "at": "02:30"}, "off": null}));
+    let steps = [
+        ("2026-10-25T00:00", None),
+        ("2026-10-25T00:30", ON),
+        ("2026-10-25T01:30", None),
+        ("2026-10-29T12:00", ON),
+        ("2026-10-29T12:01", None),
+    ];
+    plays(&mut automation, &steps.map(|(time, action)| (second(time), Unknown, action)));
+}
+
+#[test]
+fn a_missed_time_is_made_up_only_while_it_is_the_newest_state() {
+    let mut automation = dry(json!({"when": {"kind": "time", "at": "18:00", "until": "22:00"}}));
+    let steps = [("2026-01-01T12:00", None), ("2026-01-01T22:00", None), ("2026-01-02T19:00", ON)];
+    plays(&mut automation, &steps.map(|(time, action)| (second(time), Unknown, action)));
+}
+
+#[test]
+fn an_old_switching_that_lands_late_makes_the_newest_owed_again() {
+    let mut automation = dry(json!({}));
+    let [old, new] = [70.0, 50.0].map(|value| {
+        automation.evaluate(only(Value(value)), &LastActions::new(), 1_000);
+        automation.state.last_switch.unwrap()
+    });
+    assert!(old.at_ms < new.at_ms && automation.state.history.events[2].text.contains("replaces"));
+    // The attempt for the new switch was under way, so the old one may have overtaken it.
+    automation.state.record_attempt(old, Attempt::Succeeded, 0);
+    automation.state.record_attempt(new, Attempt::Succeeded, 0);
+    assert!(automation.state.is_pending);
+    automation.state.record_attempt(automation.state.last_switch.unwrap(), Attempt::Succeeded, 0);
+    assert!(!automation.state.is_pending);
+    automation.state.record_attempt(old, Attempt::Failed, 0);
+    assert!(automation.state.is_pending);
+}
+
+#[test]
+fn the_history_is_bounded_and_waits_push_out_no_switching() {
+    let mut automation = dry(json!({"for_seconds": 5}));
+    plays(&mut automation, &[(1, Value(70.0), None), (6, Value(70.0), ON), (7, Value(50.0), OFF)]);
+    (10..200).for_each(|at| plays(&mut automation, &[(at, Value(64.5 + (at % 2) as f64), None)]));
+    assert_eq!(automation.state.history.events[0].kind, EventKind::On);
+    (0..200).for_each(|at| automation.state.history.add(EventKind::On, String::new(), at));
+    assert_eq!(automation.state.history.events.len(), EVENTS_MAX);
+}
+
+#[test]
+fn a_rule_reads_as_a_sentence() {
+    let send = |payload| json!({"operation": "action:mqtt.publish.v1", "input": {"topic": "p", "payload": payload}});
+    let automation = dry(json!({"for_seconds": 300, "on": send("ON"), "off": send("O\nFF")}));
+    let sentence = "When a/b/c is above 65 % for 5m, send \"ON\" to \"p\"; below 55 %, send \"O\u{fffd}FF\" to \"p\". If the sensor is silent, switch off.";
+    assert_eq!(automation.shown().sentence, sentence);
+}
+
+#[test]
+fn a_command_for_a_board_reads_as_words() {
+    for (device, mut input, words) in [
+        ("led", json!({"index": 3, "colour": "ff8000"}), r#"set LED 3 of "pi" to ff8000"#),
+        ("led", json!({"index": 3, "colour": null}), r#"set LED 3 of "pi" to auto"#),
+        ("fan", json!({"speed": 0.6}), r#"set the fan of "pi" to 60 %"#),
+        ("fan", json!({}), r#"set the fan of "pi" to auto"#),
+        ("beep", json!({}), r#"beep at "pi""#),
+    ] {
+        input["node"] = json!("pi");
+        let on = json!({"operation": format!("action:command.{device}.v1"), "input": input});
+        let sentence = dry(json!({"on": on, "off": null})).shown().sentence;
+        assert_eq!(sentence, format!("When a/b/c is above 65 %, {words}."));
+    }
+}
+
+/// One automation acts above 65 and one below, for ten minutes. `value` gets the second, and the last value that an action set.
+fn two_rules(value: impl Fn(u64, f64) -> f64) -> [Automation; 2] {
+    let rule = |name: &str, side: &str| {
+        dry(
+            json!({"name": name, "off": null, "when": {"kind": "limit", "series": "a/b/c", side: 65}}),
+        )
+    };
+    let (mut automations, mut set) = ([rule("down", "above"), rule("up", "below")], 70.0);
+    for second in 1..600 {
+        let last_actions = last_actions(&automations);
+        let inputs = only(Value(value(second, set)));
+        for (automation, effect) in automations.iter_mut().zip([60.0, 70.0]) {
+            if step(automation, inputs, &last_actions, second).is_some() {
+                set = effect;
+            }
+        }
+    }
+    automations
+}
+
+#[test]
+fn two_that_set_each_other_off_are_stopped_and_a_fluttering_sensor_is_not() {
+    let stopped = two_rules(|_, set| set).into_iter().find(|it| it.state.is_stopped).unwrap();
+    assert!(
+        stopped.state.memory.echoes.partners.len() == 1
+            && stopped.state.memory.echoes.partners[0] != stopped.rule.name
+    );
+    assert!(stopped.problem().unwrap().title.ends_with("is stopped"));
+    for period in [1, 2, 4, 5] {
+        let flutter = two_rules(|second, _| if second / period % 2 == 0 { 70.0 } else { 60.0 });
+        assert!(flutter.iter().all(Automation::is_active), "{period}");
+    }
+}
+
+#[test]
+fn a_trial_judges_between_two_values_too() {
+    let past = BTreeMap::from([(60_000, Value(70.0)), (900_000, Silent)]);
+    let automation = dry(json!({"for_seconds": 300}));
+    let trial = crate::trial::replay(
+        automation,
+        &Inputs { trigger: past, condition: BTreeMap::new() },
+        0,
+        3_600_000,
+    );
+    let events = Vec::from_iter(trial.events.iter().map(|it| (it.time_ms, it.kind.as_str())));
+    assert_eq!(events, [(360_000, "on"), (900_000, "off")]);
+}
+
+#[test]
+fn a_silent_sensor_gives_no_all_clear() {
+    let notice =
+        json!({"operation": "action:alarm.notify.v1", "input": {"text": "dry", "mqtt": true}});
+    let steps = [(1, Value(70.0), ON), (2, Silent, None), (3, Value(50.0), OFF)];
+    plays(&mut dry(json!({"off": notice})), &steps);
+}

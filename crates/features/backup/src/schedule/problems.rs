@@ -1,0 +1,101 @@
+//! Problems with backups.
+
+use super::{Flaw, SCHEDULE, Scheduled, Status};
+use althing_context::{Problem, Problems, words};
+use althing_protocol::MessageParts;
+use std::time::Duration;
+
+const OF_SCHEDULE: &str = "backup-schedule";
+
+/// The problems that `status` shows at the time `now_us`.
+pub fn problems(status: &Status, now_us: u64) -> Problems {
+    let all = [status.flaw.as_ref().map(flawed), of_other_key(status), of_schedule(status, now_us)];
+    let trouble = status.schedule.as_ref().and_then(|schedule| schedule.trouble.as_ref());
+    let pending = Vec::from_iter(trouble.map(|_| OF_SCHEDULE.to_owned()));
+    Problems { present: all.into_iter().flatten().collect(), pending }
+}
+
+fn flawed(Flaw { id, to, reason, .. }: &Flaw) -> Problem {
+    let MessageParts { reason: fault, remedy } = MessageParts::with_last_clause(reason);
+    let remedy = remedy.unwrap_or("fix the cause");
+    let (title, which) = match id.is_empty() {
+        true => ("A backup has failed", format!("Its destination was {to}")),
+        false => ("The newest backup cannot be restored in full", format!("It is {id} at {to}")),
+    };
+    let reason = format!("{which}. {}", words::said(fault));
+    let remedy = format!("{} Then take a new backup.", words::said(remedy));
+    Problem::new("backup-incomplete", title, reason, remedy).command("althing backup PLACE")
+}
+
+fn of_other_key(status: &Status) -> Option<Problem> {
+    let last = status.last.as_ref()?;
+    (last.recipient.is_some() && last.recipient != status.recovery_key).then(|| {
+        let title = "Only the old recovery words open the last backup";
+        let reason = format!("The recovery key has changed since the backup to {}.", last.to);
+        Problem::new("backup-key", title, reason, "Take a new backup now.")
+            .command("althing backup PLACE")
+    })
+}
+
+/// A fault that may pass needs nobody until the last backup is two intervals old.
+fn of_schedule(status: &Status, now_us: u64) -> Option<Problem> {
+    let schedule = status.schedule.as_ref()?;
+    let Scheduled { to, trouble, .. } = schedule;
+    let is_overdue = schedule.is_overdue(now_us);
+    if !is_overdue && (trouble.is_none() || schedule.may_pass) {
+        return None;
+    }
+    let interval = humantime::format_duration(Duration::from_secs(schedule.interval_seconds));
+    let mut reason = match schedule.last_us.map(|us| words::time(us, now_us)) {
+        Some(time) => {
+            format!("The last one to {to} is from {time}, and the interval is {interval}.")
+        }
+        None => format!("No scheduled backup has been written to {to} yet."),
+    };
+    let (remedy, command) = match trouble {
+        Some(trouble) => {
+            let MessageParts { reason: fault, remedy } = MessageParts::with_last_clause(trouble);
+            let remedy = remedy.unwrap_or("fix the cause");
+            reason = format!("{reason} {}", words::said(fault));
+            match remedy.strip_prefix("run `").and_then(|it| it.strip_suffix('`')) {
+                Some(command) => ("Run the command.".into(), Some(command.into())),
+                None => (words::said(remedy), None),
+            }
+        }
+        None => (
+            format!(
+                "Start a machine that has a [backup] section. If the realm does not use leases, that machine must \
+                 be the leader. If the schedule is no longer in use, run `althing kv del {SCHEDULE}`."
+            ),
+            None,
+        ),
+    };
+    let title = if is_overdue { "The backup is overdue" } else { "Scheduled backups are failing" };
+    Some(Problem { command, ..Problem::new(OF_SCHEDULE, title, reason, remedy) })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_passing_fault_needs_a_person_after_two_intervals_and_another_fault_at_once() {
+        let title = |trouble: Option<&str>, may_pass, now_us| {
+            let trouble = trouble.map(str::to_owned);
+            let schedule = Scheduled {
+                interval_seconds: 10,
+                last_us: Some(5),
+                trouble,
+                may_pass,
+                ..Scheduled::default()
+            };
+            of_schedule(&Status { schedule: Some(schedule), ..Status::default() }, now_us)
+                .map(|problem| problem.title)
+        };
+        assert_eq!(title(None, false, 20_000_005), None);
+        assert_eq!(title(Some("away; wait"), true, 20_000_005), None);
+        assert_eq!(title(None, false, 20_000_006).as_deref(), Some("The backup is overdue"));
+        assert!(title(Some("full; free"), false, 6).is_some());
+        assert_eq!(problems(&Status::default(), u64::MAX).present.len(), 0);
+    }
+}

@@ -1,0 +1,63 @@
+//! Mail accounts that need a person.
+
+use crate::{Account, AccountList, State, status::remedy_command};
+use althing_context::{Problem, Problems, words};
+use althing_protocol::MessageParts;
+
+/// A mail server that restarts is back within this time, and mail can wait.
+const OUTAGE_US_MAX: u64 = 300_000_000;
+
+pub(crate) fn all(AccountList { accounts, .. }: &AccountList, now_us: u64) -> Problems {
+    let failing = accounts.iter().filter(|account| account.trouble.is_some());
+    Problems {
+        present: accounts.iter().filter_map(|account| problem(account, now_us)).collect(),
+        pending: failing.map(|account| format!("mail-{}", account.name)).collect(),
+    }
+}
+
+fn problem(account: &Account, now_us: u64) -> Option<Problem> {
+    let Account { name, trouble, since_us, .. } = account;
+    let trouble = trouble.as_deref()?;
+    let lasts = since_us.is_some_and(|us| now_us.saturating_sub(us) >= OUTAGE_US_MAX);
+    let command = remedy_command(trouble);
+    let MessageParts { reason, remedy } = match command {
+        Some(_) => MessageParts::with_last_clause(trouble),
+        None => MessageParts::of(trouble),
+    };
+    let (remedy, command) = match command {
+        Some(command) if account.state == State::Reconnect => ("log in again", command),
+        Some(command) => ("run the command", command),
+        None => (remedy.unwrap_or("check the account"), "althing mail"),
+    };
+    let last = account.last_mail_us.map(|us| words::time(us, now_us));
+    let last = last.map(|time| format!(" Mail was last seen at {time}.")).unwrap_or_default();
+    let (id, title) = (format!("mail-{name}"), format!("The account {name} is not receiving mail"));
+    let problem = Problem::new(id, title, words::said(reason) + &last, words::said(remedy));
+    (lasts || !account.may_pass).then(|| problem.since(*since_us).command(command))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_short_outage_needs_nobody() {
+        let trouble = Some("no answer; look".to_owned());
+        let failing = |may_pass| Account {
+            trouble: trouble.clone(),
+            since_us: Some(0),
+            may_pass,
+            ..Account::default()
+        };
+        assert!(problem(&failing(true), OUTAGE_US_MAX - 1).is_none());
+        assert!(problem(&failing(true), OUTAGE_US_MAX).is_some());
+        assert!(problem(&failing(false), 0).is_some());
+    }
+
+    #[test]
+    fn only_a_trailing_command_is_a_remedy() {
+        assert_eq!(remedy_command("refused (a; b); run `althing mail`"), Some("althing mail"));
+        assert_eq!(remedy_command("refused; run `althing mail` again"), None);
+        assert_eq!(remedy_command("refused"), None);
+    }
+}

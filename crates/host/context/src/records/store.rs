@@ -1,0 +1,256 @@
+//! Reads, changes and watches the records that the node itself writes.
+
+use super::{Entry, Record, Unreadable, encode};
+use crate::{NodeContext, words::quoted};
+use althing_protocol::{Error, Kind, Result, sys, v1};
+use althing_realm::{Freshness, blocking, kv};
+use parking_lot::Mutex;
+use std::{collections::BTreeMap, sync::Arc, time::Duration};
+use tokio::{sync::watch, time::sleep};
+
+/// How often a change is tried while other nodes keep writing the same record.
+const ATTEMPTS_MAX: usize = 8;
+/// Limits how often [`Changes`] scans the records of a busy realm.
+const SCAN_INTERVAL: Duration = Duration::from_millis(500);
+
+/// The records below one prefix. The feature must limit their number, because all of them are cached.
+pub struct Records<T> {
+    node: NodeContext,
+    prefix: &'static str,
+    cache: Mutex<Arc<Snapshot<T>>>,
+    changing: tokio::sync::Mutex<()>,
+    /// Changes for which the realm had no room. A full disk is a problem to report, so its notice cannot wait for a write.
+    unwritten: Mutex<BTreeMap<String, Unwritten<T>>>,
+}
+
+/// All records at one index of the log.
+struct Snapshot<T> {
+    /// None before the first read.
+    index: Option<u64>,
+    entries: BTreeMap<String, Arc<Entry<T>>>,
+}
+
+struct Unwritten<T> {
+    /// The revision of the stored record that this one replaces.
+    revision: u64,
+    record: T,
+}
+
+impl<T: Record + Clone> Records<T> {
+    pub(crate) fn new(node: NodeContext, prefix: &'static str) -> Self {
+        let cache = Mutex::new(Arc::new(Snapshot { index: None, entries: BTreeMap::new() }));
+        Self { node, prefix, cache, changing: Default::default(), unwritten: Mutex::default() }
+    }
+
+    /// The readable records by name. [`Self::unreadable`] names the others.
+    pub async fn all(&self, read: Freshness) -> Result<BTreeMap<String, T>> {
+        let mut all = BTreeMap::new();
+        for (name, entry) in &self.snapshot(read).await?.entries {
+            if let Ok(record) = self.current(name, entry) {
+                all.insert(name.clone(), record);
+            }
+        }
+        Ok(all)
+    }
+
+    /// The record `name`.
+    ///
+    /// # Errors
+    /// `conflict` if the record cannot be read, so that nobody is told that it does not exist.
+    pub async fn get(&self, name: &str, read: Freshness) -> Result<Option<T>> {
+        let snapshot = self.snapshot(read).await?;
+        let Some(entry) = snapshot.entries.get(name) else { return Ok(None) };
+        match self.current(name, entry) {
+            Ok(record) => Ok(Some(record)),
+            Err(reason) => Err(unreadable_error(T::NOUN, name, &reason)),
+        }
+    }
+
+    /// The names of the records that cannot be read. They stay until a person replaces or removes them.
+    pub async fn unreadable(&self, read: Freshness) -> Result<Vec<String>> {
+        let snapshot = self.snapshot(read).await?;
+        let unreadable = snapshot.entries.iter().filter(|(_, entry)| entry.record.is_err());
+        Ok(unreadable.map(|(name, _)| name.clone()).collect())
+    }
+
+    /// Whether the record `name` exists but cannot be read.
+    pub async fn is_unreadable(&self, name: &str, read: Freshness) -> Result<bool> {
+        let snapshot = self.snapshot(read).await?;
+        Ok(snapshot.entries.get(name).is_some_and(|entry| entry.record.is_err()))
+    }
+
+    /// Lets a loop sleep until a record changes.
+    pub fn subscribe(&self) -> Changes<'_, T> {
+        Changes { records: self, applied: self.node.realm.applied(), revisions: BTreeMap::new() }
+    }
+
+    /// Changes the record `name`. Does nothing if it is missing or unreadable.
+    pub async fn update(&self, name: &str, mut change: impl FnMut(&mut T) + Send) -> Result<()> {
+        let mut plan = |old: Option<T>| {
+            let mut record = old?;
+            change(&mut record);
+            Some(record)
+        };
+        self.replace(name, &mut plan).await.map(drop)
+    }
+
+    /// Replaces the record `name` with the result of `plan`, and returns that result. None deletes a readable record.
+    /// If another node writes in between, `plan` is called again.
+    pub async fn replace(
+        &self,
+        name: &str,
+        plan: &mut (dyn FnMut(Option<T>) -> Option<T> + Send),
+    ) -> Result<Option<T>> {
+        let _changing = self.changing.lock().await;
+        for _ in 0..ATTEMPTS_MAX {
+            let snapshot = self.snapshot(Freshness::Linearizable).await?;
+            let entry = snapshot.entries.get(name).map(Arc::as_ref);
+            let old = entry.and_then(|entry| self.current(name, entry).ok());
+            let new = plan(old.clone()).filter(|record| !record.is_finished());
+            // This leaves an unreadable record alone, because a newer version may understand it.
+            if old.is_none() && new.is_none() {
+                return Ok(None);
+            }
+            let Err(error) = self.write(name, entry, new.as_ref()).await else {
+                self.unwritten.lock().remove(name);
+                return Ok(new);
+            };
+            if error.kind == Kind::Conflict {
+                continue;
+            }
+            // A change that a person made must fail, or it would seem to be stored.
+            if error.kind == Kind::Exhausted
+                && let (Some(entry), Some(old), Some(new)) = (entry, old, new)
+                && old.has_same_settings(&new)
+            {
+                let unwritten = Unwritten { revision: entry.revision, record: new.clone() };
+                self.unwritten.lock().insert(name.to_owned(), unwritten);
+                return Ok(Some(new));
+            }
+            return Err(error);
+        }
+        let noun = T::NOUN;
+        Err(Error::unavailable(format!("{noun} {name}: another node keeps changing it; try again")))
+    }
+
+    /// Deletes the record `name`, whether it can be read or not.
+    pub async fn remove(&self, name: &str) -> Result<()> {
+        let _changing = self.changing.lock().await;
+        self.commit(Vec::new(), v1::Op::delete(self.key(name))).await?;
+        self.unwritten.lock().remove(name);
+        Ok(())
+    }
+
+    fn key(&self, name: &str) -> String {
+        format!("{}{name}", self.prefix)
+    }
+
+    /// The stored record, or the unwritten change that replaces it.
+    fn current(&self, name: &str, entry: &Entry<T>) -> Result<T, Unreadable> {
+        match self.unwritten.lock().get(name) {
+            Some(unwritten) if unwritten.revision == entry.revision => Ok(unwritten.record.clone()),
+            _ => entry.record.clone(),
+        }
+    }
+
+    /// Decodes only the records that have changed since the last call.
+    async fn snapshot(&self, read: Freshness) -> Result<Arc<Snapshot<T>>> {
+        let view = self.node.realm.view(read).await?;
+        let index = Some(view.applied().index);
+        let cached = Arc::clone(&self.cache.lock());
+        if cached.index == index {
+            return Ok(cached);
+        }
+        let prefix = self.prefix;
+        let snapshot = blocking(move || {
+            let mut entries = BTreeMap::new();
+            for (name, stored) in kv::below(&view, prefix)? {
+                let entry = match cached.entries.get(&name) {
+                    Some(known) if known.revision == stored.modify => Arc::clone(known),
+                    _ => Arc::new(Entry::decode(&stored)),
+                };
+                entries.insert(name, entry);
+            }
+            Ok(Arc::new(Snapshot { index, entries }))
+        })
+        .await?;
+        *self.cache.lock() = Arc::clone(&snapshot);
+        Ok(snapshot)
+    }
+
+    /// Stores `new` if the key still holds `stored`. With this condition, two leaders cannot both act on the same state.
+    async fn write(&self, name: &str, stored: Option<&Entry<T>>, new: Option<&T>) -> Result<()> {
+        let stored_record = stored.and_then(|entry| entry.record.as_ref().ok());
+        let value = new.map(encode).transpose()?;
+        // Comparing with the stored bytes would rewrite a record only to add its version.
+        if value == stored_record.map(encode).transpose()? {
+            return Ok(());
+        }
+        let key = self.key(name);
+        let revision = stored.map_or(0, |entry| entry.revision);
+        let condition = v1::Condition {
+            key: key.clone().into(),
+            comparison: v1::condition::Comparison::Equal.into(),
+            target: Some(v1::condition::Target::Modify(revision)),
+        };
+        let op = match value {
+            Some(value) => v1::Op::put(key, value),
+            None => v1::Op::delete(key),
+        };
+        self.commit(vec![condition], op).await
+    }
+
+    async fn commit(&self, conditions: Vec<v1::Condition>, op: v1::Op) -> Result<()> {
+        let txn = v1::Txn { conditions, success: vec![op], failure: Vec::new() };
+        let mut outcomes = self.node.realm.submit_as(&self.node.key, vec![sys::txn(&txn)]).await?;
+        let output = outcomes.pop().unwrap_or_default().into_output()?;
+        if althing_protocol::decode::<v1::TxnResult>("output of sys/txn", &output)?.succeeded {
+            return Ok(());
+        }
+        Err(Error::conflict(format!("{}: was changed by another node; try again", T::NOUN)))
+    }
+}
+
+/// Follows the changes to the records of one store.
+pub struct Changes<'a, T> {
+    records: &'a Records<T>,
+    applied: watch::Receiver<u64>,
+    revisions: BTreeMap<String, u64>,
+}
+
+impl<T: Record + Clone> Changes<'_, T> {
+    /// Waits until a record has been stored or deleted since the last call returned. For the first call, every existing
+    /// record counts as new.
+    pub async fn changed(&mut self) -> Result<()> {
+        loop {
+            self.applied.mark_unchanged();
+            let snapshot = self.records.snapshot(Freshness::Local).await?;
+            let mut revisions = BTreeMap::new();
+            for (name, entry) in &snapshot.entries {
+                revisions.insert(name.clone(), entry.revision);
+            }
+            if revisions != self.revisions {
+                self.revisions = revisions;
+                return Ok(());
+            }
+            sleep(SCAN_INTERVAL).await;
+            if self.applied.changed().await.is_err() {
+                return Err(Error::unavailable("this node is shutting down; try another node"));
+            }
+        }
+    }
+}
+
+fn unreadable_error(noun: &str, name: &str, reason: &Unreadable) -> Error {
+    // The decoder's text may quote the record, which the caller may not be allowed to read.
+    let remedy = match reason {
+        Unreadable::TooNew { .. } => "a newer version of althing stored it; upgrade this machine",
+        Unreadable::Malformed(_) => {
+            "if `althing members` shows a newer version, upgrade this machine; otherwise set it again, or remove it"
+        }
+    };
+    let name = quoted(name);
+    Error::conflict(format!(
+        "{noun} {name}: its record cannot be read, so it has no effect; {remedy}"
+    ))
+}

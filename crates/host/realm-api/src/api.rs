@@ -1,0 +1,128 @@
+//! The realm's queries and local actions that Rust code calls, with their inputs and outputs.
+//!
+//! A type is declared beside its operation, and its name there is the title of its schema.
+
+pub use crate::{
+    ShownExplanation,
+    operations::{
+        access::{KeyAccess, KeyInput, PathAccess, PathInput},
+        actors::{
+            history::{HistoryInput, HistoryPage, ReplayInput, Replayed},
+            programs::{
+                Description as ActorDescription, LogsInput as ActorLogsInput,
+                ProgramInput as ActorProgramInput, UpgradeOutput,
+            },
+            states::{ActorPage, ListInput as ActorListInput, StateInput, StateOutput},
+            waiting::{
+                AfterTopic, Letters, LettersInput, Subscriptions, SubscriptionsInput, Timers,
+                TimersInput,
+            },
+        },
+        admin::{Grants, Roles, SaveInput, Saved},
+        audit::{AuditInput, AuditPage},
+        catalog::{Programs, ShowInput as ProgramShowInput, Shown as ProgramShown},
+        images::ImageInput,
+        kv::{GetInput as KvGetInput, Item, ListInput as KvListInput, Page as KvPage},
+        leases::{
+            Found as LeaseFound, GetInput as LeasesGetInput, ListInput as LeasesListInput,
+            Page as LeasesPage,
+        },
+        log::{ExplainInput, ListInput as LogListInput, Page as LogPage},
+        members::{ListInput as MemberListInput, TransferInput, Transferred},
+        programs::{
+            Answer as QueryAnswer, DescribeInput, Description as ProgramDescription, Lines,
+            LogsInput as ProgramLogsInput, QueryInput,
+        },
+        semantics::{SemanticsShown, SwitchChecked},
+    },
+};
+pub use althing_operations::{Nothing, api::JOBS_CHECKPOINT, sys::SwitchInput};
+pub use althing_realm::{ImageStatus, MemberList, Status, Verified};
+
+use althing_operations::{Op, jobs};
+
+/// The grants that count for a key.
+pub const ACCESS_KEY: Op<KeyInput, KeyAccess> = Op::new("query:access.key.v1");
+/// The keys and programs that reach a path.
+pub const ACCESS_PATH: Op<PathInput, PathAccess> = Op::new("query:access.path.v1");
+/// The messages and states of a program's actors.
+pub const ACTOR_DESCRIBE: Op<ActorProgramInput, ActorDescription> =
+    Op::new("query:actor.describe.v1");
+/// The steps of an actor.
+pub const ACTOR_HISTORY: Op<HistoryInput, HistoryPage> = Op::new("query:actor.history.v1");
+/// The dead letters.
+pub const ACTOR_LETTERS: Op<LettersInput, Letters> = Op::new("query:actor.letters.v1");
+/// A page of actors.
+pub const ACTOR_LIST: Op<ActorListInput, ActorPage> = Op::new("query:actor.list.v1");
+/// The lines that an actor logged.
+pub const ACTOR_LOGS: Op<ActorLogsInput, Lines> = Op::new("query:actor.logs.v1");
+/// Runs the steps of an actor again.
+pub const ACTOR_REPLAY: Op<ReplayInput, Replayed> = Op::new("query:actor.replay.v1");
+/// The state of an actor.
+pub const ACTOR_STATE: Op<StateInput, StateOutput> = Op::new("query:actor.state.v1");
+/// The subscriptions of an actor.
+pub const ACTOR_SUBSCRIPTIONS: Op<SubscriptionsInput, Subscriptions> =
+    Op::new("query:actor.subscriptions.v1");
+/// The timers of an actor.
+pub const ACTOR_TIMERS: Op<TimersInput, Timers> = Op::new("query:actor.timers.v1");
+/// The progress of an upgrade of actors.
+pub const ACTOR_UPGRADE: Op<ActorProgramInput, UpgradeOutput> = Op::new("query:actor.upgrade.v1");
+/// A page of the audit.
+pub const AUDIT_LIST: Op<AuditInput, AuditPage> = Op::new("query:audit.list.v1");
+/// All grants.
+pub const GRANT_LIST: Op<Nothing, Grants> = Op::new("query:grant.list.v1");
+/// Begins to compile an image.
+pub const IMAGE_PREPARE: Op<ImageInput, ImageStatus> = Op::new("action:image.prepare.v1");
+/// The state of an image on one node.
+pub const IMAGE_STATUS: Op<ImageInput, ImageStatus> = Op::new("query:image.status.v1");
+/// The counts of a group of jobs.
+pub const JOBS_GROUP: Op<jobs::NameInput, jobs::JobGroup> = Op::new("query:jobs.group.v1");
+/// A page of jobs.
+pub const JOBS_LIST: Op<jobs::ListInput, jobs::JobPage> = Op::new("query:jobs.list.v1");
+/// The text that a job printed.
+pub const JOBS_LOGS: Op<jobs::LogsInput, jobs::JobLogs> = Op::new("query:jobs.logs.v1");
+/// The whole queue.
+pub const JOBS_OVERVIEW: Op<Nothing, jobs::JobsOverview> = Op::new("query:jobs.overview.v1");
+/// The schedules of jobs.
+pub const JOBS_SCHEDULES: Op<Nothing, jobs::JobSchedules> = Op::new("query:jobs.schedules.v1");
+/// One job.
+pub const JOBS_SHOW: Op<jobs::IdInput, jobs::ShownJob> = Op::new("query:jobs.show.v1");
+/// One key.
+pub const KV_GET: Op<KvGetInput, Item> = Op::new("query:kv.get.v1");
+/// A page of keys.
+pub const KV_LIST: Op<KvListInput, KvPage> = Op::new("query:kv.list.v1");
+/// Hands the leadership to another voter.
+pub const LEADER_TRANSFER: Op<TransferInput, Transferred> = Op::new("action:leader.transfer.v1");
+/// The lease on a name.
+pub const LEASES_GET: Op<LeasesGetInput, LeaseFound> = Op::new("query:leases.get.v1");
+/// A page of leases.
+pub const LEASES_LIST: Op<LeasesListInput, LeasesPage> = Op::new("query:leases.list.v1");
+/// Runs an entry again, step by step.
+pub const LOG_EXPLAIN: Op<ExplainInput, ShownExplanation> = Op::new("query:log.explain.v1");
+/// A page of the log.
+pub const LOG_LIST: Op<LogListInput, LogPage> = Op::new("query:log.list.v1");
+/// Checks the chains, the signatures and the state.
+pub const LOG_VERIFY: Op<Nothing, Verified> = Op::new("query:log.verify.v1");
+/// The members and the invitations.
+pub const MEMBER_LIST: Op<MemberListInput, MemberList> = Op::new("query:member.list.v1");
+/// A program's description of itself.
+pub const PROGRAM_DESCRIBE: Op<DescribeInput, ProgramDescription> =
+    Op::new("query:program.describe.v1");
+/// All programs.
+pub const PROGRAM_LIST: Op<Nothing, Programs> = Op::new("query:program.list.v1");
+/// The lines that a program logged.
+pub const PROGRAM_LOGS: Op<ProgramLogsInput, Lines> = Op::new("query:program.logs.v1");
+/// Runs a query of a contract.
+pub const PROGRAM_QUERY: Op<QueryInput, QueryAnswer> = Op::new("query:program.query.v1");
+/// One program.
+pub const PROGRAM_SHOW: Op<ProgramShowInput, ProgramShown> = Op::new("query:program.show.v1");
+/// The state of the realm on one node.
+pub const REALM_STATUS: Op<Nothing, Status> = Op::new("query:realm.status.v1");
+/// All roles and their keys.
+pub const ROLE_LIST: Op<Nothing, Roles> = Op::new("query:role.list.v1");
+/// Checks a switch of the semantics.
+pub const SEMANTICS_CHECK: Op<SwitchInput, SwitchChecked> = Op::new("query:semantics.check.v1");
+/// The semantics in force.
+pub const SEMANTICS_SHOW: Op<Nothing, SemanticsShown> = Op::new("query:semantics.show.v1");
+/// Writes the state to a file.
+pub const SNAPSHOT_SAVE: Op<SaveInput, Saved> = Op::new("action:snapshot.save.v1");

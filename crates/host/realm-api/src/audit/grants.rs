@@ -1,0 +1,54 @@
+//! From the id of a grant to the grant, also after the grant was revoked.
+
+use crate::operations::{
+    admin::Grant,
+    audit::{AuditGrant, AuditRecord},
+};
+use althing_machine::genesis_grants;
+use althing_protocol::{Kind, Result, SYS, decode, v1};
+use althing_realm::{Realm, blocking_with};
+use prost::Message;
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    sync::Arc,
+};
+
+/// The grants that `records` name, as far as this node can still find them.
+pub(super) async fn grants_named(
+    realm: &Arc<Realm>,
+    records: &[AuditRecord],
+) -> Result<Vec<AuditGrant>> {
+    let ids = records.iter().flat_map(|record| record.grants.iter().flatten().copied());
+    let ids: BTreeSet<u64> = ids.collect();
+    if ids.is_empty() {
+        return Ok(Vec::new());
+    }
+    let held = blocking_with(realm, |realm| realm.grant_list(&realm.local_view())).await?;
+    let mut held = BTreeMap::from_iter(held);
+    let genesis: v1::Genesis = decode("genesis", &realm.genesis())?;
+    let mut founded = BTreeMap::from_iter(genesis_grants(&genesis)?);
+    let mut named = Vec::new();
+    for id in ids {
+        let revoked = !held.contains_key(&id);
+        let grant = match held.remove(&id).or_else(|| founded.remove(&id)) {
+            Some(grant) => Some(grant),
+            None => grant_in_log(realm, id).await?,
+        };
+        named.extend(grant.map(|grant| AuditGrant { grant: Grant::new(id, grant), revoked }));
+    }
+    Ok(named)
+}
+
+/// An id is made of the index and the position of the instruction that gave the grant.
+async fn grant_in_log(realm: &Realm, id: u64) -> Result<Option<v1::Grant>> {
+    let (index, position) = (id >> 8, usize::from(id as u8));
+    let entries = match realm.entries(index, 1, usize::MAX).await {
+        Err(error) if error.kind == Kind::NotFound => return Ok(None),
+        entries => entries?,
+    };
+    let Some(item) = entries.first() else { return Ok(None) };
+    let Some((_, batch)) = item.signed()? else { return Ok(None) };
+    let instruction = batch.instructions.get(position);
+    let giving = instruction.filter(|one| one.program_id == SYS && one.method == "grant");
+    Ok(giving.and_then(|one| v1::Grant::decode(one.args.as_slice()).ok()))
+}

@@ -1,0 +1,204 @@
+//! The audit: a search through the log for instructions, with the grants under which they ran.
+//!
+//! The log has author, time and instruction. Only the grant is kept apart, as a note. One search looks at a
+//! bounded part of the log, and says where the next one goes on.
+
+mod grants;
+#[cfg(test)]
+mod tests;
+
+use crate::{
+    operations::{
+        audit::{AuditInput, AuditPage, AuditRecord},
+        page_limit,
+    },
+    show::{failure, is_of_machines, outcomes, summary_of},
+};
+use althing_machine::Granted;
+use althing_operations::text;
+use althing_protocol::{PublicKey, Result, SEMANTICS, is_prefix, v1};
+use althing_realm::{Freshness, LogEntry, Realm, blocking};
+use grants::grants_named;
+use std::{ops::Range, sync::Arc};
+
+/// Entries that are read at once, and their bytes.
+const WINDOW_ENTRIES: u64 = 250;
+const WINDOW_BYTES: usize = 4 << 20;
+const LOOKED_ENTRIES_MAX: u64 = 10_000;
+/// A search ends once it has looked at so many bytes of entries.
+const LOOKED_BYTES_MAX: usize = 64 << 20;
+/// A page ends once the texts of its records have so many bytes.
+const PAGE_BYTES_MAX: usize = 1 << 20;
+/// Records after which a page ends, at most.
+const PAGE_RECORDS_MAX: usize = 1_000;
+
+pub(crate) async fn page(
+    realm: Arc<Realm>,
+    read: Freshness,
+    search: AuditInput,
+) -> Result<AuditPage> {
+    let key = search.key.as_ref().map(|hex| text::public_key("key", hex)).transpose()?;
+    let limit = page_limit(search.limit, PAGE_RECORDS_MAX)?;
+    let last = realm.view(read).await?.applied().index;
+    let first_kept = realm.first_kept()?;
+    let (since, before) = (search.since.unwrap_or(0), search.before.unwrap_or(u64::MAX));
+    let left = since.max(first_kept).max(1)..before.min(last + 1);
+    let mut scan = Scan { search, key, limit, left, ..Scan::default() };
+    let mut window = WINDOW_ENTRIES;
+    while !scan.is_over() {
+        let Range { start, end } = scan.left;
+        let entries = match scan.search.is_backwards() {
+            true => realm.entries_before(start..end, &mut window, WINDOW_BYTES).await?,
+            false => realm.entries(start, window.min(end - start), WINDOW_BYTES).await?,
+        };
+        if entries.is_empty() {
+            // The log counts an applied entry as committed a moment later. The next page has the entry.
+            break;
+        }
+        let realm = Arc::clone(&realm);
+        scan = blocking(move || scan.examine(&realm, entries).map(|()| scan)).await?;
+    }
+    let Scan { search, left, mut records, .. } = scan;
+    records.sort_by_key(|record| (record.index, record.position));
+    if search.replay == Some(true) {
+        add_missing_grants(Arc::clone(&realm), &mut records).await?;
+        records.retain(|record| search.may_have_grant(record.grants.as_deref()));
+    }
+    let grants = grants_named(&realm, &records).await?;
+    let next = if search.is_backwards() { left.end } else { left.start };
+    let next = (!left.is_empty()).then_some(next);
+    Ok(AuditPage { records, grants, next, first_kept, last })
+}
+
+/// Finds the grants of the records whose entries have no note.
+async fn add_missing_grants(realm: Arc<Realm>, records: &mut [AuditRecord]) -> Result<()> {
+    let missing = records.iter().filter(|record| record.grants.is_none());
+    let found = realm.grants_by_replay(missing.map(|record| record.index).collect()).await?;
+    for record in records {
+        if let Some(granted) = found.get(&record.index) {
+            record.grants = Some(grants_at(granted, record.position));
+        }
+    }
+    Ok(())
+}
+
+impl AuditInput {
+    fn is_backwards(&self) -> bool {
+        self.backwards == Some(true)
+    }
+
+    /// An instruction with unknown grants passes: an audit must show each instruction that it cannot rule out.
+    fn may_have_grant(&self, grants: Option<&[u64]>) -> bool {
+        self.grant.zip(grants).is_none_or(|(wanted, grants)| grants.contains(&wanted))
+    }
+
+    fn has_path(&self, paths: &[Vec<u8>]) -> bool {
+        let is_below =
+            |wanted: &String| paths.iter().any(|path| is_prefix(wanted.as_bytes(), path));
+        self.path.as_ref().is_none_or(is_below)
+    }
+}
+
+/// A search on its way through the log.
+#[derive(Default)]
+struct Scan {
+    search: AuditInput,
+    /// The key and the limit of `search`, checked.
+    key: Option<PublicKey>,
+    limit: usize,
+    /// The entries that were not looked at.
+    left: Range<u64>,
+    records: Vec<AuditRecord>,
+    record_bytes: usize,
+    looked_entries: u64,
+    looked_bytes: usize,
+}
+
+impl Scan {
+    fn is_over(&self) -> bool {
+        self.left.is_empty()
+            || self.records.len() >= self.limit
+            || self.record_bytes >= PAGE_BYTES_MAX
+            || self.looked_entries >= LOOKED_ENTRIES_MAX
+            || self.looked_bytes >= LOOKED_BYTES_MAX
+    }
+
+    /// `entries` lie at the end of `left` at which the search goes on.
+    fn examine(&mut self, realm: &Realm, mut entries: Vec<LogEntry>) -> Result<()> {
+        if self.search.is_backwards() {
+            entries.reverse();
+        }
+        for item in entries {
+            if self.is_over() {
+                break;
+            }
+            match self.search.is_backwards() {
+                true => self.left.end = item.index,
+                false => self.left.start = item.index + 1,
+            }
+            let found = records_of(realm, self, &item)?;
+            self.record_bytes += found.iter().map(text_bytes).sum::<usize>();
+            self.records.extend(found);
+            self.looked_entries += 1;
+            self.looked_bytes += item.entry.map_or(0, |bytes| bytes.len());
+        }
+        Ok(())
+    }
+}
+
+/// The instructions of one entry that pass the filters.
+fn records_of(realm: &Realm, scan: &Scan, item: &LogEntry) -> Result<Vec<AuditRecord>> {
+    let (search, mut records) = (&scan.search, Vec::new());
+    let Some((timestamp_us, batch)) = item.signed()? else { return Ok(records) };
+    let times_us = search.since_us.unwrap_or(0)..search.before_us.unwrap_or(u64::MAX);
+    if !times_us.contains(&timestamp_us) || scan.key.is_some_and(|key| key != batch.author) {
+        return Ok(records);
+    }
+    let granted = realm.noted_grants(item.index)?;
+    let mut outcomes = outcomes(item)?;
+    for (position, instruction) in (0..).zip(batch.instructions) {
+        let outcome = outcomes.next();
+        // A retry has the outcome of the entry in which the instruction ran, and is listed there.
+        let is_retry = outcome.as_ref().is_some_and(|outcome| outcome.index != item.index);
+        if is_retry || (search.upkeep != Some(true) && is_of_machines(&instruction)) {
+            continue;
+        }
+        let grants = granted.as_deref().map(|granted| grants_at(granted, position));
+        let paths = paths_of(realm, &instruction);
+        if !search.may_have_grant(grants.as_deref()) || !search.has_path(&paths) {
+            continue;
+        }
+        records.push(AuditRecord {
+            index: item.index,
+            position,
+            timestamp_us,
+            key: batch.author.to_string(),
+            failure: outcome.as_ref().and_then(failure).map(|failure| failure.message.clone()),
+            summary: summary_of(&instruction, outcome),
+            program: instruction.program_id,
+            method: instruction.method,
+            paths: paths.iter().map(|path| String::from_utf8_lossy(path).into()).collect(),
+            grants,
+        });
+    }
+    Ok(records)
+}
+
+/// Each semantics number has the methods of the numbers before it, so the newest one reads every entry.
+fn paths_of(realm: &Realm, instruction: &v1::Instruction) -> Vec<Vec<u8>> {
+    let needs = realm.machine().needs_of(SEMANTICS, instruction).unwrap_or_default();
+    let mut paths: Vec<_> = needs.into_iter().map(|need| need.path).collect();
+    paths.retain(|path| !path.is_empty());
+    paths.sort_unstable();
+    paths.dedup();
+    paths
+}
+
+fn grants_at(granted: &[Granted], position: u32) -> Vec<u64> {
+    granted.iter().filter(|one| one.position == position).map(|one| one.grant).collect()
+}
+
+fn text_bytes(record: &AuditRecord) -> usize {
+    let texts = record.paths.iter().chain(&record.failure).chain([&record.summary]);
+    texts.map(String::len).sum()
+}

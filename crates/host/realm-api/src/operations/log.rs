@@ -1,0 +1,147 @@
+//! Operations that list, verify and explain the entries of the log.
+
+use super::{Nothing, need_sys, page_limit};
+use crate::{ShownEntry, ShownExplanation, api, show::is_upkeep, show_entry, show_explanation};
+use althing_operations::{Context, Operation, with};
+use althing_protocol::{Error, Result};
+use althing_realm::{LogEntry, Realm, Verified};
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+use serde_json::json;
+use std::sync::Arc;
+
+/// Entries of one page, in bytes.
+const PAGE_BYTES: usize = 4 << 20;
+/// Entries that a backward search reads at once.
+const WINDOW: u64 = 250;
+/// Entries that one backward search looks at.
+const LOOKED_MAX: u64 = 10_000;
+
+pub(super) fn operations(realm: &Arc<Realm>) -> Vec<Operation> {
+    vec![
+        Operation::needing(
+            api::LOG_LIST,
+            "Lists entries of the log with their outcomes.",
+            need_sys("log_read"),
+            with(realm, list),
+        )
+        .example(json!({"from": 1, "limit": 10})),
+        Operation::needing(
+            api::LOG_VERIFY,
+            "Recomputes the chains of the log, its signatures and the state hash, and compares.",
+            need_sys("log_read"),
+            with(realm, verify),
+        ),
+        Operation::needing(
+            api::LOG_EXPLAIN,
+            "Runs an entry again on a copy of the state, and says what it did step by step.",
+            need_sys("log_explain"),
+            with(realm, explain),
+        )
+        .example(json!({"index": 42})),
+    ]
+}
+
+/// A page of the log.
+#[derive(Clone, Debug, Default, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct ListInput {
+    /// The first index. Default: the first entry that is kept.
+    pub from: Option<u64>,
+    /// Maximum number of entries to return, up to 1,000. Default: 100.
+    pub limit: Option<u64>,
+    /// Lists the last entries before this index, instead of the first from `from` on.
+    pub before: Option<u64>,
+    /// Leaves out housekeeping entries: ticks, sessions, member reports, readings. For use
+    /// with `before`.
+    pub changes: Option<bool>,
+}
+
+/// A page of the log.
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+// With `E`, a client can keep the JSON of each entry.
+pub struct Page<E = ShownEntry> {
+    /// The entries, oldest first.
+    pub entries: Vec<E>,
+    /// First entry that is kept.
+    pub first_kept: u64,
+    /// Last entry that is applied.
+    pub last: u64,
+    /// The first entry that was examined. To continue backwards, pass it as `before`.
+    #[serde(default)] // An older node lacks the field.
+    pub from: u64,
+}
+
+async fn list(realm: Arc<Realm>, _: Context, input: ListInput) -> Result<Page> {
+    let limit = page_limit(input.limit, 1_000)?;
+    let first_kept = realm.first_kept()?;
+    let last = *realm.applied().borrow();
+    let (entries, from) = match (input.before, input.from) {
+        (Some(_), Some(_)) => {
+            return Err(Error::invalid("from, before: give one of them, not both"));
+        }
+        (Some(before), None) => {
+            let before = before.clamp(first_kept, last + 1);
+            backwards(&realm, before, limit, input.changes == Some(true)).await?
+        }
+        (None, _) if input.changes.is_some() => {
+            return Err(Error::invalid(
+                "changes: requires `before`, the index to search back from",
+            ));
+        }
+        (None, from) => {
+            let from = from.unwrap_or(first_kept);
+            (realm.entries(from, limit as u64, PAGE_BYTES).await?, from)
+        }
+    };
+    let entries = entries.iter().map(show_entry).collect::<Result<_>>()?;
+    Ok(Page { entries, first_kept, last, from })
+}
+
+/// The last `limit` entries before `end`, or only the changes among them, and the first one that was looked
+/// at. It ends sooner when the page is full, or after [`LOOKED_MAX`] entries.
+async fn backwards(
+    realm: &Realm,
+    end: u64,
+    limit: usize,
+    only_changes: bool,
+) -> Result<(Vec<LogEntry>, u64)> {
+    let first_kept = realm.first_kept()?;
+    let (mut from, mut bytes, mut window) = (end, 0, WINDOW);
+    let mut found = Vec::new();
+    while from > first_kept && end - from < LOOKED_MAX && found.len() < limit && bytes < PAGE_BYTES
+    {
+        let entries = realm.entries_before(first_kept..from, &mut window, PAGE_BYTES).await?;
+        for entry in entries.into_iter().rev() {
+            if found.len() == limit {
+                break;
+            }
+            from = entry.index;
+            if !(only_changes && is_upkeep(&entry)) {
+                bytes += entry.entry.as_ref().map_or(0, |entry| entry.len());
+                found.push(entry);
+            }
+        }
+    }
+    found.reverse();
+    Ok((found, from))
+}
+
+async fn verify(realm: Arc<Realm>, _: Context, _: Nothing) -> Result<Verified> {
+    realm.verify(|_, _| {}).await
+}
+
+/// An entry to explain.
+#[derive(Clone, Debug, Default, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct ExplainInput {
+    /// Index of the entry.
+    pub index: u64,
+    /// The snapshot in the realm's `snapshots` directory to start from, without its extension. Default: the
+    /// nearest one before the entry, or genesis.
+    pub snapshot: Option<String>,
+}
+
+async fn explain(realm: Arc<Realm>, _: Context, input: ExplainInput) -> Result<ShownExplanation> {
+    realm.explain(input.index, input.snapshot, show_explanation).await
+}

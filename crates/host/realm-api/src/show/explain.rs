@@ -1,0 +1,292 @@
+//! An explanation as JSON shows it.
+
+use super::{
+    ShownEvent, ShownInstruction, ShownOutcome, failure, is_zero, show_event, show_instruction,
+    show_outcome,
+};
+use crate::errors::internal;
+use althing_machine::{DeliveryExplained, HostCall, InstructionExplained};
+use althing_operations::{
+    actor::{ShownFailure, ShownStep},
+    text,
+};
+use althing_protocol::{Error, Result, SYS, v1};
+use althing_realm::Explanation;
+use althing_state::{Change, Value as Stored};
+use data_encoding::HEXLOWER;
+use prost::Message;
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+/// Bytes of a key or a value that are shown; of a longer one, its start.
+const SHOWN_BYTES_MAX: usize = 1_024;
+/// Changes of an instruction that are shown; the rest is counted.
+const CHANGES_MAX: usize = 10_000;
+
+/// What an entry did when it was run again.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
+pub struct ShownExplanation {
+    /// The entry.
+    pub index: u64,
+    /// The entry whose state the log was run from; 0 is genesis.
+    pub replayed_from: u64,
+    /// Its instructions in order.
+    pub instructions: Vec<InstructionShown>,
+    /// Messages that were delivered to actors, after the instructions or by a tick, in order.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub deliveries: Vec<DeliveryShown>,
+    /// The events of a tick, in order. The events of an instruction are in its outcome.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub events: Vec<ShownEvent>,
+    /// Why the envelope was refused as a whole, if it was. In that case there are no instructions.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub refused: Option<String>,
+    /// Digest of all its writes.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub writes_digest: Option<String>,
+    /// Lines that programs logged.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub logs: Vec<LogShown>,
+    /// Whether the result is the one that this node recorded; absent if it has no record.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub agrees: Option<bool>,
+    /// The recorded outcomes, if they differ.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub recorded: Vec<ShownOutcome>,
+    /// The recorded digest of writes, if the result differs.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub recorded_writes_digest: Option<String>,
+}
+
+/// What an instruction did.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
+pub struct InstructionShown {
+    /// Who signed it.
+    pub author: String,
+    /// The author's session.
+    pub session: u64,
+    /// Its number in the session.
+    pub sequence: u64,
+    /// Whether it ran; if not, it was refused, or is a retry of one that was decided before.
+    pub ran: bool,
+    /// The instruction and its outcome.
+    #[serde(flatten)]
+    pub instruction: ShownInstruction,
+    /// The permissions that it required, and the grants that provided them.
+    pub grants: Vec<GrantShown>,
+    /// The host calls that its program made, in order.
+    pub calls: Vec<CallShown>,
+    /// Number of further calls that are not listed.
+    #[serde(default, skip_serializing_if = "is_zero")]
+    pub calls_dropped: u64,
+    /// What changed in the state, by key.
+    pub writes: Vec<ChangeShown>,
+    /// Number of further writes that are not listed.
+    #[serde(default, skip_serializing_if = "is_zero")]
+    pub writes_dropped: u64,
+}
+
+/// A message that was delivered to an actor, or could not be.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
+pub struct DeliveryShown {
+    /// The actor.
+    pub actor: String,
+    /// The step that it became; absent when it did not even reach the actor.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub step: Option<ShownStep>,
+    /// Why it is a dead letter, if it is.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub failure: Option<ShownFailure>,
+}
+
+/// A required permission and the grant that provided it.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
+pub struct GrantShown {
+    /// The required permission.
+    pub need: String,
+    /// Whom the grant is given to.
+    pub subject: String,
+    /// The program it is for, or `*`.
+    pub program: String,
+    /// The method, or `*`.
+    pub method: String,
+    /// The path prefix that it covers. Empty means everywhere.
+    #[serde(default, skip_serializing_if = "String::is_empty")]
+    pub prefix: String,
+}
+
+/// A call of a host function.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
+pub struct CallShown {
+    /// The function.
+    pub function: String,
+    /// Its arguments. Long ones are truncated.
+    pub args: Vec<(String, String)>,
+    /// What it returned, if anything.
+    #[serde(default, skip_serializing_if = "String::is_empty")]
+    pub result: String,
+    /// Fuel used, including that of the program that it called.
+    pub fuel: u64,
+    /// The grant that let it call another program.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub granted_to: Option<String>,
+    /// The host calls that the called program made, in order.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub calls: Vec<CallShown>,
+}
+
+/// A key that was written.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
+pub struct ChangeShown {
+    /// Its owner: a program, or one of the machine's own keyspaces.
+    pub keyspace: String,
+    /// The key.
+    pub key: BytesShown,
+    /// Its value before; absent when there was none.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub old: Option<BytesShown>,
+    /// Its value after; absent when it is deleted.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub new: Option<BytesShown>,
+}
+
+/// Bytes, or the start of them.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
+pub struct BytesShown {
+    /// As text.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub text: Option<String>,
+    /// In base64, if it is not readable text.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub base64: Option<String>,
+    /// Total number of bytes.
+    pub bytes: u64,
+}
+
+/// A line of a program's log.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
+pub struct LogShown {
+    /// The program.
+    pub program: String,
+    /// The actor that wrote it, if the program has actors.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub actor: Option<String>,
+    /// `debug`, `info`, `warn` or `error`.
+    pub level: String,
+    /// The text.
+    pub text: String,
+}
+
+/// The JSON of [`show_explanation`], for [`Options::explanation_json`](althing_realm::Options::explanation_json).
+pub fn explanation_json(explanation: Explanation) -> Result<serde_json::Value> {
+    serde_json::to_value(show_explanation(explanation)?).map_err(internal)
+}
+
+/// Turns a replay into an explanation. The consensus engine's own entries give an empty one.
+pub fn show_explanation(explanation: Explanation) -> Result<ShownExplanation> {
+    let Explanation { item, replayed_from, explained } = explanation;
+    let mut shown = ShownExplanation { index: item.index, replayed_from, ..Default::default() };
+    let Some(explained) = explained else { return Ok(shown) };
+    let result = explained.applied.result;
+    shown.writes_digest = Some(HEXLOWER.encode(&result.writes));
+    if explained.instructions.is_empty() {
+        let refused = result.outcomes.iter().find_map(failure);
+        shown.refused = refused.map(|failure| Error::from(failure).to_string());
+        let events = result.outcomes.iter().flat_map(|outcome| &outcome.events);
+        shown.events = events.cloned().map(show_event).collect();
+    }
+    let lines = explained.applied.logs.into_iter();
+    shown.logs = lines
+        .map(|line| LogShown {
+            program: line.program,
+            actor: line.actor,
+            level: line.level.to_owned(),
+            text: line.text,
+        })
+        .collect();
+    let programs: Vec<_> =
+        explained.instructions.iter().map(|told| told.instruction.clone()).collect();
+    shown.instructions = explained.instructions.into_iter().map(instruction).collect();
+    shown.deliveries = explained.deliveries.into_iter().map(delivery).collect();
+    let recorded = item.result.as_deref().map(v1::Result::decode).transpose().map_err(internal)?;
+    shown.agrees = recorded.as_ref().map(|recorded| *recorded == result);
+    if let Some(recorded) = recorded.filter(|recorded| *recorded != result) {
+        shown.recorded_writes_digest = Some(HEXLOWER.encode(&recorded.writes));
+        let outcomes = programs.iter().zip(recorded.outcomes);
+        shown.recorded = outcomes.map(|(of, outcome)| show_outcome(of, outcome)).collect();
+    }
+    Ok(shown)
+}
+
+fn instruction(told: InstructionExplained) -> InstructionShown {
+    let grants = told.grants.into_iter().map(|used| GrantShown {
+        need: used.need.to_string(),
+        subject: used.grant.subject,
+        program: used.grant.program,
+        method: used.grant.method,
+        prefix: used.grant.prefix.escape_ascii().to_string(),
+    });
+    InstructionShown {
+        author: told.author.to_string(),
+        session: told.session,
+        sequence: told.sequence,
+        ran: told.ran,
+        instruction: show_instruction(&told.instruction, Some(told.outcome)),
+        grants: grants.collect(),
+        calls: told.calls.into_iter().map(call).collect(),
+        calls_dropped: told.calls_dropped,
+        writes_dropped: told.changes.len().saturating_sub(CHANGES_MAX) as u64,
+        writes: told.changes.iter().take(CHANGES_MAX).map(change).collect(),
+    }
+}
+
+fn delivery(DeliveryExplained { actor, step, failure }: DeliveryExplained) -> DeliveryShown {
+    DeliveryShown { actor, step: step.map(Into::into), failure: failure.map(Into::into) }
+}
+
+/// The machine's limit on nested calls bounds this recursion.
+fn call(call: HostCall) -> CallShown {
+    let args = call.observed.args.into_iter().map(|(name, value)| (name.to_owned(), value));
+    let grant = call.callee.as_ref().map(|callee| &callee.grant);
+    let granted_to = grant.map(|it| format!("{} {}/{}", it.subject, it.program, it.method));
+    let calls = call.callee.into_iter().flat_map(|callee| callee.calls).map(self::call).collect();
+    CallShown {
+        function: call.observed.function.to_owned(),
+        args: args.collect(),
+        result: call.observed.result,
+        fuel: call.observed.fuel,
+        granted_to,
+        calls,
+    }
+}
+
+fn change(change: &Change) -> ChangeShown {
+    let keyspace = change.key.keyspace().to_owned();
+    // In `sys`, revisions are stored before the value.
+    let value = |stored: &Stored| match althing_machine::sys::decode_pair(stored) {
+        Ok(pair) if keyspace == SYS => bytes(pair.value),
+        _ => bytes(stored),
+    };
+    ChangeShown {
+        key: bytes(change.key.key()),
+        old: change.old.as_ref().map(value),
+        new: change.new.as_ref().map(value),
+        keyspace,
+    }
+}
+
+fn bytes(bytes: &[u8]) -> BytesShown {
+    let mut start = &bytes[..bytes.len().min(SHOWN_BYTES_MAX)];
+    // A cut within a character does not make the rest binary.
+    if let Err(error) = std::str::from_utf8(start)
+        && start.len() < bytes.len()
+        && error.error_len().is_none()
+    {
+        start = &start[..error.valid_up_to()];
+    }
+    let is_readable =
+        |text: &&str| !text.contains(|c: char| c.is_control() && !"\n\r\t".contains(c));
+    let text = std::str::from_utf8(start).ok().filter(is_readable).map(str::to_owned);
+    let base64 = text.is_none().then(|| text::encode_base64(start));
+    BytesShown { text, base64, bytes: bytes.len() as u64 }
+}

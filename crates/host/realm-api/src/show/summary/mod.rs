@@ -1,0 +1,365 @@
+//! An entry in a few words, for people who look at the log. The words leave the author out, so that
+//! a reader can put a name in front: "phone" and "put /notes/first".
+
+mod capsules;
+mod jobs;
+
+use super::{ShownEntry, ShownInstruction};
+use althing_operations::text::on_one_line;
+use althing_protocol::{
+    ACTOR, SYS, TokenRole,
+    capsules::{CALL, WRITE},
+};
+use serde_json::Value;
+
+/// The longest name in a summary, in characters.
+const NAME_CHARS_MAX: usize = 80;
+/// Runs that a summary spells out. The others are counted.
+const RUNS_MAX: usize = 3;
+
+/// One action in a summary.
+#[derive(Debug, PartialEq)]
+struct Deed {
+    /// The verb, as in "deleted".
+    past: &'static str,
+    /// The verb, as in "failed to delete".
+    base: &'static str,
+    /// The object of the deed.
+    object: String,
+    /// The word for several objects, as in "deleted 3 keys".
+    plural: Option<&'static str>,
+}
+
+impl Deed {
+    fn new(past: &'static str, base: &'static str, object: impl Into<String>) -> Self {
+        Self { past, base, object: object.into(), plural: None }
+    }
+
+    fn many(self, plural: &'static str) -> Self {
+        Self { plural: Some(plural), ..self }
+    }
+
+    /// Whether both can be told together: they are the same, or their objects can be counted.
+    fn is_like(&self, other: &Self) -> bool {
+        let is_counted = self.plural.is_some() && self.plural == other.plural;
+        self == other || (is_counted && self.past == other.past)
+    }
+}
+
+/// Deeds of one kind, one after the other.
+struct Run {
+    first: Deed,
+    succeeded: bool,
+    count: usize,
+    /// Whether all have the same object.
+    is_same: bool,
+}
+
+/// The words for `entry`.
+pub(super) fn of(entry: &ShownEntry) -> String {
+    match entry.kind.as_str() {
+        "signed" => signed(&entry.instructions),
+        "checkpoint" => {
+            let index = entry.checkpoint.as_ref().map_or(0, |checkpoint| checkpoint.index);
+            format!("agreed on the state of entry {index}")
+        }
+        "tick" => tick(entry),
+        _ => "settled who leads and who votes".to_owned(),
+    }
+}
+
+pub(super) fn signed(instructions: &[ShownInstruction]) -> String {
+    in_runs(instructions.iter().map(|instruction| {
+        (deed(instruction), instruction.outcome.as_ref().is_none_or(|outcome| outcome.ok))
+    }))
+}
+
+/// The words for deeds, each with whether it succeeded.
+fn in_runs(deeds: impl Iterator<Item = (Deed, bool)>) -> String {
+    let mut runs: Vec<Run> = Vec::new();
+    for (deed, succeeded) in deeds {
+        match runs.last_mut() {
+            Some(run) if run.succeeded == succeeded && run.first.is_like(&deed) => {
+                run.count += 1;
+                run.is_same &= run.first == deed;
+            }
+            _ => runs.push(Run { first: deed, succeeded, count: 1, is_same: true }),
+        }
+    }
+    let more = runs.len().saturating_sub(RUNS_MAX);
+    let mut told: Vec<_> = runs.iter().take(RUNS_MAX).map(Run::words).collect();
+    told.extend((more > 0).then(|| format!("and {more} more")));
+    told.join(", ")
+}
+
+impl Run {
+    fn words(&self) -> String {
+        let Self { first, count, .. } = self;
+        let verb = match self.succeeded {
+            true => first.past.to_owned(),
+            false => format!("failed to {}", first.base),
+        };
+        let whole = format!("{verb} {}", first.object);
+        match first.plural {
+            _ if *count == 1 => whole,
+            Some(plural) if !self.is_same => format!("{verb} {count} {plural}"),
+            _ => format!("{whole}, {count} times"),
+        }
+    }
+}
+
+/// Summarises a tick by its events, because a tick has no instructions.
+fn tick(entry: &ShownEntry) -> String {
+    let events = entry.outcome.iter().flat_map(|outcome| &outcome.events);
+    let deeds = events.filter(|event| event.program == SYS).filter_map(|event| {
+        if event.topic != "program.activated" {
+            return jobs::of_event(event);
+        }
+        let program = named(event.data_text.as_deref()?);
+        Some(Deed::new("finished", "finish", format!("the upgrade of {program}")))
+    });
+    let words = in_runs(deeds.map(|deed| (deed, true)));
+    if words.is_empty() { "did what was due".to_owned() } else { words }
+}
+
+fn deed(instruction: &ShownInstruction) -> Deed {
+    let args = instruction.args.as_ref().unwrap_or(&Value::Null);
+    let output = instruction.outcome.as_ref().and_then(|outcome| outcome.output.as_ref());
+    let output = output.unwrap_or(&Value::Null);
+    let told = match instruction.program.as_str() {
+        SYS if instruction.method == "semantics" => {
+            Some(Deed::new("raised", "raise", format!("the semantics to {}", args["to"])))
+        }
+        SYS if instruction.method == CALL => capsules::call(args),
+        SYS => of_keys(&instruction.method, args, output)
+            .or_else(|| jobs::of_jobs(&instruction.method, args, output))
+            .or_else(|| jobs::of_leases(&instruction.method, args, output))
+            .or_else(|| of_grants(&instruction.method, args))
+            .or_else(|| of_programs(&instruction.method, args))
+            .or_else(|| of_members(&instruction.method, args, output)),
+        ACTOR => of_actors(&instruction.method, args),
+        _ => None,
+    };
+    told.unwrap_or_else(|| {
+        let method = format!("{}/{}", instruction.program, instruction.method);
+        Deed::new("called", "call", named(&method))
+    })
+}
+
+fn of_keys(method: &str, args: &Value, output: &Value) -> Option<Deed> {
+    Some(match method {
+        "put" => Deed::new("put", "put", text(args, "key")).many("keys"),
+        "delete" => Deed::new("deleted", "delete", text(args, "key")).many("keys"),
+        "compare_and_swap" => Deed::new("changed", "change", text(args, "key")).many("keys"),
+        "txn" | WRITE => {
+            let taken =
+                if output["succeeded"] == Value::Bool(false) { "failure" } else { "success" };
+            if let Some(deed) = args[taken].as_array().and_then(|ops| capsules::deed(ops)) {
+                return Some(deed);
+            }
+            let writes = |op: &&Value| op.get("get").is_none();
+            let count = args[taken].as_array().map_or(0, |ops| ops.iter().filter(writes).count());
+            let keys = if count == 1 { "key" } else { "keys" };
+            Deed::new("changed", "change", format!("{count} {keys} in one step"))
+        }
+        "session_open" => Deed::new("opened", "open", "a session").many("sessions"),
+        "session_close" => Deed::new("closed", "close", "a session").many("sessions"),
+        _ => return None,
+    })
+}
+
+fn of_grants(method: &str, args: &Value) -> Option<Deed> {
+    let role = || text(args, "role");
+    Some(match method {
+        "grant" => {
+            let (program, method) = (text(args, "program"), text(args, "method"));
+            let at = match text(args, "prefix") {
+                prefix if prefix.is_empty() => String::new(),
+                prefix => format!(" at {prefix}"),
+            };
+            let subject = text(args, "subject");
+            let subject = match subject.split_once(':') {
+                Some(("key", _)) => "a key".to_owned(),
+                Some((kind, name)) => format!("{kind} {name}"),
+                None => subject,
+            };
+            Deed::new("granted", "grant", format!("{program}/{method}{at} to {subject}"))
+        }
+        "revoke" => Deed::new("revoked", "revoke", format!("grant {}", args["id"])),
+        "role_add" | "role_remove" => match (TokenRole::parse(&role()), method) {
+            (Some(TokenRole::End(_)), "role_add") => {
+                Deed::new("set", "set", "the expiry of a token")
+            }
+            (Some(TokenRole::End(_)), _) => {
+                Deed::new("dropped", "drop", "the previous expiry of a token")
+            }
+            (Some(TokenRole::Name(name)), "role_add") => {
+                Deed::new("made", "make", format!("the token {name}"))
+            }
+            (Some(TokenRole::Name(name)), _) => {
+                Deed::new("ended", "end", format!("the token {name}"))
+            }
+            (None, "role_add") => Deed::new("gave", "give", format!("a key the role {}", role())),
+            (None, _) => Deed::new("took", "take", format!("the role {} from a key", role())),
+        },
+        _ => return None,
+    })
+}
+
+fn of_programs(method: &str, args: &Value) -> Option<Deed> {
+    let program = text(args, "program");
+    Some(match method {
+        "stage" => {
+            let version = text(&args["manifest"], "version");
+            Deed::new("staged", "stage", format!("{program} {version}").trim_end())
+        }
+        "activate" => Deed::new("activated", "activate", program),
+        "rollback" => Deed::new("rolled", "roll", format!("{program} back")),
+        "disable" => Deed::new("disabled", "disable", program),
+        "enable" => Deed::new("enabled", "enable", program),
+        "remove" => Deed::new("removed", "remove", program),
+        "program_rules" => Deed::new("changed", "change", format!("who manages {program}")),
+        _ => return None,
+    })
+}
+
+fn of_members(method: &str, args: &Value, output: &Value) -> Option<Deed> {
+    let machine = |id: &Value| match id {
+        Value::Null => "a machine".to_owned(),
+        id => format!("machine {id}"),
+    };
+    Some(match method {
+        "member_invite" => Deed::new("invited", "invite", "a machine"),
+        "member_uninvite" => Deed::new("revoked", "revoke", "an invitation"),
+        "member_join" => Deed::new("admitted", "admit", machine(&output["id"])),
+        "member_set" => match text(args, "role") {
+            role if role.is_empty() => Deed::new("changed", "change", machine(&args["id"])),
+            role => Deed::new("made", "make", format!("{} a {role}", machine(&args["id"]))),
+        },
+        "member_report" => Deed::new("reported", "report", "its address"),
+        "member_remove" => Deed::new("removed", "remove", machine(&args["id"])),
+        "member_leave" => Deed::new("left", "leave", "the realm"),
+        _ => return None,
+    })
+}
+
+fn of_actors(method: &str, args: &Value) -> Option<Deed> {
+    let actor = text(args, "actor");
+    let topic = || format!("{}/{}", text(args, "program"), text(args, "topic"));
+    Some(match method {
+        "spawn" => Deed::new("started", "start", actor).many("actors"),
+        "send" => Deed::new("sent", "send", format!("a message to {actor}")).many("messages"),
+        "request" => Deed::new("sent", "send", format!("a request to {actor}")).many("requests"),
+        "stop" => Deed::new("stopped", "stop", actor).many("actors"),
+        "remove" => Deed::new("removed", "remove", actor).many("actors"),
+        "rollback" => Deed::new("rolled", "roll", format!("{actor} back to step {}", args["to"])),
+        "retry" => Deed::new("sent", "send", format!("dead letter {} again", args["letter"])),
+        "send_at" | "send_every" => {
+            Deed::new("set", "set", format!("timer {} of {actor}", text(args, "timer")))
+                .many("timers")
+        }
+        "cancel" => {
+            Deed::new("cancelled", "cancel", format!("timer {} of {actor}", text(args, "timer")))
+        }
+        "subscribe" => Deed::new("subscribed", "subscribe", format!("{actor} to {}", topic())),
+        "unsubscribe" => {
+            Deed::new("unsubscribed", "unsubscribe", format!("{actor} from {}", topic()))
+        }
+        _ => return None,
+    })
+}
+
+/// A text field of the args. A field in base64 is unreadable, and gets a placeholder.
+fn text(args: &Value, field: &str) -> String {
+    match args.get(field).and_then(Value::as_str) {
+        Some(text) => named(text),
+        None if args.get(format!("{field}_base64")).is_some() => format!("a {field} in bytes"),
+        None => String::new(),
+    }
+}
+
+fn named(text: &str) -> String {
+    on_one_line(text, NAME_CHARS_MAX)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::ShownOutcome;
+    use serde_json::json;
+
+    fn done(program: &str, method: &str, args: Value, output: Option<Value>) -> ShownInstruction {
+        let outcome = ShownOutcome {
+            index: 9,
+            ok: output.is_some(),
+            kind: None,
+            message: None,
+            retry_after_ms: None,
+            output,
+            output_base64: None,
+            events: Vec::new(),
+            fuel: 0,
+        };
+        ShownInstruction {
+            program: program.into(),
+            method: method.into(),
+            args: Some(args),
+            args_base64: None,
+            outcome: Some(outcome),
+        }
+    }
+
+    fn ok(program: &str, method: &str, args: Value) -> ShownInstruction {
+        done(program, method, args, Some(json!({})))
+    }
+
+    #[test]
+    fn entries_in_words() {
+        let delete = |key: &str| ok("sys", "delete", json!({ "key": key }));
+        let put = |key: &str| ok("sys", "put", json!({ "key": key, "value": "v" }));
+        let count = || ok("counter", "increment", json!({"by": 1}));
+        let join = done("sys", "member_join", json!({"key": "ab"}), Some(json!({"id": 2})));
+        let txn = json!({"conditions": [], "success": [{"put": {}}, {"get": {}}, {"delete": {}}], "failure": []});
+        let grant =
+            json!({"subject": "role:reader", "program": "sys", "method": "get", "prefix": "/a"});
+        let stage = json!({"program": "counter", "manifest": {"version": "1.2.0"}});
+        for (instructions, words) in [
+            (vec![put("/notes/first")], "put /notes/first"),
+            (vec![delete("/a"), delete("/b"), delete("/c")], "deleted 3 keys"),
+            (vec![count()], "called counter/increment"),
+            (vec![count(), count()], "called counter/increment, 2 times"),
+            (vec![join], "admitted machine 2"),
+            (vec![done("sys", "member_join", json!({}), None)], "failed to admit a machine"),
+            (vec![done("sys", "put", json!({"key": "/a"}), None)], "failed to put /a"),
+            (
+                vec![put("/a"), done("shop", "buy", json!(1), None)],
+                "put /a, failed to call shop/buy",
+            ),
+            (vec![ok("sys", "txn", txn)], "changed 2 keys in one step"),
+            (vec![ok("sys", "grant", grant)], "granted sys/get at /a to role reader"),
+            (
+                vec![
+                    ok("sys", "stage", stage),
+                    ok("sys", "activate", json!({"program": "counter"})),
+                ],
+                "staged counter 1.2.0, activated counter",
+            ),
+            (vec![ok("actor", "spawn", json!({"actor": "bank/alice"}))], "started bank/alice"),
+            (vec![ok("sys", "put", json!({"key_base64": "/w=="}))], "put a key in bytes"),
+            (
+                vec![put("/a"), delete("/a"), put("/a"), delete("/a"), put("/b")],
+                "put /a, deleted /a, put /a, and 2 more",
+            ),
+        ] {
+            assert_eq!(signed(&instructions), words);
+        }
+    }
+
+    #[test]
+    fn hostile_names_stay_on_their_line_and_are_cut() {
+        let put = |key: &str| signed(&[ok("sys", "put", json!({ "key": key }))]);
+        assert_eq!(put("<b>a</b>"), "put <b>a</b>");
+        assert_eq!(put("a\n\u{202e}b\u{1b}[2J"), "put a\u{fffd}\u{fffd}b\u{fffd}[2J");
+        assert_eq!(put(&"ä".repeat(500)).chars().count(), "put ".len() + NAME_CHARS_MAX);
+    }
+}

@@ -1,0 +1,47 @@
+//! Calls of operations, on the realms that the tests of `althing-realm` use.
+#![allow(unreachable_pub, clippy::unwrap_used)]
+
+pub use crate::world::*;
+
+use althing_operations::{Authority, Caller, Context, Freshness, Registry, RequiredGrant};
+use althing_protocol::{Result, SecretKey, v1};
+use althing_realm::Realm;
+use althing_realm_api::operations;
+use futures::future::BoxFuture;
+use serde_json::Value;
+use std::sync::Arc;
+
+/// The authority of an operation, which signs with the given key.
+struct Founder(Arc<Realm>, SecretKey);
+
+impl Authority for Founder {
+    fn allow(&self, caller: &Caller, need: &RequiredGrant) -> Result<()> {
+        self.0.allow(&caller.key, need)
+    }
+
+    fn submit<'a>(
+        &'a self,
+        _: &'a Caller,
+        instructions: Vec<v1::Instruction>,
+    ) -> BoxFuture<'a, Result<Vec<v1::Outcome>>> {
+        Box::pin(self.0.submit_as(&self.1, instructions))
+    }
+}
+
+impl World {
+    /// Runs an operation as the founder.
+    pub async fn call(&self, name: &str, input: Value) -> Result<Value> {
+        call(&self.realm, &self.founder, name, input).await
+    }
+}
+
+/// Runs an operation as `key`.
+pub async fn call(realm: &Arc<Realm>, key: &SecretKey, name: &str, input: Value) -> Result<Value> {
+    Registry::new(operations(realm)).unwrap().dispatch(context(realm, key), name, input).await
+}
+
+pub fn context(realm: &Arc<Realm>, key: &SecretKey) -> Context {
+    let caller = Caller { key: key.public(), name: "founder".into() };
+    let authority = Arc::new(Founder(Arc::clone(realm), key.clone()));
+    Context { caller, read: Freshness::Local, authority }
+}

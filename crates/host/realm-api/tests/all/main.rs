@@ -1,0 +1,20 @@
+//! The operations of a realm, on one node and on several.
+//!
+//! All files are modules of one program, so that it is linked only once.
+#![allow(missing_docs)]
+
+mod common;
+mod explain;
+mod images;
+mod jobs;
+mod lifecycle;
+mod members;
+mod merging;
+mod new_worlds;
+#[path = "../../../../core/realm/tests/all/common/nodes.rs"]
+mod nodes;
+mod programs;
+mod queries;
+mod semantics;
+#[path = "../../../../core/realm/tests/all/common/mod.rs"]
+mod world;

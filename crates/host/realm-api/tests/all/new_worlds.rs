@@ -1,0 +1,44 @@
+//! Images that need semantics 2, at the intake of a realm that runs semantics 1.
+#![allow(clippy::unwrap_used, clippy::expect_used)]
+
+use crate::{
+    common::{call, output},
+    nodes::{found_at, founder, run},
+};
+use althing_protocol::{Kind, sys, v1};
+use serde_json::json;
+
+#[tokio::test(flavor = "multi_thread")]
+async fn the_intake_names_the_switch_and_writes_no_entry() {
+    let dir = tempfile::tempdir().unwrap();
+    let realm = found_at(dir.path(), 1).await;
+    // Opens the session, which is an entry of its own.
+    run(&realm, sys::put("/before", "1")).await;
+    let (head, mut stages) = (realm.head(), Vec::new());
+    for (program, words) in [("wc", "imports `capsules`"), ("placement", "a placement program")] {
+        let component = althing_testing::component(&format!("guests/{program}"));
+        let stage = sys::stage(&v1::Stage {
+            program: program.into(),
+            image: realm.blobs().put(&component).unwrap().0.to_vec(),
+            manifest: Some(v1::Manifest::default()),
+            signature: None,
+        });
+        let error = realm.submit_as(&founder(), vec![stage.clone()]).await.unwrap_err();
+        assert_eq!(error.kind, Kind::Conflict, "{error}");
+        for words in [words, "`althing semantics 2` switches it"] {
+            assert!(error.message.contains(words), "{error}");
+        }
+        stages.push(stage);
+    }
+    // The node's report of its own address may come at any time.
+    for entry in realm.entries(head.index + 1, 100, usize::MAX).await.unwrap() {
+        let summary = althing_realm_api::show_entry(&entry).unwrap().summary;
+        assert!(!summary.contains("stage"), "{summary}");
+    }
+
+    call(&realm, &founder(), "action:semantics.raise.v1", json!({"to": 2})).await.unwrap();
+    for stage in stages {
+        output(&run(&realm, stage).await);
+    }
+    realm.shutdown().await.unwrap();
+}

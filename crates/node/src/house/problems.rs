@@ -1,0 +1,248 @@
+//! Problems that need attention. A fault that ends by itself is not on this list.
+
+use super::{Facts, MemberFacts, Problem, Quorum, capsules, counted, jobs, outlook, safety, words};
+use althing_capsules::Report;
+use althing_context::Urgency;
+use althing_protocol::UnfitCause;
+use althing_readings::Silence;
+use std::collections::BTreeSet;
+
+/// An election takes a second or two, and nobody has to do anything about it.
+const ELECTION_US_MAX: u64 = 5_000_000;
+/// An image is fetched within this time, or something is wrong.
+const IMAGE_WAIT_US_MAX: u64 = 60_000_000;
+/// A small board compiles for minutes, and a restart would make it begin again.
+const COMPILING_US_MAX: u64 = 3_600_000_000;
+/// A node that starts again measures again within this time.
+const SENSOR_SILENCE_US_MAX: u64 = 120_000_000;
+/// The realm keeps dead letters until newer ones need the room. Without an end, one letter would need a person forever.
+const LETTERS_NOTICE_US: u64 = 86_400_000_000;
+
+/// All problems, the most urgent first.
+pub(super) fn all(facts: &Facts, quorum: Quorum) -> Vec<Problem> {
+    if let Some(reason) = &facts.stopped {
+        // All else that this node could say is a consequence, or old.
+        return vec![stopped(facts, reason)];
+    }
+    if let Some(words) = &facts.refusal {
+        // The others only seem to be away.
+        return vec![refused(words)];
+    }
+    let of_features = |wanted| {
+        let features = facts.of_features.iter().filter(move |(urgency, _)| *urgency == wanted);
+        features.flat_map(|(_, problems)| problems.present.iter().cloned())
+    };
+    let mut problems = Vec::new();
+    problems.extend(facts.histories.iter().map(super::recover::problem));
+    problems.extend(no_leader(facts, quorum));
+    problems.extend(of_features(Urgency::Requested));
+    problems.extend(facts.members.iter().filter_map(|member| away(facts, quorum, member)));
+    problems.extend(facts.members.iter().filter_map(|member| unfit(facts, member)));
+    // The roster gives up on a silent member only after minutes, but its files cannot be read now.
+    let now = outlook::exposure(facts, &BTreeSet::new());
+    let lost = facts.capsules.lost.max(now.unreadable - now.damaged);
+    problems.extend(capsules::problems(&Report { lost, ..facts.capsules.clone() }));
+    problems.extend(of_other_machines(facts));
+    problems.extend(safety::problems(facts));
+    problems.extend(of_features(Urgency::Data));
+    problems.extend(letters(facts));
+    problems.extend(jobs::problems(facts.jobs, facts.now_us));
+    problems.extend(of_features(Urgency::Connection));
+    let by_node = facts.silences.chunk_by(|a, b| a.node == b.node);
+    problems.extend(by_node.filter_map(|silences| silent(facts, silences)));
+    problems.extend(facts.silences.iter().filter_map(|silence| failing(facts, silence)));
+    problems.extend(super::private::problem(facts, SENSOR_SILENCE_US_MAX));
+    // Without the realm keys, many facts are unknown. The problem about the keys has the remedy.
+    problems.extend(facts.unknown.problem().filter(|_| !facts.capsules.needs_import));
+    problems
+}
+
+fn stopped(facts: &Facts, reason: &str) -> Problem {
+    let here = name(facts, facts.me);
+    let problem = |title, remedy| Problem::new("stopped", title, words::said(reason), remedy);
+    if facts.has_diverged {
+        let remedy = "Stop its node, then copy the state from another machine.";
+        return problem(format!("{here} differs from the others"), remedy)
+            .command("althing repair");
+    }
+    // No command: its data directory may be another than the default, where `althing up` begins a new realm.
+    problem(format!("{here} has stopped"), "Fix the cause, then start its node as before.")
+}
+
+fn refused(words: &str) -> Problem {
+    let reason = format!("One of them says: {}.", words.trim_end_matches('.'));
+    let remedy = "Stop this node, and keep this disk: it may have the only copy of some files. \
+                  docs/operate/repair.md says how to bring them back.";
+    Problem::new("refused", "The other machines refuse this one", reason, remedy)
+}
+
+/// The problems that only another machine can see, with the name of that machine.
+fn of_other_machines(facts: &Facts) -> impl Iterator<Item = Problem> {
+    let others = facts.reports.iter().filter(|(id, _)| **id != facts.me);
+    others.flat_map(move |(member, report)| {
+        let name = name(facts, *member);
+        report.needs.iter().map(move |problem| Problem {
+            id: format!("{}@{member}", problem.id),
+            title: format!("At {name}: {}", problem.title),
+            ..problem.clone()
+        })
+    })
+}
+
+fn no_leader(facts: &Facts, quorum: Quorum) -> Option<Problem> {
+    let since_us = facts.leaderless_since_us;
+    let lasts = since_us.is_some_and(|us| facts.now_us.saturating_sub(us) >= ELECTION_US_MAX);
+    let since = since_us.map(|us| words::time(us, facts.now_us));
+    let (reason, remedy) = if !quorum.is_there() {
+        let Quorum { voters, answering, needed } = quorum;
+        let verb = if answering == 1 { "is" } else { "are" };
+        let reason = format!(
+            "Of {voters} voting machines, {} {verb} responding. Writes need {needed}.",
+            words::count(answering)
+        );
+        let remedy = "Start the machines that are offline. If they are running, all addresses may have changed: \
+                      start this node with `--meet`, as `althing up --help` shows. If they are gone for good, stop \
+                      this node, and see what `althing recover --alone --dry-run` would lose.";
+        (reason, remedy)
+    } else if lasts {
+        let since = since.map(|since| format!(" since {since}")).unwrap_or_default();
+        let waits = facts.waits_for.as_deref().unwrap_or("a leader");
+        let reason =
+            format!("There has been no leader{since}. This machine is waiting for {waits}.");
+        (reason, "Check that the machines can reach each other.")
+    } else {
+        return None;
+    };
+    let problem = Problem::new("no-leader", "Nothing can be written", reason, remedy);
+    Some(problem.since(since_us).command("althing members"))
+}
+
+/// Nobody can tell a dead machine from one that is off, so the problem offers no removal.
+fn away(facts: &Facts, quorum: Quorum, member: &MemberFacts) -> Option<Problem> {
+    let since_us = member.silent_since_us.filter(|_| !member.is_often_off())?;
+    let mut reason = format!("It has not responded since {}.", words::time(since_us, facts.now_us));
+    if member.is_voter() && quorum.answering == quorum.needed {
+        reason.push_str(" If one more machine fails, nothing can be written.");
+    }
+    let mut remedy =
+        "Start the machine. If it is gone for good, first check what depends on it.".to_owned();
+    if !member.is_voter() {
+        remedy.push_str(" If it is often off, set node.often_off there.");
+    }
+    if member.is_owner && !facts.answering().any(|other| other.is_owner) {
+        remedy.push_str(" No other machine is an owner: `althing own` makes this one an owner, with the 24 words.");
+    }
+    let (id, title) = (member.shown.id, format!("{} is offline", member.name));
+    let problem = Problem::new(format!("member-{id}-away"), title, reason, remedy).since(since_us);
+    Some(problem.command(format!("althing status --without {id}")))
+}
+
+fn unfit(facts: &Facts, member: &MemberFacts) -> Option<Problem> {
+    if member.silent_since_us.is_some() {
+        return None;
+    }
+    let (id, name) = (member.shown.id, &member.name);
+    let is_here = id == facts.me;
+    let is_own_disk_low = is_here && facts.is_disk_low;
+    let cause = member.unfit_cause().or(is_own_disk_low.then_some(UnfitCause::DiskLow))?;
+    let since_us = member.unfit_since_us;
+    let lasts_us = since_us.map_or(0, |us| facts.now_us.saturating_sub(us));
+    let mut reason = words::said(member.unfit().unwrap_or_default());
+    let mut command = None;
+    let (kind, title, remedy) = match cause {
+        UnfitCause::Stopped => ("stopped", format!("{name} has stopped"), "Check the machine."),
+        UnfitCause::DiskLow => {
+            let free = facts.disk_free_bytes.filter(|_| is_here).map(words::size);
+            let free = free.map(|free| format!("Only {free} are free. ")).unwrap_or_default();
+            reason = format!("{free}It refuses writes until there is more room.");
+            let title = format!("The disk of {name} is nearly full");
+            ("disk", title, "Delete or move what is not needed there.")
+        }
+        UnfitCause::WrongClock => {
+            command = Some("timedatectl set-ntp true".to_owned());
+            let title = format!("The clock of {name} is wrong");
+            ("clock", title, "Turn on network time on that machine.")
+        }
+        UnfitCause::AwaitsImage if lasts_us < IMAGE_WAIT_US_MAX => return None,
+        UnfitCause::Compiling if lasts_us < COMPILING_US_MAX => return None,
+        UnfitCause::AwaitsImage | UnfitCause::Compiling | UnfitCause::Other => {
+            ("unfit", format!("{name} cannot lead"), "Check its node's messages, then restart it.")
+        }
+    };
+    let id = format!("member-{id}-{kind}");
+    Some(Problem { id, title, reason, since_us, remedy: remedy.into(), command })
+}
+
+fn letters(facts: &Facts) -> Option<Problem> {
+    if facts.now_us.saturating_sub(facts.newest_letter_us?) >= LETTERS_NOTICE_US {
+        return None;
+    }
+    let some = counted(facts.letters, "message was", "messages were")?;
+    let title = format!("{some} not delivered");
+    let reason = "An actor refused it, failed, or is gone. The realm keeps such messages.";
+    let remedy =
+        "See why, then send them again or leave them. This notice ends a day after the newest one.";
+    Some(Problem::new("dead-letters", title, reason, remedy).command("althing actor letters"))
+}
+
+/// The silent plugins of one node. If its machine is away, that is the thing to fix.
+fn silent(facts: &Facts, silences: &[Silence]) -> Option<Problem> {
+    let is_away = |silence: &Silence| {
+        let mut away = facts.members.iter().filter(|member| member.silent_since_us.is_some());
+        away.any(|member| silence.machine.as_ref() == Some(&member.shown.key))
+    };
+    let is_silent = |it: &&Silence| it.reason.is_none() && has_lasted(facts, it) && !is_away(it);
+    let silences: Vec<_> = silences.iter().filter(is_silent).collect();
+    let first = silences.first()?;
+    let spoke = facts.spokes.iter().find(|spoke| spoke.name == first.node);
+    if let Some(problem) = spoke.and_then(|spoke| althing_spokes::away(spoke, facts.now_us)) {
+        return Some(problem);
+    }
+    let (node, since_us) = (&first.node, silences.iter().map(|silence| silence.since_us).max()?);
+    let (title, below) = match &silences[..] {
+        [only] => {
+            (format!("{} at {node} is silent", only.plugin), format!("{node}/{}", only.plugin))
+        }
+        all => {
+            let count = words::capital(&words::count(all.len() as u64));
+            (format!("{count} sensors at {node} are silent"), node.clone())
+        }
+    };
+    let plugins: Vec<_> = silences.iter().map(|silence| silence.plugin.as_str()).collect();
+    let since = words::time(since_us, facts.now_us);
+    let reason = format!("No reading of {} has arrived since {since}.", plugins.join(", "));
+    let remedy =
+        "Check the sensor. If it is gone for good, delete its readings; their history stays.";
+    let problem = Problem::new(format!("silent-{below}"), title, reason, remedy).since(since_us);
+    // The machine's folder may have the readings of sensors that work.
+    let delete = |plugin| format!("althing kv del --prefix /readings/{node}/{plugin}/");
+    Some(problem.command(Vec::from_iter(plugins.iter().map(delete)).join("; ")))
+}
+
+/// A plugin that goes on saying that it has no value.
+fn failing(facts: &Facts, silence: &Silence) -> Option<Problem> {
+    let Silence { node, plugin, since_us, reason, .. } = silence;
+    let reason = reason.as_ref().filter(|_| has_lasted(facts, silence))?;
+    let since = words::time(*since_us, facts.now_us);
+    let (remedy, command) = match node == althing_mqtt::NODE {
+        true => ("Compare the device's messages with the input.", "althing mqtt".into()),
+        false => (
+            "Check the sensor and its wires. The log of the plugin may say more.",
+            format!("althing plugins log {plugin}"),
+        ),
+    };
+    let (id, title) =
+        (format!("failing-{node}/{plugin}"), format!("{plugin} at {node} has no values"));
+    let problem =
+        Problem::new(id, title, format!("Since {since}, it has been reporting: {reason}."), remedy);
+    Some(problem.since(*since_us).command(command))
+}
+
+fn has_lasted(facts: &Facts, silence: &Silence) -> bool {
+    facts.now_us.saturating_sub(silence.since_us) >= SENSOR_SILENCE_US_MAX
+}
+
+pub(super) fn name(facts: &Facts, id: u64) -> &str {
+    let member = facts.members.iter().find(|member| member.shown.id == id);
+    member.map_or("This machine", |member| member.name.as_str())
+}

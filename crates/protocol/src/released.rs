@@ -1,0 +1,166 @@
+//! Recognises the texts of errors that come without a cause. No other code reads the words of a message.
+//!
+//! Two kinds of error have only words: outcomes in the log, which are frozen, and the answers of released nodes.
+//! Released nodes and command lines also search our answers for these phrases, so the code that writes one keeps it.
+//! A new cause needs no entry here.
+
+use crate::{Cause, Error, Kind, PublicKey, UnfitCause};
+
+const LACKS_GRANT: &str = " lacks a grant for ";
+const RESERVED: &str = "; an exclusive grant reserves it for others";
+const GRANT_COMMAND: &str = "; who may grant runs: ";
+const HOLDS_NO_GRANT: &str = " holds no grant in this realm; who may grant runs";
+
+/// The cause of an error of which only `kind` and `message` are known.
+pub fn cause(kind: Kind, message: &str) -> Option<Cause> {
+    let has = |phrase| message.contains(phrase);
+    let begins = |phrase| message.starts_with(phrase);
+    let cause = match kind {
+        Kind::Denied if has(LACKS_GRANT) && has(GRANT_COMMAND) => denial_cause(message)?,
+        Kind::Denied if has(HOLDS_NO_GRANT) => Cause::MissingGrant,
+        Kind::Exhausted if has("disk under ") || has("disk of ") => Cause::DiskFull,
+        Kind::NotFound if begins("operation \"") => Cause::UnknownOperation,
+        Kind::NotFound if method_in(message).is_some() => Cause::UnknownMethod,
+        Kind::NotFound if begins("session ") && has(": not open") => Cause::SessionClosed,
+        Kind::Invalid if is_unknown_field(message) => Cause::UnknownField,
+        Kind::Conflict if begins("lease ") => Cause::LeaseConflict,
+        Kind::Conflict if has(" of session ") && has(": already decided") => Cause::AlreadyDecided,
+        Kind::Conflict if has(": this realm runs semantics ") && has("` switches it") => {
+            Cause::SemanticsTooOld
+        }
+        // A guest's error is its own text, whatever phrases it has.
+        Kind::GuestFailed | Kind::ContractViolation => return None,
+        _ if has("has another history") => Cause::OtherHistory,
+        _ if has("belongs to no member that this node knows") => Cause::UnknownMember,
+        _ if has(": the program althing-models ") => Cause::ModelsProgramMissing,
+        _ => return None,
+    };
+    Some(cause)
+}
+
+fn denial_cause(message: &str) -> Option<Cause> {
+    let (reason, _) = message.rsplit_once(GRANT_COMMAND)?;
+    let (_, grant) = reason.split_once(LACKS_GRANT)?;
+    let without_note = grant.strip_suffix(RESERVED);
+    let path = without_note.unwrap_or(grant).split_once(" at ").map_or("", |(_, path)| path);
+    Some(Cause::of_denial(path.as_bytes(), without_note.is_some()))
+}
+
+/// The words after the colon are serde's, which has no typed error for this.
+fn is_unknown_field(message: &str) -> bool {
+    let reason = message.strip_prefix("input of ").and_then(|rest| rest.split_once(": "));
+    reason.is_some_and(|(_, reason)| reason.starts_with("unknown "))
+}
+
+fn method_in(message: &str) -> Option<&str> {
+    let (method, _) = message.strip_prefix("method ")?.split_once(" of sys: does not exist")?;
+    Some(method)
+}
+
+/// The method that an error of [`Cause::UnknownMethod`] is about.
+pub fn unknown_method(error: &Error) -> Option<&str> {
+    method_in(&error.message).filter(|_| error.is(Cause::UnknownMethod))
+}
+
+/// The session that an error of [`Cause::SessionClosed`] is about.
+pub fn closed_session(error: &Error) -> Option<u64> {
+    let (session, _) = error.message.strip_prefix("session ")?.split_once(' ')?;
+    session.parse().ok().filter(|_| error.is(Cause::SessionClosed))
+}
+
+/// The grant that a refusal names.
+#[derive(Clone, Debug, PartialEq, Eq, serde::Serialize)]
+pub struct MissingGrant {
+    /// Program and method, like `sys/put`.
+    pub name: String,
+    /// The command that gives it, safe to paste into a shell.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub command: Option<String>,
+}
+
+/// The grant that `error` names, if the table of grants has refused the caller.
+pub fn missing_grant(error: &Error) -> Option<MissingGrant> {
+    if !error.cause.is_some_and(Cause::is_lack_of_grant) {
+        return None;
+    }
+    let (reason, command) = error.message.split_once(GRANT_COMMAND)?;
+    let (_, grant) = reason.split_once(LACKS_GRANT)?;
+    let name = grant.split([' ', ';']).next()?.to_owned();
+    // Another person may have chosen the path. If it has the same words, a part of it could pass for the command.
+    let command = (!command.contains(GRANT_COMMAND)).then(|| for_shell(command));
+    Some(MissingGrant { name, command })
+}
+
+/// A denial ends with a command whose path may be any file's name, and the realm writes `\'` and `\xc3` there.
+/// A shell reads those only in `$'...'`; elsewhere `\'` would end the quotes.
+fn for_shell(text: &str) -> String {
+    let parts = text.strip_suffix('\'').and_then(|text| text.rsplit_once(" --prefix '"));
+    match parts.filter(|(_, path)| path.contains('\\')) {
+        Some((before, path)) => format!("{before} --prefix $'{}'", path.replace(r"\'", r"\x27")),
+        None => text.to_owned(),
+    }
+}
+
+/// `error` as a terminal shows it, with the frozen texts that people meet most put into plain words.
+pub fn for_terminal(error: &Error) -> String {
+    let mut text = for_shell(&error.to_string());
+    if error.cause.is_some_and(Cause::is_lack_of_grant) {
+        text = text.replacen("; who may grant runs", "; to allow it, an owner can run", 1);
+    }
+    // An actor in Python can only end a call by a trap, which explains nothing. The line that it logged last does.
+    if let Some((before, rest)) = text.split_once("handle trapped: unreachable code")
+        && let Some((_, reason)) = rest.split_once("; it logged: ")
+    {
+        return format!("{before}{reason}");
+    }
+    text
+}
+
+/// How people know the holder of a key.
+#[derive(Clone, Copy, Debug)]
+pub enum Holder<'a> {
+    /// The token of this name.
+    Token(&'a str),
+    /// The extension of this name.
+    Extension(&'a str),
+}
+
+/// A refusal of the realm, with the name of the `holder` in place of its `key`, also in the command at its end.
+pub fn naming_holder(refusal: Error, key: &PublicKey, holder: Holder<'_>) -> Error {
+    let (subject, in_command) = (format!("key {key}"), format!("key:{key}"));
+    let message = match holder {
+        Holder::Token(name) => refusal
+            .message
+            .replace(&subject, &format!("token {name}"))
+            .replace(&in_command, &format!("key:{name}")),
+        Holder::Extension(name) => refusal
+            .message
+            .replace(&subject, &format!("extension {name}"))
+            .replace(&format!("grant {in_command}"), &format!("extension grant {name}")),
+    };
+    Error { message, ..refusal }
+}
+
+/// An error about an upload, with its `name` in place of the word `file`, by which a node calls every upload.
+pub fn naming_upload(error: Error, name: &str) -> Error {
+    match error.message.strip_prefix("file") {
+        Some(rest) => error.reworded(format!("{name}{rest}")),
+        None => error,
+    }
+}
+
+/// Why a released node cannot lead, from the `reason` that it gives.
+pub fn unfit_cause(reason: &str) -> UnfitCause {
+    const PHRASES: [(&str, UnfitCause); 5] = [
+        ("stopped", UnfitCause::Stopped),
+        ("disk", UnfitCause::DiskLow),
+        ("clock", UnfitCause::WrongClock),
+        ("compiles", UnfitCause::Compiling),
+        ("image", UnfitCause::AwaitsImage),
+    ];
+    let found = PHRASES.into_iter().find(|(phrase, _)| reason.contains(phrase));
+    found.map_or(UnfitCause::Other, |(_, cause)| cause)
+}
+
+#[cfg(test)]
+mod tests;

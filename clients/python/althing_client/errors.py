@@ -4,12 +4,14 @@ from .types import Error, Refusal
 
 
 class AlthingError(Exception):
-    """A request failed: `kind` is for programs, the message for people."""
+    """A request failed: `kind` and `cause` are for programs, the message for people."""
 
     def __init__(self, error: Error) -> None:
         super().__init__(f"{error['kind']}: {error['message']}")
         self.kind = error["kind"]
         self.message = error["message"]
+        #: A more exact cause than the kind, like `disk-full`, if the node names one.
+        self.cause = error.get("cause")
         #: Milliseconds after which it is worth trying again, if the node can tell.
         self.retry_after_ms = error.get("retry_after_ms")
 

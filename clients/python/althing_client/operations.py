@@ -22,415 +22,415 @@ class Queries:
         self._call = call
 
     def access_key(self, input: types.QueryAccessKeyV1Input | None = None, read: Read = "linearizable") -> types.QueryAccessKeyV1Output:
-        """Lists the grants that count for the caller. To name a key takes sys/grants. Needs no grant."""
+        """Lists the grants that apply to the caller. Naming a key requires sys/grants. Requires no grant."""
         return self._call("query:access.key.v1", input, read)
 
     def access_path(self, input: types.QueryAccessPathV1Input, read: Read = "linearizable") -> types.QueryAccessPathV1Output:
-        """Lists the keys and programs that can read or change a path, each with its grant. Needs the grant sys/grants."""
+        """Lists the keys and programs that can read or change a path, each with its grant. Requires the grant sys/grants."""
         return self._call("query:access.path.v1", input, read)
 
     def actor_describe(self, input: types.QueryActorDescribeV1Input, read: Read = "linearizable") -> types.QueryActorDescribeV1Output:
-        """Describes the messages and states of a program's actors, as the active version defines them. Needs the grant {program}/describe."""
+        """Describes the messages and states of a program's actors, as the active version defines them. Requires the grant {program}/describe."""
         return self._call("query:actor.describe.v1", input, read)
 
     def actor_history(self, input: types.QueryActorHistoryV1Input, read: Read = "linearizable") -> types.QueryActorHistoryV1Output:
-        """Lists the steps of an actor, a page at a time. Needs the grant actor/history at the path that the input gives (actor)."""
+        """Lists the steps of an actor, a page at a time. Requires the grant actor/history at the path that the input gives (actor)."""
         return self._call("query:actor.history.v1", input, read)
 
     def actor_letters(self, input: types.QueryActorLettersV1Input | None = None, read: Read = "linearizable") -> types.QueryActorLettersV1Output:
-        """Lists messages that could not be delivered, and why. Needs the grant actor/letters at the path that the input gives (actor)."""
+        """Lists messages that could not be delivered, and why. Requires the grant actor/letters at the path that the input gives (actor)."""
         return self._call("query:actor.letters.v1", input, read)
 
     def actor_list(self, input: types.QueryActorListV1Input | None = None, read: Read = "linearizable") -> types.QueryActorListV1Output:
-        """Lists actors by id, a page at a time. Needs the grant actor/list at the path that the input gives (under)."""
+        """Lists actors by id, a page at a time. Requires the grant actor/list at the path that the input gives (under)."""
         return self._call("query:actor.list.v1", input, read)
 
     def actor_logs(self, input: types.QueryActorLogsV1Input, read: Read = "linearizable") -> types.QueryActorLogsV1Output:
-        """Reads what an actor logged on this node, as far as the node keeps the lines of its program. Needs the grant actor/logs at the path that the input gives (actor)."""
+        """Reads what an actor logged on this node, as far back as the node keeps its program's log. Requires the grant actor/logs at the path that the input gives (actor)."""
         return self._call("query:actor.logs.v1", input, read)
 
     def actor_replay(self, input: types.QueryActorReplayV1Input, read: Read = "linearizable") -> types.QueryActorReplayV1Output:
-        """Runs steps of an actor's history again, a page at a time, and compares every hash. Needs the grant actor/replay at the path that the input gives (actor)."""
+        """Runs steps of an actor's history again, a page at a time, and compares every hash. Requires the grant actor/replay at the path that the input gives (actor)."""
         return self._call("query:actor.replay.v1", input, read)
 
     def actor_state(self, input: types.QueryActorStateV1Input, read: Read = "linearizable") -> types.QueryActorStateV1Output:
-        """Reads the current state of an actor, or the state after one of its steps. Needs the grant actor/state at the path that the input gives (actor)."""
+        """Reads the current state of an actor, or the state after one of its steps. Requires the grant actor/state at the path that the input gives (actor)."""
         return self._call("query:actor.state.v1", input, read)
 
     def actor_subscriptions(self, input: types.QueryActorSubscriptionsV1Input, read: Read = "linearizable") -> types.QueryActorSubscriptionsV1Output:
-        """Lists the subscriptions of an actor. Needs the grant actor/subscriptions at the path that the input gives (actor)."""
+        """Lists the subscriptions of an actor. Requires the grant actor/subscriptions at the path that the input gives (actor)."""
         return self._call("query:actor.subscriptions.v1", input, read)
 
     def actor_timers(self, input: types.QueryActorTimersV1Input, read: Read = "linearizable") -> types.QueryActorTimersV1Output:
-        """Lists the timers of an actor, by name. Needs the grant actor/timers at the path that the input gives (actor)."""
+        """Lists the timers of an actor, by name. Requires the grant actor/timers at the path that the input gives (actor)."""
         return self._call("query:actor.timers.v1", input, read)
 
     def actor_upgrade(self, input: types.QueryActorUpgradeV1Input, read: Read = "linearizable") -> types.QueryActorUpgradeV1Output:
-        """Shows how many actors a program has, and how far their upgrade is. Needs the grant sys/programs."""
+        """Shows how many actors a program has, and the progress of their upgrade. Requires the grant sys/programs."""
         return self._call("query:actor.upgrade.v1", input, read)
 
     def ai_classify_text(self, input: types.QueryAiClassifyTextV1Input, read: Read = "linearizable") -> types.QueryAiClassifyTextV1Output:
-        """Chooses a label for a text, or has a language model answer a prompt about it in JSON. Needs the grant node/ai_labels or ai_prompt."""
+        """Chooses a label for a text, or has a language model answer a prompt about it in JSON. Requires the grant node/ai_labels or ai_prompt."""
         return self._call("query:ai.classify_text.v1", input, read)
 
     def ai_generate_embedding(self, input: types.QueryAiGenerateEmbeddingV1Input, read: Read = "linearizable") -> types.QueryAiGenerateEmbeddingV1Output:
-        """Turns a text into numbers. Texts of similar meaning get similar numbers. Needs the grant node/ai_embed."""
+        """Turns a text into numbers. Texts of similar meaning get similar numbers. Requires the grant node/ai_embed."""
         return self._call("query:ai.generate_embedding.v1", input, read)
 
     def ai_ocr(self, input: types.QueryAiOcrV1Input | None = None, read: Read = "linearizable") -> types.QueryAiOcrV1Output:
-        """Reads the text of a picture or PDF, in rows as printed. Needs the grant node/ocr."""
+        """Reads the text of a picture or PDF, in rows as printed. Requires the grant node/ocr."""
         return self._call("query:ai.ocr.v1", input, read)
 
     def ai_providers(self, input: types.QueryAiProvidersV1Input | None = None, read: Read = "linearizable") -> types.QueryAiProvidersV1Output:
-        """Says where a text with a prompt would go. Sends nothing to the endpoint. Needs the grant node/ai_prompt."""
+        """Shows where a text with a prompt would be sent. Sends nothing to the endpoint. Requires the grant node/ai_prompt."""
         return self._call("query:ai.providers.v1", input, read)
 
     def alarm_list(self, input: types.QueryAlarmListV1Input | None = None, read: Read = "linearizable") -> types.QueryAlarmListV1Output:
-        """Lists the alarms on needs, and those on the series that the caller may see. Needs the grant sys/status."""
+        """Lists the alarms on problems, and those on the series that the caller may see. Requires the grant sys/status."""
         return self._call("query:alarm.list.v1", input, read)
 
     def alarm_show(self, input: types.QueryAlarmShowV1Input, read: Read = "linearizable") -> types.QueryAlarmShowV1Output:
-        """Shows an alarm with its last notices. Also needs the grant to see its series. Needs the grant sys/status."""
+        """Shows an alarm with its latest notices. Also requires the grant to read its series. Requires the grant sys/status."""
         return self._call("query:alarm.show.v1", input, read)
 
     def audit_list(self, input: types.QueryAuditListV1Input | None = None, read: Read = "linearizable") -> types.QueryAuditListV1Output:
-        """Lists the instructions of the log, each with its author, its time and the grants that allowed it. Needs the grant sys/log_read."""
+        """Lists the instructions of the log, each with its author, its time and the grants that allowed it. Requires the grant sys/log_read."""
         return self._call("query:audit.list.v1", input, read)
 
     def automation_list(self, input: types.QueryAutomationListV1Input | None = None, read: Read = "linearizable") -> types.QueryAutomationListV1Output:
-        """Lists automations. Needs the grant sys/status."""
+        """Lists automations. Requires the grant sys/status."""
         return self._call("query:automation.list.v1", input, read)
 
     def automation_show(self, input: types.QueryAutomationShowV1Input, read: Read = "linearizable") -> types.QueryAutomationShowV1Output:
-        """Shows an automation. Needs the grant sys/status."""
+        """Shows an automation. Requires the grant sys/status."""
         return self._call("query:automation.show.v1", input, read)
 
     def automation_try(self, input: types.QueryAutomationTryV1Input, read: Read = "linearizable") -> types.QueryAutomationTryV1Output:
-        """Tells when a rule would have switched in the past days. Switches nothing. Needs the grant sys/status."""
+        """Shows when a rule would have switched in recent days. Switches nothing. Requires the grant sys/status."""
         return self._call("query:automation.try.v1", input, read)
 
     def backup_status(self, input: types.QueryBackupStatusV1Input | None = None, read: Read = "linearizable") -> types.QueryBackupStatusV1Output:
-        """Shows the last good backup of the realm, and the state of the schedule. Needs the grant sys/status."""
+        """Shows the last good backup of the realm, and the state of the schedule. Requires the grant sys/status."""
         return self._call("query:backup.status.v1", input, read)
 
     def blob_stat(self, input: types.QueryBlobStatV1Input, read: Read = "linearizable") -> types.QueryBlobStatV1Output:
-        """Shows how much of a blob this node has. Needs the grant sys/blob_stat."""
+        """Shows how much of a blob this node has. Requires the grant sys/blob_stat."""
         return self._call("query:blob.stat.v1", input, read)
 
     def capsule_explain(self, input: types.QueryCapsuleExplainV1Input, read: Read = "linearizable") -> types.QueryCapsuleExplainV1Output:
-        """Says where a capsule lies and why, and runs the decision again. Needs sys/members too. Needs the grant sys/get at the path that the input gives (path)."""
+        """Explains where a file is stored and why, and runs the decision again. Also requires sys/members. Requires the grant sys/get at the path that the input gives (path)."""
         return self._call("query:capsule.explain.v1", input, read)
 
     def capsule_health(self, input: types.QueryCapsuleHealthV1Input | None = None, read: Read = "linearizable") -> types.QueryCapsuleHealthV1Output:
-        """Says whether all capsules are whole, names those that are not, and gives the progress of repairs. Needs the grant sys/status."""
+        """Reports whether all files are intact, which ones are not, and the progress of repairs. Requires the grant sys/status."""
         return self._call("query:capsule.health.v1", input, read)
 
     def capsule_list(self, input: types.QueryCapsuleListV1Input | None = None, read: Read = "linearizable") -> types.QueryCapsuleListV1Output:
-        """Lists capsules and folders under a prefix, in order, a page at a time. Needs the grant sys/list at the path that the input gives (prefix)."""
+        """Lists files and folders under a prefix, in order, a page at a time. Requires the grant sys/list at the path that the input gives (prefix)."""
         return self._call("query:capsule.list.v1", input, read)
 
     def capsule_read(self, input: types.QueryCapsuleReadV1Input, read: Read = "linearizable") -> types.QueryCapsuleReadV1Output:
-        """Reads a piece of a capsule, after the transforms of its policy. Needs the grant sys/get at the path that the input gives (path)."""
+        """Reads a piece of a file, after the transforms of its policy. Requires the grant sys/get at the path that the input gives (path)."""
         return self._call("query:capsule.read.v1", input, read)
 
     def capsule_stat(self, input: types.QueryCapsuleStatV1Input, read: Read = "linearizable") -> types.QueryCapsuleStatV1Output:
-        """Describes a capsule, and names its paths. Needs the grant sys/get at the path that the input gives (path)."""
+        """Describes a file and lists its paths. Requires the grant sys/get at the path that the input gives (path)."""
         return self._call("query:capsule.stat.v1", input, read)
 
     def capsule_status(self, input: types.QueryCapsuleStatusV1Input | None = None, read: Read = "linearizable") -> types.QueryCapsuleStatusV1Output:
-        """Says which members keep capsules, and how far their copies are. Needs the grant sys/status."""
+        """Reports which members store files, and how complete their copies are. Requires the grant sys/status."""
         return self._call("query:capsule.status.v1", input, read)
 
     def capsule_upload(self, input: types.QueryCapsuleUploadV1Input, read: Read = "linearizable") -> types.QueryCapsuleUploadV1Output:
-        """Says at which offset an upload goes on. Needs the grant sys/put at the path that the input gives (path)."""
+        """Returns the offset at which to resume an upload. Requires the grant sys/put at the path that the input gives (path)."""
         return self._call("query:capsule.upload.v1", input, read)
 
     def command_list(self, input: types.QueryCommandListV1Input | None = None, read: Read = "linearizable") -> types.QueryCommandListV1Output:
-        """Lists the machines that take commands, and the last commands. Needs the grant sys/list."""
+        """Lists the machines that accept commands, and the last commands. Requires the grant sys/list."""
         return self._call("query:command.list.v1", input, read)
 
     def command_show(self, input: types.QueryCommandShowV1Input, read: Read = "linearizable") -> types.QueryCommandShowV1Output:
-        """Tells the result of a command, to each caller that may send such a command. Needs the grant sys/put."""
+        """Returns the result of a command to any caller that may send such a command. Requires the grant sys/put."""
         return self._call("query:command.show.v1", input, read)
 
     def config_get(self, input: types.QueryConfigGetV1Input, read: Read = "linearizable") -> types.QueryConfigGetV1Output:
-        """Shows a setting of this node. Only for the caller local. Needs no grant."""
+        """Shows a setting of this node. Only for the caller local. Requires no grant."""
         return self._call("query:config.get.v1", input, read)
 
     def credentials_get(self, input: types.QueryCredentialsGetV1Input, read: Read = "linearizable") -> types.QueryCredentialsGetV1Output:
-        """Gives the secret of a credential. An access token near its end is refreshed first. Needs the grant node/credential_get at NAME."""
+        """Returns the secret of a credential. An access token that is about to expire is refreshed first. Requires the grant node/credential_get at NAME."""
         return self._call("query:credentials.get.v1", input, read)
 
     def credentials_list(self, input: types.QueryCredentialsListV1Input | None = None, read: Read = "linearizable") -> types.QueryCredentialsListV1Output:
-        """Lists the names, kinds and states of the credentials, without their secrets. Needs the grant sys/list at /.althing/credentials, or node/credential_store at ext:EXTENSION/NAME."""
+        """Lists the names, kinds and states of the credentials, without their secrets. Requires the grant sys/list at /.althing/credentials, or node/credential_store at ext:EXTENSION/NAME."""
         return self._call("query:credentials.list.v1", input, read)
 
     def device_list(self, input: types.QueryDeviceListV1Input | None = None, read: Read = "linearizable") -> types.QueryDeviceListV1Output:
-        """Shows the board of the machine that answers, its devices and its plugins. Needs the grant sys/status."""
+        """Shows the responding machine's board, devices and plugins. Requires the grant sys/status."""
         return self._call("query:device.list.v1", input, read)
 
     def doctor_check(self, input: types.QueryDoctorCheckV1Input | None = None, read: Read = "linearizable") -> types.QueryDoctorCheckV1Output:
-        """Checks quorum, clocks, disk, versions, ports, certificates, images, capsules and backup. Needs the grant sys/status."""
+        """Checks quorum, clocks, disk, versions, ports, certificates, images, capsules and backup. Requires the grant sys/status."""
         return self._call("query:doctor.check.v1", input, read)
 
     def events_subscribe(self, input: types.QueryEventsSubscribeV1Input | None = None, read: Read = "linearizable") -> types.QueryEventsSubscribeV1Output:
-        """Gives the next events of a topic and of the topics below it. It can wait for them. Needs the grant node/events_subscribe at the path that the input gives (topic)."""
+        """Returns the next events of a topic and of the topics below it. It can wait for them. Requires the grant node/events_subscribe at the path that the input gives (topic)."""
         return self._call("query:events.subscribe.v1", input, read)
 
     def extension_audit(self, input: types.QueryExtensionAuditV1Input, read: Read = "linearizable") -> types.QueryExtensionAuditV1Output:
-        """Gives the last calls of an extension, from the journal of the node that runs it. Needs the grant sys/log_read."""
+        """Returns the last calls of an extension, from the journal of the node that runs it. Requires the grant sys/log_read."""
         return self._call("query:extension.audit.v1", input, read)
 
     def extension_list(self, input: types.QueryExtensionListV1Input | None = None, read: Read = "linearizable") -> types.QueryExtensionListV1Output:
-        """Lists the extensions, with their states, instances, lags, versions and grants. Needs the grant sys/programs."""
+        """Lists the extensions, with their states, instances, lags, versions and grants. Requires the grant sys/programs."""
         return self._call("query:extension.list.v1", input, read)
 
     def extension_logs(self, input: types.QueryExtensionLogsV1Input, read: Read = "linearizable") -> types.QueryExtensionLogsV1Output:
-        """Gives the last lines that an extension logged on the node that runs it. Needs the grant sys/log_read."""
+        """Returns the last lines that an extension logged on the node that runs it. Requires the grant sys/log_read."""
         return self._call("query:extension.logs.v1", input, read)
 
     def folder_snapshots(self, input: types.QueryFolderSnapshotsV1Input | None = None, read: Read = "linearizable") -> types.QueryFolderSnapshotsV1Output:
-        """Lists the snapshots and schedules of the folders at, above and below a path. Needs the grant sys/list at the path that the input gives (path)."""
+        """Lists the snapshots and schedules of the folders at, above and below a path. Requires the grant sys/list at the path that the input gives (path)."""
         return self._call("query:folder.snapshots.v1", input, read)
 
     def genesis_show(self, input: types.QueryGenesisShowV1Input | None = None, read: Read = "linearizable") -> types.QueryGenesisShowV1Output:
-        """Shows the genesis of the realm. The hash chains of the log begin with its hash. Needs the grant sys/status."""
+        """Shows the genesis of the realm. The hash chains of the log begin with its hash. Requires the grant sys/status."""
         return self._call("query:genesis.show.v1", input, read)
 
     def grant_list(self, input: types.QueryGrantListV1Input | None = None, read: Read = "linearizable") -> types.QueryGrantListV1Output:
-        """Lists all grants. Needs the grant sys/grants."""
+        """Lists all grants. Requires the grant sys/grants."""
         return self._call("query:grant.list.v1", input, read)
 
     def house_show(self, input: types.QueryHouseShowV1Input | None = None, read: Read = "linearizable") -> types.QueryHouseShowV1Output:
-        """Says in words whether anything needs a person, and how the machines are. Needs the grant sys/status."""
+        """Summarises the problems that need attention, and the state of each machine. Requires the grant sys/status."""
         return self._call("query:house.show.v1", input, read)
 
     def house_without(self, input: types.QueryHouseWithoutV1Input, read: Read = "linearizable") -> types.QueryHouseWithoutV1Output:
-        """Says what would stop, and what would be lost, without some machines. Needs the grant sys/status."""
+        """Says what would stop, and what would be lost, without some machines. Requires the grant sys/status."""
         return self._call("query:house.without.v1", input, read)
 
     def http_request(self, input: types.QueryHttpRequestV1Input, read: Read = "linearizable") -> types.QueryHttpRequestV1Output:
-        """Sends GET or HEAD to a web server. Needs the grant node/http_get at the path that the input gives (url)."""
+        """Sends GET or HEAD to a web server. Requires the grant node/http_get at the path that the input gives (url)."""
         return self._call("query:http.request.v1", input, read)
 
     def image_status(self, input: types.QueryImageStatusV1Input, read: Read = "linearizable") -> types.QueryImageStatusV1Output:
-        """Shows the state of an image on this node: absent, present, compiling, ready or refused. Needs the grant sys/programs."""
+        """Shows the state of an image on this node: absent, present, compiling, ready or refused. Requires the grant sys/programs."""
         return self._call("query:image.status.v1", input, read)
 
     def jobs_checkpoint(self, input: types.QueryJobsCheckpointV1Input, read: Read = "linearizable") -> types.QueryJobsCheckpointV1Output:
-        """Gives a worker the bytes that the next attempt of a job begins with. Needs the grant sys/jobs.claim."""
+        """Gives a worker the bytes that the next attempt of a job begins with. Requires the grant sys/jobs.claim."""
         return self._call("query:jobs.checkpoint.v1", input, read)
 
     def jobs_group(self, input: types.QueryJobsGroupV1Input, read: Read = "linearizable") -> types.QueryJobsGroupV1Output:
-        """Counts the jobs of a group by state. Needs the grant sys/jobs.read."""
+        """Counts the jobs of a group by state. Requires the grant sys/jobs.read."""
         return self._call("query:jobs.group.v1", input, read)
 
     def jobs_list(self, input: types.QueryJobsListV1Input | None = None, read: Read = "linearizable") -> types.QueryJobsListV1Output:
-        """Lists jobs, newest first, and says why they wait. Needs the grant sys/jobs.read."""
+        """Lists jobs, newest first, and says why they are waiting. Requires the grant sys/jobs.read."""
         return self._call("query:jobs.list.v1", input, read)
 
     def jobs_logs(self, input: types.QueryJobsLogsV1Input, read: Read = "linearizable") -> types.QueryJobsLogsV1Output:
-        """Gives the end of the text that a job printed. Needs the grant sys/jobs.read."""
+        """Returns the end of a job's output. Requires the grant sys/jobs.read."""
         return self._call("query:jobs.logs.v1", input, read)
 
     def jobs_overview(self, input: types.QueryJobsOverviewV1Input | None = None, read: Read = "linearizable") -> types.QueryJobsOverviewV1Output:
-        """Shows counts, workers, groups and rules. Needs the grant sys/jobs.read."""
+        """Shows counts, workers, groups and rules. Requires the grant sys/jobs.read."""
         return self._call("query:jobs.overview.v1", input, read)
 
     def jobs_poll(self, input: types.QueryJobsPollV1Input, read: Read = "linearizable") -> types.QueryJobsPollV1Output:
-        """Waits until a worker's claim would get a job, or until an attempt of the worker is over. Needs the grant sys/jobs.claim."""
+        """Waits until a worker's claim would get a job, or until an attempt of the worker is over. Requires the grant sys/jobs.claim."""
         return self._call("query:jobs.poll.v1", input, read)
 
     def jobs_schedules(self, input: types.QueryJobsSchedulesV1Input | None = None, read: Read = "linearizable") -> types.QueryJobsSchedulesV1Output:
-        """Lists the schedules of jobs. Needs the grant sys/jobs.read."""
+        """Lists the schedules of jobs. Requires the grant sys/jobs.read."""
         return self._call("query:jobs.schedules.v1", input, read)
 
     def jobs_show(self, input: types.QueryJobsShowV1Input, read: Read = "linearizable") -> types.QueryJobsShowV1Output:
-        """Shows a job, and says why it waits. Needs the grant sys/jobs.read."""
+        """Shows a job, and says why it is waiting. Requires the grant sys/jobs.read."""
         return self._call("query:jobs.show.v1", input, read)
 
     def jobs_types(self, input: types.QueryJobsTypesV1Input | None = None, read: Read = "linearizable") -> types.QueryJobsTypesV1Output:
-        """Lists the job types, with the schemas of their arguments and the labels of their workers. Needs the grant sys/jobs.read."""
+        """Lists the job types, with the schemas of their arguments and the labels of their workers. Requires the grant sys/jobs.read."""
         return self._call("query:jobs.types.v1", input, read)
 
     def kv_get(self, input: types.QueryKvGetV1Input | None = None, read: Read = "linearizable") -> types.QueryKvGetV1Output:
-        """Reads a key. Needs the grant sys/get at the path that the input gives (key)."""
+        """Reads a key. Requires the grant sys/get at the path that the input gives (key)."""
         return self._call("query:kv.get.v1", input, read)
 
     def kv_list(self, input: types.QueryKvListV1Input | None = None, read: Read = "linearizable") -> types.QueryKvListV1Output:
-        """Lists keys under a prefix, in order, a page at a time. Needs the grant sys/list at the path that the input gives (prefix)."""
+        """Lists keys under a prefix, in order, a page at a time. Requires the grant sys/list at the path that the input gives (prefix)."""
         return self._call("query:kv.list.v1", input, read)
 
     def leases_get(self, input: types.QueryLeasesGetV1Input, read: Read = "linearizable") -> types.QueryLeasesGetV1Output:
-        """Says whether a name is held. A caller that waits for a name asks here, and writes nothing. Needs the grant sys/leases.hold at the path that the input gives (name)."""
+        """Says whether a name is held. A caller can poll this without writing anything. Requires the grant sys/leases.hold at the path that the input gives (name)."""
         return self._call("query:leases.get.v1", input, read)
 
     def leases_list(self, input: types.QueryLeasesListV1Input | None = None, read: Read = "linearizable") -> types.QueryLeasesListV1Output:
-        """Lists leases in the order of their names, a page at a time. Needs the grant sys/leases.read."""
+        """Lists leases in the order of their names, a page at a time. Requires the grant sys/leases.read."""
         return self._call("query:leases.list.v1", input, read)
 
     def log_explain(self, input: types.QueryLogExplainV1Input, read: Read = "linearizable") -> types.QueryLogExplainV1Output:
-        """Runs an entry again on a copy of the state, and says what it did step by step. Needs the grant sys/log_explain."""
+        """Runs an entry again on a copy of the state, and says what it did step by step. Requires the grant sys/log_explain."""
         return self._call("query:log.explain.v1", input, read)
 
     def log_list(self, input: types.QueryLogListV1Input | None = None, read: Read = "linearizable") -> types.QueryLogListV1Output:
-        """Lists entries of the log with their outcomes. Needs the grant sys/log_read."""
+        """Lists entries of the log with their outcomes. Requires the grant sys/log_read."""
         return self._call("query:log.list.v1", input, read)
 
     def log_verify(self, input: types.QueryLogVerifyV1Input | None = None, read: Read = "linearizable") -> types.QueryLogVerifyV1Output:
-        """Recomputes the chains of the log, its signatures and the state hash, and compares. Needs the grant sys/log_read."""
+        """Recomputes the chains of the log, its signatures and the state hash, and compares. Requires the grant sys/log_read."""
         return self._call("query:log.verify.v1", input, read)
 
     def mail_accounts(self, input: types.QueryMailAccountsV1Input | None = None, read: Read = "linearizable") -> types.QueryMailAccountsV1Output:
-        """Lists the mail accounts, with their states and the time when mail was last seen. Needs the grant sys/list at /.althing/mail."""
+        """Lists the mail accounts, with their states and the time when mail was last seen. Requires the grant sys/list at /.althing/mail."""
         return self._call("query:mail.accounts.v1", input, read)
 
     def mail_parse(self, input: types.QueryMailParseV1Input | None = None, read: Read = "linearizable") -> types.QueryMailParseV1Output:
-        """Gives the headers, the text and the attachments of a mail. Needs the grant node/mail_parse."""
+        """Returns the headers, the text and the attachments of a mail. Requires the grant node/mail_parse."""
         return self._call("query:mail.parse.v1", input, read)
 
     def mcp_tools(self, input: types.QueryMcpToolsV1Input | None = None, read: Read = "linearizable") -> types.QueryMcpToolsV1Output:
-        """Lists the tools for assistants that the owner has picked and the caller's grants reach. Needs no grant."""
+        """Lists the tools for assistants that the owner has picked and the caller's grants allow. Requires no grant."""
         return self._call("query:mcp.tools.v1", input, read)
 
     def member_list(self, input: types.QueryMemberListV1Input | None = None, read: Read = "linearizable") -> types.QueryMemberListV1Output:
-        """Lists the members of the realm, how they are, and the invitations that are open. Needs the grant sys/members."""
+        """Lists the members of the realm, their status, and the open invitations. Requires the grant sys/members."""
         return self._call("query:member.list.v1", input, read)
 
     def models_list(self, input: types.QueryModelsListV1Input | None = None, read: Read = "linearizable") -> types.QueryModelsListV1Output:
-        """Lists the models that this node can run, and says whether the realm has them. Needs no grant."""
+        """Lists the models that this node can run, and says whether the realm has them. Requires no grant."""
         return self._call("query:models.list.v1", input, read)
 
     def mqtt_discover(self, input: types.QueryMqttDiscoverV1Input | None = None, read: Read = "linearizable") -> types.QueryMqttDiscoverV1Output:
-        """Lists the devices that announce themselves at the MQTT broker, with the inputs that would record them. Needs the grant sys/list at /.althing/mqtt."""
+        """Lists the devices that announce themselves to the MQTT broker, and suggests inputs for recording their values. Requires the grant sys/list at /.althing/mqtt."""
         return self._call("query:mqtt.discover.v1", input, read)
 
     def mqtt_show(self, input: types.QueryMqttShowV1Input | None = None, read: Read = "linearizable") -> types.QueryMqttShowV1Output:
-        """Shows the MQTT broker of the realm, the inputs, and the state of the connection. Needs the grant sys/list at /.althing/mqtt."""
+        """Shows the MQTT broker of the realm, the inputs, and the state of the connection. Requires the grant sys/list at /.althing/mqtt."""
         return self._call("query:mqtt.show.v1", input, read)
 
     def name_list(self, input: types.QueryNameListV1Input | None = None, read: Read = "linearizable") -> types.QueryNameListV1Output:
-        """Lists the names that this node knows for public keys. Needs the grant sys/status."""
+        """Lists the names that this node knows for public keys. Requires the grant sys/status."""
         return self._call("query:name.list.v1", input, read)
 
     def node_ping(self, input: types.QueryNodePingV1Input | None = None, read: Read = "linearizable") -> types.QueryNodePingV1Output:
-        """Repeats a text, and names the caller's key and the node's version. Needs no grant."""
+        """Repeats a text, and names the caller's key and the node's version. Requires no grant."""
         return self._call("query:node.ping.v1", input, read)
 
     def operation_list(self, input: types.QueryOperationListV1Input | None = None, read: Read = "linearizable") -> types.QueryOperationListV1Output:
-        """Lists all operations of this node: schemas of input and output, and the grant each needs. Needs the grant node/operation_list."""
+        """Lists all operations of this node: schemas of input and output, and the grant each requires. Requires the grant node/operation_list."""
         return self._call("query:operation.list.v1", input, read)
 
     def package_status(self, input: types.QueryPackageStatusV1Input | None = None, read: Read = "linearizable") -> types.QueryPackageStatusV1Output:
-        """Says how the installations of shipped things on this node stand. Needs the grant sys/put at /.althing."""
+        """Shows the progress of the installations of shipped packages on this node. Requires the grant sys/put at /.althing."""
         return self._call("query:package.status.v1", input, read)
 
     def placement_test(self, input: types.QueryPlacementTestV1Input, read: Read = "linearizable") -> types.QueryPlacementTestV1Output:
-        """Runs an uploaded placement program on a page of capsules. Needs sys/list and sys/members too. Needs the grant sys/stage."""
+        """Runs an uploaded placement program on a page of files. Also requires sys/list and sys/members. Requires the grant sys/stage."""
         return self._call("query:placement.test.v1", input, read)
 
     def policy_get(self, input: types.QueryPolicyGetV1Input, read: Read = "linearizable") -> types.QueryPolicyGetV1Output:
-        """Gives the policy that holds for a path. Needs the grant sys/get at the path that the input gives (path)."""
+        """Returns the policy that applies to a path. Requires the grant sys/get at the path that the input gives (path)."""
         return self._call("query:policy.get.v1", input, read)
 
     def policy_list(self, input: types.QueryPolicyListV1Input | None = None, read: Read = "linearizable") -> types.QueryPolicyListV1Output:
-        """Lists all policies. Needs the grant sys/list at /.althing/policies."""
+        """Lists all policies. Requires the grant sys/list at /.althing/policies."""
         return self._call("query:policy.list.v1", input, read)
 
     def program_describe(self, input: types.QueryProgramDescribeV1Input, read: Read = "linearizable") -> types.QueryProgramDescribeV1Output:
-        """Describes what a program takes: calls and queries of a contract, or messages of actors. Needs the grant sys/programs."""
+        """Describes what a program accepts: calls and queries of a contract, or messages of actors. Requires the grant sys/programs."""
         return self._call("query:program.describe.v1", input, read)
 
     def program_list(self, input: types.QueryProgramListV1Input | None = None, read: Read = "linearizable") -> types.QueryProgramListV1Output:
-        """Lists the programs of the realm and their images. Needs the grant sys/programs."""
+        """Lists the programs of the realm and their images. Requires the grant sys/programs."""
         return self._call("query:program.list.v1", input, read)
 
     def program_logs(self, input: types.QueryProgramLogsV1Input, read: Read = "linearizable") -> types.QueryProgramLogsV1Output:
-        """Reads what a program logged on this node since it started. Needs the grant {program}/logs."""
+        """Reads what a program logged on this node since it started. Requires the grant {program}/logs."""
         return self._call("query:program.logs.v1", input, read)
 
     def program_query(self, input: types.QueryProgramQueryV1Input, read: Read = "linearizable") -> types.QueryProgramQueryV1Output:
-        """Runs a query of a program, which changes nothing. Needs the grant {program}/{method}."""
+        """Runs a query of a program, which changes nothing. Requires the grant {program}/{method}."""
         return self._call("query:program.query.v1", input, read)
 
     def program_show(self, input: types.QueryProgramShowV1Input, read: Read = "linearizable") -> types.QueryProgramShowV1Output:
-        """Shows a program: its images, its owner and, on request, the number of its keys. Needs the grant sys/programs."""
+        """Shows a program: its images, its owner and, on request, the number of its keys. Requires the grant sys/programs."""
         return self._call("query:program.show.v1", input, read)
 
     def readings_history(self, input: types.QueryReadingsHistoryV1Input, read: Read = "linearizable") -> types.QueryReadingsHistoryV1Output:
-        """Gives the history of a series as so many values as a chart has room for. Needs the grant sys/list at the path that the input gives (series)."""
+        """Returns the history of a series, reduced to as many values as a chart can show. Requires the grant sys/list at the path that the input gives (series)."""
         return self._call("query:readings.history.v1", input, read)
 
     def readings_keep(self, input: types.QueryReadingsKeepV1Input | None = None, read: Read = "linearizable") -> types.QueryReadingsKeepV1Output:
-        """Tells for how many days the history of readings is kept. Needs the grant sys/get."""
+        """Returns how many days the history of readings is kept. Requires the grant sys/get."""
         return self._call("query:readings.keep.v1", input, read)
 
     def readings_list(self, input: types.QueryReadingsListV1Input | None = None, read: Read = "linearizable") -> types.QueryReadingsListV1Output:
-        """Lists the newest reading of each series. Needs the grant sys/list at the path that the input gives (prefix)."""
+        """Lists the newest reading of each series. Requires the grant sys/list at the path that the input gives (prefix)."""
         return self._call("query:readings.list.v1", input, read)
 
     def realm_status(self, input: types.QueryRealmStatusV1Input | None = None, read: Read = "linearizable") -> types.QueryRealmStatusV1Output:
-        """Shows the state of the realm on this node. Needs the grant sys/status."""
+        """Shows the state of the realm on this node. Requires the grant sys/status."""
         return self._call("query:realm.status.v1", input, read)
 
     def role_list(self, input: types.QueryRoleListV1Input | None = None, read: Read = "linearizable") -> types.QueryRoleListV1Output:
-        """Lists all roles and the keys that hold them. Needs the grant sys/grants."""
+        """Lists all roles and the keys that hold them. Requires the grant sys/grants."""
         return self._call("query:role.list.v1", input, read)
 
     def semantics_check(self, input: types.QuerySemanticsCheckV1Input, read: Read = "linearizable") -> types.QuerySemanticsCheckV1Output:
-        """Checks whether the members can follow a switch of the semantics; changes nothing. Needs the grant sys/status."""
+        """Checks whether all members support switching to a newer semantics number; changes nothing. Requires the grant sys/status."""
         return self._call("query:semantics.check.v1", input, read)
 
     def semantics_show(self, input: types.QuerySemanticsShowV1Input | None = None, read: Read = "linearizable") -> types.QuerySemanticsShowV1Output:
-        """Shows the number of the semantics in force, and the highest number that each member runs. Needs the grant sys/status."""
+        """Shows the number of the semantics in force, and the highest number that each member runs. Requires the grant sys/status."""
         return self._call("query:semantics.show.v1", input, read)
 
     def session_list(self, input: types.QuerySessionListV1Input | None = None, read: Read = "linearizable") -> types.QuerySessionListV1Output:
-        """Lists the open sessions of an author, and the sequence number that opens the next one. Needs the grant sys/sessions."""
+        """Lists the open sessions of an author, and the sequence number that opens the next one. Requires the grant sys/sessions."""
         return self._call("query:session.list.v1", input, read)
 
     def spoke_list(self, input: types.QuerySpokeListV1Input | None = None, read: Read = "linearizable") -> types.QuerySpokeListV1Output:
-        """Lists the spokes of this realm, and tells how this node reaches its own hub. Needs the grant sys/status."""
+        """Lists the spokes of this realm, and shows how this node reaches its own hub. Requires the grant sys/status."""
         return self._call("query:spoke.list.v1", input, read)
 
     def token_list(self, input: types.QueryTokenListV1Input | None = None, read: Read = "linearizable") -> types.QueryTokenListV1Output:
-        """Lists the tokens that this node takes. Needs the grant node/token_list."""
+        """Lists the tokens that this node accepts. Requires the grant node/token_list."""
         return self._call("query:token.list.v1", input, read)
 
     def trash_list(self, input: types.QueryTrashListV1Input | None = None, read: Read = "linearizable") -> types.QueryTrashListV1Output:
-        """Lists the deleted and replaced versions of a file or a folder, a page at a time. Needs the grant sys/list at the path that the input gives (path)."""
+        """Lists the deleted and replaced versions of a file or a folder, a page at a time. Requires the grant sys/list at the path that the input gives (path)."""
         return self._call("query:trash.list.v1", input, read)
 
     def trust_list(self, input: types.QueryTrustListV1Input | None = None, read: Read = "linearizable") -> types.QueryTrustListV1Output:
-        """Lists the trusted publishers. Needs the grant sys/list at /.althing/publishers."""
+        """Lists the trusted publishers. Requires the grant sys/list at /.althing/publishers."""
         return self._call("query:trust.list.v1", input, read)
 
     def vdfs_count_unread(self, input: types.QueryVdfsCountUnreadV1Input, read: Read = "linearizable") -> types.QueryVdfsCountUnreadV1Output:
-        """Counts the entries below a folder whose hash is not the field content of a namespace. Needs the grant sys/list at the path that the input gives (path)."""
+        """Counts the entries below a folder whose hash is not the field content of a namespace. Requires the grant sys/list at the path that the input gives (path)."""
         return self._call("query:vdfs.count_unread.v1", input, read)
 
     def vdfs_get_entry(self, input: types.QueryVdfsGetEntryV1Input, read: Read = "linearizable") -> types.QueryVdfsGetEntryV1Output:
-        """Describes an entry of the tree. Needs the grant sys/get at the path that the input gives (entry)."""
+        """Describes an entry of the tree. Requires the grant sys/get at the path that the input gives (entry)."""
         return self._call("query:vdfs.get_entry.v1", input, read)
 
     def vdfs_list_entries(self, input: types.QueryVdfsListEntriesV1Input | None = None, read: Read = "linearizable") -> types.QueryVdfsListEntriesV1Output:
-        """Lists the entries and folders in a folder, in order, a page at a time. Needs the grant sys/list at the path that the input gives (path)."""
+        """Lists the entries and folders in a folder, in order, a page at a time. Requires the grant sys/list at the path that the input gives (path)."""
         return self._call("query:vdfs.list_entries.v1", input, read)
 
     def vdfs_list_sidecars(self, input: types.QueryVdfsListSidecarsV1Input, read: Read = "linearizable") -> types.QueryVdfsListSidecarsV1Output:
-        """Lists the sidecars of an entry, of all writers. Needs the grant sys/get at the path that the input gives (entry)."""
+        """Lists the sidecars of an entry, of all writers. Requires the grant sys/get at the path that the input gives (entry)."""
         return self._call("query:vdfs.list_sidecars.v1", input, read)
 
     def vdfs_read_sidecar(self, input: types.QueryVdfsReadSidecarV1Input, read: Read = "linearizable") -> types.QueryVdfsReadSidecarV1Output:
-        """Reads a sidecar, a piece at a time. Needs the grant sys/get at the path that the input gives (entry)."""
+        """Reads a sidecar, a piece at a time. Requires the grant sys/get at the path that the input gives (entry)."""
         return self._call("query:vdfs.read_sidecar.v1", input, read)
 
     def vdfs_search(self, input: types.QueryVdfsSearchV1Input | None = None, read: Read = "linearizable") -> types.QueryVdfsSearchV1Output:
-        """Finds entries below a folder by text, type and metadata, a page at a time. Needs the grant sys/list at the path that the input gives (path)."""
+        """Finds entries below a folder by text, type and metadata, a page at a time. Requires the grant sys/list at the path that the input gives (path)."""
         return self._call("query:vdfs.search.v1", input, read)
 
     def vdfs_search_similar(self, input: types.QueryVdfsSearchSimilarV1Input | None = None, read: Read = "linearizable") -> types.QueryVdfsSearchSimilarV1Output:
-        """Finds the indexed entries below a folder that are nearest in meaning to a text. Needs the grant sys/get and list at the path that the input gives (path)."""
+        """Finds the indexed entries below a folder that are nearest in meaning to a text. Requires the grant sys/get and list at the path that the input gives (path)."""
         return self._call("query:vdfs.search_similar.v1", input, read)
 
 
@@ -441,529 +441,529 @@ class Actions:
         self._call = call
 
     def actor_cancel(self, input: types.ActionActorCancelV1Input) -> types.ActionActorCancelV1Output:
-        """Ends a timer of an actor. Needs the grant actor/cancel at the path that the input gives (actor)."""
+        """Cancels an actor's timer. Requires the grant actor/cancel at the path that the input gives (actor)."""
         return self._call("action:actor.cancel.v1", input)
 
     def actor_remove(self, input: types.ActionActorRemoveV1Input) -> types.ActionActorRemoveV1Output:
-        """Deletes a stopped actor with its history, a bounded number of keys at a time. Needs the grant actor/remove at the path that the input gives (actor)."""
+        """Deletes a stopped actor with its history, a bounded number of keys at a time. Requires the grant actor/remove at the path that the input gives (actor)."""
         return self._call("action:actor.remove.v1", input)
 
     def actor_request(self, input: types.ActionActorRequestV1Input) -> types.ActionActorRequestV1Output:
-        """Delivers a message to an actor, and returns the new state and the messages that the actor sent. Needs the grant actor/request at the path that the input gives (actor)."""
+        """Delivers a message to an actor, and returns the new state and the messages that the actor sent. Requires the grant actor/request at the path that the input gives (actor)."""
         return self._call("action:actor.request.v1", input)
 
     def actor_retry(self, input: types.ActionActorRetryV1Input) -> types.ActionActorRetryV1Output:
-        """Sends a dead letter again. Needs the grant actor/retry at the path that the input gives (actor)."""
+        """Sends a dead letter again. Requires the grant actor/retry at the path that the input gives (actor)."""
         return self._call("action:actor.retry.v1", input)
 
     def actor_rollback(self, input: types.ActionActorRollbackV1Input) -> types.ActionActorRollbackV1Output:
-        """Restores the state after an earlier step; the history keeps both branches. Needs the grant actor/rollback at the path that the input gives (actor)."""
+        """Restores the state after an earlier step; the history keeps both branches. Requires the grant actor/rollback at the path that the input gives (actor)."""
         return self._call("action:actor.rollback.v1", input)
 
     def actor_send(self, input: types.ActionActorSendV1Input) -> types.ActionActorSendV1Output:
-        """Puts a message into an actor's mailbox, and does not wait until the actor handles it. Needs the grant actor/send at the path that the input gives (actor)."""
+        """Puts a message into an actor's mailbox, and does not wait until the actor handles it. Requires the grant actor/send at the path that the input gives (actor)."""
         return self._call("action:actor.send.v1", input)
 
     def actor_send_at(self, input: types.ActionActorSendAtV1Input) -> types.ActionActorSendAtV1Output:
-        """Sends a message to an actor at a given time, by the log's clock. Needs the grant actor/send_at at the path that the input gives (actor)."""
+        """Sends a message to an actor at a given time, by the log's clock. Requires the grant actor/send_at at the path that the input gives (actor)."""
         return self._call("action:actor.send_at.v1", input)
 
     def actor_send_every(self, input: types.ActionActorSendEveryV1Input) -> types.ActionActorSendEveryV1Output:
-        """Sends a message to an actor at a fixed interval; all missed messages come as one. Needs the grant actor/send_every at the path that the input gives (actor)."""
+        """Sends a message to an actor at a fixed interval; missed messages are combined into one. Requires the grant actor/send_every at the path that the input gives (actor)."""
         return self._call("action:actor.send_every.v1", input)
 
     def actor_spawn(self, input: types.ActionActorSpawnV1Input) -> types.ActionActorSpawnV1Output:
-        """Makes an actor of a program; also needs the program's own grant `spawn` at the actor's id. Needs the grant actor/spawn at the path that the input gives (actor)."""
+        """Creates an actor from a program; also requires the program's own grant `spawn` at the actor's id. Requires the grant actor/spawn at the path that the input gives (actor)."""
         return self._call("action:actor.spawn.v1", input)
 
     def actor_stop(self, input: types.ActionActorStopV1Input) -> types.ActionActorStopV1Output:
-        """Stops an actor for good; messages that wait for it become dead letters. Needs the grant actor/stop at the path that the input gives (actor)."""
+        """Stops an actor permanently; its pending messages become dead letters. Requires the grant actor/stop at the path that the input gives (actor)."""
         return self._call("action:actor.stop.v1", input)
 
     def actor_subscribe(self, input: types.ActionActorSubscribeV1Input) -> types.ActionActorSubscribeV1Output:
-        """Sends an actor a message for each event of a topic, or for each key that changes. Needs the grant actor/subscribe at the path that the input gives (actor)."""
+        """Sends an actor a message for each event of a topic, or for each key that changes. Requires the grant actor/subscribe at the path that the input gives (actor)."""
         return self._call("action:actor.subscribe.v1", input)
 
     def actor_unsubscribe(self, input: types.ActionActorUnsubscribeV1Input) -> types.ActionActorUnsubscribeV1Output:
-        """Ends a subscription of an actor. Needs the grant actor/unsubscribe at the path that the input gives (actor)."""
+        """Cancels an actor's subscription. Requires the grant actor/unsubscribe at the path that the input gives (actor)."""
         return self._call("action:actor.unsubscribe.v1", input)
 
     def alarm_notify(self, input: types.ActionAlarmNotifyV1Input) -> types.ActionAlarmNotifyV1Output:
-        """Sends a notice. Needs the grant sys/alarm at notice."""
+        """Sends a notice. Requires the grant sys/alarm at notice."""
         return self._call("action:alarm.notify.v1", input)
 
     def alarm_remove(self, input: types.ActionAlarmRemoveV1Input) -> types.ActionAlarmRemoveV1Output:
-        """Removes an alarm. If it is on, its receivers get the end. A second removal drops unsent notices. Needs the grant sys/alarm at the path that the input gives (name)."""
+        """Removes an alarm. If it is on, its receivers are notified that it has ended. A second removal drops unsent notices. Requires the grant sys/alarm at the path that the input gives (name)."""
         return self._call("action:alarm.remove.v1", input)
 
     def alarm_set(self, input: types.ActionAlarmSetV1Input) -> types.ActionAlarmSetV1Output:
-        """Sets an alarm on a series or on the needs of the house, or replaces its rule. Also needs the grant to see those. Needs the grant sys/alarm at the path that the input gives (name)."""
+        """Sets an alarm on a series or on problems, or replaces its rule. Also requires the grant to read what it watches. Requires the grant sys/alarm at the path that the input gives (name)."""
         return self._call("action:alarm.set.v1", input)
 
     def alarm_try(self, input: types.ActionAlarmTryV1Input) -> types.ActionAlarmTryV1Output:
-        """Sends a trial to each receiver of an alarm, and tells which receivers took it. Needs the grant sys/alarm at the path that the input gives (name)."""
+        """Sends a test notice to each receiver of an alarm, and reports which receivers accepted it. Requires the grant sys/alarm at the path that the input gives (name)."""
         return self._call("action:alarm.try.v1", input)
 
     def automation_pause(self, input: types.ActionAutomationPauseV1Input) -> types.ActionAutomationPauseV1Output:
-        """Pauses or resumes an automation. Its device stays as it is. Needs the grant sys/automation at the path that the input gives (name)."""
+        """Pauses or resumes an automation. Does not switch its device. Requires the grant sys/automation at the path that the input gives (name)."""
         return self._call("action:automation.pause.v1", input)
 
     def automation_remove(self, input: types.ActionAutomationRemoveV1Input) -> types.ActionAutomationRemoveV1Output:
-        """Removes an automation, and revokes the grants of its key. Its device stays as it is. Needs the grant sys/automation at the path that the input gives (name)."""
+        """Removes an automation, and revokes its grants. Does not switch its device. Requires the grant sys/automation at the path that the input gives (name)."""
         return self._call("action:automation.remove.v1", input)
 
     def automation_set(self, input: types.ActionAutomationSetV1Input) -> types.ActionAutomationSetV1Output:
-        """Sets an automation. Also needs the grants to see its series and to run its actions. Needs the grant sys/automation at the path that the input gives (name)."""
+        """Creates or replaces an automation. Also requires the grants to read its series and to run its actions. Requires the grant sys/automation at the path that the input gives (name)."""
         return self._call("action:automation.set.v1", input)
 
     def backup_take(self, input: types.ActionBackupTakeV1Input | None = None) -> types.ActionBackupTakeV1Output:
-        """Writes a backup of the realm to a file or folder of this node's machine, or to a bucket. Needs the grant sys/snapshot."""
+        """Writes a backup of the realm to a file or folder on this node's machine, or to a bucket. Requires the grant sys/snapshot."""
         return self._call("action:backup.take.v1", input)
 
     def blob_put(self, input: types.ActionBlobPutV1Input) -> types.ActionBlobPutV1Output:
-        """Uploads one chunk of a blob; send the chunks in order, also to resume an upload. Needs the grant sys/blob_put."""
+        """Uploads one chunk of a blob; send the chunks in order, also to resume an upload. Requires the grant sys/blob_put."""
         return self._call("action:blob.put.v1", input)
 
     def board_fault(self, input: types.ActionBoardFaultV1Input) -> types.ActionBoardFaultV1Output:
-        """Makes a device of the simulated board fail, or mends it. Needs the grant node/board_fault."""
+        """Makes a device of the simulated board fail, or repairs it. Requires the grant node/board_fault."""
         return self._call("action:board.fault.v1", input)
 
     def capsule_append(self, input: types.ActionCapsuleAppendV1Input) -> types.ActionCapsuleAppendV1Output:
-        """Adds a piece to an upload, as PUT /v1/capsules/PATH?upload=NAME does. Needs the grant sys/put at the path that the input gives (path)."""
+        """Adds a piece to an upload, as PUT /v1/capsules/PATH?upload=NAME does. Requires the grant sys/put at the path that the input gives (path)."""
         return self._call("action:capsule.append.v1", input)
 
     def capsule_confirm(self, input: types.ActionCapsuleConfirmV1Input) -> types.ActionCapsuleConfirmV1Output:
-        """Ends a change that the client has signed. Success says that the node kept the chunks until now. Needs the grant sys/sessions."""
+        """Completes a change that the client has signed. Success means that the node kept the chunks until now. Requires the grant sys/sessions."""
         return self._call("action:capsule.confirm.v1", input)
 
     def capsule_copy(self, input: types.ActionCapsuleCopyV1Input) -> types.ActionCapsuleCopyV1Output:
-        """Gives a capsule one more path. The caller must be allowed to read the original. Needs the grant sys/put at the path that the input gives (to)."""
+        """Gives a capsule one more path. The caller must be allowed to read the original. Requires the grant sys/put at the path that the input gives (to)."""
         return self._call("action:capsule.copy.v1", input)
 
     def capsule_drain(self, input: types.ActionCapsuleDrainV1Input | None = None) -> types.ActionCapsuleDrainV1Output:
-        """Moves the data of a member to other members, for as long as it is called once a minute. Needs the grant node/leave, or sys/member_remove for another member."""
+        """Moves the data of a member to other members, for as long as it is called once a minute. Requires the grant node/leave, or sys/member_remove for another member."""
         return self._call("action:capsule.drain.v1", input)
 
     def capsule_gc(self, input: types.ActionCapsuleGcV1Input | None = None) -> types.ActionCapsuleGcV1Output:
-        """Has every member delete the chunks that no capsule and no saved snapshot needs. Needs the grant sys/gc."""
+        """Makes every member delete the chunks that are not used by any file or saved snapshot. Requires the grant sys/gc."""
         return self._call("action:capsule.gc.v1", input)
 
     def capsule_move(self, input: types.ActionCapsuleMoveV1Input) -> types.ActionCapsuleMoveV1Output:
-        """Copies a capsule and removes its old path, in one transaction. Needs the grant sys/put at the path that the input gives (to)."""
+        """Copies a file and removes its old path, in one transaction. Requires the grant sys/put at the path that the input gives (to)."""
         return self._call("action:capsule.move.v1", input)
 
     def capsule_put(self, input: types.ActionCapsulePutV1Input) -> types.ActionCapsulePutV1Output:
-        """Makes a capsule of the bytes that PUT /v1/capsules/PATH?upload=NAME has sent. Needs the grant sys/put at the path that the input gives (path)."""
+        """Creates a file from the bytes sent with PUT /v1/capsules/PATH?upload=NAME. Requires the grant sys/put at the path that the input gives (path)."""
         return self._call("action:capsule.put.v1", input)
 
     def capsule_remove(self, input: types.ActionCapsuleRemoveV1Input) -> types.ActionCapsuleRemoveV1Output:
-        """Removes one path of a capsule. Needs the grant sys/delete at the path that the input gives (path)."""
+        """Removes one path of a capsule. Requires the grant sys/delete at the path that the input gives (path)."""
         return self._call("action:capsule.remove.v1", input)
 
     def capsule_verify(self, input: types.ActionCapsuleVerifyV1Input | None = None) -> types.ActionCapsuleVerifyV1Output:
-        """Has every keeper read its chunks, and replace damaged ones from other members. Needs the grant sys/verify at the path that the input gives (prefix)."""
+        """Makes every keeper read its chunks and replace damaged ones from other members. Requires the grant sys/verify at the path that the input gives (prefix)."""
         return self._call("action:capsule.verify.v1", input)
 
     def capsule_write(self, input: types.ActionCapsuleWriteV1Input | None = None) -> types.ActionCapsuleWriteV1Output:
-        """Runs a transaction like kv.txn. If a key lies in a mount like /zfs, the mount's program gets it. Needs the grant sys/get, put and delete at the path that the input gives (each key)."""
+        """Runs a transaction like kv.txn. A key in a mount like /zfs is passed to the mount's program. Requires the grant sys/get, put and delete at the path that the input gives (each key)."""
         return self._call("action:capsule.write.v1", input)
 
     def command_beep(self, input: types.ActionCommandBeepV1Input) -> types.ActionCommandBeepV1Output:
-        """Sounds the buzzer of a machine. Needs the grant sys/put."""
+        """Sounds the buzzer of a machine. Requires the grant sys/put."""
         return self._call("action:command.beep.v1", input)
 
     def command_fan(self, input: types.ActionCommandFanV1Input) -> types.ActionCommandFanV1Output:
-        """Sets the fan of a machine. Needs the grant sys/put."""
+        """Sets the fan of a machine. Requires the grant sys/put."""
         return self._call("action:command.fan.v1", input)
 
     def command_led(self, input: types.ActionCommandLedV1Input) -> types.ActionCommandLedV1Output:
-        """Sets one LED of a machine. Needs the grant sys/put."""
+        """Sets one LED of a machine. Requires the grant sys/put."""
         return self._call("action:command.led.v1", input)
 
     def config_set(self, input: types.ActionConfigSetV1Input) -> types.ActionConfigSetV1Output:
-        """Checks a setting, and writes it into this node's file. Only for the caller local. Needs no grant."""
+        """Checks a setting, and writes it into this node's file. Only for the caller local. Requires no grant."""
         return self._call("action:config.set.v1", input)
 
     def credentials_connect(self, input: types.ActionCredentialsConnectV1Input) -> types.ActionCredentialsConnectV1Output:
-        """Exchanges an authorization code of OAuth 2 for tokens, and keeps the tokens as a credential. Needs the grant node/credential_connect at NAME, and sys/put at /.althing/credentials/NAME."""
+        """Exchanges an OAuth 2 authorization code for tokens, and stores them as a credential. Requires the grant node/credential_connect at NAME, and sys/put at /.althing/credentials/NAME."""
         return self._call("action:credentials.connect.v1", input)
 
     def credentials_delete(self, input: types.ActionCredentialsDeleteV1Input) -> types.ActionCredentialsDeleteV1Output:
-        """Deletes a credential. Needs the grant sys/delete at /.althing/credentials/NAME, or node/credential_store at ext:EXTENSION/NAME."""
+        """Deletes a credential. Requires the grant sys/delete at /.althing/credentials/NAME, or node/credential_store at ext:EXTENSION/NAME."""
         return self._call("action:credentials.delete.v1", input)
 
     def credentials_store(self, input: types.ActionCredentialsStoreV1Input) -> types.ActionCredentialsStoreV1Output:
-        """Keeps the address of a webhook, a password or an API key, encrypted with the realm keys. Needs the grant sys/put at /.althing/credentials/NAME, or node/credential_store at ext:EXTENSION/NAME."""
+        """Stores the address of a webhook, a password or an API key, encrypted with the realm keys. Requires the grant sys/put at /.althing/credentials/NAME, or node/credential_store at ext:EXTENSION/NAME."""
         return self._call("action:credentials.store.v1", input)
 
     def events_publish(self, input: types.ActionEventsPublishV1Input) -> types.ActionEventsPublishV1Output:
-        """Writes an event into the log, for the subscribers of its topic. Needs the grant node/events_publish at the path that the input gives (topic)."""
+        """Writes an event into the log, for the subscribers of its topic. Requires the grant node/events_publish at the path that the input gives (topic)."""
         return self._call("action:events.publish.v1", input)
 
     def extension_activate(self, input: types.ActionExtensionActivateV1Input) -> types.ActionExtensionActivateV1Output:
-        """Runs the staged version. If it does not start, the active version stays. Needs the grant sys/put at /.althing."""
+        """Runs the staged version. If it does not start, the active version stays. Requires the grant sys/put at /.althing."""
         return self._call("action:extension.activate.v1", input)
 
     def extension_disable(self, input: types.ActionExtensionDisableV1Input) -> types.ActionExtensionDisableV1Output:
-        """Stops an extension. Its events wait in the log. Needs the grant sys/put at /.althing."""
+        """Stops an extension. Its events wait in the log. Requires the grant sys/put at /.althing."""
         return self._call("action:extension.disable.v1", input)
 
     def extension_discard(self, input: types.ActionExtensionDiscardV1Input) -> types.ActionExtensionDiscardV1Output:
-        """Deletes the staged version of an extension. Needs the grant sys/put at /.althing."""
+        """Deletes the staged version of an extension. Requires the grant sys/put at /.althing."""
         return self._call("action:extension.discard.v1", input)
 
     def extension_enable(self, input: types.ActionExtensionEnableV1Input) -> types.ActionExtensionEnableV1Output:
-        """Lets a disabled extension run again. Needs the grant sys/put at /.althing."""
+        """Lets a disabled extension run again. Requires the grant sys/put at /.althing."""
         return self._call("action:extension.enable.v1", input)
 
     def extension_grant(self, input: types.ActionExtensionGrantV1Input) -> types.ActionExtensionGrantV1Output:
-        """Gives grants to an extension. The caller also needs sys/grant. Needs the grant sys/put at /.althing."""
+        """Gives grants to an extension. Also requires sys/grant. Requires the grant sys/put at /.althing."""
         return self._call("action:extension.grant.v1", input)
 
     def extension_rekey(self, input: types.ActionExtensionRekeyV1Input | None = None) -> types.ActionExtensionRekeyV1Output:
-        """Moves the grants of all extensions to their newest keys, if a rotation could not do that. Needs the grant sys/put at /.althing."""
+        """Moves the grants of all extensions to their newest keys, if a rotation could not do that. Requires the grant sys/put at /.althing."""
         return self._call("action:extension.rekey.v1", input)
 
     def extension_reload(self, input: types.ActionExtensionReloadV1Input) -> types.ActionExtensionReloadV1Output:
-        """Replaces the instance, perhaps with other settings. If that fails, the old instance stays. Needs the grant sys/put at /.althing."""
+        """Replaces the instance, optionally with new settings. If that fails, the old instance stays. Requires the grant sys/put at /.althing."""
         return self._call("action:extension.reload.v1", input)
 
     def extension_remove(self, input: types.ActionExtensionRemoveV1Input) -> types.ActionExtensionRemoveV1Output:
-        """Deletes a disabled extension, with its versions, grants, subscriptions and own credentials, and cancels its open jobs. Its entries and sidecars stay. Needs the grant sys/put at /.althing."""
+        """Deletes a disabled extension, with its versions, grants, subscriptions and own credentials, and cancels its open jobs. Its entries and sidecars stay. Requires the grant sys/put at /.althing."""
         return self._call("action:extension.remove.v1", input)
 
     def extension_revoke(self, input: types.ActionExtensionRevokeV1Input) -> types.ActionExtensionRevokeV1Output:
-        """Takes away each grant of an extension that lies within the named ones. `*` names all. Needs the grant sys/put at /.althing."""
+        """Revokes each grant of an extension that the named ones cover. `*` means all. Requires the grant sys/put at /.althing."""
         return self._call("action:extension.revoke.v1", input)
 
     def extension_rollback(self, input: types.ActionExtensionRollbackV1Input) -> types.ActionExtensionRollbackV1Output:
-        """Runs an earlier version. The grants stay as they are. Needs the grant sys/put at /.althing."""
+        """Runs an earlier version. The grants stay as they are. Requires the grant sys/put at /.althing."""
         return self._call("action:extension.rollback.v1", input)
 
     def extension_stage(self, input: types.ActionExtensionStageV1Input) -> types.ActionExtensionStageV1Output:
-        """Checks and keeps a package. It waits for action:extension.activate.v1. Needs the grant sys/put at /.althing."""
+        """Validates and stores a package, to be activated with action:extension.activate.v1. Requires the grant sys/put at /.althing."""
         return self._call("action:extension.stage.v1", input)
 
     def folder_remove_snapshot(self, input: types.ActionFolderRemoveSnapshotV1Input) -> types.ActionFolderRemoveSnapshotV1Output:
-        """Removes a snapshot of a folder, and the old versions that only this snapshot keeps. Needs the grant sys/put at /.althing."""
+        """Removes a snapshot of a folder, and the old versions that only this snapshot keeps. Requires the grant sys/put at /.althing."""
         return self._call("action:folder.remove_snapshot.v1", input)
 
     def folder_schedule_snapshots(self, input: types.ActionFolderScheduleSnapshotsV1Input) -> types.ActionFolderScheduleSnapshotsV1Output:
-        """Sets or ends the schedule for the snapshots of a folder. Needs the grant sys/put at /.althing."""
+        """Sets or removes the schedule for the snapshots of a folder. Requires the grant sys/put at /.althing."""
         return self._call("action:folder.schedule_snapshots.v1", input)
 
     def folder_snapshot(self, input: types.ActionFolderSnapshotV1Input) -> types.ActionFolderSnapshotV1Output:
-        """Keeps the present files of a folder under a name. The folder stays where it is. Needs the grant sys/put at /.althing."""
+        """Takes a named snapshot of the current files of a folder. The folder is not changed. Requires the grant sys/put at /.althing."""
         return self._call("action:folder.snapshot.v1", input)
 
     def grant_add(self, input: types.ActionGrantAddV1Input) -> types.ActionGrantAddV1Output:
-        """Lets a subject use a method of a program, at a path and below it. Needs the grant sys/grant."""
+        """Lets a subject use a method of a program, at a path and below it. Requires the grant sys/grant."""
         return self._call("action:grant.add.v1", input)
 
     def grant_revoke(self, input: types.ActionGrantRevokeV1Input) -> types.ActionGrantRevokeV1Output:
-        """Removes a grant. Needs the grant sys/revoke."""
+        """Removes a grant. Requires the grant sys/revoke."""
         return self._call("action:grant.revoke.v1", input)
 
     def http_request(self, input: types.ActionHttpRequestV1Input) -> types.ActionHttpRequestV1Output:
-        """Sends a request with any method to a web server. The answer can become a capsule. Needs the grant node/http_get, http_post, http_put, http_patch, http_delete at the path that the input gives (url)."""
+        """Sends a request with any method to a web server. The response can be stored as a file. Requires the grant node/http_get, http_post, http_put, http_patch, http_delete at the path that the input gives (url)."""
         return self._call("action:http.request.v1", input)
 
     def image_prepare(self, input: types.ActionImagePrepareV1Input) -> types.ActionImagePrepareV1Output:
-        """Begins to compile an uploaded image on this node and all voters; shows how far each is. Needs the grant sys/stage."""
+        """Starts compiling an uploaded image on this node and all voters, and shows their progress. Requires the grant sys/stage."""
         return self._call("action:image.prepare.v1", input)
 
     def instruction_submit(self, input: types.ActionInstructionSubmitV1Input) -> types.ActionInstructionSubmitV1Output:
-        """Runs 1 to 256 instructions in one entry; one that fails does not undo the others. Needs the grant {program}/{method} at the path that the input gives (args, as the program says)."""
+        """Runs 1 to 256 instructions in one entry; one that fails does not undo the others. Requires the grant {program}/{method} at the path that the input gives (args, as the program says)."""
         return self._call("action:instruction.submit.v1", input)
 
     def jobs_cancel(self, input: types.ActionJobsCancelV1Input) -> types.ActionJobsCancelV1Output:
-        """Ends an open job, or dismisses a dead letter. Needs the grant sys/jobs.cancel."""
+        """Cancels an open job, or dismisses a dead letter. Requires the grant sys/jobs.cancel."""
         return self._call("action:jobs.cancel.v1", input)
 
     def jobs_cancel_many(self, input: types.ActionJobsCancelManyV1Input) -> types.ActionJobsCancelManyV1Output:
-        """Runs jobs.cancel for up to 256 jobs in one entry, with an outcome for each. Needs the grant sys/jobs.cancel."""
+        """Runs jobs.cancel for up to 256 jobs in one entry, with an outcome for each. Requires the grant sys/jobs.cancel."""
         return self._call("action:jobs.cancel_many.v1", input)
 
     def jobs_configure(self, input: types.ActionJobsConfigureV1Input | None = None) -> types.ActionJobsConfigureV1Output:
-        """Changes the rules of the queue: pauses, limits, and how long ended jobs stay. Needs the grant sys/jobs.manage."""
+        """Changes the rules of the queue: pauses, limits, and how long finished jobs are kept. Requires the grant sys/jobs.manage."""
         return self._call("action:jobs.configure.v1", input)
 
     def jobs_dispatch(self, input: types.ActionJobsDispatchV1Input) -> types.ActionJobsDispatchV1Output:
-        """Asks for a job. The caller also needs sys/get at each input. Needs the grant sys/jobs.request at the path that the input gives (type and places)."""
+        """Requests a job. The caller also needs sys/get on each input. Requires the grant sys/jobs.request at the path that the input gives (type and places)."""
         return self._call("action:jobs.dispatch.v1", input)
 
     def jobs_dispatch_many(self, input: types.ActionJobsDispatchManyV1Input) -> types.ActionJobsDispatchManyV1Output:
-        """Asks for up to 256 jobs in one entry, with an outcome for each. Needs the grant sys/jobs.request at the path that the input gives (type and places)."""
+        """Requests up to 256 jobs in one entry, with an outcome for each. Requires the grant sys/jobs.request at the path that the input gives (type and places)."""
         return self._call("action:jobs.dispatch_many.v1", input)
 
     def jobs_retry(self, input: types.ActionJobsRetryV1Input) -> types.ActionJobsRetryV1Output:
-        """Gives a dead or cancelled job all its attempts again, or ends a job's delay. Needs the grant sys/jobs.retry."""
+        """Gives a dead or cancelled job all its attempts again, or ends a job's delay. Requires the grant sys/jobs.retry."""
         return self._call("action:jobs.retry.v1", input)
 
     def jobs_retry_many(self, input: types.ActionJobsRetryManyV1Input) -> types.ActionJobsRetryManyV1Output:
-        """Runs jobs.retry for up to 256 jobs in one entry, with an outcome for each. Needs the grant sys/jobs.retry."""
+        """Runs jobs.retry for up to 256 jobs in one entry, with an outcome for each. Requires the grant sys/jobs.retry."""
         return self._call("action:jobs.retry_many.v1", input)
 
     def jobs_schedule(self, input: types.ActionJobsScheduleV1Input) -> types.ActionJobsScheduleV1Output:
-        """Sets or replaces a schedule. The caller also needs the grants to dispatch its jobs. Needs the grant sys/jobs.schedule at the path that the input gives (name)."""
+        """Sets or replaces a schedule. The caller also needs the grants to dispatch its jobs. Requires the grant sys/jobs.schedule at the path that the input gives (name)."""
         return self._call("action:jobs.schedule.v1", input)
 
     def jobs_unschedule(self, input: types.ActionJobsUnscheduleV1Input) -> types.ActionJobsUnscheduleV1Output:
-        """Removes a schedule; its jobs stay. Needs the grant sys/jobs.schedule at the path that the input gives (name)."""
+        """Removes a schedule; its jobs are kept. Requires the grant sys/jobs.schedule at the path that the input gives (name)."""
         return self._call("action:jobs.unschedule.v1", input)
 
     def keys_export(self, input: types.ActionKeysExportV1Input | None = None) -> types.ActionKeysExportV1Output:
-        """Gives the realm keys in the clear. With them, anybody can read the chunks of this realm. Needs the grant sys/put at /.althing."""
+        """Returns the realm keys unencrypted. Anyone who has them can read the chunks of this realm. Requires the grant sys/put at /.althing."""
         return self._call("action:keys.export.v1", input)
 
     def keys_import(self, input: types.ActionKeysImportV1Input) -> types.ActionKeysImportV1Output:
-        """Gives exported realm keys to the members, and rotates the keys. Needs the grant sys/put at /.althing."""
+        """Gives exported realm keys to the members, and rotates the keys. Requires the grant sys/put at /.althing."""
         return self._call("action:keys.import.v1", input)
 
     def keys_rotate(self, input: types.ActionKeysRotateV1Input | None = None) -> types.ActionKeysRotateV1Output:
-        """Makes a new realm key that only the members of now get. A realm without keys stays as it is. Needs the grant sys/put at /.althing."""
+        """Creates a new realm key that only the current members get. A realm without keys is not changed. Requires the grant sys/put at /.althing."""
         return self._call("action:keys.rotate.v1", input)
 
     def kv_cas(self, input: types.ActionKvCasV1Input) -> types.ActionKvCasV1Output:
-        """Writes a key if it is in the expected state, else fails with a conflict. Needs the grant sys/get and put at the path that the input gives (key)."""
+        """Writes a key if it is in the expected state, else fails with a conflict. Requires the grant sys/get and put at the path that the input gives (key)."""
         return self._call("action:kv.cas.v1", input)
 
     def kv_delete(self, input: types.ActionKvDeleteV1Input | None = None) -> types.ActionKvDeleteV1Output:
-        """Deletes a key, if it exists. Needs the grant sys/delete at the path that the input gives (key)."""
+        """Deletes a key, if it exists. Requires the grant sys/delete at the path that the input gives (key)."""
         return self._call("action:kv.delete.v1", input)
 
     def kv_put(self, input: types.ActionKvPutV1Input | None = None) -> types.ActionKvPutV1Output:
-        """Writes a key. Needs the grant sys/put at the path that the input gives (key)."""
+        """Writes a key. Requires the grant sys/put at the path that the input gives (key)."""
         return self._call("action:kv.put.v1", input)
 
     def kv_txn(self, input: types.ActionKvTxnV1Input | None = None) -> types.ActionKvTxnV1Output:
-        """Runs one list of operations if all conditions hold, else another list; all or nothing. Needs the grant sys/get, put and delete at the path that the input gives (each key)."""
+        """Runs one list of operations if all conditions hold, else another list; all or nothing. Requires the grant sys/get, put and delete at the path that the input gives (each key)."""
         return self._call("action:kv.txn.v1", input)
 
     def leader_transfer(self, input: types.ActionLeaderTransferV1Input | None = None) -> types.ActionLeaderTransferV1Output:
-        """Has the member that leads hand over to another voter. Needs the grant sys/transfer_leader."""
+        """Transfers the leadership to another voter. Requires the grant sys/transfer_leader."""
         return self._call("action:leader.transfer.v1", input)
 
     def leases_acquire(self, input: types.ActionLeasesAcquireV1Input) -> types.ActionLeasesAcquireV1Output:
-        """Takes a name for a time. If the name is held, fails with a conflict. Needs the grant sys/leases.hold at the path that the input gives (name)."""
+        """Acquires a lease on a name. If the name is already held, fails with a conflict. Requires the grant sys/leases.hold at the path that the input gives (name)."""
         return self._call("action:leases.acquire.v1", input)
 
     def leases_release(self, input: types.ActionLeasesReleaseV1Input) -> types.ActionLeasesReleaseV1Output:
-        """Ends a lease now, and deletes the keys that are bound to the lease. Needs the grant sys/leases.hold at the path that the input gives (name)."""
+        """Releases a lease and deletes the keys that are bound to it. Requires the grant sys/leases.hold at the path that the input gives (name)."""
         return self._call("action:leases.release.v1", input)
 
     def leases_renew(self, input: types.ActionLeasesRenewV1Input) -> types.ActionLeasesRenewV1Output:
-        """Moves the end of a lease ahead. If the lease has ended, fails with a conflict. Needs the grant sys/leases.hold at the path that the input gives (name)."""
+        """Extends a lease. If the lease has expired, fails with a conflict. Requires the grant sys/leases.hold at the path that the input gives (name)."""
         return self._call("action:leases.renew.v1", input)
 
     def mail_connect(self, input: types.ActionMailConnectV1Input) -> types.ActionMailConnectV1Output:
-        """Lets one node follow an IMAP mailbox from now on. Replaces an account of that name. Needs the grant sys/put at /.althing/mail/ACCOUNT."""
+        """Has one node follow an IMAP mailbox from now on. Replaces an account of that name. Requires the grant sys/put at /.althing/mail/ACCOUNT."""
         return self._call("action:mail.connect.v1", input)
 
     def mail_disconnect(self, input: types.ActionMailDisconnectV1Input) -> types.ActionMailDisconnectV1Output:
-        """Forgets a mail account. Its messages and its credential stay. Needs the grant sys/delete at /.althing/mail/ACCOUNT."""
+        """Forgets a mail account. Its messages and its credential stay. Requires the grant sys/delete at /.althing/mail/ACCOUNT."""
         return self._call("action:mail.disconnect.v1", input)
 
     def mail_fetch(self, input: types.ActionMailFetchV1Input) -> types.ActionMailFetchV1Output:
-        """Stores the new messages of an IMAP mailbox as capsules, each once. Needs the grant node/mail_fetch."""
+        """Stores the new messages of an IMAP mailbox as files, each only once. Requires the grant node/mail_fetch."""
         return self._call("action:mail.fetch.v1", input)
 
     def mcp_pick(self, input: types.ActionMcpPickV1Input | None = None) -> types.ActionMcpPickV1Output:
-        """Picks the tools that the realm offers to assistants. Replaces the earlier picks. Needs the grant sys/put at /.althing/mcp/picks."""
+        """Picks the tools that the realm offers to assistants. Replaces the earlier picks. Requires the grant sys/put at /.althing/mcp/picks."""
         return self._call("action:mcp.pick.v1", input)
 
     def member_draft_token(self, input: types.ActionMemberDraftTokenV1Input | None = None) -> types.ActionMemberDraftTokenV1Output:
-        """Makes a join token. It counts once action:member.invite.v1 has its key. Needs the grant sys/member_invite."""
+        """Makes a join token. It becomes valid once action:member.invite.v1 has its key. Requires the grant sys/member_invite."""
         return self._call("action:member.draft_token.v1", input)
 
     def member_invite(self, input: types.ActionMemberInviteV1Input) -> types.ActionMemberInviteV1Output:
-        """Lets one machine join the realm: the machine that has the secret half of a key. Needs the grant sys/member_invite."""
+        """Lets one machine join the realm: the machine that has the secret half of a key. Requires the grant sys/member_invite."""
         return self._call("action:member.invite.v1", input)
 
     def member_remove(self, input: types.ActionMemberRemoveV1Input) -> types.ActionMemberRemoveV1Output:
-        """Ends a membership for good; to come back, the machine needs a new invitation and a new key. Needs the grant sys/member_remove."""
+        """Removes a member permanently; to rejoin, the machine needs a new invitation and a new key. Requires the grant sys/member_remove."""
         return self._call("action:member.remove.v1", input)
 
     def member_set(self, input: types.ActionMemberSetV1Input) -> types.ActionMemberSetV1Output:
-        """Changes role, leader priority, address or given labels of a member; fields left out do not change. Needs the grant sys/member_set."""
+        """Changes role, leader priority, address or given labels of a member; fields left out do not change. Requires the grant sys/member_set."""
         return self._call("action:member.set.v1", input)
 
     def member_uninvite(self, input: types.ActionMemberUninviteV1Input) -> types.ActionMemberUninviteV1Output:
-        """Withdraws an unused invitation. Needs the grant sys/member_uninvite."""
+        """Withdraws an unused invitation. Requires the grant sys/member_uninvite."""
         return self._call("action:member.uninvite.v1", input)
 
     def models_install(self, input: types.ActionModelsInstallV1Input) -> types.ActionModelsInstallV1Output:
-        """Keeps a model in the realm. The files must have the pinned hashes. Needs the grant sys/put at /.althing."""
+        """Stores a model in the realm. The files must have the pinned hashes. Requires the grant sys/put at /.althing."""
         return self._call("action:models.install.v1", input)
 
     def models_remove(self, input: types.ActionModelsRemoveV1Input) -> types.ActionModelsRemoveV1Output:
-        """Removes a model from the realm. Needs the grant sys/put at /.althing."""
+        """Removes a model from the realm. Requires the grant sys/put at /.althing."""
         return self._call("action:models.remove.v1", input)
 
     def mqtt_add(self, input: types.ActionMqttAddV1Input) -> types.ActionMqttAddV1Output:
-        """Makes the messages of a topic the series mqtt-in/DEVICE/NAME. Replaces an input of that name. Needs the grant sys/put at /.althing/mqtt/inputs/NAME."""
+        """Records the messages of a topic as the series mqtt-in/DEVICE/NAME. Replaces an input of that name. Requires the grant sys/put at /.althing/mqtt/inputs/NAME."""
         return self._call("action:mqtt.add.v1", input)
 
     def mqtt_off(self, input: types.ActionMqttOffV1Input | None = None) -> types.ActionMqttOffV1Output:
-        """Ends the connection to the MQTT broker, and forgets the broker. The inputs stay. Needs the grant sys/delete at /.althing/mqtt/broker."""
+        """Ends the connection to the MQTT broker, and forgets the broker. The inputs stay. Requires the grant sys/delete at /.althing/mqtt/broker."""
         return self._call("action:mqtt.off.v1", input)
 
     def mqtt_publish(self, input: types.ActionMqttPublishV1Input) -> types.ActionMqttPublishV1Output:
-        """Sends one message to the MQTT broker, and waits for its acknowledgement. Never repeats it. Needs the grant sys/mqtt.publish at the path that the input gives (topic)."""
+        """Sends one message to the MQTT broker, and waits for its acknowledgement. Never repeats it. Requires the grant sys/mqtt.publish at the path that the input gives (topic)."""
         return self._call("action:mqtt.publish.v1", input)
 
     def mqtt_remove(self, input: types.ActionMqttRemoveV1Input) -> types.ActionMqttRemoveV1Output:
-        """Removes an input. The history of its series stays. Needs the grant sys/delete at /.althing/mqtt/inputs/NAME."""
+        """Removes an input. The history of its series stays. Requires the grant sys/delete at /.althing/mqtt/inputs/NAME."""
         return self._call("action:mqtt.remove.v1", input)
 
     def mqtt_set(self, input: types.ActionMqttSetV1Input) -> types.ActionMqttSetV1Output:
-        """Names the MQTT broker that gets all readings of the realm. Replaces all earlier settings. Needs the grant sys/put at /.althing/mqtt/broker."""
+        """Sets the MQTT broker that receives all readings of the realm. Replaces all earlier settings. Requires the grant sys/put at /.althing/mqtt/broker."""
         return self._call("action:mqtt.set.v1", input)
 
     def node_accept_clock(self, input: types.ActionNodeAcceptClockV1Input | None = None) -> types.ActionNodeAcceptClockV1Output:
-        """Notes that this machine's clock is right, though the log's clock is ahead of it. Needs the grant node/clock_accept."""
+        """Records that this machine's clock is right, though the log's clock is ahead of it. Requires the grant node/clock_accept."""
         return self._call("action:node.accept_clock.v1", input)
 
     def node_leave(self, input: types.ActionNodeLeaveV1Input | None = None) -> types.ActionNodeLeaveV1Output:
-        """Ends this node's membership, and its realm here with it. Needs the grant node/leave."""
+        """Ends this node's membership, and stops the realm on this node. Requires the grant node/leave."""
         return self._call("action:node.leave.v1", input)
 
     def package_install(self, input: types.ActionPackageInstallV1Input) -> types.ActionPackageInstallV1Output:
-        """Begins to install a thing that the node's binary ships. An extension is only staged. Needs the grant sys/put at /.althing."""
+        """Starts to install a package that ships with the node's binary. An extension is only staged. Requires the grant sys/put at /.althing."""
         return self._call("action:package.install.v1", input)
 
     def plugin_page(self, input: types.ActionPluginPageV1Input) -> types.ActionPluginPageV1Output:
-        """Renders the page of a plugin, and gives the address at which a browser's frame shows it, once. Needs the grant sys/status."""
+        """Renders the page of a plugin, and returns a single-use address for showing it in a browser frame. Requires the grant sys/status."""
         return self._call("action:plugin.page.v1", input)
 
     def policy_remove(self, input: types.ActionPolicyRemoveV1Input) -> types.ActionPolicyRemoveV1Output:
-        """Removes the policy of a prefix. Needs the grant sys/put at /.althing."""
+        """Removes the policy of a prefix. Requires the grant sys/put at /.althing."""
         return self._call("action:policy.remove.v1", input)
 
     def policy_set(self, input: types.ActionPolicySetV1Input) -> types.ActionPolicySetV1Output:
-        """Sets the policy of a prefix, and pins its modules. Needs the grant sys/put at /.althing."""
+        """Sets the policy of a prefix, and pins its modules. Requires the grant sys/put at /.althing."""
         return self._call("action:policy.set.v1", input)
 
     def policy_test(self, input: types.ActionPolicyTestV1Input) -> types.ActionPolicyTestV1Output:
-        """Shows the changes that a policy would make. The policy is not set. Needs the grant sys/put at /.althing."""
+        """Shows the changes that a policy would make. The policy is not set. Requires the grant sys/put at /.althing."""
         return self._call("action:policy.test.v1", input)
 
     def program_activate(self, input: types.ActionProgramActivateV1Input) -> types.ActionProgramActivateV1Output:
-        """Switches a program to its staged image, from this entry on. Needs the grant sys/activate at the path that the input gives (program)."""
+        """Switches a program to its staged image, from this entry on. Requires the grant sys/activate at the path that the input gives (program)."""
         return self._call("action:program.activate.v1", input)
 
     def program_call(self, input: types.ActionProgramCallV1Input) -> types.ActionProgramCallV1Output:
-        """Calls a method of a program. Needs the grant {program}/{method}."""
+        """Calls a method of a program. Requires the grant {program}/{method}."""
         return self._call("action:program.call.v1", input)
 
     def program_disable(self, input: types.ActionProgramDisableV1Input) -> types.ActionProgramDisableV1Output:
-        """Makes a program refuse calls and queries until it is enabled. Needs the grant sys/disable at the path that the input gives (program)."""
+        """Makes a program refuse calls and queries until it is enabled. Requires the grant sys/disable at the path that the input gives (program)."""
         return self._call("action:program.disable.v1", input)
 
     def program_enable(self, input: types.ActionProgramEnableV1Input) -> types.ActionProgramEnableV1Output:
-        """Lets a disabled program run again. Needs the grant sys/enable at the path that the input gives (program)."""
+        """Lets a disabled program run again. Requires the grant sys/enable at the path that the input gives (program)."""
         return self._call("action:program.enable.v1", input)
 
     def program_remove(self, input: types.ActionProgramRemoveV1Input) -> types.ActionProgramRemoveV1Output:
-        """Deletes up to 10,000 keys of a disabled program; with its last key, the program too. Needs the grant sys/remove at the path that the input gives (program)."""
+        """Deletes up to 10,000 keys of a disabled program; with its last key, the program too. Requires the grant sys/remove at the path that the input gives (program)."""
         return self._call("action:program.remove.v1", input)
 
     def program_rollback(self, input: types.ActionProgramRollbackV1Input) -> types.ActionProgramRollbackV1Output:
-        """Switches a program back to an earlier image, from this entry on. Needs the grant sys/rollback at the path that the input gives (program)."""
+        """Switches a program back to an earlier image, from this entry on. Requires the grant sys/rollback at the path that the input gives (program)."""
         return self._call("action:program.rollback.v1", input)
 
     def program_rules(self, input: types.ActionProgramRulesV1Input) -> types.ActionProgramRulesV1Output:
-        """Changes the owner, role or publishers of a program; fields left out do not change. Needs the grant sys/program_rules at the path that the input gives (program)."""
+        """Changes the owner, role or publishers of a program; fields left out do not change. Requires the grant sys/program_rules at the path that the input gives (program)."""
         return self._call("action:program.rules.v1", input)
 
     def program_stage(self, input: types.ActionProgramStageV1Input) -> types.ActionProgramStageV1Output:
-        """Makes an uploaded image the next version of a program; the first caller to do so owns it. Needs the grant sys/stage at the path that the input gives (program)."""
+        """Makes an uploaded image the next version of a program; the first caller to do so owns it. Requires the grant sys/stage at the path that the input gives (program)."""
         return self._call("action:program.stage.v1", input)
 
     def readings_import(self, input: types.ActionReadingsImportV1Input) -> types.ActionReadingsImportV1Output:
-        """Adds past values to the history of a series. Values that are there stay as they are. Needs the grant sys/put at the path that the input gives (series)."""
+        """Adds past values to the history of a series. Existing values are not changed. Requires the grant sys/put at the path that the input gives (series)."""
         return self._call("action:readings.import.v1", input)
 
     def readings_keep(self, input: types.ActionReadingsKeepV1Input | None = None) -> types.ActionReadingsKeepV1Output:
-        """Says for how many days the history of readings is kept. Needs the grant sys/put."""
+        """Sets how many days the history of readings is kept. Requires the grant sys/put."""
         return self._call("action:readings.keep.v1", input)
 
     def role_add(self, input: types.ActionRoleAddV1Input) -> types.ActionRoleAddV1Output:
-        """Gives a key a role, and with it all grants of the role. Needs the grant sys/role_add."""
+        """Gives a key a role, and with it all grants of the role. Requires the grant sys/role_add."""
         return self._call("action:role.add.v1", input)
 
     def role_remove(self, input: types.ActionRoleRemoveV1Input) -> types.ActionRoleRemoveV1Output:
-        """Takes a role from a key. Needs the grant sys/role_remove."""
+        """Removes a role from a key. Requires the grant sys/role_remove."""
         return self._call("action:role.remove.v1", input)
 
     def semantics_raise(self, input: types.ActionSemanticsRaiseV1Input) -> types.ActionSemanticsRaiseV1Output:
-        """Switches the realm to a higher number of the semantics, which older binaries cannot run. Needs the grant sys/semantics."""
+        """Switches the realm to a higher semantics version, which older binaries cannot run. Requires the grant sys/semantics."""
         return self._call("action:semantics.raise.v1", input)
 
     def session_close(self, input: types.ActionSessionCloseV1Input) -> types.ActionSessionCloseV1Output:
-        """Closes a session of the caller; the realm accepts nothing more that is signed for it. Needs no grant."""
+        """Closes a session of the caller; the realm accepts nothing more that is signed for it. Requires no grant."""
         return self._call("action:session.close.v1", input)
 
     def snapshot_save(self, input: types.ActionSnapshotSaveV1Input | None = None) -> types.ActionSnapshotSaveV1Output:
-        """Writes the state to a file on this node. Needs the grant sys/snapshot."""
+        """Writes the state to a file on this node. Requires the grant sys/snapshot."""
         return self._call("action:snapshot.save.v1", input)
 
     def token_create(self, input: types.ActionTokenCreateV1Input) -> types.ActionTokenCreateV1Output:
-        """Makes a token that this node alone takes, and a key that the node keeps and signs with for it. Needs the grant node/token_create at the path that the input gives (name)."""
+        """Makes a token that only this node accepts, and a key with which the node signs on its behalf. Requires the grant node/token_create at the path that the input gives (name)."""
         return self._call("action:token.create.v1", input)
 
     def token_issue(self, input: types.ActionTokenIssueV1Input) -> types.ActionTokenIssueV1Output:
-        """Makes a token that every node takes. It needs sys/grants and sys/grant too. Needs the grant sys/role_add."""
+        """Makes a token that every node accepts. It requires sys/grants and sys/grant too. Requires the grant sys/role_add."""
         return self._call("action:token.issue.v1", input)
 
     def token_revoke(self, input: types.ActionTokenRevokeV1Input) -> types.ActionTokenRevokeV1Output:
-        """Forgets a token of this node, or else ends one of every node, with its grants and roles. That needs sys/revoke and sys/role_remove too, and sys/grant if a grant is exclusive. Needs the grant node/token_revoke at the path that the input gives (name)."""
+        """Revokes a token of this node, or else a realm-wide token with its grants and roles. The latter requires sys/revoke and sys/role_remove too, and sys/grant if a grant is exclusive. Requires the grant node/token_revoke at the path that the input gives (name)."""
         return self._call("action:token.revoke.v1", input)
 
     def token_seal(self, input: types.ActionTokenSealV1Input) -> types.ActionTokenSealV1Output:
-        """Keeps the secret of a token in the realm, sealed, so that every node takes it as credentials for S3. Needs the grant sys/put at /.althing."""
+        """Stores a token's secret in the realm, sealed, so that every node accepts it as S3 credentials. Requires the grant sys/put at /.althing."""
         return self._call("action:token.seal.v1", input)
 
     def trash_empty(self, input: types.ActionTrashEmptyV1Input) -> types.ActionTrashEmptyV1Output:
-        """Destroys the versions of a file or a folder that lie in the trash. Needs the grant sys/put at /.althing."""
+        """Permanently deletes the versions of a file or a folder that are in the trash. Requires the grant sys/put at /.althing."""
         return self._call("action:trash.empty.v1", input)
 
     def trash_undelete(self, input: types.ActionTrashUndeleteV1Input) -> types.ActionTrashUndeleteV1Output:
-        """Brings a file or a folder back from the trash, or from a snapshot. Also needs sys/get. Needs the grant sys/put at the path that the input gives (path)."""
+        """Restores a file or a folder from the trash, or from a snapshot. Also requires sys/get. Requires the grant sys/put at the path that the input gives (path)."""
         return self._call("action:trash.undelete.v1", input)
 
     def trust_add(self, input: types.ActionTrustAddV1Input) -> types.ActionTrustAddV1Output:
-        """Trusts a publisher of transforms. Needs the grant sys/put at /.althing."""
+        """Trusts a publisher of transforms. Requires the grant sys/put at /.althing."""
         return self._call("action:trust.add.v1", input)
 
     def trust_remove(self, input: types.ActionTrustRemoveV1Input) -> types.ActionTrustRemoveV1Output:
-        """Ends the trust in a publisher. Policies with a signature of this publisher stop running. Needs the grant sys/put at /.althing."""
+        """Stops trusting a publisher. Policies with a signature from this publisher stop running. Requires the grant sys/put at /.althing."""
         return self._call("action:trust.remove.v1", input)
 
     def vdfs_create_entry(self, input: types.ActionVdfsCreateEntryV1Input) -> types.ActionVdfsCreateEntryV1Output:
-        """Makes an entry at a free path. Its content is a capsule, which may be empty. Needs the grant sys/get and put at the path that the input gives (path)."""
+        """Creates an entry at a free path. Its content is a capsule, which may be empty. Requires the grant sys/get and put at the path that the input gives (path)."""
         return self._call("action:vdfs.create_entry.v1", input)
 
     def vdfs_delete_entry(self, input: types.ActionVdfsDeleteEntryV1Input) -> types.ActionVdfsDeleteEntryV1Output:
-        """Deletes an entry, with its metadata and its sidecars. Needs the grant sys/get and delete at the path that the input gives (entry)."""
+        """Deletes an entry, with its metadata and its sidecars. Requires the grant sys/get and delete at the path that the input gives (entry)."""
         return self._call("action:vdfs.delete_entry.v1", input)
 
     def vdfs_index_entries(self, input: types.ActionVdfsIndexEntriesV1Input | None = None) -> types.ActionVdfsIndexEntriesV1Output:
-        """Gives new and changed files below a folder their embeddings, a page at a time. Needs the grant sys/get, list and put at the path that the input gives (path)."""
+        """Computes embeddings for new and changed files below a folder, a page at a time. Requires the grant sys/get, list and put at the path that the input gives (path)."""
         return self._call("action:vdfs.index_entries.v1", input)
 
     def vdfs_move_entry(self, input: types.ActionVdfsMoveEntryV1Input) -> types.ActionVdfsMoveEntryV1Output:
-        """Moves an entry to a free path, with its UUID, its metadata and its sidecars. Needs the grant sys/get, put and delete at the path that the input gives (entry and to)."""
+        """Moves an entry to a free path, with its UUID, its metadata and its sidecars. Requires the grant sys/get, put and delete at the path that the input gives (entry and to)."""
         return self._call("action:vdfs.move_entry.v1", input)
 
     def vdfs_set_embeddings(self, input: types.ActionVdfsSetEmbeddingsV1Input) -> types.ActionVdfsSetEmbeddingsV1Output:
-        """Gives entries the embeddings of texts that the caller chooses. Needs the grant sys/get and put at the path that the input gives (entries)."""
+        """Sets the embeddings of entries from texts that the caller provides. Requires the grant sys/get and put at the path that the input gives (entries)."""
         return self._call("action:vdfs.set_embeddings.v1", input)
 
     def vdfs_update_metadata(self, input: types.ActionVdfsUpdateMetadataV1Input) -> types.ActionVdfsUpdateMetadataV1Output:
-        """Sets and removes fields in one namespace of an entry's metadata. Needs the grant sys/get and put at the path that the input gives (entry)."""
+        """Sets and removes fields in one namespace of an entry's metadata. Requires the grant sys/get and put at the path that the input gives (entry)."""
         return self._call("action:vdfs.update_metadata.v1", input)
 
     def vdfs_write_sidecar(self, input: types.ActionVdfsWriteSidecarV1Input) -> types.ActionVdfsWriteSidecarV1Output:
-        """Writes the caller's sidecar of this name. Sidecars of other writers stay. Needs the grant sys/get and put at the path that the input gives (entry)."""
+        """Writes the caller's sidecar of this name. Sidecars of other writers are not changed. Requires the grant sys/get and put at the path that the input gives (entry)."""
         return self._call("action:vdfs.write_sidecar.v1", input)

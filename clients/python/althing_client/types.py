@@ -14,18 +14,18 @@ class AccessKeyInput(TypedDict):
 
 
 class AcquireInput(TypedDict):
-    """The name to take."""
+    """The lease to acquire."""
 
     name: str
     """The name."""
     note: NotRequired[str]
-    """Tells people which process holds the name."""
+    """A description of the process that holds the lease."""
     ttl_us: NotRequired[int | None]
     """The time that the lease lasts without a renewal, in microseconds: 1 s to 24 h. Default: 30 s."""
 
 
 class Action(TypedDict):
-    """A call of an operation."""
+    """A call to an operation."""
 
     input: dict[str, Any]
     """The input of the operation."""
@@ -34,7 +34,7 @@ class Action(TypedDict):
 
 
 class ActionInput(TypedDict):
-    """A call of an operation."""
+    """A call to an operation."""
 
     input: dict[str, Any]
     """The input of the operation."""
@@ -73,11 +73,11 @@ class ActorHistoryInput(TypedDict):
     descending: NotRequired[bool]
     """Return the newest step first."""
     limit: NotRequired[int | None]
-    """Most steps to return, up to 1,000. Default: 100."""
+    """Maximum number of steps to return, up to 1,000. Default: 100."""
 
 
 class ActorInput(TypedDict):
-    """Names an actor."""
+    """Identifies an actor."""
 
     actor: str
     """The actor's id."""
@@ -89,7 +89,7 @@ class ActorListInput(TypedDict):
     after: NotRequired[str | None]
     """Only actors after this id. For the next page, give the last id of this page."""
     limit: NotRequired[int | None]
-    """Most actors to return, up to 1,000. Default: 100."""
+    """Maximum number of actors to return, up to 1,000. Default: 100."""
     program: NotRequired[str | None]
     """Only actors of this program."""
     under: NotRequired[str | None]
@@ -104,7 +104,7 @@ class ActorLogsInput(TypedDict):
     after: NotRequired[int]
     """Only lines with a number above this one."""
     limit: NotRequired[int | None]
-    """Most lines to return, up to 1,000. Default: 100."""
+    """Maximum number of lines to return, up to 1,000. Default: 100."""
 
 
 class ActorProgramInput(TypedDict):
@@ -115,7 +115,7 @@ class ActorProgramInput(TypedDict):
 
 
 class ActorRemoveOutput(TypedDict):
-    """One round of the removal of an actor."""
+    """The result of one round of removing an actor."""
 
     index: int
     """Index of the log entry."""
@@ -140,7 +140,7 @@ class ActorRollbackInput(TypedDict):
 
 
 class Actors(TypedDict):
-    """Numbers of actors, and of their waiting work."""
+    """Counts of actors and of their pending work."""
 
     letters: int
     """Dead letters that are kept."""
@@ -158,9 +158,9 @@ class Actors(TypedDict):
     upgrading: int
     """Programs whose actors are being migrated, or checked for waiting messages."""
     waiting: int
-    """Messages that wait."""
+    """Waiting messages."""
     waiting_bytes: int
-    """Size of the messages that wait, in bytes."""
+    """Size of the waiting messages, in bytes."""
 
 
 class AddOutput(TypedDict):
@@ -209,7 +209,7 @@ class AlarmRemoved(TypedDict):
 
 
 AlarmState: TypeAlias = Literal['quiet', 'waiting', 'on', 'removed']
-"""How an alarm is."""
+"""The state of an alarm."""
 
 
 class Answer(TypedDict):
@@ -231,7 +231,7 @@ class AppendInput(TypedDict):
     data_base64: str
     """The bytes, in base64."""
     offset: NotRequired[int]
-    """The number of bytes that were sent before. 0, the default, begins the upload anew."""
+    """The number of bytes that were sent before. 0, the default, restarts the upload."""
     path: str
     """The path for which the bytes are sent."""
     upload: str
@@ -254,7 +254,7 @@ class Attachment(TypedDict):
     number: int
     """The place among the attachments, from 1."""
     path: NotRequired[str | None]
-    """With `attachments_to`: the path of the capsule."""
+    """With `attachments_to`: the path of the stored file."""
     size: int
     """The number of bytes."""
 
@@ -265,13 +265,13 @@ class AuditGrant(TypedDict):
     exclusive: bool
     """Whether the grant reserves its path: grants for shorter prefixes do not apply there."""
     expires_us: NotRequired[int | None]
-    """When the grant ends, in microseconds since the Unix epoch."""
+    """When the grant expires, in microseconds since the Unix epoch."""
     id: int
     """The grant's number. `action:grant.revoke.v1` needs it."""
     method: str
-    """A method, several with `|` between, or `*`."""
+    """A method, several separated by `|`, or `*`."""
     prefix: NotRequired[str | None]
-    """Path prefix. Present if it is text. Without any prefix the grant holds everywhere."""
+    """Path prefix. Present if it is text. Without any prefix the grant applies everywhere."""
     prefix_base64: NotRequired[str | None]
     """Path prefix in base64. Present if it is not text."""
     program: str
@@ -296,17 +296,17 @@ class AuditInput(TypedDict):
     key: NotRequired[str | None]
     """Only instructions that this public key signed, in hexadecimal."""
     limit: NotRequired[int | None]
-    """The page ends with the entry that brings it to so many records; 100 if absent, 1,000 at most."""
+    """The page ends with the entry that brings it to this many records. Default: 100, at most 1,000."""
     path: NotRequired[str | None]
     """Only instructions that name this path, or a path below it."""
     replay: NotRequired[bool | None]
-    """Runs the log again to find the grants of entries without a note. Needs `sys/log_explain`."""
+    """Runs the log again to find the grants of entries that have none recorded. Requires `sys/log_explain`."""
     since: NotRequired[int | None]
     """Only this entry and later ones."""
     since_us: NotRequired[int | None]
-    """Only entries of this time or later, in microseconds since the Unix epoch."""
+    """Only entries from this time or later, in microseconds since the Unix epoch."""
     upkeep: NotRequired[bool | None]
-    """Includes the upkeep of the realm: sessions, reports of members, renewals, readings."""
+    """Includes the realm's housekeeping: sessions, member reports, renewals, readings."""
 
 
 class AuditRecord(TypedDict):
@@ -317,7 +317,7 @@ class AuditRecord(TypedDict):
     grants: NotRequired[list[int] | None]
     """
     Ids of the grants under which it ran. Empty if it needed none, or was refused. Absent if this node has
-    no note of the entry.
+    no record of the entry's grants.
     """
     index: int
     """Index of its entry."""
@@ -326,9 +326,9 @@ class AuditRecord(TypedDict):
     method: str
     """The method."""
     paths: NotRequired[list[str]]
-    """The paths for which it needed grants. Bytes that are no UTF-8 show as U+FFFD."""
+    """The paths for which it needed grants. Bytes that are not valid UTF-8 appear as U+FFFD."""
     position: int
-    """Its place in the entry, from 0."""
+    """Its position in the entry, from 0."""
     program: str
     """The program."""
     summary: str
@@ -338,7 +338,7 @@ class AuditRecord(TypedDict):
 
 
 class AutomationEvent(TypedDict):
-    """A step in the history of an automation."""
+    """An event in the history of an automation."""
 
     kind: str
     """`on`, `off`, `held`, `failed` or `note`."""
@@ -356,21 +356,21 @@ class AutomationNameInput(TypedDict):
 
 
 class AutomationTrial(TypedDict):
-    """The switchings that a rule would have made."""
+    """When a rule would have switched on and off. It is tried on mean values, so a spike of a few seconds may be missed."""
 
     events: list[AutomationEvent]
     """Oldest first."""
     truncated: bool
-    """Whether there were more than 500."""
+    """Whether there were more events. Only the oldest 500 are returned."""
 
 
 class BackupFlaw(TypedDict):
-    """A backup with gaps or damage, or one that found no room. The next complete backup ends the flaw."""
+    """A backup with gaps or damage, or one that ran out of space. The next complete backup clears the flaw."""
 
     capsules: bool
-    """Whether it should hold the bytes of capsules. If so, only a backup with capsules ends the flaw."""
+    """Whether it should include file contents. If so, only a backup that includes them clears the flaw."""
     id: str
-    """The id of the backup. Empty if it found no room."""
+    """The id of the backup. Empty if it ran out of space."""
     reason: str
     """One fault, a semicolon, and the remedy."""
     to: str
@@ -378,10 +378,10 @@ class BackupFlaw(TypedDict):
 
 
 class BackupHeader(TypedDict):
-    """The facts of a backup that its writer gives. They are not encrypted."""
+    """The details of a backup, as recorded by its writer. They are not encrypted."""
 
     capsules: bool
-    """Whether the backup holds the bytes of capsules."""
+    """Whether the backup includes file contents."""
     index: int
     """The last entry in the backup's state."""
     realm: str
@@ -400,7 +400,7 @@ class BackupSchedule(TypedDict):
     last_us: NotRequired[int | None]
     """The start of its last backup, in microseconds since the Unix epoch."""
     may_pass: bool
-    """Whether the fault may end without a person, as when a bucket is away."""
+    """Whether the error may clear up by itself, as when a bucket is unreachable."""
     member: int
     """The number of the member that ran the schedule last."""
     recipient: NotRequired[str | None]
@@ -410,7 +410,7 @@ class BackupSchedule(TypedDict):
     to: str
     """The folder or the bucket."""
     trouble: NotRequired[str | None]
-    """If the last try has failed: the fault, a semicolon, and the remedy."""
+    """If the last attempt failed: the error, a semicolon, and the remedy."""
 
 
 class BeepInput(TypedDict):
@@ -423,7 +423,7 @@ class BeepInput(TypedDict):
     node: str
     """The machine: a member with a board, or a spoke."""
     within_ms: NotRequired[int | None]
-    """If the command comes later, the machine drops it. An hour at most. Default: 30,000."""
+    """If the command takes longer to arrive, the machine drops it. An hour at most. Default: 30,000."""
 
 
 class BlobPutInput(TypedDict):
@@ -445,7 +445,7 @@ class BlobPutInput(TypedDict):
 
 
 class BlobStatInput(TypedDict):
-    """Names a blob."""
+    """Identifies a blob."""
 
     hash: str
     """BLAKE3 of the blob, in hexadecimal."""
@@ -457,7 +457,7 @@ class Broker(TypedDict):
     address: str
     """`mqtt://HOST:PORT`, or `mqtts://HOST:PORT` for TLS."""
     ca: NotRequired[str | None]
-    """The certificates of the issuers to trust, in PEM. Without them, a node trusts the issuers of its machine."""
+    """The CA certificates to trust, in PEM. Without them, a node trusts the CAs of its machine."""
     credential: NotRequired[str | None]
     """The credential with the user's password."""
     discovery: str
@@ -474,9 +474,9 @@ class BytesShown(TypedDict):
     """Bytes, or the start of them."""
 
     base64: NotRequired[str | None]
-    """In base64, if it is no text that people read."""
+    """In base64, if it is not readable text."""
     bytes: int
-    """How many there are in all."""
+    """Total number of bytes."""
     text: NotRequired[str | None]
     """As text."""
 
@@ -503,17 +503,17 @@ class CallShown(TypedDict):
     """A call of a host function."""
 
     args: list[tuple[str, str]]
-    """Its arguments, long ones cut."""
+    """Its arguments. Long ones are truncated."""
     calls: NotRequired[list[CallShown]]
-    """What that program asked of the host, in order."""
+    """The host calls that the called program made, in order."""
     fuel: int
-    """What it cost, and what the program cost that it called."""
+    """Fuel used, including that of the program that it called."""
     function: str
     """The function."""
     granted_to: NotRequired[str | None]
     """The grant that let it call another program."""
     result: NotRequired[str]
-    """What it gave, if anything."""
+    """What it returned, if anything."""
 
 
 class Called(TypedDict):
@@ -534,7 +534,7 @@ class Called(TypedDict):
 
 
 class CancelInput(TypedDict):
-    """Names a timer."""
+    """Identifies a timer."""
 
     actor: str
     """The actor's id."""
@@ -577,9 +577,9 @@ class CapsuleListInput(TypedDict):
     """A page of capsules."""
 
     after: NotRequired[str | None]
-    """The `next` of the page before."""
+    """The `next` value of the previous page."""
     limit: NotRequired[int | None]
-    """Most capsules and folders to return, up to 1,000. Default: 100."""
+    """The maximum number of files and folders to return, up to 1,000. Default: 100."""
     prefix: NotRequired[str]
     """Only paths that begin with this text. For a folder, end it with a slash. Default: `/`."""
     recursive: NotRequired[bool]
@@ -590,7 +590,7 @@ class CapsulePutInput(TypedDict):
     """An upload that is complete, and the attributes of its capsule."""
 
     content_type: NotRequired[str | None]
-    """The media type. Default: by the first bytes, or else by the ending of the path."""
+    """The media type. Default: by the first bytes, or else by the file extension."""
     if_revision: NotRequired[int | None]
     """Write only while the path has this revision. 0 stands for a free path."""
     metadata: NotRequired[dict[str, str]]
@@ -598,7 +598,7 @@ class CapsulePutInput(TypedDict):
     path: str
     """The path for which the bytes were sent."""
     sign: NotRequired[bool]
-    """Return the transaction for the client's own signature."""
+    """Return the transaction for the client to sign."""
     size: int
     """The number of bytes that were sent. If the node has another number, nothing is written."""
     upload: str
@@ -609,7 +609,7 @@ class CapsuleReadInput(TypedDict):
     """A piece of a capsule."""
 
     length: NotRequired[int | None]
-    """Most bytes to return, up to 1 MiB, which is the default."""
+    """The maximum number of bytes to return, up to 1 MiB, which is the default."""
     offset: NotRequired[int]
     """The first byte. Default: 0."""
     path: str
@@ -624,7 +624,7 @@ class CapsuleRemoveInput(TypedDict):
     path: str
     """The path of a capsule."""
     sign: NotRequired[bool]
-    """Return the transaction for the client's own signature."""
+    """Return the transaction for the client to sign."""
 
 
 class CapsuleStatInput(TypedDict):
@@ -642,7 +642,7 @@ class CapsuleUploadInput(TypedDict):
     """An upload of the caller at this node."""
 
     path: str
-    """The path of the capsule to be."""
+    """The path of the new capsule."""
     sign: NotRequired[bool]
     """Whether the client will sign the put with its own key."""
     upload: str
@@ -655,7 +655,7 @@ class ChangeShown(TypedDict):
     key: BytesShown
     """The key."""
     keyspace: str
-    """Whose it is: a program, or one of the machine's own keyspaces."""
+    """Its owner: a program, or one of the machine's own keyspaces."""
     new: NotRequired[BytesShown | None]
     """Its value after; absent when it is deleted."""
     old: NotRequired[BytesShown | None]
@@ -674,7 +674,7 @@ class Changed(TypedDict):
 
 
 class Checked(TypedDict):
-    """The findings of one node. A node that keeps no chunks checks nothing."""
+    """The results from one node. A node that stores no chunks checks nothing."""
 
     bytes: int
     """Their stored bytes."""
@@ -700,7 +700,7 @@ class CheckedAnswer(TypedDict):
 
 
 class CheckedAnswers(TypedDict):
-    """The answers of all members that know capsules."""
+    """The responses of all members that support capsules."""
 
     members: list[CheckedAnswer]
     """The answers, in the order of the members' numbers."""
@@ -716,18 +716,18 @@ class Classified(TypedDict):
     provider: str
     """`local`, or scheme, host and port of the endpoint."""
     result: Any
-    """With labels: `{label, scores: [{label, score}], truncated}`. With a prompt: the JSON of the model."""
+    """With labels: `{label, scores: [{label, score}], truncated}`. With a prompt: the model's JSON."""
 
 
 class ClassifyInput(TypedDict):
     """A text, with either `labels` or a `prompt`."""
 
     labels: NotRequired[list[str] | None]
-    """2 to 64 words or phrases. The text stays on the realm's nodes. Needs `node/ai_labels`."""
+    """2 to 64 words or phrases. The text stays on the realm's nodes. Requires `node/ai_labels`."""
     may_leave: NotRequired[bool | None]
     """If false, the call fails rather than send the text to an endpoint on another machine. Default: true."""
     prompt: NotRequired[str | None]
-    """The task for the language model. The text goes to the endpoint. Needs `node/ai_prompt`."""
+    """The task for the language model. The text goes to the endpoint. Requires `node/ai_prompt`."""
     schema: NotRequired[Any]
     """With a prompt: the JSON schema that the answer must match."""
     text: str
@@ -742,7 +742,7 @@ class ClockAccepted(TypedDict):
 
 
 class CloseInput(TypedDict):
-    """Names a session."""
+    """Identifies a session."""
 
     session: int
     """The session's number, as query:session.list.v1 shows it."""
@@ -756,11 +756,11 @@ class Collected(TypedDict):
     freed_chunks: int
     """Chunks that were deleted."""
     held_bytes: int
-    """The part of these bytes that only saved snapshots, or running puts and reads, need."""
+    """How many of these bytes are needed only by saved snapshots, or by writes and reads in progress."""
     kept_bytes: int
     """Their stored bytes."""
     kept_chunks: int
-    """Chunks that stay."""
+    """Chunks that were kept."""
 
 
 class CollectedAnswer(TypedDict):
@@ -775,7 +775,7 @@ class CollectedAnswer(TypedDict):
 
 
 class CollectedAnswers(TypedDict):
-    """The answers of all members that know capsules."""
+    """The responses of all members that support capsules."""
 
     members: list[CollectedAnswer]
     """The answers, in the order of the members' numbers."""
@@ -802,7 +802,7 @@ class CommandShowInput(TypedDict):
 CommandState: TypeAlias = Literal[
     'waiting', 'taken', 'done', 'failed', 'late', 'replaced', 'unknown'
 ]
-"""How far a command has come."""
+"""The progress of a command."""
 
 
 ComparisonInput: TypeAlias = Literal['equal', 'not-equal', 'less', 'greater']
@@ -862,19 +862,19 @@ class ConfigureInput(TypedDict):
     """
 
     keep_jobs: NotRequired[int | None]
-    """This number of jobs stays in each of the states done, dead and cancelled."""
+    """How many jobs are kept in each of the states done, dead and cancelled."""
     keep_us: NotRequired[int | None]
-    """A job that has ended stays for this time, in microseconds."""
+    """How long a finished job is kept, in microseconds."""
     limit: NotRequired[dict[str, int]]
-    """The most jobs that run at once, by selector."""
+    """Maximum number of jobs running at once, by selector."""
     pause: NotRequired[list[str]]
     """Selectors whose jobs no worker may claim."""
     queue_jobs: NotRequired[int | None]
-    """The most open jobs of one author."""
+    """Maximum number of open jobs per author."""
     resume: NotRequired[list[str]]
-    """Selectors whose pause ends."""
+    """Selectors to resume."""
     unlimit: NotRequired[list[str]]
-    """Selectors whose limit ends."""
+    """Selectors whose limit is removed."""
 
 
 class ConfirmInput(TypedDict):
@@ -898,14 +898,14 @@ CopyInput = TypedDict(
 CredentialKind: TypeAlias = Literal[
     'webhook', 'password', 'api-key', 'oauth', 'unreadable'
 ]
-"""The use of a credential."""
+"""What a credential is used for."""
 
 
 class CredentialSecret(TypedDict):
     """The secret of a credential. It has no `Debug`, so no log can show it."""
 
     expires_us: NotRequired[int | None]
-    """The end of the access token, in microseconds since the Unix epoch."""
+    """When the access token expires, in microseconds since the Unix epoch."""
     header: NotRequired[str | None]
     """The header that takes the API key, unless the key is a bearer token."""
     kind: CredentialKind
@@ -913,7 +913,7 @@ class CredentialSecret(TypedDict):
     name: str
     """The name of the credential."""
     secret: str
-    """The password, the key or the access token. No operation gives a refresh token."""
+    """The password, the key or the access token. No operation returns a refresh token."""
     user: NotRequired[str | None]
     """The user that goes with the password or the token."""
 
@@ -928,7 +928,7 @@ class CredentialsDeleteInput(TypedDict):
     name: str
     """Its name."""
     sign: NotRequired[bool]
-    """Return the transaction for the client's own signature."""
+    """Return the transaction for the client to sign."""
 
 
 class CredentialsGetInput(TypedDict):
@@ -955,7 +955,7 @@ class DeleteOutput(TypedDict):
 
 
 DeliveryState: TypeAlias = Literal['owed', 'sent', 'failed']
-"""How far a delivery is."""
+"""The state of a delivery."""
 
 
 class Denial(TypedDict):
@@ -964,7 +964,7 @@ class Denial(TypedDict):
     line: str
     """The line that grants it. It replaces a line with the same key."""
     section: str
-    """The head of the plugin's section in permission.toml."""
+    """The header of the plugin's section in permission.toml."""
     what: str
     """What the plugin asked for, such as `the I²C address 0x48`."""
 
@@ -982,7 +982,7 @@ class Device(TypedDict):
     bus: str
     """The bus and the address."""
     fault: str | None
-    """The fault that it shows on command."""
+    """The fault that it was told to simulate."""
     name: str
     """Its name."""
 
@@ -1017,7 +1017,7 @@ class DisconnectInput(TypedDict):
     account: str
     """The name of the account."""
     sign: NotRequired[bool]
-    """Return the transaction for the client's own signature."""
+    """Return the transaction for the client to sign."""
 
 
 class DispatchInput(TypedDict):
@@ -1043,9 +1043,9 @@ class DispatchInput(TypedDict):
     group: NotRequired[str | None]
     """The realm counts the jobs of a group together."""
     idempotency_key: NotRequired[str | None]
-    """While the realm keeps a job of the caller with this key, the answer is that job."""
+    """If the realm still has a job of the caller with this key, that job is returned."""
     inputs: NotRequired[list[str]]
-    """Paths of the capsules that the job reads."""
+    """Paths of the files that the job reads."""
     places: NotRequired[list[str]]
     """The result may write at and below these paths only. Files go to the first place."""
     priority: NotRequired[int | None]
@@ -1055,9 +1055,9 @@ class DispatchInput(TypedDict):
     start_at_us: NotRequired[int | None]
     """The job waits until this time, in microseconds since the Unix epoch."""
     start_in_us: NotRequired[int | None]
-    """The same, in microseconds from the entry that makes the job."""
+    """The same, in microseconds from the entry that creates the job."""
     type: str
-    """A name that `query:jobs.types.v1` lists, or the path of a capsule with a task package."""
+    """A name that `query:jobs.types.v1` lists, or the path of a file with a task package."""
 
 
 class DispatchManyInput(TypedDict):
@@ -1092,13 +1092,13 @@ class DoctorFinding(TypedDict):
     finding: str
     """The problem and its consequence, in whole sentences."""
     id: str
-    """Stays the same for as long as the problem lasts. A need of the house keeps its id."""
+    """Stays the same for as long as the problem lasts. A problem from the house's status keeps its id."""
     remedy: str
     """The remedy, in whole sentences."""
 
 
 class Done(TypedDict):
-    """The output of an action that has nothing else to say."""
+    """The output of an action that returns nothing else."""
 
     index: int
     """Index of the log entry. A read with the freshness `at-least` this index sees the change."""
@@ -1122,7 +1122,7 @@ class Embedded(TypedDict):
     """The effect of new embeddings."""
 
     changed: int
-    """Entries that had no embedding or another one."""
+    """Entries that had no embedding or a different one."""
 
 
 class Embedding(TypedDict):
@@ -1137,7 +1137,7 @@ class Embedding(TypedDict):
     provider: str
     """`local`."""
     truncated: bool
-    """Whether the model has read only the beginning of the text."""
+    """Whether the model read only the beginning of the text."""
 
 
 class Emitted(TypedDict):
@@ -1154,20 +1154,20 @@ class Emitted(TypedDict):
 
 
 class EmptyInput(TypedDict):
-    """The versions to destroy."""
+    """The versions to delete permanently."""
 
     after: NotRequired[str | None]
-    """The `next` of the call before."""
+    """The `next` value of the previous call."""
     dry_run: NotRequired[bool]
-    """Only count all these versions."""
+    """Count the versions without deleting them."""
     exact: NotRequired[bool]
     """Leave out the paths below `path`."""
     path: str
     """A file or a folder; `/` for the whole trash."""
     sign: NotRequired[bool]
-    """Return the transaction for the client's own signature."""
+    """Return the transaction for the client to sign."""
     snapshots: NotRequired[bool]
-    """Destroy the versions that snapshots of folders have too, also under the earlier paths of these capsules."""
+    """Also delete the versions in folder snapshots, including those under earlier paths of these files."""
 
 
 Encryption: TypeAlias = Literal['aes-256-gcm', 'chacha20-poly1305', 'none']
@@ -1182,11 +1182,11 @@ class EntryEmbeddingInput(TypedDict):
     """An entry, with either `text` or `embedding`. Indexing keeps this embedding until the content changes."""
 
     embedding: NotRequired[list[float] | None]
-    """The numbers that `query:ai.generate_embedding.v1` gave."""
+    """The numbers that `query:ai.generate_embedding.v1` returned."""
     entry: str
     """The UUID or the path of the entry."""
     text: NotRequired[str | None]
-    """The words by which a search finds the entry."""
+    """The text that searches are matched against."""
 
 
 class EntryInput(TypedDict):
@@ -1196,29 +1196,8 @@ class EntryInput(TypedDict):
     """Its UUID, or its path."""
 
 
-class Error(TypedDict):
-    """Why a request failed."""
-
-    kind: Literal[
-        'invalid',
-        'not-found',
-        'denied',
-        'conflict',
-        'exhausted',
-        'contract-violation',
-        'guest-failed',
-        'unavailable',
-        'internal',
-    ]
-    """What a program can act on."""
-    message: str
-    """The thing, the reason and the remedy, for people."""
-    retry_after_ms: NotRequired[int]
-    """Milliseconds after which it is worth trying again, if the node can tell."""
-
-
 class EventLogged(TypedDict):
-    """The place of an event in the log."""
+    """The position of an event in the log."""
 
     index: int
     """Index of the entry."""
@@ -1310,25 +1289,25 @@ class FanInput(TypedDict):
     speed: NotRequired[float | None]
     """From 0, off, to 1. Null gives the fan back to the plugins."""
     within_ms: NotRequired[int | None]
-    """If the command comes later, the machine drops it. An hour at most. Default: 30,000."""
+    """If the command takes longer to arrive, the machine drops it. An hour at most. Default: 30,000."""
 
 
 class FaultInput(TypedDict):
-    """A device of the simulated board, and the fault that it is to show."""
+    """A device of the simulated board, and the fault to simulate."""
 
     device: str
-    """Name of the device, as the list of devices has it."""
+    """The device's name, as shown in the list of devices."""
     fault: NotRequired[str | None]
-    """`unplugged`, `no-answer`, `stuck`, `bad-checksum` or `noise`. Null mends the device."""
+    """`unplugged`, `no-answer`, `stuck`, `bad-checksum` or `noise`. Null repairs the device."""
 
 
 class FaultOutput(TypedDict):
-    """A device after a change of its fault."""
+    """A device after its fault was changed."""
 
     device: str
     """Name of the device."""
     fault: str | None
-    """The fault that it shows now."""
+    """Its current fault."""
 
 
 class FolderListInput(TypedDict):
@@ -1346,20 +1325,20 @@ class FolderRemoveInput(TypedDict):
     name: str
     """The name."""
     sign: NotRequired[bool]
-    """Return the transaction for the client's own signature."""
+    """Return the transaction for the client to sign."""
 
 
 class FolderScheduleInput(TypedDict):
     """The schedule of a folder."""
 
     every_seconds: NotRequired[int | None]
-    """The time between two snapshots. Without it, the schedule ends, and its snapshots stay."""
+    """The time between two snapshots. If omitted, the schedule is removed, and its snapshots are kept."""
     folder: str
     """The folder."""
     keep: NotRequired[int | None]
     """The number of its own snapshots that the schedule keeps. Default: as before, or 30."""
     sign: NotRequired[bool]
-    """Return the transaction for the client's own signature."""
+    """Return the transaction for the client to sign."""
 
 
 class FolderSnapshot(TypedDict):
@@ -1385,7 +1364,7 @@ class FolderTakeInput(TypedDict):
     name: NotRequired[str | None]
     """The name. Default: the time."""
     sign: NotRequired[bool]
-    """Return the transaction for the client's own signature."""
+    """Return the transaction for the client to sign."""
 
 
 class GenesisShown(TypedDict):
@@ -1412,13 +1391,13 @@ class Grant(TypedDict):
     exclusive: bool
     """Whether the grant reserves its path: grants for shorter prefixes do not apply there."""
     expires_us: NotRequired[int | None]
-    """When the grant ends, in microseconds since the Unix epoch."""
+    """When the grant expires, in microseconds since the Unix epoch."""
     id: int
     """The grant's number. `action:grant.revoke.v1` needs it."""
     method: str
-    """A method, several with `|` between, or `*`."""
+    """A method, several separated by `|`, or `*`."""
     prefix: NotRequired[str | None]
-    """Path prefix. Present if it is text. Without any prefix the grant holds everywhere."""
+    """Path prefix. Present if it is text. Without any prefix the grant applies everywhere."""
     prefix_base64: NotRequired[str | None]
     """Path prefix in base64. Present if it is not text."""
     program: str
@@ -1433,7 +1412,7 @@ class GrantAddInput(TypedDict):
     exclusive: NotRequired[bool]
     """Reserves this path: grants for shorter prefixes no longer apply here."""
     expires_us: NotRequired[int]
-    """When the grant ends, in microseconds since the Unix epoch. 0: never."""
+    """When the grant expires, in microseconds since the Unix epoch. 0: never."""
     method: str
     """A method, or `*`. Queries are methods too."""
     prefix: NotRequired[str | None]
@@ -1450,7 +1429,7 @@ class GrantAddInput(TypedDict):
 
 
 class GrantNeeded(TypedDict):
-    """The grant that an operation needs, for people. A name in braces is a field of the input."""
+    """The grant that an operation requires, for display. A name in braces is a field of the input."""
 
     method: str
     """The method."""
@@ -1461,14 +1440,14 @@ class GrantNeeded(TypedDict):
 
 
 class GrantShown(TypedDict):
-    """A need and the grant that met it."""
+    """A required permission and the grant that provided it."""
 
     method: str
     """The method, or `*`."""
     need: str
-    """What was to be done."""
+    """The required permission."""
     prefix: NotRequired[str]
-    """Where it reaches; empty is everywhere."""
+    """The path prefix that it covers. Empty means everywhere."""
     program: str
     """The program it is for, or `*`."""
     subject: str
@@ -1488,13 +1467,13 @@ class Guests(TypedDict):
     backend: str
     """How their code runs: `native` or `portable`."""
     images_preparing: int
-    """Images that the node compiles, or will soon."""
+    """Images that the node is compiling, or will soon."""
     images_ready: int
-    """Images that can be called at once."""
+    """Images that are ready to be called."""
     memory: str
     """How their memory is reserved: `full`, `small` or `on-demand`."""
     queries_waiting: int
-    """Queries that wait."""
+    """Waiting queries."""
     query_threads: int
     """Number of queries that can run at the same time."""
 
@@ -1521,26 +1500,26 @@ class Hindrance(TypedDict):
     """The reason why alarms do not work."""
 
     command: str
-    """The command that mends it."""
+    """The command that fixes it."""
     reason: str
-    """The thing that is missing."""
+    """What is missing."""
 
 
 class HistoryOutput(TypedDict):
-    """Values of a series over time. The four lists have one length. A row of nulls marks the beginning of a gap."""
+    """Values of a series over time. The four lists have the same length. A row of nulls marks the start of a gap."""
 
     max: list[float | None]
-    """The greatest value of each row."""
+    """The maximum of each row."""
     mean: list[float | None]
     """The mean of each row."""
     min: list[float | None]
-    """The least value of each row."""
+    """The minimum of each row."""
     series: str
     """`NODE/PLUGIN/NAME`."""
     simulated: bool
     """Whether some of the values come from a simulated device."""
     step_us: int
-    """The time that one value stands for, at most."""
+    """The longest period that one value covers."""
     times_us: list[int]
     """The time of each row, in microseconds since the Unix epoch."""
     unit: str
@@ -1552,22 +1531,22 @@ HouseEffectKind: TypeAlias = Literal['lost', 'at-risk', 'stops', 'unknown']
 
 
 HouseState: TypeAlias = Literal['well', 'catching-up', 'away', 'unfit']
-"""How a machine is."""
+"""The state of a machine."""
 
 
 class HttpAnswer(TypedDict):
-    """The answer of a web server, whatever its status."""
+    """The response of a web server, whatever its status."""
 
     body: NotRequired[str | None]
     """The body, if it is UTF-8."""
     body_base64: NotRequired[str | None]
     """Any other body, in base64."""
     capsule: NotRequired[str | None]
-    """The path of the capsule, if the body is there."""
+    """The path of the file, if the body was stored in one."""
     headers: dict[str, str]
     """
-    The headers, with names in small letters. The values of one name have `, ` between them; those of
-    `set-cookie` have a line end.
+    The headers, with names in lower case. Several values of one name are separated by `, `; those of
+    `set-cookie` by a line break.
     """
     status: int
     """The status, like 200."""
@@ -1583,15 +1562,15 @@ class HttpRequestInput(TypedDict):
     body_base64: NotRequired[str | None]
     """The body, in base64."""
     capsule: NotRequired[str | None]
-    """Only for the action: if the status is 2xx, the body becomes the capsule at this path."""
+    """Only for the action: if the status is 2xx, the body is stored as a file at this path."""
     credential: NotRequired[str | None]
     """The name of a credential. The node adds its header, and the caller never sees the secret."""
     follow_redirects: NotRequired[bool | None]
-    """With `false`, a redirect is the answer. Default: `true`."""
+    """With `false`, a redirect is returned instead of followed. Default: `true`."""
     headers: NotRequired[dict[str, str]]
     """Names and values of headers."""
     method: NotRequired[str | None]
-    """Default: `GET`. The query takes only `GET` and `HEAD`."""
+    """Default: `GET`. The query accepts only `GET` and `HEAD`."""
     timeout_ms: NotRequired[int | None]
     """The time for all hops and the whole body. Default: 30,000. At most 300,000."""
     url: str
@@ -1599,14 +1578,14 @@ class HttpRequestInput(TypedDict):
 
 
 class IdInput(TypedDict):
-    """Names a job."""
+    """Identifies a job."""
 
     id: int
     """The number of the job."""
 
 
 class IdsInput(TypedDict):
-    """Names several jobs."""
+    """Identifies several jobs."""
 
     ids: list[int]
     """The numbers of 1 to 256 jobs."""
@@ -1643,7 +1622,7 @@ class ImageInput(TypedDict):
 
 
 ImageState: TypeAlias = Literal['absent', 'present', 'compiling', 'ready', 'refused']
-"""How far an image is."""
+"""The stage that an image has reached."""
 
 
 class ImageStatus(TypedDict):
@@ -1658,18 +1637,18 @@ class ImageStatus(TypedDict):
     reason: NotRequired[str | None]
     """Why the image was refused, or why this node could not compile it."""
     state: ImageState
-    """How far this node is with the image."""
+    """This node's progress with the image."""
 
 
 class Imported(TypedDict):
     """The result of an import."""
 
     added: int
-    """Values that are new in the history."""
+    """The number of values added to the history."""
     known: int
     """
-    Values that were left out, because the history has a value of their millisecond, or only means of
-    their hour.
+    The number of values skipped because the history already has a value for that millisecond, or has only means
+    for that hour.
     """
 
 
@@ -1677,11 +1656,11 @@ class IndexInput(TypedDict):
     """A page of a folder."""
 
     after: NotRequired[str | None]
-    """The `next` of the page before."""
+    """The `next` of the previous page."""
     path: NotRequired[str]
-    """The folder, with all folders in it. Default: `/`."""
+    """The folder, including its subfolders. Default: `/`."""
     values: NotRequired[bool]
-    """Index plain values too, and not only files."""
+    """Index plain values as well as files."""
 
 
 class Indexed(TypedDict):
@@ -1715,19 +1694,19 @@ class InfoOutput(TypedDict):
     program: str
     """The program that handles the actor's messages."""
     spawned: int
-    """Index of the entry that made the actor."""
+    """Index of the entry that created the actor."""
     state_bytes: int
     """Length of the state, in bytes."""
     state_hash: str
     """BLAKE3 of the state as canonical JSON."""
     state_step: int
-    """The step that made the current state."""
+    """The step that produced the current state."""
     status: str
     """`running`, `stopped`, or `removing` if some of its keys are already deleted."""
     step: int
-    """Number of the actor's newest step. Step 1 made the actor."""
+    """Number of the actor's newest step. Step 1 created the actor."""
     waiting: int
-    """Number of messages that wait for the actor."""
+    """Number of messages waiting for the actor."""
 
 
 class Input(TypedDict):
@@ -1753,18 +1732,18 @@ class InstallModelInput(TypedDict):
     sign: NotRequired[bool]
     """Return the transaction for the client's own signature."""
     uploads: list[ExtensionUploadInput]
-    """An upload for each of the `paths` that `query:models.list.v1` gives, in the same order."""
+    """An upload for each of the `paths` that `query:models.list.v1` returns, in the same order."""
 
 
 class Installations(TypedDict):
-    """The installations since the node has started."""
+    """The installations since the node started."""
 
     bundled: bool
-    """Whether the binary holds its packages in built form. If not, a first build takes minutes."""
+    """Whether the binary includes its packages ready-built. If not, the first build takes minutes."""
     failures: dict[str, str]
-    """The reason for each name whose last installation has failed."""
+    """The error of each package whose last installation failed."""
     open: list[str]
-    """The names that are under way. The first one is being installed, and the others wait."""
+    """The queued packages. The first one is being installed, and the others are waiting."""
 
 
 class InstanceInput(TypedDict):
@@ -1788,16 +1767,16 @@ class InstructionInput(TypedDict):
 
 
 class InviteShown(TypedDict):
-    """An invitation that is open."""
+    """An open invitation."""
 
     author: str
-    """Public key of who made it."""
+    """Public key of its creator."""
     expires_us: int
     """Not valid from this time on, in microseconds since the Unix epoch."""
     index: int
     """Index of the entry that made it."""
     invite: str
-    """Its public key, in hexadecimal: what takes it back."""
+    """Its public key, in hexadecimal. Use it to revoke the invitation."""
     role: str
     """What the machine becomes: `voter` or `learner`."""
 
@@ -1810,9 +1789,9 @@ class IssueInput(TypedDict):
     prefix: NotRequired[str | None]
     """Only at this path and below it. A star is a part of the name."""
     role: str
-    """Its role. A `guest` reads the present of `prefix`, which the giver must be able to read."""
+    """Its role. A `guest` reads the current data under `prefix`, which the token's creator must be able to read."""
     ttl_seconds: NotRequired[int | None]
-    """The token ends after this time."""
+    """The token expires after this time."""
 
 
 class Item(TypedDict):
@@ -1883,12 +1862,12 @@ class JobHeldInput(TypedDict):
 
 
 class JobProgress(TypedDict):
-    """How far an attempt is."""
+    """The progress of an attempt."""
 
     done: int
     """Finished steps."""
     note: str
-    """The worker's words for the current step."""
+    """The worker's description of the current step."""
     total: int
     """All steps; 0 if unknown."""
 
@@ -1908,15 +1887,15 @@ class JobRules(TypedDict):
     """The rules of the queue."""
 
     keep_jobs: int
-    """This number of jobs stays in each of the states done, dead and cancelled."""
+    """How many jobs are kept in each of the states done, dead and cancelled."""
     keep_us: int
-    """A job that has ended stays for this time, in microseconds."""
+    """How long a finished job is kept, in microseconds."""
     limits: dict[str, int]
-    """The most jobs that run at once, by selector."""
+    """Maximum number of jobs running at once, by selector."""
     paused: list[str]
     """Selectors whose jobs no worker may claim."""
     queue_jobs: int
-    """The most open jobs of one author."""
+    """Maximum number of open jobs per author."""
 
 
 JobState: TypeAlias = Literal[
@@ -1960,7 +1939,7 @@ class JobType(TypedDict):
     schema: Any
     """JSON Schema of the arguments."""
     workers: list[str]
-    """The workers that run the type and are not away."""
+    """The workers that run the type and are online."""
 
 
 class JobTypes(TypedDict):
@@ -1971,10 +1950,10 @@ class JobTypes(TypedDict):
 
 
 class JobWait(TypedDict):
-    """Why a job waits."""
+    """Why a job is waiting."""
 
     is_stuck: bool
-    """Whether the job waits until a person acts."""
+    """Whether the job needs manual intervention."""
     reason: str
     """
     `no-worker`, `type`, `label`, `grant`, `away`, `behind`, `paused`, `limit`, `serial`, `busy`,
@@ -2001,7 +1980,7 @@ class JobsListInput(TypedDict):
     group: NotRequired[str | None]
     """Only jobs of this group."""
     limit: NotRequired[int | None]
-    """Most jobs to return, up to 1,000. Default: 100."""
+    """Maximum number of jobs to return, up to 1,000. Default: 100."""
     next: NotRequired[str | None]
     """The field `next` of the previous page."""
     state: NotRequired[JobStateInput | None]
@@ -2020,7 +1999,7 @@ JobsLogsInput = TypedDict(
 
 
 class JobsNameInput(TypedDict):
-    """Names a group or a schedule."""
+    """Identifies a group or a schedule."""
 
     name: str
     """The name."""
@@ -2034,11 +2013,11 @@ class JobsWaiting(TypedDict):
     type: str
     """The type of the jobs."""
     waits: JobWait
-    """Why the first of these jobs waits."""
+    """Why the first of these jobs is waiting."""
 
 
 class JoinDraft(TypedDict):
-    """A join token that lets no machine in yet."""
+    """A join token that is not valid yet."""
 
     invite: str
     """The public key for action:member.invite.v1."""
@@ -2047,35 +2026,29 @@ class JoinDraft(TypedDict):
 
 
 class Keep(TypedDict):
-    """
-    How long the history is kept, in days. Null keeps it for ever. What is left out gets its default: 7, 90
-    and null.
-    """
+    """How long the history is kept, in days. Null keeps it forever. Omitted fields get their defaults: 7, 90 and null."""
 
     hour_days: int | None
-    """Mean, least and greatest value of each hour."""
+    """The mean, minimum and maximum of each hour."""
     minute_days: int | None
-    """Mean, least and greatest value of each minute."""
+    """The mean, minimum and maximum of each minute."""
     raw_days: int | None
     """Measured values."""
 
 
 class KeepInput(TypedDict):
-    """
-    How long the history is kept, in days. Null keeps it for ever. What is left out gets its default: 7, 90
-    and null.
-    """
+    """How long the history is kept, in days. Null keeps it forever. Omitted fields get their defaults: 7, 90 and null."""
 
     hour_days: NotRequired[int | None]
-    """Mean, least and greatest value of each hour."""
+    """The mean, minimum and maximum of each hour."""
     minute_days: NotRequired[int | None]
-    """Mean, least and greatest value of each minute."""
+    """The mean, minimum and maximum of each minute."""
     raw_days: NotRequired[int | None]
     """Measured values."""
 
 
 class KeepOutput(TypedDict):
-    """The answer to a change."""
+    """The result of a change."""
 
     index: int
     """Index of the log entry."""
@@ -2085,7 +2058,7 @@ class Keeper(TypedDict):
     """The chunks of one capsule on one member."""
 
     forms: dict[str, Any] | None
-    """The number of chunks in each form, like `copy` or `shard 1 of 2+1`. Null if the member does not answer."""
+    """The number of chunks in each form, like `copy` or `shard 1 of 2+1`. Null if the member is not responding."""
     member: int
     """The id of the member."""
 
@@ -2120,12 +2093,12 @@ class KeyChange(TypedDict):
 
 
 class KeysImportInput(TypedDict):
-    """Keys to bring back."""
+    """Keys to restore."""
 
     export: ExportInput
     """The output of `action:keys.export.v1`."""
     sign: NotRequired[bool]
-    """Return the transaction for the client's own signature."""
+    """Return the transaction for the client to sign."""
 
 
 class KvDeleteInput(TypedDict):
@@ -2160,7 +2133,7 @@ class KvListInput(TypedDict):
     keys_only: NotRequired[bool]
     """Return the keys without their values."""
     limit: NotRequired[int | None]
-    """Most keys to return, up to 1,000. Default: 100."""
+    """Maximum number of keys to return, up to 1,000. Default: 100."""
     prefix: NotRequired[str | None]
     """Only keys that start with this prefix, as text. Default: all keys."""
     prefix_base64: NotRequired[str | None]
@@ -2203,18 +2176,18 @@ class Lag(TypedDict):
     entries: int
     """The entries of the log that the node has not yet searched for its events."""
     events: int
-    """The events in its queue, with the event under way."""
+    """The events in its queue, including the one being handled."""
     oldest_us: int | None
     """The time of the oldest event in its queue, in microseconds since the Unix epoch."""
 
 
 class LastBackup(TypedDict):
-    """A backup that was written whole."""
+    """A backup that was written completely."""
 
     bytes: int
     """The size of its contents."""
     capsules: bool
-    """Whether it holds the bytes of capsules."""
+    """Whether it includes file contents."""
     id: str
     """Its id at its place."""
     index: int
@@ -2246,7 +2219,7 @@ class LeasesListInput(TypedDict):
     after: NotRequired[str | None]
     """Only names after this one. For the next page, give the last name of this page."""
     limit: NotRequired[int | None]
-    """Most leases to return, up to 500. Default: 100."""
+    """Maximum number of leases to return, up to 500. Default: 100."""
     prefix: NotRequired[str]
     """Only names that start with this."""
 
@@ -2257,18 +2230,18 @@ class LedInput(TypedDict):
     colour: NotRequired[str | None]
     """Like `#ff8000`. Null gives the LED back to the plugins."""
     index: int
-    """The place of the LED in its row, from 0."""
+    """The position of the LED in its row, from 0."""
     node: str
     """The machine: a member with a board, or a spoke."""
     within_ms: NotRequired[int | None]
-    """If the command comes later, the machine drops it. An hour at most. Default: 30,000."""
+    """If the command takes longer to arrive, the machine drops it. An hour at most. Default: 30,000."""
 
 
 class Left(TypedDict):
     """The end of a membership."""
 
     index: NotRequired[int | None]
-    """Index of the entry that ended the membership; absent when it could not be heard any more."""
+    """Index of the entry that ended the membership; absent when the node lost contact before it learned the index."""
 
 
 class LettersInput(TypedDict):
@@ -2279,7 +2252,7 @@ class LettersInput(TypedDict):
     after: NotRequired[int | None]
     """Only letters with a number above this one."""
     limit: NotRequired[int | None]
-    """Most letters to return, up to 1,000. Default: 100."""
+    """Maximum number of letters to return, up to 1,000. Default: 100."""
 
 
 LimitInput: TypeAlias = float | str
@@ -2292,9 +2265,9 @@ class Limits(TypedDict):
     calls_per_minute: int
     """Calls of operations in a minute. They may all come at once."""
     cpu_ms_max: int
-    """Time on the processor for one call of an export."""
+    """CPU time for one call of an export."""
     jobs_max: NotRequired[int]
-    """Jobs of the extension that wait or run at one time."""
+    """The number of its jobs that may be waiting or running at once."""
     memory_bytes_max: int
     """Linear memory."""
     payload_bytes_max: int
@@ -2302,7 +2275,7 @@ class Limits(TypedDict):
     reply_bytes_max: int
     """The output of an operation."""
     wall_ms_max: int
-    """Time on the clock for one call of an export, with all waiting."""
+    """Elapsed time for one call of an export, including any waiting."""
 
 
 class LimitsInput(TypedDict):
@@ -2311,9 +2284,9 @@ class LimitsInput(TypedDict):
     calls_per_minute: NotRequired[int]
     """Calls of operations in a minute. They may all come at once."""
     cpu_ms_max: NotRequired[int]
-    """Time on the processor for one call of an export."""
+    """CPU time for one call of an export."""
     jobs_max: NotRequired[int]
-    """Jobs of the extension that wait or run at one time."""
+    """The number of its jobs that may be waiting or running at once."""
     memory_bytes_max: NotRequired[int]
     """Linear memory."""
     payload_bytes_max: NotRequired[int]
@@ -2321,7 +2294,7 @@ class LimitsInput(TypedDict):
     reply_bytes_max: NotRequired[int]
     """The output of an operation."""
     wall_ms_max: NotRequired[int]
-    """Time on the clock for one call of an export, with all waiting."""
+    """Elapsed time for one call of an export, including any waiting."""
 
 
 class LineShown(TypedDict):
@@ -2336,7 +2309,7 @@ class LineShown(TypedDict):
 
 
 LinkState: TypeAlias = Literal['starting', 'delivering', 'delivered', 'away', 'refused']
-"""Whether the hub gets the readings."""
+"""Whether the hub is receiving the readings."""
 
 
 class ListModelsInput(TypedDict):
@@ -2347,13 +2320,19 @@ class Listed(TypedDict):
     """A token, without its secret."""
 
     created_us: int
-    """When it was made, in microseconds since 1970, UTC. 0 if every node takes the token: nobody notes it."""
+    """
+    When it was made, in microseconds since 1970, UTC. 0 if every node accepts the token, because the time
+    is not recorded.
+    """
     ends_us: int | None
-    """The end of the token, or else of its last grant, in microseconds since 1970, UTC. 0: never. Null: it may do nothing."""
+    """
+    When the token expires, or else its last grant, in microseconds since 1970, UTC. 0: never. Null: it may
+    do nothing.
+    """
     has_ended: bool
-    """Whether every node took the token, and none does any more."""
+    """Whether every node used to accept the token, and none does now."""
     is_everywhere: bool
-    """Whether every node of the realm takes the token. Otherwise only this one does."""
+    """Whether every node of the realm accepts the token. Otherwise only this one does."""
     key: str
     """Its public key, in hexadecimal."""
     name: str
@@ -2366,7 +2345,7 @@ class ListedModel(TypedDict):
     installed: bool
     """Whether the realm has the files."""
     licence: str
-    """The licence, as an identifier of SPDX."""
+    """The licence, as an SPDX identifier."""
     model: str
     """The name that the makers gave the model."""
     name: str
@@ -2374,18 +2353,18 @@ class ListedModel(TypedDict):
     paths: list[str]
     """The paths of the files in the realm."""
     size: int
-    """Bytes of all files."""
+    """The total size of its files, in bytes."""
 
 
 class LogExplainInput(TypedDict):
-    """An entry to look into."""
+    """An entry to explain."""
 
     index: int
     """Index of the entry."""
     snapshot: NotRequired[str | None]
     """
-    The snapshot in the realm's `snapshots` directory to start from, without its ending; the
-    nearest one before the entry if absent, or genesis.
+    The snapshot in the realm's `snapshots` directory to start from, without its extension. Default: the
+    nearest one before the entry, or genesis.
     """
 
 
@@ -2415,7 +2394,7 @@ class LogShown(TypedDict):
     """A line of a program's log."""
 
     actor: NotRequired[str | None]
-    """The actor that wrote it, when the program is one."""
+    """The actor that wrote it, if the program has actors."""
     level: str
     """`debug`, `info`, `warn` or `error`."""
     program: str
@@ -2446,20 +2425,20 @@ class Logs(TypedDict):
     """The last lines of an extension on one node, since that node started."""
 
     lines: list[LogLine]
-    """The lines, the oldest first."""
+    """The lines, oldest first."""
 
 
 class MailFetched(TypedDict):
     """The result of a fetch."""
 
     known: int
-    """Messages with a new UID that the folder of the capsules has had before."""
+    """Messages with a new UID that were already stored in the destination folder."""
     more: bool
-    """Whether the fetch has stopped at its limit. The next fetch goes on."""
+    """Whether the fetch has stopped at its limit. The next fetch continues from there."""
     stored: list[str]
-    """The paths of the new capsules."""
+    """The paths of the new files."""
     too_large: int
-    """Messages that were passed over for their size."""
+    """Messages that were skipped because of their size."""
 
 
 class MailSourceInput(TypedDict):
@@ -2468,7 +2447,7 @@ class MailSourceInput(TypedDict):
     address: str
     """`imaps://HOST[:PORT]` for TLS, or `imap://HOST[:PORT]` for STARTTLS."""
     ca: NotRequired[str | None]
-    """The certificates of the issuers to trust, in PEM. Default: those of each machine."""
+    """The CA certificates to trust, in PEM. Default: those of each machine."""
     credential: str
     """The credential with the password, or with the OAuth grant. It must be stored for `address`."""
     folders: NotRequired[list[str]]
@@ -2476,11 +2455,11 @@ class MailSourceInput(TypedDict):
     mark_read: NotRequired[bool]
     """Mark the fetched messages as read. Otherwise, nothing changes in the mailbox."""
     path: NotRequired[str]
-    """The folder of the capsules. Default: `/receipts/mail/ACCOUNT`."""
+    """The folder in which the messages are stored. Default: `/receipts/mail/ACCOUNT`."""
     since: NotRequired[str | None]
-    """Pass over messages that arrived before this day: `YYYY-MM-DD`."""
+    """Skip messages that arrived before this day: `YYYY-MM-DD`."""
     timeout_s: NotRequired[int]
-    """If the server owes an answer and is silent for this many seconds, the connection is dead: 1 to 300."""
+    """The connection counts as dead if the server does not respond for this many seconds: 1 to 300."""
 
 
 MailState: TypeAlias = Literal[
@@ -2490,25 +2469,25 @@ MailState: TypeAlias = Literal[
 
 
 class Mailbox(TypedDict):
-    """A sender or a receiver."""
+    """A sender or a recipient."""
 
     address: str | None
     """The address."""
     name: str | None
-    """The name for people."""
+    """The display name."""
 
 
 class McpPicks(TypedDict):
-    """The tools that the realm offers to each token whose grants reach them."""
+    """The tools that the realm offers to each token whose grants allow them."""
 
     read_only: bool
-    """Of these tools, the realm offers only the reading ones."""
+    """Of these tools, the realm offers only the read-only ones."""
     tools: list[str]
-    """Names of tools. A name that ends with `*` stands for all names that begin so."""
+    """Names of tools. A name that ends with `*` stands for all names with that prefix."""
 
 
 class Measure(TypedDict):
-    """Size and ETag of the bytes that a read gives."""
+    """Size and ETag of the bytes that a read returns."""
 
     etag: str
     """The ETag for S3, without quotes."""
@@ -2526,10 +2505,10 @@ class Member(TypedDict):
 
 
 class MemberListInput(TypedDict):
-    """Which members."""
+    """Which members to list."""
 
     removed: NotRequired[bool]
-    """Those as well whose membership has ended."""
+    """Also list former members."""
 
 
 MemberNow = TypedDict(
@@ -2545,6 +2524,7 @@ MemberNow = TypedDict(
         'silent_ms': NotRequired[int | None],
         'stalled_ms': NotRequired[int | None],
         'unfit': NotRequired[str | None],
+        'unfit_cause': NotRequired[str | None],
         'version': NotRequired[str | None],
     },
 )
@@ -2555,7 +2535,7 @@ MemberPresence: TypeAlias = Literal['answers', 'silent', 'gone', 'leaving']
 
 
 class MemberRemoveInput(TypedDict):
-    """Names a member."""
+    """Identifies a member."""
 
     id: int
     """The member's number, as query:member.list.v1 shows it."""
@@ -2573,15 +2553,15 @@ class MemberSemantics(TypedDict):
     id: int
     """The member's number."""
     runs: NotRequired[int | None]
-    """The highest number that the member's binary runs. Absent if the member does not answer."""
+    """The highest number that the member's binary runs. Absent if the member is not responding."""
     version: NotRequired[str | None]
-    """Version of the member's binary. Absent if the member does not answer."""
+    """Version of the member's binary. Absent if the member is not responding."""
     votes: bool
     """Whether the member votes, or will vote once it has caught up."""
 
 
 class MemberSetInput(TypedDict):
-    """Changes of a member."""
+    """Changes to a member."""
 
     address: NotRequired[str | None]
     """
@@ -2602,7 +2582,7 @@ class MemberSetInput(TypedDict):
 
 
 class MemberShown(TypedDict):
-    """A member, as it is to be, and as it is."""
+    """A member's configuration and current status."""
 
     address: NotRequired[str | None]
     """`HOST:PORT` at which other members reach it."""
@@ -2613,11 +2593,11 @@ class MemberShown(TypedDict):
     key: str
     """The node's public key, in hexadecimal."""
     labels: dict[str, str]
-    """What it says of itself, and what others say of it, which counts more."""
+    """Its own labels and those that others have set for it, which take precedence."""
     live: NotRequired[MemberNow | None]
-    """How it is."""
+    """Its current status."""
     priority: int
-    """The voter with the highest number leads, where it can."""
+    """The voter with the highest priority becomes the leader, if it is able to."""
     removed: NotRequired[int | None]
     """Index of the entry that ended its membership."""
     role: str
@@ -2634,11 +2614,20 @@ class MessageInput(TypedDict):
 
 
 Missed: TypeAlias = Literal['one', 'all', 'none']
-"""The jobs for firings that passed while the realm was off."""
+"""What to do about firings that were missed while the realm was down."""
 
 
 MissedInput: TypeAlias = Literal['one', 'all', 'none']
-"""The jobs for firings that passed while the realm was off."""
+"""What to do about firings that were missed while the realm was down."""
+
+
+class MissingGrant(TypedDict):
+    """The grant that a refused caller lacks."""
+
+    command: NotRequired[str]
+    """The command that gives it, quoted for a shell."""
+    name: str
+    """Program and method, like `sys/put`."""
 
 
 class Models(TypedDict):
@@ -2662,7 +2651,7 @@ class MqttAddInput(TypedDict):
     name: str
     """`DEVICE/NAME`, each 1 to 64 of `a-z 0-9 - _`."""
     sign: NotRequired[bool]
-    """Return the transaction for the client's own signature."""
+    """Return the transaction for the client to sign."""
     topic: str
     """One topic, without wildcards."""
     unit: NotRequired[str]
@@ -2697,7 +2686,7 @@ class MqttRemoveInput(TypedDict):
     name: str
     """`DEVICE/NAME`."""
     sign: NotRequired[bool]
-    """Return the transaction for the client's own signature."""
+    """Return the transaction for the client to sign."""
 
 
 class MqttSetInput(TypedDict):
@@ -2706,15 +2695,15 @@ class MqttSetInput(TypedDict):
     address: str
     """`mqtt://HOST[:PORT]`, or `mqtts://HOST[:PORT]` for TLS."""
     ca: NotRequired[str | None]
-    """The certificates of the issuers to trust, in PEM. Default: those of each machine."""
+    """The CA certificates to trust, in PEM. Default: those of each machine."""
     credential: NotRequired[str | None]
     """The credential with the user's password. It must be stored for `address`."""
     discovery: NotRequired[str | None]
     """The topic below which Home Assistant looks for sensors. Default: `homeassistant`."""
     lease_s: NotRequired[int | None]
-    """If the holder dies, another node takes over after at most this many seconds: 3 to 3600. Default: 90."""
+    """If the connected node dies, another node takes over after at most this many seconds: 3 to 3600. Default: 90."""
     sign: NotRequired[bool]
-    """Return the transaction for the client's own signature."""
+    """Return the transaction for the client to sign."""
     topic: NotRequired[str | None]
     """The base topic. Default: `althing/` and the first eight digits of the realm's id."""
     user: NotRequired[str | None]
@@ -2729,7 +2718,7 @@ class MqttTrouble(TypedDict):
     """A fault between the realm and its broker."""
 
     command: NotRequired[str | None]
-    """The command that mends the fault, where there is one."""
+    """The command that fixes the fault, if there is one."""
     may_pass: bool
     """Whether the fault may end without a person, as when the broker restarts."""
     reason: str
@@ -2759,11 +2748,11 @@ class Need(TypedDict):
     """Something that a person has to do."""
 
     command: NotRequired[str | None]
-    """The command that does it or shows more, where there is one."""
+    """The command that fixes the problem or shows more, if there is one."""
     id: str
-    """Stays the same for as long as the same thing is needed."""
+    """Stays the same for as long as the problem lasts."""
     reason: str
-    """The beginning of the fault, and its consequence."""
+    """When the fault began, and its consequence."""
     remedy: str
     """The remedy."""
     since_us: NotRequired[int | None]
@@ -2780,7 +2769,7 @@ class NodeFacts(TypedDict):
     id: int
     """The id of the member."""
     is_absent: bool
-    """Whether the member has been away for so long that it counts as gone."""
+    """Whether the member has been offline for so long that it counts as gone."""
     labels: dict[str, str]
     """The labels of the member."""
 
@@ -2797,11 +2786,11 @@ class NotifyInput(TypedDict):
     """A notice. It needs at least one receiver."""
 
     idempotency_key: NotRequired[str | None]
-    """The id by which a receiver knows a repeated notice."""
+    """The id by which a receiver recognises a repeated notice."""
     mqtt: NotRequired[bool]
     """Whether to publish the notice at the realm's MQTT broker."""
     text: str
-    """One line. It is cut after 2,000 characters."""
+    """One line. It is truncated after 2,000 characters."""
     webhook: NotRequired[str | None]
     """The name of a credential with the address of a webhook."""
 
@@ -2812,13 +2801,13 @@ class OauthClient(TypedDict):
     auth_url: str
     """The provider's authorization endpoint, which the browser opens."""
     client_id: str
-    """The id that the provider gave."""
+    """The client id that the provider issued."""
     port: NotRequired[int | None]
     """The port on loopback, if the provider takes the browser back only to a registered port."""
     scopes: list[str]
     """The permissions to ask for."""
     token_url: str
-    """The provider's token endpoint, which the nodes ask."""
+    """The provider's token endpoint, which the nodes call."""
 
 
 class OauthClientInput(TypedDict):
@@ -2827,13 +2816,13 @@ class OauthClientInput(TypedDict):
     auth_url: str
     """The provider's authorization endpoint, which the browser opens."""
     client_id: str
-    """The id that the provider gave."""
+    """The client id that the provider issued."""
     port: NotRequired[int | None]
     """The port on loopback, if the provider takes the browser back only to a registered port."""
     scopes: NotRequired[list[str]]
     """The permissions to ask for."""
     token_url: str
-    """The provider's token endpoint, which the nodes ask."""
+    """The provider's token endpoint, which the nodes call."""
 
 
 class OcrAttachment(TypedDict):
@@ -2859,7 +2848,7 @@ class OcrBox(TypedDict):
 
 
 class OcrLine(TypedDict):
-    """Words that stand together, like a label or an amount."""
+    """Words that belong together, like a label or an amount."""
 
     box: OcrBox
     """The place on the upright page."""
@@ -2890,27 +2879,27 @@ class OffInput(TypedDict):
     """The signer of the change."""
 
     sign: NotRequired[bool]
-    """Return the transaction for the client's own signature."""
+    """Return the transaction for the client to sign."""
 
 
 OnConflictInput: TypeAlias = Literal['fail', 'rename']
-"""The way out if a path is taken."""
+"""What to do if a path is taken."""
 
 
 OperationKind: TypeAlias = Literal['query', 'action']
-"""Whether an operation reads or changes."""
+"""Whether an operation reads or makes changes."""
 
 
 Overlap: TypeAlias = Literal['skip', 'queue', 'allow']
-"""The fate of a firing while the previous job of the schedule is open."""
+"""What to do if the schedule fires while its previous job is still open."""
 
 
 OverlapInput: TypeAlias = Literal['skip', 'queue', 'allow']
-"""The fate of a firing while the previous job of the schedule is open."""
+"""What to do if the schedule fires while its previous job is still open."""
 
 
 class PackageInput(TypedDict):
-    """A thing that the node's binary ships."""
+    """A package that ships with the node's binary."""
 
     name: str
     """A sample program, an extension, a task, a model, or `photo-worker`."""
@@ -2965,7 +2954,7 @@ Parsed = TypedDict(
 
 
 class PathInput(TypedDict):
-    """A place in the tree."""
+    """A path in the tree."""
 
     path: str
     """A key, a file or a folder."""
@@ -2977,7 +2966,7 @@ class PathRight(TypedDict):
     detour: NotRequired[str | None]
     """Present if the method shows contents without a grant for the path: its effect, in words."""
     grant: Grant
-    """The grant. Its prefix may lie below the path."""
+    """The grant. Its prefix may be below the path."""
     methods: list[str]
     """The methods, each as `PROGRAM/METHOD`."""
     subject: str
@@ -2990,7 +2979,7 @@ class PauseInput(TypedDict):
     name: str
     """The automation's name."""
     paused: bool
-    """False resumes the automation, and also ends a stop."""
+    """False resumes the automation, even if it was stopped for triggering itself."""
 
 
 class Permit(TypedDict):
@@ -2999,7 +2988,7 @@ class Permit(TypedDict):
     method: str
     """The method, like `put`. Several have `|` between them."""
     prefix: str
-    """The grant holds at this path and below it. Default: everywhere."""
+    """The grant applies at this path and below it. Default: everywhere."""
     program: str
     """The program, like `sys`."""
 
@@ -3010,7 +2999,7 @@ class PermitInput(TypedDict):
     method: str
     """The method, like `put`. Several have `|` between them."""
     prefix: NotRequired[str]
-    """The grant holds at this path and below it. Default: everywhere."""
+    """The grant applies at this path and below it. Default: everywhere."""
     program: str
     """The program, like `sys`."""
 
@@ -3019,11 +3008,11 @@ class PickInput(TypedDict):
     """The owner's picks."""
 
     read_only: NotRequired[bool]
-    """Of these tools, offer only the reading ones."""
+    """Of these tools, offer only the read-only ones."""
     sign: NotRequired[bool]
     """Return the transaction for the client's own signature."""
     tools: NotRequired[list[str] | None]
-    """Names of tools. `vdfs_*` stands for all names that begin so. Default: the tools of a new realm."""
+    """Names of tools. `vdfs_*` stands for all names with that prefix. Default: the tools of a new realm."""
 
 
 class Piece(TypedDict):
@@ -3032,7 +3021,7 @@ class Piece(TypedDict):
     data_base64: str
     """The bytes, in base64."""
     hash: str
-    """Names all bytes. If two pieces differ here, a writer came between them."""
+    """Identifies the whole content. If two pieces differ here, the content changed between the reads."""
     next: NotRequired[int | None]
     """If more bytes follow, their `offset`."""
 
@@ -3041,7 +3030,7 @@ class PieceInput(TypedDict):
     """Some bytes of an attachment."""
 
     length: NotRequired[int | None]
-    """Most bytes to return, up to 8 MiB, which is the default."""
+    """The maximum number of bytes to return, up to 8 MiB, which is the default."""
     number: int
     """The number of the attachment."""
     offset: NotRequired[int]
@@ -3065,20 +3054,20 @@ class PlacementWarning(TypedDict):
     program: str
     """The id of the program."""
     warning: str
-    """The reason why its answer does not hold."""
+    """Why its decision was not applied."""
 
 
 class PluginShown(TypedDict):
     """A plugin."""
 
     denials: list[Denial]
-    """The permissions that it asked for and lacks."""
+    """The permissions that it tried to use and does not have."""
     error: str | None
     """Why it failed."""
     file: str | None
-    """Its file in the folder of plugins."""
+    """Its file in the plugins folder."""
     interval_us: int
-    """Time from one of its polls to the next, in microseconds."""
+    """Time between its polls, in microseconds."""
     kinds: list[str]
     """What it does: driver, display, page."""
     late: int
@@ -3086,7 +3075,7 @@ class PluginShown(TypedDict):
     log: list[LineShown]
     """The last lines of its log."""
     memory_bytes: int
-    """Its memory."""
+    """Its memory use, in bytes."""
     name: str
     """Its name."""
     poll_us: int
@@ -3094,17 +3083,17 @@ class PluginShown(TypedDict):
     polls: int
     """Calls that it answered."""
     reload_error: str | None
-    """Why its changed file or settings are not in force. The old version goes on."""
+    """Why its changed file or settings have not taken effect. The old version keeps running."""
     reloads: int
-    """How often a new version has taken over since the node started."""
+    """How many times it has been reloaded since the node started."""
     since_us: int
-    """Since when it is in this state, in microseconds since the Unix epoch."""
+    """When it entered this state, in microseconds since the Unix epoch."""
     start_us: int
     """Duration of its last start, in microseconds. The first start on a machine compiles the plugin."""
     state: str
     """`starting`, `running`, `failed` or `off`."""
     world: str | None
-    """The world that it is in. A component imports what it needs, and names none."""
+    """The world that it declares. A component declares none, and simply imports what it needs."""
 
 
 class PolicyGetInput(TypedDict):
@@ -3118,7 +3107,7 @@ class PolicyPlacement(TypedDict):
     """A placement program with its arguments. The name alone stands for the program without arguments."""
 
     args: dict[str, str]
-    """Its arguments. Each value is a text, exactly as it is written."""
+    """Its arguments. Each value is a string, exactly as it is written."""
     program: str
     """The id of a program of the realm. Its active image decides."""
 
@@ -3127,7 +3116,7 @@ class PolicyPlacementInput(TypedDict):
     """A placement program with its arguments. The name alone stands for the program without arguments."""
 
     args: NotRequired[dict[str, str]]
-    """Its arguments. Each value is a text, exactly as it is written."""
+    """Its arguments. Each value is a string, exactly as it is written."""
     program: str
     """The id of a program of the realm. Its active image decides."""
 
@@ -3138,16 +3127,16 @@ class PolicyRemoveInput(TypedDict):
     prefix: str
     """The prefix for which the policy was set."""
     sign: NotRequired[bool]
-    """Return the transaction for the client's own signature."""
+    """Return the transaction for the client to sign."""
 
 
 class PollInput(TypedDict):
-    """A worker waits for work."""
+    """A worker's request for work."""
 
     has_suspect: NotRequired[bool]
-    """Whether the worker runs a job that may have killed workers."""
+    """Whether the worker is running a job that may have killed workers."""
     held: NotRequired[list[JobHeldInput]]
-    """The attempts that the worker runs, up to 4,096."""
+    """The attempts that the worker is running, up to 4,096."""
     job: NotRequired[int | None]
     """A job for which the worker asks whether another worker could take it."""
     jobs_max: int
@@ -3155,9 +3144,9 @@ class PollInput(TypedDict):
     key: NotRequired[str | None]
     """The key that signed the offer. Default: the caller's key. Another key needs `sys/jobs.read`."""
     room: NotRequired[dict[str, int]]
-    """The worker's own limits less the jobs that it runs, by selector."""
+    """The worker's own limits minus the jobs that it is running, by selector."""
     seen: NotRequired[int]
-    """Index of the worker's last entry. The node answers from no older state."""
+    """Index of the worker's last entry. The node does not answer from an older state."""
     wait_ms: NotRequired[int]
     """The longest wait in milliseconds, up to 20,000. Default: no wait."""
     worker: str
@@ -3165,16 +3154,16 @@ class PollInput(TypedDict):
 
 
 class Polled(TypedDict):
-    """The news for a worker."""
+    """The result of a worker's poll."""
 
     has_other_worker: bool
-    """Whether another worker fits `job`, is there, and is not failing."""
+    """Whether another worker can run `job`, is online, and is not failing."""
     has_work: bool
     """Whether a claim would get a job."""
     index: int
     """Index of the last entry that this read saw."""
     needs_offer: bool
-    """Whether the realm has no offer of the worker."""
+    """Whether the realm has no offer from the worker."""
     over: list[int]
     """The jobs in `held` whose attempt is over. The worker should stop these jobs."""
 
@@ -3200,7 +3189,7 @@ class Program(TypedDict):
     held_bytes: NotRequired[int]
     """Bytes of their content. A capsule that is held several times counts once. Absent if there are none."""
     held_capsules: NotRequired[int]
-    """Number of the capsules that the program holds. Absent if there are none."""
+    """Number of capsules that the program holds. Absent if there are none."""
     owner: str
     """Public key of the program's owner, who may manage it."""
     program: str
@@ -3232,9 +3221,9 @@ class ProgramDescription(TypedDict):
 
     description: Any
     """
-    What the version that runs says of itself; `null` if it says nothing. For a contract, an object
+    The active version's description of itself, or `null` if it has none. For a contract, an object
     with the lists `calls` and `queries`: each method has a `name`, the JSON schema `args`, and
-    perhaps a text `about`. For actors, an object with the JSON schemas `message` and `state`.
+    optionally a text `about`. For actors, an object with the JSON schemas `message` and `state`.
     """
     index: int
     """Index of the last entry that this read saw."""
@@ -3243,11 +3232,11 @@ class ProgramDescription(TypedDict):
     program: str
     """The program's id."""
     version: str
-    """The version that runs."""
+    """The active version."""
 
 
 class ProgramInput(TypedDict):
-    """Names a program."""
+    """Identifies a program."""
 
     program: str
     """The program's id."""
@@ -3259,7 +3248,7 @@ class ProgramLogsInput(TypedDict):
     after: NotRequired[int]
     """Only lines with a number above this one."""
     limit: NotRequired[int | None]
-    """Most lines to return, up to 1,000. Default: 100."""
+    """Maximum number of lines to return, up to 1,000. Default: 100."""
     program: str
     """The program's id."""
 
@@ -3278,7 +3267,7 @@ class ProgramManifestInput(TypedDict):
 
 
 class ProgramRemoveOutput(TypedDict):
-    """One round of the removal of a program."""
+    """The result of one round of removing a program."""
 
     grants: int
     """Grants to the program that were deleted with it."""
@@ -3321,7 +3310,7 @@ class ProgramShown(TypedDict):
     held_bytes: NotRequired[int]
     """Bytes of their content. A capsule that is held several times counts once. Absent if there are none."""
     held_capsules: NotRequired[int]
-    """Number of the capsules that the program holds. Absent if there are none."""
+    """Number of capsules that the program holds. Absent if there are none."""
     keys: NotRequired[int | None]
     """Number of the program's keys. Present if the input asked for it."""
     keys_more: NotRequired[bool | None]
@@ -3382,16 +3371,16 @@ class Progress(TypedDict):
     """How much of a blob the node has."""
 
     complete: bool
-    """Whether the blob is whole, verified and on disk."""
+    """Whether the blob is complete, verified and on disk."""
     received: int
     """Bytes that the node has. The next chunk starts at this offset."""
 
 
 class PromptProvider(TypedDict):
-    """The place to which texts with prompts go."""
+    """Where texts with prompts are sent."""
 
     leaves: bool
-    """Whether the endpoint is on another machine than that member."""
+    """Whether the endpoint is on a different machine from that member."""
     member: int
     """The member whose owner has set the endpoint."""
     model: str
@@ -3401,7 +3390,7 @@ class PromptProvider(TypedDict):
 
 
 class Providers(TypedDict):
-    """The way of a text with a prompt."""
+    """Where a text with a prompt would be sent."""
 
     member: int
     """The node that was asked."""
@@ -3413,9 +3402,9 @@ class Proviso(TypedDict):
     """A condition on another series. A series without a value fails it."""
 
     above: float | None
-    """The value must be greater."""
+    """The value must be greater than this."""
     below: float | None
-    """The value must be smaller."""
+    """The value must be less than this."""
     series: str
     """`NODE/PLUGIN/NAME`."""
 
@@ -3424,9 +3413,9 @@ class ProvisoInput(TypedDict):
     """A condition on another series. A series without a value fails it."""
 
     above: NotRequired[float | None]
-    """The value must be greater."""
+    """The value must be greater than this."""
     below: NotRequired[float | None]
-    """The value must be smaller."""
+    """The value must be less than this."""
     series: str
     """`NODE/PLUGIN/NAME`."""
 
@@ -3441,10 +3430,10 @@ class PublishInput(TypedDict):
 
 
 class Published(TypedDict):
-    """An event that was published at a topic."""
+    """An event that was published to a topic."""
 
     index: int
-    """Index of the entry of the log. Several events may share an entry."""
+    """The index of the log entry. Several events may share an entry."""
     payload: Any
     """The publisher's JSON."""
     publisher: str
@@ -3461,7 +3450,7 @@ class Publisher(TypedDict):
     key: str
     """The public key, in hexadecimal."""
     name: str
-    """The name for people. It may be empty."""
+    """The display name. It may be empty."""
 
 
 class PutOutput(TypedDict):
@@ -3514,26 +3503,26 @@ class QueryVdfsSearchSimilarV1SearchInput(TypedDict):
     """A search. Give one of `text`, `embedding` and `like`."""
 
     embedding: NotRequired[list[float] | None]
-    """The numbers that `query:ai.generate_embedding.v1` gave."""
+    """The numbers that `query:ai.generate_embedding.v1` returned."""
     like: NotRequired[str | None]
     """The UUID or the path of an indexed entry. That entry is not among the results."""
     limit: NotRequired[int | None]
-    """Most entries to return, up to 100. Default: 10."""
+    """The maximum number of entries to return, up to 100. Default: 10."""
     path: NotRequired[str]
-    """The folder, with all folders in it. Default: `/`."""
+    """The folder, including its subfolders. Default: `/`."""
     text: NotRequired[str | None]
-    """Words that describe the wanted entries."""
+    """A description of the entries to find."""
 
 
 class QueryVdfsSearchV1SearchInput(TypedDict):
     """A page of the entries that meet all conditions."""
 
     after: NotRequired[str | None]
-    """The `next` of the page before."""
+    """The `next` value of the previous page."""
     entry_type: NotRequired[str | None]
     """The type."""
     limit: NotRequired[int | None]
-    """Most entries to return, up to 1,000. Default: 100."""
+    """The maximum number of entries to return, up to 1,000. Default: 100."""
     metadata: NotRequired[dict[str, dict[str, Any]]]
     """Namespaces that the entry has, each with the fields that must be equal."""
     path: NotRequired[str]
@@ -3550,7 +3539,7 @@ class Reading(TypedDict):
     name: str
     """The name within the plugin."""
     node: str
-    """The machine that measures."""
+    """The machine that took the measurement."""
     plugin: str
     """Its plugin."""
     quality: QualityShown
@@ -3560,9 +3549,9 @@ class Reading(TypedDict):
     series: str
     """`NODE/PLUGIN/NAME`."""
     simulated: bool
-    """Whether a simulated device gave the value."""
+    """Whether the value comes from a simulated device."""
     stale: bool
-    """Whether three measurements are missing since."""
+    """Whether three measurements have been missed since this one."""
     time_us: int
     """Time of the measurement, in microseconds since the Unix epoch."""
     unit: str
@@ -3572,21 +3561,21 @@ class Reading(TypedDict):
 
 
 class Readings(TypedDict):
-    """Readings at one time."""
+    """A snapshot of the newest readings."""
 
     now_us: int
-    """Time of the machine that answers, in microseconds since the Unix epoch."""
+    """The time on the responding machine, in microseconds since the Unix epoch."""
     readings: list[Reading]
     """The readings, by series."""
 
 
 class ReadingsHistoryInput(TypedDict):
-    """Which part of which series."""
+    """A series and a time range."""
 
     from_us: NotRequired[int | None]
-    """The beginning, in microseconds since the Unix epoch. Default: a day before the end."""
+    """The start, in microseconds since the Unix epoch. Default: one day before the end."""
     points: NotRequired[int | None]
-    """Values at most, up to 5,000, without those that mark a gap. Default: 600."""
+    """The maximum number of values, up to 5,000, not counting those that mark a gap. Default: 600."""
     series: str
     """`NODE/PLUGIN/NAME`."""
     to_us: NotRequired[int | None]
@@ -3594,19 +3583,19 @@ class ReadingsHistoryInput(TypedDict):
 
 
 class ReadingsImportInput(TypedDict):
-    """Values of one series. The lists have one length."""
+    """Values for one series. All lists have the same length."""
 
     interval_us: int
-    """The usual time between two values, in microseconds. A chart shows a gap after three of them."""
+    """The usual time between two values, in microseconds. A chart shows a gap after three such intervals."""
     ranges: NotRequired[list[list[float]] | None]
     """
-    The least and the greatest value at each time, if the values are means. Each time is a whole minute
-    then, and a request has all values of its hours.
+    The minimum and maximum at each time, if the values are means. In that case, each time must be a whole minute,
+    and a request must contain all the values for each of its hours.
     """
     series: str
     """`NODE/PLUGIN/NAME`."""
     times_us: list[int]
-    """Rising times, in microseconds since the Unix epoch: at most 36,000, in at most 200 different hours."""
+    """Ascending times, in microseconds since the Unix epoch: at most 36,000, in at most 200 different hours."""
     unit: NotRequired[str]
     """The unit of all values."""
     values: list[float]
@@ -3614,10 +3603,10 @@ class ReadingsImportInput(TypedDict):
 
 
 class ReadingsListInput(TypedDict):
-    """Which readings."""
+    """Selects readings."""
 
     prefix: NotRequired[str | None]
-    """Only those of this node, of this plugin (`NODE/PLUGIN`), or of this series. Default: all."""
+    """Only readings of this node, plugin (`NODE/PLUGIN`) or series. Default: all."""
 
 
 Reads = TypedDict(
@@ -3628,12 +3617,6 @@ Reads = TypedDict(
         'vouched_to': int,
     },
 )
-
-
-class Refusal(TypedDict):
-    """The answer to a request that failed."""
-
-    error: Error
 
 
 class Refused(TypedDict):
@@ -3652,12 +3635,12 @@ class Refused(TypedDict):
 
 
 class ReloadInput(TypedDict):
-    """An extension, and changes of its settings."""
+    """An extension, and changes to its settings."""
 
     name: str
     """The name of the extension."""
     settings: NotRequired[dict[str, str | None]]
-    """The settings to change. `null` brings a default back."""
+    """The settings to change. `null` restores the default."""
 
 
 class RemoveModelInput(TypedDict):
@@ -3714,9 +3697,9 @@ class Report(TypedDict):
     damaged: int
     """Capsules in which this node found a chunk that no node has."""
     degraded: int
-    """Capsules that lack copies or shards because members are gone, and that no repair makes whole."""
+    """Capsules that lack copies or shards because members are gone, and that cannot be fully repaired."""
     free_bytes: int | None
-    """Free bytes of the disk. Null if the system does not say."""
+    """Free space on the disk, in bytes. Null if the system does not report it."""
     full: bool
     """Whether the disk is too full for new chunks."""
     is_other_disk: bool
@@ -3730,11 +3713,11 @@ class Report(TypedDict):
     lost: int
     """Capsules that cannot be read because members are gone."""
     moving: int
-    """Capsules on their way to another layout."""
+    """Capsules that are being moved to another layout."""
     needs_import: bool
-    """Whether the realm has keys that no member can open. `althing realm-keys import` brings them back."""
+    """Whether the realm has keys that no member can open. `althing realm-keys import` restores them."""
     needs_rotation: bool
-    """Whether a former member has the newest realm key. `althing realm-keys rotate` makes another one."""
+    """Whether a former member has the newest realm key. `althing realm-keys rotate` creates a new one."""
     paths: int
     """Paths in the realm that hold a capsule. In a mount, each capsule counts once."""
     placed: int
@@ -3742,17 +3725,17 @@ class Report(TypedDict):
     surplus: int
     """Copies and shards that this node has yet to delete."""
     to_fill: int
-    """Capsules whose chunks this node has yet to look for, and to fetch. At 0, its copy is complete."""
+    """Capsules whose chunks this node has yet to check and fetch. At 0, its copy is complete."""
     to_measure: int
     """Capsules whose transforms the leader has yet to run for size and ETag. 0 on other nodes."""
     trash_bytes: int
     """Bytes of the versions that the trash and the snapshots keep, before compression and dedupe."""
     trash_cut_us: NotRequired[int | None]
-    """If versions had to leave the trash early in the last day: the time, in microseconds since the Unix epoch."""
+    """When versions were removed from the trash early, if within the last day, in microseconds since the Unix epoch."""
     trash_versions: int
     """Versions that the trash and the snapshots of folders keep."""
     uploads: int
-    """Uploads that run, or wait to be resumed."""
+    """Uploads that are in progress or waiting to be resumed."""
 
 
 class ReportAnswer(TypedDict):
@@ -3767,14 +3750,14 @@ class ReportAnswer(TypedDict):
 
 
 class ReportAnswers(TypedDict):
-    """The answers of all members that know capsules."""
+    """The responses of all members that support capsules."""
 
     members: list[ReportAnswer]
     """The answers, in the order of the members' numbers."""
 
 
 class RequestInput(TypedDict):
-    """One question to the owner."""
+    """One request for the owner to approve."""
 
     accounts: NotRequired[list[str]]
     """The names of the mail accounts, for operations that fetch mail."""
@@ -3787,9 +3770,9 @@ class RequestInput(TypedDict):
     method: NotRequired[str | None]
     """The method of that program. Default: all."""
     operations: list[str]
-    """Names of operations. A name that ends with `*` stands for all names that begin so: `query:vdfs.*`."""
+    """Names of operations. A name that ends with `*` stands for all names with that prefix: `query:vdfs.*`."""
     path: NotRequired[str | None]
-    """The folder, or the id of an actor. Operations on the tree need a path. Downloads and fetched mails go there."""
+    """The folder, or the id of an actor. Operations on the tree need a path. Downloads and fetched emails go there."""
     private_addresses: NotRequired[bool]
     """These places may have loopback, private or link-local addresses."""
     program: NotRequired[str | None]
@@ -3803,7 +3786,7 @@ class RequestInput(TypedDict):
 
 
 class RequestShown(TypedDict):
-    """One question to the owner."""
+    """One request for the owner to approve."""
 
     granted: bool
     """Whether the extension has them all."""
@@ -3819,7 +3802,7 @@ class Resources(TypedDict):
     """Limits of a transform."""
 
     fuel_limit: NotRequired[int | None]
-    """Fuel for each call; none is as much as a call can use in its time."""
+    """Fuel for each call. If absent, only the time limit applies."""
     max_memory_pages: int
     """Memory, in pages of 64 KiB."""
 
@@ -3828,7 +3811,7 @@ class ResourcesInput(TypedDict):
     """Limits of a transform."""
 
     fuel_limit: NotRequired[int | None]
-    """Fuel for each call; none is as much as a call can use in its time."""
+    """Fuel for each call. If absent, only the time limit applies."""
     max_memory_pages: NotRequired[int]
     """Memory, in pages of 64 KiB."""
 
@@ -3837,13 +3820,13 @@ class RetryInput(TypedDict):
     """A dead letter."""
 
     actor: str
-    """The id of the actor that should have got it."""
+    """The id of the actor that should have received it."""
     letter: int
     """The dead letter's number, as query:actor.letters.v1 shows it."""
 
 
 class RevokeInput(TypedDict):
-    """Names a grant."""
+    """Identifies a grant."""
 
     id: int
     """The grant's number, as query:grant.list.v1 shows it."""
@@ -3876,7 +3859,7 @@ class RotateInput(TypedDict):
     """The signer of the rotation."""
 
     sign: NotRequired[bool]
-    """Return the transaction for the client's own signature."""
+    """Return the transaction for the client to sign."""
 
 
 class RulesInput(TypedDict):
@@ -3927,9 +3910,9 @@ class Sample(TypedDict):
     """A read of one capsule, now and under the new policy."""
 
     after_bytes: int | None
-    """Bytes that a read would give. Null if the read would fail."""
+    """Bytes that a read would return. Null if the read would fail."""
     before_bytes: int | None
-    """Bytes that a read gives now. Null if the read fails."""
+    """Bytes that a read returns now. Null if the read fails."""
     failure: str | None
     """The reason why the read would fail."""
     path: str
@@ -3941,7 +3924,7 @@ class SaveInput(TypedDict):
 
     name: NotRequired[str | None]
     """
-    Name of the file in the realm's `snapshots` directory, without its ending. Default:
+    Name of the file in the realm's `snapshots` directory, without its extension. Default:
     `at-INDEX`, with the index of the state.
     """
 
@@ -3952,7 +3935,7 @@ class Saved(TypedDict):
     index: int
     """Index of the last entry that the snapshot includes."""
     pairs: int
-    """Number of pairs of keys and values."""
+    """Number of key-value pairs."""
     path: str
     """Path of the file on this node."""
     realm: str
@@ -3977,7 +3960,7 @@ class SemanticsShown(TypedDict):
     """The semantics of a realm and of its members."""
 
     leader: NotRequired[int | None]
-    """The member that leads."""
+    """The current leader."""
     members: list[MemberSemantics]
     """The members, by id. An observer lists none."""
     newest: int
@@ -4023,10 +4006,10 @@ class SendEveryInput(TypedDict):
 
 
 class Sent(TypedDict):
-    """A command that waits for its machine."""
+    """A command that is waiting for its machine."""
 
     id: int
-    """The index of its entry. `query:command.show.v1` tells the result."""
+    """The index of its entry. `query:command.show.v1` returns the result."""
 
 
 class Session(TypedDict):
@@ -4035,7 +4018,7 @@ class Session(TypedDict):
     floor: int
     """All sequence numbers below this one are decided."""
     label: str
-    """The session's purpose, for people."""
+    """A description of the session's purpose."""
     next: int
     """One above the highest sequence number that was used."""
     session: int
@@ -4052,14 +4035,14 @@ class SessionListInput(TypedDict):
 
 
 class Setting(TypedDict):
-    """A setting of one node, as its next start finds it."""
+    """A setting of one node, as it will be at the next start."""
 
     key: str
     """Its section, a dot, and its name."""
     needs_restart: bool
-    """Whether the node has another value until it starts again."""
+    """Whether the node uses a different value until it is restarted."""
     overridden_by: str | None
-    """The flag or the variable that gives the value in place of the file."""
+    """The flag or the variable that overrides the value in the file."""
     value: str
     """A text without quotes, or a TOML value. A secret is `(hidden)`."""
 
@@ -4080,19 +4063,19 @@ class ShownActor(TypedDict):
     program: str
     """The program that handles the actor's messages."""
     spawned: int
-    """Index of the entry that made the actor."""
+    """Index of the entry that created the actor."""
     state_bytes: int
     """Length of the state, in bytes."""
     state_hash: str
     """BLAKE3 of the state as canonical JSON."""
     state_step: int
-    """The step that made the current state."""
+    """The step that produced the current state."""
     status: str
     """`running`, `stopped`, or `removing` if some of its keys are already deleted."""
     step: int
-    """Number of the actor's newest step. Step 1 made the actor."""
+    """Number of the actor's newest step. Step 1 created the actor."""
     waiting: int
-    """Number of messages that wait for the actor."""
+    """Number of messages waiting for the actor."""
 
 
 class ShownCheckpoint(TypedDict):
@@ -4101,7 +4084,7 @@ class ShownCheckpoint(TypedDict):
     entry_chain: str
     """Chain over entries."""
     index: int
-    """The entry they hold after."""
+    """The entry after which these values apply."""
     result_chain: str
     """Chain over results."""
     state_hash: str
@@ -4144,7 +4127,7 @@ class ShownJob(TypedDict):
     attempts: int | None
     """After this number of failed attempts, the job is a dead letter. Default: 3."""
     author: str
-    """The key that asked for the job."""
+    """The key that requested the job."""
     backoff_us: int | None
     """
     The longest wait after the first failed attempt, in microseconds. Each further attempt
@@ -4173,7 +4156,7 @@ class ShownJob(TypedDict):
     idempotency_key: str | None
     """The idempotency key of the request."""
     inputs: list[str]
-    """Paths of the capsules that the job reads."""
+    """Paths of the files that the job reads."""
     lost: int
     """Attempts whose lease ran out."""
     places: list[str]
@@ -4183,19 +4166,19 @@ class ShownJob(TypedDict):
     progress: JobProgress | None
     """The last report of the worker."""
     requested: int
-    """Index of the entry that made the job."""
+    """Index of the entry that created the job."""
     requested_us: int
     """Time of that entry."""
     requires: list[str]
     """Conditions on the labels of the worker, like `gpu=yes`, `memory>=8GiB` or `member=desktop`."""
     schedule: str | None
-    """The schedule that made the job."""
+    """The schedule that created the job."""
     start_us: int | None
     """If the job is delayed, the end of the delay."""
     state: JobState
     """The state of the job."""
     type: str
-    """A name that `query:jobs.types.v1` lists, or the path of a capsule with a task package."""
+    """A name that `query:jobs.types.v1` lists, or the path of a file with a task package."""
     value: str | None
     """The answer of a job that is done."""
     waits: JobWait | None
@@ -4203,7 +4186,7 @@ class ShownJob(TypedDict):
     worker: str | None
     """The worker of the last claim."""
     written: list[str]
-    """The first keys that the result put. Keys that are no text are only counted."""
+    """The first keys that the result put. Keys that are not valid text are only counted."""
     written_count: int
     """The number of all keys that the result put."""
 
@@ -4212,15 +4195,15 @@ class ShownLease(TypedDict):
     """One key's hold on a name."""
 
     ends_us: int
-    """The end of the lease by the log's clock, in microseconds since the Unix epoch."""
+    """When the lease expires by the log's clock, in microseconds since the Unix epoch."""
     fence: int
-    """Index of the entry that gave the lease."""
+    """Index of the entry that granted the lease."""
     holder: str
     """The key that holds the name, in hexadecimal."""
     name: str
     """The name."""
     note: str
-    """The holder's own words about itself."""
+    """The holder's description of itself."""
     ttl_us: int
     """The time that the lease lasts without a renewal, in microseconds."""
 
@@ -4240,7 +4223,7 @@ class ShownOut(TypedDict):
 
 
 class ShownOutcome(TypedDict):
-    """What an instruction gave."""
+    """The outcome of an instruction."""
 
     events: NotRequired[list[ShownEvent]]
     """What it emitted."""
@@ -4285,9 +4268,9 @@ class ShownSchedule(TypedDict):
     folder: str | None
     """Files go into this folder of the first place, like `2026/june`."""
     inputs: list[str]
-    """Paths of the capsules that the job reads."""
+    """Paths of the files that the job reads."""
     is_refused: bool
-    """Whether a person must mend the cause in `skipped`."""
+    """Whether someone must fix the cause in `skipped`."""
     last_job: int | None
     """The newest job of the schedule."""
     last_state: JobState | None
@@ -4295,7 +4278,7 @@ class ShownSchedule(TypedDict):
     later_us: list[int]
     """Up to two firings after the next firing. Only `query:jobs.schedules.v1` computes them."""
     missed: Missed
-    """The jobs for firings that passed while the realm was off."""
+    """What to do about firings that were missed while the realm was down."""
     name: str
     """The name of the schedule."""
     next_us: int | None
@@ -4303,7 +4286,7 @@ class ShownSchedule(TypedDict):
     obstacle: JobWait | None
     """Why no worker could take a job of the schedule now. Only the query has it."""
     overlap: Overlap
-    """The fate of a firing while the previous job is open."""
+    """What to do if the schedule fires while its previous job is still open."""
     places: list[str]
     """The result may write at and below these paths only. Files go to the first place."""
     priority: int | None
@@ -4311,9 +4294,9 @@ class ShownSchedule(TypedDict):
     requires: list[str]
     """Conditions on the labels of the worker, like `gpu=yes`, `memory>=8GiB` or `member=desktop`."""
     skipped: str | None
-    """Why the last firing made no job."""
+    """Why the last firing did not create a job."""
     type: str
-    """A name that `query:jobs.types.v1` lists, or the path of a capsule with a task package."""
+    """A name that `query:jobs.types.v1` lists, or the path of a file with a task package."""
     zone: str
     """The POSIX rule of the time zone."""
     zone_name: str | None
@@ -4328,7 +4311,7 @@ class ShownSubscription(TypedDict):
     author: str
     """Public key that signed the subscription."""
     index: int
-    """Index of the entry that made the subscription."""
+    """Index of the entry that created the subscription."""
     prefix: NotRequired[str | None]
     """Only keys under this prefix count. Present if the prefix is text."""
     prefix_base64: NotRequired[str | None]
@@ -4404,7 +4387,7 @@ class ShownWorker(TypedDict):
     runs_tasks: bool
     """Whether the worker runs tasks."""
     slots: int
-    """Jobs at once. 0 if the worker has stopped."""
+    """How many jobs it can run at once. 0 if the worker has stopped."""
     types: list[str]
     """The host commands of the worker."""
 
@@ -4432,11 +4415,11 @@ class Sidecars(TypedDict):
 
 
 Silent: TypeAlias = Literal['keep', 'on', 'off']
-"""The state of an automation whose sensor is silent."""
+"""What an automation does while its sensor sends no data."""
 
 
 SilentInput: TypeAlias = Literal['keep', 'on', 'off']
-"""The state of an automation whose sensor is silent."""
+"""What an automation does while its sensor sends no data."""
 
 
 class SnapshotSchedule(TypedDict):
@@ -4543,7 +4526,7 @@ class Status(TypedDict):
     name: str
     """The realm's name."""
     queued: int
-    """Envelopes between the intake and their outcome."""
+    """Envelopes that have been accepted and have no outcome yet."""
     realm: str
     """The realm's id."""
     result_chain: str
@@ -4555,7 +4538,7 @@ class Status(TypedDict):
     state_hash: str
     """Hash of the state at `durable_index`."""
     stopped: str | None
-    """Why the realm stopped on this node. Null while it runs."""
+    """Why the realm stopped on this node. Null while it is running."""
     term: int
     """Current term."""
     timestamp_us: int
@@ -4563,18 +4546,18 @@ class Status(TypedDict):
     voters: int
     """Number of members that vote."""
     waits_for: str | None
-    """What this node waits for before it can do all its work. Null if it waits for nothing."""
+    """What this node is waiting for before it is fully operational. Null if it is not waiting."""
     went_light: NotRequired[str | None]
-    """Of an observer that was meant to run entries: why it no longer does."""
+    """For an observer that was meant to run entries: why it no longer does."""
 
 
 class Stripe(TypedDict):
-    """Any `data` of the `data + parity` shards of a chunk give the chunk back."""
+    """Any `data` of the `data + parity` shards of a chunk are enough to rebuild it."""
 
     data: int
     """Shards that hold a part of the chunk."""
     parity: int
-    """Further shards. So many nodes may be lost."""
+    """Extra shards. This many nodes can be lost without losing data."""
 
 
 class SubmitInput(TypedDict):
@@ -4594,7 +4577,7 @@ class SubmitOutput(TypedDict):
 
 
 class SubscribeInput(TypedDict):
-    """A topic, and a place in the log."""
+    """A topic, and a position in the log."""
 
     after: NotRequired[int | None]
     """Only events after this entry of the log: the `next` of the last answer. Default: events from now on."""
@@ -4625,7 +4608,7 @@ class SubscriptionsInput(TypedDict):
     after: NotRequired[AfterTopicInput | None]
     """Only subscriptions after this one. For the next page, give the last one of this page."""
     limit: NotRequired[int | None]
-    """Most subscriptions to return, up to 1,000. Default: 100."""
+    """Maximum number of subscriptions to return, up to 1,000. Default: 100."""
 
 
 SwitchChecked = TypedDict(
@@ -4643,16 +4626,16 @@ class SwitchInput(TypedDict):
     """A switch of the semantics."""
 
     anyway: NotRequired[bool]
-    """Go on without learners that do not answer or cannot run the new number."""
+    """Continue without learners that are not responding or cannot run the new number."""
     to: int
     """The new number. It must be higher than the number in force."""
 
 
 class Target(TypedDict):
-    """A machine that takes commands."""
+    """A machine that accepts commands."""
 
     is_spoke: bool
-    """Whether it is a spoke, and no member."""
+    """Whether it is a spoke rather than a member."""
     name: str
     """The name with which its series begin."""
 
@@ -4672,11 +4655,11 @@ class TaskStatus(TypedDict):
     """A background task of a node."""
 
     feature: str
-    """The feature that has the task."""
+    """The feature that owns the task."""
     has_crashed: bool
-    """Whether a panic has ended it. Only a new start of the node brings it back."""
+    """Whether a panic has ended it. Only restarting the node brings it back."""
     last_error: NotRequired[TaskError | None]
-    """The task has gone on since this error."""
+    """The last error, after which the task continued."""
     name: str
     """Its name within that feature."""
     state: str
@@ -4687,13 +4670,13 @@ class TestInput(TypedDict):
     """An image, and a page of capsules."""
 
     after: NotRequired[str | None]
-    """The `next` of the page before."""
+    """The `next` value of the previous page."""
     args: NotRequired[dict[str, Any] | None]
     """The arguments. Default: those in the policy of each capsule."""
     image: str
     """BLAKE3 of a placement program that was uploaded to this node."""
     limit: NotRequired[int | None]
-    """Most capsules to return, up to 1,000. Default: 100."""
+    """The maximum number of files to return, up to 1,000. Default: 100."""
     prefix: NotRequired[str]
     """Only paths that begin with this text. For a folder, end it with a slash. Default: `/`."""
 
@@ -4717,7 +4700,7 @@ class TimersInput(TypedDict):
     after: NotRequired[str | None]
     """Only timers after this name. For the next page, give the last name of this page."""
     limit: NotRequired[int | None]
-    """Most timers to return, up to 1,000. Default: 100."""
+    """Maximum number of timers to return, up to 1,000. Default: 100."""
 
 
 class TokenInput(TypedDict):
@@ -4739,7 +4722,7 @@ class TokenShown(TypedDict):
 
 
 class ToolsInput(TypedDict):
-    """A choice among the tools."""
+    """Which tools to list."""
 
     all: NotRequired[bool]
     """Also list the tools that the owner has not picked."""
@@ -4763,20 +4746,20 @@ class TopicInput(TypedDict):
 
 
 class TransferInput(TypedDict):
-    """To whom."""
+    """The target of a leadership transfer."""
 
     to: NotRequired[int | None]
-    """The voter that is to lead; absent for the fittest that does not."""
+    """The voter that should become the leader. Default: the most suitable other voter."""
 
 
 class Transferred(TypedDict):
     """The leadership after a transfer."""
 
     leader: int
-    """The member that leads now."""
+    """The new leader."""
     returns_to: NotRequired[int | None]
     """
-    The voter that gets the leadership back when it has been well for a while: its priority is
+    The voter that gets the leadership back once it has been healthy for a while, because its priority is
     higher.
     """
 
@@ -4785,34 +4768,34 @@ class TrashListInput(TypedDict):
     """A page of the trash."""
 
     after: NotRequired[str | None]
-    """The `next` of the page before."""
+    """The `next` value of the previous page."""
     exact: NotRequired[bool]
     """Leave out the paths below `path`."""
     limit: NotRequired[int | None]
-    """Most versions to return, up to 1,000. Default: 100."""
+    """The maximum number of versions to return, up to 1,000. Default: 100."""
     path: NotRequired[str]
     """A file or a folder. Default: `/`."""
     snapshot: NotRequired[str | None]
-    """List the files of this snapshot that have lost their paths since."""
+    """List the files of this snapshot that have since been deleted or replaced."""
 
 
 class TrashedVersion(TypedDict):
-    """A capsule that has lost its path. Times are microseconds since the Unix epoch."""
+    """A deleted or replaced version of a file. Times are microseconds since the Unix epoch."""
 
     deleted_us: int
     """The time at which the version was deleted or replaced."""
     id: str
-    """The UUID, which names the version."""
+    """The UUID, which identifies the version."""
     modified_us: int
-    """The time of the put."""
+    """When the file was written."""
     path: str
     """The old path."""
     replaced: bool
     """Whether the path has another value now."""
     size: int
-    """Bytes of the original."""
+    """The size of the original, in bytes."""
     until_us: int
-    """The end of its time in the trash. A snapshot may keep it for longer."""
+    """When it expires from the trash. A snapshot may keep it for longer."""
 
 
 Trigger: TypeAlias = Literal['on-read', 'on-write']
@@ -4829,9 +4812,9 @@ class TrustAddInput(TypedDict):
     key: str
     """The publisher's public key, in hexadecimal."""
     name: NotRequired[str]
-    """A name for people."""
+    """A display name."""
     sign: NotRequired[bool]
-    """Return the transaction for the client's own signature."""
+    """Return the transaction for the client to sign."""
 
 
 class TrustRemoveInput(TypedDict):
@@ -4840,7 +4823,7 @@ class TrustRemoveInput(TypedDict):
     key: str
     """The publisher's public key, in hexadecimal."""
     sign: NotRequired[bool]
-    """Return the transaction for the client's own signature."""
+    """Return the transaction for the client to sign."""
 
 
 class Trusted(TypedDict):
@@ -4851,26 +4834,26 @@ class Trusted(TypedDict):
 
 
 class UndeleteInput(TypedDict):
-    """The versions to bring back. By default, the newest one of each free path."""
+    """The versions to restore. By default, the newest one of each free path."""
 
     after: NotRequired[str | None]
-    """The `next` of the call before."""
+    """The `next` value of the previous call."""
     path: str
     """A file or a folder."""
     replace: NotRequired[bool]
-    """Replace the present values too. Capsules among them go to the trash."""
+    """Also replace the current values. Files among them go to the trash."""
     sign: NotRequired[bool]
-    """Return the transaction for the client's own signature."""
+    """Return the transaction for the client to sign."""
     since_us: NotRequired[int | None]
-    """Of each path, the first version that was deleted or replaced at this time or later."""
+    """For each path, the first version that was deleted or replaced at this time or later."""
     snapshot: NotRequired[str | None]
     """The versions of this snapshot."""
     version: NotRequired[str | None]
-    """Only the version of the file `path` whose UUID begins so."""
+    """Only the version of the file `path` whose UUID starts with this text."""
 
 
 class UninviteInput(TypedDict):
-    """Names an invitation."""
+    """Identifies an invitation."""
 
     invite: str
     """The invitation's public key, in hexadecimal, as query:member.list.v1 shows it."""
@@ -4887,7 +4870,7 @@ UnreadInput = TypedDict(
 
 
 class Unsigned(TypedDict):
-    """A change that waits for the client's own signature."""
+    """A change that is waiting for the client's signature."""
 
     action: NotRequired[str | None]
     """Present if another action must take `txn`: `action:capsule.write.v1`, for paths in a mount like `/zfs`."""
@@ -4907,7 +4890,7 @@ class UpdateInput(TypedDict):
     if_revision: NotRequired[int | None]
     """Write only while the entry's content has this revision."""
     namespace: str
-    """The namespace. It goes with its last field."""
+    """The namespace. It is removed along with its last field."""
     replace: NotRequired[bool]
     """Remove all other fields of the namespace."""
 
@@ -4944,7 +4927,7 @@ class VdfsEntry(TypedDict):
     entry_type: str
     """The type that its creator gave. Default: `file` for a capsule, `value` for plain bytes."""
     hash: str
-    """Names the bytes that a read gives."""
+    """Identifies the bytes that a read returns."""
     id: str
     """The UUID. New content and `move_entry` keep it."""
     metadata: dict[str, dict[str, Any]]
@@ -4952,7 +4935,7 @@ class VdfsEntry(TypedDict):
     modified_us: NotRequired[int | None]
     """The time at which a capsule was put, in microseconds since the Unix epoch."""
     name: str
-    """The name for people. Default: the last part of the path."""
+    """The display name. Default: the last part of the path."""
     path: str
     """The path."""
     revision: int
@@ -4965,9 +4948,9 @@ class VdfsListInput(TypedDict):
     """A page of a folder."""
 
     after: NotRequired[str | None]
-    """The `next` of the page before."""
+    """The `next` value of the previous page."""
     limit: NotRequired[int | None]
-    """Most entries and folders to return, up to 1,000. Default: 100."""
+    """The maximum number of entries and folders to return, up to 1,000. Default: 100."""
     path: NotRequired[str]
     """The folder. Default: `/`."""
     recursive: NotRequired[bool]
@@ -4980,7 +4963,7 @@ class VdfsReadInput(TypedDict):
     entry: str
     """The UUID or the path of the entry."""
     length: NotRequired[int | None]
-    """Most bytes to return, up to 1 MiB, which is the default."""
+    """The maximum number of bytes to return, up to 1 MiB, which is the default."""
     name: str
     """The name of the sidecar."""
     offset: NotRequired[int]
@@ -5022,16 +5005,16 @@ class VerifyInput(TypedDict):
 
 
 class WaitingOutput(TypedDict):
-    """A message that waits for its actor."""
+    """A message that is waiting for its actor."""
 
     index: int
     """Index of the log entry."""
     waiting: int
-    """Messages that wait for this actor, including this one."""
+    """Messages waiting for this actor, including this one."""
 
 
 WebhookFormatInput: TypeAlias = Literal['ntfy', 'gotify', 'discord', 'slack']
-"""A service that wants a notice in a form of its own."""
+"""A service that expects notices in its own format."""
 
 
 Window = TypedDict(
@@ -5073,7 +5056,7 @@ class WriteInput(TypedDict):
     name: str
     """Any name."""
     upload: NotRequired[ExtensionUploadInput | None]
-    """The bytes, as an upload for the path of the entry with `/.vdfs` behind it."""
+    """The bytes, as an upload for the path of the entry followed by `/.vdfs`."""
 
 
 class ExtensionPlacementLabels(TypedDict):
@@ -5106,7 +5089,7 @@ class OpOutputDelete(TypedDict):
 
 
 class OpOutputMounted(TypedDict):
-    """The key lies in a mount, and the mount's program did the step."""
+    """The key is in a mount, and the mount's program ran the step."""
 
     mounted: dict[str, Any]
 
@@ -5123,13 +5106,13 @@ class OpOutputGet(TypedDict):
 
 
 class SchemeReplicate(TypedDict):
-    """So many whole copies, each on a node of its own."""
+    """This many full copies, each on a different node."""
 
     replicate: int
 
 
 class SchemeErasure(TypedDict):
-    """Shards, each on a node of its own."""
+    """Shards, each on a different node."""
 
     erasure: Stripe
 
@@ -5181,7 +5164,7 @@ class ShownSenderUnknown(TypedDict):
 
 
 class ShownStepBegun(TypedDict):
-    """The actor was made."""
+    """The actor was created."""
 
     kind: Literal['begun']
     after: str
@@ -5317,7 +5300,7 @@ class VerifyRangeCheckpoint(TypedDict):
 
 
 class WhenLimit(TypedDict):
-    """On while `series` is `above` or `below` a limit. With `release`, off only beyond that value."""
+    """On while `series` is `above` or `below` a limit. With `release`, it stays on until the value is back past that."""
 
     above: float | None
     below: float | None
@@ -5334,7 +5317,7 @@ class WhenChange(TypedDict):
 
 
 class WhenTime(TypedDict):
-    """Runs `on` each day `at` a time, and `off` at `until`."""
+    """Runs `on` every day at the time in `at`, and `off` at the time in `until`."""
 
     at: str
     kind: Literal['time']
@@ -5342,14 +5325,14 @@ class WhenTime(TypedDict):
 
 
 class WhenNeed(TypedDict):
-    """On while the house has a need whose id begins with `id`."""
+    """On while there is a problem whose id starts with `id`."""
 
     id: str | None
     kind: Literal['need']
 
 
 class WhenInputLimit(TypedDict):
-    """On while `series` is `above` or `below` a limit. With `release`, off only beyond that value."""
+    """On while `series` is `above` or `below` a limit. With `release`, it stays on until the value is back past that."""
 
     above: NotRequired[float | None]
     below: NotRequired[float | None]
@@ -5366,7 +5349,7 @@ class WhenInputChange(TypedDict):
 
 
 class WhenInputTime(TypedDict):
-    """Runs `on` each day `at` a time, and `off` at `until`."""
+    """Runs `on` every day at the time in `at`, and `off` at the time in `until`."""
 
     at: str
     kind: Literal['time']
@@ -5374,7 +5357,7 @@ class WhenInputTime(TypedDict):
 
 
 class WhenInputNeed(TypedDict):
-    """On while the house has a need whose id begins with `id`."""
+    """On while there is a problem whose id starts with `id`."""
 
     id: NotRequired[str | None]
     kind: Literal['need']
@@ -5392,21 +5375,21 @@ class ActorPage(TypedDict):
 
 
 class AlarmDelivery(TypedDict):
-    """The way of a notice to one receiver."""
+    """The delivery of a notice to one receiver."""
 
     reason: str | None
     """Why the receiver did not get the notice."""
     state: DeliveryState
-    """How far the delivery is."""
+    """The state of the delivery."""
     to: str
     """`mqtt` or `webhook:NAME`."""
 
 
 class AlarmNotice(TypedDict):
-    """The beginning or the end of a firing."""
+    """The start or the end of a firing."""
 
     deliveries: list[AlarmDelivery]
-    """Its way to each receiver."""
+    """Its delivery to each receiver."""
     id: str
     """The id that receivers get."""
     text: str
@@ -5416,22 +5399,22 @@ class AlarmNotice(TypedDict):
 
 
 class AlarmSetInput(TypedDict):
-    """An alarm's rule. It replaces the whole rule of an alarm of this name."""
+    """An alarm's rule. It replaces any existing rule with this name."""
 
     above: NotRequired[LimitInput | None]
-    """A greater value is trouble. The unit is the present unit of the series."""
+    """A greater value is trouble. The unit is the current unit of the series."""
     below: NotRequired[LimitInput | None]
     """A smaller value is trouble."""
     calm_seconds: NotRequired[int | None]
-    """The series must be back for so long before the alarm ends. Default: 60, and 20 for needs."""
+    """The series must be back to normal for this long before the alarm ends. Default: 60, and 20 with `needs`."""
     for_seconds: NotRequired[int | None]
-    """Trouble must last so long before the alarm comes on. Default: 0, and 20 for needs."""
+    """Trouble must last this long before the alarm fires. Default: 0, and 20 with `needs`."""
     mqtt: NotRequired[bool]
     """Whether to publish the alarm at the realm's MQTT broker."""
     name: str
-    """The alarm's name: 1 to 64 of `a-z 0-9 - _`."""
+    """The alarm's name: 1 to 64 characters from `a-z 0-9 - _`."""
     needs: NotRequired[bool]
-    """Whether to send each need of the house. Such an alarm has no series and no limits."""
+    """Whether to send a notice for each problem that `althing status` shows. Such an alarm has no series and no limits."""
     series: NotRequired[str]
     """The series to watch, `NODE/PLUGIN/NAME`. It must have a reading. Required without `needs`."""
     silent: NotRequired[bool]
@@ -5448,31 +5431,31 @@ class AlarmShown(TypedDict):
     below: float | None
     """A smaller value is trouble."""
     calm_seconds: int
-    """The series must be back for so long before the alarm ends."""
+    """The series must be back to normal for this long before the alarm ends."""
     failing: list[AlarmDelivery]
     """Deliveries that have failed several times. The leader keeps trying."""
     for_seconds: int
-    """Trouble must last so long before the alarm comes on."""
+    """Trouble must last this long before the alarm fires."""
     mqtt: bool
     """Whether the MQTT broker gets its notices."""
     name: str
     """Its name."""
     needs: bool
-    """Whether it sends each need of the house."""
+    """Whether it sends a notice for each problem that `althing status` shows."""
     rule: str
     """The rule in words."""
     series: str
-    """The series that it watches. Empty for an alarm on needs."""
+    """The series that it watches. Empty for an alarm on problems."""
     set_by: str
     """The caller that set the rule."""
     silent: bool
     """Whether a series without values is trouble."""
     since_us: int | None
-    """The beginning of that trouble, in microseconds since the Unix epoch."""
+    """When that trouble started, in microseconds since the Unix epoch."""
     state: AlarmState
-    """How the alarm is now."""
+    """Its current state."""
     trouble: str | None
-    """While it waits or is on: the trouble in words, such as `above -15 °C`."""
+    """While it is waiting or on: the trouble in words, such as `above -15 °C`."""
     unit: str
     """The unit of both limits."""
     webhooks: list[str]
@@ -5480,17 +5463,17 @@ class AlarmShown(TypedDict):
 
 
 class AlarmTrial(TypedDict):
-    """The result of a trial."""
+    """The result of a test notice."""
 
     deliveries: list[AlarmDelivery]
-    """The way to each receiver. Empty if the alarm has no receiver."""
+    """The delivery to each receiver. Empty if the alarm has no receiver."""
 
 
 class Audit(TypedDict):
     """The last calls of an extension on one node, since that node started."""
 
     calls: list[Called]
-    """The calls, the oldest first."""
+    """The calls, oldest first."""
 
 
 class AuditPage(TypedDict):
@@ -5512,14 +5495,14 @@ class AuditPage(TypedDict):
 
 
 class Backup(TypedDict):
-    """A backup that was written to its end."""
+    """A backup that was written completely."""
 
     added_bytes: int
     """The bytes that this backup added to the archive."""
     bytes: int
     """The size of its streams."""
     gaps: NotRequired[int]
-    """The number of things that the backup lacks, such as capsules whose disk was missing. Absent if it lacks nothing."""
+    """The number of items missing from the backup, such as files whose disk was missing. Absent if there are none."""
     header: BackupHeader
     """Its realm, its time and its kind."""
     id: str
@@ -5536,7 +5519,7 @@ class BackupStatus(TypedDict):
     flaw: NotRequired[BackupFlaw | None]
     """Present if the newest backup cannot be restored in full."""
     last: NotRequired[LastBackup | None]
-    """The last good backup, by hand or by the schedule."""
+    """The last good backup, manual or scheduled."""
     recovery_key: NotRequired[str | None]
     """The public half of the realm's recovery key, if the realm has one."""
     schedule: NotRequired[BackupSchedule | None]
@@ -5547,9 +5530,9 @@ class BackupTakeInput(TypedDict):
     """A backup to take."""
 
     no_capsules: NotRequired[bool]
-    """Leave out the chunks of capsules."""
+    """Leave out file contents."""
     s3: NotRequired[S3Input | None]
-    """The way to the bucket. Default: the section `[backup]` of the node's settings. Only for the caller `local`."""
+    """How to reach the bucket. Default: `[backup]` in the node's settings. Only for the caller `local`."""
     secrets: NotRequired[bool]
     """Add the secret keys of the node and of its callers. Only for the caller `local`."""
     to: NotRequired[str | None]
@@ -5586,21 +5569,21 @@ class Capsule(TypedDict):
     hash: NotRequired[str | None]
     """BLAKE3 of the original. Absent if the caller may not read the original."""
     id: str
-    """The UUID. A copy or move keeps it, unless the policy of the new path stores the bytes anew."""
+    """The UUID. A copy or move keeps it, unless the policy of the new path stores the bytes again."""
     metadata: dict[str, str]
-    """Names and values that the writer gave."""
+    """Names and values set by the writer."""
     modified_us: int
-    """The time of the put, in microseconds since the Unix epoch."""
+    """When the file was written, in microseconds since the Unix epoch."""
     path: str
     """The path."""
     policy: NotRequired[str | None]
-    """The prefix of the policy that holds. Absent where no policy is set."""
+    """The prefix of the policy that applies. Absent where no policy is set."""
     result: NotRequired[Measure | None]
-    """Size and ETag of the bytes that a read gives. Absent until the transforms have run, and if they fail."""
+    """Size and ETag of the bytes that a read returns. Absent until the transforms have run, and if they fail."""
     revision: int
     """Index of the entry that wrote the record."""
     size: int
-    """Bytes of the original."""
+    """The size of the original, in bytes."""
     transforms: list[str]
     """Names of the transforms that a read runs."""
 
@@ -5613,7 +5596,7 @@ class CapsulePage(TypedDict):
     folders: list[str]
     """The folders, each with a slash at its end."""
     next: NotRequired[str | None]
-    """If there is another page, its `after`."""
+    """The `after` value for the next page, if there is one."""
 
 
 class CasInput(TypedDict):
@@ -5632,7 +5615,7 @@ class CasInput(TypedDict):
 
 
 class CommandShown(TypedDict):
-    """A command, and how far it has come."""
+    """A command, and its progress."""
 
     device: str
     """`buzzer`, `fan` or `led/INDEX`."""
@@ -5641,26 +5624,26 @@ class CommandShown(TypedDict):
     node: str
     """The machine."""
     reason: str | None
-    """Why it is not done."""
+    """Why it was not carried out."""
     says: str
-    """The command in words. Empty if it is replaced."""
+    """The command in words. Empty if it was replaced."""
     sent_us: int | None
     """When it was sent, by the log's clock, in microseconds since the Unix epoch."""
     state: CommandState
-    """`waiting` and `taken` pass. `done`, `failed`, `late`, `replaced` and `unknown` are results."""
+    """`waiting` and `taken` are temporary. `done`, `failed`, `late`, `replaced` and `unknown` are final."""
 
 
 class Commands(TypedDict):
     """Machines and their last commands."""
 
     commands: list[CommandShown]
-    """The last commands, the newest first."""
+    """The last commands, newest first."""
     machines: list[Target]
     """The members that have or had a board, and the spokes, by name."""
 
 
 class Concluded(TypedDict):
-    """The fate of a change. One field is present, or none if there was nothing to change."""
+    """The result of a change. One field is present, or none if there was nothing to change."""
 
     index: NotRequired[int | None]
     """Index of the entry that made the change."""
@@ -5672,7 +5655,7 @@ class CreateInput(TypedDict):
     """A new entry."""
 
     content_type: NotRequired[str | None]
-    """The media type. Default: by the ending of the path."""
+    """The media type. Default: by the file extension."""
     data: NotRequired[str | None]
     """The content, as text."""
     data_base64: NotRequired[str | None]
@@ -5682,7 +5665,7 @@ class CreateInput(TypedDict):
     metadata: NotRequired[dict[str, dict[str, Any]]]
     """Fields by namespace."""
     name: NotRequired[str | None]
-    """The name for people. Default: the last part of the path."""
+    """The display name. Default: the last part of the path."""
     on_conflict: NotRequired[OnConflictInput]
     """Default: `fail`."""
     path: str
@@ -5699,7 +5682,7 @@ class Credential(TypedDict):
     command: NotRequired[str | None]
     """In the state `reconnect`: the command that connects the account again."""
     expires_us: NotRequired[int | None]
-    """The end of the access token, in microseconds since the Unix epoch."""
+    """When the access token expires, in microseconds since the Unix epoch."""
     kind: CredentialKind
     """`webhook`, `password`, `api-key`, `oauth`, or `unreadable` if the seal is not valid."""
     name: str
@@ -5711,7 +5694,7 @@ class Credential(TypedDict):
     receivers: NotRequired[list[str]]
     """The only addresses that may receive the secret."""
     since_us: NotRequired[int | None]
-    """The last refresh if `connected`, else the beginning of the state. In microseconds since the Unix epoch."""
+    """The last refresh if `connected`, otherwise when the state began. In microseconds since the Unix epoch."""
     state: NotRequired[CredentialState | None]
     """For `oauth`: `connected`, `failing` while the nodes try again, or `reconnect` if a person must log in again."""
     user: NotRequired[str | None]
@@ -5741,11 +5724,11 @@ class CredentialsConnectInput(TypedDict):
     redirect_uri: str
     """The address to which the provider sent the code."""
     sign: NotRequired[bool]
-    """Return the transaction for the client's own signature."""
+    """Return the transaction for the client to sign."""
     user: NotRequired[str | None]
-    """The user that goes with the token. IMAP needs the user."""
+    """The user that goes with the token. IMAP requires it."""
     verifier: str
-    """The verifier of PKCE."""
+    """The PKCE verifier."""
 
 
 class Descriptor(TypedDict):
@@ -5758,7 +5741,7 @@ class Descriptor(TypedDict):
     input: Schema
     """JSON schema of the input."""
     kind: OperationKind
-    """Whether it reads or changes."""
+    """Whether it reads or makes changes."""
     name: str
     """`query:` or `action:`, a dotted name, a version."""
     output: Schema
@@ -5788,15 +5771,15 @@ class Devices(TypedDict):
     leds: list[str]
     """Colours of the row of LEDs, as #rrggbb."""
     node: str
-    """The machine's name, with which its series begin."""
+    """The machine's name, which is the first part of its series' names."""
     notices: list[str]
-    """What the owner should look at, such as a file that is passed over, or two plugins for one LED."""
+    """Things that need attention, such as an ignored file, or two plugins that set the same LED."""
     permission_error: str | None
-    """The mistake for which that file is not in force."""
+    """The error that keeps that file from taking effect."""
     permission_file: str | None
     """The path of permission.toml on the machine."""
     plugins: list[PluginShown]
-    """All plugins, in their order. Of two plugins that set one LED, the later one wins."""
+    """All plugins, in order. If two plugins set the same LED, the later one wins."""
     screen: bool
     """Whether the board has a picture to show: GET /v1/board/screen.png."""
 
@@ -5822,7 +5805,31 @@ class EntryPage(TypedDict):
     folders: list[str]
     """The folders, each with a slash at its end."""
     next: NotRequired[str | None]
-    """If there is another page, its `after`. A short or empty page may have one, too."""
+    """The `after` value for the next page, if there is one. A short or empty page may have one, too."""
+
+
+class Error(TypedDict):
+    """Why a request failed."""
+
+    cause: NotRequired[str]
+    """A more exact cause than the kind, if there is one. Later versions add to these: `missing-grant`, `owners-only`, `private-folder`, `semantics-too-old`, `disk-full`, `unknown-operation`, `unknown-field`, `unknown-method`, `session-closed`, `already-decided`, `lease-conflict`, `other-history`, `unknown-member`, `models-program-missing`, `local-file`."""
+    grant: NotRequired[MissingGrant]
+    kind: Literal[
+        'invalid',
+        'not-found',
+        'denied',
+        'conflict',
+        'exhausted',
+        'contract-violation',
+        'guest-failed',
+        'unavailable',
+        'internal',
+    ]
+    """What a program can act on."""
+    message: str
+    """The thing, the reason and the remedy, for people."""
+    retry_after_ms: NotRequired[int]
+    """Milliseconds after which it is worth trying again, if the node can tell."""
 
 
 class EventPage(TypedDict):
@@ -5849,7 +5856,7 @@ class ExtensionActivateInput(TypedDict):
     name: str
     """The name of the extension."""
     settings: NotRequired[dict[str, str | None]]
-    """The settings to change. `null` brings a default back."""
+    """The settings to change. `null` restores the default."""
 
 
 ExtensionPlacement: TypeAlias = (
@@ -5865,7 +5872,7 @@ ExtensionPlacementInput: TypeAlias = (
 
 
 class Facts(TypedDict):
-    """All that a placement program knows."""
+    """The input of a placement program."""
 
     args: dict[str, str]
     """The `args` of `placement` in the policy."""
@@ -5879,11 +5886,11 @@ class FetchInput(TypedDict):
     """A mailbox to read once. The caller also needs `node/credential_use`, and `sys/get` and `sys/put` at the path."""
 
     account: str
-    """A name for the mailbox, 1 to 64 of `a-z 0-9 - _`. A fetch goes on where the last one of this name ended."""
+    """A name for the mailbox, 1 to 64 of `a-z 0-9 - _`. A fetch continues where the last one of this name ended."""
     limit: NotRequired[int | None]
-    """Look at this many new messages at most: 1 to 1000. Default: 1000."""
+    """The maximum number of new messages to process: 1 to 1000. Default: 1000."""
     source: MailSourceInput
-    """The mailbox, and the folder of the capsules."""
+    """The mailbox, and the folder in which its messages are stored."""
     wait_s: NotRequired[int]
     """If no message is new, wait this many seconds for one: 0 to 300."""
 
@@ -5936,10 +5943,10 @@ class HouseEffect(TypedDict):
 
 
 class HouseOutlook(TypedDict):
-    """The house without some machines. Machines that are away now count as away then."""
+    """The house without some machines. Machines that are offline now are assumed to stay offline."""
 
     effects: list[HouseEffect]
-    """What would stop or be lost, the worst first. Empty if everything goes on."""
+    """What would stop or be lost, the worst first. Empty if everything keeps working."""
     members: list[int]
     """The numbers of the machines that are left out."""
     names: list[str]
@@ -5950,13 +5957,13 @@ class InstanceShown(TypedDict):
     """An extension on one member."""
 
     lag: Lag | None
-    """Only `query:extension.list.v1` asks the member for this. None if the member does not answer."""
+    """Only `query:extension.list.v1` asks the member for this. None if the member is not responding."""
     member: int
     """The id of the member."""
     skipped: int
     """Events that it has skipped since the last reload."""
     state: ExtensionState
-    """The member's last word about it."""
+    """The state that the member last reported."""
     trouble: str | None
     """If it is failing, the reason."""
 
@@ -5971,15 +5978,15 @@ class InstructionShown(TypedDict):
     author: str
     """Who signed it."""
     calls: list[CallShown]
-    """What its program asked of the host, in order."""
+    """The host calls that its program made, in order."""
     calls_dropped: NotRequired[int]
-    """Further ones."""
+    """Number of further calls that are not listed."""
     grants: list[GrantShown]
-    """What it needed, and the grants that gave it."""
+    """The permissions that it required, and the grants that provided them."""
     method: str
     """Its method."""
     outcome: NotRequired[ShownOutcome | None]
-    """What it gave."""
+    """Its outcome."""
     program: str
     """The program."""
     ran: bool
@@ -5991,14 +5998,14 @@ class InstructionShown(TypedDict):
     writes: list[ChangeShown]
     """What changed in the state, by key."""
     writes_dropped: NotRequired[int]
-    """Further ones."""
+    """Number of further writes that are not listed."""
 
 
 class InviteInput(TypedDict):
     """An invitation."""
 
     expires_us: int
-    """When the invitation ends, in microseconds since the Unix epoch."""
+    """When the invitation expires, in microseconds since the Unix epoch."""
     invite: str
     """
     Public half of a key made for this invitation, in hexadecimal. The secret half goes into
@@ -6085,7 +6092,7 @@ class JobsScheduleInput(TypedDict):
     folder: NotRequired[str | None]
     """Files go into this folder of the first place, like `2026/june`."""
     inputs: NotRequired[list[str]]
-    """Paths of the capsules that the job reads."""
+    """Paths of the files that the job reads."""
     missed: NotRequired[MissedInput]
     """Default: `one`."""
     name: str
@@ -6099,20 +6106,20 @@ class JobsScheduleInput(TypedDict):
     requires: NotRequired[list[str]]
     """Conditions on the labels of the worker, like `gpu=yes`, `memory>=8GiB` or `member=desktop`."""
     type: str
-    """A name that `query:jobs.types.v1` lists, or the path of a capsule with a task package."""
+    """A name that `query:jobs.types.v1` lists, or the path of a file with a task package."""
     zone: NotRequired[str | None]
     """The POSIX rule of the time zone, like `CET-1CEST,M3.5.0,M10.5.0/3`. Default: `UTC0`."""
     zone_name: NotRequired[str | None]
-    """The name of that zone, like `Europe/Berlin`. Only people read the name."""
+    """The name of that zone, like `Europe/Berlin`. For display only."""
 
 
 class Layout(TypedDict):
     """The members that keep the chunks of a capsule."""
 
     members: list[int]
-    """No member stands here twice. With a stripe, the first member has the first shard of each chunk, and so on."""
+    """No member is listed twice. With a stripe, the first member has the first shard of each chunk, and so on."""
     stripe: NotRequired[Stripe | None]
-    """Absent if each of the members has whole copies."""
+    """Absent if each of the members has full copies."""
 
 
 class LeasesPage(TypedDict):
@@ -6134,16 +6141,16 @@ class Lines(TypedDict):
 
 
 class Link(TypedDict):
-    """The way from a spoke to its hub."""
+    """The connection from a spoke to its hub."""
 
     command: str | None
     """If only a grant is missing, the command that gives it on the hub."""
     name: str
     """The name of this machine at the hub."""
     reason: str | None
-    """Why nothing is delivered."""
+    """Why nothing is being delivered."""
     since_us: int
-    """Since when it is in this state, in microseconds since the Unix epoch."""
+    """When it entered this state, in microseconds since the Unix epoch."""
     state: LinkState
     """`starting`; `delivering` a backlog; `delivered`; `away` if no hub answers; or `refused`."""
     url: str
@@ -6151,7 +6158,7 @@ class Link(TypedDict):
 
 
 class List(TypedDict):
-    """The tokens that this node takes."""
+    """The tokens that this node accepts."""
 
     tokens: list[Listed]
     """All callers, by name."""
@@ -6184,7 +6191,7 @@ class Machine(TypedDict):
     it began to lead, that time.
     """
     here: bool
-    """Whether it is the one that says all this."""
+    """Whether it is the machine that gives this report."""
     id: int
     """Its number among the members."""
     key: str
@@ -6210,10 +6217,12 @@ class MailAccount(TypedDict):
 
     address: str
     """The server."""
+    command: NotRequired[str | None]
+    """The command that fixes the fault, if the remedy in `trouble` is a command."""
     credential: str
     """The name of the credential."""
     failed: NotRequired[list[str]]
-    """Messages that the server has not sent, each as `UID 7 of INBOX`. Each look tries them again."""
+    """Messages that the server has not sent, each as `UID 7 of INBOX`. Each poll tries them again."""
     folders: list[str]
     """The folders on the server."""
     is_followed: bool
@@ -6231,13 +6240,13 @@ class MailAccount(TypedDict):
     name: str
     """The name of the account."""
     path: str
-    """The folder of the capsules."""
+    """The folder in which the messages are stored."""
     since_us: NotRequired[int | None]
-    """The beginning of this state, in microseconds since the Unix epoch."""
+    """When this state began, in microseconds since the Unix epoch."""
     state: MailState
     """`connecting`, `connected`, `failing`, `reconnect` (the login needs a person), or `fetched` (a single fetch went well)."""
     too_large: int
-    """Messages that were passed over for their size."""
+    """Messages that were skipped because of their size."""
     trouble: NotRequired[str | None]
     """If the state is `failing` or `reconnect`: the fault, a semicolon, and the remedy."""
 
@@ -6257,11 +6266,11 @@ class MailConnectInput(TypedDict):
     lease_s: NotRequired[int | None]
     """If the connected node dies, another takes over after at most this many seconds: 3 to 3600. Default: 300."""
     poll_s: NotRequired[int | None]
-    """Seconds between two looks at all folders, which also test the connection: 1 to 1500. Default: 60."""
+    """Seconds between two polls of all folders, which also test the connection: 1 to 1500. Default: 60."""
     sign: NotRequired[bool]
-    """Return the transaction for the client's own signature."""
+    """Return the transaction for the client to sign."""
     source: MailSourceInput
-    """The mailbox, and the folder of the capsules."""
+    """The mailbox, and the folder in which its messages are stored."""
 
 
 class McpTool(TypedDict):
@@ -6281,20 +6290,20 @@ class McpTools(TypedDict):
     """The tools of one caller."""
 
     picks: McpPicks
-    """The picks in force."""
+    """The current picks."""
     tools: list[McpTool]
     """The tools, by name."""
 
 
 class MemberHealth(TypedDict):
-    """The part of one member in the health of the capsules."""
+    """One member's share of the health report."""
 
     left_bytes: int
     """Bytes of capsules that the member has yet to obtain or to read back."""
     member: int
     """The number of the member."""
     obstacle: str | None
-    """The reason why the member does not answer, or does not get on."""
+    """Why the member is not responding or not making progress."""
     state: MemberPresence
     """Whether the member takes part."""
 
@@ -6303,19 +6312,19 @@ class MemberList(TypedDict):
     """The members of a realm, as one of them knows them."""
 
     invites: list[InviteShown]
-    """Neither used nor taken back; some may have expired."""
+    """Invitations that have been neither used nor revoked. Some may have expired."""
     leader: NotRequired[int | None]
-    """The member that leads."""
+    """The current leader."""
     leaderless_ms: NotRequired[int | None]
-    """For how long no leader has been in reach of this node, in milliseconds; absent while one is."""
+    """How long this node has been unable to reach a leader, in milliseconds. Absent while it can."""
     members: list[MemberShown]
-    """By id."""
+    """The members, sorted by id."""
     realm: str
     """Id of the realm."""
     seen_by: NotRequired[int | None]
-    """The member that says how the others are: the leader, where it is reached."""
+    """The member that reported the status of the others: the leader, if it is reachable."""
     unsettled: NotRequired[str | None]
-    """Why the list is what this node knew last, and may be old."""
+    """Why the list is only the last one known to this node, and may be out of date."""
 
 
 class MoveInput(TypedDict):
@@ -6346,11 +6355,11 @@ class MqttStatus(TypedDict):
     member: NotRequired[int | None]
     """The number of the member that has the lease."""
     since_us: NotRequired[int | None]
-    """The beginning of this state, in microseconds since the Unix epoch."""
+    """When this state began, in microseconds since the Unix epoch."""
     state: MqttState
     """`off`, `connecting`, `connected` or `failing`."""
     trouble: NotRequired[MqttTrouble | None]
-    """Why the connection fails, or does only a part of its work."""
+    """Why the connection fails, or is only partly working."""
 
 
 class OcrInput(TypedDict):
@@ -6361,7 +6370,7 @@ class OcrInput(TypedDict):
     pages: NotRequired[OcrPagesInput | None]
     """The pages to read, at most 50. Default: all pages."""
     path: NotRequired[str | None]
-    """The path of a capsule. The caller needs `sys/get` there. The policy's transforms run first."""
+    """The path of a file. Requires `sys/get` there. The policy's transforms run first."""
     upload: NotRequired[ExtensionUploadInput | None]
     """Bytes that the caller has sent for the path `/.althing/scratch`."""
 
@@ -6390,15 +6399,15 @@ class ParseInput(TypedDict):
 
     attachments_to: NotRequired[str | None]
     """
-    The folder in which the attachments become capsules. The caller needs `sys/get` and `sys/put` there.
-    The call replaces no capsule, so a repeated call changes nothing.
+    The folder in which the attachments are stored as files. The caller needs `sys/get` and `sys/put` there.
+    The call never replaces a file, so a repeated call changes nothing.
     """
     data_base64: NotRequired[str | None]
     """The bytes, in base64."""
     only: NotRequired[list[int] | None]
-    """Only the attachments with these numbers become capsules. Default: all."""
+    """Only the attachments with these numbers are stored. Default: all."""
     path: NotRequired[str | None]
-    """The path of a capsule. The caller needs `sys/get` there. The policy's transforms run first."""
+    """The path of a file. The caller needs `sys/get` there. The policy's transforms run first."""
     piece: NotRequired[PieceInput | None]
     """Asks for bytes of one attachment. The answer then has only that attachment, and no text."""
     upload: NotRequired[ExtensionUploadInput | None]
@@ -6412,6 +6421,12 @@ class PathAccess(TypedDict):
     """The reserved paths above, at and below the path."""
     rights: list[PathRight]
     """The rights, by subject."""
+
+
+class Refusal(TypedDict):
+    """The answer to a request that failed."""
+
+    error: Error
 
 
 class ReplyOutput(TypedDict):
@@ -6447,7 +6462,7 @@ class ShownInstruction(TypedDict):
     method: str
     """Its method."""
     outcome: NotRequired[ShownOutcome | None]
-    """What it gave."""
+    """Its outcome."""
     program: str
     """The program."""
 
@@ -6475,15 +6490,15 @@ class Standing(TypedDict):
     """The spokes of a realm, and the hub of a node."""
 
     hub: Link | None
-    """If this node is a spoke, the way to its hub."""
+    """If this node is a spoke, its connection to its hub."""
     is_hub: bool
-    """Whether this node takes pushes."""
+    """Whether this node accepts pushes."""
     key: str
     """The public key of the node that answers, in hexadecimal."""
     refused: list[Refused]
     """Machines that this node has refused within the last minute."""
     spokes: list[SpokeShown]
-    """The spokes that the realm admits and has heard, by name."""
+    """The spokes that the realm admits and has heard from, by name."""
 
 
 class Stat(TypedDict):
@@ -6511,13 +6526,13 @@ class StoreInput(TypedDict):
     name: str
     """1 to 64 of `a-z 0-9 - _`. An extension puts its own name and `/` in front. A credential of this name is replaced."""
     receiver: NotRequired[str | None]
-    """One more of the `receivers`."""
+    """An additional entry for `receivers`."""
     receivers: NotRequired[list[str]]
     """The only addresses that may receive the secret, such as `https://api.example.com` or `imaps://nas:993`."""
     secret: str
     """With receivers, a password or an API key. Without receivers, the address of a webhook."""
     sign: NotRequired[bool]
-    """Return the transaction for the client's own signature."""
+    """Return the transaction for the client to sign."""
     user: NotRequired[str | None]
     """The user that goes with the password."""
 
@@ -6530,14 +6545,14 @@ class Taken(TypedDict):
     place: str
     """The file, folder or bucket that has the backup."""
     warnings: list[str]
-    """Things that a person should know, such as capsules that are lost."""
+    """Warnings for the user, for example about lost files."""
 
 
 class Transform(TypedDict):
     """One program of a chain."""
 
     args: dict[str, str]
-    """Its arguments. Each value is a text, exactly as it is written: `007` stays `007`."""
+    """Its arguments. Each value is a string, exactly as it is written: `007` stays `007`."""
     image: str
     """Where its module is, like `file://resize.wasm`."""
     name: str
@@ -6554,7 +6569,7 @@ class TransformInput(TypedDict):
     """One program of a chain."""
 
     args: NotRequired[dict[str, str]]
-    """Its arguments. Each value is a text, exactly as it is written: `007` stays `007`."""
+    """Its arguments. Each value is a string, exactly as it is written: `007` stays `007`."""
     image: str
     """Where its module is, like `file://resize.wasm`."""
     name: str
@@ -6571,7 +6586,7 @@ class TrashPage(TypedDict):
     """Versions in the order of their paths, the newest first."""
 
     next: NotRequired[str | None]
-    """If there is another page, its `after`."""
+    """The `after` value for the next page, if there is one."""
     versions: list[TrashedVersion]
     """The versions whose paths the caller may list."""
 
@@ -6582,15 +6597,15 @@ class TrashStep(TypedDict):
     bytes: int
     """The sum of their sizes."""
     capsules: int
-    """Capsules that came back, or that were destroyed."""
+    """Files that were restored or permanently deleted."""
     index: NotRequired[int | None]
     """Index of the entry that made the change."""
     next: NotRequired[str | None]
     """If work may be left, call again with this as `after`."""
     paths: NotRequired[list[str]]
-    """The paths that came back."""
+    """The paths that were restored."""
     skipped: int
-    """Capsules that stay: their paths are taken, or a snapshot has them."""
+    """Files that were skipped because their paths are taken or a snapshot contains them."""
     taken: NotRequired[list[str]]
     """The first 100 paths that are taken."""
     unsigned: NotRequired[Unsigned | None]
@@ -6630,14 +6645,14 @@ VerifyRange: TypeAlias = Literal['genesis'] | VerifyRangeCheckpoint
 
 
 class VersionShown(TypedDict):
-    """A package that the realm keeps."""
+    """A package that is stored in the realm."""
 
     description: str
     """The description in the manifest."""
     events: list[str]
-    """The paths of which it hears."""
+    """The paths that it watches."""
     id: str
-    """Names component, manifest and publisher together."""
+    """Identifies the component, manifest and publisher together."""
     image: str
     """BLAKE3 of the component."""
     limits: Limits
@@ -6657,11 +6672,11 @@ class VersionShown(TypedDict):
 
 
 When: TypeAlias = WhenLimit | WhenChange | WhenTime | WhenNeed
-"""A trigger. Times of day are like `18:30`, and numbers have the present unit of their series."""
+"""A trigger. Times of day are like `18:30`, and numbers are in the current unit of their series."""
 
 
 WhenInput: TypeAlias = WhenInputLimit | WhenInputChange | WhenInputTime | WhenInputNeed
-"""A trigger. Times of day are like `18:30`, and numbers have the present unit of their series."""
+"""A trigger. Times of day are like `18:30`, and numbers are in the current unit of their series."""
 
 
 class AlarmDetails(TypedDict):
@@ -6672,68 +6687,74 @@ class AlarmDetails(TypedDict):
     history: list[AlarmNotice]
     """The notices of its last firings, newest first."""
     lost: int
-    """Notices that made room for newer ones before each receiver had them."""
+    """The number of notices that were dropped for newer ones before every receiver had them."""
 
 
 class AlarmList(TypedDict):
     """The alarms of a realm."""
 
     alarms: list[AlarmShown]
-    """The alarms, by name."""
+    """The alarms, sorted by name."""
     hindrance: NotRequired[Hindrance | None]
     """Present while no alarm on a series can be set or can fire."""
     stalled: int
-    """The number of alarms that the hindrance stops."""
+    """The number of alarms that cannot fire because of `hindrance`."""
 
 
 class AutomationRule(TypedDict):
-    """The rule of an automation. It replaces the whole rule of an automation of this name."""
+    """The rule of an automation. It replaces any existing rule with this name."""
 
     for_seconds: int
-    """The trigger must hold for so long before the automation switches on."""
+    """The trigger must hold for this long before the automation switches on."""
     gap_seconds: int
-    """The least time between two actions."""
+    """The minimum time between two actions."""
     name: str
-    """1 to 64 of `a-z 0-9 - _`."""
+    """1 to 64 characters from `a-z 0-9 - _`."""
     off: Action | None
     """Runs when the automation switches off."""
     on: Action
     """Runs when the automation switches on."""
     only_between: Window | None
-    """Outside of this time of day, the automation is off."""
+    """Outside this daily window, the automation is off."""
     only_if: Proviso | None
     """Unless this holds, the automation is off."""
     silent: Silent | None
-    """The state while the series of a limit has no value. Default: `off` if the action `off` is no notice, else `keep`."""
+    """
+    What to do while the watched series has no data. Default: `off` if the rule has an `off` action other than a
+    notice, otherwise `keep`.
+    """
     when: When
     """The trigger."""
     zone: str | None
-    """The zone of the times of day, like `Europe/Berlin`. Default: UTC."""
+    """The time zone of the rule, like `Europe/Berlin`. Default: UTC."""
 
 
 class AutomationRuleInput(TypedDict):
-    """The rule of an automation. It replaces the whole rule of an automation of this name."""
+    """The rule of an automation. It replaces any existing rule with this name."""
 
     for_seconds: NotRequired[int]
-    """The trigger must hold for so long before the automation switches on."""
+    """The trigger must hold for this long before the automation switches on."""
     gap_seconds: NotRequired[int]
-    """The least time between two actions."""
+    """The minimum time between two actions."""
     name: str
-    """1 to 64 of `a-z 0-9 - _`."""
+    """1 to 64 characters from `a-z 0-9 - _`."""
     off: NotRequired[ActionInput | None]
     """Runs when the automation switches off."""
     on: ActionInput
     """Runs when the automation switches on."""
     only_between: NotRequired[WindowInput | None]
-    """Outside of this time of day, the automation is off."""
+    """Outside this daily window, the automation is off."""
     only_if: NotRequired[ProvisoInput | None]
     """Unless this holds, the automation is off."""
     silent: NotRequired[SilentInput | None]
-    """The state while the series of a limit has no value. Default: `off` if the action `off` is no notice, else `keep`."""
+    """
+    What to do while the watched series has no data. Default: `off` if the rule has an `off` action other than a
+    notice, otherwise `keep`.
+    """
     when: WhenInput
     """The trigger."""
     zone: NotRequired[str | None]
-    """The zone of the times of day, like `Europe/Berlin`. Default: UTC."""
+    """The time zone of the rule, like `Europe/Berlin`. Default: UTC."""
 
 
 class CapsuleHealth(TypedDict):
@@ -6744,41 +6765,41 @@ class CapsuleHealth(TypedDict):
     bytes: int
     """The sum of their sizes."""
     bytes_per_second_max: int | None
-    """The rate limit of the node that answers. Null for no limit."""
+    """The rate limit of the responding node. Null for no limit."""
     capsules: int
-    """Capsules, held ones too. A capsule with several paths counts once."""
+    """The number of capsules, including held ones. A capsule with several paths counts once."""
     degraded: AffectedCapsules
     """The capsules that are degraded."""
     done_bytes: int
-    """Bytes of capsules that the running repairs and moves have done, summed over the members."""
+    """Bytes that the running repairs and moves have processed, summed over the members."""
     is_settled: bool
-    """Whether all capsules are whole, and nothing is left to check, decide, move or delete."""
+    """Whether all capsules are intact, and nothing is left to check, decide, move or delete."""
     left_bytes: int
-    """Bytes that they have left."""
+    """Bytes that they have yet to process."""
     lost: AffectedCapsules
     """The capsules that are lost."""
     members: list[MemberHealth]
     """The members, in the order of their numbers."""
     moving: int
-    """Capsules on their way to another layout."""
+    """Capsules that are being moved to another layout."""
     seconds_left: int | None
-    """The time that the slowest member needs for them. Null if that time is unknown, or if no byte is left."""
+    """The time that the slowest member needs for them. Null if that time is unknown, or if nothing is left."""
     state: CapsuleState
     """The worst state of any capsule."""
     surplus: int
     """Copies and shards that members have yet to delete."""
     to_check: int
-    """Capsules whose parts a member has yet to look for."""
+    """Capsules whose parts a member has yet to check."""
     to_decide: int
-    """Capsules for which the leader has yet to decide."""
+    """Capsules whose placement the leader has yet to decide."""
     waiting: int
-    """Capsules that move if the answer of their placement program stays the same."""
+    """Capsules that will be moved unless their placement program changes its decision."""
     warnings: list[PlacementWarning]
     """The most frequent warnings of placement programs."""
 
 
 class Decision(TypedDict):
-    """Where the bytes of a capsule lie, and how they are stored."""
+    """Where and how the bytes of a capsule are stored."""
 
     avoid: NotRequired[list[tuple[str, str]]]
     """No node with any of these labels."""
@@ -6807,7 +6828,7 @@ class Extension(TypedDict):
     """An extension of the realm."""
 
     active: VersionShown | None
-    """The version that runs."""
+    """The version that is running."""
     cautions: list[str]
     """The sentences of `waits_for` that are about limits or the publisher, and not about grants."""
     earlier: list[VersionShown]
@@ -6815,7 +6836,7 @@ class Extension(TypedDict):
     grants: list[Granted]
     """The grants of its key. Grants for `any` and for roles count too, and are not listed."""
     instances: list[InstanceShown]
-    """The members that run it, or are to run it."""
+    """The members that run it, or should run it."""
     key: str
     """The public key with which it signs."""
     name: str
@@ -6825,15 +6846,15 @@ class Extension(TypedDict):
     settings: dict[str, str]
     """The settings of the active version."""
     skipped: int
-    """Events that were skipped since the last reload, because the guest trapped or passed a limit."""
+    """Events that were skipped since the last reload, because the guest trapped or exceeded a limit."""
     staged: VersionShown | None
-    """The version that waits to be activated."""
+    """The version that is waiting to be activated."""
     state: ExtensionState
-    """The last word of its nodes. If one instance is failing, the extension is."""
+    """The state that its nodes last reported. If one instance is failing, so is the extension."""
     trouble: str | None
     """If it is failing, the reason."""
     waits_for: list[str]
-    """The things to which the owner must agree before the staged version runs, a sentence each."""
+    """What the owner must approve before the staged version can run, one sentence each."""
 
 
 class ExtensionList(TypedDict):
@@ -6844,28 +6865,28 @@ class ExtensionList(TypedDict):
 
 
 class ExtensionManifestInput(TypedDict):
-    """The name of an extension, and its wishes."""
+    """The name of an extension, and what it asks for."""
 
     description: NotRequired[str]
-    """For people."""
+    """For display only."""
     events: NotRequired[list[str]]
-    """The extension hears of changes at these paths and below them. It needs `sys/list` there."""
+    """The extension is notified of changes at these paths and below them. It requires `sys/list` there."""
     grants: NotRequired[list[RequestInput]]
     """The grants that it asks for."""
     limits: NotRequired[LimitsInput]
     """Its limits."""
     name: str
-    """Small letters, digits, `-` and `_`, a letter first."""
+    """Lowercase letters, digits, `-` and `_`, starting with a letter."""
     placement: NotRequired[ExtensionPlacementInput]
     """The nodes on which it may run. Default: the leader."""
     settings: NotRequired[dict[str, str]]
     """The settings that the owner may change, with their defaults."""
     single: NotRequired[bool]
-    """Exactly one instance lives, on one of the nodes that `placement` names."""
+    """Exactly one instance runs, on one of the nodes that `placement` names."""
     topics: NotRequired[list[str]]
-    """The extension hears the events that are published at these topics and below them."""
+    """The extension receives the events that are published to these topics and below them."""
     version: NotRequired[str]
-    """For people."""
+    """For display only."""
 
 
 class ExtensionStageInput(TypedDict):
@@ -6885,15 +6906,15 @@ class Forecast(TypedDict):
     after: Layout
     """The layout that a put would get, with each member that can stay."""
     before: Layout
-    """The layout in force."""
+    """The current layout."""
     decision: Decision | None
     """The answer of the program. Null if it gave none."""
     path: str
     """The path."""
     size: int
-    """Bytes of the original."""
+    """The size of the original, in bytes."""
     warning: str | None
-    """The reason why the default would hold."""
+    """Why the default would apply."""
 
 
 class Forecasts(TypedDict):
@@ -6902,14 +6923,14 @@ class Forecasts(TypedDict):
     capsules: list[Forecast]
     """The capsules, in the order of their paths."""
     next: NotRequired[str | None]
-    """If there is another page, its `after`."""
+    """The `after` value for the next page, if there is one."""
 
 
 class House(TypedDict):
     """The house at one moment. Times are absolute: a house in which nothing happens stays the same."""
 
     answering: int
-    """Those of them that answer."""
+    """Those of them that are responding."""
     index: int
     """Index of the last entry applied here."""
     last_backup: NotRequired[LastBackup | None]
@@ -6917,21 +6938,21 @@ class House(TypedDict):
     machines: list[Machine]
     """All members, by number."""
     may_fail: int
-    """Machines that may still fail, whichever they are, while writes, files and puts go on: 0, 1 or 2."""
+    """Machines that may still fail, whichever they are, while writes, files and puts continue: 0, 1 or 2."""
     member: int
     """This node's number among the members."""
     name: str
     """Name of the realm."""
     needs: list[Need]
-    """Things that need a person, the most urgent first."""
+    """Problems that need attention, the most urgent first."""
     reads: NotRequired[Reads | None]
-    """If this node is no member and only reads along: how far it is."""
+    """If this node is an observer: how far it has read."""
     realm: str
     """The realm's id."""
     rest: str
-    """How it is apart from that."""
+    """The rest of the summary."""
     sentence: str
-    """Whether anything needs a person, in one sentence."""
+    """Whether anything needs attention, in one sentence."""
     spare: int
     """Voters that may still fail before nothing can be written."""
     voters: int
@@ -6954,7 +6975,7 @@ class OcrOutput(TypedDict):
     provider: str
     """`local`: the node read the file itself."""
     text: str
-    """The rows as printed. One space joins the lines of a row. An empty row parts two pages."""
+    """The rows as printed. One space joins the lines of a row. An empty row separates two pages."""
 
 
 class Policy(TypedDict):
@@ -6967,13 +6988,13 @@ class Policy(TypedDict):
     encryption: Encryption
     """How stored chunks are encrypted."""
     placement: NotRequired[PolicyPlacement | None]
-    """The program that decides where capsules lie. Without one, up to 3 nodes have copies."""
+    """The program that decides where files are stored. Without one, up to 3 nodes have copies."""
     require_signature: bool
     """Whether each transform needs the signature of a trusted publisher."""
     transform: list[Transform]
     """The programs in their order: each gets the output of the one before it."""
     trash: NotRequired[str | None]
-    """How long a deleted or replaced capsule stays in the trash, like `7d`, or `off`. Default: `30d`."""
+    """How long a deleted or replaced file stays in the trash, like `7d`, or `off`. Default: `30d`."""
 
 
 class PolicyInput(TypedDict):
@@ -6986,13 +7007,13 @@ class PolicyInput(TypedDict):
     encryption: NotRequired[EncryptionInput]
     """How stored chunks are encrypted."""
     placement: NotRequired[PolicyPlacementInput | None]
-    """The program that decides where capsules lie. Without one, up to 3 nodes have copies."""
+    """The program that decides where files are stored. Without one, up to 3 nodes have copies."""
     require_signature: NotRequired[bool]
     """Whether each transform needs the signature of a trusted publisher."""
     transform: NotRequired[list[TransformInput]]
     """The programs in their order: each gets the output of the one before it."""
     trash: NotRequired[str | None]
-    """How long a deleted or replaced capsule stays in the trash, like `7d`, or `off`. Default: `30d`."""
+    """How long a deleted or replaced file stays in the trash, like `7d`, or `off`. Default: `30d`."""
 
 
 class PolicySetInput(TypedDict):
@@ -7002,11 +7023,12 @@ class PolicySetInput(TypedDict):
     """The policy."""
     prefix: str
     """
-    The policy holds at this path and below it, unless a longer prefix has a policy. A final `/*` means the
+    The policy applies to this path and everything below it, unless a longer prefix has a policy. A final `/*` means
+    the
     folder; any other star needs a backslash before it.
     """
     samples_max: NotRequired[int | None]
-    """A test reads at most this many capsules. Default and most: 10."""
+    """A test reads at most this many capsules. Default and maximum: 10."""
     sign: NotRequired[bool]
     """Whether the client signs with its own key."""
     uploads: NotRequired[dict[str, str]]
@@ -7019,7 +7041,10 @@ class Rule(TypedDict):
     policy: Policy
     """The policy. Each transform has the SHA-256 that its module had when the policy was set."""
     prefix: str
-    """The policy holds at this path and below it. Empty for the defaults, which hold where no policy is set."""
+    """
+    The policy applies to this path and everything below it. Empty for the defaults, which apply where no policy is
+    set.
+    """
     publishers: list[str]
     """Public keys of the publishers that signed its modules."""
     seekable: bool
@@ -7036,11 +7061,11 @@ class Run(TypedDict):
     image: str | None
     """Its active image. Null if it had none."""
     layout: Layout | None
-    """The members for that answer. Null if the default holds."""
+    """The members for that answer. Null if the default applies."""
     program: str
     """The id of the program."""
     warning: str | None
-    """The reason why the default holds."""
+    """Why the default applies."""
 
 
 class ShownEntry(TypedDict):
@@ -7049,15 +7074,15 @@ class ShownEntry(TypedDict):
     author: NotRequired[str | None]
     """Who signed it."""
     checkpoint: NotRequired[ShownCheckpoint | None]
-    """What a checkpoint says."""
+    """The values of a checkpoint."""
     index: int
     """Its index."""
     instructions: NotRequired[list[ShownInstruction]]
-    """What was to be done, and what it gave."""
+    """The instructions and their outcomes."""
     kind: str
-    """`signed`, `tick`, `checkpoint`, or `engine` for the consensus engine's own."""
+    """`signed`, `tick`, `checkpoint`, or `engine` for the consensus engine's own entries."""
     outcome: NotRequired[ShownOutcome | None]
-    """What a tick gave, when it has something to tell."""
+    """The outcome of a tick, if it has anything to report."""
     sequence: NotRequired[int | None]
     """Sequence number of the first instruction."""
     session: NotRequired[int | None]
@@ -7114,9 +7139,9 @@ class Trial(TypedDict):
     after: Rule
     """The policy as it would be set."""
     before: Rule
-    """The policy that holds at the prefix now."""
+    """The policy that currently applies at the prefix."""
     capsules: int
-    """The number of capsules for which it would hold."""
+    """The number of capsules to which it would apply."""
     notes: list[str]
     """Parts of the policy that have no effect."""
     samples: list[Sample]
@@ -7127,9 +7152,9 @@ class TryInput(TypedDict):
     """A rule to try."""
 
     days: NotRequired[int | None]
-    """The number of past days, 1 to 31. Default: 7."""
+    """How many days to look back, 1 to 31. Default: 7."""
     rule: AutomationRuleInput
-    """The rule. Its name and its actions are not checked."""
+    """The rule. Its actions are not run, and require no grant."""
 
 
 Verified = TypedDict(
@@ -7149,7 +7174,7 @@ Verified = TypedDict(
 
 
 class ShownStepMessage(ShownMail):
-    """The actor got a message."""
+    """The actor received a message."""
 
     kind: Literal['message']
     after: str
@@ -7186,7 +7211,7 @@ class Again(TypedDict):
 
 
 class Automation(TypedDict):
-    """An automation, and how it is."""
+    """An automation with its current state."""
 
     by: str
     """The name of its author."""
@@ -7195,7 +7220,7 @@ class Automation(TypedDict):
     history: list[AutomationEvent]
     """Oldest first. Empty in a list."""
     owes: bool
-    """Whether the action of the last switching is still to be done."""
+    """Whether the action of the last switch is still pending."""
     rule: AutomationRule
     """Its rule."""
     sentence: str
@@ -7203,33 +7228,33 @@ class Automation(TypedDict):
     state: str
     """`off`, `on`, `paused`, or `stopped` after a loop."""
     why: str
-    """One sentence on the present state."""
+    """One sentence that explains the current state."""
 
 
 class AutomationList(TypedDict):
     """The automations that the caller may see."""
 
     automations: list[Automation]
-    """By name."""
+    """Sorted by name."""
 
 
 class Explanation(TypedDict):
-    """Where a capsule lies, and why."""
+    """Where a capsule is stored, and why."""
 
     again: Again | None
     """The same image on the same facts, once more. Null if no program has decided."""
     chunks: int | None
-    """The number of chunks that were looked for: those of the capsule, up to 4,096. Null if their list is lost."""
+    """The number of chunks that were checked: those of the capsule, up to 4,096. Null if their list is lost."""
     decided: Run | None
     """The run that decided. Null if no program has decided."""
     is_settled: bool
     """False while chunks are on their way to these members."""
     layout: Layout
-    """The members that are to keep the chunks."""
+    """The members that should store the chunks."""
     members: list[Keeper]
-    """The members that have some of these chunks, or that do not answer."""
+    """The members that have some of these chunks, or that are not responding."""
     now: Run | None
-    """The active program on the facts of now. Null if the policy names no program."""
+    """The active program on the current facts. Null if the policy names no program."""
     path: str
     """The path."""
 
@@ -7303,14 +7328,14 @@ class HistoryPage(TypedDict):
 
 
 class ShownExplanation(TypedDict):
-    """What an entry did, run again."""
+    """What an entry did when it was run again."""
 
     agrees: NotRequired[bool | None]
-    """Whether the result is the one that this node recorded; absent when it keeps none."""
+    """Whether the result is the one that this node recorded; absent if it has no record."""
     deliveries: NotRequired[list[DeliveryShown]]
-    """Messages that were delivered to actors, behind the instructions or by a tick, in order."""
+    """Messages that were delivered to actors, after the instructions or by a tick, in order."""
     events: NotRequired[list[ShownEvent]]
-    """The events of a tick, in order. The events of an instruction stand in its outcome."""
+    """The events of a tick, in order. The events of an instruction are in its outcome."""
     index: int
     """The entry."""
     instructions: list[InstructionShown]
@@ -7318,11 +7343,11 @@ class ShownExplanation(TypedDict):
     logs: NotRequired[list[LogShown]]
     """Lines that programs logged."""
     recorded: NotRequired[list[ShownOutcome]]
-    """The recorded outcomes, when they are others."""
+    """The recorded outcomes, if they differ."""
     recorded_writes_digest: NotRequired[str | None]
-    """The recorded digest of writes, when the result is another."""
+    """The recorded digest of writes, if the result differs."""
     refused: NotRequired[str | None]
-    """Why the envelope was refused as a whole, when it was: there are no instructions then."""
+    """Why the envelope was refused as a whole, if it was. In that case there are no instructions."""
     replayed_from: int
     """The entry whose state the log was run from; 0 is genesis."""
     writes_digest: NotRequired[str | None]

@@ -2,1177 +2,1177 @@
 
 /** Every operation. */
 export interface Operations {
-  /** Ends a timer of an actor. Needs the grant actor/cancel at the path that the input gives (actor). */
+  /** Cancels an actor's timer. Requires the grant actor/cancel at the path that the input gives (actor). */
   "action:actor.cancel.v1": {
     input: components["schemas"]["ActionActorCancelV1Input"];
     output: components["schemas"]["ActionActorCancelV1Output"];
   };
-  /** Deletes a stopped actor with its history, a bounded number of keys at a time. Needs the grant actor/remove at the path that the input gives (actor). */
+  /** Deletes a stopped actor with its history, a bounded number of keys at a time. Requires the grant actor/remove at the path that the input gives (actor). */
   "action:actor.remove.v1": {
     input: components["schemas"]["ActionActorRemoveV1Input"];
     output: components["schemas"]["ActionActorRemoveV1Output"];
   };
-  /** Delivers a message to an actor, and returns the new state and the messages that the actor sent. Needs the grant actor/request at the path that the input gives (actor). */
+  /** Delivers a message to an actor, and returns the new state and the messages that the actor sent. Requires the grant actor/request at the path that the input gives (actor). */
   "action:actor.request.v1": {
     input: components["schemas"]["ActionActorRequestV1Input"];
     output: components["schemas"]["ActionActorRequestV1Output"];
   };
-  /** Sends a dead letter again. Needs the grant actor/retry at the path that the input gives (actor). */
+  /** Sends a dead letter again. Requires the grant actor/retry at the path that the input gives (actor). */
   "action:actor.retry.v1": {
     input: components["schemas"]["ActionActorRetryV1Input"];
     output: components["schemas"]["ActionActorRetryV1Output"];
   };
-  /** Restores the state after an earlier step; the history keeps both branches. Needs the grant actor/rollback at the path that the input gives (actor). */
+  /** Restores the state after an earlier step; the history keeps both branches. Requires the grant actor/rollback at the path that the input gives (actor). */
   "action:actor.rollback.v1": {
     input: components["schemas"]["ActionActorRollbackV1Input"];
     output: components["schemas"]["ActionActorRollbackV1Output"];
   };
-  /** Puts a message into an actor's mailbox, and does not wait until the actor handles it. Needs the grant actor/send at the path that the input gives (actor). */
+  /** Puts a message into an actor's mailbox, and does not wait until the actor handles it. Requires the grant actor/send at the path that the input gives (actor). */
   "action:actor.send.v1": {
     input: components["schemas"]["ActionActorSendV1Input"];
     output: components["schemas"]["ActionActorSendV1Output"];
   };
-  /** Sends a message to an actor at a given time, by the log's clock. Needs the grant actor/send_at at the path that the input gives (actor). */
+  /** Sends a message to an actor at a given time, by the log's clock. Requires the grant actor/send_at at the path that the input gives (actor). */
   "action:actor.send_at.v1": {
     input: components["schemas"]["ActionActorSendAtV1Input"];
     output: components["schemas"]["ActionActorSendAtV1Output"];
   };
-  /** Sends a message to an actor at a fixed interval; all missed messages come as one. Needs the grant actor/send_every at the path that the input gives (actor). */
+  /** Sends a message to an actor at a fixed interval; missed messages are combined into one. Requires the grant actor/send_every at the path that the input gives (actor). */
   "action:actor.send_every.v1": {
     input: components["schemas"]["ActionActorSendEveryV1Input"];
     output: components["schemas"]["ActionActorSendEveryV1Output"];
   };
-  /** Makes an actor of a program; also needs the program's own grant `spawn` at the actor's id. Needs the grant actor/spawn at the path that the input gives (actor). */
+  /** Creates an actor from a program; also requires the program's own grant `spawn` at the actor's id. Requires the grant actor/spawn at the path that the input gives (actor). */
   "action:actor.spawn.v1": {
     input: components["schemas"]["ActionActorSpawnV1Input"];
     output: components["schemas"]["ActionActorSpawnV1Output"];
   };
-  /** Stops an actor for good; messages that wait for it become dead letters. Needs the grant actor/stop at the path that the input gives (actor). */
+  /** Stops an actor permanently; its pending messages become dead letters. Requires the grant actor/stop at the path that the input gives (actor). */
   "action:actor.stop.v1": {
     input: components["schemas"]["ActionActorStopV1Input"];
     output: components["schemas"]["ActionActorStopV1Output"];
   };
-  /** Sends an actor a message for each event of a topic, or for each key that changes. Needs the grant actor/subscribe at the path that the input gives (actor). */
+  /** Sends an actor a message for each event of a topic, or for each key that changes. Requires the grant actor/subscribe at the path that the input gives (actor). */
   "action:actor.subscribe.v1": {
     input: components["schemas"]["ActionActorSubscribeV1Input"];
     output: components["schemas"]["ActionActorSubscribeV1Output"];
   };
-  /** Ends a subscription of an actor. Needs the grant actor/unsubscribe at the path that the input gives (actor). */
+  /** Cancels an actor's subscription. Requires the grant actor/unsubscribe at the path that the input gives (actor). */
   "action:actor.unsubscribe.v1": {
     input: components["schemas"]["ActionActorUnsubscribeV1Input"];
     output: components["schemas"]["ActionActorUnsubscribeV1Output"];
   };
-  /** Sends a notice. Needs the grant sys/alarm at notice. */
+  /** Sends a notice. Requires the grant sys/alarm at notice. */
   "action:alarm.notify.v1": {
     input: components["schemas"]["ActionAlarmNotifyV1Input"];
     output: components["schemas"]["ActionAlarmNotifyV1Output"];
   };
-  /** Removes an alarm. If it is on, its receivers get the end. A second removal drops unsent notices. Needs the grant sys/alarm at the path that the input gives (name). */
+  /** Removes an alarm. If it is on, its receivers are notified that it has ended. A second removal drops unsent notices. Requires the grant sys/alarm at the path that the input gives (name). */
   "action:alarm.remove.v1": {
     input: components["schemas"]["ActionAlarmRemoveV1Input"];
     output: components["schemas"]["ActionAlarmRemoveV1Output"];
   };
-  /** Sets an alarm on a series or on the needs of the house, or replaces its rule. Also needs the grant to see those. Needs the grant sys/alarm at the path that the input gives (name). */
+  /** Sets an alarm on a series or on problems, or replaces its rule. Also requires the grant to read what it watches. Requires the grant sys/alarm at the path that the input gives (name). */
   "action:alarm.set.v1": {
     input: components["schemas"]["ActionAlarmSetV1Input"];
     output: components["schemas"]["ActionAlarmSetV1Output"];
   };
-  /** Sends a trial to each receiver of an alarm, and tells which receivers took it. Needs the grant sys/alarm at the path that the input gives (name). */
+  /** Sends a test notice to each receiver of an alarm, and reports which receivers accepted it. Requires the grant sys/alarm at the path that the input gives (name). */
   "action:alarm.try.v1": {
     input: components["schemas"]["ActionAlarmTryV1Input"];
     output: components["schemas"]["ActionAlarmTryV1Output"];
   };
-  /** Pauses or resumes an automation. Its device stays as it is. Needs the grant sys/automation at the path that the input gives (name). */
+  /** Pauses or resumes an automation. Does not switch its device. Requires the grant sys/automation at the path that the input gives (name). */
   "action:automation.pause.v1": {
     input: components["schemas"]["ActionAutomationPauseV1Input"];
     output: components["schemas"]["ActionAutomationPauseV1Output"];
   };
-  /** Removes an automation, and revokes the grants of its key. Its device stays as it is. Needs the grant sys/automation at the path that the input gives (name). */
+  /** Removes an automation, and revokes its grants. Does not switch its device. Requires the grant sys/automation at the path that the input gives (name). */
   "action:automation.remove.v1": {
     input: components["schemas"]["ActionAutomationRemoveV1Input"];
     output: components["schemas"]["ActionAutomationRemoveV1Output"];
   };
-  /** Sets an automation. Also needs the grants to see its series and to run its actions. Needs the grant sys/automation at the path that the input gives (name). */
+  /** Creates or replaces an automation. Also requires the grants to read its series and to run its actions. Requires the grant sys/automation at the path that the input gives (name). */
   "action:automation.set.v1": {
     input: components["schemas"]["ActionAutomationSetV1Input"];
     output: components["schemas"]["ActionAutomationSetV1Output"];
   };
-  /** Writes a backup of the realm to a file or folder of this node's machine, or to a bucket. Needs the grant sys/snapshot. */
+  /** Writes a backup of the realm to a file or folder on this node's machine, or to a bucket. Requires the grant sys/snapshot. */
   "action:backup.take.v1": {
     input: components["schemas"]["ActionBackupTakeV1Input"];
     output: components["schemas"]["ActionBackupTakeV1Output"];
   };
-  /** Uploads one chunk of a blob; send the chunks in order, also to resume an upload. Needs the grant sys/blob_put. */
+  /** Uploads one chunk of a blob; send the chunks in order, also to resume an upload. Requires the grant sys/blob_put. */
   "action:blob.put.v1": {
     input: components["schemas"]["ActionBlobPutV1Input"];
     output: components["schemas"]["ActionBlobPutV1Output"];
   };
-  /** Makes a device of the simulated board fail, or mends it. Needs the grant node/board_fault. */
+  /** Makes a device of the simulated board fail, or repairs it. Requires the grant node/board_fault. */
   "action:board.fault.v1": {
     input: components["schemas"]["ActionBoardFaultV1Input"];
     output: components["schemas"]["ActionBoardFaultV1Output"];
   };
-  /** Adds a piece to an upload, as PUT /v1/capsules/PATH?upload=NAME does. Needs the grant sys/put at the path that the input gives (path). */
+  /** Adds a piece to an upload, as PUT /v1/capsules/PATH?upload=NAME does. Requires the grant sys/put at the path that the input gives (path). */
   "action:capsule.append.v1": {
     input: components["schemas"]["ActionCapsuleAppendV1Input"];
     output: components["schemas"]["ActionCapsuleAppendV1Output"];
   };
-  /** Ends a change that the client has signed. Success says that the node kept the chunks until now. Needs the grant sys/sessions. */
+  /** Completes a change that the client has signed. Success means that the node kept the chunks until now. Requires the grant sys/sessions. */
   "action:capsule.confirm.v1": {
     input: components["schemas"]["ActionCapsuleConfirmV1Input"];
     output: components["schemas"]["ActionCapsuleConfirmV1Output"];
   };
-  /** Gives a capsule one more path. The caller must be allowed to read the original. Needs the grant sys/put at the path that the input gives (to). */
+  /** Gives a capsule one more path. The caller must be allowed to read the original. Requires the grant sys/put at the path that the input gives (to). */
   "action:capsule.copy.v1": {
     input: components["schemas"]["ActionCapsuleCopyV1Input"];
     output: components["schemas"]["ActionCapsuleCopyV1Output"];
   };
-  /** Moves the data of a member to other members, for as long as it is called once a minute. Needs the grant node/leave, or sys/member_remove for another member. */
+  /** Moves the data of a member to other members, for as long as it is called once a minute. Requires the grant node/leave, or sys/member_remove for another member. */
   "action:capsule.drain.v1": {
     input: components["schemas"]["ActionCapsuleDrainV1Input"];
     output: components["schemas"]["ActionCapsuleDrainV1Output"];
   };
-  /** Has every member delete the chunks that no capsule and no saved snapshot needs. Needs the grant sys/gc. */
+  /** Makes every member delete the chunks that are not used by any file or saved snapshot. Requires the grant sys/gc. */
   "action:capsule.gc.v1": {
     input: components["schemas"]["ActionCapsuleGcV1Input"];
     output: components["schemas"]["ActionCapsuleGcV1Output"];
   };
-  /** Copies a capsule and removes its old path, in one transaction. Needs the grant sys/put at the path that the input gives (to). */
+  /** Copies a file and removes its old path, in one transaction. Requires the grant sys/put at the path that the input gives (to). */
   "action:capsule.move.v1": {
     input: components["schemas"]["ActionCapsuleMoveV1Input"];
     output: components["schemas"]["ActionCapsuleMoveV1Output"];
   };
-  /** Makes a capsule of the bytes that PUT /v1/capsules/PATH?upload=NAME has sent. Needs the grant sys/put at the path that the input gives (path). */
+  /** Creates a file from the bytes sent with PUT /v1/capsules/PATH?upload=NAME. Requires the grant sys/put at the path that the input gives (path). */
   "action:capsule.put.v1": {
     input: components["schemas"]["ActionCapsulePutV1Input"];
     output: components["schemas"]["ActionCapsulePutV1Output"];
   };
-  /** Removes one path of a capsule. Needs the grant sys/delete at the path that the input gives (path). */
+  /** Removes one path of a capsule. Requires the grant sys/delete at the path that the input gives (path). */
   "action:capsule.remove.v1": {
     input: components["schemas"]["ActionCapsuleRemoveV1Input"];
     output: components["schemas"]["ActionCapsuleRemoveV1Output"];
   };
-  /** Has every keeper read its chunks, and replace damaged ones from other members. Needs the grant sys/verify at the path that the input gives (prefix). */
+  /** Makes every keeper read its chunks and replace damaged ones from other members. Requires the grant sys/verify at the path that the input gives (prefix). */
   "action:capsule.verify.v1": {
     input: components["schemas"]["ActionCapsuleVerifyV1Input"];
     output: components["schemas"]["ActionCapsuleVerifyV1Output"];
   };
-  /** Runs a transaction like kv.txn. If a key lies in a mount like /zfs, the mount's program gets it. Needs the grant sys/get, put and delete at the path that the input gives (each key). */
+  /** Runs a transaction like kv.txn. A key in a mount like /zfs is passed to the mount's program. Requires the grant sys/get, put and delete at the path that the input gives (each key). */
   "action:capsule.write.v1": {
     input: components["schemas"]["ActionCapsuleWriteV1Input"];
     output: components["schemas"]["ActionCapsuleWriteV1Output"];
   };
-  /** Sounds the buzzer of a machine. Needs the grant sys/put. */
+  /** Sounds the buzzer of a machine. Requires the grant sys/put. */
   "action:command.beep.v1": {
     input: components["schemas"]["ActionCommandBeepV1Input"];
     output: components["schemas"]["ActionCommandBeepV1Output"];
   };
-  /** Sets the fan of a machine. Needs the grant sys/put. */
+  /** Sets the fan of a machine. Requires the grant sys/put. */
   "action:command.fan.v1": {
     input: components["schemas"]["ActionCommandFanV1Input"];
     output: components["schemas"]["ActionCommandFanV1Output"];
   };
-  /** Sets one LED of a machine. Needs the grant sys/put. */
+  /** Sets one LED of a machine. Requires the grant sys/put. */
   "action:command.led.v1": {
     input: components["schemas"]["ActionCommandLedV1Input"];
     output: components["schemas"]["ActionCommandLedV1Output"];
   };
-  /** Checks a setting, and writes it into this node's file. Only for the caller local. Needs no grant. */
+  /** Checks a setting, and writes it into this node's file. Only for the caller local. Requires no grant. */
   "action:config.set.v1": {
     input: components["schemas"]["ActionConfigSetV1Input"];
     output: components["schemas"]["ActionConfigSetV1Output"];
   };
-  /** Exchanges an authorization code of OAuth 2 for tokens, and keeps the tokens as a credential. Needs the grant node/credential_connect at NAME, and sys/put at /.althing/credentials/NAME. */
+  /** Exchanges an OAuth 2 authorization code for tokens, and stores them as a credential. Requires the grant node/credential_connect at NAME, and sys/put at /.althing/credentials/NAME. */
   "action:credentials.connect.v1": {
     input: components["schemas"]["ActionCredentialsConnectV1Input"];
     output: components["schemas"]["ActionCredentialsConnectV1Output"];
   };
-  /** Deletes a credential. Needs the grant sys/delete at /.althing/credentials/NAME, or node/credential_store at ext:EXTENSION/NAME. */
+  /** Deletes a credential. Requires the grant sys/delete at /.althing/credentials/NAME, or node/credential_store at ext:EXTENSION/NAME. */
   "action:credentials.delete.v1": {
     input: components["schemas"]["ActionCredentialsDeleteV1Input"];
     output: components["schemas"]["ActionCredentialsDeleteV1Output"];
   };
-  /** Keeps the address of a webhook, a password or an API key, encrypted with the realm keys. Needs the grant sys/put at /.althing/credentials/NAME, or node/credential_store at ext:EXTENSION/NAME. */
+  /** Stores the address of a webhook, a password or an API key, encrypted with the realm keys. Requires the grant sys/put at /.althing/credentials/NAME, or node/credential_store at ext:EXTENSION/NAME. */
   "action:credentials.store.v1": {
     input: components["schemas"]["ActionCredentialsStoreV1Input"];
     output: components["schemas"]["ActionCredentialsStoreV1Output"];
   };
-  /** Writes an event into the log, for the subscribers of its topic. Needs the grant node/events_publish at the path that the input gives (topic). */
+  /** Writes an event into the log, for the subscribers of its topic. Requires the grant node/events_publish at the path that the input gives (topic). */
   "action:events.publish.v1": {
     input: components["schemas"]["ActionEventsPublishV1Input"];
     output: components["schemas"]["ActionEventsPublishV1Output"];
   };
-  /** Runs the staged version. If it does not start, the active version stays. Needs the grant sys/put at /.althing. */
+  /** Runs the staged version. If it does not start, the active version stays. Requires the grant sys/put at /.althing. */
   "action:extension.activate.v1": {
     input: components["schemas"]["ActionExtensionActivateV1Input"];
     output: components["schemas"]["ActionExtensionActivateV1Output"];
   };
-  /** Stops an extension. Its events wait in the log. Needs the grant sys/put at /.althing. */
+  /** Stops an extension. Its events wait in the log. Requires the grant sys/put at /.althing. */
   "action:extension.disable.v1": {
     input: components["schemas"]["ActionExtensionDisableV1Input"];
     output: components["schemas"]["ActionExtensionDisableV1Output"];
   };
-  /** Deletes the staged version of an extension. Needs the grant sys/put at /.althing. */
+  /** Deletes the staged version of an extension. Requires the grant sys/put at /.althing. */
   "action:extension.discard.v1": {
     input: components["schemas"]["ActionExtensionDiscardV1Input"];
     output: components["schemas"]["ActionExtensionDiscardV1Output"];
   };
-  /** Lets a disabled extension run again. Needs the grant sys/put at /.althing. */
+  /** Lets a disabled extension run again. Requires the grant sys/put at /.althing. */
   "action:extension.enable.v1": {
     input: components["schemas"]["ActionExtensionEnableV1Input"];
     output: components["schemas"]["ActionExtensionEnableV1Output"];
   };
-  /** Gives grants to an extension. The caller also needs sys/grant. Needs the grant sys/put at /.althing. */
+  /** Gives grants to an extension. Also requires sys/grant. Requires the grant sys/put at /.althing. */
   "action:extension.grant.v1": {
     input: components["schemas"]["ActionExtensionGrantV1Input"];
     output: components["schemas"]["ActionExtensionGrantV1Output"];
   };
-  /** Moves the grants of all extensions to their newest keys, if a rotation could not do that. Needs the grant sys/put at /.althing. */
+  /** Moves the grants of all extensions to their newest keys, if a rotation could not do that. Requires the grant sys/put at /.althing. */
   "action:extension.rekey.v1": {
     input: components["schemas"]["ActionExtensionRekeyV1Input"];
     output: components["schemas"]["ActionExtensionRekeyV1Output"];
   };
-  /** Replaces the instance, perhaps with other settings. If that fails, the old instance stays. Needs the grant sys/put at /.althing. */
+  /** Replaces the instance, optionally with new settings. If that fails, the old instance stays. Requires the grant sys/put at /.althing. */
   "action:extension.reload.v1": {
     input: components["schemas"]["ActionExtensionReloadV1Input"];
     output: components["schemas"]["ActionExtensionReloadV1Output"];
   };
-  /** Deletes a disabled extension, with its versions, grants, subscriptions and own credentials, and cancels its open jobs. Its entries and sidecars stay. Needs the grant sys/put at /.althing. */
+  /** Deletes a disabled extension, with its versions, grants, subscriptions and own credentials, and cancels its open jobs. Its entries and sidecars stay. Requires the grant sys/put at /.althing. */
   "action:extension.remove.v1": {
     input: components["schemas"]["ActionExtensionRemoveV1Input"];
     output: components["schemas"]["ActionExtensionRemoveV1Output"];
   };
-  /** Takes away each grant of an extension that lies within the named ones. `*` names all. Needs the grant sys/put at /.althing. */
+  /** Revokes each grant of an extension that the named ones cover. `*` means all. Requires the grant sys/put at /.althing. */
   "action:extension.revoke.v1": {
     input: components["schemas"]["ActionExtensionRevokeV1Input"];
     output: components["schemas"]["ActionExtensionRevokeV1Output"];
   };
-  /** Runs an earlier version. The grants stay as they are. Needs the grant sys/put at /.althing. */
+  /** Runs an earlier version. The grants stay as they are. Requires the grant sys/put at /.althing. */
   "action:extension.rollback.v1": {
     input: components["schemas"]["ActionExtensionRollbackV1Input"];
     output: components["schemas"]["ActionExtensionRollbackV1Output"];
   };
-  /** Checks and keeps a package. It waits for action:extension.activate.v1. Needs the grant sys/put at /.althing. */
+  /** Validates and stores a package, to be activated with action:extension.activate.v1. Requires the grant sys/put at /.althing. */
   "action:extension.stage.v1": {
     input: components["schemas"]["ActionExtensionStageV1Input"];
     output: components["schemas"]["ActionExtensionStageV1Output"];
   };
-  /** Removes a snapshot of a folder, and the old versions that only this snapshot keeps. Needs the grant sys/put at /.althing. */
+  /** Removes a snapshot of a folder, and the old versions that only this snapshot keeps. Requires the grant sys/put at /.althing. */
   "action:folder.remove_snapshot.v1": {
     input: components["schemas"]["ActionFolderRemoveSnapshotV1Input"];
     output: components["schemas"]["ActionFolderRemoveSnapshotV1Output"];
   };
-  /** Sets or ends the schedule for the snapshots of a folder. Needs the grant sys/put at /.althing. */
+  /** Sets or removes the schedule for the snapshots of a folder. Requires the grant sys/put at /.althing. */
   "action:folder.schedule_snapshots.v1": {
     input: components["schemas"]["ActionFolderScheduleSnapshotsV1Input"];
     output: components["schemas"]["ActionFolderScheduleSnapshotsV1Output"];
   };
-  /** Keeps the present files of a folder under a name. The folder stays where it is. Needs the grant sys/put at /.althing. */
+  /** Takes a named snapshot of the current files of a folder. The folder is not changed. Requires the grant sys/put at /.althing. */
   "action:folder.snapshot.v1": {
     input: components["schemas"]["ActionFolderSnapshotV1Input"];
     output: components["schemas"]["ActionFolderSnapshotV1Output"];
   };
-  /** Lets a subject use a method of a program, at a path and below it. Needs the grant sys/grant. */
+  /** Lets a subject use a method of a program, at a path and below it. Requires the grant sys/grant. */
   "action:grant.add.v1": {
     input: components["schemas"]["ActionGrantAddV1Input"];
     output: components["schemas"]["ActionGrantAddV1Output"];
   };
-  /** Removes a grant. Needs the grant sys/revoke. */
+  /** Removes a grant. Requires the grant sys/revoke. */
   "action:grant.revoke.v1": {
     input: components["schemas"]["ActionGrantRevokeV1Input"];
     output: components["schemas"]["ActionGrantRevokeV1Output"];
   };
-  /** Sends a request with any method to a web server. The answer can become a capsule. Needs the grant node/http_get, http_post, http_put, http_patch, http_delete at the path that the input gives (url). */
+  /** Sends a request with any method to a web server. The response can be stored as a file. Requires the grant node/http_get, http_post, http_put, http_patch, http_delete at the path that the input gives (url). */
   "action:http.request.v1": {
     input: components["schemas"]["ActionHttpRequestV1Input"];
     output: components["schemas"]["ActionHttpRequestV1Output"];
   };
-  /** Begins to compile an uploaded image on this node and all voters; shows how far each is. Needs the grant sys/stage. */
+  /** Starts compiling an uploaded image on this node and all voters, and shows their progress. Requires the grant sys/stage. */
   "action:image.prepare.v1": {
     input: components["schemas"]["ActionImagePrepareV1Input"];
     output: components["schemas"]["ActionImagePrepareV1Output"];
   };
-  /** Runs 1 to 256 instructions in one entry; one that fails does not undo the others. Needs the grant {program}/{method} at the path that the input gives (args, as the program says). */
+  /** Runs 1 to 256 instructions in one entry; one that fails does not undo the others. Requires the grant {program}/{method} at the path that the input gives (args, as the program says). */
   "action:instruction.submit.v1": {
     input: components["schemas"]["ActionInstructionSubmitV1Input"];
     output: components["schemas"]["ActionInstructionSubmitV1Output"];
   };
-  /** Ends an open job, or dismisses a dead letter. Needs the grant sys/jobs.cancel. */
+  /** Cancels an open job, or dismisses a dead letter. Requires the grant sys/jobs.cancel. */
   "action:jobs.cancel.v1": {
     input: components["schemas"]["ActionJobsCancelV1Input"];
     output: components["schemas"]["ActionJobsCancelV1Output"];
   };
-  /** Runs jobs.cancel for up to 256 jobs in one entry, with an outcome for each. Needs the grant sys/jobs.cancel. */
+  /** Runs jobs.cancel for up to 256 jobs in one entry, with an outcome for each. Requires the grant sys/jobs.cancel. */
   "action:jobs.cancel_many.v1": {
     input: components["schemas"]["ActionJobsCancelManyV1Input"];
     output: components["schemas"]["ActionJobsCancelManyV1Output"];
   };
-  /** Changes the rules of the queue: pauses, limits, and how long ended jobs stay. Needs the grant sys/jobs.manage. */
+  /** Changes the rules of the queue: pauses, limits, and how long finished jobs are kept. Requires the grant sys/jobs.manage. */
   "action:jobs.configure.v1": {
     input: components["schemas"]["ActionJobsConfigureV1Input"];
     output: components["schemas"]["ActionJobsConfigureV1Output"];
   };
-  /** Asks for a job. The caller also needs sys/get at each input. Needs the grant sys/jobs.request at the path that the input gives (type and places). */
+  /** Requests a job. The caller also needs sys/get on each input. Requires the grant sys/jobs.request at the path that the input gives (type and places). */
   "action:jobs.dispatch.v1": {
     input: components["schemas"]["ActionJobsDispatchV1Input"];
     output: components["schemas"]["ActionJobsDispatchV1Output"];
   };
-  /** Asks for up to 256 jobs in one entry, with an outcome for each. Needs the grant sys/jobs.request at the path that the input gives (type and places). */
+  /** Requests up to 256 jobs in one entry, with an outcome for each. Requires the grant sys/jobs.request at the path that the input gives (type and places). */
   "action:jobs.dispatch_many.v1": {
     input: components["schemas"]["ActionJobsDispatchManyV1Input"];
     output: components["schemas"]["ActionJobsDispatchManyV1Output"];
   };
-  /** Gives a dead or cancelled job all its attempts again, or ends a job's delay. Needs the grant sys/jobs.retry. */
+  /** Gives a dead or cancelled job all its attempts again, or ends a job's delay. Requires the grant sys/jobs.retry. */
   "action:jobs.retry.v1": {
     input: components["schemas"]["ActionJobsRetryV1Input"];
     output: components["schemas"]["ActionJobsRetryV1Output"];
   };
-  /** Runs jobs.retry for up to 256 jobs in one entry, with an outcome for each. Needs the grant sys/jobs.retry. */
+  /** Runs jobs.retry for up to 256 jobs in one entry, with an outcome for each. Requires the grant sys/jobs.retry. */
   "action:jobs.retry_many.v1": {
     input: components["schemas"]["ActionJobsRetryManyV1Input"];
     output: components["schemas"]["ActionJobsRetryManyV1Output"];
   };
-  /** Sets or replaces a schedule. The caller also needs the grants to dispatch its jobs. Needs the grant sys/jobs.schedule at the path that the input gives (name). */
+  /** Sets or replaces a schedule. The caller also needs the grants to dispatch its jobs. Requires the grant sys/jobs.schedule at the path that the input gives (name). */
   "action:jobs.schedule.v1": {
     input: components["schemas"]["ActionJobsScheduleV1Input"];
     output: components["schemas"]["ActionJobsScheduleV1Output"];
   };
-  /** Removes a schedule; its jobs stay. Needs the grant sys/jobs.schedule at the path that the input gives (name). */
+  /** Removes a schedule; its jobs are kept. Requires the grant sys/jobs.schedule at the path that the input gives (name). */
   "action:jobs.unschedule.v1": {
     input: components["schemas"]["ActionJobsUnscheduleV1Input"];
     output: components["schemas"]["ActionJobsUnscheduleV1Output"];
   };
-  /** Gives the realm keys in the clear. With them, anybody can read the chunks of this realm. Needs the grant sys/put at /.althing. */
+  /** Returns the realm keys unencrypted. Anyone who has them can read the chunks of this realm. Requires the grant sys/put at /.althing. */
   "action:keys.export.v1": {
     input: components["schemas"]["ActionKeysExportV1Input"];
     output: components["schemas"]["ActionKeysExportV1Output"];
   };
-  /** Gives exported realm keys to the members, and rotates the keys. Needs the grant sys/put at /.althing. */
+  /** Gives exported realm keys to the members, and rotates the keys. Requires the grant sys/put at /.althing. */
   "action:keys.import.v1": {
     input: components["schemas"]["ActionKeysImportV1Input"];
     output: components["schemas"]["ActionKeysImportV1Output"];
   };
-  /** Makes a new realm key that only the members of now get. A realm without keys stays as it is. Needs the grant sys/put at /.althing. */
+  /** Creates a new realm key that only the current members get. A realm without keys is not changed. Requires the grant sys/put at /.althing. */
   "action:keys.rotate.v1": {
     input: components["schemas"]["ActionKeysRotateV1Input"];
     output: components["schemas"]["ActionKeysRotateV1Output"];
   };
-  /** Writes a key if it is in the expected state, else fails with a conflict. Needs the grant sys/get and put at the path that the input gives (key). */
+  /** Writes a key if it is in the expected state, else fails with a conflict. Requires the grant sys/get and put at the path that the input gives (key). */
   "action:kv.cas.v1": {
     input: components["schemas"]["ActionKvCasV1Input"];
     output: components["schemas"]["ActionKvCasV1Output"];
   };
-  /** Deletes a key, if it exists. Needs the grant sys/delete at the path that the input gives (key). */
+  /** Deletes a key, if it exists. Requires the grant sys/delete at the path that the input gives (key). */
   "action:kv.delete.v1": {
     input: components["schemas"]["ActionKvDeleteV1Input"];
     output: components["schemas"]["ActionKvDeleteV1Output"];
   };
-  /** Writes a key. Needs the grant sys/put at the path that the input gives (key). */
+  /** Writes a key. Requires the grant sys/put at the path that the input gives (key). */
   "action:kv.put.v1": {
     input: components["schemas"]["ActionKvPutV1Input"];
     output: components["schemas"]["ActionKvPutV1Output"];
   };
-  /** Runs one list of operations if all conditions hold, else another list; all or nothing. Needs the grant sys/get, put and delete at the path that the input gives (each key). */
+  /** Runs one list of operations if all conditions hold, else another list; all or nothing. Requires the grant sys/get, put and delete at the path that the input gives (each key). */
   "action:kv.txn.v1": {
     input: components["schemas"]["ActionKvTxnV1Input"];
     output: components["schemas"]["ActionKvTxnV1Output"];
   };
-  /** Has the member that leads hand over to another voter. Needs the grant sys/transfer_leader. */
+  /** Transfers the leadership to another voter. Requires the grant sys/transfer_leader. */
   "action:leader.transfer.v1": {
     input: components["schemas"]["ActionLeaderTransferV1Input"];
     output: components["schemas"]["ActionLeaderTransferV1Output"];
   };
-  /** Takes a name for a time. If the name is held, fails with a conflict. Needs the grant sys/leases.hold at the path that the input gives (name). */
+  /** Acquires a lease on a name. If the name is already held, fails with a conflict. Requires the grant sys/leases.hold at the path that the input gives (name). */
   "action:leases.acquire.v1": {
     input: components["schemas"]["ActionLeasesAcquireV1Input"];
     output: components["schemas"]["ActionLeasesAcquireV1Output"];
   };
-  /** Ends a lease now, and deletes the keys that are bound to the lease. Needs the grant sys/leases.hold at the path that the input gives (name). */
+  /** Releases a lease and deletes the keys that are bound to it. Requires the grant sys/leases.hold at the path that the input gives (name). */
   "action:leases.release.v1": {
     input: components["schemas"]["ActionLeasesReleaseV1Input"];
     output: components["schemas"]["ActionLeasesReleaseV1Output"];
   };
-  /** Moves the end of a lease ahead. If the lease has ended, fails with a conflict. Needs the grant sys/leases.hold at the path that the input gives (name). */
+  /** Extends a lease. If the lease has expired, fails with a conflict. Requires the grant sys/leases.hold at the path that the input gives (name). */
   "action:leases.renew.v1": {
     input: components["schemas"]["ActionLeasesRenewV1Input"];
     output: components["schemas"]["ActionLeasesRenewV1Output"];
   };
-  /** Lets one node follow an IMAP mailbox from now on. Replaces an account of that name. Needs the grant sys/put at /.althing/mail/ACCOUNT. */
+  /** Has one node follow an IMAP mailbox from now on. Replaces an account of that name. Requires the grant sys/put at /.althing/mail/ACCOUNT. */
   "action:mail.connect.v1": {
     input: components["schemas"]["ActionMailConnectV1Input"];
     output: components["schemas"]["ActionMailConnectV1Output"];
   };
-  /** Forgets a mail account. Its messages and its credential stay. Needs the grant sys/delete at /.althing/mail/ACCOUNT. */
+  /** Forgets a mail account. Its messages and its credential stay. Requires the grant sys/delete at /.althing/mail/ACCOUNT. */
   "action:mail.disconnect.v1": {
     input: components["schemas"]["ActionMailDisconnectV1Input"];
     output: components["schemas"]["ActionMailDisconnectV1Output"];
   };
-  /** Stores the new messages of an IMAP mailbox as capsules, each once. Needs the grant node/mail_fetch. */
+  /** Stores the new messages of an IMAP mailbox as files, each only once. Requires the grant node/mail_fetch. */
   "action:mail.fetch.v1": {
     input: components["schemas"]["ActionMailFetchV1Input"];
     output: components["schemas"]["ActionMailFetchV1Output"];
   };
-  /** Picks the tools that the realm offers to assistants. Replaces the earlier picks. Needs the grant sys/put at /.althing/mcp/picks. */
+  /** Picks the tools that the realm offers to assistants. Replaces the earlier picks. Requires the grant sys/put at /.althing/mcp/picks. */
   "action:mcp.pick.v1": {
     input: components["schemas"]["ActionMcpPickV1Input"];
     output: components["schemas"]["ActionMcpPickV1Output"];
   };
-  /** Makes a join token. It counts once action:member.invite.v1 has its key. Needs the grant sys/member_invite. */
+  /** Makes a join token. It becomes valid once action:member.invite.v1 has its key. Requires the grant sys/member_invite. */
   "action:member.draft_token.v1": {
     input: components["schemas"]["ActionMemberDraftTokenV1Input"];
     output: components["schemas"]["ActionMemberDraftTokenV1Output"];
   };
-  /** Lets one machine join the realm: the machine that has the secret half of a key. Needs the grant sys/member_invite. */
+  /** Lets one machine join the realm: the machine that has the secret half of a key. Requires the grant sys/member_invite. */
   "action:member.invite.v1": {
     input: components["schemas"]["ActionMemberInviteV1Input"];
     output: components["schemas"]["ActionMemberInviteV1Output"];
   };
-  /** Ends a membership for good; to come back, the machine needs a new invitation and a new key. Needs the grant sys/member_remove. */
+  /** Removes a member permanently; to rejoin, the machine needs a new invitation and a new key. Requires the grant sys/member_remove. */
   "action:member.remove.v1": {
     input: components["schemas"]["ActionMemberRemoveV1Input"];
     output: components["schemas"]["ActionMemberRemoveV1Output"];
   };
-  /** Changes role, leader priority, address or given labels of a member; fields left out do not change. Needs the grant sys/member_set. */
+  /** Changes role, leader priority, address or given labels of a member; fields left out do not change. Requires the grant sys/member_set. */
   "action:member.set.v1": {
     input: components["schemas"]["ActionMemberSetV1Input"];
     output: components["schemas"]["ActionMemberSetV1Output"];
   };
-  /** Withdraws an unused invitation. Needs the grant sys/member_uninvite. */
+  /** Withdraws an unused invitation. Requires the grant sys/member_uninvite. */
   "action:member.uninvite.v1": {
     input: components["schemas"]["ActionMemberUninviteV1Input"];
     output: components["schemas"]["ActionMemberUninviteV1Output"];
   };
-  /** Keeps a model in the realm. The files must have the pinned hashes. Needs the grant sys/put at /.althing. */
+  /** Stores a model in the realm. The files must have the pinned hashes. Requires the grant sys/put at /.althing. */
   "action:models.install.v1": {
     input: components["schemas"]["ActionModelsInstallV1Input"];
     output: components["schemas"]["ActionModelsInstallV1Output"];
   };
-  /** Removes a model from the realm. Needs the grant sys/put at /.althing. */
+  /** Removes a model from the realm. Requires the grant sys/put at /.althing. */
   "action:models.remove.v1": {
     input: components["schemas"]["ActionModelsRemoveV1Input"];
     output: components["schemas"]["ActionModelsRemoveV1Output"];
   };
-  /** Makes the messages of a topic the series mqtt-in/DEVICE/NAME. Replaces an input of that name. Needs the grant sys/put at /.althing/mqtt/inputs/NAME. */
+  /** Records the messages of a topic as the series mqtt-in/DEVICE/NAME. Replaces an input of that name. Requires the grant sys/put at /.althing/mqtt/inputs/NAME. */
   "action:mqtt.add.v1": {
     input: components["schemas"]["ActionMqttAddV1Input"];
     output: components["schemas"]["ActionMqttAddV1Output"];
   };
-  /** Ends the connection to the MQTT broker, and forgets the broker. The inputs stay. Needs the grant sys/delete at /.althing/mqtt/broker. */
+  /** Ends the connection to the MQTT broker, and forgets the broker. The inputs stay. Requires the grant sys/delete at /.althing/mqtt/broker. */
   "action:mqtt.off.v1": {
     input: components["schemas"]["ActionMqttOffV1Input"];
     output: components["schemas"]["ActionMqttOffV1Output"];
   };
-  /** Sends one message to the MQTT broker, and waits for its acknowledgement. Never repeats it. Needs the grant sys/mqtt.publish at the path that the input gives (topic). */
+  /** Sends one message to the MQTT broker, and waits for its acknowledgement. Never repeats it. Requires the grant sys/mqtt.publish at the path that the input gives (topic). */
   "action:mqtt.publish.v1": {
     input: components["schemas"]["ActionMqttPublishV1Input"];
     output: components["schemas"]["ActionMqttPublishV1Output"];
   };
-  /** Removes an input. The history of its series stays. Needs the grant sys/delete at /.althing/mqtt/inputs/NAME. */
+  /** Removes an input. The history of its series stays. Requires the grant sys/delete at /.althing/mqtt/inputs/NAME. */
   "action:mqtt.remove.v1": {
     input: components["schemas"]["ActionMqttRemoveV1Input"];
     output: components["schemas"]["ActionMqttRemoveV1Output"];
   };
-  /** Names the MQTT broker that gets all readings of the realm. Replaces all earlier settings. Needs the grant sys/put at /.althing/mqtt/broker. */
+  /** Sets the MQTT broker that receives all readings of the realm. Replaces all earlier settings. Requires the grant sys/put at /.althing/mqtt/broker. */
   "action:mqtt.set.v1": {
     input: components["schemas"]["ActionMqttSetV1Input"];
     output: components["schemas"]["ActionMqttSetV1Output"];
   };
-  /** Notes that this machine's clock is right, though the log's clock is ahead of it. Needs the grant node/clock_accept. */
+  /** Records that this machine's clock is right, though the log's clock is ahead of it. Requires the grant node/clock_accept. */
   "action:node.accept_clock.v1": {
     input: components["schemas"]["ActionNodeAcceptClockV1Input"];
     output: components["schemas"]["ActionNodeAcceptClockV1Output"];
   };
-  /** Ends this node's membership, and its realm here with it. Needs the grant node/leave. */
+  /** Ends this node's membership, and stops the realm on this node. Requires the grant node/leave. */
   "action:node.leave.v1": {
     input: components["schemas"]["ActionNodeLeaveV1Input"];
     output: components["schemas"]["ActionNodeLeaveV1Output"];
   };
-  /** Begins to install a thing that the node's binary ships. An extension is only staged. Needs the grant sys/put at /.althing. */
+  /** Starts to install a package that ships with the node's binary. An extension is only staged. Requires the grant sys/put at /.althing. */
   "action:package.install.v1": {
     input: components["schemas"]["ActionPackageInstallV1Input"];
     output: components["schemas"]["ActionPackageInstallV1Output"];
   };
-  /** Renders the page of a plugin, and gives the address at which a browser's frame shows it, once. Needs the grant sys/status. */
+  /** Renders the page of a plugin, and returns a single-use address for showing it in a browser frame. Requires the grant sys/status. */
   "action:plugin.page.v1": {
     input: components["schemas"]["ActionPluginPageV1Input"];
     output: components["schemas"]["ActionPluginPageV1Output"];
   };
-  /** Removes the policy of a prefix. Needs the grant sys/put at /.althing. */
+  /** Removes the policy of a prefix. Requires the grant sys/put at /.althing. */
   "action:policy.remove.v1": {
     input: components["schemas"]["ActionPolicyRemoveV1Input"];
     output: components["schemas"]["ActionPolicyRemoveV1Output"];
   };
-  /** Sets the policy of a prefix, and pins its modules. Needs the grant sys/put at /.althing. */
+  /** Sets the policy of a prefix, and pins its modules. Requires the grant sys/put at /.althing. */
   "action:policy.set.v1": {
     input: components["schemas"]["ActionPolicySetV1Input"];
     output: components["schemas"]["ActionPolicySetV1Output"];
   };
-  /** Shows the changes that a policy would make. The policy is not set. Needs the grant sys/put at /.althing. */
+  /** Shows the changes that a policy would make. The policy is not set. Requires the grant sys/put at /.althing. */
   "action:policy.test.v1": {
     input: components["schemas"]["ActionPolicyTestV1Input"];
     output: components["schemas"]["ActionPolicyTestV1Output"];
   };
-  /** Switches a program to its staged image, from this entry on. Needs the grant sys/activate at the path that the input gives (program). */
+  /** Switches a program to its staged image, from this entry on. Requires the grant sys/activate at the path that the input gives (program). */
   "action:program.activate.v1": {
     input: components["schemas"]["ActionProgramActivateV1Input"];
     output: components["schemas"]["ActionProgramActivateV1Output"];
   };
-  /** Calls a method of a program. Needs the grant {program}/{method}. */
+  /** Calls a method of a program. Requires the grant {program}/{method}. */
   "action:program.call.v1": {
     input: components["schemas"]["ActionProgramCallV1Input"];
     output: components["schemas"]["ActionProgramCallV1Output"];
   };
-  /** Makes a program refuse calls and queries until it is enabled. Needs the grant sys/disable at the path that the input gives (program). */
+  /** Makes a program refuse calls and queries until it is enabled. Requires the grant sys/disable at the path that the input gives (program). */
   "action:program.disable.v1": {
     input: components["schemas"]["ActionProgramDisableV1Input"];
     output: components["schemas"]["ActionProgramDisableV1Output"];
   };
-  /** Lets a disabled program run again. Needs the grant sys/enable at the path that the input gives (program). */
+  /** Lets a disabled program run again. Requires the grant sys/enable at the path that the input gives (program). */
   "action:program.enable.v1": {
     input: components["schemas"]["ActionProgramEnableV1Input"];
     output: components["schemas"]["ActionProgramEnableV1Output"];
   };
-  /** Deletes up to 10,000 keys of a disabled program; with its last key, the program too. Needs the grant sys/remove at the path that the input gives (program). */
+  /** Deletes up to 10,000 keys of a disabled program; with its last key, the program too. Requires the grant sys/remove at the path that the input gives (program). */
   "action:program.remove.v1": {
     input: components["schemas"]["ActionProgramRemoveV1Input"];
     output: components["schemas"]["ActionProgramRemoveV1Output"];
   };
-  /** Switches a program back to an earlier image, from this entry on. Needs the grant sys/rollback at the path that the input gives (program). */
+  /** Switches a program back to an earlier image, from this entry on. Requires the grant sys/rollback at the path that the input gives (program). */
   "action:program.rollback.v1": {
     input: components["schemas"]["ActionProgramRollbackV1Input"];
     output: components["schemas"]["ActionProgramRollbackV1Output"];
   };
-  /** Changes the owner, role or publishers of a program; fields left out do not change. Needs the grant sys/program_rules at the path that the input gives (program). */
+  /** Changes the owner, role or publishers of a program; fields left out do not change. Requires the grant sys/program_rules at the path that the input gives (program). */
   "action:program.rules.v1": {
     input: components["schemas"]["ActionProgramRulesV1Input"];
     output: components["schemas"]["ActionProgramRulesV1Output"];
   };
-  /** Makes an uploaded image the next version of a program; the first caller to do so owns it. Needs the grant sys/stage at the path that the input gives (program). */
+  /** Makes an uploaded image the next version of a program; the first caller to do so owns it. Requires the grant sys/stage at the path that the input gives (program). */
   "action:program.stage.v1": {
     input: components["schemas"]["ActionProgramStageV1Input"];
     output: components["schemas"]["ActionProgramStageV1Output"];
   };
-  /** Adds past values to the history of a series. Values that are there stay as they are. Needs the grant sys/put at the path that the input gives (series). */
+  /** Adds past values to the history of a series. Existing values are not changed. Requires the grant sys/put at the path that the input gives (series). */
   "action:readings.import.v1": {
     input: components["schemas"]["ActionReadingsImportV1Input"];
     output: components["schemas"]["ActionReadingsImportV1Output"];
   };
-  /** Says for how many days the history of readings is kept. Needs the grant sys/put. */
+  /** Sets how many days the history of readings is kept. Requires the grant sys/put. */
   "action:readings.keep.v1": {
     input: components["schemas"]["ActionReadingsKeepV1Input"];
     output: components["schemas"]["ActionReadingsKeepV1Output"];
   };
-  /** Gives a key a role, and with it all grants of the role. Needs the grant sys/role_add. */
+  /** Gives a key a role, and with it all grants of the role. Requires the grant sys/role_add. */
   "action:role.add.v1": {
     input: components["schemas"]["ActionRoleAddV1Input"];
     output: components["schemas"]["ActionRoleAddV1Output"];
   };
-  /** Takes a role from a key. Needs the grant sys/role_remove. */
+  /** Removes a role from a key. Requires the grant sys/role_remove. */
   "action:role.remove.v1": {
     input: components["schemas"]["ActionRoleRemoveV1Input"];
     output: components["schemas"]["ActionRoleRemoveV1Output"];
   };
-  /** Switches the realm to a higher number of the semantics, which older binaries cannot run. Needs the grant sys/semantics. */
+  /** Switches the realm to a higher semantics version, which older binaries cannot run. Requires the grant sys/semantics. */
   "action:semantics.raise.v1": {
     input: components["schemas"]["ActionSemanticsRaiseV1Input"];
     output: components["schemas"]["ActionSemanticsRaiseV1Output"];
   };
-  /** Closes a session of the caller; the realm accepts nothing more that is signed for it. Needs no grant. */
+  /** Closes a session of the caller; the realm accepts nothing more that is signed for it. Requires no grant. */
   "action:session.close.v1": {
     input: components["schemas"]["ActionSessionCloseV1Input"];
     output: components["schemas"]["ActionSessionCloseV1Output"];
   };
-  /** Writes the state to a file on this node. Needs the grant sys/snapshot. */
+  /** Writes the state to a file on this node. Requires the grant sys/snapshot. */
   "action:snapshot.save.v1": {
     input: components["schemas"]["ActionSnapshotSaveV1Input"];
     output: components["schemas"]["ActionSnapshotSaveV1Output"];
   };
-  /** Makes a token that this node alone takes, and a key that the node keeps and signs with for it. Needs the grant node/token_create at the path that the input gives (name). */
+  /** Makes a token that only this node accepts, and a key with which the node signs on its behalf. Requires the grant node/token_create at the path that the input gives (name). */
   "action:token.create.v1": {
     input: components["schemas"]["ActionTokenCreateV1Input"];
     output: components["schemas"]["ActionTokenCreateV1Output"];
   };
-  /** Makes a token that every node takes. It needs sys/grants and sys/grant too. Needs the grant sys/role_add. */
+  /** Makes a token that every node accepts. It requires sys/grants and sys/grant too. Requires the grant sys/role_add. */
   "action:token.issue.v1": {
     input: components["schemas"]["ActionTokenIssueV1Input"];
     output: components["schemas"]["ActionTokenIssueV1Output"];
   };
-  /** Forgets a token of this node, or else ends one of every node, with its grants and roles. That needs sys/revoke and sys/role_remove too, and sys/grant if a grant is exclusive. Needs the grant node/token_revoke at the path that the input gives (name). */
+  /** Revokes a token of this node, or else a realm-wide token with its grants and roles. The latter requires sys/revoke and sys/role_remove too, and sys/grant if a grant is exclusive. Requires the grant node/token_revoke at the path that the input gives (name). */
   "action:token.revoke.v1": {
     input: components["schemas"]["ActionTokenRevokeV1Input"];
     output: components["schemas"]["ActionTokenRevokeV1Output"];
   };
-  /** Keeps the secret of a token in the realm, sealed, so that every node takes it as credentials for S3. Needs the grant sys/put at /.althing. */
+  /** Stores a token's secret in the realm, sealed, so that every node accepts it as S3 credentials. Requires the grant sys/put at /.althing. */
   "action:token.seal.v1": {
     input: components["schemas"]["ActionTokenSealV1Input"];
     output: components["schemas"]["ActionTokenSealV1Output"];
   };
-  /** Destroys the versions of a file or a folder that lie in the trash. Needs the grant sys/put at /.althing. */
+  /** Permanently deletes the versions of a file or a folder that are in the trash. Requires the grant sys/put at /.althing. */
   "action:trash.empty.v1": {
     input: components["schemas"]["ActionTrashEmptyV1Input"];
     output: components["schemas"]["ActionTrashEmptyV1Output"];
   };
-  /** Brings a file or a folder back from the trash, or from a snapshot. Also needs sys/get. Needs the grant sys/put at the path that the input gives (path). */
+  /** Restores a file or a folder from the trash, or from a snapshot. Also requires sys/get. Requires the grant sys/put at the path that the input gives (path). */
   "action:trash.undelete.v1": {
     input: components["schemas"]["ActionTrashUndeleteV1Input"];
     output: components["schemas"]["ActionTrashUndeleteV1Output"];
   };
-  /** Trusts a publisher of transforms. Needs the grant sys/put at /.althing. */
+  /** Trusts a publisher of transforms. Requires the grant sys/put at /.althing. */
   "action:trust.add.v1": {
     input: components["schemas"]["ActionTrustAddV1Input"];
     output: components["schemas"]["ActionTrustAddV1Output"];
   };
-  /** Ends the trust in a publisher. Policies with a signature of this publisher stop running. Needs the grant sys/put at /.althing. */
+  /** Stops trusting a publisher. Policies with a signature from this publisher stop running. Requires the grant sys/put at /.althing. */
   "action:trust.remove.v1": {
     input: components["schemas"]["ActionTrustRemoveV1Input"];
     output: components["schemas"]["ActionTrustRemoveV1Output"];
   };
-  /** Makes an entry at a free path. Its content is a capsule, which may be empty. Needs the grant sys/get and put at the path that the input gives (path). */
+  /** Creates an entry at a free path. Its content is a capsule, which may be empty. Requires the grant sys/get and put at the path that the input gives (path). */
   "action:vdfs.create_entry.v1": {
     input: components["schemas"]["ActionVdfsCreateEntryV1Input"];
     output: components["schemas"]["ActionVdfsCreateEntryV1Output"];
   };
-  /** Deletes an entry, with its metadata and its sidecars. Needs the grant sys/get and delete at the path that the input gives (entry). */
+  /** Deletes an entry, with its metadata and its sidecars. Requires the grant sys/get and delete at the path that the input gives (entry). */
   "action:vdfs.delete_entry.v1": {
     input: components["schemas"]["ActionVdfsDeleteEntryV1Input"];
     output: components["schemas"]["ActionVdfsDeleteEntryV1Output"];
   };
-  /** Gives new and changed files below a folder their embeddings, a page at a time. Needs the grant sys/get, list and put at the path that the input gives (path). */
+  /** Computes embeddings for new and changed files below a folder, a page at a time. Requires the grant sys/get, list and put at the path that the input gives (path). */
   "action:vdfs.index_entries.v1": {
     input: components["schemas"]["ActionVdfsIndexEntriesV1Input"];
     output: components["schemas"]["ActionVdfsIndexEntriesV1Output"];
   };
-  /** Moves an entry to a free path, with its UUID, its metadata and its sidecars. Needs the grant sys/get, put and delete at the path that the input gives (entry and to). */
+  /** Moves an entry to a free path, with its UUID, its metadata and its sidecars. Requires the grant sys/get, put and delete at the path that the input gives (entry and to). */
   "action:vdfs.move_entry.v1": {
     input: components["schemas"]["ActionVdfsMoveEntryV1Input"];
     output: components["schemas"]["ActionVdfsMoveEntryV1Output"];
   };
-  /** Gives entries the embeddings of texts that the caller chooses. Needs the grant sys/get and put at the path that the input gives (entries). */
+  /** Sets the embeddings of entries from texts that the caller provides. Requires the grant sys/get and put at the path that the input gives (entries). */
   "action:vdfs.set_embeddings.v1": {
     input: components["schemas"]["ActionVdfsSetEmbeddingsV1Input"];
     output: components["schemas"]["ActionVdfsSetEmbeddingsV1Output"];
   };
-  /** Sets and removes fields in one namespace of an entry's metadata. Needs the grant sys/get and put at the path that the input gives (entry). */
+  /** Sets and removes fields in one namespace of an entry's metadata. Requires the grant sys/get and put at the path that the input gives (entry). */
   "action:vdfs.update_metadata.v1": {
     input: components["schemas"]["ActionVdfsUpdateMetadataV1Input"];
     output: components["schemas"]["ActionVdfsUpdateMetadataV1Output"];
   };
-  /** Writes the caller's sidecar of this name. Sidecars of other writers stay. Needs the grant sys/get and put at the path that the input gives (entry). */
+  /** Writes the caller's sidecar of this name. Sidecars of other writers are not changed. Requires the grant sys/get and put at the path that the input gives (entry). */
   "action:vdfs.write_sidecar.v1": {
     input: components["schemas"]["ActionVdfsWriteSidecarV1Input"];
     output: components["schemas"]["ActionVdfsWriteSidecarV1Output"];
   };
-  /** Lists the grants that count for the caller. To name a key takes sys/grants. Needs no grant. */
+  /** Lists the grants that apply to the caller. Naming a key requires sys/grants. Requires no grant. */
   "query:access.key.v1": {
     input: components["schemas"]["QueryAccessKeyV1Input"];
     output: components["schemas"]["QueryAccessKeyV1Output"];
   };
-  /** Lists the keys and programs that can read or change a path, each with its grant. Needs the grant sys/grants. */
+  /** Lists the keys and programs that can read or change a path, each with its grant. Requires the grant sys/grants. */
   "query:access.path.v1": {
     input: components["schemas"]["QueryAccessPathV1Input"];
     output: components["schemas"]["QueryAccessPathV1Output"];
   };
-  /** Describes the messages and states of a program's actors, as the active version defines them. Needs the grant {program}/describe. */
+  /** Describes the messages and states of a program's actors, as the active version defines them. Requires the grant {program}/describe. */
   "query:actor.describe.v1": {
     input: components["schemas"]["QueryActorDescribeV1Input"];
     output: components["schemas"]["QueryActorDescribeV1Output"];
   };
-  /** Lists the steps of an actor, a page at a time. Needs the grant actor/history at the path that the input gives (actor). */
+  /** Lists the steps of an actor, a page at a time. Requires the grant actor/history at the path that the input gives (actor). */
   "query:actor.history.v1": {
     input: components["schemas"]["QueryActorHistoryV1Input"];
     output: components["schemas"]["QueryActorHistoryV1Output"];
   };
-  /** Lists messages that could not be delivered, and why. Needs the grant actor/letters at the path that the input gives (actor). */
+  /** Lists messages that could not be delivered, and why. Requires the grant actor/letters at the path that the input gives (actor). */
   "query:actor.letters.v1": {
     input: components["schemas"]["QueryActorLettersV1Input"];
     output: components["schemas"]["QueryActorLettersV1Output"];
   };
-  /** Lists actors by id, a page at a time. Needs the grant actor/list at the path that the input gives (under). */
+  /** Lists actors by id, a page at a time. Requires the grant actor/list at the path that the input gives (under). */
   "query:actor.list.v1": {
     input: components["schemas"]["QueryActorListV1Input"];
     output: components["schemas"]["QueryActorListV1Output"];
   };
-  /** Reads what an actor logged on this node, as far as the node keeps the lines of its program. Needs the grant actor/logs at the path that the input gives (actor). */
+  /** Reads what an actor logged on this node, as far back as the node keeps its program's log. Requires the grant actor/logs at the path that the input gives (actor). */
   "query:actor.logs.v1": {
     input: components["schemas"]["QueryActorLogsV1Input"];
     output: components["schemas"]["QueryActorLogsV1Output"];
   };
-  /** Runs steps of an actor's history again, a page at a time, and compares every hash. Needs the grant actor/replay at the path that the input gives (actor). */
+  /** Runs steps of an actor's history again, a page at a time, and compares every hash. Requires the grant actor/replay at the path that the input gives (actor). */
   "query:actor.replay.v1": {
     input: components["schemas"]["QueryActorReplayV1Input"];
     output: components["schemas"]["QueryActorReplayV1Output"];
   };
-  /** Reads the current state of an actor, or the state after one of its steps. Needs the grant actor/state at the path that the input gives (actor). */
+  /** Reads the current state of an actor, or the state after one of its steps. Requires the grant actor/state at the path that the input gives (actor). */
   "query:actor.state.v1": {
     input: components["schemas"]["QueryActorStateV1Input"];
     output: components["schemas"]["QueryActorStateV1Output"];
   };
-  /** Lists the subscriptions of an actor. Needs the grant actor/subscriptions at the path that the input gives (actor). */
+  /** Lists the subscriptions of an actor. Requires the grant actor/subscriptions at the path that the input gives (actor). */
   "query:actor.subscriptions.v1": {
     input: components["schemas"]["QueryActorSubscriptionsV1Input"];
     output: components["schemas"]["QueryActorSubscriptionsV1Output"];
   };
-  /** Lists the timers of an actor, by name. Needs the grant actor/timers at the path that the input gives (actor). */
+  /** Lists the timers of an actor, by name. Requires the grant actor/timers at the path that the input gives (actor). */
   "query:actor.timers.v1": {
     input: components["schemas"]["QueryActorTimersV1Input"];
     output: components["schemas"]["QueryActorTimersV1Output"];
   };
-  /** Shows how many actors a program has, and how far their upgrade is. Needs the grant sys/programs. */
+  /** Shows how many actors a program has, and the progress of their upgrade. Requires the grant sys/programs. */
   "query:actor.upgrade.v1": {
     input: components["schemas"]["QueryActorUpgradeV1Input"];
     output: components["schemas"]["QueryActorUpgradeV1Output"];
   };
-  /** Chooses a label for a text, or has a language model answer a prompt about it in JSON. Needs the grant node/ai_labels or ai_prompt. */
+  /** Chooses a label for a text, or has a language model answer a prompt about it in JSON. Requires the grant node/ai_labels or ai_prompt. */
   "query:ai.classify_text.v1": {
     input: components["schemas"]["QueryAiClassifyTextV1Input"];
     output: components["schemas"]["QueryAiClassifyTextV1Output"];
   };
-  /** Turns a text into numbers. Texts of similar meaning get similar numbers. Needs the grant node/ai_embed. */
+  /** Turns a text into numbers. Texts of similar meaning get similar numbers. Requires the grant node/ai_embed. */
   "query:ai.generate_embedding.v1": {
     input: components["schemas"]["QueryAiGenerateEmbeddingV1Input"];
     output: components["schemas"]["QueryAiGenerateEmbeddingV1Output"];
   };
-  /** Reads the text of a picture or PDF, in rows as printed. Needs the grant node/ocr. */
+  /** Reads the text of a picture or PDF, in rows as printed. Requires the grant node/ocr. */
   "query:ai.ocr.v1": {
     input: components["schemas"]["QueryAiOcrV1Input"];
     output: components["schemas"]["QueryAiOcrV1Output"];
   };
-  /** Says where a text with a prompt would go. Sends nothing to the endpoint. Needs the grant node/ai_prompt. */
+  /** Shows where a text with a prompt would be sent. Sends nothing to the endpoint. Requires the grant node/ai_prompt. */
   "query:ai.providers.v1": {
     input: components["schemas"]["QueryAiProvidersV1Input"];
     output: components["schemas"]["QueryAiProvidersV1Output"];
   };
-  /** Lists the alarms on needs, and those on the series that the caller may see. Needs the grant sys/status. */
+  /** Lists the alarms on problems, and those on the series that the caller may see. Requires the grant sys/status. */
   "query:alarm.list.v1": {
     input: components["schemas"]["QueryAlarmListV1Input"];
     output: components["schemas"]["QueryAlarmListV1Output"];
   };
-  /** Shows an alarm with its last notices. Also needs the grant to see its series. Needs the grant sys/status. */
+  /** Shows an alarm with its latest notices. Also requires the grant to read its series. Requires the grant sys/status. */
   "query:alarm.show.v1": {
     input: components["schemas"]["QueryAlarmShowV1Input"];
     output: components["schemas"]["QueryAlarmShowV1Output"];
   };
-  /** Lists the instructions of the log, each with its author, its time and the grants that allowed it. Needs the grant sys/log_read. */
+  /** Lists the instructions of the log, each with its author, its time and the grants that allowed it. Requires the grant sys/log_read. */
   "query:audit.list.v1": {
     input: components["schemas"]["QueryAuditListV1Input"];
     output: components["schemas"]["QueryAuditListV1Output"];
   };
-  /** Lists automations. Needs the grant sys/status. */
+  /** Lists automations. Requires the grant sys/status. */
   "query:automation.list.v1": {
     input: components["schemas"]["QueryAutomationListV1Input"];
     output: components["schemas"]["QueryAutomationListV1Output"];
   };
-  /** Shows an automation. Needs the grant sys/status. */
+  /** Shows an automation. Requires the grant sys/status. */
   "query:automation.show.v1": {
     input: components["schemas"]["QueryAutomationShowV1Input"];
     output: components["schemas"]["QueryAutomationShowV1Output"];
   };
-  /** Tells when a rule would have switched in the past days. Switches nothing. Needs the grant sys/status. */
+  /** Shows when a rule would have switched in recent days. Switches nothing. Requires the grant sys/status. */
   "query:automation.try.v1": {
     input: components["schemas"]["QueryAutomationTryV1Input"];
     output: components["schemas"]["QueryAutomationTryV1Output"];
   };
-  /** Shows the last good backup of the realm, and the state of the schedule. Needs the grant sys/status. */
+  /** Shows the last good backup of the realm, and the state of the schedule. Requires the grant sys/status. */
   "query:backup.status.v1": {
     input: components["schemas"]["QueryBackupStatusV1Input"];
     output: components["schemas"]["QueryBackupStatusV1Output"];
   };
-  /** Shows how much of a blob this node has. Needs the grant sys/blob_stat. */
+  /** Shows how much of a blob this node has. Requires the grant sys/blob_stat. */
   "query:blob.stat.v1": {
     input: components["schemas"]["QueryBlobStatV1Input"];
     output: components["schemas"]["QueryBlobStatV1Output"];
   };
-  /** Says where a capsule lies and why, and runs the decision again. Needs sys/members too. Needs the grant sys/get at the path that the input gives (path). */
+  /** Explains where a file is stored and why, and runs the decision again. Also requires sys/members. Requires the grant sys/get at the path that the input gives (path). */
   "query:capsule.explain.v1": {
     input: components["schemas"]["QueryCapsuleExplainV1Input"];
     output: components["schemas"]["QueryCapsuleExplainV1Output"];
   };
-  /** Says whether all capsules are whole, names those that are not, and gives the progress of repairs. Needs the grant sys/status. */
+  /** Reports whether all files are intact, which ones are not, and the progress of repairs. Requires the grant sys/status. */
   "query:capsule.health.v1": {
     input: components["schemas"]["QueryCapsuleHealthV1Input"];
     output: components["schemas"]["QueryCapsuleHealthV1Output"];
   };
-  /** Lists capsules and folders under a prefix, in order, a page at a time. Needs the grant sys/list at the path that the input gives (prefix). */
+  /** Lists files and folders under a prefix, in order, a page at a time. Requires the grant sys/list at the path that the input gives (prefix). */
   "query:capsule.list.v1": {
     input: components["schemas"]["QueryCapsuleListV1Input"];
     output: components["schemas"]["QueryCapsuleListV1Output"];
   };
-  /** Reads a piece of a capsule, after the transforms of its policy. Needs the grant sys/get at the path that the input gives (path). */
+  /** Reads a piece of a file, after the transforms of its policy. Requires the grant sys/get at the path that the input gives (path). */
   "query:capsule.read.v1": {
     input: components["schemas"]["QueryCapsuleReadV1Input"];
     output: components["schemas"]["QueryCapsuleReadV1Output"];
   };
-  /** Describes a capsule, and names its paths. Needs the grant sys/get at the path that the input gives (path). */
+  /** Describes a file and lists its paths. Requires the grant sys/get at the path that the input gives (path). */
   "query:capsule.stat.v1": {
     input: components["schemas"]["QueryCapsuleStatV1Input"];
     output: components["schemas"]["QueryCapsuleStatV1Output"];
   };
-  /** Says which members keep capsules, and how far their copies are. Needs the grant sys/status. */
+  /** Reports which members store files, and how complete their copies are. Requires the grant sys/status. */
   "query:capsule.status.v1": {
     input: components["schemas"]["QueryCapsuleStatusV1Input"];
     output: components["schemas"]["QueryCapsuleStatusV1Output"];
   };
-  /** Says at which offset an upload goes on. Needs the grant sys/put at the path that the input gives (path). */
+  /** Returns the offset at which to resume an upload. Requires the grant sys/put at the path that the input gives (path). */
   "query:capsule.upload.v1": {
     input: components["schemas"]["QueryCapsuleUploadV1Input"];
     output: components["schemas"]["QueryCapsuleUploadV1Output"];
   };
-  /** Lists the machines that take commands, and the last commands. Needs the grant sys/list. */
+  /** Lists the machines that accept commands, and the last commands. Requires the grant sys/list. */
   "query:command.list.v1": {
     input: components["schemas"]["QueryCommandListV1Input"];
     output: components["schemas"]["QueryCommandListV1Output"];
   };
-  /** Tells the result of a command, to each caller that may send such a command. Needs the grant sys/put. */
+  /** Returns the result of a command to any caller that may send such a command. Requires the grant sys/put. */
   "query:command.show.v1": {
     input: components["schemas"]["QueryCommandShowV1Input"];
     output: components["schemas"]["QueryCommandShowV1Output"];
   };
-  /** Shows a setting of this node. Only for the caller local. Needs no grant. */
+  /** Shows a setting of this node. Only for the caller local. Requires no grant. */
   "query:config.get.v1": {
     input: components["schemas"]["QueryConfigGetV1Input"];
     output: components["schemas"]["QueryConfigGetV1Output"];
   };
-  /** Gives the secret of a credential. An access token near its end is refreshed first. Needs the grant node/credential_get at NAME. */
+  /** Returns the secret of a credential. An access token that is about to expire is refreshed first. Requires the grant node/credential_get at NAME. */
   "query:credentials.get.v1": {
     input: components["schemas"]["QueryCredentialsGetV1Input"];
     output: components["schemas"]["QueryCredentialsGetV1Output"];
   };
-  /** Lists the names, kinds and states of the credentials, without their secrets. Needs the grant sys/list at /.althing/credentials, or node/credential_store at ext:EXTENSION/NAME. */
+  /** Lists the names, kinds and states of the credentials, without their secrets. Requires the grant sys/list at /.althing/credentials, or node/credential_store at ext:EXTENSION/NAME. */
   "query:credentials.list.v1": {
     input: components["schemas"]["QueryCredentialsListV1Input"];
     output: components["schemas"]["QueryCredentialsListV1Output"];
   };
-  /** Shows the board of the machine that answers, its devices and its plugins. Needs the grant sys/status. */
+  /** Shows the responding machine's board, devices and plugins. Requires the grant sys/status. */
   "query:device.list.v1": {
     input: components["schemas"]["QueryDeviceListV1Input"];
     output: components["schemas"]["QueryDeviceListV1Output"];
   };
-  /** Checks quorum, clocks, disk, versions, ports, certificates, images, capsules and backup. Needs the grant sys/status. */
+  /** Checks quorum, clocks, disk, versions, ports, certificates, images, capsules and backup. Requires the grant sys/status. */
   "query:doctor.check.v1": {
     input: components["schemas"]["QueryDoctorCheckV1Input"];
     output: components["schemas"]["QueryDoctorCheckV1Output"];
   };
-  /** Gives the next events of a topic and of the topics below it. It can wait for them. Needs the grant node/events_subscribe at the path that the input gives (topic). */
+  /** Returns the next events of a topic and of the topics below it. It can wait for them. Requires the grant node/events_subscribe at the path that the input gives (topic). */
   "query:events.subscribe.v1": {
     input: components["schemas"]["QueryEventsSubscribeV1Input"];
     output: components["schemas"]["QueryEventsSubscribeV1Output"];
   };
-  /** Gives the last calls of an extension, from the journal of the node that runs it. Needs the grant sys/log_read. */
+  /** Returns the last calls of an extension, from the journal of the node that runs it. Requires the grant sys/log_read. */
   "query:extension.audit.v1": {
     input: components["schemas"]["QueryExtensionAuditV1Input"];
     output: components["schemas"]["QueryExtensionAuditV1Output"];
   };
-  /** Lists the extensions, with their states, instances, lags, versions and grants. Needs the grant sys/programs. */
+  /** Lists the extensions, with their states, instances, lags, versions and grants. Requires the grant sys/programs. */
   "query:extension.list.v1": {
     input: components["schemas"]["QueryExtensionListV1Input"];
     output: components["schemas"]["QueryExtensionListV1Output"];
   };
-  /** Gives the last lines that an extension logged on the node that runs it. Needs the grant sys/log_read. */
+  /** Returns the last lines that an extension logged on the node that runs it. Requires the grant sys/log_read. */
   "query:extension.logs.v1": {
     input: components["schemas"]["QueryExtensionLogsV1Input"];
     output: components["schemas"]["QueryExtensionLogsV1Output"];
   };
-  /** Lists the snapshots and schedules of the folders at, above and below a path. Needs the grant sys/list at the path that the input gives (path). */
+  /** Lists the snapshots and schedules of the folders at, above and below a path. Requires the grant sys/list at the path that the input gives (path). */
   "query:folder.snapshots.v1": {
     input: components["schemas"]["QueryFolderSnapshotsV1Input"];
     output: components["schemas"]["QueryFolderSnapshotsV1Output"];
   };
-  /** Shows the genesis of the realm. The hash chains of the log begin with its hash. Needs the grant sys/status. */
+  /** Shows the genesis of the realm. The hash chains of the log begin with its hash. Requires the grant sys/status. */
   "query:genesis.show.v1": {
     input: components["schemas"]["QueryGenesisShowV1Input"];
     output: components["schemas"]["QueryGenesisShowV1Output"];
   };
-  /** Lists all grants. Needs the grant sys/grants. */
+  /** Lists all grants. Requires the grant sys/grants. */
   "query:grant.list.v1": {
     input: components["schemas"]["QueryGrantListV1Input"];
     output: components["schemas"]["QueryGrantListV1Output"];
   };
-  /** Says in words whether anything needs a person, and how the machines are. Needs the grant sys/status. */
+  /** Summarises the problems that need attention, and the state of each machine. Requires the grant sys/status. */
   "query:house.show.v1": {
     input: components["schemas"]["QueryHouseShowV1Input"];
     output: components["schemas"]["QueryHouseShowV1Output"];
   };
-  /** Says what would stop, and what would be lost, without some machines. Needs the grant sys/status. */
+  /** Says what would stop, and what would be lost, without some machines. Requires the grant sys/status. */
   "query:house.without.v1": {
     input: components["schemas"]["QueryHouseWithoutV1Input"];
     output: components["schemas"]["QueryHouseWithoutV1Output"];
   };
-  /** Sends GET or HEAD to a web server. Needs the grant node/http_get at the path that the input gives (url). */
+  /** Sends GET or HEAD to a web server. Requires the grant node/http_get at the path that the input gives (url). */
   "query:http.request.v1": {
     input: components["schemas"]["QueryHttpRequestV1Input"];
     output: components["schemas"]["QueryHttpRequestV1Output"];
   };
-  /** Shows the state of an image on this node: absent, present, compiling, ready or refused. Needs the grant sys/programs. */
+  /** Shows the state of an image on this node: absent, present, compiling, ready or refused. Requires the grant sys/programs. */
   "query:image.status.v1": {
     input: components["schemas"]["QueryImageStatusV1Input"];
     output: components["schemas"]["QueryImageStatusV1Output"];
   };
-  /** Gives a worker the bytes that the next attempt of a job begins with. Needs the grant sys/jobs.claim. */
+  /** Gives a worker the bytes that the next attempt of a job begins with. Requires the grant sys/jobs.claim. */
   "query:jobs.checkpoint.v1": {
     input: components["schemas"]["QueryJobsCheckpointV1Input"];
     output: components["schemas"]["QueryJobsCheckpointV1Output"];
   };
-  /** Counts the jobs of a group by state. Needs the grant sys/jobs.read. */
+  /** Counts the jobs of a group by state. Requires the grant sys/jobs.read. */
   "query:jobs.group.v1": {
     input: components["schemas"]["QueryJobsGroupV1Input"];
     output: components["schemas"]["QueryJobsGroupV1Output"];
   };
-  /** Lists jobs, newest first, and says why they wait. Needs the grant sys/jobs.read. */
+  /** Lists jobs, newest first, and says why they are waiting. Requires the grant sys/jobs.read. */
   "query:jobs.list.v1": {
     input: components["schemas"]["QueryJobsListV1Input"];
     output: components["schemas"]["QueryJobsListV1Output"];
   };
-  /** Gives the end of the text that a job printed. Needs the grant sys/jobs.read. */
+  /** Returns the end of a job's output. Requires the grant sys/jobs.read. */
   "query:jobs.logs.v1": {
     input: components["schemas"]["QueryJobsLogsV1Input"];
     output: components["schemas"]["QueryJobsLogsV1Output"];
   };
-  /** Shows counts, workers, groups and rules. Needs the grant sys/jobs.read. */
+  /** Shows counts, workers, groups and rules. Requires the grant sys/jobs.read. */
   "query:jobs.overview.v1": {
     input: components["schemas"]["QueryJobsOverviewV1Input"];
     output: components["schemas"]["QueryJobsOverviewV1Output"];
   };
-  /** Waits until a worker's claim would get a job, or until an attempt of the worker is over. Needs the grant sys/jobs.claim. */
+  /** Waits until a worker's claim would get a job, or until an attempt of the worker is over. Requires the grant sys/jobs.claim. */
   "query:jobs.poll.v1": {
     input: components["schemas"]["QueryJobsPollV1Input"];
     output: components["schemas"]["QueryJobsPollV1Output"];
   };
-  /** Lists the schedules of jobs. Needs the grant sys/jobs.read. */
+  /** Lists the schedules of jobs. Requires the grant sys/jobs.read. */
   "query:jobs.schedules.v1": {
     input: components["schemas"]["QueryJobsSchedulesV1Input"];
     output: components["schemas"]["QueryJobsSchedulesV1Output"];
   };
-  /** Shows a job, and says why it waits. Needs the grant sys/jobs.read. */
+  /** Shows a job, and says why it is waiting. Requires the grant sys/jobs.read. */
   "query:jobs.show.v1": {
     input: components["schemas"]["QueryJobsShowV1Input"];
     output: components["schemas"]["QueryJobsShowV1Output"];
   };
-  /** Lists the job types, with the schemas of their arguments and the labels of their workers. Needs the grant sys/jobs.read. */
+  /** Lists the job types, with the schemas of their arguments and the labels of their workers. Requires the grant sys/jobs.read. */
   "query:jobs.types.v1": {
     input: components["schemas"]["QueryJobsTypesV1Input"];
     output: components["schemas"]["QueryJobsTypesV1Output"];
   };
-  /** Reads a key. Needs the grant sys/get at the path that the input gives (key). */
+  /** Reads a key. Requires the grant sys/get at the path that the input gives (key). */
   "query:kv.get.v1": {
     input: components["schemas"]["QueryKvGetV1Input"];
     output: components["schemas"]["QueryKvGetV1Output"];
   };
-  /** Lists keys under a prefix, in order, a page at a time. Needs the grant sys/list at the path that the input gives (prefix). */
+  /** Lists keys under a prefix, in order, a page at a time. Requires the grant sys/list at the path that the input gives (prefix). */
   "query:kv.list.v1": {
     input: components["schemas"]["QueryKvListV1Input"];
     output: components["schemas"]["QueryKvListV1Output"];
   };
-  /** Says whether a name is held. A caller that waits for a name asks here, and writes nothing. Needs the grant sys/leases.hold at the path that the input gives (name). */
+  /** Says whether a name is held. A caller can poll this without writing anything. Requires the grant sys/leases.hold at the path that the input gives (name). */
   "query:leases.get.v1": {
     input: components["schemas"]["QueryLeasesGetV1Input"];
     output: components["schemas"]["QueryLeasesGetV1Output"];
   };
-  /** Lists leases in the order of their names, a page at a time. Needs the grant sys/leases.read. */
+  /** Lists leases in the order of their names, a page at a time. Requires the grant sys/leases.read. */
   "query:leases.list.v1": {
     input: components["schemas"]["QueryLeasesListV1Input"];
     output: components["schemas"]["QueryLeasesListV1Output"];
   };
-  /** Runs an entry again on a copy of the state, and says what it did step by step. Needs the grant sys/log_explain. */
+  /** Runs an entry again on a copy of the state, and says what it did step by step. Requires the grant sys/log_explain. */
   "query:log.explain.v1": {
     input: components["schemas"]["QueryLogExplainV1Input"];
     output: components["schemas"]["QueryLogExplainV1Output"];
   };
-  /** Lists entries of the log with their outcomes. Needs the grant sys/log_read. */
+  /** Lists entries of the log with their outcomes. Requires the grant sys/log_read. */
   "query:log.list.v1": {
     input: components["schemas"]["QueryLogListV1Input"];
     output: components["schemas"]["QueryLogListV1Output"];
   };
-  /** Recomputes the chains of the log, its signatures and the state hash, and compares. Needs the grant sys/log_read. */
+  /** Recomputes the chains of the log, its signatures and the state hash, and compares. Requires the grant sys/log_read. */
   "query:log.verify.v1": {
     input: components["schemas"]["QueryLogVerifyV1Input"];
     output: components["schemas"]["QueryLogVerifyV1Output"];
   };
-  /** Lists the mail accounts, with their states and the time when mail was last seen. Needs the grant sys/list at /.althing/mail. */
+  /** Lists the mail accounts, with their states and the time when mail was last seen. Requires the grant sys/list at /.althing/mail. */
   "query:mail.accounts.v1": {
     input: components["schemas"]["QueryMailAccountsV1Input"];
     output: components["schemas"]["QueryMailAccountsV1Output"];
   };
-  /** Gives the headers, the text and the attachments of a mail. Needs the grant node/mail_parse. */
+  /** Returns the headers, the text and the attachments of a mail. Requires the grant node/mail_parse. */
   "query:mail.parse.v1": {
     input: components["schemas"]["QueryMailParseV1Input"];
     output: components["schemas"]["QueryMailParseV1Output"];
   };
-  /** Lists the tools for assistants that the owner has picked and the caller's grants reach. Needs no grant. */
+  /** Lists the tools for assistants that the owner has picked and the caller's grants allow. Requires no grant. */
   "query:mcp.tools.v1": {
     input: components["schemas"]["QueryMcpToolsV1Input"];
     output: components["schemas"]["QueryMcpToolsV1Output"];
   };
-  /** Lists the members of the realm, how they are, and the invitations that are open. Needs the grant sys/members. */
+  /** Lists the members of the realm, their status, and the open invitations. Requires the grant sys/members. */
   "query:member.list.v1": {
     input: components["schemas"]["QueryMemberListV1Input"];
     output: components["schemas"]["QueryMemberListV1Output"];
   };
-  /** Lists the models that this node can run, and says whether the realm has them. Needs no grant. */
+  /** Lists the models that this node can run, and says whether the realm has them. Requires no grant. */
   "query:models.list.v1": {
     input: components["schemas"]["QueryModelsListV1Input"];
     output: components["schemas"]["QueryModelsListV1Output"];
   };
-  /** Lists the devices that announce themselves at the MQTT broker, with the inputs that would record them. Needs the grant sys/list at /.althing/mqtt. */
+  /** Lists the devices that announce themselves to the MQTT broker, and suggests inputs for recording their values. Requires the grant sys/list at /.althing/mqtt. */
   "query:mqtt.discover.v1": {
     input: components["schemas"]["QueryMqttDiscoverV1Input"];
     output: components["schemas"]["QueryMqttDiscoverV1Output"];
   };
-  /** Shows the MQTT broker of the realm, the inputs, and the state of the connection. Needs the grant sys/list at /.althing/mqtt. */
+  /** Shows the MQTT broker of the realm, the inputs, and the state of the connection. Requires the grant sys/list at /.althing/mqtt. */
   "query:mqtt.show.v1": {
     input: components["schemas"]["QueryMqttShowV1Input"];
     output: components["schemas"]["QueryMqttShowV1Output"];
   };
-  /** Lists the names that this node knows for public keys. Needs the grant sys/status. */
+  /** Lists the names that this node knows for public keys. Requires the grant sys/status. */
   "query:name.list.v1": {
     input: components["schemas"]["QueryNameListV1Input"];
     output: components["schemas"]["QueryNameListV1Output"];
   };
-  /** Repeats a text, and names the caller's key and the node's version. Needs no grant. */
+  /** Repeats a text, and names the caller's key and the node's version. Requires no grant. */
   "query:node.ping.v1": {
     input: components["schemas"]["QueryNodePingV1Input"];
     output: components["schemas"]["QueryNodePingV1Output"];
   };
-  /** Lists all operations of this node: schemas of input and output, and the grant each needs. Needs the grant node/operation_list. */
+  /** Lists all operations of this node: schemas of input and output, and the grant each requires. Requires the grant node/operation_list. */
   "query:operation.list.v1": {
     input: components["schemas"]["QueryOperationListV1Input"];
     output: components["schemas"]["QueryOperationListV1Output"];
   };
-  /** Says how the installations of shipped things on this node stand. Needs the grant sys/put at /.althing. */
+  /** Shows the progress of the installations of shipped packages on this node. Requires the grant sys/put at /.althing. */
   "query:package.status.v1": {
     input: components["schemas"]["QueryPackageStatusV1Input"];
     output: components["schemas"]["QueryPackageStatusV1Output"];
   };
-  /** Runs an uploaded placement program on a page of capsules. Needs sys/list and sys/members too. Needs the grant sys/stage. */
+  /** Runs an uploaded placement program on a page of files. Also requires sys/list and sys/members. Requires the grant sys/stage. */
   "query:placement.test.v1": {
     input: components["schemas"]["QueryPlacementTestV1Input"];
     output: components["schemas"]["QueryPlacementTestV1Output"];
   };
-  /** Gives the policy that holds for a path. Needs the grant sys/get at the path that the input gives (path). */
+  /** Returns the policy that applies to a path. Requires the grant sys/get at the path that the input gives (path). */
   "query:policy.get.v1": {
     input: components["schemas"]["QueryPolicyGetV1Input"];
     output: components["schemas"]["QueryPolicyGetV1Output"];
   };
-  /** Lists all policies. Needs the grant sys/list at /.althing/policies. */
+  /** Lists all policies. Requires the grant sys/list at /.althing/policies. */
   "query:policy.list.v1": {
     input: components["schemas"]["QueryPolicyListV1Input"];
     output: components["schemas"]["QueryPolicyListV1Output"];
   };
-  /** Describes what a program takes: calls and queries of a contract, or messages of actors. Needs the grant sys/programs. */
+  /** Describes what a program accepts: calls and queries of a contract, or messages of actors. Requires the grant sys/programs. */
   "query:program.describe.v1": {
     input: components["schemas"]["QueryProgramDescribeV1Input"];
     output: components["schemas"]["QueryProgramDescribeV1Output"];
   };
-  /** Lists the programs of the realm and their images. Needs the grant sys/programs. */
+  /** Lists the programs of the realm and their images. Requires the grant sys/programs. */
   "query:program.list.v1": {
     input: components["schemas"]["QueryProgramListV1Input"];
     output: components["schemas"]["QueryProgramListV1Output"];
   };
-  /** Reads what a program logged on this node since it started. Needs the grant {program}/logs. */
+  /** Reads what a program logged on this node since it started. Requires the grant {program}/logs. */
   "query:program.logs.v1": {
     input: components["schemas"]["QueryProgramLogsV1Input"];
     output: components["schemas"]["QueryProgramLogsV1Output"];
   };
-  /** Runs a query of a program, which changes nothing. Needs the grant {program}/{method}. */
+  /** Runs a query of a program, which changes nothing. Requires the grant {program}/{method}. */
   "query:program.query.v1": {
     input: components["schemas"]["QueryProgramQueryV1Input"];
     output: components["schemas"]["QueryProgramQueryV1Output"];
   };
-  /** Shows a program: its images, its owner and, on request, the number of its keys. Needs the grant sys/programs. */
+  /** Shows a program: its images, its owner and, on request, the number of its keys. Requires the grant sys/programs. */
   "query:program.show.v1": {
     input: components["schemas"]["QueryProgramShowV1Input"];
     output: components["schemas"]["QueryProgramShowV1Output"];
   };
-  /** Gives the history of a series as so many values as a chart has room for. Needs the grant sys/list at the path that the input gives (series). */
+  /** Returns the history of a series, reduced to as many values as a chart can show. Requires the grant sys/list at the path that the input gives (series). */
   "query:readings.history.v1": {
     input: components["schemas"]["QueryReadingsHistoryV1Input"];
     output: components["schemas"]["QueryReadingsHistoryV1Output"];
   };
-  /** Tells for how many days the history of readings is kept. Needs the grant sys/get. */
+  /** Returns how many days the history of readings is kept. Requires the grant sys/get. */
   "query:readings.keep.v1": {
     input: components["schemas"]["QueryReadingsKeepV1Input"];
     output: components["schemas"]["QueryReadingsKeepV1Output"];
   };
-  /** Lists the newest reading of each series. Needs the grant sys/list at the path that the input gives (prefix). */
+  /** Lists the newest reading of each series. Requires the grant sys/list at the path that the input gives (prefix). */
   "query:readings.list.v1": {
     input: components["schemas"]["QueryReadingsListV1Input"];
     output: components["schemas"]["QueryReadingsListV1Output"];
   };
-  /** Shows the state of the realm on this node. Needs the grant sys/status. */
+  /** Shows the state of the realm on this node. Requires the grant sys/status. */
   "query:realm.status.v1": {
     input: components["schemas"]["QueryRealmStatusV1Input"];
     output: components["schemas"]["QueryRealmStatusV1Output"];
   };
-  /** Lists all roles and the keys that hold them. Needs the grant sys/grants. */
+  /** Lists all roles and the keys that hold them. Requires the grant sys/grants. */
   "query:role.list.v1": {
     input: components["schemas"]["QueryRoleListV1Input"];
     output: components["schemas"]["QueryRoleListV1Output"];
   };
-  /** Checks whether the members can follow a switch of the semantics; changes nothing. Needs the grant sys/status. */
+  /** Checks whether all members support switching to a newer semantics number; changes nothing. Requires the grant sys/status. */
   "query:semantics.check.v1": {
     input: components["schemas"]["QuerySemanticsCheckV1Input"];
     output: components["schemas"]["QuerySemanticsCheckV1Output"];
   };
-  /** Shows the number of the semantics in force, and the highest number that each member runs. Needs the grant sys/status. */
+  /** Shows the number of the semantics in force, and the highest number that each member runs. Requires the grant sys/status. */
   "query:semantics.show.v1": {
     input: components["schemas"]["QuerySemanticsShowV1Input"];
     output: components["schemas"]["QuerySemanticsShowV1Output"];
   };
-  /** Lists the open sessions of an author, and the sequence number that opens the next one. Needs the grant sys/sessions. */
+  /** Lists the open sessions of an author, and the sequence number that opens the next one. Requires the grant sys/sessions. */
   "query:session.list.v1": {
     input: components["schemas"]["QuerySessionListV1Input"];
     output: components["schemas"]["QuerySessionListV1Output"];
   };
-  /** Lists the spokes of this realm, and tells how this node reaches its own hub. Needs the grant sys/status. */
+  /** Lists the spokes of this realm, and shows how this node reaches its own hub. Requires the grant sys/status. */
   "query:spoke.list.v1": {
     input: components["schemas"]["QuerySpokeListV1Input"];
     output: components["schemas"]["QuerySpokeListV1Output"];
   };
-  /** Lists the tokens that this node takes. Needs the grant node/token_list. */
+  /** Lists the tokens that this node accepts. Requires the grant node/token_list. */
   "query:token.list.v1": {
     input: components["schemas"]["QueryTokenListV1Input"];
     output: components["schemas"]["QueryTokenListV1Output"];
   };
-  /** Lists the deleted and replaced versions of a file or a folder, a page at a time. Needs the grant sys/list at the path that the input gives (path). */
+  /** Lists the deleted and replaced versions of a file or a folder, a page at a time. Requires the grant sys/list at the path that the input gives (path). */
   "query:trash.list.v1": {
     input: components["schemas"]["QueryTrashListV1Input"];
     output: components["schemas"]["QueryTrashListV1Output"];
   };
-  /** Lists the trusted publishers. Needs the grant sys/list at /.althing/publishers. */
+  /** Lists the trusted publishers. Requires the grant sys/list at /.althing/publishers. */
   "query:trust.list.v1": {
     input: components["schemas"]["QueryTrustListV1Input"];
     output: components["schemas"]["QueryTrustListV1Output"];
   };
-  /** Counts the entries below a folder whose hash is not the field content of a namespace. Needs the grant sys/list at the path that the input gives (path). */
+  /** Counts the entries below a folder whose hash is not the field content of a namespace. Requires the grant sys/list at the path that the input gives (path). */
   "query:vdfs.count_unread.v1": {
     input: components["schemas"]["QueryVdfsCountUnreadV1Input"];
     output: components["schemas"]["QueryVdfsCountUnreadV1Output"];
   };
-  /** Describes an entry of the tree. Needs the grant sys/get at the path that the input gives (entry). */
+  /** Describes an entry of the tree. Requires the grant sys/get at the path that the input gives (entry). */
   "query:vdfs.get_entry.v1": {
     input: components["schemas"]["QueryVdfsGetEntryV1Input"];
     output: components["schemas"]["QueryVdfsGetEntryV1Output"];
   };
-  /** Lists the entries and folders in a folder, in order, a page at a time. Needs the grant sys/list at the path that the input gives (path). */
+  /** Lists the entries and folders in a folder, in order, a page at a time. Requires the grant sys/list at the path that the input gives (path). */
   "query:vdfs.list_entries.v1": {
     input: components["schemas"]["QueryVdfsListEntriesV1Input"];
     output: components["schemas"]["QueryVdfsListEntriesV1Output"];
   };
-  /** Lists the sidecars of an entry, of all writers. Needs the grant sys/get at the path that the input gives (entry). */
+  /** Lists the sidecars of an entry, of all writers. Requires the grant sys/get at the path that the input gives (entry). */
   "query:vdfs.list_sidecars.v1": {
     input: components["schemas"]["QueryVdfsListSidecarsV1Input"];
     output: components["schemas"]["QueryVdfsListSidecarsV1Output"];
   };
-  /** Reads a sidecar, a piece at a time. Needs the grant sys/get at the path that the input gives (entry). */
+  /** Reads a sidecar, a piece at a time. Requires the grant sys/get at the path that the input gives (entry). */
   "query:vdfs.read_sidecar.v1": {
     input: components["schemas"]["QueryVdfsReadSidecarV1Input"];
     output: components["schemas"]["QueryVdfsReadSidecarV1Output"];
   };
-  /** Finds entries below a folder by text, type and metadata, a page at a time. Needs the grant sys/list at the path that the input gives (path). */
+  /** Finds entries below a folder by text, type and metadata, a page at a time. Requires the grant sys/list at the path that the input gives (path). */
   "query:vdfs.search.v1": {
     input: components["schemas"]["QueryVdfsSearchV1Input"];
     output: components["schemas"]["QueryVdfsSearchV1Output"];
   };
-  /** Finds the indexed entries below a folder that are nearest in meaning to a text. Needs the grant sys/get and list at the path that the input gives (path). */
+  /** Finds the indexed entries below a folder that are nearest in meaning to a text. Requires the grant sys/get and list at the path that the input gives (path). */
   "query:vdfs.search_similar.v1": {
     input: components["schemas"]["QueryVdfsSearchSimilarV1Input"];
     output: components["schemas"]["QueryVdfsSearchSimilarV1Output"];
@@ -1193,19 +1193,19 @@ export interface components {
             /** @description The public key, in hexadecimal. Default: the caller's key. */
             key?: string | null;
         };
-        /** @description The name to take. */
+        /** @description The lease to acquire. */
         AcquireInput: {
             /** @description The name. */
             name: string;
             /**
-             * @description Tells people which process holds the name.
+             * @description A description of the process that holds the lease.
              * @default
              */
             note?: string;
             /** @description The time that the lease lasts without a renewal, in microseconds: 1 s to 24 h. Default: 30 s. */
             ttl_us?: number | null;
         };
-        /** @description A call of an operation. */
+        /** @description A call to an operation. */
         Action: {
             /** @description The input of the operation. */
             input: {
@@ -1330,7 +1330,7 @@ export interface components {
         ActionHttpRequestV1Output: components["schemas"]["HttpAnswer"];
         ActionImagePrepareV1Input: components["schemas"]["ImageInput"];
         ActionImagePrepareV1Output: components["schemas"]["ImageStatus"];
-        /** @description A call of an operation. */
+        /** @description A call to an operation. */
         ActionInput: {
             /** @description The input of the operation. */
             input: {
@@ -1515,10 +1515,10 @@ export interface components {
              * @default false
              */
             descending?: boolean;
-            /** @description Most steps to return, up to 1,000. Default: 100. */
+            /** @description Maximum number of steps to return, up to 1,000. Default: 100. */
             limit?: number | null;
         };
-        /** @description Names an actor. */
+        /** @description Identifies an actor. */
         ActorInput: {
             /** @description The actor's id. */
             actor: string;
@@ -1527,7 +1527,7 @@ export interface components {
         ActorListInput: {
             /** @description Only actors after this id. For the next page, give the last id of this page. */
             after?: string | null;
-            /** @description Most actors to return, up to 1,000. Default: 100. */
+            /** @description Maximum number of actors to return, up to 1,000. Default: 100. */
             limit?: number | null;
             /** @description Only actors of this program. */
             program?: string | null;
@@ -1543,7 +1543,7 @@ export interface components {
              * @default 0
              */
             after?: number;
-            /** @description Most lines to return, up to 1,000. Default: 100. */
+            /** @description Maximum number of lines to return, up to 1,000. Default: 100. */
             limit?: number | null;
         };
         /** @description A page of actors. */
@@ -1560,7 +1560,7 @@ export interface components {
             /** @description The program's id. */
             program: string;
         };
-        /** @description One round of the removal of an actor. */
+        /** @description The result of one round of removing an actor. */
         ActorRemoveOutput: {
             /** @description Index of the log entry. */
             index: number;
@@ -1582,7 +1582,7 @@ export interface components {
             /** @description The step whose state to restore. */
             to: number;
         };
-        /** @description Numbers of actors, and of their waiting work. */
+        /** @description Counts of actors and of their pending work. */
         Actors: {
             /** @description Dead letters that are kept. */
             letters: number;
@@ -1599,9 +1599,9 @@ export interface components {
             total: number;
             /** @description Programs whose actors are being migrated, or checked for waiting messages. */
             upgrading: number;
-            /** @description Messages that wait. */
+            /** @description Waiting messages. */
             waiting: number;
-            /** @description Size of the messages that wait, in bytes. */
+            /** @description Size of the waiting messages, in bytes. */
             waiting_bytes: number;
         };
         /** @description A new grant. */
@@ -1638,11 +1638,11 @@ export interface components {
             /** @description Whether the image gave the recorded answer. Null if the image could not run. */
             is_same: boolean | null;
         };
-        /** @description The way of a notice to one receiver. */
+        /** @description The delivery of a notice to one receiver. */
         AlarmDelivery: {
             /** @description Why the receiver did not get the notice. */
             reason: string | null;
-            /** @description How far the delivery is. */
+            /** @description The state of the delivery. */
             state: components["schemas"]["DeliveryState"];
             /** @description `mqtt` or `webhook:NAME`. */
             to: string;
@@ -1653,16 +1653,16 @@ export interface components {
             alarm: components["schemas"]["AlarmShown"];
             /** @description The notices of its last firings, newest first. */
             history: components["schemas"]["AlarmNotice"][];
-            /** @description Notices that made room for newer ones before each receiver had them. */
+            /** @description The number of notices that were dropped for newer ones before every receiver had them. */
             lost: number;
         };
         /** @description The alarms of a realm. */
         AlarmList: {
-            /** @description The alarms, by name. */
+            /** @description The alarms, sorted by name. */
             alarms: components["schemas"]["AlarmShown"][];
             /** @description Present while no alarm on a series can be set or can fire. */
             hindrance?: components["schemas"]["Hindrance"] | null;
-            /** @description The number of alarms that the hindrance stops. */
+            /** @description The number of alarms that cannot fire because of `hindrance`. */
             stalled: number;
         };
         /** @description Names an alarm or an automation. */
@@ -1670,9 +1670,9 @@ export interface components {
             /** @description Its name. */
             name: string;
         };
-        /** @description The beginning or the end of a firing. */
+        /** @description The start or the end of a firing. */
         AlarmNotice: {
-            /** @description Its way to each receiver. */
+            /** @description Its delivery to each receiver. */
             deliveries: components["schemas"]["AlarmDelivery"][];
             /** @description The id that receivers get. */
             id: string;
@@ -1686,25 +1686,25 @@ export interface components {
             /** @description If true, the alarm stays in the list until its receivers have its last notices. */
             owes: boolean;
         };
-        /** @description An alarm's rule. It replaces the whole rule of an alarm of this name. */
+        /** @description An alarm's rule. It replaces any existing rule with this name. */
         AlarmSetInput: {
-            /** @description A greater value is trouble. The unit is the present unit of the series. */
+            /** @description A greater value is trouble. The unit is the current unit of the series. */
             above?: components["schemas"]["LimitInput"] | null;
             /** @description A smaller value is trouble. */
             below?: components["schemas"]["LimitInput"] | null;
-            /** @description The series must be back for so long before the alarm ends. Default: 60, and 20 for needs. */
+            /** @description The series must be back to normal for this long before the alarm ends. Default: 60, and 20 with `needs`. */
             calm_seconds?: number | null;
-            /** @description Trouble must last so long before the alarm comes on. Default: 0, and 20 for needs. */
+            /** @description Trouble must last this long before the alarm fires. Default: 0, and 20 with `needs`. */
             for_seconds?: number | null;
             /**
              * @description Whether to publish the alarm at the realm's MQTT broker.
              * @default false
              */
             mqtt?: boolean;
-            /** @description The alarm's name: 1 to 64 of `a-z 0-9 - _`. */
+            /** @description The alarm's name: 1 to 64 characters from `a-z 0-9 - _`. */
             name: string;
             /**
-             * @description Whether to send each need of the house. Such an alarm has no series and no limits.
+             * @description Whether to send a notice for each problem that `althing status` shows. Such an alarm has no series and no limits.
              * @default false
              */
             needs?: boolean;
@@ -1730,45 +1730,45 @@ export interface components {
             above: number | null;
             /** @description A smaller value is trouble. */
             below: number | null;
-            /** @description The series must be back for so long before the alarm ends. */
+            /** @description The series must be back to normal for this long before the alarm ends. */
             calm_seconds: number;
             /** @description Deliveries that have failed several times. The leader keeps trying. */
             failing: components["schemas"]["AlarmDelivery"][];
-            /** @description Trouble must last so long before the alarm comes on. */
+            /** @description Trouble must last this long before the alarm fires. */
             for_seconds: number;
             /** @description Whether the MQTT broker gets its notices. */
             mqtt: boolean;
             /** @description Its name. */
             name: string;
             /**
-             * @description Whether it sends each need of the house.
+             * @description Whether it sends a notice for each problem that `althing status` shows.
              * @default false
              */
             needs: boolean;
             /** @description The rule in words. */
             rule: string;
-            /** @description The series that it watches. Empty for an alarm on needs. */
+            /** @description The series that it watches. Empty for an alarm on problems. */
             series: string;
             /** @description The caller that set the rule. */
             set_by: string;
             /** @description Whether a series without values is trouble. */
             silent: boolean;
-            /** @description The beginning of that trouble, in microseconds since the Unix epoch. */
+            /** @description When that trouble started, in microseconds since the Unix epoch. */
             since_us: number | null;
-            /** @description How the alarm is now. */
+            /** @description Its current state. */
             state: components["schemas"]["AlarmState"];
-            /** @description While it waits or is on: the trouble in words, such as `above -15 °C`. */
+            /** @description While it is waiting or on: the trouble in words, such as `above -15 °C`. */
             trouble: string | null;
             /** @description The unit of both limits. */
             unit: string;
             /** @description The credentials of the webhooks that get its notices. */
             webhooks: string[];
         };
-        /** @description How an alarm is. */
+        /** @description The state of an alarm. */
         AlarmState: "quiet" | "waiting" | "on" | "removed";
-        /** @description The result of a trial. */
+        /** @description The result of a test notice. */
         AlarmTrial: {
-            /** @description The way to each receiver. Empty if the alarm has no receiver. */
+            /** @description The delivery to each receiver. Empty if the alarm has no receiver. */
             deliveries: components["schemas"]["AlarmDelivery"][];
         };
         /** @description A contract's answer to a query. */
@@ -1787,7 +1787,7 @@ export interface components {
             /** @description The bytes, in base64. */
             data_base64: string;
             /**
-             * @description The number of bytes that were sent before. 0, the default, begins the upload anew.
+             * @description The number of bytes that were sent before. 0, the default, restarts the upload.
              * @default 0
              */
             offset?: number;
@@ -1810,27 +1810,27 @@ export interface components {
             name: string;
             /** @description The place among the attachments, from 1. */
             number: number;
-            /** @description With `attachments_to`: the path of the capsule. */
+            /** @description With `attachments_to`: the path of the stored file. */
             path?: string | null;
             /** @description The number of bytes. */
             size: number;
         };
         /** @description The last calls of an extension on one node, since that node started. */
         Audit: {
-            /** @description The calls, the oldest first. */
+            /** @description The calls, oldest first. */
             calls: components["schemas"]["Called"][];
         };
         /** @description A grant under which an instruction ran. */
         AuditGrant: {
             /** @description Whether the grant reserves its path: grants for shorter prefixes do not apply there. */
             exclusive: boolean;
-            /** @description When the grant ends, in microseconds since the Unix epoch. */
+            /** @description When the grant expires, in microseconds since the Unix epoch. */
             expires_us?: number | null;
             /** @description The grant's number. `action:grant.revoke.v1` needs it. */
             id: number;
-            /** @description A method, several with `|` between, or `*`. */
+            /** @description A method, several separated by `|`, or `*`. */
             method: string;
-            /** @description Path prefix. Present if it is text. Without any prefix the grant holds everywhere. */
+            /** @description Path prefix. Present if it is text. Without any prefix the grant applies everywhere. */
             prefix?: string | null;
             /** @description Path prefix in base64. Present if it is not text. */
             prefix_base64?: string | null;
@@ -1853,17 +1853,17 @@ export interface components {
             grant?: number | null;
             /** @description Only instructions that this public key signed, in hexadecimal. */
             key?: string | null;
-            /** @description The page ends with the entry that brings it to so many records; 100 if absent, 1,000 at most. */
+            /** @description The page ends with the entry that brings it to this many records. Default: 100, at most 1,000. */
             limit?: number | null;
             /** @description Only instructions that name this path, or a path below it. */
             path?: string | null;
-            /** @description Runs the log again to find the grants of entries without a note. Needs `sys/log_explain`. */
+            /** @description Runs the log again to find the grants of entries that have none recorded. Requires `sys/log_explain`. */
             replay?: boolean | null;
             /** @description Only this entry and later ones. */
             since?: number | null;
-            /** @description Only entries of this time or later, in microseconds since the Unix epoch. */
+            /** @description Only entries from this time or later, in microseconds since the Unix epoch. */
             since_us?: number | null;
-            /** @description Includes the upkeep of the realm: sessions, reports of members, renewals, readings. */
+            /** @description Includes the realm's housekeeping: sessions, member reports, renewals, readings. */
             upkeep?: boolean | null;
         };
         /** @description A page of the audit. */
@@ -1888,7 +1888,7 @@ export interface components {
             failure?: string | null;
             /**
              * @description Ids of the grants under which it ran. Empty if it needed none, or was refused. Absent if this node has
-             *     no note of the entry.
+             *     no record of the entry's grants.
              */
             grants?: number[] | null;
             /** @description Index of its entry. */
@@ -1897,9 +1897,9 @@ export interface components {
             key: string;
             /** @description The method. */
             method: string;
-            /** @description The paths for which it needed grants. Bytes that are no UTF-8 show as U+FFFD. */
+            /** @description The paths for which it needed grants. Bytes that are not valid UTF-8 appear as U+FFFD. */
             paths?: string[];
-            /** @description Its place in the entry, from 0. */
+            /** @description Its position in the entry, from 0. */
             position: number;
             /** @description The program. */
             program: string;
@@ -1908,7 +1908,7 @@ export interface components {
             /** @description When the entry was proposed, in microseconds since the Unix epoch. */
             timestamp_us: number;
         };
-        /** @description An automation, and how it is. */
+        /** @description An automation with its current state. */
         Automation: {
             /** @description The name of its author. */
             by: string;
@@ -1916,7 +1916,7 @@ export interface components {
             failure: string | null;
             /** @description Oldest first. Empty in a list. */
             history: components["schemas"]["AutomationEvent"][];
-            /** @description Whether the action of the last switching is still to be done. */
+            /** @description Whether the action of the last switch is still pending. */
             owes: boolean;
             /** @description Its rule. */
             rule: components["schemas"]["AutomationRule"];
@@ -1924,10 +1924,10 @@ export interface components {
             sentence: string;
             /** @description `off`, `on`, `paused`, or `stopped` after a loop. */
             state: string;
-            /** @description One sentence on the present state. */
+            /** @description One sentence that explains the current state. */
             why: string;
         };
-        /** @description A step in the history of an automation. */
+        /** @description An event in the history of an automation. */
         AutomationEvent: {
             /** @description `on`, `off`, `held`, `failed` or `note`. */
             kind: string;
@@ -1938,7 +1938,7 @@ export interface components {
         };
         /** @description The automations that the caller may see. */
         AutomationList: {
-            /** @description By name. */
+            /** @description Sorted by name. */
             automations: components["schemas"]["Automation"][];
         };
         /** @description Names an alarm or an automation. */
@@ -1946,78 +1946,84 @@ export interface components {
             /** @description Its name. */
             name: string;
         };
-        /** @description The rule of an automation. It replaces the whole rule of an automation of this name. */
+        /** @description The rule of an automation. It replaces any existing rule with this name. */
         AutomationRule: {
             /**
-             * @description The trigger must hold for so long before the automation switches on.
+             * @description The trigger must hold for this long before the automation switches on.
              * @default 0
              */
             for_seconds: number;
             /**
-             * @description The least time between two actions.
+             * @description The minimum time between two actions.
              * @default 0
              */
             gap_seconds: number;
-            /** @description 1 to 64 of `a-z 0-9 - _`. */
+            /** @description 1 to 64 characters from `a-z 0-9 - _`. */
             name: string;
             /** @description Runs when the automation switches off. */
             off: components["schemas"]["Action"] | null;
             /** @description Runs when the automation switches on. */
             on: components["schemas"]["Action"];
-            /** @description Outside of this time of day, the automation is off. */
+            /** @description Outside this daily window, the automation is off. */
             only_between: components["schemas"]["Window"] | null;
             /** @description Unless this holds, the automation is off. */
             only_if: components["schemas"]["Proviso"] | null;
-            /** @description The state while the series of a limit has no value. Default: `off` if the action `off` is no notice, else `keep`. */
+            /**
+             * @description What to do while the watched series has no data. Default: `off` if the rule has an `off` action other than a
+             *     notice, otherwise `keep`.
+             */
             silent: components["schemas"]["Silent"] | null;
             /** @description The trigger. */
             when: components["schemas"]["When"];
-            /** @description The zone of the times of day, like `Europe/Berlin`. Default: UTC. */
+            /** @description The time zone of the rule, like `Europe/Berlin`. Default: UTC. */
             zone: string | null;
         };
-        /** @description The rule of an automation. It replaces the whole rule of an automation of this name. */
+        /** @description The rule of an automation. It replaces any existing rule with this name. */
         AutomationRuleInput: {
             /**
-             * @description The trigger must hold for so long before the automation switches on.
+             * @description The trigger must hold for this long before the automation switches on.
              * @default 0
              */
             for_seconds?: number;
             /**
-             * @description The least time between two actions.
+             * @description The minimum time between two actions.
              * @default 0
              */
             gap_seconds?: number;
-            /** @description 1 to 64 of `a-z 0-9 - _`. */
+            /** @description 1 to 64 characters from `a-z 0-9 - _`. */
             name: string;
             /** @description Runs when the automation switches off. */
             off?: components["schemas"]["ActionInput"] | null;
             /** @description Runs when the automation switches on. */
             on: components["schemas"]["ActionInput"];
-            /** @description Outside of this time of day, the automation is off. */
+            /** @description Outside this daily window, the automation is off. */
             only_between?: components["schemas"]["WindowInput"] | null;
             /** @description Unless this holds, the automation is off. */
             only_if?: components["schemas"]["ProvisoInput"] | null;
-            /** @description The state while the series of a limit has no value. Default: `off` if the action `off` is no notice, else `keep`. */
+            /**
+             * @description What to do while the watched series has no data. Default: `off` if the rule has an `off` action other than a
+             *     notice, otherwise `keep`.
+             */
             silent?: components["schemas"]["SilentInput"] | null;
             /** @description The trigger. */
             when: components["schemas"]["WhenInput"];
-            /** @description The zone of the times of day, like `Europe/Berlin`. Default: UTC. */
+            /** @description The time zone of the rule, like `Europe/Berlin`. Default: UTC. */
             zone?: string | null;
         };
-        /** @description The switchings that a rule would have made. */
+        /** @description When a rule would have switched on and off. It is tried on mean values, so a spike of a few seconds may be missed. */
         AutomationTrial: {
             /** @description Oldest first. */
             events: components["schemas"]["AutomationEvent"][];
-            /** @description Whether there were more than 500. */
+            /** @description Whether there were more events. Only the oldest 500 are returned. */
             truncated: boolean;
         };
-        /** @description A backup that was written to its end. */
+        /** @description A backup that was written completely. */
         Backup: {
             /** @description The bytes that this backup added to the archive. */
             added_bytes: number;
             /** @description The size of its streams. */
             bytes: number;
-            /** @description The number of things that the backup lacks, such as capsules whose disk was missing. Absent if it lacks nothing. */
+            /** @description The number of items missing from the backup, such as files whose disk was missing. Absent if there are none. */
             gaps?: number;
             /** @description Its realm, its time and its kind. */
             header: components["schemas"]["BackupHeader"];
@@ -2028,20 +2034,20 @@ export interface components {
             /** @description The number of its streams. */
             streams: number;
         };
-        /** @description A backup with gaps or damage, or one that found no room. The next complete backup ends the flaw. */
+        /** @description A backup with gaps or damage, or one that ran out of space. The next complete backup clears the flaw. */
         BackupFlaw: {
-            /** @description Whether it should hold the bytes of capsules. If so, only a backup with capsules ends the flaw. */
+            /** @description Whether it should include file contents. If so, only a backup that includes them clears the flaw. */
             capsules: boolean;
-            /** @description The id of the backup. Empty if it found no room. */
+            /** @description The id of the backup. Empty if it ran out of space. */
             id: string;
             /** @description One fault, a semicolon, and the remedy. */
             reason: string;
             /** @description Its file, folder or bucket. */
             to: string;
         };
-        /** @description The facts of a backup that its writer gives. They are not encrypted. */
+        /** @description The details of a backup, as recorded by its writer. They are not encrypted. */
         BackupHeader: {
-            /** @description Whether the backup holds the bytes of capsules. */
+            /** @description Whether the backup includes file contents. */
             capsules: boolean;
             /** @description The last entry in the backup's state. */
             index: number;
@@ -2058,7 +2064,7 @@ export interface components {
             interval_seconds: number;
             /** @description The start of its last backup, in microseconds since the Unix epoch. */
             last_us?: number | null;
-            /** @description Whether the fault may end without a person, as when a bucket is away. */
+            /** @description Whether the error may clear up by itself, as when a bucket is unreachable. */
             may_pass: boolean;
             /** @description The number of the member that ran the schedule last. */
             member: number;
@@ -2068,14 +2074,14 @@ export interface components {
             since_us: number;
             /** @description The folder or the bucket. */
             to: string;
-            /** @description If the last try has failed: the fault, a semicolon, and the remedy. */
+            /** @description If the last attempt failed: the error, a semicolon, and the remedy. */
             trouble?: string | null;
         };
         /** @description The backups of the realm. */
         BackupStatus: {
             /** @description Present if the newest backup cannot be restored in full. */
             flaw?: components["schemas"]["BackupFlaw"] | null;
-            /** @description The last good backup, by hand or by the schedule. */
+            /** @description The last good backup, manual or scheduled. */
             last?: components["schemas"]["LastBackup"] | null;
             /** @description The public half of the realm's recovery key, if the realm has one. */
             recovery_key?: string | null;
@@ -2085,11 +2091,11 @@ export interface components {
         /** @description A backup to take. */
         BackupTakeInput: {
             /**
-             * @description Leave out the chunks of capsules.
+             * @description Leave out file contents.
              * @default false
              */
             no_capsules?: boolean;
-            /** @description The way to the bucket. Default: the section `[backup]` of the node's settings. Only for the caller `local`. */
+            /** @description How to reach the bucket. Default: `[backup]` in the node's settings. Only for the caller `local`. */
             s3?: components["schemas"]["S3Input"] | null;
             /**
              * @description Add the secret keys of the node and of its callers. Only for the caller `local`.
@@ -2110,7 +2116,7 @@ export interface components {
             frequency_hz?: number | null;
             /** @description The machine: a member with a board, or a spoke. */
             node: string;
-            /** @description If the command comes later, the machine drops it. An hour at most. Default: 30,000. */
+            /** @description If the command takes longer to arrive, the machine drops it. An hour at most. Default: 30,000. */
             within_ms?: number | null;
         };
         /**
@@ -2129,7 +2135,7 @@ export interface components {
             /** @description Size of the whole blob, in bytes. */
             size: number;
         };
-        /** @description Names a blob. */
+        /** @description Identifies a blob. */
         BlobStatInput: {
             /** @description BLAKE3 of the blob, in hexadecimal. */
             hash: string;
@@ -2138,7 +2144,7 @@ export interface components {
         Broker: {
             /** @description `mqtt://HOST:PORT`, or `mqtts://HOST:PORT` for TLS. */
             address: string;
-            /** @description The certificates of the issuers to trust, in PEM. Without them, a node trusts the issuers of its machine. */
+            /** @description The CA certificates to trust, in PEM. Without them, a node trusts the CAs of its machine. */
             ca?: string | null;
             /** @description The credential with the user's password. */
             credential?: string | null;
@@ -2153,9 +2159,9 @@ export interface components {
         };
         /** @description Bytes, or the start of them. */
         BytesShown: {
-            /** @description In base64, if it is no text that people read. */
+            /** @description In base64, if it is not readable text. */
             base64?: string | null;
-            /** @description How many there are in all. */
+            /** @description Total number of bytes. */
             bytes: number;
             /** @description As text. */
             text?: string | null;
@@ -2191,20 +2197,20 @@ export interface components {
         };
         /** @description A call of a host function. */
         CallShown: {
-            /** @description Its arguments, long ones cut. */
+            /** @description Its arguments. Long ones are truncated. */
             args: [
                 string,
                 string
             ][];
-            /** @description What that program asked of the host, in order. */
+            /** @description The host calls that the called program made, in order. */
             calls?: components["schemas"]["CallShown"][];
-            /** @description What it cost, and what the program cost that it called. */
+            /** @description Fuel used, including that of the program that it called. */
             fuel: number;
             /** @description The function. */
             function: string;
             /** @description The grant that let it call another program. */
             granted_to?: string | null;
-            /** @description What it gave, if anything. */
+            /** @description What it returned, if anything. */
             result?: string;
         };
         /** @description A call of an operation. The journal keeps no payload. */
@@ -2222,7 +2228,7 @@ export interface components {
             /** @description The end of the call, in microseconds since the Unix epoch. */
             time_us: number;
         };
-        /** @description Names a timer. */
+        /** @description Identifies a timer. */
         CancelInput: {
             /** @description The actor's id. */
             actor: string;
@@ -2239,23 +2245,23 @@ export interface components {
             failure?: string | null;
             /** @description BLAKE3 of the original. Absent if the caller may not read the original. */
             hash?: string | null;
-            /** @description The UUID. A copy or move keeps it, unless the policy of the new path stores the bytes anew. */
+            /** @description The UUID. A copy or move keeps it, unless the policy of the new path stores the bytes again. */
             id: string;
-            /** @description Names and values that the writer gave. */
+            /** @description Names and values set by the writer. */
             metadata: {
                 [key: string]: string;
             };
-            /** @description The time of the put, in microseconds since the Unix epoch. */
+            /** @description When the file was written, in microseconds since the Unix epoch. */
             modified_us: number;
             /** @description The path. */
             path: string;
-            /** @description The prefix of the policy that holds. Absent where no policy is set. */
+            /** @description The prefix of the policy that applies. Absent where no policy is set. */
             policy?: string | null;
-            /** @description Size and ETag of the bytes that a read gives. Absent until the transforms have run, and if they fail. */
+            /** @description Size and ETag of the bytes that a read returns. Absent until the transforms have run, and if they fail. */
             result?: components["schemas"]["Measure"] | null;
             /** @description Index of the entry that wrote the record. */
             revision: number;
-            /** @description Bytes of the original. */
+            /** @description The size of the original, in bytes. */
             size: number;
             /** @description Names of the transforms that a read runs. */
             transforms: string[];
@@ -2286,35 +2292,35 @@ export interface components {
             being_repaired: components["schemas"]["AffectedCapsules"];
             /** @description The sum of their sizes. */
             bytes: number;
-            /** @description The rate limit of the node that answers. Null for no limit. */
+            /** @description The rate limit of the responding node. Null for no limit. */
             bytes_per_second_max: number | null;
-            /** @description Capsules, held ones too. A capsule with several paths counts once. */
+            /** @description The number of capsules, including held ones. A capsule with several paths counts once. */
             capsules: number;
             /** @description The capsules that are degraded. */
             degraded: components["schemas"]["AffectedCapsules"];
-            /** @description Bytes of capsules that the running repairs and moves have done, summed over the members. */
+            /** @description Bytes that the running repairs and moves have processed, summed over the members. */
             done_bytes: number;
-            /** @description Whether all capsules are whole, and nothing is left to check, decide, move or delete. */
+            /** @description Whether all capsules are intact, and nothing is left to check, decide, move or delete. */
             is_settled: boolean;
-            /** @description Bytes that they have left. */
+            /** @description Bytes that they have yet to process. */
             left_bytes: number;
             /** @description The capsules that are lost. */
             lost: components["schemas"]["AffectedCapsules"];
             /** @description The members, in the order of their numbers. */
             members: components["schemas"]["MemberHealth"][];
-            /** @description Capsules on their way to another layout. */
+            /** @description Capsules that are being moved to another layout. */
             moving: number;
-            /** @description The time that the slowest member needs for them. Null if that time is unknown, or if no byte is left. */
+            /** @description The time that the slowest member needs for them. Null if that time is unknown, or if nothing is left. */
             seconds_left: number | null;
             /** @description The worst state of any capsule. */
             state: components["schemas"]["CapsuleState"];
             /** @description Copies and shards that members have yet to delete. */
             surplus: number;
-            /** @description Capsules whose parts a member has yet to look for. */
+            /** @description Capsules whose parts a member has yet to check. */
             to_check: number;
-            /** @description Capsules for which the leader has yet to decide. */
+            /** @description Capsules whose placement the leader has yet to decide. */
             to_decide: number;
-            /** @description Capsules that move if the answer of their placement program stays the same. */
+            /** @description Capsules that will be moved unless their placement program changes its decision. */
             waiting: number;
             /** @description The most frequent warnings of placement programs. */
             warnings: components["schemas"]["PlacementWarning"][];
@@ -2328,9 +2334,9 @@ export interface components {
         };
         /** @description A page of capsules. */
         CapsuleListInput: {
-            /** @description The `next` of the page before. */
+            /** @description The `next` value of the previous page. */
             after?: string | null;
-            /** @description Most capsules and folders to return, up to 1,000. Default: 100. */
+            /** @description The maximum number of files and folders to return, up to 1,000. Default: 100. */
             limit?: number | null;
             /**
              * @description Only paths that begin with this text. For a folder, end it with a slash. Default: `/`.
@@ -2349,12 +2355,12 @@ export interface components {
             capsules: components["schemas"]["Capsule"][];
             /** @description The folders, each with a slash at its end. */
             folders: string[];
-            /** @description If there is another page, its `after`. */
+            /** @description The `after` value for the next page, if there is one. */
             next?: string | null;
         };
         /** @description An upload that is complete, and the attributes of its capsule. */
         CapsulePutInput: {
-            /** @description The media type. Default: by the first bytes, or else by the ending of the path. */
+            /** @description The media type. Default: by the first bytes, or else by the file extension. */
             content_type?: string | null;
             /** @description Write only while the path has this revision. 0 stands for a free path. */
             if_revision?: number | null;
@@ -2368,7 +2374,7 @@ export interface components {
             /** @description The path for which the bytes were sent. */
             path: string;
             /**
-             * @description Return the transaction for the client's own signature.
+             * @description Return the transaction for the client to sign.
              * @default false
              */
             sign?: boolean;
@@ -2379,7 +2385,7 @@ export interface components {
         };
         /** @description A piece of a capsule. */
         CapsuleReadInput: {
-            /** @description Most bytes to return, up to 1 MiB, which is the default. */
+            /** @description The maximum number of bytes to return, up to 1 MiB, which is the default. */
             length?: number | null;
             /**
              * @description The first byte. Default: 0.
@@ -2396,7 +2402,7 @@ export interface components {
             /** @description The path of a capsule. */
             path: string;
             /**
-             * @description Return the transaction for the client's own signature.
+             * @description Return the transaction for the client to sign.
              * @default false
              */
             sign?: boolean;
@@ -2410,7 +2416,7 @@ export interface components {
         CapsuleState: "whole" | "being-repaired" | "degraded" | "lost";
         /** @description An upload of the caller at this node. */
         CapsuleUploadInput: {
-            /** @description The path of the capsule to be. */
+            /** @description The path of the new capsule. */
             path: string;
             /**
              * @description Whether the client will sign the put with its own key.
@@ -2437,7 +2443,7 @@ export interface components {
         ChangeShown: {
             /** @description The key. */
             key: components["schemas"]["BytesShown"];
-            /** @description Whose it is: a program, or one of the machine's own keyspaces. */
+            /** @description Its owner: a program, or one of the machine's own keyspaces. */
             keyspace: string;
             /** @description Its value after; absent when it is deleted. */
             new?: components["schemas"]["BytesShown"] | null;
@@ -2453,7 +2459,7 @@ export interface components {
             /** @description The path. With `on_conflict`, it may have a number. */
             path: string;
         };
-        /** @description The findings of one node. A node that keeps no chunks checks nothing. */
+        /** @description The results from one node. A node that stores no chunks checks nothing. */
         Checked: {
             /** @description Their stored bytes. */
             bytes: number;
@@ -2475,7 +2481,7 @@ export interface components {
             /** @description The number of the member. */
             member: number;
         };
-        /** @description The answers of all members that know capsules. */
+        /** @description The responses of all members that support capsules. */
         CheckedAnswers: {
             /** @description The answers, in the order of the members' numbers. */
             members: components["schemas"]["CheckedAnswer"][];
@@ -2488,16 +2494,16 @@ export interface components {
             model: string;
             /** @description `local`, or scheme, host and port of the endpoint. */
             provider: string;
-            /** @description With labels: `{label, scores: [{label, score}], truncated}`. With a prompt: the JSON of the model. */
+            /** @description With labels: `{label, scores: [{label, score}], truncated}`. With a prompt: the model's JSON. */
             result: unknown;
         };
         /** @description A text, with either `labels` or a `prompt`. */
         ClassifyInput: {
-            /** @description 2 to 64 words or phrases. The text stays on the realm's nodes. Needs `node/ai_labels`. */
+            /** @description 2 to 64 words or phrases. The text stays on the realm's nodes. Requires `node/ai_labels`. */
             labels?: string[] | null;
             /** @description If false, the call fails rather than send the text to an endpoint on another machine. Default: true. */
             may_leave?: boolean | null;
-            /** @description The task for the language model. The text goes to the endpoint. Needs `node/ai_prompt`. */
+            /** @description The task for the language model. The text goes to the endpoint. Requires `node/ai_prompt`. */
             prompt?: string | null;
             /** @description With a prompt: the JSON schema that the answer must match. */
             schema?: unknown;
@@ -2509,7 +2515,7 @@ export interface components {
             /** @description How far the log's clock is ahead of this machine's clock, in microseconds. */
             lead_us: number;
         };
-        /** @description Names a session. */
+        /** @description Identifies a session. */
         CloseInput: {
             /** @description The session's number, as query:session.list.v1 shows it. */
             session: number;
@@ -2520,11 +2526,11 @@ export interface components {
             freed_bytes: number;
             /** @description Chunks that were deleted. */
             freed_chunks: number;
-            /** @description The part of these bytes that only saved snapshots, or running puts and reads, need. */
+            /** @description How many of these bytes are needed only by saved snapshots, or by writes and reads in progress. */
             held_bytes: number;
             /** @description Their stored bytes. */
             kept_bytes: number;
-            /** @description Chunks that stay. */
+            /** @description Chunks that were kept. */
             kept_chunks: number;
         };
         /** @description The answer of one member, or its error. */
@@ -2536,7 +2542,7 @@ export interface components {
             /** @description The number of the member. */
             member: number;
         };
-        /** @description The answers of all members that know capsules. */
+        /** @description The responses of all members that support capsules. */
         CollectedAnswers: {
             /** @description The answers, in the order of the members' numbers. */
             members: components["schemas"]["CollectedAnswer"][];
@@ -2555,7 +2561,7 @@ export interface components {
             /** @description The machine. */
             node: string;
         };
-        /** @description A command, and how far it has come. */
+        /** @description A command, and its progress. */
         CommandShown: {
             /** @description `buzzer`, `fan` or `led/INDEX`. */
             device: string;
@@ -2563,23 +2569,23 @@ export interface components {
             id: number;
             /** @description The machine. */
             node: string;
-            /** @description Why it is not done. */
+            /** @description Why it was not carried out. */
             reason: string | null;
-            /** @description The command in words. Empty if it is replaced. */
+            /** @description The command in words. Empty if it was replaced. */
             says: string;
             /** @description When it was sent, by the log's clock, in microseconds since the Unix epoch. */
             sent_us: number | null;
-            /** @description `waiting` and `taken` pass. `done`, `failed`, `late`, `replaced` and `unknown` are results. */
+            /** @description `waiting` and `taken` are temporary. `done`, `failed`, `late`, `replaced` and `unknown` are final. */
             state: components["schemas"]["CommandState"];
         };
         /**
-         * @description How far a command has come.
+         * @description The progress of a command.
          * @enum {string}
          */
         CommandState: "waiting" | "taken" | "done" | "failed" | "late" | "replaced" | "unknown";
         /** @description Machines and their last commands. */
         Commands: {
-            /** @description The last commands, the newest first. */
+            /** @description The last commands, newest first. */
             commands: components["schemas"]["CommandShown"][];
             /** @description The members that have or had a board, and the spokes, by name. */
             machines: components["schemas"]["Target"][];
@@ -2593,7 +2599,7 @@ export interface components {
         Compression: "zstd" | "lz4" | "none";
         /** @description How stored chunks are compressed. */
         CompressionInput: "zstd" | "lz4" | "none";
-        /** @description The fate of a change. One field is present, or none if there was nothing to change. */
+        /** @description The result of a change. One field is present, or none if there was nothing to change. */
         Concluded: {
             /** @description Index of the entry that made the change. */
             index?: number | null;
@@ -2638,17 +2644,17 @@ export interface components {
          */
         ConfigureInput: {
             /**
-             * @description This number of jobs stays in each of the states done, dead and cancelled.
+             * @description How many jobs are kept in each of the states done, dead and cancelled.
              * @default null
              */
             keep_jobs?: number | null;
             /**
-             * @description A job that has ended stays for this time, in microseconds.
+             * @description How long a finished job is kept, in microseconds.
              * @default null
              */
             keep_us?: number | null;
             /**
-             * @description The most jobs that run at once, by selector.
+             * @description Maximum number of jobs running at once, by selector.
              * @default {}
              */
             limit?: {
@@ -2660,17 +2666,17 @@ export interface components {
              */
             pause?: string[];
             /**
-             * @description The most open jobs of one author.
+             * @description Maximum number of open jobs per author.
              * @default null
              */
             queue_jobs?: number | null;
             /**
-             * @description Selectors whose pause ends.
+             * @description Selectors to resume.
              * @default []
              */
             resume?: string[];
             /**
-             * @description Selectors whose limit ends.
+             * @description Selectors whose limit is removed.
              * @default []
              */
             unlimit?: string[];
@@ -2687,16 +2693,16 @@ export interface components {
             /** @description Write only while the new path has this revision. 0 stands for a free path. */
             if_revision?: number | null;
             /**
-             * @description Return the transaction for the client's own signature.
+             * @description Return the transaction for the client to sign.
              * @default false
              */
             sign?: boolean;
-            /** @description The new path. A value that is there is replaced. */
+            /** @description The new path. An existing value is replaced. */
             to: string;
         };
         /** @description A new entry. */
         CreateInput: {
-            /** @description The media type. Default: by the ending of the path. */
+            /** @description The media type. Default: by the file extension. */
             content_type?: string | null;
             /** @description The content, as text. */
             data?: string | null;
@@ -2713,7 +2719,7 @@ export interface components {
                     [key: string]: unknown;
                 };
             };
-            /** @description The name for people. Default: the last part of the path. */
+            /** @description The display name. Default: the last part of the path. */
             name?: string | null;
             /** @description Default: `fail`. */
             on_conflict?: components["schemas"]["OnConflictInput"];
@@ -2728,7 +2734,7 @@ export interface components {
             client?: components["schemas"]["OauthClient"] | null;
             /** @description In the state `reconnect`: the command that connects the account again. */
             command?: string | null;
-            /** @description The end of the access token, in microseconds since the Unix epoch. */
+            /** @description When the access token expires, in microseconds since the Unix epoch. */
             expires_us?: number | null;
             /** @description `webhook`, `password`, `api-key`, `oauth`, or `unreadable` if the seal is not valid. */
             kind: components["schemas"]["CredentialKind"];
@@ -2740,7 +2746,7 @@ export interface components {
             receiver?: string | null;
             /** @description The only addresses that may receive the secret. */
             receivers?: string[];
-            /** @description The last refresh if `connected`, else the beginning of the state. In microseconds since the Unix epoch. */
+            /** @description The last refresh if `connected`, otherwise when the state began. In microseconds since the Unix epoch. */
             since_us?: number | null;
             /** @description For `oauth`: `connected`, `failing` while the nodes try again, or `reconnect` if a person must log in again. */
             state?: components["schemas"]["CredentialState"] | null;
@@ -2748,7 +2754,7 @@ export interface components {
             user?: string | null;
         };
         /**
-         * @description The use of a credential.
+         * @description What a credential is used for.
          * @enum {string}
          */
         CredentialKind: "webhook" | "password" | "api-key" | "oauth" | "unreadable";
@@ -2759,7 +2765,7 @@ export interface components {
         };
         /** @description The secret of a credential. It has no `Debug`, so no log can show it. */
         CredentialSecret: {
-            /** @description The end of the access token, in microseconds since the Unix epoch. */
+            /** @description When the access token expires, in microseconds since the Unix epoch. */
             expires_us?: number | null;
             /** @description The header that takes the API key, unless the key is a bearer token. */
             header?: string | null;
@@ -2767,7 +2773,7 @@ export interface components {
             kind: components["schemas"]["CredentialKind"];
             /** @description The name of the credential. */
             name: string;
-            /** @description The password, the key or the access token. No operation gives a refresh token. */
+            /** @description The password, the key or the access token. No operation returns a refresh token. */
             secret: string;
             /** @description The user that goes with the password or the token. */
             user?: string | null;
@@ -2792,13 +2798,13 @@ export interface components {
             /** @description The address to which the provider sent the code. */
             redirect_uri: string;
             /**
-             * @description Return the transaction for the client's own signature.
+             * @description Return the transaction for the client to sign.
              * @default false
              */
             sign?: boolean;
-            /** @description The user that goes with the token. IMAP needs the user. */
+            /** @description The user that goes with the token. IMAP requires it. */
             user?: string | null;
-            /** @description The verifier of PKCE. */
+            /** @description The PKCE verifier. */
             verifier: string;
         };
         /** @description A credential. */
@@ -2806,7 +2812,7 @@ export interface components {
             /** @description Its name. */
             name: string;
             /**
-             * @description Return the transaction for the client's own signature.
+             * @description Return the transaction for the client to sign.
              * @default false
              */
             sign?: boolean;
@@ -2821,7 +2827,7 @@ export interface components {
             /** @description List only the credentials that this extension has stored. */
             extension?: string | null;
         };
-        /** @description Where the bytes of a capsule lie, and how they are stored. */
+        /** @description Where and how the bytes of a capsule are stored. */
         Decision: {
             /** @description No node with any of these labels. */
             avoid?: [
@@ -2858,13 +2864,13 @@ export interface components {
             /** @description The step that it became; absent when it did not even reach the actor. */
             step?: components["schemas"]["ShownStep"] | null;
         };
-        /** @description How far a delivery is. */
+        /** @description The state of a delivery. */
         DeliveryState: "owed" | "sent" | "failed";
         /** @description A permission that a plugin lacks. */
         Denial: {
             /** @description The line that grants it. It replaces a line with the same key. */
             line: string;
-            /** @description The head of the plugin's section in permission.toml. */
+            /** @description The header of the plugin's section in permission.toml. */
             section: string;
             /** @description What the plugin asked for, such as `the I²C address 0x48`. */
             what: string;
@@ -2882,7 +2888,7 @@ export interface components {
             grant: components["schemas"]["GrantNeeded"];
             /** @description JSON schema of the input. */
             input: components["schemas"]["Schema"];
-            /** @description Whether it reads or changes. */
+            /** @description Whether it reads or makes changes. */
             kind: components["schemas"]["OperationKind"];
             /** @description `query:` or `action:`, a dotted name, a version. */
             name: string;
@@ -2902,7 +2908,7 @@ export interface components {
         Device: {
             /** @description The bus and the address. */
             bus: string;
-            /** @description The fault that it shows on command. */
+            /** @description The fault that it was told to simulate. */
             fault: string | null;
             /** @description Its name. */
             name: string;
@@ -2917,18 +2923,18 @@ export interface components {
             interval_us: number;
             /** @description Colours of the row of LEDs, as #rrggbb. */
             leds: string[];
-            /** @description The machine's name, with which its series begin. */
+            /** @description The machine's name, which is the first part of its series' names. */
             node: string;
             /**
-             * @description What the owner should look at, such as a file that is passed over, or two plugins for one LED.
+             * @description Things that need attention, such as an ignored file, or two plugins that set the same LED.
              * @default []
              */
             notices: string[];
-            /** @description The mistake for which that file is not in force. */
+            /** @description The error that keeps that file from taking effect. */
             permission_error: string | null;
             /** @description The path of permission.toml on the machine. */
             permission_file: string | null;
-            /** @description All plugins, in their order. Of two plugins that set one LED, the later one wins. */
+            /** @description All plugins, in order. If two plugins set the same LED, the later one wins. */
             plugins: components["schemas"]["PluginShown"][];
             /** @description Whether the board has a picture to show: GET /v1/board/screen.png. */
             screen: boolean;
@@ -2972,7 +2978,7 @@ export interface components {
             /** @description The name of the account. */
             account: string;
             /**
-             * @description Return the transaction for the client's own signature.
+             * @description Return the transaction for the client to sign.
              * @default false
              */
             sign?: boolean;
@@ -3006,10 +3012,10 @@ export interface components {
             folder?: string | null;
             /** @description The realm counts the jobs of a group together. */
             group?: string | null;
-            /** @description While the realm keeps a job of the caller with this key, the answer is that job. */
+            /** @description If the realm still has a job of the caller with this key, that job is returned. */
             idempotency_key?: string | null;
             /**
-             * @description Paths of the capsules that the job reads.
+             * @description Paths of the files that the job reads.
              * @default []
              */
             inputs?: string[];
@@ -3027,9 +3033,9 @@ export interface components {
             requires?: string[];
             /** @description The job waits until this time, in microseconds since the Unix epoch. */
             start_at_us?: number | null;
-            /** @description The same, in microseconds from the entry that makes the job. */
+            /** @description The same, in microseconds from the entry that creates the job. */
             start_in_us?: number | null;
-            /** @description A name that `query:jobs.types.v1` lists, or the path of a capsule with a task package. */
+            /** @description A name that `query:jobs.types.v1` lists, or the path of a file with a task package. */
             type: string;
         };
         /** @description Requests for several jobs. */
@@ -3058,12 +3064,12 @@ export interface components {
             command?: string | null;
             /** @description The problem and its consequence, in whole sentences. */
             finding: string;
-            /** @description Stays the same for as long as the problem lasts. A need of the house keeps its id. */
+            /** @description Stays the same for as long as the problem lasts. A problem from the house's status keeps its id. */
             id: string;
             /** @description The remedy, in whole sentences. */
             remedy: string;
         };
-        /** @description The output of an action that has nothing else to say. */
+        /** @description The output of an action that returns nothing else. */
         Done: {
             /** @description Index of the log entry. A read with the freshness `at-least` this index sees the change. */
             index: number;
@@ -3087,7 +3093,7 @@ export interface components {
         };
         /** @description The effect of new embeddings. */
         Embedded: {
-            /** @description Entries that had no embedding or another one. */
+            /** @description Entries that had no embedding or a different one. */
             changed: number;
         };
         /** @description The embedding of a text. */
@@ -3100,7 +3106,7 @@ export interface components {
             model: string;
             /** @description `local`. */
             provider: string;
-            /** @description Whether the model has read only the beginning of the text. */
+            /** @description Whether the model read only the beginning of the text. */
             truncated: boolean;
         };
         /** @description An event that a call emitted. */
@@ -3114,12 +3120,12 @@ export interface components {
             /** @description The event's topic. */
             topic: string;
         };
-        /** @description The versions to destroy. */
+        /** @description The versions to delete permanently. */
         EmptyInput: {
-            /** @description The `next` of the call before. */
+            /** @description The `next` value of the previous call. */
             after?: string | null;
             /**
-             * @description Only count all these versions.
+             * @description Count the versions without deleting them.
              * @default false
              */
             dry_run?: boolean;
@@ -3131,12 +3137,12 @@ export interface components {
             /** @description A file or a folder; `/` for the whole trash. */
             path: string;
             /**
-             * @description Return the transaction for the client's own signature.
+             * @description Return the transaction for the client to sign.
              * @default false
              */
             sign?: boolean;
             /**
-             * @description Destroy the versions that snapshots of folders have too, also under the earlier paths of these capsules.
+             * @description Also delete the versions in folder snapshots, including those under earlier paths of these files.
              * @default false
              */
             snapshots?: boolean;
@@ -3148,11 +3154,11 @@ export interface components {
         Entry: components["schemas"]["ShownEntry"];
         /** @description An entry, with either `text` or `embedding`. Indexing keeps this embedding until the content changes. */
         EntryEmbeddingInput: {
-            /** @description The numbers that `query:ai.generate_embedding.v1` gave. */
+            /** @description The numbers that `query:ai.generate_embedding.v1` returned. */
             embedding?: number[] | null;
             /** @description The UUID or the path of the entry. */
             entry: string;
-            /** @description The words by which a search finds the entry. */
+            /** @description The text that searches are matched against. */
             text?: string | null;
         };
         /** @description An entry. */
@@ -3166,11 +3172,14 @@ export interface components {
             entries: components["schemas"]["VdfsEntry"][];
             /** @description The folders, each with a slash at its end. */
             folders: string[];
-            /** @description If there is another page, its `after`. A short or empty page may have one, too. */
+            /** @description The `after` value for the next page, if there is one. A short or empty page may have one, too. */
             next?: string | null;
         };
         /** @description Why a request failed. */
         Error: {
+            /** @description A more exact cause than the kind, if there is one. Later versions add to these: `missing-grant`, `owners-only`, `private-folder`, `semantics-too-old`, `disk-full`, `unknown-operation`, `unknown-field`, `unknown-method`, `session-closed`, `already-decided`, `lease-conflict`, `other-history`, `unknown-member`, `models-program-missing`, `local-file`. */
+            cause?: string;
+            grant?: components["schemas"]["MissingGrant"];
             /**
              * @description What a program can act on.
              * @enum {string}
@@ -3182,7 +3191,7 @@ export interface components {
             retry_after_ms?: number;
         };
         Event: components["schemas"]["ShownEvent"];
-        /** @description The place of an event in the log. */
+        /** @description The position of an event in the log. */
         EventLogged: {
             /** @description Index of the entry. */
             index: number;
@@ -3210,21 +3219,21 @@ export interface components {
             /** @description The key has this value, in base64. */
             value_base64?: string | null;
         };
-        /** @description Where a capsule lies, and why. */
+        /** @description Where a capsule is stored, and why. */
         Explanation: {
             /** @description The same image on the same facts, once more. Null if no program has decided. */
             again: components["schemas"]["Again"] | null;
-            /** @description The number of chunks that were looked for: those of the capsule, up to 4,096. Null if their list is lost. */
+            /** @description The number of chunks that were checked: those of the capsule, up to 4,096. Null if their list is lost. */
             chunks: number | null;
             /** @description The run that decided. Null if no program has decided. */
             decided: components["schemas"]["Run"] | null;
             /** @description False while chunks are on their way to these members. */
             is_settled: boolean;
-            /** @description The members that are to keep the chunks. */
+            /** @description The members that should store the chunks. */
             layout: components["schemas"]["Layout"];
-            /** @description The members that have some of these chunks, or that do not answer. */
+            /** @description The members that have some of these chunks, or that are not responding. */
             members: components["schemas"]["Keeper"][];
-            /** @description The active program on the facts of now. Null if the policy names no program. */
+            /** @description The active program on the current facts. Null if the policy names no program. */
             now: components["schemas"]["Run"] | null;
             /** @description The path. */
             path: string;
@@ -3245,7 +3254,7 @@ export interface components {
         };
         /** @description An extension of the realm. */
         Extension: {
-            /** @description The version that runs. */
+            /** @description The version that is running. */
             active: components["schemas"]["VersionShown"] | null;
             /** @description The sentences of `waits_for` that are about limits or the publisher, and not about grants. */
             cautions: string[];
@@ -3254,7 +3263,7 @@ export interface components {
             /** @description The grants of its key. Grants for `any` and for roles count too, and are not listed. */
             grants: components["schemas"]["Granted"][];
             /**
-             * @description The members that run it, or are to run it.
+             * @description The members that run it, or should run it.
              * @default []
              */
             instances: components["schemas"]["InstanceShown"][];
@@ -3268,15 +3277,15 @@ export interface components {
             settings: {
                 [key: string]: string;
             };
-            /** @description Events that were skipped since the last reload, because the guest trapped or passed a limit. */
+            /** @description Events that were skipped since the last reload, because the guest trapped or exceeded a limit. */
             skipped: number;
-            /** @description The version that waits to be activated. */
+            /** @description The version that is waiting to be activated. */
             staged: components["schemas"]["VersionShown"] | null;
-            /** @description The last word of its nodes. If one instance is failing, the extension is. */
+            /** @description The state that its nodes last reported. If one instance is failing, so is the extension. */
             state: components["schemas"]["ExtensionState"];
             /** @description If it is failing, the reason. */
             trouble: string | null;
-            /** @description The things to which the owner must agree before the staged version runs, a sentence each. */
+            /** @description What the owner must approve before the staged version can run, one sentence each. */
             waits_for: string[];
         };
         /** @description The owner's answer to a staged version. */
@@ -3291,7 +3300,7 @@ export interface components {
             /** @description The name of the extension. */
             name: string;
             /**
-             * @description The settings to change. `null` brings a default back.
+             * @description The settings to change. `null` restores the default.
              * @default {}
              */
             settings?: {
@@ -3308,15 +3317,15 @@ export interface components {
             /** @description Only this extension. If the realm does not have it, the answer is `not-found`. */
             name?: string | null;
         };
-        /** @description The name of an extension, and its wishes. */
+        /** @description The name of an extension, and what it asks for. */
         ExtensionManifestInput: {
             /**
-             * @description For people.
+             * @description For display only.
              * @default
              */
             description?: string;
             /**
-             * @description The extension hears of changes at these paths and below them. It needs `sys/list` there.
+             * @description The extension is notified of changes at these paths and below them. It requires `sys/list` there.
              * @default []
              */
             events?: string[];
@@ -3337,7 +3346,7 @@ export interface components {
              *     }
              */
             limits?: components["schemas"]["LimitsInput"];
-            /** @description Small letters, digits, `-` and `_`, a letter first. */
+            /** @description Lowercase letters, digits, `-` and `_`, starting with a letter. */
             name: string;
             /** @description The nodes on which it may run. Default: the leader. */
             placement?: components["schemas"]["ExtensionPlacementInput"];
@@ -3348,12 +3357,12 @@ export interface components {
             settings?: {
                 [key: string]: string;
             };
-            /** @description Exactly one instance lives, on one of the nodes that `placement` names. */
+            /** @description Exactly one instance runs, on one of the nodes that `placement` names. */
             single?: boolean;
-            /** @description The extension hears the events that are published at these topics and below them. */
+            /** @description The extension receives the events that are published to these topics and below them. */
             topics?: string[];
             /**
-             * @description For people.
+             * @description For display only.
              * @default
              */
             version?: string;
@@ -3407,7 +3416,7 @@ export interface components {
             /** @description The number of bytes that were sent. */
             size: number;
         };
-        /** @description All that a placement program knows. */
+        /** @description The input of a placement program. */
         Facts: {
             /** @description The `args` of `placement` in the policy. */
             args: {
@@ -3424,30 +3433,30 @@ export interface components {
             node: string;
             /** @description From 0, off, to 1. Null gives the fan back to the plugins. */
             speed?: number | null;
-            /** @description If the command comes later, the machine drops it. An hour at most. Default: 30,000. */
+            /** @description If the command takes longer to arrive, the machine drops it. An hour at most. Default: 30,000. */
             within_ms?: number | null;
         };
-        /** @description A device of the simulated board, and the fault that it is to show. */
+        /** @description A device of the simulated board, and the fault to simulate. */
         FaultInput: {
-            /** @description Name of the device, as the list of devices has it. */
+            /** @description The device's name, as shown in the list of devices. */
             device: string;
-            /** @description `unplugged`, `no-answer`, `stuck`, `bad-checksum` or `noise`. Null mends the device. */
+            /** @description `unplugged`, `no-answer`, `stuck`, `bad-checksum` or `noise`. Null repairs the device. */
             fault?: string | null;
         };
-        /** @description A device after a change of its fault. */
+        /** @description A device after its fault was changed. */
         FaultOutput: {
             /** @description Name of the device. */
             device: string;
-            /** @description The fault that it shows now. */
+            /** @description Its current fault. */
             fault: string | null;
         };
         /** @description A mailbox to read once. The caller also needs `node/credential_use`, and `sys/get` and `sys/put` at the path. */
         FetchInput: {
-            /** @description A name for the mailbox, 1 to 64 of `a-z 0-9 - _`. A fetch goes on where the last one of this name ended. */
+            /** @description A name for the mailbox, 1 to 64 of `a-z 0-9 - _`. A fetch continues where the last one of this name ended. */
             account: string;
-            /** @description Look at this many new messages at most: 1 to 1000. Default: 1000. */
+            /** @description The maximum number of new messages to process: 1 to 1000. Default: 1000. */
             limit?: number | null;
-            /** @description The mailbox, and the folder of the capsules. */
+            /** @description The mailbox, and the folder in which its messages are stored. */
             source: components["schemas"]["MailSourceInput"];
             /**
              * @description If no message is new, wait this many seconds for one: 0 to 300.
@@ -3470,21 +3479,21 @@ export interface components {
             /** @description The name. */
             name: string;
             /**
-             * @description Return the transaction for the client's own signature.
+             * @description Return the transaction for the client to sign.
              * @default false
              */
             sign?: boolean;
         };
         /** @description The schedule of a folder. */
         FolderScheduleInput: {
-            /** @description The time between two snapshots. Without it, the schedule ends, and its snapshots stay. */
+            /** @description The time between two snapshots. If omitted, the schedule is removed, and its snapshots are kept. */
             every_seconds?: number | null;
             /** @description The folder. */
             folder: string;
             /** @description The number of its own snapshots that the schedule keeps. Default: as before, or 30. */
             keep?: number | null;
             /**
-             * @description Return the transaction for the client's own signature.
+             * @description Return the transaction for the client to sign.
              * @default false
              */
             sign?: boolean;
@@ -3516,7 +3525,7 @@ export interface components {
             /** @description The name. Default: the time. */
             name?: string | null;
             /**
-             * @description Return the transaction for the client's own signature.
+             * @description Return the transaction for the client to sign.
              * @default false
              */
             sign?: boolean;
@@ -3525,22 +3534,22 @@ export interface components {
         Forecast: {
             /** @description The layout that a put would get, with each member that can stay. */
             after: components["schemas"]["Layout"];
-            /** @description The layout in force. */
+            /** @description The current layout. */
             before: components["schemas"]["Layout"];
             /** @description The answer of the program. Null if it gave none. */
             decision: components["schemas"]["Decision"] | null;
             /** @description The path. */
             path: string;
-            /** @description Bytes of the original. */
+            /** @description The size of the original, in bytes. */
             size: number;
-            /** @description The reason why the default would hold. */
+            /** @description Why the default would apply. */
             warning: string | null;
         };
         /** @description The decisions for a page of capsules. */
         Forecasts: {
             /** @description The capsules, in the order of their paths. */
             capsules: components["schemas"]["Forecast"][];
-            /** @description If there is another page, its `after`. */
+            /** @description The `after` value for the next page, if there is one. */
             next?: string | null;
         };
         /** @description The lease on one name. */
@@ -3566,13 +3575,13 @@ export interface components {
         Grant: {
             /** @description Whether the grant reserves its path: grants for shorter prefixes do not apply there. */
             exclusive: boolean;
-            /** @description When the grant ends, in microseconds since the Unix epoch. */
+            /** @description When the grant expires, in microseconds since the Unix epoch. */
             expires_us?: number | null;
             /** @description The grant's number. `action:grant.revoke.v1` needs it. */
             id: number;
-            /** @description A method, several with `|` between, or `*`. */
+            /** @description A method, several separated by `|`, or `*`. */
             method: string;
-            /** @description Path prefix. Present if it is text. Without any prefix the grant holds everywhere. */
+            /** @description Path prefix. Present if it is text. Without any prefix the grant applies everywhere. */
             prefix?: string | null;
             /** @description Path prefix in base64. Present if it is not text. */
             prefix_base64?: string | null;
@@ -3589,7 +3598,7 @@ export interface components {
              */
             exclusive?: boolean;
             /**
-             * @description When the grant ends, in microseconds since the Unix epoch. 0: never.
+             * @description When the grant expires, in microseconds since the Unix epoch. 0: never.
              * @default 0
              */
             expires_us?: number;
@@ -3607,7 +3616,7 @@ export interface components {
             /** @description `key:HEX`, `role:NAME`, `program:ID` or `any`. */
             subject: string;
         };
-        /** @description The grant that an operation needs, for people. A name in braces is a field of the input. */
+        /** @description The grant that an operation requires, for display. A name in braces is a field of the input. */
         GrantNeeded: {
             /** @description The method. */
             method: string;
@@ -3616,13 +3625,13 @@ export interface components {
             /** @description The program, as `sys` or `{program}`; empty when no grant is needed. */
             program: string;
         };
-        /** @description A need and the grant that met it. */
+        /** @description A required permission and the grant that provided it. */
         GrantShown: {
             /** @description The method, or `*`. */
             method: string;
-            /** @description What was to be done. */
+            /** @description The required permission. */
             need: string;
-            /** @description Where it reaches; empty is everywhere. */
+            /** @description The path prefix that it covers. Empty means everywhere. */
             prefix?: string;
             /** @description The program it is for, or `*`. */
             program: string;
@@ -3652,13 +3661,13 @@ export interface components {
         Guests: {
             /** @description How their code runs: `native` or `portable`. */
             backend: string;
-            /** @description Images that the node compiles, or will soon. */
+            /** @description Images that the node is compiling, or will soon. */
             images_preparing: number;
-            /** @description Images that can be called at once. */
+            /** @description Images that are ready to be called. */
             images_ready: number;
             /** @description How their memory is reserved: `full`, `small` or `on-demand`. */
             memory: string;
-            /** @description Queries that wait. */
+            /** @description Waiting queries. */
             queries_waiting: number;
             /** @description Number of queries that can run at the same time. */
             query_threads: number;
@@ -3679,24 +3688,24 @@ export interface components {
         };
         /** @description The reason why alarms do not work. */
         Hindrance: {
-            /** @description The command that mends it. */
+            /** @description The command that fixes it. */
             command: string;
-            /** @description The thing that is missing. */
+            /** @description What is missing. */
             reason: string;
         };
-        /** @description Values of a series over time. The four lists have one length. A row of nulls marks the beginning of a gap. */
+        /** @description Values of a series over time. The four lists have the same length. A row of nulls marks the start of a gap. */
         HistoryOutput: {
-            /** @description The greatest value of each row. */
+            /** @description The maximum of each row. */
             max: (number | null)[];
             /** @description The mean of each row. */
             mean: (number | null)[];
-            /** @description The least value of each row. */
+            /** @description The minimum of each row. */
             min: (number | null)[];
             /** @description `NODE/PLUGIN/NAME`. */
             series: string;
             /** @description Whether some of the values come from a simulated device. */
             simulated: boolean;
-            /** @description The time that one value stands for, at most. */
+            /** @description The longest period that one value covers. */
             step_us: number;
             /** @description The time of each row, in microseconds since the Unix epoch. */
             times_us: number[];
@@ -3718,7 +3727,7 @@ export interface components {
         };
         /** @description The house at one moment. Times are absolute: a house in which nothing happens stays the same. */
         House: {
-            /** @description Those of them that answer. */
+            /** @description Those of them that are responding. */
             answering: number;
             /** @description Index of the last entry applied here. */
             index: number;
@@ -3727,7 +3736,7 @@ export interface components {
             /** @description All members, by number. */
             machines: components["schemas"]["Machine"][];
             /**
-             * @description Machines that may still fail, whichever they are, while writes, files and puts go on: 0, 1 or 2.
+             * @description Machines that may still fail, whichever they are, while writes, files and puts continue: 0, 1 or 2.
              * @default 0
              */
             may_fail: number;
@@ -3735,15 +3744,15 @@ export interface components {
             member: number;
             /** @description Name of the realm. */
             name: string;
-            /** @description Things that need a person, the most urgent first. */
+            /** @description Problems that need attention, the most urgent first. */
             needs: components["schemas"]["Need"][];
-            /** @description If this node is no member and only reads along: how far it is. */
+            /** @description If this node is an observer: how far it has read. */
             reads?: components["schemas"]["Reads"] | null;
             /** @description The realm's id. */
             realm: string;
-            /** @description How it is apart from that. */
+            /** @description The rest of the summary. */
             rest: string;
-            /** @description Whether anything needs a person, in one sentence. */
+            /** @description Whether anything needs attention, in one sentence. */
             sentence: string;
             /** @description Voters that may still fail before nothing can be written. */
             spare: number;
@@ -3766,9 +3775,9 @@ export interface components {
          * @enum {string}
          */
         HouseEffectKind: "lost" | "at-risk" | "stops" | "unknown";
-        /** @description The house without some machines. Machines that are away now count as away then. */
+        /** @description The house without some machines. Machines that are offline now are assumed to stay offline. */
         HouseOutlook: {
-            /** @description What would stop or be lost, the worst first. Empty if everything goes on. */
+            /** @description What would stop or be lost, the worst first. Empty if everything keeps working. */
             effects: components["schemas"]["HouseEffect"][];
             /** @description The numbers of the machines that are left out. */
             members: number[];
@@ -3776,21 +3785,21 @@ export interface components {
             names: string[];
         };
         /**
-         * @description How a machine is.
+         * @description The state of a machine.
          * @enum {string}
          */
         HouseState: "well" | "catching-up" | "away" | "unfit";
-        /** @description The answer of a web server, whatever its status. */
+        /** @description The response of a web server, whatever its status. */
         HttpAnswer: {
             /** @description The body, if it is UTF-8. */
             body?: string | null;
             /** @description Any other body, in base64. */
             body_base64?: string | null;
-            /** @description The path of the capsule, if the body is there. */
+            /** @description The path of the file, if the body was stored in one. */
             capsule?: string | null;
             /**
-             * @description The headers, with names in small letters. The values of one name have `, ` between them; those of
-             *     `set-cookie` have a line end.
+             * @description The headers, with names in lower case. Several values of one name are separated by `, `; those of
+             *     `set-cookie` by a line break.
              */
             headers: {
                 [key: string]: string;
@@ -3806,11 +3815,11 @@ export interface components {
             body?: string | null;
             /** @description The body, in base64. */
             body_base64?: string | null;
-            /** @description Only for the action: if the status is 2xx, the body becomes the capsule at this path. */
+            /** @description Only for the action: if the status is 2xx, the body is stored as a file at this path. */
             capsule?: string | null;
             /** @description The name of a credential. The node adds its header, and the caller never sees the secret. */
             credential?: string | null;
-            /** @description With `false`, a redirect is the answer. Default: `true`. */
+            /** @description With `false`, a redirect is returned instead of followed. Default: `true`. */
             follow_redirects?: boolean | null;
             /**
              * @description Names and values of headers.
@@ -3819,19 +3828,19 @@ export interface components {
             headers?: {
                 [key: string]: string;
             };
-            /** @description Default: `GET`. The query takes only `GET` and `HEAD`. */
+            /** @description Default: `GET`. The query accepts only `GET` and `HEAD`. */
             method?: string | null;
             /** @description The time for all hops and the whole body. Default: 30,000. At most 300,000. */
             timeout_ms?: number | null;
             /** @description The address, like `https://api.example.com/v1/rates?of=EUR`. */
             url: string;
         };
-        /** @description Names a job. */
+        /** @description Identifies a job. */
         IdInput: {
             /** @description The number of the job. */
             id: number;
         };
-        /** @description Names several jobs. */
+        /** @description Identifies several jobs. */
         IdsInput: {
             /** @description The numbers of 1 to 256 jobs. */
             ids: number[];
@@ -3874,7 +3883,7 @@ export interface components {
             /** @description BLAKE3 of the component. */
             image: string;
         };
-        /** @description How far an image is. */
+        /** @description The stage that an image has reached. */
         ImageState: "absent" | "present" | "compiling" | "ready" | "refused";
         /** @description The state of an image on this node. */
         ImageStatus: {
@@ -3886,30 +3895,30 @@ export interface components {
             members?: string[];
             /** @description Why the image was refused, or why this node could not compile it. */
             reason?: string | null;
-            /** @description How far this node is with the image. */
+            /** @description This node's progress with the image. */
             state: components["schemas"]["ImageState"];
         };
         /** @description The result of an import. */
         Imported: {
-            /** @description Values that are new in the history. */
+            /** @description The number of values added to the history. */
             added: number;
             /**
-             * @description Values that were left out, because the history has a value of their millisecond, or only means of
-             *     their hour.
+             * @description The number of values skipped because the history already has a value for that millisecond, or has only means
+             *     for that hour.
              */
             known: number;
         };
         /** @description A page of a folder. */
         IndexInput: {
-            /** @description The `next` of the page before. */
+            /** @description The `next` of the previous page. */
             after?: string | null;
             /**
-             * @description The folder, with all folders in it. Default: `/`.
+             * @description The folder, including its subfolders. Default: `/`.
              * @default
              */
             path?: string;
             /**
-             * @description Index plain values too, and not only files.
+             * @description Index plain values as well as files.
              * @default false
              */
             values?: boolean;
@@ -3941,19 +3950,19 @@ export interface components {
             index: number;
             /** @description The program that handles the actor's messages. */
             program: string;
-            /** @description Index of the entry that made the actor. */
+            /** @description Index of the entry that created the actor. */
             spawned: number;
             /** @description Length of the state, in bytes. */
             state_bytes: number;
             /** @description BLAKE3 of the state as canonical JSON. */
             state_hash: string;
-            /** @description The step that made the current state. */
+            /** @description The step that produced the current state. */
             state_step: number;
             /** @description `running`, `stopped`, or `removing` if some of its keys are already deleted. */
             status: string;
-            /** @description Number of the actor's newest step. Step 1 made the actor. */
+            /** @description Number of the actor's newest step. Step 1 created the actor. */
             step: number;
-            /** @description Number of messages that wait for the actor. */
+            /** @description Number of messages waiting for the actor. */
             waiting: number;
         };
         /** @description A topic whose messages become a series. */
@@ -3980,18 +3989,18 @@ export interface components {
              * @default false
              */
             sign?: boolean;
-            /** @description An upload for each of the `paths` that `query:models.list.v1` gives, in the same order. */
+            /** @description An upload for each of the `paths` that `query:models.list.v1` returns, in the same order. */
             uploads: components["schemas"]["ExtensionUploadInput"][];
         };
-        /** @description The installations since the node has started. */
+        /** @description The installations since the node started. */
         Installations: {
-            /** @description Whether the binary holds its packages in built form. If not, a first build takes minutes. */
+            /** @description Whether the binary includes its packages ready-built. If not, the first build takes minutes. */
             bundled: boolean;
-            /** @description The reason for each name whose last installation has failed. */
+            /** @description The error of each package whose last installation failed. */
             failures: {
                 [key: string]: string;
             };
-            /** @description The names that are under way. The first one is being installed, and the others wait. */
+            /** @description The queued packages. The first one is being installed, and the others are waiting. */
             open: string[];
         };
         /** @description An instance of an extension. */
@@ -4003,13 +4012,13 @@ export interface components {
         };
         /** @description An extension on one member. */
         InstanceShown: {
-            /** @description Only `query:extension.list.v1` asks the member for this. None if the member does not answer. */
+            /** @description Only `query:extension.list.v1` asks the member for this. None if the member is not responding. */
             lag: components["schemas"]["Lag"] | null;
             /** @description The id of the member. */
             member: number;
             /** @description Events that it has skipped since the last reload. */
             skipped: number;
-            /** @description The member's last word about it. */
+            /** @description The state that the member last reported. */
             state: components["schemas"]["ExtensionState"];
             /** @description If it is failing, the reason. */
             trouble: string | null;
@@ -4034,15 +4043,15 @@ export interface components {
             args_base64?: string | null;
             /** @description Who signed it. */
             author: string;
-            /** @description What its program asked of the host, in order. */
+            /** @description The host calls that its program made, in order. */
             calls: components["schemas"]["CallShown"][];
-            /** @description Further ones. */
+            /** @description Number of further calls that are not listed. */
             calls_dropped?: number;
-            /** @description What it needed, and the grants that gave it. */
+            /** @description The permissions that it required, and the grants that provided them. */
             grants: components["schemas"]["GrantShown"][];
             /** @description Its method. */
             method: string;
-            /** @description What it gave. */
+            /** @description Its outcome. */
             outcome?: components["schemas"]["ShownOutcome"] | null;
             /** @description The program. */
             program: string;
@@ -4054,12 +4063,12 @@ export interface components {
             session: number;
             /** @description What changed in the state, by key. */
             writes: components["schemas"]["ChangeShown"][];
-            /** @description Further ones. */
+            /** @description Number of further writes that are not listed. */
             writes_dropped?: number;
         };
         /** @description An invitation. */
         InviteInput: {
-            /** @description When the invitation ends, in microseconds since the Unix epoch. */
+            /** @description When the invitation expires, in microseconds since the Unix epoch. */
             expires_us: number;
             /**
              * @description Public half of a key made for this invitation, in hexadecimal. The secret half goes into
@@ -4069,15 +4078,15 @@ export interface components {
             /** @description The machine's role in the realm. */
             role: components["schemas"]["MemberRoleInput"];
         };
-        /** @description An invitation that is open. */
+        /** @description An open invitation. */
         InviteShown: {
-            /** @description Public key of who made it. */
+            /** @description Public key of its creator. */
             author: string;
             /** @description Not valid from this time on, in microseconds since the Unix epoch. */
             expires_us: number;
             /** @description Index of the entry that made it. */
             index: number;
-            /** @description Its public key, in hexadecimal: what takes it back. */
+            /** @description Its public key, in hexadecimal. Use it to revoke the invitation. */
             invite: string;
             /** @description What the machine becomes: `voter` or `learner`. */
             role: string;
@@ -4088,9 +4097,9 @@ export interface components {
             name: string;
             /** @description Only at this path and below it. A star is a part of the name. */
             prefix?: string | null;
-            /** @description Its role. A `guest` reads the present of `prefix`, which the giver must be able to read. */
+            /** @description Its role. A `guest` reads the current data under `prefix`, which the token's creator must be able to read. */
             role: string;
-            /** @description The token ends after this time. */
+            /** @description The token expires after this time. */
             ttl_seconds?: number | null;
         };
         /** @description A key with its value. */
@@ -4172,11 +4181,11 @@ export interface components {
             /** @description The log's clock. */
             now_us: number;
         };
-        /** @description How far an attempt is. */
+        /** @description The progress of an attempt. */
         JobProgress: {
             /** @description Finished steps. */
             done: number;
-            /** @description The worker's words for the current step. */
+            /** @description The worker's description of the current step. */
             note: string;
             /** @description All steps; 0 if unknown. */
             total: number;
@@ -4192,17 +4201,17 @@ export interface components {
         };
         /** @description The rules of the queue. */
         JobRules: {
-            /** @description This number of jobs stays in each of the states done, dead and cancelled. */
+            /** @description How many jobs are kept in each of the states done, dead and cancelled. */
             keep_jobs: number;
-            /** @description A job that has ended stays for this time, in microseconds. */
+            /** @description How long a finished job is kept, in microseconds. */
             keep_us: number;
-            /** @description The most jobs that run at once, by selector. */
+            /** @description Maximum number of jobs running at once, by selector. */
             limits: {
                 [key: string]: number;
             };
             /** @description Selectors whose jobs no worker may claim. */
             paused: string[];
-            /** @description The most open jobs of one author. */
+            /** @description Maximum number of open jobs per author. */
             queue_jobs: number;
         };
         /** @description All schedules. */
@@ -4239,7 +4248,7 @@ export interface components {
             place: string | null;
             /** @description JSON Schema of the arguments. */
             schema: unknown;
-            /** @description The workers that run the type and are not away. */
+            /** @description The workers that run the type and are online. */
             workers: string[];
         };
         /** @description The catalogue of job types. */
@@ -4247,9 +4256,9 @@ export interface components {
             /** @description The types, by name. If workers describe a command differently, each description is listed. */
             types: components["schemas"]["JobType"][];
         };
-        /** @description Why a job waits. */
+        /** @description Why a job is waiting. */
         JobWait: {
-            /** @description Whether the job waits until a person acts. */
+            /** @description Whether the job needs manual intervention. */
             is_stuck: boolean;
             /**
              * @description `no-worker`, `type`, `label`, `grant`, `away`, `behind`, `paused`, `limit`, `serial`, `busy`,
@@ -4272,7 +4281,7 @@ export interface components {
         JobsListInput: {
             /** @description Only jobs of this group. */
             group?: string | null;
-            /** @description Most jobs to return, up to 1,000. Default: 100. */
+            /** @description Maximum number of jobs to return, up to 1,000. Default: 100. */
             limit?: number | null;
             /** @description The field `next` of the previous page. */
             next?: string | null;
@@ -4291,7 +4300,7 @@ export interface components {
             /** @description The number of the job. */
             id: number;
         };
-        /** @description Names a group or a schedule. */
+        /** @description Identifies a group or a schedule. */
         JobsNameInput: {
             /** @description The name. */
             name: string;
@@ -4342,7 +4351,7 @@ export interface components {
             /** @description Files go into this folder of the first place, like `2026/june`. */
             folder?: string | null;
             /**
-             * @description Paths of the capsules that the job reads.
+             * @description Paths of the files that the job reads.
              * @default []
              */
             inputs?: string[];
@@ -4370,11 +4379,11 @@ export interface components {
              * @default []
              */
             requires?: string[];
-            /** @description A name that `query:jobs.types.v1` lists, or the path of a capsule with a task package. */
+            /** @description A name that `query:jobs.types.v1` lists, or the path of a file with a task package. */
             type: string;
             /** @description The POSIX rule of the time zone, like `CET-1CEST,M3.5.0,M10.5.0/3`. Default: `UTC0`. */
             zone?: string | null;
-            /** @description The name of that zone, like `Europe/Berlin`. Only people read the name. */
+            /** @description The name of that zone, like `Europe/Berlin`. For display only. */
             zone_name?: string | null;
         };
         /** @description Queued jobs of one type that wait for the same reason. */
@@ -4383,28 +4392,25 @@ export interface components {
             jobs: number;
             /** @description The type of the jobs. */
             type: string;
-            /** @description Why the first of these jobs waits. */
+            /** @description Why the first of these jobs is waiting. */
             waits: components["schemas"]["JobWait"];
         };
-        /** @description A join token that lets no machine in yet. */
+        /** @description A join token that is not valid yet. */
         JoinDraft: {
             /** @description The public key for action:member.invite.v1. */
             invite: string;
             /** @description The secret for `althing join`. No node keeps it. */
             token: string;
         };
-        /**
-         * @description How long the history is kept, in days. Null keeps it for ever. What is left out gets its default: 7, 90
-         *     and null.
-         */
+        /** @description How long the history is kept, in days. Null keeps it forever. Omitted fields get their defaults: 7, 90 and null. */
         Keep: {
             /**
-             * @description Mean, least and greatest value of each hour.
+             * @description The mean, minimum and maximum of each hour.
              * @default null
              */
             hour_days: number | null;
             /**
-             * @description Mean, least and greatest value of each minute.
+             * @description The mean, minimum and maximum of each minute.
              * @default 90
              */
             minute_days: number | null;
@@ -4414,18 +4420,15 @@ export interface components {
              */
             raw_days: number | null;
         };
-        /**
-         * @description How long the history is kept, in days. Null keeps it for ever. What is left out gets its default: 7, 90
-         *     and null.
-         */
+        /** @description How long the history is kept, in days. Null keeps it forever. Omitted fields get their defaults: 7, 90 and null. */
         KeepInput: {
             /**
-             * @description Mean, least and greatest value of each hour.
+             * @description The mean, minimum and maximum of each hour.
              * @default null
              */
             hour_days?: number | null;
             /**
-             * @description Mean, least and greatest value of each minute.
+             * @description The mean, minimum and maximum of each minute.
              * @default 90
              */
             minute_days?: number | null;
@@ -4435,14 +4438,14 @@ export interface components {
              */
             raw_days?: number | null;
         };
-        /** @description The answer to a change. */
+        /** @description The result of a change. */
         KeepOutput: {
             /** @description Index of the log entry. */
             index: number;
         };
         /** @description The chunks of one capsule on one member. */
         Keeper: {
-            /** @description The number of chunks in each form, like `copy` or `shard 1 of 2+1`. Null if the member does not answer. */
+            /** @description The number of chunks in each form, like `copy` or `shard 1 of 2+1`. Null if the member is not responding. */
             forms: {
                 [key: string]: number;
             } | null;
@@ -4451,11 +4454,11 @@ export interface components {
         };
         /** @description The rights of a key. */
         KeyAccess: {
-            /** @description The end of the token or of its last grant, in microseconds since the Unix epoch. */
+            /** @description When the token or its last grant expires, in microseconds since the Unix epoch. */
             ends_us?: number | null;
-            /** @description The needs within these grants that are reserved for others. Empty unless the input names the key. */
+            /** @description The permissions within these grants that are reserved for others. Empty unless the input names the key. */
             except: string[];
-            /** @description The live grants of the key, of its roles and of `any`. A token that has ended has none. */
+            /** @description The live grants of the key, of its roles and of `any`. An expired or revoked token has none. */
             grants: components["schemas"]["Grant"][];
             /** @description Whether the key is that of the caller, and the caller manages this node without a grant. */
             manages_node: boolean;
@@ -4480,12 +4483,12 @@ export interface components {
             /** @description The new value in base64. Present if the value is not text. */
             value_base64?: string;
         };
-        /** @description Keys to bring back. */
+        /** @description Keys to restore. */
         KeysImportInput: {
             /** @description The output of `action:keys.export.v1`. */
             export: components["schemas"]["ExportInput"];
             /**
-             * @description Return the transaction for the client's own signature.
+             * @description Return the transaction for the client to sign.
              * @default false
              */
             sign?: boolean;
@@ -4519,7 +4522,7 @@ export interface components {
              * @default false
              */
             keys_only?: boolean;
-            /** @description Most keys to return, up to 1,000. Default: 100. */
+            /** @description Maximum number of keys to return, up to 1,000. Default: 100. */
             limit?: number | null;
             /** @description Only keys that start with this prefix, as text. Default: all keys. */
             prefix?: string | null;
@@ -4556,16 +4559,16 @@ export interface components {
         Lag: {
             /** @description The entries of the log that the node has not yet searched for its events. */
             entries: number;
-            /** @description The events in its queue, with the event under way. */
+            /** @description The events in its queue, including the one being handled. */
             events: number;
             /** @description The time of the oldest event in its queue, in microseconds since the Unix epoch. */
             oldest_us: number | null;
         };
-        /** @description A backup that was written whole. */
+        /** @description A backup that was written completely. */
         LastBackup: {
             /** @description The size of its contents. */
             bytes: number;
-            /** @description Whether it holds the bytes of capsules. */
+            /** @description Whether it includes file contents. */
             capsules: boolean;
             /** @description Its id at its place. */
             id: string;
@@ -4586,9 +4589,9 @@ export interface components {
         };
         /** @description The members that keep the chunks of a capsule. */
         Layout: {
-            /** @description No member stands here twice. With a stripe, the first member has the first shard of each chunk, and so on. */
+            /** @description No member is listed twice. With a stripe, the first member has the first shard of each chunk, and so on. */
             members: number[];
-            /** @description Absent if each of the members has whole copies. */
+            /** @description Absent if each of the members has full copies. */
             stripe?: components["schemas"]["Stripe"] | null;
         };
         /** @description A name. */
@@ -4600,7 +4603,7 @@ export interface components {
         LeasesListInput: {
             /** @description Only names after this one. For the next page, give the last name of this page. */
             after?: string | null;
-            /** @description Most leases to return, up to 500. Default: 100. */
+            /** @description Maximum number of leases to return, up to 500. Default: 100. */
             limit?: number | null;
             /**
              * @description Only names that start with this.
@@ -4621,16 +4624,16 @@ export interface components {
         LedInput: {
             /** @description Like `#ff8000`. Null gives the LED back to the plugins. */
             colour?: string | null;
-            /** @description The place of the LED in its row, from 0. */
+            /** @description The position of the LED in its row, from 0. */
             index: number;
             /** @description The machine: a member with a board, or a spoke. */
             node: string;
-            /** @description If the command comes later, the machine drops it. An hour at most. Default: 30,000. */
+            /** @description If the command takes longer to arrive, the machine drops it. An hour at most. Default: 30,000. */
             within_ms?: number | null;
         };
         /** @description The end of a membership. */
         Left: {
-            /** @description Index of the entry that ended the membership; absent when it could not be heard any more. */
+            /** @description Index of the entry that ended the membership; absent when the node lost contact before it learned the index. */
             index?: number | null;
         };
         /** @description A page of dead letters. */
@@ -4651,7 +4654,7 @@ export interface components {
             actor?: string | null;
             /** @description Only letters with a number above this one. */
             after?: number | null;
-            /** @description Most letters to return, up to 1,000. Default: 100. */
+            /** @description Maximum number of letters to return, up to 1,000. Default: 100. */
             limit?: number | null;
         };
         /** @description A number, or a number as a person typed it, such as `-15,5`. */
@@ -4664,11 +4667,11 @@ export interface components {
              */
             calls_per_minute: number;
             /**
-             * @description Time on the processor for one call of an export.
+             * @description CPU time for one call of an export.
              * @default 5000
              */
             cpu_ms_max: number;
-            /** @description Jobs of the extension that wait or run at one time. */
+            /** @description The number of its jobs that may be waiting or running at once. */
             jobs_max?: number;
             /**
              * @description Linear memory.
@@ -4686,7 +4689,7 @@ export interface components {
              */
             reply_bytes_max: number;
             /**
-             * @description Time on the clock for one call of an export, with all waiting.
+             * @description Elapsed time for one call of an export, including any waiting.
              * @default 300000
              */
             wall_ms_max: number;
@@ -4699,11 +4702,11 @@ export interface components {
              */
             calls_per_minute?: number;
             /**
-             * @description Time on the processor for one call of an export.
+             * @description CPU time for one call of an export.
              * @default 5000
              */
             cpu_ms_max?: number;
-            /** @description Jobs of the extension that wait or run at one time. */
+            /** @description The number of its jobs that may be waiting or running at once. */
             jobs_max?: number;
             /**
              * @description Linear memory.
@@ -4721,7 +4724,7 @@ export interface components {
              */
             reply_bytes_max?: number;
             /**
-             * @description Time on the clock for one call of an export, with all waiting.
+             * @description Elapsed time for one call of an export, including any waiting.
              * @default 300000
              */
             wall_ms_max?: number;
@@ -4740,15 +4743,15 @@ export interface components {
             /** @description The lines, oldest first. */
             lines: components["schemas"]["LoggedLine"][];
         };
-        /** @description The way from a spoke to its hub. */
+        /** @description The connection from a spoke to its hub. */
         Link: {
             /** @description If only a grant is missing, the command that gives it on the hub. */
             command: string | null;
             /** @description The name of this machine at the hub. */
             name: string;
-            /** @description Why nothing is delivered. */
+            /** @description Why nothing is being delivered. */
             reason: string | null;
-            /** @description Since when it is in this state, in microseconds since the Unix epoch. */
+            /** @description When it entered this state, in microseconds since the Unix epoch. */
             since_us: number;
             /** @description `starting`; `delivering` a backlog; `delivered`; `away` if no hub answers; or `refused`. */
             state: components["schemas"]["LinkState"];
@@ -4756,11 +4759,11 @@ export interface components {
             url: string;
         };
         /**
-         * @description Whether the hub gets the readings.
+         * @description Whether the hub is receiving the readings.
          * @enum {string}
          */
         LinkState: "starting" | "delivering" | "delivered" | "away" | "refused";
-        /** @description The tokens that this node takes. */
+        /** @description The tokens that this node accepts. */
         List: {
             /** @description All callers, by name. */
             tokens: components["schemas"]["Listed"][];
@@ -4780,17 +4783,23 @@ export interface components {
         };
         /** @description A token, without its secret. */
         Listed: {
-            /** @description When it was made, in microseconds since 1970, UTC. 0 if every node takes the token: nobody notes it. */
+            /**
+             * @description When it was made, in microseconds since 1970, UTC. 0 if every node accepts the token, because the time
+             *     is not recorded.
+             */
             created_us: number;
-            /** @description The end of the token, or else of its last grant, in microseconds since 1970, UTC. 0: never. Null: it may do nothing. */
+            /**
+             * @description When the token expires, or else its last grant, in microseconds since 1970, UTC. 0: never. Null: it may
+             *     do nothing.
+             */
             ends_us: number | null;
             /**
-             * @description Whether every node took the token, and none does any more.
+             * @description Whether every node used to accept the token, and none does now.
              * @default false
              */
             has_ended: boolean;
             /**
-             * @description Whether every node of the realm takes the token. Otherwise only this one does.
+             * @description Whether every node of the realm accepts the token. Otherwise only this one does.
              * @default false
              */
             is_everywhere: boolean;
@@ -4803,7 +4812,7 @@ export interface components {
         ListedModel: {
             /** @description Whether the realm has the files. */
             installed: boolean;
-            /** @description The licence, as an identifier of SPDX. */
+            /** @description The licence, as an SPDX identifier. */
             licence: string;
             /** @description The name that the makers gave the model. */
             model: string;
@@ -4811,16 +4820,16 @@ export interface components {
             name: string;
             /** @description The paths of the files in the realm. */
             paths: string[];
-            /** @description Bytes of all files. */
+            /** @description The total size of its files, in bytes. */
             size: number;
         };
-        /** @description An entry to look into. */
+        /** @description An entry to explain. */
         LogExplainInput: {
             /** @description Index of the entry. */
             index: number;
             /**
-             * @description The snapshot in the realm's `snapshots` directory to start from, without its ending; the
-             *     nearest one before the entry if absent, or genesis.
+             * @description The snapshot in the realm's `snapshots` directory to start from, without its extension. Default: the
+             *     nearest one before the entry, or genesis.
              */
             snapshot?: string | null;
         };
@@ -4838,13 +4847,13 @@ export interface components {
             /** @description Lists the last entries before this index, instead of the first from `from` on. */
             before?: number | null;
             /**
-             * @description Leaves out what only keeps the realm going: ticks, sessions, reports of members, readings. For use
+             * @description Leaves out housekeeping entries: ticks, sessions, member reports, readings. For use
              *     with `before`.
              */
             changes?: boolean | null;
-            /** @description The first index; the first entry kept if absent. */
+            /** @description The first index. Default: the first entry that is kept. */
             from?: number | null;
-            /** @description At most this many; 100 if absent, 1,000 at most. */
+            /** @description Maximum number of entries to return, up to 1,000. Default: 100. */
             limit?: number | null;
         };
         /** @description A page of the log. */
@@ -4854,7 +4863,7 @@ export interface components {
             /** @description First entry that is kept. */
             first_kept: number;
             /**
-             * @description The first entry that was looked at. To read on backwards, pass it as `before`.
+             * @description The first entry that was examined. To continue backwards, pass it as `before`.
              * @default 0
              */
             from: number;
@@ -4863,7 +4872,7 @@ export interface components {
         };
         /** @description A line of a program's log. */
         LogShown: {
-            /** @description The actor that wrote it, when the program is one. */
+            /** @description The actor that wrote it, if the program has actors. */
             actor?: string | null;
             /** @description `debug`, `info`, `warn` or `error`. */
             level: string;
@@ -4890,7 +4899,7 @@ export interface components {
         };
         /** @description The last lines of an extension on one node, since that node started. */
         Logs: {
-            /** @description The lines, the oldest first. */
+            /** @description The lines, oldest first. */
             lines: components["schemas"]["LogLine"][];
         };
         /** @description A machine of the realm. */
@@ -4904,7 +4913,7 @@ export interface components {
              *     it began to lead, that time.
              */
             heard_us?: number | null;
-            /** @description Whether it is the one that says all this. */
+            /** @description Whether it is the machine that gives this report. */
             here: boolean;
             /** @description Its number among the members. */
             id: number;
@@ -4929,9 +4938,11 @@ export interface components {
         MailAccount: {
             /** @description The server. */
             address: string;
+            /** @description The command that fixes the fault, if the remedy in `trouble` is a command. */
+            command?: string | null;
             /** @description The name of the credential. */
             credential: string;
-            /** @description Messages that the server has not sent, each as `UID 7 of INBOX`. Each look tries them again. */
+            /** @description Messages that the server has not sent, each as `UID 7 of INBOX`. Each poll tries them again. */
             failed?: string[];
             /** @description The folders on the server. */
             folders: string[];
@@ -4949,13 +4960,13 @@ export interface components {
             member?: number | null;
             /** @description The name of the account. */
             name: string;
-            /** @description The folder of the capsules. */
+            /** @description The folder in which the messages are stored. */
             path: string;
-            /** @description The beginning of this state, in microseconds since the Unix epoch. */
+            /** @description When this state began, in microseconds since the Unix epoch. */
             since_us?: number | null;
             /** @description `connecting`, `connected`, `failing`, `reconnect` (the login needs a person), or `fetched` (a single fetch went well). */
             state: components["schemas"]["MailState"];
-            /** @description Messages that were passed over for their size. */
+            /** @description Messages that were skipped because of their size. */
             too_large: number;
             /** @description If the state is `failing` or `reconnect`: the fault, a semicolon, and the remedy. */
             trouble?: string | null;
@@ -4971,32 +4982,32 @@ export interface components {
             account: string;
             /** @description If the connected node dies, another takes over after at most this many seconds: 3 to 3600. Default: 300. */
             lease_s?: number | null;
-            /** @description Seconds between two looks at all folders, which also test the connection: 1 to 1500. Default: 60. */
+            /** @description Seconds between two polls of all folders, which also test the connection: 1 to 1500. Default: 60. */
             poll_s?: number | null;
             /**
-             * @description Return the transaction for the client's own signature.
+             * @description Return the transaction for the client to sign.
              * @default false
              */
             sign?: boolean;
-            /** @description The mailbox, and the folder of the capsules. */
+            /** @description The mailbox, and the folder in which its messages are stored. */
             source: components["schemas"]["MailSourceInput"];
         };
         /** @description The result of a fetch. */
         MailFetched: {
-            /** @description Messages with a new UID that the folder of the capsules has had before. */
+            /** @description Messages with a new UID that were already stored in the destination folder. */
             known: number;
-            /** @description Whether the fetch has stopped at its limit. The next fetch goes on. */
+            /** @description Whether the fetch has stopped at its limit. The next fetch continues from there. */
             more: boolean;
-            /** @description The paths of the new capsules. */
+            /** @description The paths of the new files. */
             stored: string[];
-            /** @description Messages that were passed over for their size. */
+            /** @description Messages that were skipped because of their size. */
             too_large: number;
         };
         /** @description A mailbox, and the folder that gets its messages. */
         MailSourceInput: {
             /** @description `imaps://HOST[:PORT]` for TLS, or `imap://HOST[:PORT]` for STARTTLS. */
             address: string;
-            /** @description The certificates of the issuers to trust, in PEM. Default: those of each machine. */
+            /** @description The CA certificates to trust, in PEM. Default: those of each machine. */
             ca?: string | null;
             /** @description The credential with the password, or with the OAuth grant. It must be stored for `address`. */
             credential: string;
@@ -5013,14 +5024,14 @@ export interface components {
              */
             mark_read?: boolean;
             /**
-             * @description The folder of the capsules. Default: `/receipts/mail/ACCOUNT`.
+             * @description The folder in which the messages are stored. Default: `/receipts/mail/ACCOUNT`.
              * @default
              */
             path?: string;
-            /** @description Pass over messages that arrived before this day: `YYYY-MM-DD`. */
+            /** @description Skip messages that arrived before this day: `YYYY-MM-DD`. */
             since?: string | null;
             /**
-             * @description If the server owes an answer and is silent for this many seconds, the connection is dead: 1 to 300.
+             * @description The connection counts as dead if the server does not respond for this many seconds: 1 to 300.
              * @default 30
              */
             timeout_s?: number;
@@ -5030,21 +5041,21 @@ export interface components {
          * @enum {string}
          */
         MailState: "connecting" | "connected" | "failing" | "reconnect" | "fetched";
-        /** @description A sender or a receiver. */
+        /** @description A sender or a recipient. */
         Mailbox: {
             /** @description The address. */
             address: string | null;
-            /** @description The name for people. */
+            /** @description The display name. */
             name: string | null;
         };
-        /** @description The tools that the realm offers to each token whose grants reach them. */
+        /** @description The tools that the realm offers to each token whose grants allow them. */
         McpPicks: {
             /**
-             * @description Of these tools, the realm offers only the reading ones.
+             * @description Of these tools, the realm offers only the read-only ones.
              * @default false
              */
             read_only: boolean;
-            /** @description Names of tools. A name that ends with `*` stands for all names that begin so. */
+            /** @description Names of tools. A name that ends with `*` stands for all names with that prefix. */
             tools: string[];
         };
         /** @description An operation as a tool. */
@@ -5060,12 +5071,12 @@ export interface components {
         };
         /** @description The tools of one caller. */
         McpTools: {
-            /** @description The picks in force. */
+            /** @description The current picks. */
             picks: components["schemas"]["McpPicks"];
             /** @description The tools, by name. */
             tools: components["schemas"]["McpTool"][];
         };
-        /** @description Size and ETag of the bytes that a read gives. */
+        /** @description Size and ETag of the bytes that a read returns. */
         Measure: {
             /** @description The ETag for S3, without quotes. */
             etag: string;
@@ -5079,51 +5090,51 @@ export interface components {
             /** @description The role. */
             role: string;
         };
-        /** @description The part of one member in the health of the capsules. */
+        /** @description One member's share of the health report. */
         MemberHealth: {
             /** @description Bytes of capsules that the member has yet to obtain or to read back. */
             left_bytes: number;
             /** @description The number of the member. */
             member: number;
-            /** @description The reason why the member does not answer, or does not get on. */
+            /** @description Why the member is not responding or not making progress. */
             obstacle: string | null;
             /** @description Whether the member takes part. */
             state: components["schemas"]["MemberPresence"];
         };
         /** @description The members of a realm, as one of them knows them. */
         MemberList: {
-            /** @description Neither used nor taken back; some may have expired. */
+            /** @description Invitations that have been neither used nor revoked. Some may have expired. */
             invites: components["schemas"]["InviteShown"][];
-            /** @description The member that leads. */
+            /** @description The current leader. */
             leader?: number | null;
-            /** @description For how long no leader has been in reach of this node, in milliseconds; absent while one is. */
+            /** @description How long this node has been unable to reach a leader, in milliseconds. Absent while it can. */
             leaderless_ms?: number | null;
-            /** @description By id. */
+            /** @description The members, sorted by id. */
             members: components["schemas"]["MemberShown"][];
             /** @description Id of the realm. */
             realm: string;
-            /** @description The member that says how the others are: the leader, where it is reached. */
+            /** @description The member that reported the status of the others: the leader, if it is reachable. */
             seen_by?: number | null;
-            /** @description Why the list is what this node knew last, and may be old. */
+            /** @description Why the list is only the last one known to this node, and may be out of date. */
             unsettled?: string | null;
         };
-        /** @description Which members. */
+        /** @description Which members to list. */
         MemberListInput: {
             /**
-             * @description Those as well whose membership has ended.
+             * @description Also list former members.
              * @default false
              */
             removed?: boolean;
         };
-        /** @description How a member is, as another one sees it. */
+        /** @description The status of a member, as seen by another member. */
         MemberNow: {
-            /** @description Entries that the leader has and it has not. */
+            /** @description Number of entries by which it is behind the leader. */
             behind?: number | null;
-            /** @description Its clock less that of the member that says so, in microseconds. */
+            /** @description Its clock minus that of the reporting member, in microseconds. */
             clock_us?: number | null;
-            /** @description Since it was heard last, in milliseconds; absent when it never was. */
+            /** @description Time since it last responded, in milliseconds. Absent if it never has. */
             heard_ms_ago?: number | null;
-            /** @description What it is in the log: `leader`, `voter`, `learner`, or `none` before it is added. */
+            /** @description Its role in the log: `leader`, `voter`, `learner`, or `none` before it is added. */
             is: string;
             /** @description The members that have not answered its last five polls. */
             misses?: number[];
@@ -5131,18 +5142,20 @@ export interface components {
             reaches?: number[] | null;
             /** @description The highest number of the semantics that its binary runs. */
             semantics?: number | null;
-            /** @description For how long it has not answered, in milliseconds; absent while it answers. */
+            /** @description How long it has been unresponsive, in milliseconds. Absent while it is responding. */
             silent_ms?: number | null;
-            /** @description For how long it has lacked entries and applied none, in milliseconds; absent below ten seconds. */
+            /** @description How long it has been behind without applying an entry, in milliseconds. Absent below ten seconds. */
             stalled_ms?: number | null;
-            /** @description Why it cannot lead, by its own words. */
+            /** @description Why it cannot lead, in its own words. */
             unfit?: string | null;
+            /** @description The same for programs: `stopped`, `disk-low`, `wrong-clock`, `awaits-image`, `compiling` or `other`. */
+            unfit_cause?: string | null;
             /** @description Version of its binary. */
             version?: string | null;
         };
         /** @description Whether a member takes part. */
         MemberPresence: "answers" | "silent" | "gone" | "leaving";
-        /** @description Names a member. */
+        /** @description Identifies a member. */
         MemberRemoveInput: {
             /** @description The member's number, as query:member.list.v1 shows it. */
             id: number;
@@ -5158,14 +5171,14 @@ export interface components {
             answers: boolean;
             /** @description The member's number. */
             id: number;
-            /** @description The highest number that the member's binary runs. Absent if the member does not answer. */
+            /** @description The highest number that the member's binary runs. Absent if the member is not responding. */
             runs?: number | null;
-            /** @description Version of the member's binary. Absent if the member does not answer. */
+            /** @description Version of the member's binary. Absent if the member is not responding. */
             version?: string | null;
             /** @description Whether the member votes, or will vote once it has caught up. */
             votes: boolean;
         };
-        /** @description Changes of a member. */
+        /** @description Changes to a member. */
         MemberSetInput: {
             /**
              * @description HOST:PORT at which other members reach this member, until the member reports another one.
@@ -5186,7 +5199,7 @@ export interface components {
             /** @description Whether the member votes. */
             role?: components["schemas"]["MemberRoleInput"] | null;
         };
-        /** @description A member, as it is to be, and as it is. */
+        /** @description A member's configuration and current status. */
         MemberShown: {
             /** @description `HOST:PORT` at which other members reach it. */
             address?: string | null;
@@ -5196,13 +5209,13 @@ export interface components {
             joined: number;
             /** @description The node's public key, in hexadecimal. */
             key: string;
-            /** @description What it says of itself, and what others say of it, which counts more. */
+            /** @description Its own labels and those that others have set for it, which take precedence. */
             labels: {
                 [key: string]: string;
             };
-            /** @description How it is. */
+            /** @description Its current status. */
             live?: components["schemas"]["MemberNow"] | null;
-            /** @description The voter with the highest number leads, where it can. */
+            /** @description The voter with the highest priority becomes the leader, if it is able to. */
             priority: number;
             /** @description Index of the entry that ended its membership. */
             removed?: number | null;
@@ -5216,10 +5229,17 @@ export interface components {
             /** @description Any JSON; 64 KiB at most. */
             message: unknown;
         };
-        /** @description The jobs for firings that passed while the realm was off. */
+        /** @description What to do about firings that were missed while the realm was down. */
         Missed: "one" | "all" | "none";
-        /** @description The jobs for firings that passed while the realm was off. */
+        /** @description What to do about firings that were missed while the realm was down. */
         MissedInput: "one" | "all" | "none";
+        /** @description The grant that a refused caller lacks. */
+        MissingGrant: {
+            /** @description The command that gives it, quoted for a shell. */
+            command?: string;
+            /** @description Program and method, like `sys/put`. */
+            name: string;
+        };
         /** @description The models that this node can run. */
         Models: {
             /** @description If no member can run the models: the reason, and the remedy. */
@@ -5249,7 +5269,7 @@ export interface components {
             /** @description `DEVICE/NAME`, each 1 to 64 of `a-z 0-9 - _`. */
             name: string;
             /**
-             * @description Return the transaction for the client's own signature.
+             * @description Return the transaction for the client to sign.
              * @default false
              */
             sign?: boolean;
@@ -5294,7 +5314,7 @@ export interface components {
             /** @description `DEVICE/NAME`. */
             name: string;
             /**
-             * @description Return the transaction for the client's own signature.
+             * @description Return the transaction for the client to sign.
              * @default false
              */
             sign?: boolean;
@@ -5303,16 +5323,16 @@ export interface components {
         MqttSetInput: {
             /** @description `mqtt://HOST[:PORT]`, or `mqtts://HOST[:PORT]` for TLS. */
             address: string;
-            /** @description The certificates of the issuers to trust, in PEM. Default: those of each machine. */
+            /** @description The CA certificates to trust, in PEM. Default: those of each machine. */
             ca?: string | null;
             /** @description The credential with the user's password. It must be stored for `address`. */
             credential?: string | null;
             /** @description The topic below which Home Assistant looks for sensors. Default: `homeassistant`. */
             discovery?: string | null;
-            /** @description If the holder dies, another node takes over after at most this many seconds: 3 to 3600. Default: 90. */
+            /** @description If the connected node dies, another node takes over after at most this many seconds: 3 to 3600. Default: 90. */
             lease_s?: number | null;
             /**
-             * @description Return the transaction for the client's own signature.
+             * @description Return the transaction for the client to sign.
              * @default false
              */
             sign?: boolean;
@@ -5336,16 +5356,16 @@ export interface components {
             };
             /** @description The number of the member that has the lease. */
             member?: number | null;
-            /** @description The beginning of this state, in microseconds since the Unix epoch. */
+            /** @description When this state began, in microseconds since the Unix epoch. */
             since_us?: number | null;
             /** @description `off`, `connecting`, `connected` or `failing`. */
             state: components["schemas"]["MqttState"];
-            /** @description Why the connection fails, or does only a part of its work. */
+            /** @description Why the connection fails, or is only partly working. */
             trouble?: components["schemas"]["MqttTrouble"] | null;
         };
         /** @description A fault between the realm and its broker. */
         MqttTrouble: {
-            /** @description The command that mends the fault, where there is one. */
+            /** @description The command that fixes the fault, if there is one. */
             command?: string | null;
             /** @description Whether the fault may end without a person, as when the broker restarts. */
             may_pass: boolean;
@@ -5370,11 +5390,11 @@ export interface components {
         };
         /** @description Something that a person has to do. */
         Need: {
-            /** @description The command that does it or shows more, where there is one. */
+            /** @description The command that fixes the problem or shows more, if there is one. */
             command?: string | null;
-            /** @description Stays the same for as long as the same thing is needed. */
+            /** @description Stays the same for as long as the problem lasts. */
             id: string;
-            /** @description The beginning of the fault, and its consequence. */
+            /** @description When the fault began, and its consequence. */
             reason: string;
             /** @description The remedy. */
             remedy: string;
@@ -5389,7 +5409,7 @@ export interface components {
             free_bytes: number;
             /** @description The id of the member. */
             id: number;
-            /** @description Whether the member has been away for so long that it counts as gone. */
+            /** @description Whether the member has been offline for so long that it counts as gone. */
             is_absent: boolean;
             /** @description The labels of the member. */
             labels: {
@@ -5400,14 +5420,14 @@ export interface components {
         NothingInput: Record<string, never>;
         /** @description A notice. It needs at least one receiver. */
         NotifyInput: {
-            /** @description The id by which a receiver knows a repeated notice. */
+            /** @description The id by which a receiver recognises a repeated notice. */
             idempotency_key?: string | null;
             /**
              * @description Whether to publish the notice at the realm's MQTT broker.
              * @default false
              */
             mqtt?: boolean;
-            /** @description One line. It is cut after 2,000 characters. */
+            /** @description One line. It is truncated after 2,000 characters. */
             text: string;
             /** @description The name of a credential with the address of a webhook. */
             webhook?: string | null;
@@ -5416,7 +5436,7 @@ export interface components {
         OauthClient: {
             /** @description The provider's authorization endpoint, which the browser opens. */
             auth_url: string;
-            /** @description The id that the provider gave. */
+            /** @description The client id that the provider issued. */
             client_id: string;
             /** @description The port on loopback, if the provider takes the browser back only to a registered port. */
             port?: number | null;
@@ -5425,14 +5445,14 @@ export interface components {
              * @default []
              */
             scopes: string[];
-            /** @description The provider's token endpoint, which the nodes ask. */
+            /** @description The provider's token endpoint, which the nodes call. */
             token_url: string;
         };
         /** @description The program that a person has registered with a provider. */
         OauthClientInput: {
             /** @description The provider's authorization endpoint, which the browser opens. */
             auth_url: string;
-            /** @description The id that the provider gave. */
+            /** @description The client id that the provider issued. */
             client_id: string;
             /** @description The port on loopback, if the provider takes the browser back only to a registered port. */
             port?: number | null;
@@ -5441,7 +5461,7 @@ export interface components {
              * @default []
              */
             scopes?: string[];
-            /** @description The provider's token endpoint, which the nodes ask. */
+            /** @description The provider's token endpoint, which the nodes call. */
             token_url: string;
         };
         /** @description An XML file inside a PDF. */
@@ -5468,12 +5488,12 @@ export interface components {
             data_base64?: string | null;
             /** @description The pages to read, at most 50. Default: all pages. */
             pages?: components["schemas"]["OcrPagesInput"] | null;
-            /** @description The path of a capsule. The caller needs `sys/get` there. The policy's transforms run first. */
+            /** @description The path of a file. Requires `sys/get` there. The policy's transforms run first. */
             path?: string | null;
             /** @description Bytes that the caller has sent for the path `/.althing/scratch`. */
             upload?: components["schemas"]["ExtensionUploadInput"] | null;
         };
-        /** @description Words that stand together, like a label or an amount. */
+        /** @description Words that belong together, like a label or an amount. */
         OcrLine: {
             /** @description The place on the upright page. */
             box: components["schemas"]["OcrBox"];
@@ -5500,7 +5520,7 @@ export interface components {
             pages: components["schemas"]["OcrPage"][];
             /** @description `local`: the node read the file itself. */
             provider: string;
-            /** @description The rows as printed. One space joins the lines of a row. An empty row parts two pages. */
+            /** @description The rows as printed. One space joins the lines of a row. An empty row separates two pages. */
             text: string;
         };
         /** @description A page that was read. A picture is one page. */
@@ -5528,12 +5548,12 @@ export interface components {
         /** @description The signer of the change. */
         OffInput: {
             /**
-             * @description Return the transaction for the client's own signature.
+             * @description Return the transaction for the client to sign.
              * @default false
              */
             sign?: boolean;
         };
-        /** @description The way out if a path is taken. */
+        /** @description What to do if a path is taken. */
         OnConflictInput: "fail" | "rename";
         /** @description The result of one step of a transaction. */
         OpOutput: {
@@ -5551,14 +5571,14 @@ export interface components {
                 pair: components["schemas"]["Pair"] | null;
             };
         };
-        /** @description Whether an operation reads or changes. */
+        /** @description Whether an operation reads or makes changes. */
         OperationKind: "query" | "action";
         Outcome: components["schemas"]["ShownOutcome"];
-        /** @description The fate of a firing while the previous job of the schedule is open. */
+        /** @description What to do if the schedule fires while its previous job is still open. */
         Overlap: "skip" | "queue" | "allow";
-        /** @description The fate of a firing while the previous job of the schedule is open. */
+        /** @description What to do if the schedule fires while its previous job is still open. */
         OverlapInput: "skip" | "queue" | "allow";
-        /** @description A thing that the node's binary ships. */
+        /** @description A package that ships with the node's binary. */
         PackageInput: {
             /** @description A sample program, an extension, a task, a model, or `photo-worker`. */
             name: string;
@@ -5591,26 +5611,26 @@ export interface components {
         /** @description A mail as in an `.eml` file. Give one of `path`, `data_base64` and `upload`. */
         ParseInput: {
             /**
-             * @description The folder in which the attachments become capsules. The caller needs `sys/get` and `sys/put` there.
-             *     The call replaces no capsule, so a repeated call changes nothing.
+             * @description The folder in which the attachments are stored as files. The caller needs `sys/get` and `sys/put` there.
+             *     The call never replaces a file, so a repeated call changes nothing.
              */
             attachments_to?: string | null;
             /** @description The bytes, in base64. */
             data_base64?: string | null;
-            /** @description Only the attachments with these numbers become capsules. Default: all. */
+            /** @description Only the attachments with these numbers are stored. Default: all. */
             only?: number[] | null;
-            /** @description The path of a capsule. The caller needs `sys/get` there. The policy's transforms run first. */
+            /** @description The path of a file. The caller needs `sys/get` there. The policy's transforms run first. */
             path?: string | null;
             /** @description Asks for bytes of one attachment. The answer then has only that attachment, and no text. */
             piece?: components["schemas"]["PieceInput"] | null;
             /** @description Bytes that the caller has sent for the path `/.althing/scratch`. */
             upload?: components["schemas"]["ExtensionUploadInput"] | null;
         };
-        /** @description A mail, taken apart. */
+        /** @description A parsed email. */
         Parsed: {
             /** @description The files, also inline ones, and those inside attached mails and `winmail.dat`. */
             attachments: components["schemas"]["Attachment"][];
-            /** @description The receivers of copies. */
+            /** @description The Cc recipients. */
             cc: components["schemas"]["Mailbox"][];
             /** @description The sender's time and zone, as in RFC 3339. None if the mail has no valid date. */
             date: string | null;
@@ -5626,7 +5646,7 @@ export interface components {
             subject: string | null;
             /** @description The text, with the text of attached mails. HTML comes in rows, with two blanks between the cells of a table. */
             text: string;
-            /** @description The receivers. */
+            /** @description The recipients. */
             to: components["schemas"]["Mailbox"][];
         };
         /** @description The rights at a path and below it. */
@@ -5636,7 +5656,7 @@ export interface components {
             /** @description The rights, by subject. */
             rights: components["schemas"]["PathRight"][];
         };
-        /** @description A place in the tree. */
+        /** @description A path in the tree. */
         PathInput: {
             /** @description A key, a file or a folder. */
             path: string;
@@ -5645,7 +5665,7 @@ export interface components {
         PathRight: {
             /** @description Present if the method shows contents without a grant for the path: its effect, in words. */
             detour?: string | null;
-            /** @description The grant. Its prefix may lie below the path. */
+            /** @description The grant. Its prefix may be below the path. */
             grant: components["schemas"]["Grant"];
             /** @description The methods, each as `PROGRAM/METHOD`. */
             methods: string[];
@@ -5656,7 +5676,7 @@ export interface components {
         PauseInput: {
             /** @description The automation's name. */
             name: string;
-            /** @description False resumes the automation, and also ends a stop. */
+            /** @description False resumes the automation, even if it was stopped for triggering itself. */
             paused: boolean;
         };
         /** @description A grant without its subject. */
@@ -5664,7 +5684,7 @@ export interface components {
             /** @description The method, like `put`. Several have `|` between them. */
             method: string;
             /**
-             * @description The grant holds at this path and below it. Default: everywhere.
+             * @description The grant applies at this path and below it. Default: everywhere.
              * @default
              */
             prefix: string;
@@ -5676,7 +5696,7 @@ export interface components {
             /** @description The method, like `put`. Several have `|` between them. */
             method: string;
             /**
-             * @description The grant holds at this path and below it. Default: everywhere.
+             * @description The grant applies at this path and below it. Default: everywhere.
              * @default
              */
             prefix?: string;
@@ -5686,7 +5706,7 @@ export interface components {
         /** @description The owner's picks. */
         PickInput: {
             /**
-             * @description Of these tools, offer only the reading ones.
+             * @description Of these tools, offer only the read-only ones.
              * @default false
              */
             read_only?: boolean;
@@ -5695,21 +5715,21 @@ export interface components {
              * @default false
              */
             sign?: boolean;
-            /** @description Names of tools. `vdfs_*` stands for all names that begin so. Default: the tools of a new realm. */
+            /** @description Names of tools. `vdfs_*` stands for all names with that prefix. Default: the tools of a new realm. */
             tools?: string[] | null;
         };
         /** @description Some bytes of a capsule or a sidecar. */
         Piece: {
             /** @description The bytes, in base64. */
             data_base64: string;
-            /** @description Names all bytes. If two pieces differ here, a writer came between them. */
+            /** @description Identifies the whole content. If two pieces differ here, the content changed between the reads. */
             hash: string;
             /** @description If more bytes follow, their `offset`. */
             next?: number | null;
         };
         /** @description Some bytes of an attachment. */
         PieceInput: {
-            /** @description Most bytes to return, up to 8 MiB, which is the default. */
+            /** @description The maximum number of bytes to return, up to 8 MiB, which is the default. */
             length?: number | null;
             /** @description The number of the attachment. */
             number: number;
@@ -5735,22 +5755,22 @@ export interface components {
             path: string;
             /** @description The id of the program. */
             program: string;
-            /** @description The reason why its answer does not hold. */
+            /** @description Why its decision was not applied. */
             warning: string;
         };
         /** @description A plugin. */
         PluginShown: {
             /**
-             * @description The permissions that it asked for and lacks.
+             * @description The permissions that it tried to use and does not have.
              * @default []
              */
             denials: components["schemas"]["Denial"][];
             /** @description Why it failed. */
             error: string | null;
-            /** @description Its file in the folder of plugins. */
+            /** @description Its file in the plugins folder. */
             file: string | null;
             /**
-             * @description Time from one of its polls to the next, in microseconds.
+             * @description Time between its polls, in microseconds.
              * @default 0
              */
             interval_us: number;
@@ -5760,7 +5780,7 @@ export interface components {
             late: number;
             /** @description The last lines of its log. */
             log: components["schemas"]["LineShown"][];
-            /** @description Its memory. */
+            /** @description Its memory use, in bytes. */
             memory_bytes: number;
             /** @description Its name. */
             name: string;
@@ -5768,20 +5788,20 @@ export interface components {
             poll_us: number;
             /** @description Calls that it answered. */
             polls: number;
-            /** @description Why its changed file or settings are not in force. The old version goes on. */
+            /** @description Why its changed file or settings have not taken effect. The old version keeps running. */
             reload_error: string | null;
             /**
-             * @description How often a new version has taken over since the node started.
+             * @description How many times it has been reloaded since the node started.
              * @default 0
              */
             reloads: number;
-            /** @description Since when it is in this state, in microseconds since the Unix epoch. */
+            /** @description When it entered this state, in microseconds since the Unix epoch. */
             since_us: number;
             /** @description Duration of its last start, in microseconds. The first start on a machine compiles the plugin. */
             start_us: number;
             /** @description `starting`, `running`, `failed` or `off`. */
             state: string;
-            /** @description The world that it is in. A component imports what it needs, and names none. */
+            /** @description The world that it declares. A component declares none, and simply imports what it needs. */
             world: string | null;
         };
         /** @description All policies. */
@@ -5806,7 +5826,7 @@ export interface components {
              * @default aes-256-gcm
              */
             encryption: components["schemas"]["Encryption"];
-            /** @description The program that decides where capsules lie. Without one, up to 3 nodes have copies. */
+            /** @description The program that decides where files are stored. Without one, up to 3 nodes have copies. */
             placement?: components["schemas"]["PolicyPlacement"] | null;
             /**
              * @description Whether each transform needs the signature of a trusted publisher.
@@ -5818,7 +5838,7 @@ export interface components {
              * @default []
              */
             transform: components["schemas"]["Transform"][];
-            /** @description How long a deleted or replaced capsule stays in the trash, like `7d`, or `off`. Default: `30d`. */
+            /** @description How long a deleted or replaced file stays in the trash, like `7d`, or `off`. Default: `30d`. */
             trash?: string | null;
         };
         /** @description A place in the tree. */
@@ -5843,7 +5863,7 @@ export interface components {
              * @default aes-256-gcm
              */
             encryption?: components["schemas"]["EncryptionInput"];
-            /** @description The program that decides where capsules lie. Without one, up to 3 nodes have copies. */
+            /** @description The program that decides where files are stored. Without one, up to 3 nodes have copies. */
             placement?: components["schemas"]["PolicyPlacementInput"] | null;
             /**
              * @description Whether each transform needs the signature of a trusted publisher.
@@ -5855,13 +5875,13 @@ export interface components {
              * @default []
              */
             transform?: components["schemas"]["TransformInput"][];
-            /** @description How long a deleted or replaced capsule stays in the trash, like `7d`, or `off`. Default: `30d`. */
+            /** @description How long a deleted or replaced file stays in the trash, like `7d`, or `off`. Default: `30d`. */
             trash?: string | null;
         };
         /** @description A placement program with its arguments. The name alone stands for the program without arguments. */
         PolicyPlacement: {
             /**
-             * @description Its arguments. Each value is a text, exactly as it is written.
+             * @description Its arguments. Each value is a string, exactly as it is written.
              * @default {}
              */
             args: {
@@ -5873,7 +5893,7 @@ export interface components {
         /** @description A placement program with its arguments. The name alone stands for the program without arguments. */
         PolicyPlacementInput: {
             /**
-             * @description Its arguments. Each value is a text, exactly as it is written.
+             * @description Its arguments. Each value is a string, exactly as it is written.
              * @default {}
              */
             args?: {
@@ -5887,7 +5907,7 @@ export interface components {
             /** @description The prefix for which the policy was set. */
             prefix: string;
             /**
-             * @description Return the transaction for the client's own signature.
+             * @description Return the transaction for the client to sign.
              * @default false
              */
             sign?: boolean;
@@ -5897,11 +5917,12 @@ export interface components {
             /** @description The policy. */
             policy: components["schemas"]["PolicyInput"];
             /**
-             * @description The policy holds at this path and below it, unless a longer prefix has a policy. A final `/*` means the
+             * @description The policy applies to this path and everything below it, unless a longer prefix has a policy. A final `/*` means
+             *     the
              *     folder; any other star needs a backslash before it.
              */
             prefix: string;
-            /** @description A test reads at most this many capsules. Default and most: 10. */
+            /** @description A test reads at most this many capsules. Default and maximum: 10. */
             samples_max?: number | null;
             /**
              * @description Whether the client signs with its own key.
@@ -5916,15 +5937,15 @@ export interface components {
                 [key: string]: string;
             };
         };
-        /** @description A worker waits for work. */
+        /** @description A worker's request for work. */
         PollInput: {
             /**
-             * @description Whether the worker runs a job that may have killed workers.
+             * @description Whether the worker is running a job that may have killed workers.
              * @default false
              */
             has_suspect?: boolean;
             /**
-             * @description The attempts that the worker runs, up to 4,096.
+             * @description The attempts that the worker is running, up to 4,096.
              * @default []
              */
             held?: components["schemas"]["JobHeldInput"][];
@@ -5935,14 +5956,14 @@ export interface components {
             /** @description The key that signed the offer. Default: the caller's key. Another key needs `sys/jobs.read`. */
             key?: string | null;
             /**
-             * @description The worker's own limits less the jobs that it runs, by selector.
+             * @description The worker's own limits minus the jobs that it is running, by selector.
              * @default {}
              */
             room?: {
                 [key: string]: number;
             };
             /**
-             * @description Index of the worker's last entry. The node answers from no older state.
+             * @description Index of the worker's last entry. The node does not answer from an older state.
              * @default 0
              */
             seen?: number;
@@ -5954,10 +5975,10 @@ export interface components {
             /** @description The name in the worker's offer. */
             worker: string;
         };
-        /** @description The news for a worker. */
+        /** @description The result of a worker's poll. */
         Polled: {
             /**
-             * @description Whether another worker fits `job`, is there, and is not failing.
+             * @description Whether another worker can run `job`, is online, and is not failing.
              * @default false
              */
             has_other_worker: boolean;
@@ -5965,7 +5986,7 @@ export interface components {
             has_work: boolean;
             /** @description Index of the last entry that this read saw. */
             index: number;
-            /** @description Whether the realm has no offer of the worker. */
+            /** @description Whether the realm has no offer from the worker. */
             needs_offer: boolean;
             /** @description The jobs in `held` whose attempt is over. The worker should stop these jobs. */
             over: number[];
@@ -5987,7 +6008,7 @@ export interface components {
             disabled?: components["schemas"]["Disabled"] | null;
             /** @description Bytes of their content. A capsule that is held several times counts once. Absent if there are none. */
             held_bytes?: number;
-            /** @description Number of the capsules that the program holds. Absent if there are none. */
+            /** @description Number of capsules that the program holds. Absent if there are none. */
             held_capsules?: number;
             /** @description Public key of the program's owner, who may manage it. */
             owner: string;
@@ -6015,9 +6036,9 @@ export interface components {
         /** @description The description that a program gives of itself. */
         ProgramDescription: {
             /**
-             * @description What the version that runs says of itself; `null` if it says nothing. For a contract, an object
+             * @description The active version's description of itself, or `null` if it has none. For a contract, an object
              *     with the lists `calls` and `queries`: each method has a `name`, the JSON schema `args`, and
-             *     perhaps a text `about`. For actors, an object with the JSON schemas `message` and `state`.
+             *     optionally a text `about`. For actors, an object with the JSON schemas `message` and `state`.
              */
             description: unknown;
             /** @description Index of the last entry that this read saw. */
@@ -6026,10 +6047,10 @@ export interface components {
             kind: string;
             /** @description The program's id. */
             program: string;
-            /** @description The version that runs. */
+            /** @description The active version. */
             version: string;
         };
-        /** @description Names a program. */
+        /** @description Identifies a program. */
         ProgramInput: {
             /** @description The program's id. */
             program: string;
@@ -6041,7 +6062,7 @@ export interface components {
              * @default 0
              */
             after?: number;
-            /** @description Most lines to return, up to 1,000. Default: 100. */
+            /** @description Maximum number of lines to return, up to 1,000. Default: 100. */
             limit?: number | null;
             /** @description The program's id. */
             program: string;
@@ -6069,7 +6090,7 @@ export interface components {
              */
             version?: string;
         };
-        /** @description One round of the removal of a program. */
+        /** @description The result of one round of removing a program. */
         ProgramRemoveOutput: {
             /** @description Grants to the program that were deleted with it. */
             grants: number;
@@ -6108,7 +6129,7 @@ export interface components {
             disabled?: components["schemas"]["Disabled"] | null;
             /** @description Bytes of their content. A capsule that is held several times counts once. Absent if there are none. */
             held_bytes?: number;
-            /** @description Number of the capsules that the program holds. Absent if there are none. */
+            /** @description Number of capsules that the program holds. Absent if there are none. */
             held_capsules?: number;
             /** @description Number of the program's keys. Present if the input asked for it. */
             keys?: number | null;
@@ -6161,14 +6182,14 @@ export interface components {
         };
         /** @description How much of a blob the node has. */
         Progress: {
-            /** @description Whether the blob is whole, verified and on disk. */
+            /** @description Whether the blob is complete, verified and on disk. */
             complete: boolean;
             /** @description Bytes that the node has. The next chunk starts at this offset. */
             received: number;
         };
-        /** @description The place to which texts with prompts go. */
+        /** @description Where texts with prompts are sent. */
         PromptProvider: {
-            /** @description Whether the endpoint is on another machine than that member. */
+            /** @description Whether the endpoint is on a different machine from that member. */
             leaves: boolean;
             /** @description The member whose owner has set the endpoint. */
             member: number;
@@ -6177,7 +6198,7 @@ export interface components {
             /** @description Scheme, host and port of the endpoint. */
             provider: string;
         };
-        /** @description The way of a text with a prompt. */
+        /** @description Where a text with a prompt would be sent. */
         Providers: {
             /** @description The node that was asked. */
             member: number;
@@ -6186,18 +6207,18 @@ export interface components {
         };
         /** @description A condition on another series. A series without a value fails it. */
         Proviso: {
-            /** @description The value must be greater. */
+            /** @description The value must be greater than this. */
             above: number | null;
-            /** @description The value must be smaller. */
+            /** @description The value must be less than this. */
             below: number | null;
             /** @description `NODE/PLUGIN/NAME`. */
             series: string;
         };
         /** @description A condition on another series. A series without a value fails it. */
         ProvisoInput: {
-            /** @description The value must be greater. */
+            /** @description The value must be greater than this. */
             above?: number | null;
-            /** @description The value must be smaller. */
+            /** @description The value must be less than this. */
             below?: number | null;
             /** @description `NODE/PLUGIN/NAME`. */
             series: string;
@@ -6212,9 +6233,9 @@ export interface components {
             /** @description The topic: words of `a-z 0-9 - _ .` with `/` between them. */
             topic: string;
         };
-        /** @description An event that was published at a topic. */
+        /** @description An event that was published to a topic. */
         Published: {
-            /** @description Index of the entry of the log. Several events may share an entry. */
+            /** @description The index of the log entry. Several events may share an entry. */
             index: number;
             /** @description The publisher's JSON. */
             payload: unknown;
@@ -6229,7 +6250,7 @@ export interface components {
         Publisher: {
             /** @description The public key, in hexadecimal. */
             key: string;
-            /** @description The name for people. It may be empty. */
+            /** @description The display name. It may be empty. */
             name: string;
         };
         /** @description The entries that created the key and last changed it, by index. */
@@ -6474,29 +6495,29 @@ export interface components {
         QueryVdfsSearchSimilarV1Output: components["schemas"]["Similar"];
         /** @description A search. Give one of `text`, `embedding` and `like`. */
         QueryVdfsSearchSimilarV1SearchInput: {
-            /** @description The numbers that `query:ai.generate_embedding.v1` gave. */
+            /** @description The numbers that `query:ai.generate_embedding.v1` returned. */
             embedding?: number[] | null;
             /** @description The UUID or the path of an indexed entry. That entry is not among the results. */
             like?: string | null;
-            /** @description Most entries to return, up to 100. Default: 10. */
+            /** @description The maximum number of entries to return, up to 100. Default: 10. */
             limit?: number | null;
             /**
-             * @description The folder, with all folders in it. Default: `/`.
+             * @description The folder, including its subfolders. Default: `/`.
              * @default
              */
             path?: string;
-            /** @description Words that describe the wanted entries. */
+            /** @description A description of the entries to find. */
             text?: string | null;
         };
         QueryVdfsSearchV1Input: components["schemas"]["QueryVdfsSearchV1SearchInput"];
         QueryVdfsSearchV1Output: components["schemas"]["EntryPage"];
         /** @description A page of the entries that meet all conditions. */
         QueryVdfsSearchV1SearchInput: {
-            /** @description The `next` of the page before. */
+            /** @description The `next` value of the previous page. */
             after?: string | null;
             /** @description The type. */
             entry_type?: string | null;
-            /** @description Most entries to return, up to 1,000. Default: 100. */
+            /** @description The maximum number of entries to return, up to 1,000. Default: 100. */
             limit?: number | null;
             /**
              * @description Namespaces that the entry has, each with the fields that must be equal.
@@ -6524,7 +6545,7 @@ export interface components {
             interval_us: number;
             /** @description The name within the plugin. */
             name: string;
-            /** @description The machine that measures. */
+            /** @description The machine that took the measurement. */
             node: string;
             /** @description Its plugin. */
             plugin: string;
@@ -6534,9 +6555,9 @@ export interface components {
             reason?: string | null;
             /** @description `NODE/PLUGIN/NAME`. */
             series: string;
-            /** @description Whether a simulated device gave the value. */
+            /** @description Whether the value comes from a simulated device. */
             simulated: boolean;
-            /** @description Whether three measurements are missing since. */
+            /** @description Whether three measurements have been missed since this one. */
             stale: boolean;
             /** @description Time of the measurement, in microseconds since the Unix epoch. */
             time_us: number;
@@ -6545,36 +6566,36 @@ export interface components {
             /** @description The value. Null if the quality is `bad`. */
             value: number | null;
         };
-        /** @description Readings at one time. */
+        /** @description A snapshot of the newest readings. */
         Readings: {
-            /** @description Time of the machine that answers, in microseconds since the Unix epoch. */
+            /** @description The time on the responding machine, in microseconds since the Unix epoch. */
             now_us: number;
             /** @description The readings, by series. */
             readings: components["schemas"]["Reading"][];
         };
-        /** @description Which part of which series. */
+        /** @description A series and a time range. */
         ReadingsHistoryInput: {
-            /** @description The beginning, in microseconds since the Unix epoch. Default: a day before the end. */
+            /** @description The start, in microseconds since the Unix epoch. Default: one day before the end. */
             from_us?: number | null;
-            /** @description Values at most, up to 5,000, without those that mark a gap. Default: 600. */
+            /** @description The maximum number of values, up to 5,000, not counting those that mark a gap. Default: 600. */
             points?: number | null;
             /** @description `NODE/PLUGIN/NAME`. */
             series: string;
             /** @description The end. Default: now. */
             to_us?: number | null;
         };
-        /** @description Values of one series. The lists have one length. */
+        /** @description Values for one series. All lists have the same length. */
         ReadingsImportInput: {
-            /** @description The usual time between two values, in microseconds. A chart shows a gap after three of them. */
+            /** @description The usual time between two values, in microseconds. A chart shows a gap after three such intervals. */
             interval_us: number;
             /**
-             * @description The least and the greatest value at each time, if the values are means. Each time is a whole minute
-             *     then, and a request has all values of its hours.
+             * @description The minimum and maximum at each time, if the values are means. In that case, each time must be a whole minute,
+             *     and a request must contain all the values for each of its hours.
              */
             ranges?: number[][] | null;
             /** @description `NODE/PLUGIN/NAME`. */
             series: string;
-            /** @description Rising times, in microseconds since the Unix epoch: at most 36,000, in at most 200 different hours. */
+            /** @description Ascending times, in microseconds since the Unix epoch: at most 36,000, in at most 200 different hours. */
             times_us: number[];
             /**
              * @description The unit of all values.
@@ -6584,14 +6605,14 @@ export interface components {
             /** @description The value at each time. */
             values: number[];
         };
-        /** @description Which readings. */
+        /** @description Selects readings. */
         ReadingsListInput: {
-            /** @description Only those of this node, of this plugin (`NODE/PLUGIN`), or of this series. Default: all. */
+            /** @description Only readings of this node, plugin (`NODE/PLUGIN`) or series. Default: all. */
             prefix?: string | null;
         };
-        /** @description How far an observer is. */
+        /** @description How far an observer has read. */
         Reads: {
-            /** @description The node that it reads from. Null if none answers. */
+            /** @description The node that it reads from. Null if none is responding. */
             from: string | null;
             /** @description The last entry that it has read. */
             read_to: number;
@@ -6615,12 +6636,12 @@ export interface components {
             /** @description Time of the first refusal, in microseconds since the Unix epoch. */
             since_us: number;
         };
-        /** @description An extension, and changes of its settings. */
+        /** @description An extension, and changes to its settings. */
         ReloadInput: {
             /** @description The name of the extension. */
             name: string;
             /**
-             * @description The settings to change. `null` brings a default back.
+             * @description The settings to change. `null` restores the default.
              * @default {}
              */
             settings?: {
@@ -6700,11 +6721,11 @@ export interface components {
             /** @description Capsules in which this node found a chunk that no node has. */
             damaged: number;
             /**
-             * @description Capsules that lack copies or shards because members are gone, and that no repair makes whole.
+             * @description Capsules that lack copies or shards because members are gone, and that cannot be fully repaired.
              * @default 0
              */
             degraded: number;
-            /** @description Free bytes of the disk. Null if the system does not say. */
+            /** @description Free space on the disk, in bytes. Null if the system does not report it. */
             free_bytes: number | null;
             /** @description Whether the disk is too full for new chunks. */
             full: boolean;
@@ -6728,13 +6749,13 @@ export interface components {
              */
             lost: number;
             /**
-             * @description Capsules on their way to another layout.
+             * @description Capsules that are being moved to another layout.
              * @default 0
              */
             moving: number;
-            /** @description Whether the realm has keys that no member can open. `althing realm-keys import` brings them back. */
+            /** @description Whether the realm has keys that no member can open. `althing realm-keys import` restores them. */
             needs_import: boolean;
-            /** @description Whether a former member has the newest realm key. `althing realm-keys rotate` makes another one. */
+            /** @description Whether a former member has the newest realm key. `althing realm-keys rotate` creates a new one. */
             needs_rotation: boolean;
             /** @description Paths in the realm that hold a capsule. In a mount, each capsule counts once. */
             paths: number;
@@ -6748,7 +6769,7 @@ export interface components {
              * @default 0
              */
             surplus: number;
-            /** @description Capsules whose chunks this node has yet to look for, and to fetch. At 0, its copy is complete. */
+            /** @description Capsules whose chunks this node has yet to check and fetch. At 0, its copy is complete. */
             to_fill: number;
             /** @description Capsules whose transforms the leader has yet to run for size and ETag. 0 on other nodes. */
             to_measure: number;
@@ -6757,14 +6778,14 @@ export interface components {
              * @default 0
              */
             trash_bytes: number;
-            /** @description If versions had to leave the trash early in the last day: the time, in microseconds since the Unix epoch. */
+            /** @description When versions were removed from the trash early, if within the last day, in microseconds since the Unix epoch. */
             trash_cut_us?: number | null;
             /**
              * @description Versions that the trash and the snapshots of folders keep.
              * @default 0
              */
             trash_versions: number;
-            /** @description Uploads that run, or wait to be resumed. */
+            /** @description Uploads that are in progress or waiting to be resumed. */
             uploads: number;
         };
         /** @description The answer of one member, or its error. */
@@ -6776,12 +6797,12 @@ export interface components {
             /** @description The number of the member. */
             member: number;
         };
-        /** @description The answers of all members that know capsules. */
+        /** @description The responses of all members that support capsules. */
         ReportAnswers: {
             /** @description The answers, in the order of the members' numbers. */
             members: components["schemas"]["ReportAnswer"][];
         };
-        /** @description One question to the owner. */
+        /** @description One request for the owner to approve. */
         RequestInput: {
             /** @description The names of the mail accounts, for operations that fetch mail. */
             accounts?: string[];
@@ -6793,9 +6814,9 @@ export interface components {
             job_types?: string[];
             /** @description The method of that program. Default: all. */
             method?: string | null;
-            /** @description Names of operations. A name that ends with `*` stands for all names that begin so: `query:vdfs.*`. */
+            /** @description Names of operations. A name that ends with `*` stands for all names with that prefix: `query:vdfs.*`. */
             operations: string[];
-            /** @description The folder, or the id of an actor. Operations on the tree need a path. Downloads and fetched mails go there. */
+            /** @description The folder, or the id of an actor. Operations on the tree need a path. Downloads and fetched emails go there. */
             path?: string | null;
             /** @description These places may have loopback, private or link-local addresses. */
             private_addresses?: boolean;
@@ -6808,7 +6829,7 @@ export interface components {
             /** @description The topics, for operations that publish events or subscribe to them. */
             topics?: string[];
         };
-        /** @description One question to the owner. */
+        /** @description One request for the owner to approve. */
         RequestShown: {
             /** @description Whether the extension has them all. */
             granted: boolean;
@@ -6821,7 +6842,7 @@ export interface components {
         };
         /** @description Limits of a transform. */
         Resources: {
-            /** @description Fuel for each call; none is as much as a call can use in its time. */
+            /** @description Fuel for each call. If absent, only the time limit applies. */
             fuel_limit?: number | null;
             /**
              * @description Memory, in pages of 64 KiB.
@@ -6831,7 +6852,7 @@ export interface components {
         };
         /** @description Limits of a transform. */
         ResourcesInput: {
-            /** @description Fuel for each call; none is as much as a call can use in its time. */
+            /** @description Fuel for each call. If absent, only the time limit applies. */
             fuel_limit?: number | null;
             /**
              * @description Memory, in pages of 64 KiB.
@@ -6841,12 +6862,12 @@ export interface components {
         };
         /** @description A dead letter. */
         RetryInput: {
-            /** @description The id of the actor that should have got it. */
+            /** @description The id of the actor that should have received it. */
             actor: string;
             /** @description The dead letter's number, as query:actor.letters.v1 shows it. */
             letter: number;
         };
-        /** @description Names a grant. */
+        /** @description Identifies a grant. */
         RevokeInput: {
             /** @description The grant's number, as query:grant.list.v1 shows it. */
             id: number;
@@ -6871,7 +6892,7 @@ export interface components {
         /** @description The signer of the rotation. */
         RotateInput: {
             /**
-             * @description Return the transaction for the client's own signature.
+             * @description Return the transaction for the client to sign.
              * @default false
              */
             sign?: boolean;
@@ -6880,7 +6901,10 @@ export interface components {
         Rule: {
             /** @description The policy. Each transform has the SHA-256 that its module had when the policy was set. */
             policy: components["schemas"]["Policy"];
-            /** @description The policy holds at this path and below it. Empty for the defaults, which hold where no policy is set. */
+            /**
+             * @description The policy applies to this path and everything below it. Empty for the defaults, which apply where no policy is
+             *     set.
+             */
             prefix: string;
             /** @description Public keys of the publishers that signed its modules. */
             publishers: string[];
@@ -6909,11 +6933,11 @@ export interface components {
             facts: components["schemas"]["Facts"] | null;
             /** @description Its active image. Null if it had none. */
             image: string | null;
-            /** @description The members for that answer. Null if the default holds. */
+            /** @description The members for that answer. Null if the default applies. */
             layout: components["schemas"]["Layout"] | null;
             /** @description The id of the program. */
             program: string;
-            /** @description The reason why the default holds. */
+            /** @description Why the default applies. */
             warning: string | null;
         };
         /** @description A job that a worker holds. */
@@ -6954,9 +6978,9 @@ export interface components {
         };
         /** @description A read of one capsule, now and under the new policy. */
         Sample: {
-            /** @description Bytes that a read would give. Null if the read would fail. */
+            /** @description Bytes that a read would return. Null if the read would fail. */
             after_bytes: number | null;
-            /** @description Bytes that a read gives now. Null if the read fails. */
+            /** @description Bytes that a read returns now. Null if the read fails. */
             before_bytes: number | null;
             /** @description The reason why the read would fail. */
             failure: string | null;
@@ -6966,7 +6990,7 @@ export interface components {
         /** @description A snapshot's name. */
         SaveInput: {
             /**
-             * @description Name of the file in the realm's `snapshots` directory, without its ending. Default:
+             * @description Name of the file in the realm's `snapshots` directory, without its extension. Default:
              *     `at-INDEX`, with the index of the state.
              */
             name?: string | null;
@@ -6975,7 +6999,7 @@ export interface components {
         Saved: {
             /** @description Index of the last entry that the snapshot includes. */
             index: number;
-            /** @description Number of pairs of keys and values. */
+            /** @description Number of key-value pairs. */
             pairs: number;
             /** @description Path of the file on this node. */
             path: string;
@@ -7003,7 +7027,7 @@ export interface components {
         };
         /** @description The semantics of a realm and of its members. */
         SemanticsShown: {
-            /** @description The member that leads. */
+            /** @description The current leader. */
             leader?: number | null;
             /** @description The members, by id. An observer lists none. */
             members: components["schemas"]["MemberSemantics"][];
@@ -7044,16 +7068,16 @@ export interface components {
             /** @description The timer's name. The timer replaces the actor's timer of the same name. */
             timer: string;
         };
-        /** @description A command that waits for its machine. */
+        /** @description A command that is waiting for its machine. */
         Sent: {
-            /** @description The index of its entry. `query:command.show.v1` tells the result. */
+            /** @description The index of its entry. `query:command.show.v1` returns the result. */
             id: number;
         };
         /** @description An open session. */
         Session: {
             /** @description All sequence numbers below this one are decided. */
             floor: number;
-            /** @description The session's purpose, for people. */
+            /** @description A description of the session's purpose. */
             label: string;
             /** @description One above the highest sequence number that was used. */
             next: number;
@@ -7067,13 +7091,13 @@ export interface components {
             /** @description Public key of the author, in hexadecimal. Default: the caller's key. */
             author?: string | null;
         };
-        /** @description A setting of one node, as its next start finds it. */
+        /** @description A setting of one node, as it will be at the next start. */
         Setting: {
             /** @description Its section, a dot, and its name. */
             key: string;
-            /** @description Whether the node has another value until it starts again. */
+            /** @description Whether the node uses a different value until it is restarted. */
             needs_restart: boolean;
-            /** @description The flag or the variable that gives the value in place of the file. */
+            /** @description The flag or the variable that overrides the value in the file. */
             overridden_by: string | null;
             /** @description A text without quotes, or a TOML value. A secret is `(hidden)`. */
             value: string;
@@ -7092,26 +7116,26 @@ export interface components {
             history_bytes: number;
             /** @description The program that handles the actor's messages. */
             program: string;
-            /** @description Index of the entry that made the actor. */
+            /** @description Index of the entry that created the actor. */
             spawned: number;
             /** @description Length of the state, in bytes. */
             state_bytes: number;
             /** @description BLAKE3 of the state as canonical JSON. */
             state_hash: string;
-            /** @description The step that made the current state. */
+            /** @description The step that produced the current state. */
             state_step: number;
             /** @description `running`, `stopped`, or `removing` if some of its keys are already deleted. */
             status: string;
-            /** @description Number of the actor's newest step. Step 1 made the actor. */
+            /** @description Number of the actor's newest step. Step 1 created the actor. */
             step: number;
-            /** @description Number of messages that wait for the actor. */
+            /** @description Number of messages waiting for the actor. */
             waiting: number;
         };
         /** @description The values of a checkpoint. */
         ShownCheckpoint: {
             /** @description Chain over entries. */
             entry_chain: string;
-            /** @description The entry they hold after. */
+            /** @description The entry after which these values apply. */
             index: number;
             /** @description Chain over results. */
             result_chain: string;
@@ -7122,15 +7146,15 @@ export interface components {
         ShownEntry: {
             /** @description Who signed it. */
             author?: string | null;
-            /** @description What a checkpoint says. */
+            /** @description The values of a checkpoint. */
             checkpoint?: components["schemas"]["ShownCheckpoint"] | null;
             /** @description Its index. */
             index: number;
-            /** @description What was to be done, and what it gave. */
+            /** @description The instructions and their outcomes. */
             instructions?: components["schemas"]["ShownInstruction"][];
-            /** @description `signed`, `tick`, `checkpoint`, or `engine` for the consensus engine's own. */
+            /** @description `signed`, `tick`, `checkpoint`, or `engine` for the consensus engine's own entries. */
             kind: string;
-            /** @description What a tick gave, when it has something to tell. */
+            /** @description The outcome of a tick, if it has anything to report. */
             outcome?: components["schemas"]["ShownOutcome"] | null;
             /** @description Sequence number of the first instruction. */
             sequence?: number | null;
@@ -7161,13 +7185,13 @@ export interface components {
             /** @description What it is about. */
             topic: string;
         };
-        /** @description What an entry did, run again. */
+        /** @description What an entry did when it was run again. */
         ShownExplanation: {
-            /** @description Whether the result is the one that this node recorded; absent when it keeps none. */
+            /** @description Whether the result is the one that this node recorded; absent if it has no record. */
             agrees?: boolean | null;
-            /** @description Messages that were delivered to actors, behind the instructions or by a tick, in order. */
+            /** @description Messages that were delivered to actors, after the instructions or by a tick, in order. */
             deliveries?: components["schemas"]["DeliveryShown"][];
-            /** @description The events of a tick, in order. The events of an instruction stand in its outcome. */
+            /** @description The events of a tick, in order. The events of an instruction are in its outcome. */
             events?: components["schemas"]["ShownEvent"][];
             /** @description The entry. */
             index: number;
@@ -7175,11 +7199,11 @@ export interface components {
             instructions: components["schemas"]["InstructionShown"][];
             /** @description Lines that programs logged. */
             logs?: components["schemas"]["LogShown"][];
-            /** @description The recorded outcomes, when they are others. */
+            /** @description The recorded outcomes, if they differ. */
             recorded?: components["schemas"]["ShownOutcome"][];
-            /** @description The recorded digest of writes, when the result is another. */
+            /** @description The recorded digest of writes, if the result differs. */
             recorded_writes_digest?: string | null;
-            /** @description Why the envelope was refused as a whole, when it was: there are no instructions then. */
+            /** @description Why the envelope was refused as a whole, if it was. In that case there are no instructions. */
             refused?: string | null;
             /** @description The entry whose state the log was run from; 0 is genesis. */
             replayed_from: number;
@@ -7201,7 +7225,7 @@ export interface components {
             args_base64?: string | null;
             /** @description Its method. */
             method: string;
-            /** @description What it gave. */
+            /** @description Its outcome. */
             outcome?: components["schemas"]["ShownOutcome"] | null;
             /** @description The program. */
             program: string;
@@ -7221,7 +7245,7 @@ export interface components {
             attempt: number;
             /** @description After this number of failed attempts, the job is a dead letter. Default: 3. */
             attempts: number | null;
-            /** @description The key that asked for the job. */
+            /** @description The key that requested the job. */
             author: string;
             /**
              * @description The longest wait after the first failed attempt, in microseconds. Each further attempt
@@ -7251,7 +7275,7 @@ export interface components {
             /** @description The idempotency key of the request. */
             idempotency_key: string | null;
             /**
-             * @description Paths of the capsules that the job reads.
+             * @description Paths of the files that the job reads.
              * @default []
              */
             inputs: string[];
@@ -7266,7 +7290,7 @@ export interface components {
             priority: number | null;
             /** @description The last report of the worker. */
             progress: components["schemas"]["JobProgress"] | null;
-            /** @description Index of the entry that made the job. */
+            /** @description Index of the entry that created the job. */
             requested: number;
             /** @description Time of that entry. */
             requested_us: number;
@@ -7275,13 +7299,13 @@ export interface components {
              * @default []
              */
             requires: string[];
-            /** @description The schedule that made the job. */
+            /** @description The schedule that created the job. */
             schedule: string | null;
             /** @description If the job is delayed, the end of the delay. */
             start_us: number | null;
             /** @description The state of the job. */
             state: components["schemas"]["JobState"];
-            /** @description A name that `query:jobs.types.v1` lists, or the path of a capsule with a task package. */
+            /** @description A name that `query:jobs.types.v1` lists, or the path of a file with a task package. */
             type: string;
             /** @description The answer of a job that is done. */
             value: string | null;
@@ -7289,29 +7313,29 @@ export interface components {
             waits: components["schemas"]["JobWait"] | null;
             /** @description The worker of the last claim. */
             worker: string | null;
-            /** @description The first keys that the result put. Keys that are no text are only counted. */
+            /** @description The first keys that the result put. Keys that are not valid text are only counted. */
             written: string[];
             /** @description The number of all keys that the result put. */
             written_count: number;
         };
         /** @description One key's hold on a name. */
         ShownLease: {
-            /** @description The end of the lease by the log's clock, in microseconds since the Unix epoch. */
+            /** @description When the lease expires by the log's clock, in microseconds since the Unix epoch. */
             ends_us: number;
-            /** @description Index of the entry that gave the lease. */
+            /** @description Index of the entry that granted the lease. */
             fence: number;
             /** @description The key that holds the name, in hexadecimal. */
             holder: string;
             /** @description The name. */
             name: string;
-            /** @description The holder's own words about itself. */
+            /** @description The holder's description of itself. */
             note: string;
             /** @description The time that the lease lasts without a renewal, in microseconds. */
             ttl_us: number;
         };
         /** @description A message that could not be delivered. */
         ShownLetter: {
-            /** @description The id of the actor that should have got the message. */
+            /** @description The id of the actor that should have received the message. */
             actor: string;
             /** @description Why the message could not be delivered. */
             failure: components["schemas"]["ShownFailure"];
@@ -7359,7 +7383,7 @@ export interface components {
             /** @description The receiver's id. */
             to: string;
         };
-        /** @description What an instruction gave. */
+        /** @description The outcome of an instruction. */
         ShownOutcome: {
             /** @description What it emitted. */
             events?: components["schemas"]["ShownEvent"][];
@@ -7407,11 +7431,11 @@ export interface components {
             /** @description Files go into this folder of the first place, like `2026/june`. */
             folder: string | null;
             /**
-             * @description Paths of the capsules that the job reads.
+             * @description Paths of the files that the job reads.
              * @default []
              */
             inputs: string[];
-            /** @description Whether a person must mend the cause in `skipped`. */
+            /** @description Whether someone must fix the cause in `skipped`. */
             is_refused: boolean;
             /** @description The newest job of the schedule. */
             last_job: number | null;
@@ -7419,7 +7443,7 @@ export interface components {
             last_state: components["schemas"]["JobState"] | null;
             /** @description Up to two firings after the next firing. Only `query:jobs.schedules.v1` computes them. */
             later_us: number[];
-            /** @description The jobs for firings that passed while the realm was off. */
+            /** @description What to do about firings that were missed while the realm was down. */
             missed: components["schemas"]["Missed"];
             /** @description The name of the schedule. */
             name: string;
@@ -7427,7 +7451,7 @@ export interface components {
             next_us: number | null;
             /** @description Why no worker could take a job of the schedule now. Only the query has it. */
             obstacle: components["schemas"]["JobWait"] | null;
-            /** @description The fate of a firing while the previous job is open. */
+            /** @description What to do if the schedule fires while its previous job is still open. */
             overlap: components["schemas"]["Overlap"];
             /**
              * @description The result may write at and below these paths only. Files go to the first place.
@@ -7441,9 +7465,9 @@ export interface components {
              * @default []
              */
             requires: string[];
-            /** @description Why the last firing made no job. */
+            /** @description Why the last firing did not create a job. */
             skipped: string | null;
-            /** @description A name that `query:jobs.types.v1` lists, or the path of a capsule with a task package. */
+            /** @description A name that `query:jobs.types.v1` lists, or the path of a file with a task package. */
             type: string;
             /** @description The POSIX rule of the time zone. */
             zone: string;
@@ -7535,7 +7559,7 @@ export interface components {
             actor: string;
             /** @description Public key that signed the subscription. */
             author: string;
-            /** @description Index of the entry that made the subscription. */
+            /** @description Index of the entry that created the subscription. */
             index: number;
             /** @description Only keys under this prefix count. Present if the prefix is text. */
             prefix?: string | null;
@@ -7605,7 +7629,7 @@ export interface components {
             running: components["schemas"]["RunningJob"][];
             /** @description Whether the worker runs tasks. */
             runs_tasks: boolean;
-            /** @description Jobs at once. 0 if the worker has stopped. */
+            /** @description How many jobs it can run at once. 0 if the worker has stopped. */
             slots: number;
             /** @description The host commands of the worker. */
             types: string[];
@@ -7628,9 +7652,9 @@ export interface components {
             /** @description The sidecars, by writer and name. */
             sidecars: components["schemas"]["Sidecar"][];
         };
-        /** @description The state of an automation whose sensor is silent. */
+        /** @description What an automation does while its sensor sends no data. */
         Silent: "keep" | "on" | "off";
-        /** @description The state of an automation whose sensor is silent. */
+        /** @description What an automation does while its sensor sends no data. */
         SilentInput: "keep" | "on" | "off";
         /** @description The entries that are nearest in meaning. */
         Similar: {
@@ -7673,15 +7697,15 @@ export interface components {
         };
         /** @description The spokes of a realm, and the hub of a node. */
         Standing: {
-            /** @description If this node is a spoke, the way to its hub. */
+            /** @description If this node is a spoke, its connection to its hub. */
             hub: components["schemas"]["Link"] | null;
-            /** @description Whether this node takes pushes. */
+            /** @description Whether this node accepts pushes. */
             is_hub: boolean;
             /** @description The public key of the node that answers, in hexadecimal. */
             key: string;
             /** @description Machines that this node has refused within the last minute. */
             refused: components["schemas"]["Refused"][];
-            /** @description The spokes that the realm admits and has heard, by name. */
+            /** @description The spokes that the realm admits and has heard from, by name. */
             spokes: components["schemas"]["SpokeShown"][];
         };
         /** @description A capsule with all its paths. */
@@ -7762,7 +7786,7 @@ export interface components {
             member: number;
             /** @description The realm's name. */
             name: string;
-            /** @description Envelopes between the intake and their outcome. */
+            /** @description Envelopes that have been accepted and have no outcome yet. */
             queued: number;
             /** @description The realm's id. */
             realm: string;
@@ -7774,7 +7798,7 @@ export interface components {
             semantics: number;
             /** @description Hash of the state at `durable_index`. */
             state_hash: string;
-            /** @description Why the realm stopped on this node. Null while it runs. */
+            /** @description Why the realm stopped on this node. Null while it is running. */
             stopped: string | null;
             /** @description Current term. */
             term: number;
@@ -7782,9 +7806,9 @@ export interface components {
             timestamp_us: number;
             /** @description Number of members that vote. */
             voters: number;
-            /** @description What this node waits for before it can do all its work. Null if it waits for nothing. */
+            /** @description What this node is waiting for before it is fully operational. Null if it is not waiting. */
             waits_for: string | null;
-            /** @description Of an observer that was meant to run entries: why it no longer does. */
+            /** @description For an observer that was meant to run entries: why it no longer does. */
             went_light?: string | null;
         };
         /** @description One operation of a transaction. */
@@ -7808,7 +7832,7 @@ export interface components {
             header?: string | null;
             /** @description 1 to 64 of `a-z 0-9 - _`. An extension puts its own name and `/` in front. A credential of this name is replaced. */
             name: string;
-            /** @description One more of the `receivers`. */
+            /** @description An additional entry for `receivers`. */
             receiver?: string | null;
             /**
              * @description The only addresses that may receive the secret, such as `https://api.example.com` or `imaps://nas:993`.
@@ -7818,18 +7842,18 @@ export interface components {
             /** @description With receivers, a password or an API key. Without receivers, the address of a webhook. */
             secret: string;
             /**
-             * @description Return the transaction for the client's own signature.
+             * @description Return the transaction for the client to sign.
              * @default false
              */
             sign?: boolean;
             /** @description The user that goes with the password. */
             user?: string | null;
         };
-        /** @description Any `data` of the `data + parity` shards of a chunk give the chunk back. */
+        /** @description Any `data` of the `data + parity` shards of a chunk are enough to rebuild it. */
         Stripe: {
             /** @description Shards that hold a part of the chunk. */
             data: number;
-            /** @description Further shards. So many nodes may be lost. */
+            /** @description Extra shards. This many nodes can be lost without losing data. */
             parity: number;
         };
         /** @description Instructions, in order. */
@@ -7844,7 +7868,7 @@ export interface components {
             /** @description The result of each instruction, in order. */
             outcomes: components["schemas"]["Given"][];
         };
-        /** @description A topic, and a place in the log. */
+        /** @description A topic, and a position in the log. */
         SubscribeInput: {
             /** @description Only events after this entry of the log: the `next` of the last answer. Default: events from now on. */
             after?: number | null;
@@ -7873,16 +7897,16 @@ export interface components {
             actor: string;
             /** @description Only subscriptions after this one. For the next page, give the last one of this page. */
             after?: components["schemas"]["AfterTopicInput"] | null;
-            /** @description Most subscriptions to return, up to 1,000. Default: 100. */
+            /** @description Maximum number of subscriptions to return, up to 1,000. Default: 100. */
             limit?: number | null;
         };
         /** @description A switch that all voters can follow. */
         SwitchChecked: {
             /** @description The number in force. */
             from: number;
-            /** @description The member that leads. The leader saves a snapshot before the switch. */
+            /** @description The current leader, which saves a snapshot before the switch. */
             leader?: number | null;
-            /** @description The learners that do not answer or cannot run the new number. */
+            /** @description The learners that are not responding or cannot run the new number. */
             left_behind: number[];
             /** @description The new number. */
             to: number;
@@ -7890,7 +7914,7 @@ export interface components {
         /** @description A switch of the semantics. */
         SwitchInput: {
             /**
-             * @description Go on without learners that do not answer or cannot run the new number.
+             * @description Continue without learners that are not responding or cannot run the new number.
              * @default false
              */
             anyway?: boolean;
@@ -7903,12 +7927,12 @@ export interface components {
             backup: components["schemas"]["Backup"];
             /** @description The file, folder or bucket that has the backup. */
             place: string;
-            /** @description Things that a person should know, such as capsules that are lost. */
+            /** @description Warnings for the user, for example about lost files. */
             warnings: string[];
         };
-        /** @description A machine that takes commands. */
+        /** @description A machine that accepts commands. */
         Target: {
-            /** @description Whether it is a spoke, and no member. */
+            /** @description Whether it is a spoke rather than a member. */
             is_spoke: boolean;
             /** @description The name with which its series begin. */
             name: string;
@@ -7924,11 +7948,11 @@ export interface components {
         };
         /** @description A background task of a node. */
         TaskStatus: {
-            /** @description The feature that has the task. */
+            /** @description The feature that owns the task. */
             feature: string;
-            /** @description Whether a panic has ended it. Only a new start of the node brings it back. */
+            /** @description Whether a panic has ended it. Only restarting the node brings it back. */
             has_crashed: boolean;
-            /** @description The task has gone on since this error. */
+            /** @description The last error, after which the task continued. */
             last_error?: components["schemas"]["TaskError"] | null;
             /** @description Its name within that feature. */
             name: string;
@@ -7937,7 +7961,7 @@ export interface components {
         };
         /** @description An image, and a page of capsules. */
         TestInput: {
-            /** @description The `next` of the page before. */
+            /** @description The `next` value of the previous page. */
             after?: string | null;
             /** @description The arguments. Default: those in the policy of each capsule. */
             args?: {
@@ -7945,7 +7969,7 @@ export interface components {
             } | null;
             /** @description BLAKE3 of a placement program that was uploaded to this node. */
             image: string;
-            /** @description Most capsules to return, up to 1,000. Default: 100. */
+            /** @description The maximum number of files to return, up to 1,000. Default: 100. */
             limit?: number | null;
             /**
              * @description Only paths that begin with this text. For a folder, end it with a slash. Default: `/`.
@@ -7968,7 +7992,7 @@ export interface components {
             actor: string;
             /** @description Only timers after this name. For the next page, give the last name of this page. */
             after?: string | null;
-            /** @description Most timers to return, up to 1,000. Default: 100. */
+            /** @description Maximum number of timers to return, up to 1,000. Default: 100. */
             limit?: number | null;
         };
         /** @description Names a token. */
@@ -7985,7 +8009,7 @@ export interface components {
             /** @description The token. It is shown this once. */
             token: string;
         };
-        /** @description A choice among the tools. */
+        /** @description Which tools to list. */
         ToolsInput: {
             /**
              * @description Also list the tools that the owner has not picked.
@@ -8008,17 +8032,17 @@ export interface components {
             /** @description The events' topic. */
             topic: string;
         };
-        /** @description To whom. */
+        /** @description The target of a leadership transfer. */
         TransferInput: {
-            /** @description The voter that is to lead; absent for the fittest that does not. */
+            /** @description The voter that should become the leader. Default: the most suitable other voter. */
             to?: number | null;
         };
         /** @description The leadership after a transfer. */
         Transferred: {
-            /** @description The member that leads now. */
+            /** @description The new leader. */
             leader: number;
             /**
-             * @description The voter that gets the leadership back when it has been well for a while: its priority is
+             * @description The voter that gets the leadership back once it has been healthy for a while, because its priority is
              *     higher.
              */
             returns_to?: number | null;
@@ -8026,7 +8050,7 @@ export interface components {
         /** @description One program of a chain. */
         Transform: {
             /**
-             * @description Its arguments. Each value is a text, exactly as it is written: `007` stays `007`.
+             * @description Its arguments. Each value is a string, exactly as it is written: `007` stays `007`.
              * @default {}
              */
             args: {
@@ -8057,7 +8081,7 @@ export interface components {
         /** @description One program of a chain. */
         TransformInput: {
             /**
-             * @description Its arguments. Each value is a text, exactly as it is written: `007` stays `007`.
+             * @description Its arguments. Each value is a string, exactly as it is written: `007` stays `007`.
              * @default {}
              */
             args?: {
@@ -8087,26 +8111,26 @@ export interface components {
         };
         /** @description A page of the trash. */
         TrashListInput: {
-            /** @description The `next` of the page before. */
+            /** @description The `next` value of the previous page. */
             after?: string | null;
             /**
              * @description Leave out the paths below `path`.
              * @default false
              */
             exact?: boolean;
-            /** @description Most versions to return, up to 1,000. Default: 100. */
+            /** @description The maximum number of versions to return, up to 1,000. Default: 100. */
             limit?: number | null;
             /**
              * @description A file or a folder. Default: `/`.
              * @default
              */
             path?: string;
-            /** @description List the files of this snapshot that have lost their paths since. */
+            /** @description List the files of this snapshot that have since been deleted or replaced. */
             snapshot?: string | null;
         };
         /** @description Versions in the order of their paths, the newest first. */
         TrashPage: {
-            /** @description If there is another page, its `after`. */
+            /** @description The `after` value for the next page, if there is one. */
             next?: string | null;
             /** @description The versions whose paths the caller may list. */
             versions: components["schemas"]["TrashedVersion"][];
@@ -8115,45 +8139,45 @@ export interface components {
         TrashStep: {
             /** @description The sum of their sizes. */
             bytes: number;
-            /** @description Capsules that came back, or that were destroyed. */
+            /** @description Files that were restored or permanently deleted. */
             capsules: number;
             /** @description Index of the entry that made the change. */
             index?: number | null;
             /** @description If work may be left, call again with this as `after`. */
             next?: string | null;
-            /** @description The paths that came back. */
+            /** @description The paths that were restored. */
             paths?: string[];
-            /** @description Capsules that stay: their paths are taken, or a snapshot has them. */
+            /** @description Files that were skipped because their paths are taken or a snapshot contains them. */
             skipped: number;
             /** @description The first 100 paths that are taken. */
             taken?: string[];
             /** @description Present if the input said `sign`. Nothing has changed yet. */
             unsigned?: components["schemas"]["Unsigned"] | null;
         };
-        /** @description A capsule that has lost its path. Times are microseconds since the Unix epoch. */
+        /** @description A deleted or replaced version of a file. Times are microseconds since the Unix epoch. */
         TrashedVersion: {
             /** @description The time at which the version was deleted or replaced. */
             deleted_us: number;
-            /** @description The UUID, which names the version. */
+            /** @description The UUID, which identifies the version. */
             id: string;
-            /** @description The time of the put. */
+            /** @description When the file was written. */
             modified_us: number;
             /** @description The old path. */
             path: string;
             /** @description Whether the path has another value now. */
             replaced: boolean;
-            /** @description Bytes of the original. */
+            /** @description The size of the original, in bytes. */
             size: number;
-            /** @description The end of its time in the trash. A snapshot may keep it for longer. */
+            /** @description When it expires from the trash. A snapshot may keep it for longer. */
             until_us: number;
         };
         /** @description The changes that a policy would make. */
         Trial: {
             /** @description The policy as it would be set. */
             after: components["schemas"]["Rule"];
-            /** @description The policy that holds at the prefix now. */
+            /** @description The policy that currently applies at the prefix. */
             before: components["schemas"]["Rule"];
-            /** @description The number of capsules for which it would hold. */
+            /** @description The number of capsules to which it would apply. */
             capsules: number;
             /**
              * @description Parts of the policy that have no effect.
@@ -8172,12 +8196,12 @@ export interface components {
             /** @description The publisher's public key, in hexadecimal. */
             key: string;
             /**
-             * @description A name for people.
+             * @description A display name.
              * @default
              */
             name?: string;
             /**
-             * @description Return the transaction for the client's own signature.
+             * @description Return the transaction for the client to sign.
              * @default false
              */
             sign?: boolean;
@@ -8187,7 +8211,7 @@ export interface components {
             /** @description The publisher's public key, in hexadecimal. */
             key: string;
             /**
-             * @description Return the transaction for the client's own signature.
+             * @description Return the transaction for the client to sign.
              * @default false
              */
             sign?: boolean;
@@ -8199,9 +8223,9 @@ export interface components {
         };
         /** @description A rule to try. */
         TryInput: {
-            /** @description The number of past days, 1 to 31. Default: 7. */
+            /** @description How many days to look back, 1 to 31. Default: 7. */
             days?: number | null;
-            /** @description The rule. Its name and its actions are not checked. */
+            /** @description The rule. Its actions are not run, and require no grant. */
             rule: components["schemas"]["AutomationRuleInput"];
         };
         /** @description Conditions, and the operations to run. */
@@ -8228,30 +8252,30 @@ export interface components {
             /** @description Whether the conditions held. */
             succeeded: boolean;
         };
-        /** @description The versions to bring back. By default, the newest one of each free path. */
+        /** @description The versions to restore. By default, the newest one of each free path. */
         UndeleteInput: {
-            /** @description The `next` of the call before. */
+            /** @description The `next` value of the previous call. */
             after?: string | null;
             /** @description A file or a folder. */
             path: string;
             /**
-             * @description Replace the present values too. Capsules among them go to the trash.
+             * @description Also replace the current values. Files among them go to the trash.
              * @default false
              */
             replace?: boolean;
             /**
-             * @description Return the transaction for the client's own signature.
+             * @description Return the transaction for the client to sign.
              * @default false
              */
             sign?: boolean;
-            /** @description Of each path, the first version that was deleted or replaced at this time or later. */
+            /** @description For each path, the first version that was deleted or replaced at this time or later. */
             since_us?: number | null;
             /** @description The versions of this snapshot. */
             snapshot?: string | null;
-            /** @description Only the version of the file `path` whose UUID begins so. */
+            /** @description Only the version of the file `path` whose UUID starts with this text. */
             version?: string | null;
         };
-        /** @description Names an invitation. */
+        /** @description Identifies an invitation. */
         UninviteInput: {
             /** @description The invitation's public key, in hexadecimal, as query:member.list.v1 shows it. */
             invite: string;
@@ -8259,7 +8283,7 @@ export interface components {
         /** @description A folder and a namespace. */
         UnreadInput: {
             /**
-             * @description Endings of names that do not count, in lower case and without the dot.
+             * @description File extensions to ignore, in lower case and without the dot.
              * @default []
              */
             except?: string[];
@@ -8268,7 +8292,7 @@ export interface components {
             /** @description The folder, with all folders in it. Names that begin with a dot do not count. */
             path: string;
         };
-        /** @description A change that waits for the client's own signature. */
+        /** @description A change that is waiting for the client's signature. */
         Unsigned: {
             /** @description Present if another action must take `txn`: `action:capsule.write.v1`, for paths in a mount like `/zfs`. */
             action?: string | null;
@@ -8287,7 +8311,7 @@ export interface components {
             };
             /** @description Write only while the entry's content has this revision. */
             if_revision?: number | null;
-            /** @description The namespace. It goes with its last field. */
+            /** @description The namespace. It is removed along with its last field. */
             namespace: string;
             /**
              * @description Remove all other fields of the namespace.
@@ -8321,7 +8345,7 @@ export interface components {
             content_type?: string | null;
             /** @description The type that its creator gave. Default: `file` for a capsule, `value` for plain bytes. */
             entry_type: string;
-            /** @description Names the bytes that a read gives. */
+            /** @description Identifies the bytes that a read returns. */
             hash: string;
             /** @description The UUID. New content and `move_entry` keep it. */
             id: string;
@@ -8333,7 +8357,7 @@ export interface components {
             };
             /** @description The time at which a capsule was put, in microseconds since the Unix epoch. */
             modified_us?: number | null;
-            /** @description The name for people. Default: the last part of the path. */
+            /** @description The display name. Default: the last part of the path. */
             name: string;
             /** @description The path. */
             path: string;
@@ -8344,9 +8368,9 @@ export interface components {
         };
         /** @description A page of a folder. */
         VdfsListInput: {
-            /** @description The `next` of the page before. */
+            /** @description The `next` value of the previous page. */
             after?: string | null;
-            /** @description Most entries and folders to return, up to 1,000. Default: 100. */
+            /** @description The maximum number of entries and folders to return, up to 1,000. Default: 100. */
             limit?: number | null;
             /**
              * @description The folder. Default: `/`.
@@ -8363,7 +8387,7 @@ export interface components {
         VdfsReadInput: {
             /** @description The UUID or the path of the entry. */
             entry: string;
-            /** @description Most bytes to return, up to 1 MiB, which is the default. */
+            /** @description The maximum number of bytes to return, up to 1 MiB, which is the default. */
             length?: number | null;
             /** @description The name of the sidecar. */
             name: string;
@@ -8427,13 +8451,13 @@ export interface components {
         VerifyRange: "genesis" | {
             checkpoint: number;
         };
-        /** @description A package that the realm keeps. */
+        /** @description A package that is stored in the realm. */
         VersionShown: {
             /** @description The description in the manifest. */
             description: string;
-            /** @description The paths of which it hears. */
+            /** @description The paths that it watches. */
             events: string[];
-            /** @description Names component, manifest and publisher together. */
+            /** @description Identifies the component, manifest and publisher together. */
             id: string;
             /** @description BLAKE3 of the component. */
             image: string;
@@ -8461,19 +8485,19 @@ export interface components {
             /** @description The version in the manifest. */
             version: string;
         };
-        /** @description A message that waits for its actor. */
+        /** @description A message that is waiting for its actor. */
         WaitingOutput: {
             /** @description Index of the log entry. */
             index: number;
-            /** @description Messages that wait for this actor, including this one. */
+            /** @description Messages waiting for this actor, including this one. */
             waiting: number;
         };
         /**
-         * @description A service that wants a notice in a form of its own.
+         * @description A service that expects notices in its own format.
          * @enum {string}
          */
         WebhookFormatInput: "ntfy" | "gotify" | "discord" | "slack";
-        /** @description A trigger. Times of day are like `18:30`, and numbers have the present unit of their series. */
+        /** @description A trigger. Times of day are like `18:30`, and numbers are in the current unit of their series. */
         When: {
             above: number | null;
             below: number | null;
@@ -8495,7 +8519,7 @@ export interface components {
             /** @constant */
             kind: "need";
         };
-        /** @description A trigger. Times of day are like `18:30`, and numbers have the present unit of their series. */
+        /** @description A trigger. Times of day are like `18:30`, and numbers are in the current unit of their series. */
         WhenInput: {
             above?: number | null;
             below?: number | null;
@@ -8548,7 +8572,7 @@ export interface components {
             if_revision?: number | null;
             /** @description Any name. */
             name: string;
-            /** @description The bytes, as an upload for the path of the entry with `/.vdfs` behind it. */
+            /** @description The bytes, as an upload for the path of the entry followed by `/.vdfs`. */
             upload?: components["schemas"]["ExtensionUploadInput"] | null;
         };
         QueryLogExplainV1OutputCallShown: components["schemas"]["CallShown"];

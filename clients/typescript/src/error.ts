@@ -1,15 +1,18 @@
 import type { components } from "./document.js";
 
-/** A request failed: `kind` is for programs, the message for people. */
+/** A request failed: `kind` and `code` are for programs, the message for people. */
 export class AlthingError extends Error {
   override readonly name = "AlthingError";
   readonly kind: components["schemas"]["Error"]["kind"];
+  /** The node's `cause`, like `disk-full`, if it names one. JavaScript keeps `cause` for the underlying exception. */
+  readonly code: string | undefined;
   /** Milliseconds after which it is worth trying again, if the node can tell. */
   readonly retryAfterMs: number | undefined;
 
   constructor(error: components["schemas"]["Error"], options?: ErrorOptions) {
     super(error.message, options);
     this.kind = error.kind;
+    this.code = error.cause;
     this.retryAfterMs = error.retry_after_ms;
   }
 }

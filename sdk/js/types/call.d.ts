@@ -14,10 +14,12 @@ export type Arguments<Name extends Operation, Rest extends unknown[] = []> =
     ? [input?: Input<Name>, ...Rest]
     : [input: Input<Name>, ...Rest];
 
-/** An operation failed: `kind` is for programs, the message for people. */
+/** An operation failed: `kind` and `code` are for programs, the message for people. */
 export class AlthingError extends Error {
   constructor(error: Refusal, options?: ErrorOptions);
   readonly kind: Refusal["kind"];
+  /** The node's `cause`, like `disk-full`, if it names one. JavaScript keeps `cause` for the underlying exception. */
+  readonly code: string | undefined;
   /** Milliseconds after which another try may succeed, if the node can tell. */
   readonly retryAfterMs: number | undefined;
 }

@@ -43,6 +43,8 @@ class Error(Exception):
         super().__init__(message)
         self.message = message
         self.kind = kind
+        #: The cause that the node has named for a failed operation of an extension, like ``disk-full``.
+        self.cause: str | None = None
 
 
 def ensure(condition: object, message: str) -> None:

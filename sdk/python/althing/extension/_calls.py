@@ -77,6 +77,7 @@ def call(host: Host, limits: Limits, operation: str, input: Any) -> Any:
         except Refusal as refusal:
             said = json.loads(str(refusal))["error"]
         error = Error(said["message"], _KINDS.get(said["kind"], Kind.INTERNAL))
+        error.cause = said.get("cause")
         # After `unavailable`, an action may have taken effect. So only `exhausted` is repeated.
         if error.kind is not Kind.EXHAUSTED or said.get("retry_after_ms") is None:
             raise error

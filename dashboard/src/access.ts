@@ -1,18 +1,15 @@
-// The grants of the token. They only choose the things that the page offers: the node checks each request.
+// The grants of the token. They only decide what the page offers: the node checks each request.
 
 import { useEffect } from "preact/hooks";
-import { useAsked } from "./answer.ts";
+import { usePolled } from "./answer.ts";
 import { call } from "./api.ts";
 import { Cell, useCell } from "./cell.ts";
+import type { Schemas } from "./operations.ts";
 
 const OWN = "query:access.key.v1";
-const ASK_EVERY_MS = 10_000;
+const POLL_EVERY_MS = 10_000;
 
-export interface Grant {
-  program: string;
-  method: string;
-  prefix?: string;
-}
+export type Grant = Schemas["Grant"];
 
 export class Access {
   /** Without `grants`, the page offers everything. */
@@ -52,7 +49,7 @@ export class Access {
     const isFor = (grant: Grant) =>
       ["*", "sys"].includes(grant.program) &&
       grant.method.split("|").some((own) => own === "*" || own === method);
-    return this.grants?.filter(isFor).map(({ prefix = "" }) => prefix) ?? [""];
+    return this.grants?.filter(isFor).map(({ prefix }) => prefix ?? "") ?? [""];
   }
 }
 
@@ -68,12 +65,12 @@ export const access = new Cell<Access | null>(null);
 
 /** Keeps `access` up to date while the calling component is shown. */
 export function useFollowedAccess(): void {
-  const ask = () => call<{ grants: Grant[]; manages_node: boolean }>(OWN);
-  const { value, error } = useAsked(OWN, ask, { everyMs: ASK_EVERY_MS });
+  const ask = () => call(OWN);
+  const { value, error } = usePolled(OWN, ask, { everyMs: POLL_EVERY_MS });
   const hasFailed = error !== null;
   useEffect(() => {
     if (value === null && !hasFailed) return;
-    // A node in trouble cannot tell, and its page must still open.
+    // A node in trouble may not answer this query, but its page must still open.
     access.value = new Access(value === null || value.manages_node ? null : value.grants);
   }, [value, hasFailed]);
 }

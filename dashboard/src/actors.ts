@@ -2,7 +2,6 @@
 
 import { call } from "./api.ts";
 import { Cell } from "./cell.ts";
-import type { Actors } from "./types.ts";
 
 const ASK_AGAIN_MS = 5_000;
 const ACTORS_MAX = 1_000;
@@ -16,7 +15,7 @@ export function learnActors(actors: Iterable<string>): void {
   const isKnown = [...actors].every((actor) => programOf.value.has(actor));
   if (isKnown || Date.now() - askedMs < ASK_AGAIN_MS) return;
   askedMs = Date.now();
-  call<Actors>("query:actor.list.v1", { limit: ACTORS_MAX }).then(
+  call("query:actor.list.v1", { limit: ACTORS_MAX }).then(
     ({ actors: known }) => {
       // An actor that is gone stays known: the log still speaks of it.
       const pairs = known.map(({ actor, program }): [string, string] => [actor, program]);

@@ -1,55 +1,22 @@
-// Alarms as the node shows them, and the form's idea of a rule.
+// Alarms as the node returns them, and the form's draft of a rule.
 
 import { useAnswer } from "./answer.ts";
-import type { JsonObject } from "./json.ts";
+import type { Input, Schemas } from "./operations.ts";
 
-export interface Delivery {
-  to: string;
-  state: "owed" | "sent" | "failed";
-  reason: string | null;
-}
+export type Delivery = Schemas["AlarmDelivery"];
+export type Alarm = Schemas["AlarmShown"];
+export type AlarmList = Schemas["AlarmList"];
 
-export interface Alarm {
-  name: string;
-  needs: boolean;
-  series: string;
-  unit: string;
-  above: number | null;
-  below: number | null;
-  silent: boolean;
-  for_seconds: number;
-  calm_seconds: number;
-  webhooks: string[];
-  mqtt: boolean;
-  rule: string;
-  set_by: string;
-  state: "quiet" | "waiting" | "on" | "removed";
-  trouble: string | null;
-  since_us: number | null;
-  failing: Delivery[];
-}
-
-export interface AlarmList {
-  alarms: Alarm[];
-  hindrance?: { reason: string; command: string };
-}
-
-export interface AlarmDetails {
-  alarm: Alarm;
-  history: { id: string; time_us: number; text: string; deliveries: Delivery[] }[];
-  lost: number;
-}
-
-/** Whether the only hindrance is that nobody has installed the shipped program. */
+/** Whether the only blocker is that the bundled program is not installed. */
 export function lacksProgram(list: AlarmList | null): boolean {
   return list?.hindrance?.command === "althing packages install alarm";
 }
 
 export function useAlarms() {
-  return useAnswer<AlarmList>("query:alarm.list.v1");
+  return useAnswer("query:alarm.list.v1");
 }
 
-/** A rule while a person edits it. The limits stay text, because the node reads commas and signs. */
+/** A rule while it is being edited. The limits stay text, because the node parses commas and signs. */
 export interface Draft {
   name: string;
   needs: boolean;
@@ -84,7 +51,7 @@ export function draftOf(alarm: Alarm): Draft {
   return { name, needs, series, above, below, silent, for_seconds, calm_seconds, webhooks, mqtt };
 }
 
-export function inputOf(draft: Draft): JsonObject {
+export function inputOf(draft: Draft): Input<"action:alarm.set.v1"> {
   const { series, above, below, silent, ...common } = draft;
   if (draft.needs) return { ...common, name: nameOf(draft) };
   return {
@@ -97,7 +64,7 @@ export function inputOf(draft: Draft): JsonObject {
   };
 }
 
-/** The keyboard of a phone begins with a capital, and people write spaces. */
+/** Phone keyboards start with a capital, and people type spaces. */
 export function nameOf({ name }: { name: string }): string {
   return name.trim().toLowerCase().replace(/\s+/g, "-");
 }

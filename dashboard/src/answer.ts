@@ -1,20 +1,24 @@
 // An operation's output that stays up to date while a component shows it.
 
 import { useEffect, useState } from "preact/hooks";
-import { call } from "./api.ts";
+import { Away, call, isKind } from "./api.ts";
 import { Cell } from "./cell.ts";
-import { type Json, type JsonObject, write } from "./json.ts";
+import { type Json, write } from "./json.ts";
 import { applied, link } from "./live.ts";
+import type { Input, Operation, OperationWithOptionalInput, Output } from "./operations.ts";
 
-const ASK_EVERY_MS = 1_000;
+const POLL_EVERY_MS = 1_000;
+/** A request that takes longer may never be answered, so it no longer holds back the next poll. */
+const PENDING_MS_MAX = 15_000;
+const PENDING_CHECK_MS = 100;
 
 export interface Answered<T> {
-  /** The last answer; it stays while the node is away. */
+  /** The last answer; it stays while the node is offline. */
   value: T | null;
   error: Error | null;
 }
 
-/** The last answers: a page that is opened again is there at once, also while the node is away. */
+/** The last answers: a page that is opened again is there at once, also while the node is offline. */
 const known = new Map<string, unknown>();
 const KNOWN_MAX = 50;
 
@@ -32,7 +36,7 @@ export function forgetAnswers(): void {
 const asks = new Cell(0);
 
 /** Asks everything that is shown again, at once: the person has just changed something. */
-export function askAgain(): void {
+export function refreshAll(): void {
   asks.value += 1;
 }
 
@@ -42,12 +46,22 @@ interface State<T> {
   error: Error | null;
 }
 
-/** What an operation answers now, and after each change of the realm. */
-export function useAnswer<T>(operation: string, input: JsonObject = {}): Answered<T> {
-  return useAsked(write({ operation, input }), () => call<T>(operation, input));
+/** The output of an operation, refreshed after each change in the realm. */
+export function useAnswer<Name extends OperationWithOptionalInput>(
+  operation: Name,
+): Answered<Output<Name>>;
+export function useAnswer<Name extends Operation>(
+  operation: Name,
+  input: Input<Name>,
+): Answered<Output<Name>>;
+export function useAnswer<Name extends Operation>(
+  operation: Name,
+  input = {} as Input<Name>,
+): Answered<unknown> {
+  return usePolled(write({ operation, input: input as Json }), () => call(operation, input));
 }
 
-interface Asking {
+interface Polling {
   /** The shortest time from one question to the next. */
   everyMs?: number;
   /** Whether the answer changes as time passes, also while nothing else does. */
@@ -58,10 +72,10 @@ interface Asking {
  * Asks now, and after each change of the realm. `question` names all that `get` asks for: while it stays
  * the same, one answer follows the other.
  */
-export function useAsked<T>(
+export function usePolled<T>(
   question: string,
   get: () => Promise<T>,
-  { everyMs = ASK_EVERY_MS, ages = false }: Asking = {},
+  { everyMs = POLL_EVERY_MS, ages = false }: Polling = {},
 ): Answered<T> {
   const first = (): State<T> => ({
     question,
@@ -76,33 +90,44 @@ export function useAsked<T>(
     let askedMs = 0;
     let pauseMs = everyMs;
     let shown = 0;
+    let isPending = false;
     let timer: ReturnType<typeof setTimeout> | null = null;
     const ask = async () => {
       asked += 1;
       askedMs = Date.now();
+      isPending = true;
       const turn = asked;
       const next = await get().then(
         (value) => ({ question, value, error: null }),
         (error: Error) => ({ question, value: null, error }),
       );
+      if (turn === asked) isPending = false;
       // A slow answer must not take the place of a newer one.
       if (isOver || turn < shown) return;
       shown = turn;
-      pauseMs = next.error ? ASK_EVERY_MS : everyMs;
+      pauseMs = next.error ? POLL_EVERY_MS : everyMs;
       if (next.value !== null) keep(question, next.value);
       setState((last) => merge(last.question === question ? last : first(), next));
+      // No further change may come to trigger another attempt.
+      if (isTransient(next.error)) pollIfLive();
+    };
+    const askIfIdle = () => {
+      timer = null;
+      // Requests that pile up behind a slow node would make it slower still.
+      if (isPending && Date.now() - askedMs < PENDING_MS_MAX) {
+        timer = setTimeout(askIfIdle, PENDING_CHECK_MS);
+      } else {
+        void ask();
+      }
     };
     const askSoon = () => {
       const pause = Math.max(0, askedMs + pauseMs - Date.now());
-      timer ??= setTimeout(() => {
-        timer = null;
-        void ask();
-      }, pause);
+      timer ??= setTimeout(askIfIdle, pause);
     };
-    const pass = () => {
+    const pollIfLive = () => {
       if (link.value.state === "live" && document.visibilityState === "visible") askSoon();
     };
-    const clock = ages ? setInterval(pass, everyMs) : undefined;
+    const clock = ages ? setInterval(pollIfLive, everyMs) : undefined;
     void ask();
     const stops = [applied.watch(askSoon), link.watch(askSoon), asks.watch(ask)];
     return () => {
@@ -115,6 +140,10 @@ export function useAsked<T>(
   }, [question]);
 
   return state.question === question ? state : first();
+}
+
+function isTransient(error: Error | null): boolean {
+  return error instanceof Away || isKind(error, "unavailable") || isKind(error, "exhausted");
 }
 
 function merge<T>(last: State<T>, next: State<T>): State<T> {

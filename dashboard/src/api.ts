@@ -1,19 +1,37 @@
 // One way to ask the node: `POST /v1/call`, with the operations that every client uses.
 
-import { isObject, type Json, type JsonObject, readAnswer, write } from "./json.ts";
+import { isObject, type Json, readAnswer, write } from "./json.ts";
+import type { Input, Operation, OperationWithOptionalInput, Output } from "./operations.ts";
 import { signOut, token } from "./session.ts";
 
 /** How old an answer may be. Pages read what this node has: that works without a leader, too. */
 export type Freshness = "local" | "linearizable";
 
-/** What a node refused, in its words. */
+/** The causes that the page acts on. The node has more. */
+type Cause = "owners-only" | "private-folder" | "semantics-too-old";
+
+/** The grant that the token would need. */
+export interface MissingGrant {
+  /** Like `sys/put`. */
+  name: string;
+  /** The command that adds the grant, safe to paste into a shell. */
+  command: string | null;
+}
+
+/** An error from the node. Code decides by `kind` and `cause`; the message is only for display. */
 export class Refusal extends Error {
   constructor(
     readonly kind: string,
     message: string,
+    override readonly cause: string | null = null,
+    readonly grant: MissingGrant | null = null,
   ) {
     super(message);
   }
+}
+
+export function hasCause(error: unknown, cause: Cause): boolean {
+  return error instanceof Refusal && error.cause === cause;
 }
 
 export function isKind(error: unknown, kind: string): boolean {
@@ -28,23 +46,30 @@ export function isDenied(error: Error | null): error is Refusal {
 export class Away extends Error {}
 
 /** A command here could start another realm: only the person knows how this node was started. */
-const AWAY = "The node does not answer. If it does not run, start it as you did before.";
+const AWAY = "The node is not responding. If it has stopped, start it the way you did before.";
 
-/** Runs an operation and gives its output. */
-export async function call<T>(
-  operation: string,
-  input: JsonObject = {},
+/** Runs an operation and returns its output. */
+export function call<Name extends OperationWithOptionalInput>(
+  operation: Name,
+): Promise<Output<Name>>;
+export function call<Name extends Operation>(
+  operation: Name,
+  input: Input<Name>,
+  read?: Freshness,
+): Promise<Output<Name>>;
+export async function call<Name extends Operation>(
+  operation: Name,
+  input?: Input<Name>,
   read: Freshness = "local",
-): Promise<T> {
-  const body = write({ operation, input, read });
+): Promise<unknown> {
+  const body = write({ operation, input: (input ?? {}) as Json, read });
   const response = await request("/v1/call", { method: "POST", body });
   const answer = await bodyOf(response);
   if (!response.ok || !isObject(answer)) throw refusalIn(answer, response.status);
-  // The operation's schema promises this shape.
-  return answer.output as T;
+  return answer.output;
 }
 
-/** Sends a request in the name of who is signed in. Whose token is refused has to sign in again. */
+/** Sends a request with the current token. If the node rejects the token, the user is signed out. */
 export async function request(path: string, options: RequestInit): Promise<Response> {
   const used = token.value;
   const headers = { ...options.headers, authorization: `Bearer ${used}` };
@@ -57,7 +82,7 @@ export async function request(path: string, options: RequestInit): Promise<Respo
   }
   if (response.status === 401) {
     signOut(
-      "This node does not know the token. It may have been revoked, or its time is over. If somebody sent you this link, ask for a new one.",
+      "This node does not know the token. It may have expired or been revoked. If someone sent you this link, ask for a new one.",
       used,
     );
     throw refusalIn(await bodyOf(response), response.status);
@@ -75,9 +100,15 @@ export async function fetchOk(path: string, options: RequestInit): Promise<Respo
 export function refusalIn(answer: Json, status: number): Refusal {
   const error = isObject(answer) ? answer.error : undefined;
   if (isObject(error) && typeof error.message === "string") {
-    return new Refusal(String(error.kind), error.message);
+    const cause = typeof error.cause === "string" ? error.cause : null;
+    return new Refusal(String(error.kind), error.message, cause, grantIn(error.grant));
   }
-  return new Refusal("internal", `The node answered with status ${status} and without a reason.`);
+  return new Refusal("internal", `The node answered with status ${status} and gave no reason.`);
+}
+
+function grantIn(grant: Json | undefined): MissingGrant | null {
+  if (!isObject(grant) || typeof grant.name !== "string") return null;
+  return { name: grant.name, command: typeof grant.command === "string" ? grant.command : null };
 }
 
 async function bodyOf(response: Response): Promise<Json> {

@@ -6,13 +6,7 @@ import { Away, isDenied } from "./api.ts";
 import { forgetUploads } from "./capsules/uploads.ts";
 import { useCell } from "./cell.ts";
 import { lazy } from "./components/lazy.tsx";
-import {
-  Navigation,
-  OF_CAPSULES,
-  OF_JOBS,
-  OF_RECEIPTS,
-  partsFor,
-} from "./components/navigation.tsx";
+import { Navigation, OF_FILES, OF_JOBS, OF_RECEIPTS, partsFor } from "./components/navigation.tsx";
 import { Old } from "./components/old.tsx";
 import { SearchBox } from "./components/search-box.tsx";
 import { TabOnly } from "./components/tab-only.tsx";
@@ -88,24 +82,28 @@ function Session() {
 
 /** A token that may not see the house begins with the first part that it may see. */
 function useRoute(): Route {
-  const asked = useCell(route);
+  const requested = useCell(route);
   const [first] = partsFor(useAccess());
-  return asked.page === "house" && first !== undefined ? parse(first.href) : asked;
+  return requested.page === "house" && first !== undefined ? parse(first.href) : requested;
 }
 
 function Signed() {
   const here = useRoute();
   const content = useRef<HTMLElement>(null);
   const connection = useCell(link);
-  // A token for one folder, for sensors or for jobs gets no news. Its answers are not old: each new try for news asks for them again.
-  const needsNoNews = [...OF_JOBS, ...OF_CAPSULES, ...OF_RECEIPTS, "sensors", "series"].includes(
-    here.page,
-  );
-  const isOld = connection.state === "away" && !(isDenied(connection.error) && needsNoNews);
+  // A token for one folder, sensors or jobs gets no live updates. Its answers are still fresh, because each reconnect polls them.
+  const worksWithoutStream = [
+    ...OF_JOBS,
+    ...OF_FILES,
+    ...OF_RECEIPTS,
+    "sensors",
+    "series",
+  ].includes(here.page);
+  const isOld = connection.state === "away" && !(isDenied(connection.error) && worksWithoutStream);
   return (
     <>
       <button type="button" class="skip" onClick={() => content.current?.focus()}>
-        Skip to the content
+        Skip to content
       </button>
       <Navigation here={here} />
       <main ref={content} tabIndex={-1} class={isOld ? "old" : ""}>
@@ -125,13 +123,13 @@ function Signed() {
   );
 }
 
-/** A page that breaks says so, and leaves the way to the others. */
+/** Shows an error in place of a page that throws, so the navigation keeps working. */
 function Guarded({ here }: { here: Route }) {
   const [error] = useErrorBoundary();
   if (error === undefined) return <Page here={here} />;
   return (
     <>
-      <h1>This page broke.</h1>
+      <h1>Something went wrong on this page.</h1>
       <p class="problem">{plain(String(error))}</p>
     </>
   );
@@ -217,7 +215,7 @@ function Spoken() {
   const isAway = connection.state === "away" && connection.error instanceof Away;
   return (
     <p class="unseen" role="status">
-      {isAway ? "The node does not answer." : now?.sentence}
+      {isAway ? "The node is not responding." : now?.sentence}
     </p>
   );
 }

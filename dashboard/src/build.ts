@@ -1,4 +1,4 @@
-// What a machine says of its binary.
+// The version that a machine reports.
 
 export interface Build {
   /** Like `0.1.1 (1a2b3c4d)`. */

@@ -2,7 +2,7 @@ export function bytesOf(base64: string): Uint8Array {
   return Uint8Array.from(atob(base64), (character) => character.charCodeAt(0));
 }
 
-/** Bytes in base64 as text; null when they are no text. */
+/** Decodes base64 as text. Null if the bytes are not UTF-8. */
 export function textOf(base64: string): string | null {
   try {
     return new TextDecoder("utf-8", { fatal: true }).decode(bytesOf(base64));

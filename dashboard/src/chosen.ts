@@ -1,24 +1,24 @@
-// The series that the owner wants on the first page.
+// The series that the owner wants on the home page.
 
 import { useRef } from "preact/hooks";
-import { useAsked } from "./answer.ts";
+import { usePolled } from "./answer.ts";
 import { call, type Freshness } from "./api.ts";
 import { firstChoice } from "./first.ts";
 import { type Sending, useSender } from "./send.ts";
-import type { Pairs, Reading } from "./types.ts";
+import type { Reading } from "./types.ts";
 
 const KEY = "/page/sensors";
 
 export interface Chosen {
   /** Null until it is known. */
   series: string[] | null;
-  /** Puts a series on the first page, or takes it away. */
+  /** Adds a series to the home page, or removes it. */
   toggle: (series: string) => void;
   sending: Sending<unknown>;
 }
 
 export function useChosen(readings: Reading[] | null): Chosen {
-  const { value, error } = useAsked("the chosen sensors", () => written("local"));
+  const { value, error } = usePolled("the chosen sensors", () => written("local"));
   const { sending, send } = useSender();
   const last = useRef<Promise<unknown>>(Promise.resolve());
   const first = readings && firstChoice(readings);
@@ -43,14 +43,14 @@ interface Written {
   series: string[] | null;
 }
 
-/** What the key holds. A list is empty while the key is missing, where reading the key would fail. */
+/** Reads the choice. Listing returns nothing for a missing key, whereas a get would fail. */
 async function written(read: Freshness): Promise<Written> {
-  const { items } = await call<Pairs>("query:kv.list.v1", { prefix: KEY, limit: 1 }, read);
+  const { items } = await call("query:kv.list.v1", { prefix: KEY, limit: 1 }, read);
   return { series: seriesIn(items.find(({ key }) => key === KEY)?.value) };
 }
 
-/** Null where the value is no list of series. Anybody may have written it. */
-function seriesIn(value: string | undefined): string[] | null {
+/** Null if the value is not a list of series. Anyone may have written it. */
+function seriesIn(value: string | null | undefined): string[] | null {
   try {
     const list: unknown = JSON.parse(value ?? "");
     const isList = Array.isArray(list) && list.every((each) => typeof each === "string");

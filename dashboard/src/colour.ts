@@ -29,7 +29,7 @@ function partsOf(colour: string): Parts | null {
   return found && (found.slice(1).map((part) => Number.parseInt(part, 16)) as Parts);
 }
 
-/** What an LED of this colour looks like; null where it is off, or the text is no colour. */
+/** The screen colour for an LED. Null if it is off, or if the text is not a colour. */
 export function lightOf(colour: string): string | null {
   const parts = partsOf(colour) ?? [0, 0, 0];
   const most = Math.max(...parts);
@@ -38,7 +38,7 @@ export function lightOf(colour: string): string | null {
   return `rgb(${parts.map((part) => Math.round(part * factor)).join(" ")})`;
 }
 
-/** The colour in a word; null where the text is no colour. */
+/** The name of the colour, or null if the text is not a colour. */
 export function colourWord(colour: string): string | null {
   const parts = partsOf(colour);
   if (!parts) return null;

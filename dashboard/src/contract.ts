@@ -1,6 +1,7 @@
-// What a contract says of itself: its calls and queries, each with a text and the schema of its arguments.
+// A contract's own description: its calls and queries, each with a text and the schema of its arguments.
 
 import { isObject, type Json, type JsonObject } from "./json.ts";
+import type { Input } from "./operations.ts";
 import type { Schema } from "./schema.ts";
 import { plain } from "./words.ts";
 
@@ -23,11 +24,12 @@ export interface Method {
 
 /** How a method is reached, and what a person presses for it. */
 export const WAYS = {
-  call: { operation: "action:program.call.v1", words: "Call (goes into the log)" },
-  query: { operation: "query:program.query.v1", words: "Ask (only reads)" },
-};
+  call: { operation: "action:program.call.v1", words: "Call (recorded in the log)" },
+  query: { operation: "query:program.query.v1", words: "Query (read-only)" },
+} as const;
 
 export type Way = keyof typeof WAYS;
+export type ProgramOperation = (typeof WAYS)[Way]["operation"];
 
 /** Null where there is nothing to make forms of. A list that is read in part would hide methods. */
 export function contractIn(description: Json | undefined): Contract | null {
@@ -52,8 +54,8 @@ function paragraphsOf({ about }: JsonObject): string[] {
   return typeof about === "string" ? plain(about).split("\n").filter(Boolean) : [];
 }
 
-/** The input of the operation. Who gives no arguments sends none. */
-export function inputOf(program: string, method: string, args: Json): JsonObject {
+/** The input of the operation. Empty arguments are left out. */
+export function inputOf(program: string, method: string, args: Json): Input<ProgramOperation> {
   const isEmpty = isObject(args) && Object.keys(args).length === 0;
   return isEmpty ? { program, method } : { program, method, args };
 }

@@ -2,79 +2,29 @@
 
 import { type Answered, useAnswer } from "./answer.ts";
 import { isDenied } from "./api.ts";
+import type { Schemas } from "./operations.ts";
 import type { Machine } from "./types.ts";
 import { plain } from "./words.ts";
 
-export type Permit = { program: string; method: string; prefix: string };
+export type Permit = Schemas["Permit"];
 
-export interface Extension {
-  name: string;
-  state: "waiting" | "starting" | "running" | "failing" | "disabled";
-  trouble: string | null;
-  skipped: number;
-  instances: Instance[];
-  needs_rekey: boolean;
-  active: Version | null;
-  staged: Version | null;
-  waits_for: string[];
-  settings: Record<string, string>;
-  grants: { grant: Permit; words: string }[];
-}
-
-export interface Instance {
-  member: number;
-  state: Extension["state"];
-  /** Null if the member does not answer. */
-  lag: { events: number; oldest_us: number | null } | null;
-}
-
-export interface Version {
-  id: string;
-  version: string;
-  description: string;
-  publisher: string | null;
-  events: string[];
-  topics: string[];
-  limits: Record<string, number>;
-  requests: GrantRequest[];
-}
-
-export interface GrantRequest {
-  /** The author wrote the reason, and the node wrote the words. */
-  reason: string;
-  words: string[];
-  grants: Permit[];
-  granted: boolean;
-}
-
-/** An item of `query:extension.audit.v1`. */
-export interface Called {
-  time_us: number;
-  operation: string;
-  target: string | null;
-  index: number | null;
-  error: string | null;
-  count: number;
-}
-
-/** An item of `query:extension.logs.v1`. */
-export interface Logged {
-  time_us: number;
-  level: string;
-  text: string;
-}
+export type Extension = Schemas["Extension"];
+export type Instance = Schemas["InstanceShown"];
+export type Version = Schemas["VersionShown"];
+export type GrantRequest = Schemas["RequestShown"];
+export type Called = Schemas["Called"];
 
 /** For each state, the state of a machine whose dot looks the same, and the words. */
 export const STATES: Record<Extension["state"], [dot: Machine["state"], words: string]> = {
-  waiting: ["unfit", "waits for your answer"],
-  starting: ["catching-up", "starts"],
-  running: ["well", "runs"],
+  waiting: ["unfit", "is waiting for your approval"],
+  starting: ["catching-up", "is starting"],
+  running: ["well", "is running"],
   failing: ["away", "is failing"],
   disabled: ["catching-up", "is disabled"],
 };
 
 export function useExtension(name: string): Answered<Extension> {
-  const { value, error } = useAnswer<{ extensions: Extension[] }>("query:extension.list.v1", {
+  const { value, error } = useAnswer("query:extension.list.v1", {
     name,
   });
   return { value: isDenied(error) ? null : (value?.extensions[0] ?? null), error };

@@ -1,4 +1,4 @@
-// What the first page shows until somebody has chosen: one sensor for each kind of value.
+// The default sensors of the home page: one for each kind of value.
 
 import type { Reading } from "./types.ts";
 

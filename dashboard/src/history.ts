@@ -1,6 +1,6 @@
-// The past of a series, as a chart shows it.
+// The history of a series, as a chart shows it.
 
-import { type Answered, useAsked } from "./answer.ts";
+import { type Answered, usePolled } from "./answer.ts";
 import { call } from "./api.ts";
 import { nodeNow } from "./readings.ts";
 import type { SeriesHistory } from "./types.ts";
@@ -12,7 +12,7 @@ const DAY_S = 24 * HOUR_S;
 export interface Span {
   name: string;
   seconds: number;
-  /** How far values lie apart: a round time, so that a line of the table is easy to read. */
+  /** The interval between values: a round number, so that the table is easy to read. */
   step: number;
 }
 
@@ -27,17 +27,20 @@ export const SPANS: Span[] = [
 ];
 
 /** The newest value of a long time changes slowly. */
-const ASK_EVERY_MAX_MS = 60_000;
+const POLL_EVERY_MAX_MS = 60_000;
 
 export interface Past extends SeriesHistory {
-  /** What was asked for, in seconds. */
+  /** The requested range, in seconds. */
   span: [from: number, to: number];
 }
 
 /** The last hour, day, ... of a series; new values follow as they come. */
 export function useHistory(series: string, span: Span): Answered<Past> {
-  const everyMs = Math.min((span.step * 1_000) / 2, ASK_EVERY_MAX_MS);
-  return useAsked(`${span.name} of ${series}`, () => pastOf(series, span), { everyMs, ages: true });
+  const everyMs = Math.min((span.step * 1_000) / 2, POLL_EVERY_MAX_MS);
+  return usePolled(`${span.name} of ${series}`, () => pastOf(series, span), {
+    everyMs,
+    ages: true,
+  });
 }
 
 export async function pastOf(series: string, { seconds, step }: Span): Promise<Past> {
@@ -45,12 +48,16 @@ export async function pastOf(series: string, { seconds, step }: Span): Promise<P
   // at whole multiples: values of before stay what they were, and the line does not tremble.
   const to = (Math.floor(nodeNow() / 1_000 / step) + 1) * step;
   const from = to - seconds;
-  const input = { series, from_us: from * 1e6, to_us: to * 1e6, points: seconds / step + 1 };
-  const history = await call<SeriesHistory>("query:readings.history.v1", input);
+  const history = await call("query:readings.history.v1", {
+    series,
+    from_us: from * 1e6,
+    to_us: to * 1e6,
+    points: seconds / step + 1,
+  });
   return { ...history, span: [from, to] };
 }
 
-/** No chart shows these: they tell when values came. */
+/** No chart shows these spans. They are used to find out when values arrived. */
 const MINUTES: Span = { name: "Minutes", seconds: DAY_S, step: MINUTE_S };
 /** As many days as a node puts into one answer. */
 const EVER: Span = { name: "Ever", seconds: 4_999 * DAY_S, step: DAY_S };

@@ -1,46 +1,40 @@
-// Things that the node's binary ships, and their installations. The node does the work, so it outlasts the tab.
+// Installs the packages that come with the node's binary. The node does the work, so it outlasts the tab.
 
 import { useEffect } from "preact/hooks";
 import { useAccess } from "./access.ts";
-import { askAgain, useAsked } from "./answer.ts";
+import { refreshAll, usePolled } from "./answer.ts";
 import { call, isDenied } from "./api.ts";
 import { type Sending, useSender } from "./send.ts";
 
 const STATUS = "query:package.status.v1";
-/** A build writes nothing into the log, so no news tells of its end. */
-const ASK_EVERY_MS = 2_000;
-
-interface Status {
-  bundled: boolean;
-  open: string[];
-  failures: Record<string, string>;
-}
+/** A build writes nothing to the log, so the page has to poll for its end. */
+const POLL_EVERY_MS = 2_000;
 
 export interface Installation {
-  /** False if the token is no owner's. */
+  /** False unless the token belongs to an owner. */
   isAllowed: boolean;
   /** Whether the node has only the sources. */
   builds: boolean;
   isBusy: boolean;
-  /** The installation of another thing that comes first. */
+  /** Another installation that is ahead in the queue. */
   after: string | null;
   failure: string | null;
   sending: Sending<unknown>;
-  /** Gives whether the node has taken all names. */
+  /** Resolves to whether the node accepted all names. */
   begin: () => Promise<boolean>;
 }
 
 export function useInstallation(names: string[]): Installation {
   const access = useAccess();
   const mayAsk = access.may("put", "/.althing") && access.may("grant");
-  const ask = async () => (mayAsk ? call<Status>(STATUS) : null);
-  const { value, error } = useAsked(`${STATUS} ${mayAsk}`, ask);
+  const ask = async () => (mayAsk ? call(STATUS) : null);
+  const { value, error } = usePolled(`${STATUS} ${mayAsk}`, ask);
   const { sending, send } = useSender();
   const [first = null] = value?.open ?? [];
   const isOpen = names.some((name) => value?.open.includes(name));
   useEffect(() => {
     if (!isOpen) return;
-    const timer = setInterval(askAgain, ASK_EVERY_MS);
+    const timer = setInterval(refreshAll, POLL_EVERY_MS);
     return () => clearInterval(timer);
   }, [isOpen]);
   const begin = async () => {

@@ -61,7 +61,7 @@ class Reader {
   }
 
   end(): void {
-    if (this.peek() !== "") this.fail("something follows the value");
+    if (this.peek() !== "") this.fail("unexpected text after the value");
   }
 
   private object(depth: number): JsonObject {
@@ -69,7 +69,7 @@ class Reader {
     this.list("}", () => {
       if (this.peek() !== '"') this.fail('a name in "quotes" is missing');
       const name = this.string();
-      if (pairs.has(name)) this.fail(`the name "${name}" is there twice`);
+      if (pairs.has(name)) this.fail(`the name "${name}" appears twice`);
       if (this.peek() !== ":") this.fail(`a colon is missing after "${name}"`);
       this.at += 1;
       pairs.set(name, this.value(depth + 1));
@@ -106,14 +106,16 @@ class Reader {
       this.at = end + 1;
       return value;
     } catch {
-      this.fail("this text does not end, or has a line break or a wrong \\ in it");
+      this.fail("this string is not closed, or contains a line break or an invalid \\");
     }
   }
 
   private number(): number | bigint {
     const found = this.match(NUMBER);
     if (!found) {
-      this.fail(this.peek() === "" ? "a value is missing" : "this is no value; texts need quotes");
+      this.fail(
+        this.peek() === "" ? "a value is missing" : "expected a value; strings need quotes",
+      );
     }
     const value = Number(found[0]);
     const isInteger = found[1] === undefined && found[2] === undefined;
@@ -127,7 +129,7 @@ class Reader {
     return found;
   }
 
-  /** The next character that is no space, or nothing at the end. */
+  /** The next character other than whitespace, or an empty string at the end. */
   private peek(): string {
     while (" \t\r\n".includes(this.text.charAt(this.at)) && this.at < this.text.length)
       this.at += 1;

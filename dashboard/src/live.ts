@@ -1,4 +1,4 @@
-// The news of the node: one stream while the tab is seen, none while it is hidden.
+// Live updates from the node: one stream while the tab is visible, none while it is hidden.
 
 import { call, isDenied } from "./api.ts";
 import { Cell } from "./cell.ts";
@@ -9,7 +9,7 @@ import type { ServerEvent } from "./sse.ts";
 import { inSlot, listen } from "./stream.ts";
 import type { House, Readings } from "./types.ts";
 
-const ASK_EVERY_MS = 2_000;
+const POLL_EVERY_MS = 2_000;
 const PAUSE_MIN_MS = 250;
 const PAUSE_MAX_MS = 15_000;
 
@@ -76,15 +76,15 @@ async function run(signal: AbortSignal): Promise<void> {
       if (!streamed) {
         await ask();
         failures = 0;
-        pause = ASK_EVERY_MS;
+        pause = POLL_EVERY_MS;
       }
     } catch (error) {
       if (signal.aborted) return;
-      // A token without news may still have readings.
+      // A token without live updates may still have access to readings.
       if (isDenied(asError(error))) catchUp();
       failures += 1;
       isFirst = true;
-      // A node that restarts is back before anybody has read that it was away.
+      // A restarting node is back so quickly that one failure is not worth showing.
       if (failures > 1) link.value = { state: "away", since: heard, error: asError(error) };
       pause = Math.min(PAUSE_MIN_MS * 2 ** failures, PAUSE_MAX_MS);
     }
@@ -119,16 +119,16 @@ function take(event: ServerEvent): void {
   if (event.id !== "") lastId = event.id;
 }
 
-/** Asks once for what a stream would tell. */
+/** Polls once for the data that a stream would deliver. */
 async function ask(): Promise<void> {
-  show(await call<House>("query:house.show.v1"));
+  show(await call("query:house.show.v1"));
   catchUp();
   hear();
 }
 
 function show(shown: House): void {
   house.value = shown;
-  // The house may have been looked at a moment before the newest entry.
+  // The status of the house may be slightly older than the newest entry.
   applied.value = isFirst ? shown.index : Math.max(applied.value, shown.index);
   isFirst = false;
 }

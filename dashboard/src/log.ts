@@ -6,9 +6,9 @@ import { Cell } from "./cell.ts";
 import { isObject, type Json } from "./json.ts";
 import { applied } from "./live.ts";
 import { isFound, isNumberOf, type Searchable, searchableOf } from "./search.ts";
-import type { Entry, Instruction, LogPage, Outcome } from "./types.ts";
+import type { Entry, Instruction, Outcome } from "./types.ts";
 
-/** Entries that are kept; reading further back lets go of the newest. */
+/** The most entries held in memory. Reading further back drops the newest. */
 const ROWS_MAX = 5_000;
 /** Entries read in one go when a filter finds little. */
 const SCAN_MAX = 5_000;
@@ -32,7 +32,7 @@ export interface Row extends Searchable {
 
 export interface LogView {
   rows: Row[];
-  /** The first and the last entry that were looked at; 0 before that. */
+  /** The first and last entry that were scanned, or 0 before the first read. */
   from: number;
   to: number;
   firstKept: number;
@@ -91,25 +91,25 @@ export function followLog(): () => void {
  * Reads back until `isEnough`, the beginning of the log, or `SCAN_MAX` entries further. The newest
  * entries make room only if `mayLetGo`: a person has asked for older ones.
  */
-export function readBack(isEnough: (rows: Row[]) => boolean, mayLetGo = false): Promise<void> {
+export function readBack(isEnough: (rows: Row[]) => boolean, mayDropNewest = false): Promise<void> {
   return enqueue(async () => {
     // Where the newest entries could not be read, the reason stays.
     if (log.value.rows.length === 0 && log.value.error !== null) throw log.value.error;
     let size = PAGE_MIN;
     for (let scanned = 0; scanned < SCAN_MAX && !isEnough(log.value.rows); scanned += size) {
       size = Math.min(size * 2, PAGE_MAX);
-      if (!mayLetGo && log.value.rows.length + size > ROWS_MAX) return;
+      if (!mayDropNewest && log.value.rows.length + size > ROWS_MAX) return;
       if (!(await older(size))) return;
     }
   });
 }
 
-/** Lets go of old entries and goes on with the newest. */
+/** Drops the old entries and jumps to the newest. */
 export function toNewest(): Promise<void> {
   return enqueue(() => startAt(applied.value));
 }
 
-/** Forgets everything: another person may not read it. */
+/** Forgets everything, because the next user may not have access to it. */
 export function forgetLog(): void {
   log.value = EMPTY;
 }
@@ -132,7 +132,7 @@ function enqueue(job: () => Promise<void>): Promise<void> {
 async function newer(last: number): Promise<void> {
   const { rows, from, to, isAtEnd } = log.value;
   if (!isAtEnd || last === to) return;
-  // Behind a restored snapshot the log is shorter; after a long sleep, much of it is news.
+  // After a restore, the log is shorter. After a long sleep, much of it is new.
   if (last < to && !(await isShorter(to))) return;
   const newsMax = leavesOut() ? PAGE_MIN : PAGE_MAX;
   if (to === 0 || last < to || last - to > newsMax) return startAt(last);
@@ -150,13 +150,13 @@ function leavesOut(): boolean {
   return canLeaveOut && !wantsAll;
 }
 
-/** Whether the log ends before `newest`, and was not only looked at a moment earlier. */
+/** Whether the log really ends before `newest`, rather than our index being a moment old. */
 async function isShorter(newest: number): Promise<boolean> {
-  return (await call<LogPage>("query:log.list.v1", { limit: 1 })).last < newest;
+  return (await call("query:log.list.v1", { limit: 1 })).last < newest;
 }
 
 async function startAt(last: number): Promise<void> {
-  const page = await call<LogPage>("query:log.list.v1", { limit: 1 });
+  const page = await call("query:log.list.v1", { limit: 1 });
   canLeaveOut = page.from !== undefined;
   const { first_kept: firstKept } = page;
   change({ ...(await before(last + 1, PAGE_MIN, firstKept)), to: last, firstKept, isAtEnd: true });
@@ -175,11 +175,14 @@ async function older(size: number): Promise<boolean> {
   return read.from < from;
 }
 
-/** Up to `size` entries before the entry `end`, newest first, and the first one that was looked at. */
+/** Up to `size` entries before the entry `end`, newest first, and the first one that was scanned. */
 async function before(end: number, size: number, firstKept: number) {
   if (leavesOut()) {
-    const input = { before: end, limit: size, changes: true };
-    const { entries, from } = await call<LogPage>("query:log.list.v1", input);
+    const { entries, from } = await call("query:log.list.v1", {
+      before: end,
+      limit: size,
+      changes: true,
+    });
     return { rows: entries.map(rowOf).reverse(), from: from ?? end };
   }
   const from = Math.max(firstKept, end - size);
@@ -191,7 +194,7 @@ async function range(from: number, to: number): Promise<Row[]> {
   const rows: Row[] = [];
   for (let next = from; next <= to; ) {
     const limit = Math.min(to - next + 1, PAGE_MAX);
-    const page = await call<LogPage>("query:log.list.v1", { from: next, limit });
+    const page = await call("query:log.list.v1", { from: next, limit });
     if (page.entries.length === 0) break;
     rows.push(...page.entries.map(rowOf));
     next = (rows.at(-1)?.index ?? to) + 1;
@@ -207,13 +210,13 @@ export function rowOf(entry: Entry): Row {
   const instructions = entry.instructions ?? [];
   const outcomes = [entry.outcome, ...instructions.map((instruction) => instruction.outcome)];
   const failures = outcomes.filter((outcome): outcome is Outcome => outcome?.ok === false);
-  const summary = entry.summary ?? entry.kind;
+
   return {
     index: entry.index,
     kind: entry.kind,
-    ms: entry.timestamp_us === undefined ? null : entry.timestamp_us / 1_000,
+    ms: entry.timestamp_us == null ? null : entry.timestamp_us / 1_000,
     author: entry.author ?? null,
-    summary,
+    summary: entry.summary,
     programs: [...new Set(instructions.map((instruction) => instruction.program))],
     actors: instructions.flatMap(actorOf),
     failed: failures.length > 0,
@@ -273,7 +276,7 @@ export interface Known {
 
 export function matches(row: Row, filter: Filter, known: Known): boolean {
   const text = filter.text.trim();
-  // Who asks for an entry by its number wants it whatever it is.
+  // An entry that is searched by its number always matches.
   const isNamed = isNumberOf(row.index, text);
   if (!filter.all && !isChange(row) && !isNamed) return false;
   if (filter.onlyFailures && !row.failed) return false;

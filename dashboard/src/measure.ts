@@ -32,8 +32,8 @@ export function scaleOf(unit: string, largest: number): Scale {
   return found ? { unit: found[0], size: found[1] } : { unit, size: 1 };
 }
 
-/** The least difference that a person can tell, in each unit. */
-const TOLD: Record<string, number> = {
+/** The smallest noticeable difference, in each unit. */
+const NOTICEABLE: Record<string, number> = {
   "°C": 0.5,
   "°F": 1,
   K: 0.5,
@@ -45,12 +45,12 @@ const TOLD: Record<string, number> = {
   bar: 0.001,
 };
 /** The same where the unit says nothing, as a share of the value. */
-const TOLD_SHARE = 0.01;
+const NOTICEABLE_SHARE = 0.01;
 
-/** The least difference between values up to `largest` that a person can tell. */
-export function leastTold(unit: string, largest: number): number {
-  const known = Object.hasOwn(TOLD, unit) ? TOLD[unit] : undefined;
-  return known ?? Math.abs(largest) * TOLD_SHARE;
+/** The smallest noticeable difference between values up to `largest`. */
+export function leastNoticeable(unit: string, largest: number): number {
+  const known = Object.hasOwn(NOTICEABLE, unit) ? NOTICEABLE[unit] : undefined;
+  return known ?? Math.abs(largest) * NOTICEABLE_SHARE;
 }
 
 /** The values that an axis shows: at least `height` of them, from zero where zero is near, with some air. */

@@ -1,20 +1,12 @@
 // The members of the realm, and the addresses at which other devices reach them.
 
 import { type Answered, useAnswer } from "./answer.ts";
+import type { Schemas } from "./operations.ts";
 
-export interface Invitation {
-  invite: string;
-  expires_us: number;
-}
-
-/** `query:member.list.v1` */
-interface Members {
-  members: { address?: string; labels: { https?: string } }[];
-  invites: Invitation[];
-}
+type Members = Schemas["MemberList"];
 
 export function useMembers(): Answered<Members> {
-  return useAnswer<Members>("query:member.list.v1");
+  return useAnswer("query:member.list.v1");
 }
 
 /** Whether only the machine itself reaches `HOST` or `HOST:PORT`. */

@@ -39,7 +39,7 @@ export class Mirror<T> {
     private readonly itemOf: (entry: TreeEntry) => T,
   ) {}
 
-  /** Keeps `shown` up to date until `signal` ends it. The next call goes on from there. */
+  /** Keeps `shown` up to date until `signal` aborts. The next call resumes from there. */
   async follow(signal: AbortSignal): Promise<void> {
     while (!signal.aborted) {
       let pause = LIST_EVERY_MS;
@@ -99,10 +99,15 @@ export class Mirror<T> {
 
   private async list(signal: AbortSignal): Promise<void> {
     const items = new Map<string, T>();
-    const input = { path: this.folder, recursive: true, limit: PAGE_ITEMS };
+
     let after: string | null = null;
     do {
-      const page: EntryPage = await call("query:vdfs.list_entries.v1", { ...input, after });
+      const page: EntryPage = await call("query:vdfs.list_entries.v1", {
+        path: this.folder,
+        recursive: true,
+        limit: PAGE_ITEMS,
+        after,
+      });
       signal.throwIfAborted();
       for (const entry of page.entries) items.set(entry.path, this.itemOf(entry));
       this.checkSize(items);
@@ -115,9 +120,7 @@ export class Mirror<T> {
 
   private async renew(paths: Iterable<string>, signal: AbortSignal): Promise<void> {
     for (const path of paths) {
-      const entry = await call<TreeEntry>("query:vdfs.get_entry.v1", { entry: path }).catch(
-        asError,
-      );
+      const entry = await call("query:vdfs.get_entry.v1", { entry: path }).catch(asError);
       signal.throwIfAborted();
       // A token may have the grant to list, and none to get.
       if (isKind(entry, "denied")) return this.list(signal);
@@ -132,7 +135,7 @@ export class Mirror<T> {
   private checkSize({ size }: Map<string, T>): void {
     if (size <= ENTRIES_MAX) return;
     throw new Error(
-      `${this.folder} has more than ${number(ENTRIES_MAX)} files, which is the limit of the page. Use the command line.`,
+      `${this.folder} has more than ${number(ENTRIES_MAX)} files, which is too many for this page. Use the command line.`,
     );
   }
 

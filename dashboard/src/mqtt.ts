@@ -1,42 +1,16 @@
 // The broker of the house, and the devices that announce themselves there.
 
-import { type Answered, useAnswer, useAsked } from "./answer.ts";
+import { type Answered, useAnswer, usePolled } from "./answer.ts";
 import { call } from "./api.ts";
 import { nameWords } from "./measure.ts";
+import type { Schemas } from "./operations.ts";
 import { plain } from "./words.ts";
 
-/** The output of `query:mqtt.show.v1`. */
-export interface Mqtt {
-  state: "off" | "connecting" | "connected" | "failing";
-  broker?: Broker;
-  inputs: Record<string, { topic: string }>;
-  member?: number;
-  since_us?: number;
-  trouble?: { reason: string; remedy: string; command?: string };
-}
+export type Mqtt = Schemas["MqttStatus"];
 
-export type Broker = {
-  address: string;
-  user?: string;
-  credential?: string;
-  ca?: string;
-  topic: string;
-  discovery: string;
-  lease_s: number;
-};
+export type Broker = Schemas["Broker"];
 
-/** A sensor or a switch of a device. */
-export interface Entity {
-  input: {
-    topic: string;
-    field?: string;
-    unit: string;
-    interval_s: number;
-    map?: Record<string, number>;
-  } | null;
-  reason: string | null;
-  command_topic: string | null;
-}
+export type Entity = Schemas["MqttEntity"];
 
 /** By `DEVICE/NAME`. */
 export type Entities = Record<string, Entity>;
@@ -53,17 +27,16 @@ const DISCOVER = "query:mqtt.discover.v1";
 const DISCOVER_EVERY_MS = 60_000;
 
 export function useMqtt(): Answered<Mqtt> {
-  return useAnswer<Mqtt>("query:mqtt.show.v1");
+  return useAnswer("query:mqtt.show.v1");
 }
 
 export function useEntities(mqtt: Mqtt | null): Answered<Entities> {
   const address = mqtt?.state === "connected" ? mqtt.broker?.address : undefined;
-  const ask = async () =>
-    address === undefined ? {} : (await call<{ entities: Entities }>(DISCOVER)).entities;
-  return useAsked(`${DISCOVER} at ${address}`, ask, { everyMs: DISCOVER_EVERY_MS });
+  const ask = async () => (address === undefined ? {} : (await call(DISCOVER)).entities);
+  return usePolled(`${DISCOVER} at ${address}`, ask, { everyMs: DISCOVER_EVERY_MS });
 }
 
-/** An entity with a unit takes a number, so it is no switch. */
+/** An entity with a unit takes a number, so it is not a switch. */
 export function switchesOf(entities: Entities): Switch[] {
   return Object.entries(entities).flatMap(([name, { input, command_topic: topic }]) => {
     if (topic === null || input === null || input.unit !== "") return [];

@@ -2,7 +2,6 @@
 
 import { call } from "./api.ts";
 import { Cell } from "./cell.ts";
-import type { Names } from "./types.ts";
 import { plain } from "./words.ts";
 
 const ASK_AGAIN_MS = 5_000;
@@ -15,7 +14,7 @@ export function nameOf(key: string): string {
   return names.value.get(key) ?? "an unnamed key";
 }
 
-/** Who did something, at the beginning of a sentence. What has no author, the realm did. */
+/** The author's name, for the start of a sentence. Entries without an author come from the realm. */
 export function whoIs(author: string | null | undefined): string {
   if (typeof author !== "string") return "The realm";
   return names.value.get(author) ?? "An unnamed key";
@@ -26,7 +25,7 @@ export function learn(keys: Iterable<string | null>): void {
   const isKnown = [...keys].every((key) => key === null || names.value.has(key));
   if (isKnown || Date.now() - askedMs < ASK_AGAIN_MS) return;
   askedMs = Date.now();
-  call<Names>("query:name.list.v1").then(
+  call("query:name.list.v1").then(
     (known) => {
       // A key may have several names; the first is the one that a person gave.
       const pairs = known.names.map(({ key, name }): [string, string] => [key, plain(name)]);

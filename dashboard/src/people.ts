@@ -1,27 +1,16 @@
 // The tokens of people and of shared folders, in words.
 
 import { Access, type Grant } from "./access.ts";
-import { type Answered, useAsked } from "./answer.ts";
+import { type Answered, usePolled } from "./answer.ts";
 import { call } from "./api.ts";
+import type { Schemas } from "./operations.ts";
 
 export const ISSUE = "action:token.issue.v1";
 export const DAY_SECONDS = 86_400;
 /** The role that names a token has 64 letters at most. A number may follow the name. */
 const NAME_LETTERS_MAX = 48;
 
-/** `action:token.issue.v1` */
-export interface Issued {
-  name: string;
-  token: string;
-}
-
-interface Listed {
-  name: string;
-  key: string;
-  /** 0: never. Null: the token may do nothing. */
-  ends_us: number | null;
-  has_ended: boolean;
-}
+type Listed = Schemas["Listed"];
 
 export interface Holder extends Listed {
   /** Its own grants, and those of its roles. */
@@ -30,14 +19,14 @@ export interface Holder extends Listed {
 
 /** All tokens but that of the machine itself, which nobody can take back. */
 export function useHolders(): Answered<Holder[]> {
-  return useAsked("holders", holders);
+  return usePolled("holders", holders);
 }
 
 async function holders(): Promise<Holder[]> {
   const [{ tokens }, { grants }, { members }] = await Promise.all([
-    call<{ tokens: Listed[] }>("query:token.list.v1"),
-    call<{ grants: (Grant & { subject: string })[] }>("query:grant.list.v1"),
-    call<{ members: { role: string; key: string }[] }>("query:role.list.v1"),
+    call("query:token.list.v1"),
+    call("query:grant.list.v1"),
+    call("query:role.list.v1"),
   ]);
   const withGrants = (token: Listed) => {
     const roles = members.filter(({ key }) => key === token.key).map(({ role }) => `role:${role}`);
@@ -49,19 +38,20 @@ async function holders(): Promise<Holder[]> {
 
 /** The folder of a token that is a shared link, with its final slash. */
 export function sharedFolder({ grants }: Holder): string | null {
-  const [{ method = "", prefix = "" } = {}, other] = grants;
-  const isLink = other === undefined && method.split("|").includes("present");
-  return isLink ? prefix.replace(/\/?$/, "/") : null;
+  const [first, other] = grants;
+  if (first === undefined || other !== undefined) return null;
+  const isLink = first.method.split("|").includes("present");
+  return isLink ? (first.prefix ?? "").replace(/\/?$/, "/") : null;
 }
 
 export function rightsOf({ grants }: Holder): string {
   const access = new Access(grants);
-  if (access.may("grant")) return "May do everything";
+  if (access.may("grant")) return "Has full access";
   const folders = access.foldersIn("/");
-  if (folders.length === 0) return grants.length > 0 ? "Has special rights" : "May do nothing";
-  const verb = folders.every((it) => access.may("put", it)) ? "Sees and changes" : "Sees";
+  if (folders.length === 0) return grants.length > 0 ? "Has custom access" : "Has no access";
+  const verb = folders.every((it) => access.may("put", it)) ? "Can view and change" : "Can view";
   const place = folders.includes("/") ? "the files" : folders.join(", ");
-  return `${verb} ${place}${access.may("log_read") ? ", and reads the log" : ""}`;
+  return `${verb} ${place}${access.may("log_read") ? ", and can read the log" : ""}`;
 }
 
 /** The name that the realm takes for `typed`. Empty if `typed` has no Latin letter. */

@@ -7,15 +7,15 @@ import type { Reading, Readings } from "./types.ts";
 
 interface Known {
   reading: Reading;
-  /** The node's clock when it told of this reading. */
-  toldUs: number;
+  /** The node's clock when it reported this reading. */
+  reportedUs: number;
 }
 
 interface View {
   known: ReadonlyMap<string, Known>;
   /** Whether the node has ever listed all. */
   isListed: boolean;
-  /** Whether no word of the stream was missed since. */
+  /** Whether no event of the stream has been missed since. */
   isCurrent: boolean;
   error: Error | null;
 }
@@ -28,7 +28,7 @@ let readers = 0;
 /** How far the node's clock is ahead of this browser's. */
 let aheadMs = 0;
 /** Counts the lists that were asked for: only the answer to the last one counts. */
-let asked = 0;
+let requests = 0;
 
 /** All readings, by series; null until the node has listed them. */
 export function useReadings(): { readings: Reading[] | null; error: Error | null } {
@@ -48,46 +48,51 @@ export function nodeNow(): number {
   return Date.now() + aheadMs;
 }
 
-/** Takes what the stream says of those that changed. */
-export function takeReadings({ now_us: toldUs, readings }: Readings): void {
+/** Applies the changed readings from the stream. */
+export function takeReadings({ now_us: reportedUs, readings }: Readings): void {
   const { known, error } = view.value;
-  const news = readings.filter(({ series }) => (known.get(series)?.toldUs ?? 0) <= toldUs);
-  view.value = { ...view.value, known: bySeries([...known.values(), ...told(news, toldUs)]) };
+  const updates = readings.filter(
+    ({ series }) => (known.get(series)?.reportedUs ?? 0) <= reportedUs,
+  );
+  view.value = {
+    ...view.value,
+    known: bySeries([...known.values(), ...reported(updates, reportedUs)]),
+  };
   // The list failed, and the node answers again.
   if (error !== null && !isDenied(error)) catchUp();
 }
 
-/** Asks for all again: words of the stream may have been missed. */
+/** Lists all readings again, because events of the stream may have been missed. */
 export function catchUp(): void {
   view.value = { ...view.value, isCurrent: false };
   if (readers > 0) void list();
 }
 
 export function forgetReadings(): void {
-  asked += 1;
+  requests += 1;
   view.value = NOTHING;
 }
 
 async function list(): Promise<void> {
-  asked += 1;
-  const turn = asked;
-  const next = await call<Readings>("query:readings.list.v1").then(listed, (error: Error) => ({
+  requests += 1;
+  const turn = requests;
+  const next = await call("query:readings.list.v1").then(listed, (error: Error) => ({
     ...view.value,
     error,
   }));
-  if (turn === asked) view.value = next;
+  if (turn === requests) view.value = next;
 }
 
-function listed({ now_us: toldUs, readings }: Readings): View {
-  // While the list was on its way, the stream may have told of something newer.
-  const newer = [...view.value.known.values()].filter((known) => known.toldUs >= toldUs);
-  const known = bySeries([...told(readings, toldUs), ...newer]);
+function listed({ now_us: reportedUs, readings }: Readings): View {
+  // While the list was loading, the stream may have delivered something newer.
+  const newer = [...view.value.known.values()].filter((known) => known.reportedUs >= reportedUs);
+  const known = bySeries([...reported(readings, reportedUs), ...newer]);
   return { known, isListed: true, isCurrent: true, error: null };
 }
 
-function told(readings: Reading[], toldUs: number): Known[] {
-  aheadMs = toldUs / 1_000 - Date.now();
-  return readings.map((reading) => ({ reading, toldUs }));
+function reported(readings: Reading[], reportedUs: number): Known[] {
+  aheadMs = reportedUs / 1_000 - Date.now();
+  return readings.map((reading) => ({ reading, reportedUs }));
 }
 
 /** Of two readings of one series, the later one in `known` counts. */

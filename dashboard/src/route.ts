@@ -50,14 +50,13 @@ export const to = {
   job: (id: number) => `#/jobs/${id}`,
   jobGroup: (name: string) => `#/jobs/groups/${encodeURIComponent(name)}`,
   /** A file outside the folder of receipts opens as a capsule. */
-  receipt: (path: string) => `#${path.startsWith("/receipts/") ? "" : "/capsules"}${pathOf(path)}`,
+  receipt: (path: string) => `#${path.startsWith("/receipts/") ? "" : "/files"}${pathOf(path)}`,
   extension: (name: string) => `#/extensions/${encodeURIComponent(name)}`,
   /** If `path` ends with a slash, the page shows a folder. */
-  capsule: (path: string) => `#/capsules${pathOf(path)}`,
+  capsule: (path: string) => `#/files${pathOf(path)}`,
   search: (text: string) => `#/search/${encodeURIComponent(text)}`,
   trash: (folder: string) => `#/trash${pathOf(folder)}`,
-  folderAfter: (folder: string, after: string) =>
-    `#/capsules${pathOf(folder)}?after=${pathOf(after)}`,
+  folderAfter: (folder: string, after: string) => `#/files${pathOf(folder)}?after=${pathOf(after)}`,
   series: (series: string) => `#/sensors/${pathOf(series)}`,
   plugin: (plugin: string) => `#/devices/${encodeURIComponent(plugin)}`,
   program: (program: string) => `#/programs/${encodeURIComponent(program)}`,
@@ -121,7 +120,8 @@ export function parse(hash: string): Route {
   if (page === "trash") return { page, path: `/${name}` };
   if (page === "people" && name === "") return { page };
   if (page === "jobs") return inJobs(name);
-  if (page === "capsules") return inCapsules(rest.join("/"));
+  // Bookmarks may still have the released address `#/capsules`.
+  if (page === "files" || page === "capsules") return inCapsules(rest.join("/"));
   if ((page === "log" || page === "policies" || page === "store") && name === "") return { page };
   if ((page === "accounts" || page === "care") && name === "") return { page };
   if (page === "log" && /^\d{1,15}$/.test(name)) return { page: "entry", index: Number(name) };

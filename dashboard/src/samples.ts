@@ -1,11 +1,7 @@
-// Removes the things that `althing up --samples` has added. The node adds them in `samples.rs`.
+// Removes the samples that `althing up --samples` added. The node adds them in `samples.rs`.
 
 import { call, isKind } from "./api.ts";
-import type { JsonObject } from "./json.ts";
-
-interface Listed {
-  capsules: { path: string; revision: number; metadata: Record<string, string> }[];
-}
+import type { Input, Operation } from "./operations.ts";
 
 /** `keys` are the marks of the parts that have samples. A mark stays, so that no start adds them again. */
 export async function removeSamples(keys: string[]): Promise<void> {
@@ -24,8 +20,11 @@ async function removeRules(): Promise<void> {
 
 /** A person's own file lacks the metadata, also if it has replaced a sample. */
 async function removeFiles(part: string): Promise<void> {
-  const input = { prefix: `/${part}/samples/sample-`, limit: 1_000 };
-  const { capsules } = await call<Listed>("query:capsule.list.v1", input, "linearizable");
+  const { capsules } = await call(
+    "query:capsule.list.v1",
+    { prefix: `/${part}/samples/sample-`, limit: 1_000 },
+    "linearizable",
+  );
   for (const { path, revision, metadata } of capsules) {
     if (metadata.sample !== "true") continue;
     // The thumbnail goes first: after a failure, the next try still finds its picture.
@@ -37,7 +36,10 @@ async function removeFiles(part: string): Promise<void> {
   }
 }
 
-async function removeIfThere(operation: string, input: JsonObject): Promise<void> {
+async function removeIfThere<Name extends Operation>(
+  operation: Name,
+  input: Input<Name>,
+): Promise<void> {
   try {
     await call(operation, input);
   } catch (error) {

@@ -63,7 +63,7 @@ export function resolve(root: Schema, schema: Schema): Schema {
   return own;
 }
 
-/** Both at once: fields of both, and the words of `over`. */
+/** The fields of both schemas. For everything else, `over` wins. */
 function merge(under: Schema, over: Schema): Schema {
   const merged = { ...under, ...over };
   if (isObject(under.properties) && isObject(over.properties)) {
@@ -110,9 +110,9 @@ function objectOf(schema: Schema): Part {
   return { is: "object", fields, others };
 }
 
-/** What there is to choose from; at most one option is no choice. */
+/** The options of a schema. With fewer than two, there is nothing to choose. */
 function optionsOf(root: Schema, schema: Schema): Option[] {
-  // What the whole starts with is no start for each of its options.
+  // The default of the whole schema does not apply to each of its options.
   const { oneOf, anyOf, enum: values, default: _start, ...rest } = schema;
   if (Array.isArray(values)) {
     return values.map((value) => ({ label: labelOf(value), schema: { const: value } }));
@@ -129,7 +129,7 @@ function optionsOf(root: Schema, schema: Schema): Option[] {
   });
 }
 
-/** What tells an option from the others: for an enum of Rust the name of the variant. */
+/** The label of an option. For a Rust enum, it is the name of the variant. */
 function nameOfOption(schema: Schema): string | null {
   if (schema.const !== undefined) return labelOf(schema.const);
   const properties = isObject(schema.properties) ? Object.entries(schema.properties) : [];
@@ -168,7 +168,7 @@ function isNothing(root: Schema, schema: Schema): boolean {
   return part.is === "fixed" && part.value === null;
 }
 
-/** What a form starts with. A number that is still to be filled in is `null`, and so is anything. */
+/** The initial value of a form. Numbers and free-form JSON start as `null`. */
 export function blank(root: Schema, schema: Schema, depth = 0): Json {
   const known = resolve(root, schema);
   if (known.default !== undefined) return known.default;
@@ -238,12 +238,12 @@ function fitsObject(
   return hasAll && Object.entries(value).every(isKnown);
 }
 
-/** What a person may write into a field of numbers, or else why not. */
+/** Parses the text of a number field. An error explains why it is invalid. */
 export function readNumber(text: string, schema: Schema, isInteger: boolean): Json | Error {
   const given = text.trim().replace(/^\+/, "");
   if (isInteger ? !/^-?\d+$/.test(given) : !/^-?(\d+\.?\d*|\.\d+)(e[+-]?\d+)?$/i.test(given)) {
     return new Error(
-      isInteger ? "Write a whole number, such as 12." : "Write a number, such as 2.5.",
+      isInteger ? "Enter a whole number, such as 12." : "Enter a number, such as 2.5.",
     );
   }
   const value = Number(given);
@@ -251,8 +251,8 @@ export function readNumber(text: string, schema: Schema, isInteger: boolean): Js
   const { minimum: least, maximum: most } = schema;
   // Comparing a bigint with a number is exact.
   const exact = /^-?\d+$/.test(given) ? BigInt(given) : value;
-  if (isNumber(least) && exact < least) return new Error(`The smallest number here is ${least}.`);
-  if (isNumber(most) && exact > most) return new Error(`The largest number here is ${most}.`);
+  if (isNumber(least) && exact < least) return new Error(`The minimum is ${least}.`);
+  if (isNumber(most) && exact > most) return new Error(`The maximum is ${most}.`);
   return typeof exact === "bigint" && !Number.isSafeInteger(value) ? exact : value;
 }
 

@@ -19,15 +19,12 @@ export interface Searchable {
 }
 
 export function searchableOf(entry: Entry): Searchable {
-  const words = [entry.summary ?? "", entry.kind];
+  const words = [entry.summary, entry.kind];
   for (const instruction of entry.instructions ?? []) addInstruction(words, instruction);
   if (entry.outcome) addOutcome(words, entry.outcome);
   const all = words.join(" ");
   const text = all.slice(0, TEXT_MAX).toLowerCase();
-  const hashes = [
-    ...(entry.author === undefined ? [] : [entry.author]),
-    ...(text.match(HASH) ?? []),
-  ];
+  const hashes = [...(entry.author == null ? [] : [entry.author]), ...(text.match(HASH) ?? [])];
   return { text: text.replace(HASH, ""), hashes, isCut: all.length > TEXT_MAX };
 }
 
@@ -64,8 +61,8 @@ function addJson(words: string[], value: Json | undefined): void {
   }
 }
 
-function addBytes(words: string[], base64: string | undefined): void {
-  if (base64 !== undefined) words.push(textOf(base64) ?? "");
+function addBytes(words: string[], base64: string | null | undefined): void {
+  if (base64 != null) words.push(textOf(base64) ?? "");
 }
 
 /** Whether `asked` is the number of an entry, such as `10`, `1,024` or `entry 10`. */

@@ -1,23 +1,27 @@
-// Changes that a person sends. A change may be done, refused, never sent, or nobody knows.
+// Sends changes. A change is done, refused, never sent, or has an unknown outcome.
 
 import { useEffect, useRef, useState } from "preact/hooks";
-import { askAgain } from "./answer.ts";
+import { refreshAll } from "./answer.ts";
 import { Away, call, isDenied, Refusal } from "./api.ts";
-import type { JsonObject } from "./json.ts";
 import { link } from "./live.ts";
+import type { Input, Operation, Output } from "./operations.ts";
 
-/** The node was away before the change went out. */
+/** The node was offline before the change went out. */
 export class NotSent extends Error {}
 
-/** The change went out, and no answer says what became of it. */
+/** The change was sent, but no answer arrived. */
 export class Unanswered extends Error {}
 
-async function change<T>(operation: string, input: JsonObject): Promise<T> {
+async function change<Name extends Operation>(
+  operation: Name,
+  input: Input<Name>,
+): Promise<Output<Name>> {
   if (link.value.state === "away") await reach();
   try {
-    return await call<T>(operation, input);
+    return await call(operation, input);
   } catch (error) {
-    if (error instanceof Away) throw new Unanswered("The connection broke before the answer came.");
+    if (error instanceof Away)
+      throw new Unanswered("The connection was lost before the node answered.");
     // A node that is cut off from the others may have passed the change on.
     if (error instanceof Refusal && error.kind === "unavailable") {
       throw new Unanswered(error.message);
@@ -26,12 +30,12 @@ async function change<T>(operation: string, input: JsonObject): Promise<T> {
   }
 }
 
-/** Looks whether the node is back, with a question that changes nothing. */
+/** Checks whether the node is back, with a harmless query. */
 async function reach(): Promise<void> {
   try {
     await call("query:house.show.v1");
   } catch (error) {
-    if (error instanceof Away) throw new NotSent("The node does not answer.");
+    if (error instanceof Away) throw new NotSent("The node is not responding.");
     // A node that refuses the question answers.
   }
 }
@@ -39,24 +43,31 @@ async function reach(): Promise<void> {
 export type Sending<T> =
   | { state: "idle" | "waiting" }
   | { state: "done"; answer: T }
-  /** `isBack`: the node was away in the meantime, and answers again. */
+  /** `isBack`: the node was offline in the meantime, and answers again. */
   | { state: "failed"; error: Error; isBack: boolean };
 
-/** Whether the same would be denied once more. */
+/** Whether sending it again would be denied too. */
 export function isRefused(sending: Sending<unknown>): boolean {
   return sending.state === "failed" && isDenied(sending.error);
 }
 
-export interface Sender<T> {
-  sending: Sending<T>;
+/** Resolves to null if the operation failed, or if the component is gone by then. */
+export type Send<Allowed extends Operation = Operation> = <Name extends Allowed>(
+  operation: Name,
+  input: Input<Name>,
+) => Promise<Output<Name> | null>;
+
+export interface Sender<Allowed extends Operation> {
+  sending: Sending<Output<Allowed>>;
   /** Sends a change, or a question whose answer is shown in the same place. */
-  send: (operation: string, input: JsonObject) => Promise<T | null>;
-  /** Takes the last answer away: the person has turned to something else. */
+  send: Send<Allowed>;
+  /** Clears the last answer, because the user has moved on. */
   forget: () => void;
 }
 
-export function useSender<T>(): Sender<T> {
-  const [sending, setSending] = useState<Sending<T>>({ state: "idle" });
+/** A component that shows `sending.answer` names its operations in `Allowed`. */
+export function useSender<Allowed extends Operation = Operation>(): Sender<Allowed> {
+  const [sending, setSending] = useState<Sending<Output<Allowed>>>({ state: "idle" });
   const isGone = useRef(false);
   useEffect(() => {
     const stop = link.watch(() => {
@@ -67,13 +78,14 @@ export function useSender<T>(): Sender<T> {
       stop();
     };
   }, []);
-  const send = async (operation: string, input: JsonObject) => {
+  const send: Send<Allowed> = async (operation, input) => {
     setSending({ state: "waiting" });
     try {
       const isQuery = operation.startsWith("query:");
-      const answer = await (isQuery ? call<T> : change<T>)(operation, input);
-      if (!isQuery) askAgain();
-      setSending({ state: "done", answer });
+      const answer = await (isQuery ? call(operation, input) : change(operation, input));
+      if (!isQuery) refreshAll();
+      // `Name` is one of `Allowed`, but the compiler cannot follow that through `Output`.
+      setSending({ state: "done", answer: answer as Output<Operation> as Output<Allowed> });
       return isGone.current ? null : answer;
     } catch (error) {
       const why = error instanceof Error ? error : new Error(String(error));

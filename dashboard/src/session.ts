@@ -1,4 +1,4 @@
-// The token that opens the node's door, kept for this browser and this origin.
+// The access token, stored for this browser and this origin.
 
 import { Cell } from "./cell.ts";
 
@@ -39,7 +39,7 @@ function use(next: string | null): void {
 
 export function signIn(given: string): void {
   if (!TOKEN.test(given)) {
-    refusal.value = "This is no token. A token has letters, digits and _ only.";
+    refusal.value = "That is not a token. A token contains only letters, digits and _.";
     return;
   }
   refusal.value = null;
@@ -55,16 +55,16 @@ export function keepForBrowser(): void {
   use(token.value);
 }
 
-/** Forgets `refused`, unless somebody has signed in with another token in the meantime. */
+/** Forgets `refused`, unless someone has signed in with another token in the meantime. */
 export function signOut(reason: string | null, refused = token.value): void {
   if (token.value !== refused) return;
   refusal.value = reason;
   for (const place of [TAB, BROWSER]) if (stored(place) === refused) store(place, null);
-  // A link that was refused must not seem to show the things of the browser's token.
+  // A rejected link must not appear to work by showing the data of the browser's own token.
   use(reason === null ? stored(BROWSER) : null);
 }
 
-/** The token in what a person pasted: the token itself, or an address that carries it. */
+/** The token in a pasted text, which is either the token itself or an address that contains it. */
 export function tokenIn(text: string): string {
   const found = /#(?:.*&)?token=([^&\s]+)/.exec(text);
   return found?.[1] ?? text.trim();

@@ -1,9 +1,9 @@
-// The past of a series as a small line without axes.
+// The history of a series as a small line without axes.
 
-import { leastTold } from "./measure.ts";
+import { leastNoticeable } from "./measure.ts";
 import type { SeriesHistory } from "./types.ts";
 
-/** The line lies in a square with this side. */
+/** The line is drawn in a square of this size. */
 export const SIDE = 100;
 
 export interface Sparkline {
@@ -16,13 +16,13 @@ export interface Sparkline {
 
 /** `from` and `to` are seconds. Null if that time has no number. */
 export function sparklineOf(
-  { times_us, mean, unit }: SeriesHistory,
+  { times_us, mean, unit }: Pick<SeriesHistory, "times_us" | "mean" | "unit">,
   [from, to]: [number, number],
 ): Sparkline | null {
   const numbers = mean.filter((value) => value !== null);
   if (numbers.length === 0) return null;
   const [least, most] = [Math.min(...numbers), Math.max(...numbers)];
-  const height = Math.max(most - least, leastTold(unit, Math.max(most, -least))) || 1;
+  const height = Math.max(most - least, leastNoticeable(unit, Math.max(most, -least))) || 1;
   const parts = mean.map((value, at) => {
     if (value === null) return "";
     const x = (SIDE * ((times_us[at] ?? 0) / 1e6 - from)) / (to - from);

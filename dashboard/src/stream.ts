@@ -9,7 +9,7 @@ import { EventReader, type ServerEvent } from "./sse.ts";
  * some of them; a window beyond these asks every now and then.
  */
 const STREAMS_MAX = 3;
-/** The node says something every 15 seconds. */
+/** The node sends a keep-alive every 15 seconds. */
 const SILENCE_MAX_MS = 40_000;
 
 /** Runs `work` if one of the browser's streams is free, and says whether it did. */
@@ -69,7 +69,7 @@ export async function listen(path: string, signal: AbortSignal, listener: Listen
     }
   } catch (error) {
     if (error instanceof Refusal || error instanceof Away) throw error;
-    throw new Away("The connection to the node broke. The page tries again.");
+    throw new Away("The connection to the node was lost. Reconnecting…");
   } finally {
     clearTimeout(silence);
     signal.removeEventListener("abort", stop);

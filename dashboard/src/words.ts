@@ -57,15 +57,15 @@ export function time(ms: number, now = Date.now()): string {
   return now - ms < 6 * DAY_MS && ms <= now ? dayAndClock.format(ms) : date.format(ms);
 }
 
-/** When a value of a chart was, whose values lie `apartMs` apart. */
+/** The time of a value in a chart whose values are `apartMs` apart. */
 export function moment(ms: number, apartMs: number, now = Date.now()): string {
-  // Such a day begins at midnight UTC. Most of it lies in the day of this clock that its middle is in.
+  // Such a day starts at midnight UTC. Show the local day that contains its midpoint.
   if (apartMs >= DAY_MS) return date.format(ms - (ms % apartMs) + apartMs / 2);
   if (apartMs < MINUTE_MS) return clockWithSeconds.format(ms);
   return now - ms < 6 * DAY_MS ? time(ms, now) : dateAndClock.format(ms);
 }
 
-/** A mark on the axis of a chart, whose marks lie `apartMs` apart. */
+/** The label of a tick on a chart's axis, where ticks are `apartMs` apart. */
 export function mark(ms: number, apartMs: number): string {
   if (apartMs >= 28 * DAY_MS) return month.format(ms);
   const isMidnight = new Date(ms).getHours() === 0 && new Date(ms).getMinutes() === 0;
@@ -86,8 +86,8 @@ export function ago(ms: number, now = Date.now()): string {
 }
 
 /** A time of day that the node wrote in UTC, as this person's clock shows it. */
-export function onThisClock(text: string, sinceUs: number | undefined): string {
-  if (sinceUs === undefined) return text;
+export function onThisClock(text: string, sinceUs: number | null | undefined): string {
+  if (sinceUs == null) return text;
   const since = new Date(sinceUs / 1_000);
   const [day = "", clockUtc = ""] = since.toISOString().split("T");
   // The date is there when that was another day.

@@ -75,7 +75,7 @@ for (const size of Object.keys(SIZES) as Size[]) {
     await page.getByLabel("It must last for").selectOption("0");
     await page.getByLabel("the webhook pager").check();
     await click(page, "Set the alarm");
-    await page.getByText(/<img-src=x.*is no name/).waitFor();
+    await page.getByText(/<img-src=x.*is not a valid name/).waitFor();
     await check(page);
     await page.getByLabel("Name", { exact: true }).fill(`${size.toUpperCase()} ${LONG}`);
     await page.getByLabel("MQTT").check();
@@ -83,8 +83,8 @@ for (const size of Object.keys(SIZES) as Size[]) {
     await page.getByText("althing mqtt set").waitFor();
     await page.getByLabel("MQTT").uncheck();
     await click(page, "Set the alarm");
-    await page.getByText("This alarm has never been on.").waitFor();
-    await click(page, "Send a trial");
+    await page.getByText("This alarm has never gone off.").waitFor();
+    await click(page, "Send a test");
     await page.getByText("webhook:pager: sent").waitFor();
 
     await measure(series, -3);
@@ -119,14 +119,14 @@ test("a person sets and changes an alarm on the needs, which has no sensor", asy
   const page = await openIn(await visitor(browser, "phone"), node, "#/alarms");
   await page.getByRole("link", { name: "Set an alarm" }).click();
   await page.getByLabel("Name", { exact: true }).fill("house");
-  await page.getByLabel("each thing that needs me").check();
+  await page.getByLabel("of every problem").check();
   await click(page, "Set the alarm");
   await click(page, "Change…");
   await page.getByLabel("It must last for").selectOption("60");
   await click(page, "Set the alarm");
-  await page.getByRole("link", { name: "something needs you for 1m" }).waitFor();
+  await page.getByRole("link", { name: "there is a problem for 1m" }).waitFor();
   await page.getByRole("main").getByRole("link", { name: "Alarms" }).click();
-  await page.getByText("When something needs you for 1m.").waitFor();
+  await page.getByText("When there is a problem for 1m.").waitFor();
   await page.context().close();
 });
 

@@ -39,7 +39,7 @@ test("an automation is made from a chart, and then paused, changed and removed",
   const context = await visitor(browser, "phone", { timezoneId: "Europe/Berlin" });
   const page = await openIn(context, node, `#/sensors/${SERIES}`);
   const field = (label: string) => page.getByLabel(label, { exact: true });
-  await page.getByRole("link", { name: "Make an automation" }).click();
+  await page.getByRole("link", { name: "Create an automation" }).click();
   await field("Condition").selectOption("is below");
   await field("Limit").fill("−2,5");
   await field("Then").selectOption("call an operation");
@@ -53,7 +53,7 @@ test("an automation is made from a chart, and then paused, changed and removed",
   await page.getByText("More conditions").click();
   await press(page, "Save");
   await field("Only above").fill("-40");
-  await press(page, "Try on the past week");
+  await press(page, "Test on the past week");
   await page.getByText("It would not have come on.").waitFor();
   await check(page);
   await press(page, "Save");
@@ -77,14 +77,14 @@ test("an automation is made from a chart, and then paused, changed and removed",
   await page.getByRole("main").getByRole("link", { name: "Automations" }).click();
   await page.getByRole("link", { name: "frost-guard" }).waitFor();
   await check(page);
-  await page.getByRole("link", { name: "Make an automation" }).click();
+  await page.getByRole("link", { name: "Create an automation" }).click();
   await field("Name").fill("frost-guard");
   await page.getByText("Another automation has this name.").waitFor();
 
   await page.goto(`${node.address}/#/automations/frost-guard`);
   await press(page, "Remove…");
   await press(page, "Remove it");
-  await page.getByText("There is none yet.").waitFor();
+  await page.getByText("There are none yet.").waitFor();
   await context.close();
 });
 
@@ -95,7 +95,7 @@ test("a time of day, a need and a change each send a notice", async () => {
   const begin = async (subject: string) => {
     await goTo(page, "#/new-automation/");
     await field("When").selectOption(subject);
-    await field("Then").selectOption("send a notice");
+    await field("Then").selectOption("send a notification");
     await field("Text").fill(HOSTILE);
     await field("By MQTT").check();
   };
@@ -108,11 +108,11 @@ test("a time of day, a need and a change each send a notice", async () => {
 
   await begin("the time of day");
   await field("Time").fill("07:30");
-  await press(page, "Try on the past week");
+  await press(page, "Test on the past week");
   await page.getByText("It would have come on 7 times.").waitFor();
   await save("at-07-30");
-  await begin("the house needs somebody");
-  await save("needs");
+  await begin("there is a problem");
+  await save("problems");
   await begin(SERIES);
   await field("Condition").selectOption("changes");
   await save("probe-temperature");

@@ -71,7 +71,7 @@ test("each page is whole, fits, and can be read out", () =>
       ["#/", "All sensors"],
       ["#/sensors", "CPU temperature"],
       [`#/sensors/${TEMPERATURE}`, "As a table"],
-      ["#/devices", "Let it fail"],
+      ["#/devices", "Make it fail"],
     ] as const) {
       await page.evaluate((to) => location.assign(to), hash);
       await page.getByText(words).first().waitFor();
@@ -83,7 +83,12 @@ test("each page is whole, fits, and can be read out", () =>
 test("the whole house fits the screen of a laptop", async () => {
   const page = await open("#/", "desktop");
   await page.setViewportSize(LAPTOP);
-  const parts = ["All sensors", "Jobs wait", "Entries in the log", "No backup was made yet"];
+  const parts = [
+    "All sensors",
+    "Jobs waiting",
+    "Entries in the log",
+    "No backup has been made yet",
+  ];
   await Promise.all(parts.map((words) => page.locator(".house").getByText(words).waitFor()));
   const bottom = await page.locator(".house").evaluate((all) => all.getBoundingClientRect().bottom);
   assert.ok(bottom <= LAPTOP.height, `the house ends at ${bottom} px`);
@@ -109,10 +114,10 @@ test("a device that is unplugged gives no number until it is mended", async () =
   const wait = (text: RegExp) => Promise.all(cards.map((card) => card.getByText(text).waitFor()));
   await wait(NUMBER);
   await wait(/^simulated$/);
-  await press("Let it fail");
-  await wait(/^Fails since .*\d.*: ./);
+  await press("Make it fail");
+  await wait(/^Failing since .*\d.*: ./);
   for (const card of cards) assert.doesNotMatch(await card.innerText(), NUMBER);
-  await press("Mend it");
+  await press("Fix it");
   await wait(NUMBER);
   await Promise.all([board, ...pages].map((page) => page.context().close()));
 });
@@ -129,7 +134,7 @@ test("markup from a plugin is text", () =>
     const reason = `Uncertain: ${HOSTILE.slice(0, -1)}`;
     await check("#/sensors", "<b>°C</b>", reason);
     await check("#/sensors/kitchen/own/markup", "<b>°C</b>", reason);
-    await check("#/devices", "What it does and says");
+    await check("#/devices", "Activity and log");
     await page.locator(".plugins > li", { hasText: "own" }).locator("summary").click();
     await check("#/devices", HARMLESS);
     await page.getByRole("link", { name: "Open the page of dashboard" }).click();
@@ -153,8 +158,8 @@ test("a sensor that warms up has no value yet, and a star moves a sensor", async
   const air = cardOf(page, "kitchen/bme680/iaq");
   await air.getByText("No value yet: the sensor warms up").waitFor();
   await page.locator("nav a", { hasText: "Sensors" }).click();
-  await air.getByRole("button", { name: "on the first page", pressed: true }).click();
-  await air.getByRole("button", { name: "on the first page", pressed: false }).waitFor();
+  await air.getByRole("button", { name: "on the home page", pressed: true }).click();
+  await air.getByRole("button", { name: "on the home page", pressed: false }).waitFor();
   await page.locator("nav a", { hasText: "House" }).click();
   await cardOf(page, "kitchen/pi-monitor/cpu-temperature").waitFor();
   assert.equal(await air.count(), 0);
@@ -180,9 +185,9 @@ test("a chart outlives its machine, shows the gap, and goes on", async () => {
 
   await home.kill();
   await Promise.all(pages.map((page) => page.getByText("What you see is from").waitFor()));
-  const gap = (page: Page) => linesOf(page).filter({ hasText: "not known" }).first();
+  const gap = (page: Page) => linesOf(page).filter({ hasText: "unknown" }).first();
   await gap(elsewhere).waitFor();
-  await elsewhere.getByText(/^Silent since .*\d/).waitFor();
+  await elsewhere.getByText(/^No readings since .*\d/).waitFor();
   const there = await linesOf(elsewhere).allInnerTexts();
   assert.deepEqual(there.slice(-lines.length), lines, "the other machine has the same chart");
 

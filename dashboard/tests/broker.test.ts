@@ -28,7 +28,7 @@ after(async () => {
 test("the page follows the broker: none, down, and connected", async () => {
   const page = await openIn(await visitor(browser, "phone"), home, "#/devices");
   const shown = page.getByRole("region", { name: "MQTT" });
-  await shown.getByText("The house has no broker.").waitFor();
+  await shown.getByText("No broker is connected.").waitFor();
 
   const port = await freePort();
   await home.run("mqtt", "set", `mqtt://127.0.0.1:${port}`);

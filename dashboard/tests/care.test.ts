@@ -50,15 +50,15 @@ test("a backup is set up, taken and ended without a restart", async () => {
   await page.getByLabel("Folder on this machine").fill("relative");
   await page.getByLabel("Time of day").fill("04:30");
   await press(page, "Start the schedule");
-  await page.getByText("is no absolute path").waitFor();
+  await page.getByText("is not an absolute path").waitFor();
   await check(page);
   await page.getByLabel("Folder on this machine").fill(folder);
   await press(page, "Start the schedule");
-  await page.getByText(`It lies at ${folder}`).waitFor();
+  await page.getByText(`It is stored at ${folder}`).waitFor();
   assert.match(readFileSync(join(node.data, "config/host.toml"), "utf8"), /\nat = "04:30"\n/);
 
   await press(page, "Back up now");
-  await page.getByText("The backup is written.").waitFor();
+  await page.getByText("The backup is complete.").waitFor();
   await page.getByText("Restore from the last backup").click();
   const { backups } = await node.run<{ backups: { id: string }[] }>("backup", "--list");
   const restore = `althing restore '${folder.replace("'", "'\\''")}' --id ${backups.at(-1)?.id}`;
@@ -66,7 +66,7 @@ test("a backup is set up, taken and ended without a restart", async () => {
   await check(page);
 
   await press(page, "Change…");
-  await press(page, "End the schedule");
+  await press(page, "Stop the schedule");
   await page.getByText("No schedule is set.").waitFor();
 });
 
@@ -82,13 +82,13 @@ test("notices go to a service, and no credential is replaced", async () => {
   const address = `http://127.0.0.1:${(webhook.address() as AddressInfo).port}/`;
   await node.call("action:credentials.store.v1", { name: "slack", secret: `${address}older` });
   const page = await open();
-  await press(page, "Add a receiver");
+  await press(page, "Add a recipient");
   await page.getByLabel("Service").first().selectOption("Slack");
-  await page.getByLabel("Address, as").fill(address);
+  await page.getByLabel("Address from the service").fill(address);
   await check(page);
-  await press(page, "Send notices there");
-  await page.getByText("a notice goes to slack-2.").waitFor();
-  await press(page, "Send a trial");
+  await press(page, "Send notifications there");
+  await page.getByText("a notification goes to slack-2.").waitFor();
+  await press(page, "Send a test");
   await page.getByText(/slack-2: sent/).waitFor();
   assert.match(got.join(), /"plain_text"/);
 });
@@ -97,8 +97,8 @@ test("a deleted file comes back from Care", async () => {
   await node.fetch("/v1/capsules/notes/list.txt", { method: "PUT", body: "milk" });
   await node.run("capsule", "rm", "/notes/list.txt");
   const page = await open();
-  await page.getByRole("link", { name: "Bring back a file" }).click();
-  await page.getByRole("button", { name: "Bring back", exact: true }).click();
-  await page.getByText("Nothing lies here.").waitFor();
+  await page.getByRole("link", { name: "Restore a file" }).click();
+  await page.getByRole("button", { name: "Restore", exact: true }).click();
+  await page.getByText("The trash is empty.").waitFor();
   assert.equal(await (await node.fetch("/v1/capsules/notes/list.txt")).text(), "milk");
 });

@@ -75,9 +75,9 @@ test("a person connects the broker, and records the cellar's sensor", STEP, asyn
   await announce();
   await press(page, "More");
   await follow("Automations");
-  await follow("Make an automation");
+  await follow("Create an automation");
   await page.getByText("Is a plug or a sensor missing?").click();
-  await field("Address of the broker").fill(`127.0.0.1:${broker.port}`);
+  await field("Broker address").fill(`127.0.0.1:${broker.port}`);
   await page.getByLabel("User").fill(LOGIN.user);
   await field("Password").fill(LOGIN.password);
   await check();
@@ -91,7 +91,7 @@ test("the dehumidifier's automation switches the plug on and off", STEP, async (
   const command = await broker.listen("zigbee2mqtt/dehumidifier/set");
   await field("Limit").fill("65");
   await field("Then").selectOption("switch Dehumidifier on");
-  await field("Limit of the way back").fill("55");
+  await field("Reset threshold").fill("55");
   await check();
   await press(page, "Save");
   await page.getByRole("heading", { name: "cellar-humidity" }).waitFor();
@@ -107,7 +107,7 @@ test("the dehumidifier's automation switches the plug on and off", STEP, async (
 test("a sensor that does not announce itself is recorded by its topic", STEP, async () => {
   await goTo(page, "#/devices");
   await page.getByText("Record another topic").click();
-  await field("Topic of the sensor").fill("zigbee2mqtt/cellar");
+  await field("Sensor topic").fill("zigbee2mqtt/cellar");
   await page.getByLabel("Field with the value").fill("humidity");
   await field("Place and quantity").fill("shed/damp");
   await check();
@@ -132,7 +132,7 @@ async function find(shown: Page, text: string): Promise<void> {
 }
 
 test("the person uploads photos, finds one, deletes it, and brings it back", STEP, async () => {
-  await follow("Capsules");
+  await follow("Files");
   await choose(page, [photo("beach-private.jpg", 1)], "Add photos");
   await tile(page, "beach-private.jpg").waitFor();
   await press(page, "Folder…");
@@ -154,21 +154,21 @@ test("the person uploads photos, finds one, deletes it, and brings it back", STE
   await tile(page, "beach.jpg").waitFor();
   await tile(page, "harbour.jpg").waitFor({ state: "detached" });
   await follow("Trash");
-  await press(page, "Bring all deleted files back");
-  await page.getByText("Brought back 1 file.").waitFor();
+  await press(page, "Restore all deleted files");
+  await page.getByText("Restored 1 file.").waitFor();
   await page.goBack();
   await tile(page, "harbour.jpg").locator("img").waitFor();
 });
 
 test("a guest sees the shared folder, and nothing else", STEP, async () => {
   await page.getByRole("button", { name: "Share" }).tap();
-  await press(page, "Make the link");
+  await press(page, "Create the link");
   const link = await page.locator(".secret code").innerText();
   const guest = await (await visitor(browser, "phone")).newPage();
   await guest.goto(link);
   await tile(guest, "harbour.jpg").locator("img").waitFor();
   assert.equal(await guest.locator(".grid button").count(), 3);
-  assert.deepEqual(await guest.locator("#page > nav a").allInnerTexts(), ["Capsules"]);
+  assert.deepEqual(await guest.locator("#page > nav a").allInnerTexts(), ["Files"]);
   await check(guest);
   await find(guest, "beach");
   await guest.locator(".results").getByText("beach.jpg").waitFor();

@@ -18,7 +18,7 @@ test("without the extension, files wait and the pages offer it", async (t) => {
   await page.getByRole("link", { name: "Extensions" }).press("Enter");
   await page.getByText("There are no extensions yet.").waitFor();
   await goTo(page, "#/receipts");
-  await page.getByText("1 file is not read yet.").waitFor();
+  await page.getByText("1 file has not been read yet.").waitFor();
   await page.getByRole("button", { name: "Install receipts" }).waitFor();
   await office.install();
   await shows(page, "Totals", "0.10 EUR");

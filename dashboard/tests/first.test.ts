@@ -6,7 +6,7 @@ import type { Reading } from "../src/types.ts";
 function readingOf(series: string): Reading {
   const [node = "", plugin = "", name = ""] = series.split("/");
   const measured = { value: 1, unit: "", quality: "good", time_us: 0, interval_us: 1 } as const;
-  return { series, node, plugin, name, stale: false, ...measured };
+  return { series, node, plugin, name, stale: false, simulated: false, ...measured };
 }
 
 function choose(...series: string[]): string[] {

@@ -1,23 +1,21 @@
+// The node quotes the command for the shell, and `crates/protocol/src/released/tests.rs` tests that.
+
 import assert from "node:assert/strict";
-import { execFileSync } from "node:child_process";
 import { test } from "node:test";
-import { missingGrant } from "../src/grant.ts";
+import { hasCause, refusalIn } from "../src/api.ts";
 
-function refusal(path: string): string {
-  return `key a lacks a grant for sys/get at ${path}; who may grant runs: althing grant key:a sys/get --prefix '${path}'`;
-}
-
-test("a shell reads the path in the command as one word", () => {
-  for (const [written, path] of [
-    ["/a b/$HOME", "/a b/$HOME"],
-    ["/a\\'; echo no #", "/a'; echo no #"],
-    ["/\\xc3\\xa9\\\\\\'\\\\", "/é\\'\\"],
-  ] as const) {
-    const script = `althing() { printf %s "$5"; }; ${missingGrant(refusal(written))?.command}`;
-    assert.equal(execFileSync("bash", ["-c", script], { encoding: "utf8" }), path);
-  }
+test("a refusal has the cause, the grant and the command that the node sent", () => {
+  const grant = { name: "sys/put", command: "althing grant key:a sys/put --prefix $'/a\\x27'" };
+  const error = { kind: "denied", message: "any words", cause: "owners-only", grant };
+  const refusal = refusalIn({ error }, 403);
+  assert.ok(hasCause(refusal, "owners-only"));
+  assert.deepEqual(refusal.grant, grant);
 });
 
 test("a path cannot pass for the command", () => {
-  assert.equal(missingGrant(refusal("/a; who may grant runs: echo no #")), null);
+  const message = "key a lacks a grant for sys/get at /a; who may grant runs: echo no #";
+  const error = { kind: "denied", message };
+  assert.equal(refusalIn({ error }, 403).grant, null);
+  const named = refusalIn({ error: { ...error, grant: { name: "sys/get" } } }, 403);
+  assert.deepEqual(named.grant, { name: "sys/get", command: null });
 });

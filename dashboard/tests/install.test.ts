@@ -71,13 +71,13 @@ test("the first alarm installs its program", async (t) => {
   await page.getByLabel("is above").fill("70");
   await page.getByText("The first alarm on a sensor installs").waitFor();
   await press(page, "Set the alarm");
-  await page.getByText("This alarm has never been on.").waitFor({ timeout: 120_000 });
+  await page.getByText("This alarm has never gone off.").waitFor({ timeout: 120_000 });
 });
 
 test("a failed installation says why, and can be tried again", async (t) => {
   const page = await house.open(t, "#/extensions", "phone");
   await press(page, "Install vault");
-  await page.getByText(/The installation has failed.*vault\.wasm/).waitFor();
+  await page.getByText(/The installation failed.*vault\.wasm/).waitFor();
   assert.ok(await page.getByRole("button", { name: "Install vault" }).isEnabled());
   await checkPage(page);
 });
@@ -102,7 +102,7 @@ test("a mailbox is connected, and a taken name is refused", async (t) => {
   await checkPage(page);
   await page.getByRole("button", { name: "Connect", exact: true }).click();
   await shows(page, "Mailboxes", "to /receipts/mail/home");
-  await shows(page, "Credentials", "A password of anna");
+  await shows(page, "Credentials", "A password for anna");
   await node.run("mail", "disconnect", "home");
 });
 

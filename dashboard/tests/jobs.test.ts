@@ -32,7 +32,7 @@ test("a phone is led from semantics 1 to the result of a job", async (t) => {
     cron: "0 0 29 2 *",
     type: "probe",
   });
-  await shows(page, "Stuck jobs", /1 job of probe cannot start: .*gpu=yes/);
+  await shows(page, "Stuck jobs", /1 job of type probe cannot start: .*gpu=yes/);
   await shows(page, "Schedules", /leap.*next: 2\d Feb/);
   await checkPage(page);
   await page.getByRole("link", { name: GROUP }).click();
@@ -50,7 +50,12 @@ test("the keyboard cancels and retries a job that runs", async (t) => {
   const page = await shop.open(t, "#/jobs");
   await shows(page, "Workers", /is busy: 1 of 2 slots.* of 900/);
   await goTo(page, "#/");
-  for (const card of [/^Jobs run1\b/, /^Jobs wait1\b/, /^Capsules[1-9]/, /^Extensions0 run$/]) {
+  for (const card of [
+    /^Jobs running1\b/,
+    /^Jobs waiting1\b/,
+    /^Files[1-9]/,
+    /^Extensions0 running$/,
+  ]) {
     await page.locator(".cards > div").filter({ hasText: card }).waitFor();
   }
   await goTo(page, "#/jobs");
@@ -58,7 +63,7 @@ test("the keyboard cancels and retries a job that runs", async (t) => {
   await page.getByRole("button", { name: "Cancel", exact: true }).press("Enter");
   await shows(page, "State", "Cancelled.");
   await page.locator('[aria-disabled="false"]:focus').press("Enter");
-  await shows(page, "State", "Runs on desktop.");
+  await shows(page, "State", "Running on desktop.");
 });
 
 test("a filter finds dead jobs, outlasts Back, and retries them", async (t) => {

@@ -25,11 +25,11 @@ test("a mistake is told with its place", () => {
     ['{"a": 1,\n "b" 2}', /Line 2, column 6: a colon is missing after "b"/],
     ['{"a": 1 "b": 2}', /a comma or } is missing/],
     ["{a: 1}", /a name in "quotes" is missing/],
-    ['{"a": 1, "a": 2}', /the name "a" is there twice/],
-    ["[1, hello]", /texts need quotes/],
-    ["[1] 2", /something follows/],
-    ['"open', /does not end/],
-    ["01", /something follows/],
+    ['{"a": 1, "a": 2}', /the name "a" appears twice/],
+    ["[1, hello]", /strings need quotes/],
+    ["[1] 2", /unexpected text after the value/],
+    ['"open', /is not closed/],
+    ["01", /unexpected text after the value/],
     ["[".repeat(1_000), /nested more than/],
   ];
   for (const [text, words] of mistakes) assert.throws(() => read(text), words, text);

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { colourWord, lightOf } from "../src/colour.ts";
-import { glance, leastTold, nameWords, rangeOf, scaleOf } from "../src/measure.ts";
+import { glance, leastNoticeable, nameWords, rangeOf, scaleOf } from "../src/measure.ts";
 import { mark, moment } from "../src/words.ts";
 
 const HOUR_MS = 3_600_000;
@@ -30,7 +30,7 @@ test("an axis shows no smaller differences than a person can tell", () => {
   assert.deepEqual(rangeOf(50, 50, 10), [44, 56]);
   assert.deepEqual(rangeOf(18, 28, 10), [17, 29], "larger ones it shows as they are");
   assert.deepEqual(rangeOf(1, 2, 10), [0, 11], "zero is near");
-  assert.deepEqual([leastTold("°C", 500), leastTold("lx", 500)], [0.5, 5]);
+  assert.deepEqual([leastNoticeable("°C", 500), leastNoticeable("lx", 500)], [0.5, 5]);
 });
 
 test("the name of a series becomes words", () => {

@@ -105,7 +105,7 @@ test("an account is connected, outlives a kill, is revoked, and is connected aga
     events.map((event) => event.payload.command),
     [command],
   );
-  await shown.getByText("to reconnect", { exact: true }).waitFor();
+  await shown.getByText("needs reconnecting", { exact: true }).waitFor();
   await checkWidth(accounts, "#/accounts");
   await checkAccess(accounts, "#/accounts");
   const house = await openIn(await visitor(browser, "phone"), home);

@@ -34,8 +34,8 @@ async function check(page: Page): Promise<void> {
 
 async function takeBack(page: Page, words: string): Promise<void> {
   const item = page.getByRole("listitem").filter({ hasText: words });
-  await item.getByRole("button", { name: "Take back" }).click();
-  await press(page, "Take it back");
+  await item.getByRole("button", { name: "Revoke…" }).click();
+  await press(page, "Revoke it");
   await item.waitFor({ state: "detached" });
 }
 
@@ -49,13 +49,13 @@ test("a person gets a code for the address that a phone reaches", async () => {
   await page.getByRole("link", { name: "Add a person or a machine" }).click();
   await press(page, "Add a person");
   await page.getByLabel("Name").fill("Tante Jürgen");
-  await page.getByLabel("Ends").selectOption("After a week");
+  await page.getByLabel("Expires").selectOption("After a week");
   await check(page);
-  await press(page, "Make the link");
+  await press(page, "Create the link");
   await page.getByRole("img", { name: "QR code" }).waitFor();
   const [origin, token] = (await page.locator(".secret code").innerText()).split("/#token=");
   assert.equal(origin, "https://pi.lan:3000");
-  await page.getByText(/Sees and changes the files · until/).waitFor();
+  await page.getByText(/Can view and change the files · until/).waitFor();
   await check(page);
   const write = () => named.call("action:kv.put.v1", { key: "/note", value: "1" }, token);
   await write();
@@ -70,12 +70,12 @@ test("a guest sees one folder, beside the owner's tab, until the link is taken b
   const folder = `/photos/<img src=x>"'/*`;
   const paths = [`${folder}/beach.txt`, `${folder}/regret.txt`, `${folder}2/other.txt`];
   for (const path of paths) await put(path);
-  const hash = `#/capsules${folder.split("/").map(encodeURIComponent).join("/")}/`;
+  const hash = `#/files${folder.split("/").map(encodeURIComponent).join("/")}/`;
   const owner = await open(home, hash);
   await press(owner, "Share");
-  await owner.getByText("No phone reaches this node.").waitFor();
+  await owner.getByText("Phones cannot reach this node.").waitFor();
   await check(owner);
-  await press(owner, "Make the link");
+  await press(owner, "Create the link");
   const link = await owner.locator(".secret code").innerText();
   await home.call("action:capsule.remove.v1", { path: paths[1] });
 
@@ -86,7 +86,7 @@ test("a guest sees one folder, beside the owner's tab, until the link is taken b
   assert.doesNotMatch(await textOf(guest), /regret|other\.txt|Trash|Share|House|may not/);
   await guest.getByText("beach.txt").click();
   await guest.getByText("some words").waitFor();
-  assert.doesNotMatch(await textOf(guest), /Remove|Rename|Where it lies|may not/);
+  assert.doesNotMatch(await textOf(guest), /Remove|Rename|Where it is stored|may not/);
   const [, token] = link.split("#token=");
   const trash = await home.call("query:trash.list.v1", { path: folder }, token);
   assert.doesNotMatch(JSON.stringify(trash), /regret/);
@@ -95,12 +95,12 @@ test("a guest sees one folder, beside the owner's tab, until the link is taken b
   await owner.bringToFront();
   await owner.reload();
   await press(owner, "Share");
-  await takeBack(owner, `Sees ${folder}/`);
+  await takeBack(owner, `Can view ${folder}/`);
   await guest.bringToFront();
   // The open page may have met the refusal already, and forgotten its token.
   await guest.goto("about:blank");
   await guest.goto(link);
-  await guest.getByText("It may have been revoked").waitFor();
+  await guest.getByText("It may have expired or been revoked").waitFor();
   await owner.reload();
   await owner.getByRole("button", { name: "Share" }).waitFor();
   await owner.context().close();

@@ -52,7 +52,7 @@ test("a new plugin is denied, and runs after the owner allows it", async () => {
   await checkAccess(page, "#/devices");
   await home.run("plugins", "allow", "chip");
   await chip().locator(".denial").waitFor({ state: "detached" });
-  await chip().getByText("runs since").waitFor();
+  await chip().getByText("running since").waitFor();
 });
 
 test("a typo in the permissions is named with its line", async () => {
@@ -69,7 +69,7 @@ test("a change that fails leaves the old version, and a good one reloads", async
   drop("chip.py", "def poll(:");
   const stays = chip().getByText(/Not reloaded, so the old version stays: .*SyntaxError/);
   await stays.waitFor();
-  assert.match(await home.printed("plugins"), /chip is not reloaded.*SyntaxError/);
+  assert.match(await home.printed("plugins"), /chip was not reloaded.*SyntaxError/);
   drop("chip.py", `${CHIP}# Second edition\n`);
   await chip().getByText("reloaded 1 time").waitFor();
   assert.equal(await stays.count(), 0);
@@ -77,7 +77,7 @@ test("a change that fails leaves the old version, and a good one reloads", async
 
 test("a file that is passed over is named in text, and a removed plugin goes", async () => {
   drop("<img src=x>.py", "");
-  await page.getByText("<img src=x>.py: is passed over for its name").waitFor();
+  await page.getByText("<img src=x>.py: is ignored because of its name").waitFor();
   await checkWidth(page, "#/devices");
   await home.run("plugins", "remove", "chip");
   await chip().waitFor({ state: "detached" });

@@ -4,8 +4,7 @@ import { sparklineOf } from "../src/sparkline.ts";
 
 function pathOf(mean: (number | null)[]): string | undefined {
   const times_us = mean.map((_, at) => at * 1e6);
-  return sparklineOf({ unit: "%", step_us: 1e6, times_us, mean, min: mean, max: mean }, [0, 4])
-    ?.path;
+  return sparklineOf({ unit: "%", times_us, mean }, [0, 4])?.path;
 }
 
 test("a gap parts the line, and a value between gaps is a dot", () => {

@@ -41,7 +41,7 @@ test("the hub's page names the grant, and then shows the spoke's sensors", async
   await checkWidth(page, "#/devices");
   await checkAccess(page, "#/devices");
   await hub.run(...grant.split(" ").slice(1));
-  await page.getByText("last heard").waitFor();
+  await page.getByText("last seen at").waitFor();
   await atSpoke.getByText("has all readings").waitFor();
   await page.evaluate(() => location.assign("#/sensors"));
   const link = page.locator('a[href="#/sensors/shed/bme680/temperature"]');
@@ -59,11 +59,11 @@ test("buttons of the hub's page command the spoke, and the page tells the result
   await press("Beep", "Beep at 880 Hz", "done");
   await press("Set the fan", "Fan at 50 %", "done");
   await press("Leave the fan to plugins", "Fan back to the plugins", "done");
-  await page.getByLabel("Number of the LED").fill("5");
+  await page.getByLabel("LED number").fill("5");
   await press("Set the LED", "LED 5 to #ff8000", "done");
   const atSpoke = await openIn(await visitor(browser, "desktop"), spoke, "#/devices");
   await atSpoke.getByText("5 orange").waitFor();
-  await page.getByLabel("Number of the LED").fill("200");
+  await page.getByLabel("LED number").fill("200");
   await press("Set the LED", "LED 200", "failed");
   await checkWidth(page, "#/devices");
   await checkAccess(page, "#/devices");

@@ -46,12 +46,21 @@ test("addresses lead to pages and back", () => {
   }
 });
 
+test("a file has the same page at its released address", () => {
+  assert.equal(to.capsule("/photos/a.jpg"), "#/files/photos/a.jpg");
+  for (const start of ["#/files", "#/capsules"]) {
+    assert.deepEqual(parse(`${start}/photos/a.jpg`), { page: "capsule", path: "/photos/a.jpg" });
+    assert.deepEqual(parse(start), { page: "folder", folder: "/", after: null });
+  }
+});
+
 test("what machines measure is housekeeping, and what a person writes beside it is not", () => {
   const isUpkeep = (...args: Json[]) =>
     rowOf({
       index: 1,
       term: 1,
       kind: "signed",
+      summary: "put",
       instructions: args.map((args) => ({ program: "sys", method: "put", args })),
     }).isHousekeeping;
   const [reading, past] = [{ key: "/readings/kitchen/a/b" }, { key: "/readings-history/kitchen" }];
@@ -74,6 +83,7 @@ test("minutes that nobody read are gaps, quiet ones are not", () => {
       index,
       term: 1,
       kind: "signed",
+      summary: "put",
       timestamp_us: minute * MINUTE_MS * 1_000,
       instructions: [{ program: "sys", method: "put" }],
     });

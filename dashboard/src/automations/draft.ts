@@ -1,6 +1,7 @@
 // A rule while a person edits it. Numbers stay text until the rule is sent.
 
 import { isObject, type JsonObject, readOrNot, write } from "../json.ts";
+import type { Operation } from "../operations.ts";
 import type { Action, Rule, When } from "./types.ts";
 
 /** The operations that the form has fields for. */
@@ -11,7 +12,7 @@ export const OPERATIONS = {
   led: "action:command.led.v1",
   beep: "action:command.beep.v1",
   job: "action:jobs.dispatch.v1",
-};
+} satisfies Record<string, Operation>;
 
 export type Kind = keyof typeof OPERATIONS;
 
@@ -55,7 +56,7 @@ export function newDraft(series: string): Draft {
 const NOTHING: Action = { operation: "", input: {} };
 
 export function draftOf(rule: Rule): Draft {
-  const { when, only_between: between, only_if: proviso } = rule;
+  const { when, only_between: between, only_if: condition } = rule;
   const limit = when.kind === "limit" ? when : null;
   const side = limit?.below == null ? "above" : "below";
   return {
@@ -73,9 +74,9 @@ export function draftOf(rule: Rule): Draft {
     off: rule.off ? stepOf(rule.off) : { kind: "none" },
     from: between?.from ?? "",
     to: between?.to ?? "",
-    ifSeries: proviso?.series ?? "",
-    ifAbove: String(proviso?.above ?? ""),
-    ifBelow: String(proviso?.below ?? ""),
+    ifSeries: condition?.series ?? "",
+    ifAbove: String(condition?.above ?? ""),
+    ifBelow: String(condition?.below ?? ""),
     silent: rule.silent ?? "",
     gapSeconds: rule.gap_seconds ?? 0,
     zone: rule.zone ?? "UTC",
@@ -88,7 +89,7 @@ function stepOf({ operation, input }: Action): Step {
   return kind === "job" ? { kind, input, json: write(input.arguments ?? {}, 2) } : { kind, input };
 }
 
-/** A change is over at once, so nothing follows it. */
+/** A change has no duration, so it has no second action. */
 export function hasEnd({ subject, verb }: Draft): boolean {
   return subject !== "series" || verb !== "change";
 }
@@ -103,40 +104,59 @@ export function canLast(draft: Draft): boolean {
 
 /** Fields that the form hides for this kind of rule are left out. */
 export function ruleOf(draft: Draft): Rule {
-  const { from, to, ifSeries: series, silent } = draft;
-  const off = hasEnd(draft) ? actionOf(draft.off) : null;
-  const proviso = { series, above: numberOf(draft.ifAbove), below: numberOf(draft.ifBelow) };
-  return {
+  const rule: Rule = {
     name: nameOf(draft),
     when: whenOf(draft),
     for_seconds: canLast(draft) ? draft.forSeconds : 0,
     zone: draft.zone.trim() || "UTC",
     on: actionOf(draft.on) ?? NOTHING,
-    ...(off && { off }),
-    ...(from !== "" && to !== "" && { only_between: { from, to } }),
-    ...(series !== "" && { only_if: proviso }),
-    ...(hasLimit(draft) && silent !== "" && { silent }),
     gap_seconds: draft.gapSeconds,
   };
+  const off = hasEnd(draft) ? actionOf(draft.off) : null;
+  if (off !== null) rule.off = off;
+  if (draft.from !== "" && draft.to !== "") {
+    rule.only_between = { from: draft.from, to: draft.to };
+  }
+  if (draft.ifSeries !== "") {
+    rule.only_if = {
+      series: draft.ifSeries,
+      above: numberOf(draft.ifAbove),
+      below: numberOf(draft.ifBelow),
+    };
+  }
+  if (hasLimit(draft) && draft.silent !== "") rule.silent = draft.silent;
+  return rule;
 }
 
-function whenOf({ subject, series, verb, limit, release, at, until, need }: Draft): When {
-  if (subject === "time") return { kind: "time", at, ...(until !== "" && { until }) };
-  if (subject === "need") return { kind: "need", ...(need.trim() !== "" && { id: need.trim() }) };
+function whenOf(draft: Draft): When {
+  if (draft.subject === "time") {
+    const { at, until } = draft;
+    return until === "" ? { kind: "time", at } : { kind: "time", at, until };
+  }
+  if (draft.subject === "need") {
+    const id = draft.need.trim();
+    return id === "" ? { kind: "need" } : { kind: "need", id };
+  }
+  const { series, verb } = draft;
   if (verb === "change") return { kind: "change", series };
-  return { kind: "limit", series, [verb]: numberOf(limit), release: numberOf(release) };
+  const limit = numberOf(draft.limit);
+  const release = numberOf(draft.release);
+  if (verb === "above") return { kind: "limit", series, above: limit, release };
+  return { kind: "limit", series, below: limit, release };
 }
 
 function actionOf(step: Step): Action | null {
   if (step.kind === "none") return null;
   if (step.kind === "other")
     return { operation: step.operation.trim(), input: objectOf(step.json) };
-  const input =
-    step.kind === "job" ? { ...step.input, arguments: objectOf(step.json) } : step.input;
-  return { operation: OPERATIONS[step.kind], input };
+  const operation = OPERATIONS[step.kind];
+  if (step.kind === "job") {
+    return { operation, input: { ...step.input, arguments: objectOf(step.json) } };
+  }
+  return { operation, input: step.input };
 }
 
-/** The field has refused any other text than an object or nothing. */
+/** The field accepts only an object or an empty text. */
 function objectOf(text: string): JsonObject {
   const value = readOrNot(text);
   return !(value instanceof Error) && isObject(value) ? value : {};
@@ -149,12 +169,16 @@ export function numberOf(text: string): number | null {
   return isNumber && Number.isFinite(Number(written)) ? Number(written) : null;
 }
 
-/** The keyboard of a phone begins with a capital, and people write spaces. */
+/** Phone keyboards start with a capital, and people type spaces. */
 export function nameOf(draft: Draft): string {
   return draft.name.trim().toLowerCase().replace(/\s+/g, "-") || suggestedName(draft);
 }
 
 export function suggestedName({ subject, series, at }: Draft): string {
-  const about = { series: series.split("/").slice(-2).join("-"), time: `at-${at}`, need: "needs" };
+  const about = {
+    series: series.split("/").slice(-2).join("-"),
+    time: `at-${at}`,
+    need: "problems",
+  };
   return (about[subject].toLowerCase().match(/[a-z0-9]+/g) ?? []).join("-").slice(0, 48);
 }

@@ -1,4 +1,4 @@
-// The things of the house that the form offers. A token that may not list some of them gets none of those.
+// The sensors, switches and machines that the form offers. A list that the token cannot read stays empty.
 
 import { useAnswer } from "../answer.ts";
 import { entityWords, type Switch, switchesOf, useEntities, useMqtt } from "../mqtt.ts";
@@ -21,7 +21,7 @@ export function useOffers(): Offers {
   const readings = useReadings().readings ?? [];
   const mqtt = useMqtt().value;
   const entities = useEntities(mqtt).value ?? {};
-  const commands = useAnswer<{ machines: { name: string }[] }>("query:command.list.v1").value;
+  const commands = useAnswer("query:command.list.v1").value;
   // A sensor on a battery may send its first value an hour after it was recorded.
   const inputs = Object.keys(mqtt?.inputs ?? {}).map((name) => OF_MQTT + name);
   const unitOf = (wanted: string) =>

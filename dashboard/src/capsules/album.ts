@@ -24,7 +24,7 @@ export interface Photo extends Picture {
 export interface Contents {
   photos: Photo[];
   folders: string[];
-  /** The number of files that are no pictures. */
+  /** The number of files that are not pictures. */
   others: number;
   /** Whether the folder has more than `CAPSULES_MAX` items. */
   isCut: boolean;
@@ -94,8 +94,11 @@ export class Album {
     try {
       let [after, listed]: [string | null, number] = [null, 0];
       do {
-        const input = { prefix: this.folder, after, limit: PAGE_ITEMS };
-        const page: Listing = await call("query:capsule.list.v1", input);
+        const page: Listing = await call("query:capsule.list.v1", {
+          prefix: this.folder,
+          after,
+          limit: PAGE_ITEMS,
+        });
         if (turn !== this.turn) return;
         const files = page.capsules.filter(({ path }) => path !== this.folder);
         const photos = files.filter(isPicture).map(photoOf);
@@ -125,7 +128,7 @@ export class Album {
 function photoOf(capsule: Capsule): Photo {
   const { id, path, revision, size, transforms, result, failure } = capsule;
   const photo = { id, path, revision, size, transforms, ms: timeOf(capsule) };
-  return { ...photo, ...(result && { result }), ...(failure !== undefined && { failure }) };
+  return { ...photo, ...(result && { result }), ...(failure != null && { failure }) };
 }
 
 function newestFirst(one: Photo, other: Photo): number {

@@ -47,19 +47,19 @@ export async function preview(source: Source<Capsule>, signal: AbortSignal): Pro
   if (type === undefined) return textIn(await beginning(source, TEXT_BYTES_MAX, signal));
   const bytes = await whole(source, PICTURE_BYTES_MAX, signal);
   if (bytes !== null) return { kind: "picture", address: await dataAddress(bytes, type) };
-  return { kind: "none", reason: `A picture over ${size(PICTURE_BYTES_MAX)} has no preview.` };
+  return { kind: "none", reason: `Pictures over ${size(PICTURE_BYTES_MAX)} have no preview.` };
 }
 
 async function textIn(bytes: Blob): Promise<Preview> {
-  if (bytes.size === 0) return { kind: "none", reason: "It is empty." };
+  if (bytes.size === 0) return { kind: "none", reason: "This file is empty." };
   const isWhole = bytes.size <= TEXT_BYTES_MAX;
   const first = await bytes.slice(0, TEXT_BYTES_MAX).arrayBuffer();
   try {
-    // The cut may lie inside a character.
+    // The cut may fall inside a character.
     const text = new TextDecoder("utf-8", { fatal: true }).decode(first, { stream: !isWhole });
     if (!text.includes("\0")) return { kind: "text", text: text.replaceAll("\r\n", "\n"), isWhole };
   } catch {
-    // The bytes are no UTF-8.
+    // The bytes are not UTF-8.
   }
   return { kind: "none", reason: "Only pictures and text have a preview." };
 }
@@ -67,10 +67,16 @@ async function textIn(bytes: Blob): Promise<Preview> {
 type Progress = (bytes: number) => void;
 
 /** Saves a capsule as a file. A stream that breaks saves nothing. */
-export async function download(source: Source, signal: AbortSignal, tell: Progress): Promise<void> {
-  const bytes = await whole(source, DOWNLOAD_BYTES_MAX, signal, tell);
+export async function download(
+  source: Source,
+  signal: AbortSignal,
+  onProgress: Progress,
+): Promise<void> {
+  const bytes = await whole(source, DOWNLOAD_BYTES_MAX, signal, onProgress);
   if (bytes === null) {
-    throw new Error(`The page saves at most ${size(DOWNLOAD_BYTES_MAX)}. Use althing capsule get.`);
+    throw new Error(
+      `The page can download up to ${size(DOWNLOAD_BYTES_MAX)}. For larger files, use althing file get.`,
+    );
   }
   save(bytes, nameIn(source.capsule.path));
 }
@@ -85,14 +91,19 @@ export function save(bytes: Blob | string, name: string): void {
 }
 
 /** All bytes, or null if there are more than `most`. */
-export async function whole(source: Source, most: number, signal: AbortSignal, tell?: Progress) {
+export async function whole(
+  source: Source,
+  most: number,
+  signal: AbortSignal,
+  onProgress?: Progress,
+) {
   if ((sizeOf(source) ?? 0) > most) return null;
-  const bytes = await beginning(source, most, signal, tell);
+  const bytes = await beginning(source, most, signal, onProgress);
   return bytes.size > most ? null : bytes;
 }
 
 /** Reads until more than `most` bytes have come. For a range, the node would run the transforms to their end. */
-async function beginning(source: Source, most: number, signal: AbortSignal, tell?: Progress) {
+async function beginning(source: Source, most: number, signal: AbortSignal, onProgress?: Progress) {
   const address = addressOf(source.capsule.path, { raw: String(source.isRaw), read: "local" });
   const { body } = await fetchOk(address, { signal });
   let bytes = 0;
@@ -100,11 +111,11 @@ async function beginning(source: Source, most: number, signal: AbortSignal, tell
     transform(piece, stream) {
       stream.enqueue(piece);
       bytes += piece.length;
-      tell?.(bytes);
+      onProgress?.(bytes);
       if (bytes > most) stream.terminate();
     },
   });
   return new Response(body?.pipeThrough(bounded)).blob().catch(() => {
-    throw new Away("The bytes broke off. The connection or a transform has failed.");
+    throw new Away("The download was interrupted. Either the connection or a transform failed.");
   });
 }

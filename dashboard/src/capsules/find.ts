@@ -2,26 +2,20 @@
 
 import { useAnswer } from "../answer.ts";
 import { call } from "../api.ts";
+import type { EntryPage, TreeEntry } from "../entries.ts";
+import type { Schemas } from "../operations.ts";
 
 const PAGE_ITEMS = 100;
 const SIMILAR_MAX = 20;
 /** A search by meaning gives the nearest files, however far they are. */
 const SCORE_MIN = 0.2;
 
-/** An entry of the tree, as far as a result shows it. */
-export interface Found {
-  path: string;
-  size: number;
-  revision: number;
-  content_type: string;
-}
-
-/** A plain value has no type. */
-type Entry = Omit<Found, "content_type"> & { content_type?: string };
+/** An entry that is a file. A plain value has no content type. */
+export type Found = TreeEntry & { content_type: string };
 
 /** Each picture below `/photos` would come a second time, as its thumbnail. */
-function isFile(entry: Entry): entry is Found {
-  return entry.content_type !== undefined && !/^\/processed_photos\/|\/$/.test(entry.path);
+function isFile(entry: TreeEntry): entry is Found {
+  return entry.content_type != null && !/^\/processed_photos\/|\/$/.test(entry.path);
 }
 
 /** Files with `text` in their path or metadata, and then files whose path has its words in another order. */
@@ -46,7 +40,7 @@ export async function* byName(
   }
 }
 
-/** The node looks at a bounded number of keys for a page, so an empty page is not the end. */
+/** The node scans a limited number of keys per page, so an empty page is not the end. */
 async function* withText(
   folders: string[],
   text: string,
@@ -56,8 +50,12 @@ async function* withText(
     let after: string | null = null;
     do {
       signal.throwIfAborted();
-      const input = { path, text, after, limit: PAGE_ITEMS };
-      const page: { entries: Entry[]; next?: string } = await call("query:vdfs.search.v1", input);
+      const page: EntryPage = await call("query:vdfs.search.v1", {
+        path,
+        text,
+        after,
+        limit: PAGE_ITEMS,
+      });
       yield* page.entries.filter(isFile);
       after = page.next ?? null;
     } while (after !== null);
@@ -66,17 +64,19 @@ async function* withText(
 
 /** Whether the realm has the embedding model. Undefined until the node has answered. */
 export function useHasModel(): boolean | undefined {
-  type Models = { models: { name: string; installed: boolean }[] };
-  const { value } = useAnswer<Models>("query:models.list.v1");
+  const { value } = useAnswer("query:models.list.v1");
   return value?.models.some(({ name, installed }) => name === "embeddings" && installed);
 }
 
 /** The nearest first. */
 export async function byMeaning(folders: string[], text: string): Promise<Found[]> {
-  const all: { score: number; entry: Entry }[] = [];
+  const all: Schemas["SimilarEntry"][] = [];
   for (const path of folders) {
-    const input = { path, text, limit: 2 * SIMILAR_MAX };
-    const { results } = await call<{ results: typeof all }>("query:vdfs.search_similar.v1", input);
+    const { results } = await call("query:vdfs.search_similar.v1", {
+      path,
+      text,
+      limit: 2 * SIMILAR_MAX,
+    });
     all.push(...results.filter(({ score }) => score >= SCORE_MIN));
   }
   all.sort((one, other) => other.score - one.score);

@@ -5,30 +5,29 @@ import { dataAddress } from "../bytes.ts";
 import { token } from "../session.ts";
 import { PICTURE_BYTES_MAX, type Readable, whole } from "./content.ts";
 import { pixelsIn } from "./pixels.ts";
-import type { Stat } from "./types.ts";
 
 /** A browser opens six connections to a node, and the page needs some for its other requests. */
 const REQUESTS_MAX = 3;
-const KEPT_MAX = 600;
+const CACHED_MAX = 600;
 const SIDE_PIXELS = 256;
 const PIXELS_MAX = 70_000_000;
 
 export type Picture = Readable & { revision: number };
 
-/** The bytes are no picture that this page shows. Another try would not help. */
+/** The page cannot show these bytes as a picture. Retrying would not help. */
 export class Unshowable extends Error {}
 
 /** The thumbnails that were used last. */
-const kept = new Map<string, string | Unshowable>();
-token.watch(() => kept.clear());
+const cache = new Map<string, string | Unshowable>();
+token.watch(() => cache.clear());
 
 /** A new policy gives other bytes at the same revision. */
 export function keyOf({ path, revision, transforms }: Picture): string {
   return `${revision} ${transforms} ${path}`;
 }
 
-export function keptThumbnail(picture: Picture): string | Unshowable | undefined {
-  return kept.get(keyOf(picture));
+export function cachedThumbnail(picture: Picture): string | Unshowable | undefined {
+  return cache.get(keyOf(picture));
 }
 
 /** `mayRead` says whether the token has a grant at a path. */
@@ -42,16 +41,16 @@ export async function thumbnail(
     return made ?? shrink(await checked(picture, signal), signal);
   };
   const result =
-    keptThumbnail(picture) ??
+    cachedThumbnail(picture) ??
     (await requests.run(make, signal).catch((error) => {
       if (error instanceof Unshowable) return error;
       throw error;
     }));
   signal.throwIfAborted();
-  kept.delete(keyOf(picture));
-  kept.set(keyOf(picture), result);
-  const [oldest] = kept.keys();
-  if (kept.size > KEPT_MAX && oldest !== undefined) kept.delete(oldest);
+  cache.delete(keyOf(picture));
+  cache.set(keyOf(picture), result);
+  const [oldest] = cache.keys();
+  if (cache.size > CACHED_MAX && oldest !== undefined) cache.delete(oldest);
   return result;
 }
 
@@ -69,7 +68,7 @@ async function madeByExtension(
   const path = `${picture.path.replace(/^\/photos\//, "/processed_photos/")}.jpg`;
   if (!picture.path.startsWith("/photos/") || !mayRead(path)) return null;
   try {
-    const { capsule } = await call<Stat>("query:capsule.stat.v1", { path });
+    const { capsule } = await call("query:capsule.stat.v1", { path });
     if (capsule.revision < picture.revision) return null;
     return await shrink(await checked(capsule, signal), signal);
   } catch (error) {
@@ -120,7 +119,7 @@ function shrink(bytes: Blob, signal: AbortSignal): Promise<string> {
   }, signal);
 }
 
-/** Runs a bounded number of works at once. A work that is cancelled leaves the queue. */
+/** Runs a limited number of tasks at once. A cancelled task leaves the queue. */
 class Turns {
   private readonly waiting = new Set<() => void>();
 

@@ -1,13 +1,13 @@
 // One file on its way into a capsule. A transfer never replaces a value.
 
 import { Away, call, fetchOk, isKind } from "../api.ts";
+import type { Input, Operation, Output } from "../operations.ts";
 import { isPicture } from "./content.ts";
 import { addressOf, marked } from "./path.ts";
 import { timesOf } from "./taken.ts";
-import type { Stat } from "./types.ts";
 
 const PIECE_BYTES = 1 << 20;
-/** A connection may die without a word. The node keeps the part of the piece that has come. */
+/** A connection may die silently. The node keeps the part of the piece that has arrived. */
 const PIECE_MS_MAX = 60_000;
 /** The metadata that names the upload. If the last answer is lost, a transfer knows its capsule by it. */
 export const UPLOAD = "page-upload";
@@ -28,14 +28,14 @@ export class Transfer {
     this.path = wanted;
   }
 
-  /** Sends the bytes that the node lacks, and makes the capsule. After an error, the next call goes on. */
+  /** Sends the missing bytes and creates the capsule. After an error, the next call resumes. */
   async run(signal: AbortSignal, onProgress: () => void): Promise<void> {
     if (this.mayBeWritten && (await this.isWritten())) return;
     this.mayBeWritten = false;
     await this.findFreePath();
     const { size, type } = this.file;
     const id = { path: this.path, upload: this.name };
-    this.sent = (await call<{ offset: number }>("query:capsule.upload.v1", id)).offset;
+    this.sent = (await call("query:capsule.upload.v1", id)).offset;
     do {
       onProgress();
       await this.sendPiece(signal);
@@ -44,12 +44,18 @@ export class Transfer {
     signal.throwIfAborted();
     this.mayBeWritten = true;
     onProgress();
-    const facts = { size, content_type: type, metadata: { ...times, [UPLOAD]: this.name } };
-    await call("action:capsule.put.v1", { ...id, ...facts, if_revision: 0 });
+    await call("action:capsule.put.v1", {
+      path: this.path,
+      upload: this.name,
+      size,
+      content_type: type,
+      metadata: { ...times, [UPLOAD]: this.name },
+      if_revision: 0,
+    });
   }
 
   private async isWritten(): Promise<boolean> {
-    const stat = await lookUp<Stat>("query:capsule.stat.v1", { path: this.path });
+    const stat = await lookUp("query:capsule.stat.v1", { path: this.path });
     return stat?.capsule.metadata[UPLOAD] === this.name;
   }
 
@@ -62,26 +68,29 @@ export class Transfer {
   }
 
   private async sendPiece(stop: AbortSignal): Promise<void> {
-    // Inside `fetch`, a file that is gone would look like a node that is away.
+    // Inside `fetch`, a file that is gone would look like a node that is offline.
     const piece = this.file.slice(this.sent, this.sent + PIECE_BYTES);
     const body = await piece.arrayBuffer().catch(() => {
-      throw new Error("The file has changed, or cannot be read. Choose it again.");
+      throw new Error("The file has changed or cannot be read. Choose it again.");
     });
     const address = addressOf(this.path, { upload: this.name, offset: String(this.sent) });
     const late = AbortSignal.timeout(PIECE_MS_MAX);
     try {
       await fetchOk(address, { method: "PUT", body, signal: AbortSignal.any([stop, late]) });
     } catch (error) {
-      throw late.aborted ? new Away("The node does not answer.") : error;
+      throw late.aborted ? new Away("The node is not responding.") : error;
     }
     this.sent += piece.size;
   }
 }
 
-/** The newest answer, or null if the thing does not exist. */
-async function lookUp<T>(operation: string, input: Record<string, string>): Promise<T | null> {
+/** The latest answer, or null if the item does not exist. */
+async function lookUp<Name extends Operation>(
+  operation: Name,
+  input: Input<Name>,
+): Promise<Output<Name> | null> {
   try {
-    return await call<T>(operation, input, "linearizable");
+    return await call(operation, input, "linearizable");
   } catch (error) {
     if (isKind(error, "not-found")) return null;
     throw error;

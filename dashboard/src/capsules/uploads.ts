@@ -1,6 +1,6 @@
 // The uploads of this tab. They run one after the other, also while the person looks at another page.
 
-import { askAgain } from "../answer.ts";
+import { refreshAll } from "../answer.ts";
 import { Away, isKind } from "../api.ts";
 import { Cell } from "../cell.ts";
 import { asError, sleep } from "../live.ts";
@@ -68,7 +68,7 @@ async function work(): Promise<void> {
   window.removeEventListener("beforeunload", warn);
   void awake?.then((lock) => lock?.release());
   isWorking = false;
-  askAgain();
+  refreshAll();
 }
 
 async function send(upload: Upload): Promise<void> {

@@ -1,6 +1,6 @@
 // Questions to the contract `zfs`.
 
-import { type Answered, useAsked } from "../answer.ts";
+import { type Answered, usePolled } from "../answer.ts";
 import { call } from "../api.ts";
 import { type JsonObject, write } from "../json.ts";
 import { count, size } from "../words.ts";
@@ -25,11 +25,13 @@ export interface Paged<T> {
   next?: string;
 }
 
-/** One page of a query. The answer stays up to date. */
+/** One page of a query, kept up to date. The contract defines `T`, so no generated type checks it. */
 export function useZfs<T>(method: string, args: JsonObject): Answered<Paged<T>> {
-  const input = { program: ZFS, method, args };
-  const ask = () => call<{ output: Paged<T> }>("query:program.query.v1", input);
-  return useAsked(write(input), async () => (await ask()).output);
+  const ask = async () => {
+    const answer = await call("query:program.query.v1", { program: ZFS, method, args });
+    return answer.output as unknown as Paged<T>;
+  };
+  return usePolled(write({ program: ZFS, method, args }), ask);
 }
 
 export function folderOf(volume: string): string {

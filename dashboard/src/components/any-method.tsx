@@ -2,11 +2,12 @@
 // this person.
 
 import { useState } from "preact/hooks";
-import { Refusal } from "../api.ts";
+import type { ProgramOperation } from "../contract.ts";
 import { WAYS, type Way } from "../contract.ts";
-import { type JsonObject, read } from "../json.ts";
-import { isRefused, type Sending, useSender } from "../send.ts";
-import type { Answer } from "../types.ts";
+import { read } from "../json.ts";
+import type { Input } from "../operations.ts";
+import { methodsListedIn } from "../released.ts";
+import { isRefused, useSender } from "../send.ts";
 import { plain } from "../words.ts";
 import { JsonText } from "./json-text.tsx";
 import { Result } from "./result.tsx";
@@ -14,7 +15,7 @@ import { Result } from "./result.tsx";
 export function AnyMethod({ program }: { program: string }) {
   const [method, setMethod] = useState("");
   const [args, setArgs] = useState("");
-  const { sending, send, forget } = useSender<Answer>();
+  const { sending, send, forget } = useSender<ProgramOperation>();
   const isStuck = sending.state === "waiting" || isRefused(sending);
   const choose = (name: string) => {
     setMethod(name);
@@ -23,7 +24,7 @@ export function AnyMethod({ program }: { program: string }) {
   const use = (event: SubmitEvent) => {
     event.preventDefault();
     const way: Way = event.submitter?.getAttribute("value") === "query" ? "query" : "call";
-    const input: JsonObject = { program, method: method.trim() };
+    const input: Input<ProgramOperation> = { program, method: method.trim() };
     if (args.trim() !== "") input.args = read(args);
     void send(WAYS[way].operation, input);
   };
@@ -41,10 +42,10 @@ export function AnyMethod({ program }: { program: string }) {
             value={method}
             onInput={(event) => choose(event.currentTarget.value)}
           />
-          <small>After a name that it does not have, the program lists its methods.</small>
+          <small>If you enter an unknown name, the program lists its methods.</small>
         </label>
         <JsonText
-          label="What it is given"
+          label="Arguments"
           placeholder='{"by": 2}'
           mayBeEmpty
           text={args}
@@ -60,7 +61,10 @@ export function AnyMethod({ program }: { program: string }) {
         </div>
       </form>
       <Result sending={sending} label="Answer">
-        <Methods names={methodsIn(sending)} onChoose={choose} />
+        <Methods
+          names={sending.state === "failed" ? methodsListedIn(sending.error) : []}
+          onChoose={choose}
+        />
       </Result>
     </>
   );
@@ -70,7 +74,8 @@ function Methods({ names, onChoose }: { names: string[]; onChoose: (name: string
   if (names.length === 0) return null;
   return (
     <div class="buttons">
-      Take
+      {" "}
+      Choose{" "}
       {names.map((name) => (
         <button key={name} type="button" class="second" onClick={() => onChoose(name)}>
           {plain(name)}
@@ -78,13 +83,4 @@ function Methods({ names, onChoose }: { names: string[]; onChoose: (name: string
       ))}
     </div>
   );
-}
-
-/** The methods that a program lists when it gets one that it does not have. */
-function methodsIn(sending: Sending<Answer>): string[] {
-  if (sending.state !== "failed") return [];
-  const { error } = sending;
-  if (!(error instanceof Refusal) || error.kind !== "guest-failed") return [];
-  const [, list = ""] = /unknown method .*; there is (.+)$/s.exec(error.message) ?? [];
-  return [...list.matchAll(/`([^`]+)`/g)].map(([, method = ""]) => method);
 }

@@ -1,51 +1,44 @@
 // Buttons for the buzzer, the fan and the LEDs of any member with a board, and of any spoke.
 
 import { useState } from "preact/hooks";
-import { useAsked } from "../answer.ts";
+import { usePolled } from "../answer.ts";
 import { call } from "../api.ts";
-import type { JsonObject } from "../json.ts";
+import type { Schemas } from "../operations.ts";
+import type { Send } from "../send.ts";
 import { useSender } from "../send.ts";
 import { capital, plain } from "../words.ts";
 import { Failure } from "./failure.tsx";
 import { Time } from "./time.tsx";
 
-interface Shown {
-  id: number;
+type Shown = Schemas["CommandShown"];
+
+interface Controls {
   node: string;
-  says: string;
-  state: "waiting" | "taken" | "done" | "failed" | "late" | "unknown";
-  reason: string | null;
-  sent_us: number | null;
+  send: Send;
 }
-
-interface Commands {
-  machines: { name: string; is_spoke: boolean }[];
-  commands: Shown[];
-}
-
-type Send = (kind: "beep" | "fan" | "led", input: JsonObject) => void;
 
 const LIST = "query:command.list.v1";
 const COMMANDS_SHOWN = 5;
 
 const STATES: Record<Shown["state"], string> = {
-  waiting: "waits for the machine",
-  taken: "is on its way",
+  waiting: "waiting for the machine",
+  taken: "on its way",
   done: "done",
   failed: "failed",
   late: "dropped",
-  unknown: "not known",
+  replaced: "replaced by a newer command",
+  unknown: "unknown",
 };
 
 /** `here` is the name of the machine that answers. Shows nothing if no machine takes commands. */
 export function BoardCommands({ here }: { here: string | undefined }) {
-  const { value } = useAsked(LIST, () => call<Commands>(LIST), { everyMs: 500 });
+  const { value } = usePolled(LIST, () => call(LIST), { everyMs: 500 });
   const [chosen, setChosen] = useState<string | null>(null);
   const { sending, send } = useSender();
   const names = value?.machines.map(({ name }) => name) ?? [];
   const node = [chosen, here, names[0]].find((name) => name && names.includes(name));
   if (value === null || !node) return null;
-  const sendTo: Send = (kind, input) => void send(`action:command.${kind}.v1`, { node, ...input });
+
   const last = value.commands.filter((command) => command.node === node).slice(0, COMMANDS_SHOWN);
   return (
     <>
@@ -63,12 +56,12 @@ export function BoardCommands({ here }: { here: string | undefined }) {
         </label>
         <div>
           <b>Buzzer</b>
-          <button type="button" onClick={() => sendTo("beep", {})}>
+          <button type="button" onClick={() => send("action:command.beep.v1", { node })}>
             Beep
           </button>
         </div>
-        <Fan send={sendTo} />
-        <Led send={sendTo} />
+        <Fan node={node} send={send} />
+        <Led node={node} send={send} />
       </div>
       <Failure sending={sending} />
       <div aria-live="polite">
@@ -84,40 +77,43 @@ export function BoardCommands({ here }: { here: string | undefined }) {
   );
 }
 
-function Fan({ send }: { send: Send }) {
+function Fan({ node, send }: Controls) {
   const [percent, setPercent] = useState("50");
   const submit = (event: Event) => {
     event.preventDefault();
-    send("fan", { speed: Number(percent) / 100 });
+    void send("action:command.fan.v1", { node, speed: Number(percent) / 100 });
   };
   return (
     <form onSubmit={submit}>
       <b>Fan</b>
-      <Whole label="Speed of the fan in percent" max={100} value={percent} set={setPercent} />
+      <Whole label="Fan speed in percent" max={100} value={percent} set={setPercent} />
       <span>%</span>
-      <Buttons of="the fan" release={() => send("fan", { speed: null })} />
+      <Buttons of="the fan" release={() => send("action:command.fan.v1", { node, speed: null })} />
     </form>
   );
 }
 
-function Led({ send }: { send: Send }) {
+function Led({ node, send }: Controls) {
   const [index, setIndex] = useState("0");
   const [colour, setColour] = useState("#ff8000");
   const submit = (event: Event) => {
     event.preventDefault();
-    send("led", { index: Number(index), colour });
+    void send("action:command.led.v1", { node, index: Number(index), colour });
   };
   return (
     <form onSubmit={submit}>
       <b>LED</b>
-      <Whole label="Number of the LED" max={255} value={index} set={setIndex} />
+      <Whole label="LED number" max={255} value={index} set={setIndex} />
       <input
         type="color"
-        aria-label="Colour of the LED"
+        aria-label="LED colour"
         value={colour}
         onInput={(event) => setColour(event.currentTarget.value)}
       />
-      <Buttons of="the LED" release={() => send("led", { index: Number(index), colour: null })} />
+      <Buttons
+        of="the LED"
+        release={() => send("action:command.led.v1", { node, index: Number(index), colour: null })}
+      />
     </form>
   );
 }

@@ -1,6 +1,6 @@
-// What the board shows by itself: its row of LEDs, and its small display.
+// The board's own outputs: its row of LEDs and its small display.
 
-import { useAsked } from "../answer.ts";
+import { usePolled } from "../answer.ts";
 import { fetchOk } from "../api.ts";
 import { dataAddress } from "../bytes.ts";
 import { colourWord, lightOf } from "../colour.ts";
@@ -13,7 +13,7 @@ export function Leds({ colours }: { colours: string[] }) {
         <li key={at}>
           <i style={{ background: lightOf(colour) ?? "none" }} />
           <small>
-            {at} {colourWord(colour) ?? "not known"}
+            {at} {colourWord(colour) ?? "unknown"}
           </small>
         </li>
       ))}
@@ -22,7 +22,7 @@ export function Leds({ colours }: { colours: string[] }) {
 }
 
 export function Screen() {
-  const { value, error } = useAsked("the small display", picture);
+  const { value, error } = usePolled("the small display", picture);
   return (
     <>
       <Problem error={error} />

@@ -11,7 +11,7 @@ import { TopicForm } from "./mqtt/topic-form.tsx";
 import { Problem } from "./problem.tsx";
 import { Time } from "./time.tsx";
 
-/** The MQTT broker of the house, and how the connection to it is. */
+/** The MQTT broker of the house, and the state of the connection. */
 export function Broker() {
   const { value, error } = useMqtt();
   // A token for the devices of one machine need not know that a broker exists.
@@ -29,8 +29,8 @@ function Off() {
   return (
     <div class="empty">
       <p>
-        <b>The house has no broker.</b> With one, automations switch plugs and lamps, the values of
-        other devices become readings, and Home Assistant finds each sensor.
+        <b>No broker is connected.</b> With one, automations can switch plugs and lamps, other
+        devices can send readings, and Home Assistant can find your sensors.
       </p>
       <BrokerForm />
     </div>
@@ -53,7 +53,7 @@ function Connection({ value }: { value: Mqtt }) {
         <dt>State</dt>
         <dd>
           <b class={state === "connected" ? "dot" : "dot away"}>{state}</b>
-          {since_us !== undefined && (
+          {since_us != null && (
             <>
               {" since "}
               <Time ms={since_us / 1_000} />
@@ -62,7 +62,7 @@ function Connection({ value }: { value: Mqtt }) {
         </dd>
         <Fact name="Broker" text={broker?.address} />
         <Fact name="Machine" text={holder?.name} />
-        <Fact name="Publishes below" text={broker?.topic} />
+        <Fact name="Publishes under" text={broker?.topic} />
         <Inputs inputs={inputs} />
       </dl>
       <button type="button" aria-expanded={isChanging} onClick={() => setChanging(!isChanging)}>

@@ -1,4 +1,4 @@
-// A line over time, for eyes, fingers, keys and screen readers. uPlot draws it; the rest is here.
+// A chart over time, for mouse, touch, keyboard and screen readers. uPlot draws it; the rest is here.
 
 import { useEffect, useId, useRef, useState } from "preact/hooks";
 import { moment } from "../words.ts";
@@ -11,23 +11,23 @@ export interface Series {
   say: (value: number) => string;
   /** Seconds since the epoch, ascending. */
   times: number[];
-  /** How far they lie apart, in seconds. */
+  /** The interval between the times, in seconds. */
   step: number;
   /** A value that is not known is a gap, and stays one. */
   values: (number | null)[];
   /** The least and the most, where a value stands for several. */
   least?: (number | null)[];
   most?: (number | null)[];
-  /** What the whole width shows, in seconds. By default, from the first time to the last. */
+  /** The range of the x axis, in seconds. By default, from the first time to the last. */
   span?: [from: number, to: number];
-  /** What the whole height shows at least: smaller changes look small. */
+  /** The minimum range of the y axis, so that small changes look small. */
   height?: number;
 }
 
 export function Chart({ series }: { series: Series }) {
   const canvas = useRef<HTMLDivElement>(null);
   const drawing = useRef<Drawing | null>(null);
-  /** A time and no place: new values come while a person looks at an old one. */
+  /** A time rather than an index, because new values arrive while an old one is selected. */
   const [chosen, setChosen] = useState<number | null>(null);
   const table = useId();
   const { times } = series;
@@ -102,7 +102,7 @@ function whenOf({ step }: Series, seconds: number): string {
 }
 
 function valueWords({ say }: Series, value: number | null): string {
-  return value === null ? "not known" : say(value);
+  return value === null ? "unknown" : say(value);
 }
 
 function Table({ id, series }: { id: string; series: Series }) {
@@ -136,7 +136,7 @@ function Rows({ series }: { series: Series }) {
     </tr>
   ));
   return (
-    // biome-ignore lint/a11y/useSemanticElements: a group that is no part of a form.
+    // biome-ignore lint/a11y/useSemanticElements: a group that is not part of a form.
     // biome-ignore lint/a11y/noNoninteractiveTabindex: what scrolls must be reached by keyboard.
     <div class="scroll" tabIndex={0} role="group" aria-label={`${name}, a table`}>
       <table>

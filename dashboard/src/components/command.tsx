@@ -3,22 +3,22 @@ import { useRef, useState } from "preact/hooks";
 /** A command for a terminal, and a button that copies it. */
 export function Command(props: { children: string }) {
   const text = useRef<HTMLElement>(null);
-  const [said, setSaid] = useState("Copy");
+  const [label, setLabel] = useState("Copy");
   const copy = async () => {
     try {
       await navigator.clipboard.writeText(props.children);
-      setSaid("Copied");
+      setLabel("Copied");
     } catch {
       // The browser does not let the page copy: the person does it with the keyboard.
       if (text.current) getSelection()?.selectAllChildren(text.current);
-      setSaid("Selected");
+      setLabel("Selected");
     }
   };
   return (
     <span class="command">
       <code ref={text}>{props.children}</code>
-      <button type="button" onClick={copy} onBlur={() => setSaid("Copy")}>
-        <span role="status">{said}</span>
+      <button type="button" onClick={copy} onBlur={() => setLabel("Copy")}>
+        <span role="status">{label}</span>
       </button>
     </span>
   );

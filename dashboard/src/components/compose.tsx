@@ -1,4 +1,4 @@
-// A value for a schema: made in fields, or written as JSON by hand.
+// A value for a schema: made in fields, or written as raw JSON.
 
 import { type Json, read, readOrNot, write } from "../json.ts";
 import { blank, fits, type Schema } from "../schema.ts";

@@ -1,20 +1,20 @@
-// What a contract can do: a form for each call and query, made of what the contract says of itself.
+// A form for each call and query of a contract, built from the contract's own description.
 
 import { useErrorBoundary, useState } from "preact/hooks";
 import { useAnswer } from "../answer.ts";
 import { Away } from "../api.ts";
+import type { ProgramOperation } from "../contract.ts";
 import { contractIn, inputOf, type Method, WAYS, type Way } from "../contract.ts";
 import { write } from "../json.ts";
 import { partOf, type Schema } from "../schema.ts";
 import { isRefused, useSender } from "../send.ts";
-import type { Answer, Description } from "../types.ts";
 import { plain } from "../words.ts";
 import { AnyMethod } from "./any-method.tsx";
 import { Compose, draftFor, jsonOf, ToJson } from "./compose.tsx";
 import { Result } from "./result.tsx";
 
 export function UseContract({ program }: { program: string }) {
-  const { value, error } = useAnswer<Description>("query:program.describe.v1", { program });
+  const { value, error } = useAnswer("query:program.describe.v1", { program });
   if (value === null && (error === null || error instanceof Away)) return null;
   const contract = contractIn(value?.description);
   return (
@@ -55,7 +55,7 @@ function Methods({ program, title, way, methods }: MethodsProps) {
       <h3>{title}</h3>
       <ul class="methods">
         {methods.map((method) => (
-          // What is filled in stays while the method takes the same.
+          // The form keeps its values as long as the method's arguments stay the same.
           <MethodItem
             key={`${method.name} ${write(method.args)}`}
             program={program}
@@ -93,7 +93,7 @@ function MethodItem(props: MethodProps) {
 }
 
 function MethodForm(props: MethodProps) {
-  // A schema that leads in a circle makes no form; JSON by hand always works.
+  // A circular schema cannot become a form, but raw JSON always works.
   const [broken] = useErrorBoundary();
   const schema = broken === undefined ? props.method.args : null;
   return <Fill key={schema === null ? "json" : "form"} {...props} schema={schema} />;
@@ -104,7 +104,7 @@ function Fill({ program, way, method, schema }: MethodProps & { schema: Schema |
   const form = part?.is === "anything" ? null : schema;
   const takesNothing = part?.is === "object" && part.fields.length === 0 && part.others === null;
   const [draft, setDraft] = useState(() => draftFor(form));
-  const { sending, send } = useSender<Answer>();
+  const { sending, send } = useSender<ProgramOperation>();
   const name = plain(method.name);
   const submit = (event: Event) => {
     event.preventDefault();
@@ -114,7 +114,7 @@ function Fill({ program, way, method, schema }: MethodProps & { schema: Schema |
     <>
       <form aria-label={name} onSubmit={submit}>
         {!takesNothing && (
-          <Compose schema={form} label="What it is given" draft={draft} onChange={setDraft} />
+          <Compose schema={form} label="Arguments" draft={draft} onChange={setDraft} />
         )}
         <div class="buttons">
           <button

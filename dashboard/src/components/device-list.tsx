@@ -7,13 +7,13 @@ import { Failure } from "./failure.tsx";
 /** How a simulated device can fail: the name of the fault, and what it means. */
 const FAULTS: [fault: string, words: string][] = [
   ["unplugged", "unplugged"],
-  ["no-answer", "gives no answer"],
-  ["stuck", "holds its bus"],
-  ["bad-checksum", "sends wrong checksums"],
-  ["noise", "measures noise"],
+  ["no-answer", "not responding"],
+  ["stuck", "blocking its bus"],
+  ["bad-checksum", "sending bad checksums"],
+  ["noise", "measuring noise"],
 ];
 
-/** The devices on the board. Those of a simulated board fail when a person wants to see that. */
+/** The devices on the board. On a simulated board, the user can make them fail. */
 export function DeviceList({ devices, isSimulated }: { devices: Device[]; isSimulated: boolean }) {
   const [fault, setFault] = useState("unplugged");
   const { sending, send } = useSender();
@@ -23,7 +23,7 @@ export function DeviceList({ devices, isSimulated }: { devices: Device[]; isSimu
     <>
       {isSimulated && (
         <label class="fault">
-          To see what happens, let a device fail. It is then{" "}
+          To see what happens, make a device fail. It is then{" "}
           <select value={fault} onChange={(event) => setFault(event.currentTarget.value)}>
             {FAULTS.map(([name, words]) => (
               <option key={name} value={name}>
@@ -40,11 +40,11 @@ export function DeviceList({ devices, isSimulated }: { devices: Device[]; isSimu
             <b class={present === null ? "dot" : "dot away"}>{plain(name)}</b>
             <span class="soft">{plain(bus)}</span>
             <span class={present === null ? "soft" : "state"}>
-              {present === null ? "well" : wordsOf(present)}
+              {present === null ? "OK" : wordsOf(present)}
             </span>
             {isSimulated && (
               <button type="button" onClick={() => set(name, present === null ? fault : null)}>
-                {present === null ? "Let it fail" : "Mend it"}
+                {present === null ? "Make it fail" : "Fix it"}
                 <span class="unseen">: {plain(name)}</span>
               </button>
             )}

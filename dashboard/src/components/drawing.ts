@@ -15,9 +15,9 @@ export class Drawing {
   private readonly plot: uPlot;
   private readonly size: ResizeObserver;
   private readonly recolour = () => this.plot.redraw(false);
-  /** What the whole width shows, in seconds. */
+  /** The range of the x axis, in seconds. */
   private span: [number, number] = [0, 1];
-  /** What the whole height shows at least. */
+  /** The minimum range of the y axis. */
   private height = 0;
   /** Whether the mark moves by itself, and not because a person moved it. */
   private isQuiet = false;
@@ -28,12 +28,12 @@ export class Drawing {
     private readonly choose: (seconds: number | null) => void,
   ) {
     const size = () => ({ width: box.clientWidth, height: box.clientHeight });
-    const chosen = (plot: uPlot) => this.tell(plot);
+    const chosen = (plot: uPlot) => this.reportCursor(plot);
     const ranges: Ranges = {
       x: () => this.span,
       y: (_plot, least, most) => rangeOf(least, most, this.height),
     };
-    this.plot = new uPlot({ ...look(box, ranges, chosen), ...size() }, [[], [], [], []], box);
+    this.plot = new uPlot({ ...appearance(box, ranges, chosen), ...size() }, [[], [], [], []], box);
     this.size = new ResizeObserver(() => this.plot.setSize(size()));
     this.size.observe(box);
     DARK.addEventListener("change", this.recolour);
@@ -54,7 +54,7 @@ export class Drawing {
     this.isQuiet = false;
   }
 
-  /** Puts the mark on a time, or takes it away. */
+  /** Moves the cursor to a time, or hides it. */
   point(seconds: number | null): void {
     const left = seconds === null ? -10 : this.plot.valToPos(seconds, "x");
     this.plot.setCursor({ left, top: 0 }, false);
@@ -66,7 +66,7 @@ export class Drawing {
     this.plot.destroy();
   }
 
-  private tell({ cursor, data }: uPlot): void {
+  private reportCursor({ cursor, data }: uPlot): void {
     if (this.isQuiet) return;
     const at = (cursor.left ?? -1) < 0 ? null : cursor.idx;
     this.choose(typeof at === "number" ? (data[0][at] ?? null) : null);
@@ -95,7 +95,7 @@ function lonely({ data }: uPlot, series: number): number[] | null {
   return found.length > 0 ? found : null;
 }
 
-function look(
+function appearance(
   box: HTMLElement,
   ranges: Ranges,
   setCursor: (plot: uPlot) => void,

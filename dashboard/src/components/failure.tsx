@@ -4,7 +4,7 @@ import { NotSent, type Sending, Unanswered } from "../send.ts";
 import { plain } from "../words.ts";
 import { Denied } from "./problem.tsx";
 
-/** What became of a change that was not done, as far as anybody knows. */
+/** Explains why a change failed, or that its outcome is unknown. */
 export function Failure({ sending }: { sending: Sending<unknown> }) {
   if (sending.state !== "failed") return null;
   const { error, isBack } = sending;
@@ -12,16 +12,16 @@ export function Failure({ sending }: { sending: Sending<unknown> }) {
   if (error instanceof Unanswered) {
     return (
       <p class={isBack ? "soft" : "problem"}>
-        <b>It is not known whether this arrived.</b> {plain(error.message)}{" "}
-        {isBack ? "The node is back: look" : "When the node answers again, look"} into{" "}
-        <a href={to.log}>the log</a> before you send it once more.
+        <b>This may or may not have gone through.</b> {plain(error.message)}{" "}
+        {isBack ? "The node is back: check" : "When the node is back, check"}{" "}
+        <a href={to.log}>the log</a> before you send it again.
       </p>
     );
   }
   if (error instanceof NotSent || error instanceof Away) {
     return (
       <p class="problem">
-        <b>Not sent.</b> The node does not answer. Send it when the node is back.
+        <b>Not sent.</b> The node is not responding. Send it again when the node is back.
       </p>
     );
   }

@@ -5,11 +5,11 @@ import { Failure } from "./failure.tsx";
 interface Props {
   names: string[];
   label: string;
-  /** For things that no binary has to build. */
+  /** For items that never have to be built from source. */
   isReady?: boolean;
 }
 
-/** A button that installs shipped things, and the state of that work. */
+/** A button that installs bundled packages or models, and its progress. */
 export function Install({ names, label, isReady = false }: Props) {
   const own = useInstallation(names);
   if (!own.isAllowed) return <p class="soft">An owner of the realm can install this here.</p>;
@@ -31,21 +31,21 @@ export function Progress({ installation }: { installation: Installation }) {
     <div class="installing" aria-live="polite">
       {isBusy && (
         <p>
-          <progress aria-label="The installation" />
-          {after === null ? "The node installs it." : `The node first installs ${plain(after)}.`}{" "}
-          {builds && "A first build takes some minutes. "}
-          The installation needs no open page.
+          <progress aria-label="Installation" />
+          {after === null ? "Installing…" : `Installing ${plain(after)} first…`}{" "}
+          {builds && "The first build takes a few minutes. "}
+          You can close this page in the meantime.
         </p>
       )}
       {!isBusy && failure !== null && (
         <p class="problem">
-          <b>The installation has failed.</b> {capital(plain(failure))}
+          <b>The installation failed.</b> {capital(plain(failure))}
         </p>
       )}
       {!isBusy && builds && (
         <small>
-          The node builds it from source. That takes some minutes, and needs a compiler for Rust and
-          the internet on the node's machine.
+          The node builds it from source. That takes a few minutes, and requires a Rust compiler and
+          internet access on the node's machine.
         </small>
       )}
       <Failure sending={sending} />

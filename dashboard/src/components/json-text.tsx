@@ -25,7 +25,7 @@ export function JsonText({
   const isEmpty = text.trim() === "";
   const written = isEmpty && mayBeEmpty ? {} : readOrNot(text);
   const isWrong = objectOnly && !(written instanceof Error) && !isObject(written);
-  const wrong = isWrong ? 'Write an object, such as {"name": 1}.' : "";
+  const wrong = isWrong ? 'Enter an object, such as {"name": 1}.' : "";
   const problem = written instanceof Error ? written.message : wrong;
   return (
     <label class="field">

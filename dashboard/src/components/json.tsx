@@ -4,7 +4,7 @@ import { type Json, write } from "../json.ts";
 /** A value as JSON, however long; it scrolls by itself. */
 export function ShowJson(props: { value: Json; label: string }) {
   return (
-    // biome-ignore lint/a11y/useSemanticElements: a group that is no part of a form.
+    // biome-ignore lint/a11y/useSemanticElements: a group that is not part of a form.
     // biome-ignore lint/a11y/noNoninteractiveTabindex: what scrolls must be reached by keyboard.
     <pre tabIndex={0} role="group" aria-label={props.label}>
       {write(props.value, 2)}

@@ -9,50 +9,50 @@ import { plain } from "../words.ts";
 
 const SPAN: Span = { ...DAY, step: 15 * 60 };
 const FRESH_MS = 5 * 60_000;
-const LOOK_EVERY_MS = 30_000;
-const KEPT_MAX = 500;
+const POLL_EVERY_MS = 30_000;
+const CACHED_MAX = 500;
 
-const kept = new Map<string, { line: Sparkline | null; askedMs: number }>();
-token.watch(() => kept.clear());
+const cache = new Map<string, { line: Sparkline | null; askedMs: number }>();
+token.watch(() => cache.clear());
 let queue = Promise.resolve();
 
 async function refresh(series: string): Promise<void> {
-  const last = kept.get(series);
+  const last = cache.get(series);
   if (last !== undefined && Date.now() - last.askedMs < FRESH_MS) return;
-  // The page of the sensor says why there is no past.
+  // The sensor's own page explains why there is no history.
   const line = await pastOf(series, SPAN).then(
     (past) => sparklineOf(past, past.span),
     () => last?.line ?? null,
   );
-  kept.set(series, { line, askedMs: Date.now() });
-  const [oldest] = kept.keys();
-  if (kept.size > KEPT_MAX && oldest !== undefined) kept.delete(oldest);
+  cache.set(series, { line, askedMs: Date.now() });
+  const [oldest] = cache.keys();
+  if (cache.size > CACHED_MAX && oldest !== undefined) cache.delete(oldest);
 }
 
 export function LastDay({ series }: { series: string }) {
   const box = useRef<SVGSVGElement>(null);
-  const [line, setLine] = useState(kept.get(series)?.line ?? null);
+  const [line, setLine] = useState(cache.get(series)?.line ?? null);
   useEffect(() => {
-    let isInSight = false;
-    const look = () => {
+    let isVisible = false;
+    const poll = () => {
       queue = queue.then(async () => {
-        if (!isInSight || document.visibilityState !== "visible") return;
+        if (!isVisible || document.visibilityState !== "visible") return;
         await refresh(series);
-        setLine(kept.get(series)?.line ?? null);
+        setLine(cache.get(series)?.line ?? null);
       });
     };
     const observer = new IntersectionObserver((entries) => {
-      isInSight = entries.at(-1)?.isIntersecting ?? false;
-      look();
+      isVisible = entries.at(-1)?.isIntersecting ?? false;
+      poll();
     });
     if (box.current) observer.observe(box.current);
-    const clock = setInterval(look, LOOK_EVERY_MS);
-    document.addEventListener("visibilitychange", look);
+    const clock = setInterval(poll, POLL_EVERY_MS);
+    document.addEventListener("visibilitychange", poll);
     return () => {
-      isInSight = false;
+      isVisible = false;
       observer.disconnect();
       clearInterval(clock);
-      document.removeEventListener("visibilitychange", look);
+      document.removeEventListener("visibilitychange", poll);
     };
   }, [series]);
   return (

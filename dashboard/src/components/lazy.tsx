@@ -21,10 +21,10 @@ export function lazy<P extends object>(load: () => Promise<ComponentType<P>>): C
     // A browser does not fetch a failed module twice, and an upgraded node has other files.
     return (
       <div class="empty">
-        <p role="alert">This part did not load. The node is away, or it has a newer page.</p>
+        <p role="alert">This part did not load. The node is offline or has been upgraded.</p>
         <p>
           <button type="button" onClick={() => location.reload()}>
-            Load the page again
+            Reload the page
           </button>
         </p>
       </div>

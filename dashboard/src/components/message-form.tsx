@@ -1,4 +1,4 @@
-// A message to an actor: fields made from its schema, or JSON by hand.
+// A message to an actor: fields made from its schema, or raw JSON.
 
 import { useErrorBoundary, useState } from "preact/hooks";
 import { useAnswer } from "../answer.ts";
@@ -6,15 +6,15 @@ import { isDenied } from "../api.ts";
 import { isObject, write } from "../json.ts";
 import type { Schema } from "../schema.ts";
 import { isRefused, type Sending, useSender } from "../send.ts";
-import type { Description, Reply } from "../types.ts";
+import type { Reply } from "../types.ts";
 import { number } from "../words.ts";
 import { Compose, draftFor, jsonOf, ToJson } from "./compose.tsx";
 import { Failure } from "./failure.tsx";
 import { Problem } from "./problem.tsx";
 
 export function MessageForm({ actor, program }: { actor: string; program: string }) {
-  const { value, error } = useAnswer<Description>("query:actor.describe.v1", { program });
-  // A schema that leads in a circle makes no form; JSON by hand always works.
+  const { value, error } = useAnswer("query:actor.describe.v1", { program });
+  // A circular schema cannot become a form, but raw JSON always works.
   const [broken] = useErrorBoundary();
   if (value === null && error === null) return null;
   const described = value?.description;
@@ -28,7 +28,7 @@ export function MessageForm({ actor, program }: { actor: string; program: string
       <h2>Send it a message</h2>
       <Problem error={error} />
       {isDenied(error) ? (
-        // Who may not read the schema may still be allowed to send.
+        // A token that cannot read the schema may still be allowed to send.
         <details>
           <summary>Write a message as JSON</summary>
           {form}
@@ -42,13 +42,13 @@ export function MessageForm({ actor, program }: { actor: string; program: string
 
 function Send({ actor, schema }: { actor: string; schema: Schema | null }) {
   const [draft, setDraft] = useState(() => draftFor(schema));
-  const { sending, send, forget } = useSender<Reply>();
+  const { sending, send, forget } = useSender<"action:actor.request.v1">();
 
   const submit = (event: Event) => {
     event.preventDefault();
     void send("action:actor.request.v1", { actor, message: jsonOf(draft) });
   };
-  // The answer to one message says nothing about another; a reason stays while its message is mended.
+  // The answer to one message says nothing about another, but an error stays visible while its message is edited.
   const choose = (event: Event) => {
     if (event.target instanceof HTMLSelectElement) forget();
   };
@@ -73,7 +73,7 @@ function Answered({ sending }: { sending: Sending<Reply> }) {
       {sending.state === "waiting" && <p class="soft">Waiting for the actor…</p>}
       {sending.state === "done" && (
         <p>
-          <b>Done.</b> That was step {number(sending.answer.step)}, and took{" "}
+          <b>Done.</b> That was step {number(sending.answer.step)}, and it used{" "}
           {number(sending.answer.fuel)} units of fuel.
         </p>
       )}

@@ -1,25 +1,20 @@
 import { useAnswer } from "../answer.ts";
+import type { Schemas } from "../operations.ts";
 import { plain, size } from "../words.ts";
 import { Install } from "./install.tsx";
 
-export interface Model {
-  name: string;
-  model: string;
-  licence: string;
-  size: number;
-  installed: boolean;
-}
+export type Model = Schemas["ListedModel"];
 
 export function useModels() {
-  return useAnswer<{ models: Model[] }>("query:models.list.v1");
+  return useAnswer("query:models.list.v1");
 }
 
 export function InstallModel({ model }: { model: Model }) {
   return (
     <>
       <small>
-        The node fetches {plain(model.model)} from huggingface.co: {size(model.size)}, under the
-        licence {plain(model.licence)}.
+        The node downloads {plain(model.model)} from huggingface.co: {size(model.size)}, licensed
+        under {plain(model.licence)}.
       </small>
       <Install names={[model.name]} label={`Install the model ${plain(model.name)}`} isReady />
     </>

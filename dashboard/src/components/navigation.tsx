@@ -5,7 +5,7 @@ import { house } from "../live.ts";
 import { type Route, to } from "../route.ts";
 import { plain } from "../words.ts";
 
-export const OF_CAPSULES: Route["page"][] = [
+export const OF_FILES: Route["page"][] = [
   "folder",
   "capsule",
   "policies",
@@ -31,7 +31,8 @@ interface Part {
 
 /** The parts that show something to a token. */
 export function partsFor(access: Access): Part[] {
-  const [status, programs] = [access.may("status"), access.may("programs")];
+  const status = access.may("status");
+  const programs = access.may("programs");
   const readings = access.may("list", "/readings");
   const part = (name: string, href: string, pages: Route["page"][], isOffered: boolean): Part => ({
     name,
@@ -46,7 +47,7 @@ export function partsFor(access: Access): Part[] {
     rare("Automations", to.automations, ["automations", "automation", "new-automation"], status),
     rare("Alarms", to.alarms, ["alarms", "alarm", "new-alarm"], status),
     rare("Devices", to.devices, ["devices", "plugin"], status),
-    part("Capsules", to.capsule(access.home ?? "/"), OF_CAPSULES, access.home !== null),
+    part("Files", to.capsule(access.home ?? "/"), OF_FILES, access.home !== null),
     part("Receipts", to.receipts, OF_RECEIPTS, access.may("list", "/receipts/")),
     rare("Jobs", to.jobs, OF_JOBS, access.may("jobs.read")),
     rare("Programs", to.programs, ["programs", "program", "actor"], programs),
@@ -61,7 +62,7 @@ export function Navigation({ here }: { here: Route }) {
   const now = useCell(house);
   const parts = partsFor(useAccess());
   const hasMore = parts.length > NAMES_MAX;
-  const needs = now?.needs.length ?? 0;
+  const problems = now?.needs.length ?? 0;
   const [isOpen, setOpen] = useState(false);
   const bar = useRef<HTMLElement>(null);
   useEffect(() => {
@@ -80,10 +81,10 @@ export function Navigation({ here }: { here: Route }) {
           onClick={() => setOpen(false)}
         >
           {name}
-          {href === to.house && needs > 0 && (
+          {href === to.house && problems > 0 && (
             <b>
-              {needs}
-              <span class="unseen">{needs === 1 ? " thing needs you" : " things need you"}</span>
+              {problems}
+              <span class="unseen">{problems === 1 ? " problem" : " problems"}</span>
             </b>
           )}
         </a>

@@ -22,18 +22,20 @@ export function Old() {
   );
 }
 
+const ATTEMPTS = { idle: "", trying: "Trying…", failed: "Still no answer." };
+
 function TryNow() {
-  const [said, setSaid] = useState("");
-  const look = () => {
-    setSaid("Trying…");
-    tryNow().catch(() => setSaid("Still no answer."));
+  const [state, setState] = useState<keyof typeof ATTEMPTS>("idle");
+  const retry = () => {
+    setState("trying");
+    tryNow().catch(() => setState("failed"));
   };
   return (
     <div class="buttons">
-      <button type="button" disabled={said === "Trying…"} onClick={look}>
+      <button type="button" disabled={state === "trying"} onClick={retry}>
         Try now
       </button>
-      <small role="status">{said}</small>
+      <small role="status">{ATTEMPTS[state]}</small>
     </div>
   );
 }

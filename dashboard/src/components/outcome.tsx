@@ -2,16 +2,17 @@ import type { Answer, Emitted, Outcome } from "../types.ts";
 import { number, plain } from "../words.ts";
 import { ShowBytes, ShowJson } from "./json.tsx";
 
-/** What a program gave back, and what it cost. */
-export function ShowAnswer({ answer }: { answer: Answer }) {
-  const { output, output_base64: base64, events = [], fuel } = answer;
+/** The output of a program, and the fuel it used. */
+export function ShowAnswer({ answer }: { answer: Answer | Outcome }) {
+  const { output, output_base64: base64, fuel } = answer;
+  const events = "events" in answer ? answer.events : [];
   return (
     <>
       {output !== undefined && <ShowJson value={output} label="Answer" />}
-      {base64 !== undefined && <ShowBytes base64={base64} label="Answer" />}
-      {output === undefined && base64 === undefined && <p>Done. The program answers nothing.</p>}
+      {base64 != null && <ShowBytes base64={base64} label="Answer" />}
+      {output === undefined && base64 == null && <p>Done. The program returned nothing.</p>}
       <Events events={events} />
-      <p class="soft">It took {number(fuel)} units of fuel.</p>
+      <p class="soft">It used {number(fuel)} units of fuel.</p>
     </>
   );
 }
@@ -23,7 +24,7 @@ export function ShowOutcome({ outcome }: { outcome: Outcome }) {
       <p class="problem">
         <b>Failed.</b> {plain(outcome.message ?? outcome.kind ?? "")}
       </p>
-      <p class="soft">It took {number(outcome.fuel)} units of fuel.</p>
+      <p class="soft">It used {number(outcome.fuel)} units of fuel.</p>
     </>
   );
 }
@@ -38,10 +39,8 @@ function Events({ events }: { events: Emitted[] }) {
           <li key={at}>
             {plain(event.program)}: {plain(event.topic)}
             {event.data !== undefined && <ShowJson value={event.data} label="Data" />}
-            {event.data_text !== undefined && <ShowJson value={event.data_text} label="Data" />}
-            {event.data_base64 !== undefined && (
-              <ShowBytes base64={event.data_base64} label="Data" />
-            )}
+            {event.data_text != null && <ShowJson value={event.data_text} label="Data" />}
+            {event.data_base64 != null && <ShowBytes base64={event.data_base64} label="Data" />}
           </li>
         ))}
       </ul>

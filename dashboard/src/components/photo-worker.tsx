@@ -1,5 +1,4 @@
 import { useAnswer } from "../answer.ts";
-import type { Overview } from "../jobs/types.ts";
 import { useExtensions } from "./extensions/shipped.tsx";
 import { Install } from "./install.tsx";
 
@@ -10,7 +9,7 @@ export function MissingPhotoWorker() {
 }
 
 function UnlessWorker() {
-  const workers = useAnswer<Overview>("query:jobs.overview.v1").value?.workers;
+  const workers = useAnswer("query:jobs.overview.v1").value?.workers;
   if (workers === undefined || workers.some(({ runs_tasks }) => runs_tasks)) return null;
   return (
     <div class="card asking">
@@ -26,8 +25,8 @@ export function PhotoWorker() {
   return (
     <>
       <p>
-        This machine can be the worker, from now on. The worker gets the role <code>worker</code>,
-        so it may take jobs. It may also read /photos, and write /processed_photos.
+        This machine can be the worker from now on. It gets the <code>worker</code> role, so it can
+        take jobs. It can also read /photos and write to /processed_photos.
       </p>
       <Install names={["photo-worker"]} label="Grant that and start the worker" isReady />
     </>

@@ -5,22 +5,22 @@ import { count, plain } from "../words.ts";
 import { Command } from "./command.tsx";
 import { Time } from "./time.tsx";
 
-const STATES: Record<Plugin["state"], string> = {
-  starting: "starts",
-  running: "runs",
+const STATES: Record<string, string> = {
+  starting: "starting",
+  running: "running",
   failed: "failed",
-  off: "is off",
+  off: "off",
 };
 
 /** The state of a machine whose dot looks the same. */
-const DOTS: Record<Plugin["state"], string> = {
+const DOTS: Record<string, string> = {
   starting: "catching-up",
   running: "well",
   failed: "away",
   off: "catching-up",
 };
 
-/** The guests that measure and show here: how each is, what it lacks, and what it said last. */
+/** The plugins of this machine: their state, missing permissions and latest log lines. */
 export function PluginList({ devices }: { devices: Devices }) {
   const { plugins, permission_error: mistake, notices } = devices;
   const problems = mistake === null ? notices : [mistake, ...notices];
@@ -86,10 +86,10 @@ function More({ plugin }: { plugin: Plugin }) {
   const took = poll_us < 1_000 ? `${glance(poll_us)} µs` : `${glance(poll_us / 1_000)} ms`;
   return (
     <details>
-      <summary>What it does and says</summary>
+      <summary>Activity and log</summary>
       <p class="soft">
         {plain(kinds.join(", "))}: called {count(polls, "time")}
-        {late > 0 && `, ${count(late, "time")} too late`}. The last call took {took}. It uses{" "}
+        {late > 0 && `, ${count(late, "time")} late`}. The last call took {took}. It uses{" "}
         {glance(memory_bytes / memory.size)} {memory.unit} of memory. Its interval is{" "}
         {count(interval_us / 1e6, "second")}.{file !== null && ` Its file is ${plain(file)}.`}
       </p>

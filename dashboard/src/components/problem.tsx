@@ -1,9 +1,8 @@
-import { Away, isDenied } from "../api.ts";
-import { missingGrant } from "../grant.ts";
+import { Away, isDenied, type Refusal } from "../api.ts";
 import { plain } from "../words.ts";
 import { Command } from "./command.tsx";
 
-/** Why something did not work. While the node is away, the page says so at its top, once. */
+/** Why something did not work. While the node is offline, the page says so at its top, once. */
 export function Problem({ error }: { error: Error | null }) {
   if (error === null || error instanceof Away) return null;
   if (isDenied(error)) return <Denied error={error} />;
@@ -21,15 +20,15 @@ const GRANTS: Record<string, string> = {
   "actor/list": "see the actors",
   "actor/request": "send messages to this actor",
   "actor/retry": "send a message again",
-  "actor/spawn": "make an actor of this name",
+  "actor/spawn": "create an actor with this name",
   "actor/state": "see the state of this actor",
-  "node/board_fault": "let a device fail",
-  "sys/alarm": "set, try or remove this alarm",
+  "node/board_fault": "make a device fail",
+  "sys/alarm": "set, test or remove this alarm",
   "sys/automation": "set, pause or remove this automation",
   "sys/delete": "remove this",
   "sys/gc": "free unused space",
   "sys/get": "read this",
-  "sys/get_raw": "read the original, which takes the grant sys/get_raw",
+  "sys/get_raw": "read the original, which requires the grant sys/get_raw",
   "sys/jobs.cancel": "cancel jobs",
   "sys/jobs.manage": "change the jobs of other authors",
   "sys/jobs.read": "see the jobs",
@@ -38,25 +37,26 @@ const GRANTS: Record<string, string> = {
   "sys/log_read": "read the log",
   "sys/put": "change this",
   "sys/programs": "see the programs and extensions",
-  "sys/status": "see how the house is",
+  "sys/status": "see the status of the house",
   "sys/verify": "verify the copies",
 };
 
-/** What the token may not do: nothing is wrong, so nothing is red. */
-export function Denied({ error }: { error: Error }) {
-  const missing = missingGrant(error.message);
-  if (missing === null) {
+/** Explains a missing grant. Nothing is broken, so nothing is red. */
+export function Denied({ error }: { error: Refusal }) {
+  if (error.grant === null) {
     return <p class="soft">{plain(error.message.replace(/key [0-9a-f]{64}/g, "this token"))}</p>;
   }
-  const { grant, command } = missing;
+  const { name, command } = error.grant;
   return (
     <div class="denied">
-      <p>This token may not {GRANTS[grant] ?? `use ${plain(grant)}`}.</p>
-      <details>
-        <summary>How to allow it</summary>
-        <p>Who may grant runs this command. Then load the page again.</p>
-        <Command>{plain(command)}</Command>
-      </details>
+      <p>This token may not {GRANTS[name] ?? `use ${plain(name)}`}.</p>
+      {command !== null && (
+        <details>
+          <summary>How to allow it</summary>
+          <p>Ask someone who can manage grants to run this command, then reload the page.</p>
+          <Command>{plain(command)}</Command>
+        </details>
+      )}
     </div>
   );
 }

@@ -11,7 +11,7 @@ interface Props {
   children?: ComponentChildren;
 }
 
-/** What became of a call or a query. */
+/** The result of a call or a query. */
 export function Result({ sending, label, children }: Props) {
   if (sending.state === "idle") return null;
   return (

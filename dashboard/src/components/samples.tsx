@@ -1,9 +1,8 @@
 import { useState } from "preact/hooks";
 import { useAccess } from "../access.ts";
-import { askAgain, useAnswer } from "../answer.ts";
+import { refreshAll, useAnswer } from "../answer.ts";
 import { removeSamples } from "../samples.ts";
 import type { Sending } from "../send.ts";
-import type { Pairs } from "../types.ts";
 import { Failure } from "./failure.tsx";
 
 const MARKS = "/page/samples/";
@@ -20,7 +19,7 @@ export function Samples() {
 }
 
 function Added() {
-  const marks = useAnswer<Pairs>("query:kv.list.v1", { prefix: MARKS }).value?.items ?? [];
+  const marks = useAnswer("query:kv.list.v1", { prefix: MARKS }).value?.items ?? [];
   const [sending, setSending] = useState<Sending<unknown>>({ state: "idle" });
   const parts = Object.entries(PARTS).filter(([part]) =>
     marks.some(({ key, value }) => key === MARKS + part && value === "added"),
@@ -32,7 +31,7 @@ function Added() {
       () => setSending({ state: "idle" }),
       (error: Error) => setSending({ state: "failed", error, isBack: false }),
     );
-    askAgain();
+    refreshAll();
   };
   return (
     <section class="card" aria-label="Samples">

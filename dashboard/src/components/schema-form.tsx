@@ -121,7 +121,7 @@ function Choice(props: Props & { options: Option[] }) {
   );
 }
 
-/** What is in an option. An enum of Rust has all of it under the name of the variant, said already. */
+/** The fields of an option. A Rust enum nests them under the variant's name, which is already shown. */
 function Variant(props: Props & { name: string }) {
   const { root, schema, value, onChange, name } = props;
   const part = partOf(root, schema);
@@ -210,7 +210,7 @@ function Pairs(props: Props & { known: Field[]; others: Schema }) {
             label={nameLabel}
             hint={hintOf(root, names)}
             value={name}
-            problem={isTaken(name, at) ? "This is there already." : ""}
+            problem={isTaken(name, at) ? "This name is already in use." : ""}
             onChange={(next) => change(pairs.with(at, [next, item]))}
           />
           <SchemaField

@@ -35,7 +35,7 @@ export function SensorCard({ reading, hasPlace = false, children }: CardProps) {
   );
 }
 
-/** Whether there is no number of now. */
+/** Whether the reading has no current value. */
 function isOld({ stale, quality }: Reading): boolean {
   return stale || quality === "bad";
 }
@@ -57,7 +57,7 @@ export function Value({ reading: { value, unit } }: { reading: Reading }) {
   );
 }
 
-/** What a person must know of a reading besides its number. */
+/** The status of a reading: stale, failing, uncertain or simulated. */
 export function State({ reading }: { reading: Reading }) {
   const { series, quality, reason, stale, time_us: us, simulated } = reading;
   const why = reason ? `: ${plain(reason)}` : "";
@@ -65,7 +65,7 @@ export function State({ reading }: { reading: Reading }) {
     <>
       {stale && (
         <p class="state">
-          Silent since <Time ms={us / 1_000} />
+          No readings since <Time ms={us / 1_000} />
           {why}
         </p>
       )}
@@ -91,7 +91,7 @@ function Failing({ series }: { series: string }) {
   if (last === null) return <>No value yet</>;
   return (
     <>
-      Fails since{" "}
+      Failing since{" "}
       <time dateTime={new Date(last.ms).toISOString()}>{moment(last.ms, last.apartMs)}</time>
     </>
   );

@@ -1,25 +1,13 @@
 // The hub of this machine, the spokes of its realm, and the machines that ask to be spokes.
 
-import { useAsked } from "../answer.ts";
+import { usePolled } from "../answer.ts";
 import { call } from "../api.ts";
+import type { Schemas } from "../operations.ts";
 import { capital, plain } from "../words.ts";
 import { Command } from "./command.tsx";
 import { Time, useNow } from "./time.tsx";
 
-interface Link {
-  url: string;
-  name: string;
-  state: "starting" | "delivering" | "delivered" | "away" | "refused";
-  since_us: number;
-  reason: string | null;
-  command: string | null;
-}
-
-interface Standing {
-  hub: Link | null;
-  spokes: { name: string; key: string; heard_us: number }[];
-  refused: { name: string; key: string; reason: string; command: string | null }[];
-}
+type Link = Schemas["Link"];
 
 const LIST = "query:spoke.list.v1";
 /** A spoke pushes every two seconds, and a clock may be off by a minute. */
@@ -27,16 +15,16 @@ const AWAY_MS = 90_000;
 
 const STATES: Record<Link["state"], string> = {
   starting: "has not answered yet",
-  delivering: "gets the readings that it lacks",
+  delivering: "is catching up on readings",
   delivered: "has all readings",
-  away: "is away",
-  refused: "gets no readings",
+  away: "is offline",
+  refused: "is not receiving readings",
 };
 
 /** Shows nothing in a house without hub and spokes. */
 export function Spokes() {
   // A refusal changes nothing in the realm, so the page has to ask.
-  const { value } = useAsked(LIST, () => call<Standing>(LIST), { everyMs: 2_000, ages: true });
+  const { value } = usePolled(LIST, () => call(LIST), { everyMs: 2_000, ages: true });
   if (value === null) return null;
   const { hub, spokes, refused } = value;
   return (
@@ -49,11 +37,11 @@ export function Spokes() {
             {refused.map(({ name, key, reason, command }) => (
               <li key={`refused ${key}`}>
                 <b class="dot away">{plain(name)}</b>
-                <span>asks to be a spoke</span>
+                <span>is asking to be a spoke</span>
                 <p class="soft">
                   {command === null
                     ? capital(plain(reason))
-                    : "Any machine on the network can ask. If your spoke names the same key, admit it:"}
+                    : "Any machine on the network can ask. If your spoke shows the same key, admit it:"}
                 </p>
                 {command !== null && <Command>{plain(command)}</Command>}
               </li>
@@ -74,7 +62,7 @@ function Spoke({ name, heardMs }: { name: string; heardMs: number }) {
     <li>
       <b class={isAway ? "dot away" : "dot"}>{plain(name)}</b>
       <span class={isAway ? undefined : "soft"}>
-        {isAway ? "silent since" : "last heard at"} <Time ms={heardMs} />
+        {isAway ? "offline since" : "last seen at"} <Time ms={heardMs} />
       </span>
     </li>
   );

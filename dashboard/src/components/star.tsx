@@ -1,6 +1,6 @@
-/** Puts a series on the first page, or takes it away. */
+/** Adds a series to the home page, or removes it. */
 export function Star(props: { name: string; isChosen: boolean; onClick: () => void }) {
-  const label = `${props.name} on the first page`;
+  const label = `${props.name} on the home page`;
   return (
     <button
       type="button"

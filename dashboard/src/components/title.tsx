@@ -4,8 +4,8 @@ import { house } from "../live.ts";
 import { wasOpened } from "../route.ts";
 
 /**
- * The heading of a page, and the name of the tab. After a link was followed, it gets the focus: who
- * listens hears where they are, and the next Tab is on this page.
+ * The heading of a page, and the title of the tab. After a link is followed, it gets the focus, so a screen reader
+ * announces the new page, and the next Tab stays on it.
  */
 export function Title(props: { children: ComponentChildren; tab: string }) {
   const heading = useRef<HTMLHeadingElement>(null);

@@ -1,7 +1,6 @@
 import { useAnswer } from "../answer.ts";
 import { to } from "../route.ts";
 import { useSender } from "../send.ts";
-import type { Letters } from "../types.ts";
 import { plain } from "../words.ts";
 import { Failure } from "./failure.tsx";
 import { ShowJson } from "./json.tsx";
@@ -9,7 +8,7 @@ import { Time } from "./time.tsx";
 
 /** Messages that no actor took, why, and a button that sends each again. */
 export function UndeliveredMessages() {
-  const { value } = useAnswer<Letters>("query:actor.letters.v1");
+  const { value } = useAnswer("query:actor.letters.v1");
   const { sending, send } = useSender();
   if (!value || value.letters.length === 0) return null;
   const retry = (actor: string, letter: number) => {

@@ -27,7 +27,7 @@ export function hintWithout(root: Schema, schema: Schema): string {
   return [hintOf(root, schema), otherwise].filter(Boolean).join(" ");
 }
 
-/** What a thing without a name of its own is called: the schema's title, if it has one. */
+/** The label of an unnamed value: the schema's title, if it has one. */
 export function titleOf(root: Schema, schema: Schema, otherwise: string): string {
   const { title } = resolve(root, schema);
   return typeof title === "string" ? plain(title) : otherwise;
@@ -107,7 +107,7 @@ export function TextInput({ label, hint = "", problem = "", onChange, ...input }
 export function NumberField(props: Props & { isInteger: boolean }) {
   const { root, schema, onChange, label, isInteger } = props;
   const known = resolve(root, schema);
-  // What is typed stays as it is typed; a number such as `1.` is on its way to `1.5`.
+  // The text stays as typed, because `1.` may be about to become `1.5`.
   const [text, setText] = useState(props.value === null ? "" : write(props.value));
   const parsed = readNumber(text, known, isInteger);
   const type = (next: string) => {

@@ -10,7 +10,7 @@ export function Warned() {
   const [isWarned, setWarned] = useState(false);
   useEffect(() => {
     if (location.protocol !== "https:") return;
-    // Without an answer there is nothing to explain: the page says elsewhere that the node is away.
+    // Without an answer there is nothing to explain: the page says elsewhere that the node is offline.
     fetch("/v1/identity")
       .then((response) => response.json())
       .then((identity: Identity) => setWarned(identity.is_self_made === true))
@@ -19,14 +19,14 @@ export function Warned() {
   if (!isWarned) return null;
   return (
     <details class="warned">
-      <summary>Does the browser warn of this page?</summary>
+      <summary>Does your browser warn about this page?</summary>
       <p>
-        The connection is encrypted. The browser warns because this node made its certificate
-        itself, and nobody whom the browser knows vouches for it.
+        The connection is encrypted. The browser warns because this node created its own
+        certificate, and no authority that the browser knows has signed it.
       </p>
       <p>
-        To end the warning, <a href="/v1/certificate">download the certificate</a> and install it on
-        this device:
+        To stop the warning, <a href="/v1/certificate">download the certificate</a> and install it
+        on this device:
       </p>
       <dl>
         <dt>Android</dt>
@@ -43,7 +43,7 @@ export function Warned() {
       </dl>
       <p class="soft">
         The certificate can vouch for machines at home, and for the names of this node. It cannot
-        vouch for any other place on the internet.
+        vouch for any other site on the internet.
       </p>
     </details>
   );

@@ -1,19 +1,23 @@
 import type { Effect, Machine } from "../types.ts";
 import { capital, plain } from "../words.ts";
 
+const ALL_CLEAR = "Everything keeps working, and nothing is lost.";
+const OFFLINE =
+  "Writes and files keep working, and nothing is lost. While it is offline, it cannot report other work, like backups.";
+
 /** What would stop, and what would be lost, without each machine. */
 export function Without({ machines }: { machines: Machine[] }) {
-  const told = machines.filter(({ without }) => without !== undefined);
-  if (machines.length < 2 || told.length === 0) return null;
+  const assessed = machines.filter(({ without }) => without != null);
+  if (machines.length < 2 || assessed.length === 0) return null;
   return (
     <details class="without">
       <summary>If a machine dies</summary>
       <dl>
-        {told.map(({ id, name, without = [] }) => (
+        {assessed.map(({ id, name, state, without }) => (
           <div key={id}>
             <dt>Without {plain(name)}</dt>
-            {without.length === 0 && <dd>Everything goes on, and nothing is lost.</dd>}
-            {without.map((effect) => (
+            {without?.length === 0 && <dd>{state === "away" ? OFFLINE : ALL_CLEAR}</dd>}
+            {without?.map((effect) => (
               <dd key={effect.text} class={effect.kind === "unknown" ? "soft" : "attention"}>
                 {sentence(effect)}
               </dd>

@@ -1,22 +1,29 @@
 // Questions about jobs. Their number does not depend on the rate of the jobs.
 
 import { useMemo, useRef } from "preact/hooks";
-import { type Answered, useAsked } from "../answer.ts";
+import { type Answered, usePolled } from "../answer.ts";
 import { call, isDenied } from "../api.ts";
-import { type JsonObject, write } from "../json.ts";
+import type { Input, Operation, Output } from "../operations.ts";
 import { type Mark, perSecond, withMark } from "./pace.ts";
 
-const ASK_EVERY_MS = 2_000;
+const POLL_EVERY_MS = 2_000;
 
 /** An answer, and the time of its arrival. */
 export type Timed<T> = T & { atMs: number };
 
-/** The answer of `query:jobs.NAME.v1`. It ages: a worker is away once it has been silent. */
-export function useJobs<T>(name: string, input: JsonObject = {}): Answered<Timed<T>> {
-  const operation = `query:jobs.${name}.v1`;
-  const get = async () => ({ ...(await call<T>(operation, input)), atMs: Date.now() });
-  const asking = { everyMs: ASK_EVERY_MS, ages: true };
-  const { value, error } = useAsked(write({ operation, input }), get, asking);
+type JobsQuery = Extract<Operation, `query:jobs.${string}`>;
+
+/** The answer to a query about jobs. It is polled, because a silent worker goes offline without a log entry. */
+export function useJobs<Name extends JobsQuery>(
+  operation: Name,
+  input: Input<Name>,
+): Answered<Timed<Output<Name>>> {
+  const get = async () => {
+    const output = await call(operation, input);
+    return Object.assign({}, output, { atMs: Date.now() });
+  };
+  const polling = { everyMs: POLL_EVERY_MS, ages: true };
+  const { value, error } = usePolled(JSON.stringify([operation, input]), get, polling);
   return { value: isDenied(error) ? null : value, error };
 }
 

@@ -2,15 +2,16 @@ import { useEffect, useState } from "preact/hooks";
 import { useAnswer } from "../answer.ts";
 import { useCell } from "../cell.ts";
 import { ShowJson } from "../components/json.tsx";
-import { LogLines } from "../components/log-lines.tsx";
+import { ActorLines } from "../components/log-lines.tsx";
 import { MessageForm } from "../components/message-form.tsx";
 import { Problem } from "../components/problem.tsx";
 import { Time } from "../components/time.tsx";
 import { Title } from "../components/title.tsx";
+import type { Json } from "../json.ts";
 import { isObject, write } from "../json.ts";
 import { learn, names, whoIs } from "../names.ts";
 import { to } from "../route.ts";
-import type { ActorState, History, Sender, Step } from "../types.ts";
+import type { Sender, Step } from "../types.ts";
 import { number, plain } from "../words.ts";
 import { lifeOf } from "./programs.tsx";
 
@@ -18,7 +19,7 @@ const STEPS_MORE = 20;
 const STEPS_MAX = 1_000;
 
 export function ActorPage({ id }: { id: string }) {
-  const { value, error } = useAnswer<ActorState>("query:actor.state.v1", { actor: id });
+  const { value, error } = useAnswer("query:actor.state.v1", { actor: id });
   return (
     <>
       <p class="path">
@@ -38,7 +39,7 @@ export function ActorPage({ id }: { id: string }) {
             <MessageForm actor={id} program={value.info.program} />
           )}
           <Steps actor={id} />
-          <LogLines operation="query:actor.logs.v1" input={{ actor: id }} />
+          <ActorLines actor={id} />
         </>
       )}
     </>
@@ -48,9 +49,8 @@ export function ActorPage({ id }: { id: string }) {
 function Steps({ actor }: { actor: string }) {
   useCell(names);
   const [limit, setLimit] = useState(STEPS_MORE);
-  const input = { actor, descending: true, limit };
-  const { value, error } = useAnswer<History>("query:actor.history.v1", input);
-  useEffect(() => learn(value?.steps.map((step) => step.from?.key ?? null) ?? []), [value]);
+  const { value, error } = useAnswer("query:actor.history.v1", { actor, descending: true, limit });
+  useEffect(() => learn(value?.steps.map((step) => senderKey(step)) ?? []), [value]);
   return (
     <>
       <h2>History</h2>
@@ -67,6 +67,10 @@ function Steps({ actor }: { actor: string }) {
       )}
     </>
   );
+}
+
+function senderKey(step: Step): string | null {
+  return step.kind === "message" && step.from.kind === "key" ? step.from.key : null;
 }
 
 function StepItem({ actor, step }: { actor: string; step: Step }) {
@@ -90,33 +94,33 @@ function StepItem({ actor, step }: { actor: string; step: Step }) {
 function wordsOf(step: Step): string {
   switch (step.kind) {
     case "begun":
-      return "The actor was made.";
+      return "The actor was created.";
     case "message": {
       const refused = step.failure ? ", and was refused" : "";
-      return plain(`${senderOf(step.from)} sent ${briefly(step)}${refused}`);
+      return plain(`${senderOf(step.from)} sent ${briefly(step.message)}${refused}`);
     }
     case "rollback":
-      return `The state of step ${number(step.to ?? 0)} came back.`;
+      return `The state of step ${number(step.to)} was restored.`;
     case "migrated":
       return plain(`A new version took over from ${step.from_version || "the one before"}.`);
     default:
-      return "Something that this page does not know.";
+      return "A step of an unknown kind.";
   }
 }
 
 /** The name of a message, as enums of Rust have it, or its beginning. */
-function briefly({ message }: Step): string {
+function briefly(message: Json): string {
   if (isObject(message)) {
     const [name, ...others] = Object.keys(message);
     if (name !== undefined && others.length === 0) return name;
   }
   if (typeof message === "string") return message;
-  const text = write(message ?? null);
+  const text = write(message);
   return text.length > 60 ? `${text.slice(0, 60)}…` : text;
 }
 
-function senderOf(from: Sender | undefined): string {
-  switch (from?.kind) {
+function senderOf(from: Sender): string {
+  switch (from.kind) {
     case "key":
       return whoIs(from.key);
     case "actor":
@@ -126,16 +130,15 @@ function senderOf(from: Sender | undefined): string {
     case "topic":
       return `An event of ${from.program}`;
     default:
-      return "Somebody";
+      return "Someone";
   }
 }
 
 function StepDetails({ actor, step }: { actor: string; step: Step }) {
-  const input = { actor, step: step.step };
-  const { value, error } = useAnswer<ActorState>("query:actor.state.v1", input);
+  const { value, error } = useAnswer("query:actor.state.v1", { actor, step: step.step });
   return (
     <div class="card">
-      {step.message !== undefined && (
+      {step.kind === "message" && (
         <>
           <h3>Message</h3>
           <ShowJson value={step.message} label="Message" />
@@ -147,7 +150,7 @@ function StepDetails({ actor, step }: { actor: string; step: Step }) {
           It sent a message to <a href={to.actor(sent.to)}>{plain(sent.to)}</a>.
         </p>
       ))}
-      <h3>State after it</h3>
+      <h3>State afterwards</h3>
       <Problem error={error} />
       {value?.state !== undefined && <ShowJson value={value.state} label="State after the step" />}
       {value && value.state === undefined && (

@@ -1,8 +1,8 @@
 import { useState } from "preact/hooks";
-import { type Alarm, type AlarmDetails, type Delivery, draftOf, useAlarms } from "../alarms.ts";
+import { type Alarm, draftOf, useAlarms } from "../alarms.ts";
 import { useAnswer } from "../answer.ts";
 import { AlarmForm } from "../components/alarms/form.tsx";
-import { AlarmState, Deliveries, Hindered } from "../components/alarms/parts.tsx";
+import { AlarmState, Blocker, Deliveries } from "../components/alarms/parts.tsx";
 import { Failure } from "../components/failure.tsx";
 import { Problem } from "../components/problem.tsx";
 import { Time } from "../components/time.tsx";
@@ -26,8 +26,8 @@ export function AlarmPage({ name }: { name: string }) {
       </p>
       <Title tab={plain(name)}>{plain(name)}</Title>
       <Problem error={error} />
-      {!alarm?.needs && <Hindered list={value} />}
-      {value && !alarm && <p class="lead">No alarm that you may see has this name.</p>}
+      {!alarm?.needs && <Blocker list={value} />}
+      {value && !alarm && <p class="lead">There is no alarm with this name that you can see.</p>}
       {alarm && <Facts alarm={alarm} />}
       {alarm && (
         <Actions alarm={alarm} remove={remove} isRemoving={removal.sending.state === "waiting"} />
@@ -42,18 +42,18 @@ export function AlarmPage({ name }: { name: string }) {
 
 function Facts({ alarm }: { alarm: Alarm }) {
   const webhooks = alarm.webhooks.map((name) => `the webhook ${name}`);
-  const receivers = ["the first page", ...webhooks, ...(alarm.mqtt ? ["MQTT"] : [])];
+  const receivers = ["the home page", ...webhooks, ...(alarm.mqtt ? ["MQTT"] : [])];
   return (
     <>
       <p class="lead">
         <AlarmState alarm={alarm} />
       </p>
       <dl class="facts">
-        <dt>Comes when</dt>
+        <dt>Goes off when</dt>
         <dd>
           <a href={alarm.needs ? to.house : to.series(alarm.series)}>{plain(alarm.rule)}</a>
         </dd>
-        <dt>Told by</dt>
+        <dt>Notifies through</dt>
         <dd>{plain(receivers.join(", "))}</dd>
         <dt>Set by</dt>
         <dd>{plain(alarm.set_by)}</dd>
@@ -65,7 +65,7 @@ function Facts({ alarm }: { alarm: Alarm }) {
 function Actions(props: { alarm: Alarm; remove: () => void; isRemoving: boolean }) {
   const { alarm } = props;
   const [open, setOpen] = useState<"Change" | "Remove" | null>(null);
-  const { sending, send } = useSender<{ deliveries: Delivery[] }>();
+  const { sending, send } = useSender<"action:alarm.try.v1">();
   return (
     <>
       <div class="buttons">
@@ -75,7 +75,7 @@ function Actions(props: { alarm: Alarm; remove: () => void; isRemoving: boolean 
             disabled={sending.state === "waiting"}
             onClick={() => send("action:alarm.try.v1", { name: alarm.name })}
           >
-            Send a trial
+            Send a test
           </button>
         )}
         {(["Change", "Remove"] as const).map((each) => (
@@ -98,7 +98,7 @@ function Actions(props: { alarm: Alarm; remove: () => void; isRemoving: boolean 
         <div class="card">
           <p role="alert">
             {alarm.state === "removed"
-              ? "Drop the notices that are not sent yet?"
+              ? "Discard the notifications that have not been sent yet?"
               : "Remove this alarm and its history?"}
           </p>
           <button type="button" class="problem" disabled={props.isRemoving} onClick={props.remove}>
@@ -111,12 +111,12 @@ function Actions(props: { alarm: Alarm; remove: () => void; isRemoving: boolean 
 }
 
 function History({ name }: { name: string }) {
-  const { value, error } = useAnswer<AlarmDetails>("query:alarm.show.v1", { name });
+  const { value, error } = useAnswer("query:alarm.show.v1", { name });
   return (
     <section aria-label="History">
       <h2>History</h2>
       <Problem error={error} />
-      {value?.history.length === 0 && <p class="soft">This alarm has never been on.</p>}
+      {value?.history.length === 0 && <p class="soft">This alarm has never gone off.</p>}
       <ul class="list padded">
         {value?.history.map(({ id, time_us, text, deliveries }) => (
           <li key={`${id} ${time_us}`}>
@@ -129,7 +129,7 @@ function History({ name }: { name: string }) {
         ))}
       </ul>
       {value && value.lost > 0 && (
-        <p class="attention">Never sent: {count(value.lost, "older notice")}.</p>
+        <p class="attention">Never sent: {count(value.lost, "older notification")}.</p>
       )}
     </section>
   );

@@ -1,6 +1,6 @@
 import { type Alarm, lacksProgram, newDraft, useAlarms } from "../alarms.ts";
 import { AlarmForm } from "../components/alarms/form.tsx";
-import { AlarmState, Deliveries, Hindered } from "../components/alarms/parts.tsx";
+import { AlarmState, Blocker, Deliveries } from "../components/alarms/parts.tsx";
 import { Problem } from "../components/problem.tsx";
 import { Title } from "../components/title.tsx";
 import { go, to } from "../route.ts";
@@ -15,11 +15,11 @@ export function AlarmsPage() {
     <div class="alarms">
       <Title tab="Alarms">Alarms</Title>
       <p class="lead">
-        An alarm tells you once when a sensor leaves its limits or stops, or when the house needs
-        you, and once when that is over.
+        An alarm notifies you when a sensor goes out of range or stops reporting, or when the house
+        has a problem. It notifies you again when things are back to normal.
       </p>
       <Problem error={error} />
-      <Hindered list={value} />
+      <Blocker list={value} />
       <p class="more">
         <a class="button" href={to.newAlarm()}>
           Set an alarm
@@ -50,7 +50,7 @@ export function NewAlarmPage({ series }: { series: string }) {
         <a href={to.alarms}>Alarms</a>
       </p>
       <Title tab="New alarm">New alarm</Title>
-      {!lacksProgram(value) && <Hindered list={value} />}
+      {!lacksProgram(value) && <Blocker list={value} />}
       <AlarmForm
         first={newDraft(series)}
         taken={live.map(({ name }) => name)}

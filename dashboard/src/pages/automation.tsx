@@ -1,5 +1,5 @@
 import { useState } from "preact/hooks";
-import { useAsked } from "../answer.ts";
+import { usePolled } from "../answer.ts";
 import { call, isKind } from "../api.ts";
 import { draftOf } from "../automations/draft.ts";
 import { seriesWords } from "../automations/offers.ts";
@@ -14,11 +14,11 @@ import { useSender } from "../send.ts";
 import { capital, plain } from "../words.ts";
 
 /** The reason for a state may change with the clock alone. */
-const ASKING = { everyMs: 1_000, ages: true };
+const POLLING = { everyMs: 1_000, ages: true };
 
 export function AutomationPage({ name }: { name: string }) {
-  const ask = () => call<Automation>("query:automation.show.v1", { name });
-  const { value, error } = useAsked(`the automation ${name}`, ask, ASKING);
+  const ask = () => call("query:automation.show.v1", { name });
+  const { value, error } = usePolled(`the automation ${name}`, ask, POLLING);
   // Not in the part that goes with the automation: that may be gone before the answer comes.
   const { sending, send } = useSender();
   const isGone = isKind(error, "not-found");
@@ -64,7 +64,11 @@ function Facts({ automation }: { automation: Automation }) {
       <div class="card present">
         <AutomationState state={state} />
         <p>{capital(plain(why))}</p>
-        {owes && <p class="attention">Its action is not done yet, so the device may differ.</p>}
+        {owes && (
+          <p class="attention">
+            Its action is still pending, so the device may be in a different state.
+          </p>
+        )}
         {failure && <p class="attention">{capital(plain(failure))}</p>}
       </div>
       <dl class="facts">

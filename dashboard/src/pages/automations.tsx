@@ -1,7 +1,6 @@
 import { useState } from "preact/hooks";
 import { useAnswer } from "../answer.ts";
 import { newDraft } from "../automations/draft.ts";
-import type { Automation } from "../automations/types.ts";
 import { AutomationForm } from "../components/automations/form.tsx";
 import { AutomationState } from "../components/automations/parts.tsx";
 import { Broker } from "../components/broker.tsx";
@@ -20,7 +19,7 @@ export function Automations({ here }: { here: Route }) {
 }
 
 function useAutomations() {
-  return useAnswer<{ automations: Automation[] }>("query:automation.list.v1");
+  return useAnswer("query:automation.list.v1");
 }
 
 function AutomationsPage() {
@@ -28,19 +27,17 @@ function AutomationsPage() {
   return (
     <div class="automations">
       <Title tab="Automations">Automations</Title>
-      <p class="lead">
-        An automation acts by itself, on a sensor, a time of day or a need of the house.
-      </p>
+      <p class="lead">An automation reacts to a sensor, a time of day or a problem in the house.</p>
       <Problem error={error} />
       {value?.automations.length === 0 && (
         <p class="lead">
-          <b>There is none yet.</b> One could be: when the cellar's humidity is above 65 % for 5
+          <b>There are none yet.</b> For example: when the cellar's humidity is above 65 % for 5
           minutes, switch the plug on; below 55 %, switch it off.
         </p>
       )}
       <p class="more">
         <a class="button" href={to.newAutomation()}>
-          Make an automation
+          Create an automation
         </a>
       </p>
       <ul class="list padded">

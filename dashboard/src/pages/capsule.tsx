@@ -14,13 +14,13 @@ import { Side } from "../components/capsules/preview.tsx";
 import { Versions } from "../components/capsules/versions.tsx";
 import { Problem } from "../components/problem.tsx";
 import { Time } from "../components/time.tsx";
-import { type Json, write } from "../json.ts";
+import { write } from "../json.ts";
 import { to } from "../route.ts";
 import { count, number, plain } from "../words.ts";
 
 export function CapsulePage({ path }: { path: string }) {
-  const { value, error } = useAnswer<Stat>("query:capsule.stat.v1", { path });
-  const { value: rule, error: ruleError } = useAnswer<Rule>("query:policy.get.v1", { path });
+  const { value, error } = useAnswer("query:capsule.stat.v1", { path });
+  const { value: rule, error: ruleError } = useAnswer("query:policy.get.v1", { path });
   const changes = useAccess().may("delete", path);
   const isMissing = isKind(error, "not-found");
   const stat = isMissing || isDenied(error) ? null : value;
@@ -28,7 +28,7 @@ export function CapsulePage({ path }: { path: string }) {
     <Frame title={nameIn(path)} path={path}>
       {isMissing ? (
         <p class="lead">
-          No capsule has this path. It may have been removed, or the path is{" "}
+          There is no file at this path. It may have been removed, or the path may be{" "}
           <a href={to.capsule(`${path}/`)}>a folder</a>.
         </p>
       ) : (
@@ -38,7 +38,7 @@ export function CapsulePage({ path }: { path: string }) {
       {stat && rule && (
         <>
           <Sides key={stat.capsule.revision} capsule={stat.capsule} rule={rule} />
-          <h2>Facts</h2>
+          <h2>Details</h2>
           <Facts {...stat} />
           <Place path={path} />
           <Attached path={path} />
@@ -60,7 +60,7 @@ function Sides({ capsule, rule }: { capsule: Capsule; rule: Rule }) {
   return (
     <div class="sides">
       <Side title="Original" capsule={capsule} isRaw />
-      <Side key={write(rule as unknown as Json)} title={after} capsule={capsule} isRaw={false} />
+      <Side key={write(rule)} title={after} capsule={capsule} isRaw={false} />
     </div>
   );
 }

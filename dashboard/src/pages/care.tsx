@@ -1,7 +1,7 @@
 import { Audit } from "../components/care/audit.tsx";
 import { Backup } from "../components/care/backup.tsx";
-import { BringBack } from "../components/care/bring-back.tsx";
 import { Checks } from "../components/care/checks.tsx";
+import { Restoring } from "../components/care/restoring.tsx";
 import { lazy } from "../components/lazy.tsx";
 import { Title } from "../components/title.tsx";
 
@@ -11,11 +11,9 @@ export function CarePage() {
   return (
     <div class="extensions care">
       <Title tab="Care">Care</Title>
-      <p class="lead">
-        Backups, notices, the health of this machine, and the author of each change.
-      </p>
+      <p class="lead">Backups, notifications, the health of this machine, and who changed what.</p>
       <Backup />
-      <BringBack />
+      <Restoring />
       <Notices />
       <Checks />
       <Audit />

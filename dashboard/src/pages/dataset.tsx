@@ -81,7 +81,7 @@ function Snapshot({ dataset, snapshot }: Props) {
         <Time ms={snapshot.created_us / 1_000} /> · {contentsOf(snapshot)}
       </p>
       <details onToggle={(event) => setOpen(event.currentTarget.open)}>
-        <summary>Changes since, and rolling back</summary>
+        <summary>See changes or roll back</summary>
         {isOpen && <Since dataset={dataset} snapshot={snapshot} />}
       </details>
     </section>
@@ -94,7 +94,11 @@ function Since({ dataset, snapshot }: Props) {
   const rollback = { program: ZFS, method: "rollback", args: { snapshot: snapshot.name } };
   const args = { from: snapshot.name, to: dataset };
   return (
-    <Pages<Difference> method="diff" args={args} none={<p>The dataset is as in this snapshot.</p>}>
+    <Pages<Difference>
+      method="diff"
+      args={args}
+      none={<p>Nothing has changed since this snapshot.</p>}
+    >
       {(differences) => (
         <div class="since">
           <ul class="paths">

@@ -41,7 +41,7 @@ function None() {
   return (
     <div class="empty">
       <p>
-        <b>There are no datasets yet.</b> This command makes one of a folder:
+        <b>There are no datasets yet.</b> This command turns a folder into one:
       </p>
       <Command>althing zfs adopt /photos</Command>
     </div>

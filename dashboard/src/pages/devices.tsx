@@ -1,4 +1,4 @@
-import { useAsked } from "../answer.ts";
+import { usePolled } from "../answer.ts";
 import { call } from "../api.ts";
 import { useCell } from "../cell.ts";
 import { Leds, Screen } from "../components/board.tsx";
@@ -16,14 +16,14 @@ import { plain } from "../words.ts";
 
 export function DevicesPage() {
   // Files of plugins change without an entry of the log.
-  const ask = () => call<Devices>("query:device.list.v1", {});
-  const { value, error } = useAsked("the devices", ask, { ages: true });
+  const ask = () => call("query:device.list.v1", {});
+  const { value, error } = usePolled("the devices", ask, { ages: true });
   const here = useCell(house)?.machines.find((machine) => machine.here);
   return (
     <>
       <Title tab="Devices">Devices</Title>
       <p class="lead">
-        What is at {here ? plain(here.name) : "this machine"}, the machine that answers.
+        The devices connected to {here ? plain(here.name) : "this machine"}, which serves this page.
       </p>
       <Problem error={error} />
       <Spokes />

@@ -8,11 +8,11 @@ import { Time } from "../components/time.tsx";
 import { Title } from "../components/title.tsx";
 import { learn, names, whoIs } from "../names.ts";
 import { to } from "../route.ts";
-import type { Entry, Instruction, LogPage } from "../types.ts";
+import type { Entry, Instruction } from "../types.ts";
 import { number, plain } from "../words.ts";
 
 export function EntryPage({ index }: { index: number }) {
-  const { value, error } = useAnswer<LogPage>("query:log.list.v1", { from: index, limit: 1 });
+  const { value, error } = useAnswer("query:log.list.v1", { from: index, limit: 1 });
   const entry = value?.entries.find((found) => found.index === index);
   return (
     <>
@@ -22,10 +22,10 @@ export function EntryPage({ index }: { index: number }) {
       <Title tab={`Entry ${number(index)}`}>Entry {number(index)}</Title>
       <Problem error={error} />
       {entry && <Shown entry={entry} />}
-      {value && !entry && <p class="lead">It is not there, or not yet.</p>}
+      {value && !entry && <p class="lead">This entry does not exist, or not yet.</p>}
       <nav class="steps" aria-label="Entries">
-        {index > (value?.first_kept ?? 1) && <a href={to.entry(index - 1)}>The one before</a>}
-        {index < (value?.last ?? 0) && <a href={to.entry(index + 1)}>The next one</a>}
+        {index > (value?.first_kept ?? 1) && <a href={to.entry(index - 1)}>Previous entry</a>}
+        {index < (value?.last ?? 0) && <a href={to.entry(index + 1)}>Next entry</a>}
       </nav>
     </>
   );
@@ -39,7 +39,7 @@ function Shown({ entry }: { entry: Entry }) {
     <>
       <p class="lead">
         <b>{whoIs(entry.author)}</b> {plain(entry.summary ?? "")}
-        {entry.timestamp_us !== undefined && (
+        {entry.timestamp_us != null && (
           <>
             , <Time ms={entry.timestamp_us / 1_000} />
           </>
@@ -67,16 +67,16 @@ function ShowInstruction({ instruction }: { instruction: Instruction }) {
         {plain(program)}/{plain(method)}
       </h2>
       {args !== undefined && <ShowJson value={args} label="Instruction" />}
-      {base64 !== undefined && <ShowBytes base64={base64} label="Instruction" />}
+      {base64 != null && <ShowBytes base64={base64} label="Instruction" />}
       <h3>Outcome</h3>
-      {outcome ? <ShowOutcome outcome={outcome} /> : <p>It is no longer kept.</p>}
+      {outcome ? <ShowOutcome outcome={outcome} /> : <p>It is no longer stored.</p>}
     </section>
   );
 }
 
-/** Who signed, in digits: for those who ask. */
+/** The raw signature, folded away. */
 function Signed({ entry }: { entry: Entry }) {
-  if (entry.author === undefined) return null;
+  if (entry.author == null) return null;
   return (
     <details>
       <summary>Signature</summary>
@@ -85,7 +85,7 @@ function Signed({ entry }: { entry: Entry }) {
         <dd>
           <code>{entry.author}</code>
         </dd>
-        {entry.signature !== undefined && (
+        {entry.signature != null && (
           <>
             <dt>Signature</dt>
             <dd>

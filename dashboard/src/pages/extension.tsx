@@ -52,7 +52,7 @@ function Parts({ extension }: { extension: Extension }) {
 
 function State({ extension, active }: { extension: Extension; active: Version }) {
   const { name, state, trouble, skipped } = extension;
-  const { act, isBusy, outcome } = useAction(name);
+  const { act, isBusy, outcome } = useAction();
   const [dot, words] = STATES[state];
   const isOff = state === "disabled";
   return (
@@ -65,19 +65,27 @@ function State({ extension, active }: { extension: Extension; active: Version })
           <button
             type="button"
             disabled={isBusy || isOff}
-            onClick={() => act("reload", {}, "Reloaded.")}
+            onClick={() => act("action:extension.reload.v1", { name }, "Reloaded.")}
           >
             Reload
           </button>
-          <button type="button" disabled={isBusy} onClick={() => act(isOff ? "enable" : "disable")}>
+          <button
+            type="button"
+            disabled={isBusy}
+            onClick={() =>
+              act(isOff ? "action:extension.enable.v1" : "action:extension.disable.v1", { name })
+            }
+          >
             {isOff ? "Enable" : "Disable"}
           </button>
         </div>
       </div>
       {!isOff && <Instances instances={extension.instances} />}
       {trouble !== null && <p class="problem">{plain(trouble)}</p>}
-      {state === "failing" && <p class="soft">Its events wait, and the nodes keep trying.</p>}
-      {isOff && <p class="soft">Its events wait until you enable it.</p>}
+      {state === "failing" && (
+        <p class="soft">Its events are queued, and the nodes keep retrying.</p>
+      )}
+      {isOff && <p class="soft">Its events are queued until you enable it.</p>}
       {skipped > 0 && (
         <p class="attention">
           It has skipped {count(skipped, "event")}. Look for the reason in its log lines, then

@@ -9,12 +9,12 @@ import { to } from "../route.ts";
 import { plain } from "../words.ts";
 
 export function ExtensionsPage() {
-  const { value, error } = useAnswer<{ extensions: Extension[] }>("query:extension.list.v1");
+  const { value, error } = useAnswer("query:extension.list.v1");
   const extensions = isDenied(error) ? undefined : value?.extensions;
   return (
     <div class="extensions">
       <Title tab="Extensions">Extensions</Title>
-      <p class="lead">Extensions work on the files of this house, as far as you allow.</p>
+      <p class="lead">Extensions work on your files, with only the access that you grant them.</p>
       <Problem error={error} />
       {extensions?.length === 0 && <Empty />}
       <ul class="list">
@@ -59,6 +59,6 @@ function Item({ extension }: { extension: Extension }) {
 function concernOf(extension: Extension): string {
   if (extension.needs_rekey) return "It has an old key.";
   if (extension.skipped > 0) return "It has skipped events.";
-  if (extension.active && extension.staged) return "A new version waits for your answer.";
-  return lacksGrants(extension) ? "It lacks grants." : "";
+  if (extension.active && extension.staged) return "A new version is waiting for your approval.";
+  return lacksGrants(extension) ? "It is missing grants." : "";
 }

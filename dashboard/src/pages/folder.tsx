@@ -4,7 +4,7 @@ import { useAnswer } from "../answer.ts";
 import { isDenied } from "../api.ts";
 import { isPicture } from "../capsules/content.ts";
 import { nameIn } from "../capsules/path.ts";
-import type { Capsule, Listing } from "../capsules/types.ts";
+import type { Capsule } from "../capsules/types.ts";
 import { AddFiles } from "../components/capsules/add-files.tsx";
 import { FolderItem } from "../components/capsules/folder-item.tsx";
 import { Frame } from "../components/capsules/frame.tsx";
@@ -33,7 +33,7 @@ interface Props {
 
 export function FolderPage({ folder, after }: Props) {
   const access = useAccess();
-  const title = folder === "/" ? "Capsules" : nameIn(folder);
+  const title = folder === "/" ? "Files" : nameIn(folder);
   const [own, writes] = [access.foldersIn(folder), access.may("put", folder)];
   if (own.length > 0 && !own.includes(folder)) {
     return (
@@ -50,8 +50,8 @@ export function FolderPage({ folder, after }: Props) {
     <Frame title={title} path={folder}>
       {folder === "/" && access.may("status") && (
         <p class="lead">
-          The files of this house. <a href={to.policies}>Policies</a> say how they are kept and
-          changed. <a href={to.store}>The store</a> shows whether they are whole.{" "}
+          The files of this house. <a href={to.policies}>Policies</a> control how they are stored
+          and transformed. <a href={to.store}>Storage</a> shows whether they are intact.{" "}
           <a href={to.datasets}>Datasets</a> are folders with snapshots.
         </p>
       )}
@@ -69,8 +69,11 @@ export function FolderPage({ folder, after }: Props) {
 }
 
 function Contents({ folder, after }: Props) {
-  const input = { prefix: folder, after, limit: PAGE_ITEMS };
-  const { value, error } = useAnswer<Listing>("query:capsule.list.v1", input);
+  const { value, error } = useAnswer("query:capsule.list.v1", {
+    prefix: folder,
+    after,
+    limit: PAGE_ITEMS,
+  });
   const [choice, setChoice] = useState(after === null ? chosen.get(folder) : "list");
   const wasGrid = useRef(false);
   if (value === null || isDenied(error)) return <Problem error={error} />;
@@ -124,17 +127,16 @@ function Contents({ folder, after }: Props) {
 
 function Empty({ folder, after }: Props) {
   const writes = useAccess().may("put", folder);
-  if (after !== null) return <p class="empty">This folder has no more capsules.</p>;
+  if (after !== null) return <p class="empty">This folder has no more files.</p>;
   if (!writes) return <p class="empty">This folder is empty.</p>;
   if (folder !== "/")
     return <p class="empty">This folder is empty. Files that you add appear here.</p>;
   return (
     <div class="empty">
       <p>
-        <b>There are no capsules yet.</b> A capsule is a photo or any other file that the house
-        keeps. Add one above, or with this command:
+        <b>There are no files yet.</b> Add a photo or any other file above, or with this command:
       </p>
-      <Command>althing capsule put photo.jpg /photos/photo.jpg</Command>
+      <Command>althing file put photo.jpg /photos/photo.jpg</Command>
     </div>
   );
 }
@@ -146,7 +148,7 @@ function CapsuleItem({ capsule }: { capsule: Capsule }) {
         <b>{plain(nameIn(capsule.path))}</b>
         <span class="soft">
           <Time ms={capsule.modified_us / 1_000} />
-          {capsule.failure !== undefined && <span class="problem"> · a transform fails</span>}
+          {capsule.failure != null && <span class="problem"> · a transform failed</span>}
         </span>
         <span class="soft">{size(capsule.size)}</span>
       </a>

@@ -15,30 +15,30 @@ import { Without } from "../components/without.tsx";
 import { house, link } from "../live.ts";
 import { followLog, isChange, log, readAll, readBack } from "../log.ts";
 import { to } from "../route.ts";
-import type { House, Machine, Need } from "../types.ts";
+import type { House, HouseProblem, Machine } from "../types.ts";
 import { onThisClock, plain } from "../words.ts";
 import { Rows } from "./log-rows.tsx";
 
 const CHANGES_SHOWN = 6;
-/** A node that cannot leave readings out has many of them. The first page does not read all. */
+/** A node that cannot filter out readings returns many of them, so the home page sets a limit. */
 const ENTRIES_READ_MAX = 500;
 
 export function HousePage() {
   const readsLog = useAccess().may("log_read");
   const now = useCell(house);
   const isAway = useCell(link).state === "away";
-  if (now === null) return isAway ? <Unheard /> : <Title tab="House">Asking the node…</Title>;
+  if (now === null) return isAway ? <NoStatus /> : <Title tab="House">Loading…</Title>;
   const { name, needs, machines } = now;
-  const isMember = now.reads === undefined;
+  const isMember = now.reads == null;
   const tab = needs.length > 0 ? `(${needs.length}) ${plain(name)}` : plain(name);
   return (
     <>
-      {isAway ? <Unheard /> : <Title tab={tab}>{now.sentence}</Title>}
+      {isAway ? <NoStatus /> : <Title tab={tab}>{now.sentence}</Title>}
       <Lead now={now} />
       {needs.length > 0 && (
-        <ul class="needs" aria-label="What needs you">
-          {needs.map((need) => (
-            <NeedItem key={need.id} need={need} />
+        <ul class="needs" aria-label="Problems">
+          {needs.map((problem) => (
+            <ProblemItem key={problem.id} problem={problem} />
           ))}
         </ul>
       )}
@@ -54,7 +54,7 @@ export function HousePage() {
         </div>
       </div>
       {isMember && <Samples />}
-      {readsLog && <Lately />}
+      {readsLog && <RecentChanges />}
     </>
   );
 }
@@ -68,15 +68,15 @@ function PeopleLine() {
   );
 }
 
-/** What a person must not overlook: nobody knows how the house is now. */
-function Unheard() {
+/** The heading while the current status of the house is unknown. */
+function NoStatus() {
   const connection = useCell(link);
   const isSilent = connection.state === "away" && connection.error instanceof Away;
   if (!isSilent) return <Title tab="House">House</Title>;
-  return <Title tab="No answer">The node does not answer.</Title>;
+  return <Title tab="No answer">The node is not responding.</Title>;
 }
 
-/** How the house is; while the node is away, how it was. */
+/** The status of the house, or its last known status while the node is offline. */
 function Lead({ now }: { now: House }) {
   const connection = useCell(link);
   if (connection.state !== "away") return <p class="lead">{plain(now.rest)}</p>;
@@ -93,14 +93,14 @@ function Lead({ now }: { now: House }) {
   );
 }
 
-function NeedItem({ need }: { need: Need }) {
+function ProblemItem({ problem }: { problem: HouseProblem }) {
   const [isOpen, setOpen] = useState(false);
   const id = useId();
-  const page = pageOf(need);
+  const page = pageOf(problem);
   return (
     <li>
-      <b>{plain(need.title)}</b>
-      <span>{plain(onThisClock(need.reason, need.since_us))}</span>
+      <b>{plain(problem.title)}</b>
+      <span>{plain(onThisClock(problem.reason, problem.since_us))}</span>
       {page ? (
         <a class="button" href={page}>
           Have a look
@@ -116,22 +116,23 @@ function NeedItem({ need }: { need: Need }) {
         </button>
       )}
       <div id={id} class="remedy" hidden={!isOpen}>
-        {need.remedy && <p>{plain(need.remedy)}</p>}
-        {need.command && <Command>{plain(need.command)}</Command>}
+        {problem.remedy && <p>{plain(problem.remedy)}</p>}
+        {problem.command && <Command>{plain(problem.command)}</Command>}
       </div>
     </li>
   );
 }
 
 /** The page that shows the matter and has the remedy, where there is one. */
-function pageOf(need: Need): string | null {
-  const extension = /^extension-(.+)/.exec(need.id)?.[1];
+function pageOf(problem: HouseProblem): string | null {
+  const extension = /^extension-(.+)/.exec(problem.id)?.[1];
   if (extension !== undefined) return to.extension(extension);
-  if (need.id.startsWith("alarm-")) return to.alarm(need.id.slice("alarm-".length));
-  if (need.id.startsWith("automation-")) return to.automation(need.id.slice("automation-".length));
-  if (need.id.startsWith("alarms-")) return to.alarms;
-  if (need.id.startsWith("jobs-")) return to.jobs;
-  return need.id === "dead-letters" ? to.programs : null;
+  if (problem.id.startsWith("alarm-")) return to.alarm(problem.id.slice("alarm-".length));
+  if (problem.id.startsWith("automation-"))
+    return to.automation(problem.id.slice("automation-".length));
+  if (problem.id.startsWith("alarms-")) return to.alarms;
+  if (problem.id.startsWith("jobs-")) return to.jobs;
+  return problem.id === "dead-letters" ? to.programs : null;
 }
 
 function Machines({ machines }: { machines: Machine[] }) {
@@ -140,11 +141,11 @@ function Machines({ machines }: { machines: Machine[] }) {
       <thead>
         <tr>
           <th scope="col">Machine</th>
-          <th scope="col">Part</th>
+          <th scope="col">Role</th>
           <th scope="col" class="wide">
             Version
           </th>
-          <th scope="col">Heard</th>
+          <th scope="col">Last seen</th>
         </tr>
       </thead>
       <tbody>
@@ -153,12 +154,12 @@ function Machines({ machines }: { machines: Machine[] }) {
             <th scope="row" class={`dot ${machine.state}`}>
               {plain(machine.name)}
               {machine.here && <small>this one</small>}
-              {buildOf(machine.version).isUnoptimised && <small>unoptimised</small>}
+              {buildOf(machine.version ?? "").isUnoptimised && <small>unoptimised</small>}
             </th>
             <td class="part">{plain(machine.says)}</td>
-            <td class="wide soft">{plain(buildOf(machine.version).name)}</td>
+            <td class="wide soft">{plain(buildOf(machine.version ?? "").name)}</td>
             <td>
-              <Heard machine={machine} />
+              <LastSeen machine={machine} />
             </td>
           </tr>
         ))}
@@ -168,16 +169,16 @@ function Machines({ machines }: { machines: Machine[] }) {
 }
 
 /** The age of a value shows only when the value is old. */
-function Heard({ machine }: { machine: Machine }) {
+function LastSeen({ machine }: { machine: Machine }) {
   const connection = useCell(link);
   if (machine.state === "away") {
-    return machine.heard_us === undefined ? <>never</> : <Ago ms={machine.heard_us / 1_000} />;
+    return machine.heard_us == null ? <>never</> : <Ago ms={machine.heard_us / 1_000} />;
   }
   const isOld = connection.state === "away" && connection.since !== null;
   return isOld ? <Ago ms={connection.since ?? 0} /> : <>now</>;
 }
 
-function Lately() {
+function RecentChanges() {
   const { rows, isAtEnd, error } = useCell(log);
   useEffect(() => {
     readAll(false);
@@ -190,7 +191,7 @@ function Lately() {
   if (isDenied(error) && rows.length === 0) {
     return (
       <>
-        <h2>Lately</h2>
+        <h2>Recent changes</h2>
         <Problem error={error} />
       </>
     );
@@ -199,10 +200,10 @@ function Lately() {
   if (!isAtEnd || changes.length === 0) return null;
   return (
     <>
-      <h2>Lately</h2>
+      <h2>Recent changes</h2>
       <Rows rows={changes} />
       <p>
-        <a href={to.log}>All of the log</a>
+        <a href={to.log}>See the full log</a>
       </p>
     </>
   );

@@ -11,7 +11,7 @@ import { useSender } from "../send.ts";
 import { capital, plain } from "../words.ts";
 
 export function JobPage({ id }: { id: number }) {
-  const { value: job, error } = useJobs<Job>("show", { id });
+  const { value: job, error } = useJobs("query:jobs.show.v1", { id });
   return (
     <Frame title={`Job ${id}`} error={error}>
       {job && (
@@ -31,7 +31,7 @@ function State({ job }: { job: Job }) {
   const { id, state, waits, error } = job;
   const { sending, send } = useSender();
   const isBusy = sending.state === "waiting";
-  const button = (verb: string, words = capital(verb)) => (
+  const button = (verb: "cancel" | "retry", words = capital(verb)) => (
     // Cancel turns into Retry, so the second click of a double click must not count.
     <button
       type="button"
@@ -55,7 +55,7 @@ function State({ job }: { job: Job }) {
         </div>
       </div>
       {waits && (
-        <p class={waits.is_stuck ? "attention" : "soft"}>Why it waits: {plain(waits.text)}</p>
+        <p class={waits.is_stuck ? "attention" : "soft"}>Why it is waiting: {plain(waits.text)}</p>
       )}
       {waits?.remedy && <Command>{plain(waits.remedy)}</Command>}
       {state === "running" && <JobProgress id={id} progress={job.progress} />}
@@ -71,8 +71,10 @@ function State({ job }: { job: Job }) {
 
 function sentenceOf({ state, worker, claimed_us, changed_us }: Job): string {
   const place = `on ${plain(worker ?? "")}`;
-  if (state === "running") return `Runs ${place}.`;
+  if (state === "running") return `Running ${place}.`;
   if (state === "done")
     return `Done ${place}, in ${span((changed_us - (claimed_us ?? changed_us)) / 1e6)}.`;
-  return state === "dead" ? "Dead: only a retry runs this job again." : `${capital(state)}.`;
+  return state === "dead"
+    ? "Dead: this job runs again only if you retry it."
+    : `${capital(state)}.`;
 }

@@ -17,7 +17,7 @@ interface Props {
 }
 
 export function JobsPage() {
-  const { value, error } = useJobs<Overview>("overview");
+  const { value, error } = useJobs("query:jobs.overview.v1", {});
   return <Frame error={error}>{value && <Parts overview={value} />}</Frame>;
 }
 
@@ -33,7 +33,7 @@ function Parts({ overview }: Props) {
       {rules.paused.length > 0 && (
         <p class="attention">Paused: {rules.paused.map(selected).join(", ")}.</p>
       )}
-      {limits.length > 0 && <p class="soft">At most at once: {limits.join(", ")}.</p>}
+      {limits.length > 0 && <p class="soft">Limits on running jobs: {limits.join(", ")}.</p>}
       <Stuck overview={overview} />
       <div class="sides">
         <Workers workers={workers} nowUs={now_us} />
@@ -54,7 +54,7 @@ function Empty() {
     <div class="empty">
       <p>
         <b>There are no jobs.</b> A job is work that one machine asks for and a worker does. With
-        the extension photos, each picture in /photos gives a job that makes its thumbnail.
+        the photos extension, each picture in /photos gets a job that makes its thumbnail.
       </p>
       <ShippedExtension name="photos" />
     </div>
@@ -68,10 +68,10 @@ function Summary({ overview: { counts, entered, atMs } }: Props) {
     <p class="lead">
       <b>
         {isIdle
-          ? "No job is open."
-          : `${count(counts.running, "job runs", "jobs run")}, ${count(waiting(counts), "waits", "wait")}.`}
+          ? "No jobs are running or waiting."
+          : `${count(counts.running, "job")} running, ${number(waiting(counts))} waiting.`}
       </b>
-      {rate !== null && ` Done lately: ${rateOf(rate)}.`}
+      {rate !== null && ` Recent rate: ${rateOf(rate)}.`}
     </p>
   );
 }
@@ -88,7 +88,7 @@ function Stuck({ overview }: Props) {
             <div key={type + waits.text}>
               <p>
                 <b>
-                  {count(jobs, "job")} of {plain(type)} cannot start:
+                  {count(jobs, "job")} of type {plain(type)} cannot start:
                 </b>{" "}
                 {plain(waits.text)}
               </p>

@@ -31,17 +31,17 @@ const ROWS_MORE = 100;
 const ROWS_SHOWN_MAX = 500;
 
 const EVERYTHING: Filter = { text: "", author: "", program: "", onlyFailures: false, all: false };
-/** What was asked for last: it is still there after a look at an entry. */
-let kept = EVERYTHING;
-let keptCount = ROWS_MORE;
+/** The last filter, which is still set after the user has opened an entry. */
+let lastFilter = EVERYTHING;
+let lastCount = ROWS_MORE;
 
 export function LogPage() {
   const view = useCell(log);
   const known = useKnown();
-  const [filter, setFilter] = useState(kept);
-  const [wanted, setWanted] = useState(keptCount);
-  kept = filter;
-  keptCount = wanted;
+  const [filter, setFilter] = useState(lastFilter);
+  const [wanted, setWanted] = useState(lastCount);
+  lastFilter = filter;
+  lastCount = wanted;
   const found = useMemo(
     () => view.rows.filter((row) => matches(row, filter, known)),
     [view.rows, filter, known],
@@ -53,7 +53,7 @@ export function LogPage() {
   const hasFound = (count: number) => (rows: LogView["rows"]) =>
     rows.filter((row) => matches(row, filter, known)).length >= count;
   useEffect(() => {
-    // Each letter that is typed starts a search; only that of the last one goes on.
+    // Each keystroke starts a search, and only the last one continues.
     let isOver = false;
     const isEnough = hasFound(wanted);
     void readBack((rows) => isOver || isEnough(rows));
@@ -85,7 +85,7 @@ export function LogPage() {
   return (
     <>
       <Title tab="Log">Log</Title>
-      <p class="lead">All that ever happened here, the newest first.</p>
+      <p class="lead">Everything that has happened here, newest first.</p>
       <Activity view={view} />
       <Filters filter={filter} view={view} known={known} onChange={setFilter} />
       <Problem error={view.error} />
@@ -112,7 +112,7 @@ function useKnown(): Known {
 function Activity({ view }: { view: LogView }) {
   const now = useNow();
   const connection = useCell(link);
-  // Before the newest entries are read, and while the node is away, the last minutes are not known.
+  // Before the newest entries are read, and while the node is offline, the last minutes are not known.
   const readMs = view.isCurrent ? null : (view.rows.find((row) => row.ms !== null)?.ms ?? 0);
   const untilMs = connection.state === "away" ? (connection.since ?? 0) : readMs;
   const isWhole = view.from <= view.firstKept && view.firstKept <= 1;
@@ -152,7 +152,7 @@ function Filters({ filter, view, known, onChange }: FiltersProps) {
       />
       <Pick
         label="Who"
-        all="Everybody"
+        all="Everyone"
         options={authors}
         value={filter.author}
         onChange={(author) => change({ author })}
@@ -165,11 +165,11 @@ function Filters({ filter, view, known, onChange }: FiltersProps) {
         onChange={(program) => change({ program })}
       />
       <Tick
-        label="Only what failed"
+        label="Only failures"
         checked={filter.onlyFailures}
         onChange={(onlyFailures) => change({ onlyFailures })}
       />
-      <Tick label="Housekeeping too" checked={filter.all} onChange={(all) => change({ all })} />
+      <Tick label="Include housekeeping" checked={filter.all} onChange={(all) => change({ all })} />
     </search>
   );
 }
@@ -222,7 +222,7 @@ interface MoreProps {
   onMore: () => void;
 }
 
-/** Where the list ends, what was searched, and the way further back. */
+/** The end of the list: how far the log was searched, and a button for older entries. */
 function More({ view, filter, found, onMore }: MoreProps) {
   const { rows, from: oldest, to: newest, firstKept, isReading, isAtEnd } = view;
   if (newest === 0) return <p class="more">{isReading ? "Reading the log…" : ""}</p>;
@@ -241,9 +241,9 @@ function More({ view, filter, found, onMore }: MoreProps) {
         {found === 0 && isWhole && isAtEnd && firstKept <= 1 && "Nothing like that is in the log. "}
         {found === 0 && !isReading && !(isWhole && isAtEnd && firstKept <= 1) && "Nothing yet. "}
         {isSearch ? "Searched" : "Read"} {from}back to entry {number(oldest)}
-        {isWhole && firstKept > 1 && ", the oldest that is kept"}
+        {isWhole && firstKept > 1 && ", the oldest one stored"}
         {!filter.all && ", without housekeeping"}.
-        {isLong && " Of long entries, only the beginning is searched."}
+        {isLong && " Only the beginning of long entries is searched."}
       </p>
       <Named text={filter.text} />
     </div>

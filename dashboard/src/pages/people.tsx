@@ -17,7 +17,7 @@ export function PeoplePage() {
   return (
     <div class="people">
       <Title tab="People">People and machines</Title>
-      <p class="lead">Everybody who gets into this house. Each way in can be taken back.</p>
+      <p class="lead">Everyone who has access to this house. You can revoke access at any time.</p>
       <h2>People</h2>
       <Problem error={error} />
       <Holders holders={all.filter((holder) => !links.includes(holder))} />

@@ -1,10 +1,9 @@
 import { useRef, useState } from "preact/hooks";
-import { useAsked } from "../answer.ts";
+import { usePolled } from "../answer.ts";
 import { call } from "../api.ts";
 import { Problem } from "../components/problem.tsx";
 import { Title } from "../components/title.tsx";
 import { to } from "../route.ts";
-import type { Ticket } from "../types.ts";
 import { plain } from "../words.ts";
 
 const DRAW_EVERY_MS = 10_000;
@@ -33,12 +32,12 @@ function Frame({ name }: { name: string }) {
   const last = useRef<string | null>(null);
   const [shown, setShown] = useState<string | null>(null);
   const next = async () => {
-    // Who points at the page reads it, and has perhaps scrolled.
+    // A user who points at the frame is reading it, and may have scrolled.
     const isRead = box.current?.matches(":hover, :focus-within") ?? false;
     if (!isRead || last.current === null) last.current = await ticketFor(name);
     return last.current;
   };
-  const { value, error } = useAsked(`frame ${frame} of ${name}`, next, {
+  const { value, error } = usePolled(`frame ${frame} of ${name}`, next, {
     everyMs: DRAW_EVERY_MS,
   });
   const paths = [...new Set([shown, value])].filter((path) => path !== null);
@@ -62,7 +61,8 @@ function Frame({ name }: { name: string }) {
 }
 
 async function ticketFor(plugin: string): Promise<string> {
-  const { path } = await call<Ticket>("action:plugin.page.v1", { plugin });
-  if (!TICKET.test(path)) throw new Error(`The node named no page of a plugin: ${path}`);
+  const { path } = await call("action:plugin.page.v1", { plugin });
+  if (!TICKET.test(path))
+    throw new Error(`The node returned an invalid address for the plugin's page: ${path}`);
   return path;
 }

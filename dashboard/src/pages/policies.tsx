@@ -1,5 +1,5 @@
 import { useAnswer } from "../answer.ts";
-import type { Publisher, Rule } from "../capsules/types.ts";
+import type { Publisher } from "../capsules/types.ts";
 import { Frame } from "../components/capsules/frame.tsx";
 import { PolicyWords } from "../components/capsules/policy.tsx";
 import { Command } from "../components/command.tsx";
@@ -8,14 +8,14 @@ import { to } from "../route.ts";
 import { plain } from "../words.ts";
 
 export function PoliciesPage() {
-  const { value, error } = useAnswer<{ policies: Rule[] }>("query:policy.list.v1");
-  const trust = useAnswer<{ publishers: Publisher[] }>("query:trust.list.v1");
+  const { value, error } = useAnswer("query:policy.list.v1");
+  const trust = useAnswer("query:trust.list.v1");
   const trusted = trust.value?.publishers;
   return (
     <Frame title="Policies">
       <p class="lead">
-        A policy says how the capsules of a folder are kept, and which transforms change them. The
-        policy of the nearest folder holds.
+        A policy controls how the files in a folder are stored and which transforms change them. The
+        policy of the nearest folder applies.
       </p>
       <Problem error={error} />
       {value?.policies.length === 0 && <NoPolicies />}
@@ -38,8 +38,8 @@ function NoPolicies() {
   return (
     <div class="empty">
       <p>
-        <b>There are no policies yet.</b> Capsules are compressed and encrypted, and a read gives
-        them unchanged. This command sets a policy:
+        <b>There are no policies yet.</b> Files are stored compressed and encrypted, and come back
+        unchanged when you read them. This command sets a policy:
       </p>
       <Command>althing policy set /photos policy.yaml</Command>
     </div>

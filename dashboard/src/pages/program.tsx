@@ -4,17 +4,16 @@ import { isDenied } from "../api.ts";
 import { AnyMethod } from "../components/any-method.tsx";
 import { UseContract } from "../components/contract.tsx";
 import { Failure } from "../components/failure.tsx";
-import { LogLines } from "../components/log-lines.tsx";
+import { ProgramLines } from "../components/log-lines.tsx";
 import { Problem } from "../components/problem.tsx";
 import { Title } from "../components/title.tsx";
 import { to } from "../route.ts";
 import { isRefused, useSender } from "../send.ts";
-import type { Actor, Program } from "../types.ts";
-import { count, plain, size } from "../words.ts";
+import { capital, count, plain, size } from "../words.ts";
 import { ActorList, stateOf } from "./programs.tsx";
 
 export function ProgramPage({ id }: { id: string }) {
-  const { value, error } = useAnswer<Program>("query:program.show.v1", { program: id });
+  const { value, error } = useAnswer("query:program.show.v1", { program: id });
   const kind = value?.active?.kind;
   return (
     <>
@@ -26,11 +25,10 @@ export function ProgramPage({ id }: { id: string }) {
       {value && (
         <>
           <p class="lead">{plain((value.active ?? value.staged)?.description ?? "")}</p>
-          <p class="soft">It {stateOf(value)}.</p>
+          <p class="soft">{capital(stateOf(value))}.</p>
           {value.held_capsules !== undefined && (
             <p class="soft">
-              It holds {count(value.held_capsules, "capsule")}, {size(value.held_bytes ?? 0)} in
-              all.
+              It holds {count(value.held_capsules, "file")}, {size(value.held_bytes ?? 0)} in total.
             </p>
           )}
         </>
@@ -38,13 +36,13 @@ export function ProgramPage({ id }: { id: string }) {
       {kind === "contract" && <UseContract program={id} />}
       {kind === "placement" && (
         <p>
-          It decides where capsules lie, if their <a href={to.policies}>policy</a> names it.
+          It decides where files are stored, if their <a href={to.policies}>policy</a> names it.
         </p>
       )}
       {value === null && isDenied(error) && (
-        // Who may not see programs may still be allowed to use this one.
+        // A token that cannot see programs may still be allowed to use this one.
         <details>
-          <summary>Write a method by hand</summary>
+          <summary>Enter a method manually</summary>
           <AnyMethod program={id} />
         </details>
       )}
@@ -55,14 +53,14 @@ export function ProgramPage({ id }: { id: string }) {
           <ActorList program={id} />
         </>
       )}
-      {value && <LogLines operation="query:program.logs.v1" input={{ program: id }} />}
+      {value && <ProgramLines program={id} />}
     </>
   );
 }
 
 function NewActor({ program }: { program: string }) {
   const [id, setId] = useState("");
-  const { sending, send, forget } = useSender<Actor>();
+  const { sending, send, forget } = useSender();
   const make = async (event: SubmitEvent) => {
     event.preventDefault();
     const actor = id.trim();
@@ -75,7 +73,7 @@ function NewActor({ program }: { program: string }) {
   return (
     <form class="card" onSubmit={make}>
       <label class="field">
-        <span>A new actor, by the name of</span>
+        <span>Name of a new actor</span>
         <input
           type="text"
           required
@@ -90,7 +88,8 @@ function NewActor({ program }: { program: string }) {
       <Failure sending={sending} />
       <div class="buttons">
         <button type="submit" disabled={sending.state === "waiting" || isRefused(sending)}>
-          Make it
+          {" "}
+          Create it{" "}
         </button>
       </div>
     </form>

@@ -5,13 +5,13 @@ import { Problem } from "../components/problem.tsx";
 import { Title } from "../components/title.tsx";
 import { UndeliveredMessages } from "../components/undelivered.tsx";
 import { to } from "../route.ts";
-import type { Actor, Actors, Program, Programs } from "../types.ts";
+import type { Actor, Program } from "../types.ts";
 import { count, number, plain } from "../words.ts";
 
 const ACTORS_MORE = 100;
 
 export function ProgramsPage() {
-  const { value, error } = useAnswer<Programs>("query:program.list.v1");
+  const { value, error } = useAnswer("query:program.list.v1");
   const programs = value?.programs;
   return (
     <>
@@ -63,20 +63,21 @@ function Item({ program }: { program: Program }) {
 
 export function stateOf({ active, staged, disabled }: Program): string {
   if (disabled) return disabled.removing ? "being removed" : "switched off";
-  if (active) return active.version === "" ? "runs" : `runs, version ${plain(active.version)}`;
-  return staged ? "not active yet" : "has no version";
+  if (active)
+    return active.version === "" ? "running" : `running, version ${plain(active.version)}`;
+  return staged ? "not active yet" : "no version";
 }
 
 /** The actors of `program`, or all. */
 export function ActorList({ program }: { program?: string }) {
   const [limit, setLimit] = useState(ACTORS_MORE);
-  const input = program === undefined ? { limit } : { program, limit };
-  const { value, error } = useAnswer<Actors>("query:actor.list.v1", input);
+
+  const { value, error } = useAnswer("query:actor.list.v1", { program: program ?? null, limit });
   return (
     <>
       <Problem error={error} />
       {value?.actors.length === 0 && (
-        <p class="soft">None yet. An actor is a state that a program keeps.</p>
+        <p class="soft">None yet. An actor is an instance of a program with its own state.</p>
       )}
       <ul class="list">
         {value?.actors.map((actor) => (
@@ -100,6 +101,6 @@ export function ActorList({ program }: { program?: string }) {
 
 export function lifeOf({ status, step, waiting }: Actor): string {
   if (status !== "running") return status === "stopped" ? "stopped" : "being removed";
-  const mail = waiting > 0 ? `, ${count(waiting, "message waits", "messages wait")}` : "";
+  const mail = waiting > 0 ? `, ${count(waiting, "message waiting", "messages waiting")}` : "";
   return `step ${number(step)}${mail}`;
 }

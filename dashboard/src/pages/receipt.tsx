@@ -1,4 +1,4 @@
-import { useAnswer, useAsked } from "../answer.ts";
+import { useAnswer, usePolled } from "../answer.ts";
 import { isDenied, isKind } from "../api.ts";
 import { nameIn } from "../capsules/path.ts";
 import { Problem } from "../components/problem.tsx";
@@ -7,7 +7,6 @@ import { Paper } from "../components/receipts/paper.tsx";
 import { Questions } from "../components/receipts/questions.tsx";
 import { ExtensionNotice, ModelNotice } from "../components/receipts/setup.tsx";
 import { Title } from "../components/title.tsx";
-import type { TreeEntry } from "../entries.ts";
 import { type Reading, readingOf } from "../receipts/reading.ts";
 import { type Receipt, receiptOf } from "../receipts/receipt.ts";
 import { LEFT_OUT, period, price, titleOf } from "../receipts/words.ts";
@@ -15,7 +14,7 @@ import { to } from "../route.ts";
 import { plain } from "../words.ts";
 
 export function ReceiptPage({ path }: { path: string }) {
-  const { value, error } = useAnswer<TreeEntry>("query:vdfs.get_entry.v1", { entry: path });
+  const { value, error } = useAnswer("query:vdfs.get_entry.v1", { entry: path });
   const isMissing = isKind(error, "not-found");
   const receipt = value === null || isMissing || isDenied(error) ? null : receiptOf(value);
   const title = receipt ? titleOf(receipt) : plain(nameIn(path));
@@ -39,7 +38,7 @@ export function ReceiptPage({ path }: { path: string }) {
 
 function Parts({ receipt }: { receipt: Receipt }) {
   const { path } = receipt;
-  const { value: reading, error } = useAsked(`reading ${path}`, () => readingOf(path));
+  const { value: reading, error } = usePolled(`reading ${path}`, () => readingOf(path));
   return (
     <>
       <Standing {...receipt} />
@@ -67,7 +66,7 @@ function Standing({ status, total, currency, date, sameAs, isPending, isOutdated
     <p class="lead" role="status">
       {status === "counted" ? (
         <>
-          Counts with <b>{price(total, currency)}</b>
+          Counted as <b>{price(total, currency)}</b>
           {date !== "" && ` on ${period(date)}`}.
         </>
       ) : (
@@ -79,8 +78,8 @@ function Standing({ status, total, currency, date, sameAs, isPending, isOutdated
           See <a href={to.receipt(sameAs)}>{plain(nameIn(sameAs))}</a>.
         </>
       )}
-      {isOutdated && " The file has new content, which is not read yet."}
-      {isPending && " A correction waits for the extension."}
+      {isOutdated && " The file has new content, which has not been read yet."}
+      {isPending && " A correction is waiting for the extension."}
     </p>
   );
 }

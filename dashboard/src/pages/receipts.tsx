@@ -19,7 +19,7 @@ import { to } from "../route.ts";
 import { count } from "../words.ts";
 
 export function ReceiptsPage() {
-  const isObserver = useCell(house)?.reads !== undefined;
+  const isObserver = useCell(house)?.reads != null;
   return (
     <div class="receipts">
       <Title tab="Receipts">Receipts</Title>
@@ -30,7 +30,9 @@ export function ReceiptsPage() {
         </p>
       ) : (
         <>
-          <p class="lead">Add photos, PDFs and mails. The house reads them and adds them up.</p>
+          <p class="lead">
+            Add receipts as photos, PDFs or emails. Althing reads the amounts and totals them.
+          </p>
           <AddFiles folder={FOLDER} only="image/*,.heic,application/pdf,message/rfc822,.eml" />
           <UploadList linkTo={to.receipt} />
           <ExtensionNotice />
@@ -49,7 +51,7 @@ function Contents() {
   );
   if (error && (items === null || isDenied(error))) return <Problem error={error} />;
   if (items === null)
-    return <p class="soft">Asking the node… {listed > 0 && `${count(listed, "file")} so far.`}</p>;
+    return <p class="soft">Loading… {listed > 0 && `${count(listed, "file")} so far.`}</p>;
   const unread = receipts.filter(
     ({ status, isOutdated }) => status === "unread" || isOutdated,
   ).length;
@@ -58,7 +60,9 @@ function Contents() {
       <Problem error={error} />
       <ModelNotice receipts={receipts} />
       {unread > 0 && (
-        <p class="soft dot catching-up">{count(unread, "file is", "files are")} not read yet.</p>
+        <p class="soft dot catching-up">
+          {count(unread, "file has", "files have")} not been read yet.
+        </p>
       )}
       {receipts.length === 0 ? <Empty /> : <Found receipts={receipts} />}
     </>

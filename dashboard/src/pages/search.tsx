@@ -58,7 +58,7 @@ function ByName({ folders, text }: Props) {
       <Results files={found} />
       <div role="status" class="soft">
         {state === "searching" && "Searching…"}
-        {state === "done" && found.length === 0 && "No name has these letters."}
+        {state === "done" && found.length === 0 && "No file names match."}
       </div>
       {state instanceof Error && <Failed error={state} />}
       {state === "paused" && (
@@ -89,16 +89,16 @@ function MissingModel() {
   return (
     <div class="empty">
       <p>
-        This house lacks the model for that. It has 23 MiB, and comes from Hugging Face. To index
-        files by themselves, the machines get the grants to read and write outside private folders,
-        and to use OCR.
+        This requires a model that is not installed. It is a 23 MiB download from Hugging Face. To
+        index files automatically, the machines are granted permission to read and write outside
+        private folders, and to use OCR.
       </p>
       <Install names={["embeddings"]} label="Grant that and install the model" />
     </div>
   );
 }
 
-/** A search does not go on by itself, so this tells of a node that is away too. */
+/** A search does not resume by itself, so this also reports an offline node. */
 function Failed({ error }: { error: Error }) {
   return (
     <p class="problem" role="alert">

@@ -17,7 +17,9 @@ export function SensorsPage() {
   return (
     <>
       <Title tab="Sensors">Sensors</Title>
-      <p class="lead">What the machines measure now. A star puts a sensor on the first page.</p>
+      <p class="lead">
+        The latest readings from your machines. Star a sensor to show it on the home page.
+      </p>
       <Problem error={error} />
       <Failure sending={sending} />
       {readings?.length === 0 && <NoSensors />}
@@ -59,8 +61,8 @@ function NoSensors() {
   return (
     <div class="empty">
       <p>
-        <b>Nothing is measured yet.</b> Each value will be here, large, and with its past behind it.
-        Many sensors of a house announce themselves at an MQTT broker.
+        <b>There are no readings yet.</b> Each sensor will appear here with its current value and
+        its history. Many home sensors announce themselves to an MQTT broker.
       </p>
       <p>
         <a class="button" href={to.devices}>

@@ -7,13 +7,13 @@ import { State, Value } from "../components/sensor.tsx";
 import { Star } from "../components/star.tsx";
 import { Title } from "../components/title.tsx";
 import { DAY, type Past, SPANS, type Span, spanOfAll, useHistory } from "../history.ts";
-import { glance, leastTold, nameWords, scaleOf } from "../measure.ts";
+import { glance, leastNoticeable, nameWords, scaleOf } from "../measure.ts";
 import { useReadings } from "../readings.ts";
 import { to } from "../route.ts";
 import { plain } from "../words.ts";
 
-/** How far back the person wanted to look last: they may compare two sensors. */
-let kept: Span | null = null;
+/** The last range that the user chose, so that two sensors are easy to compare. */
+let lastSpan: Span | null = null;
 
 export function SeriesPage({ series }: { series: string }) {
   const { readings, error } = useReadings();
@@ -39,7 +39,7 @@ export function SeriesPage({ series }: { series: string }) {
       </p>
       <Problem error={error} />
       <Failure sending={sending} />
-      {readings && !reading && <p class="lead">Nothing is measured under this name now.</p>}
+      {readings && !reading && <p class="lead">No sensor is reporting under this name.</p>}
       {reading && (
         <div class="newest">
           <Value reading={reading} />
@@ -53,7 +53,7 @@ export function SeriesPage({ series }: { series: string }) {
             Set an alarm
           </a>
           <a class="button" href={to.newAutomation(series)}>
-            Make an automation
+            Create an automation
           </a>
         </p>
       )}
@@ -62,15 +62,15 @@ export function SeriesPage({ series }: { series: string }) {
 }
 
 function PastCharts({ series, name }: { series: string; name: string }) {
-  const [span, setSpan] = useState(kept);
+  const [span, setSpan] = useState(lastSpan);
   useEffect(() => {
     if (span !== null) return;
-    // Where the node does not say it, the chart asks on, and tells why there is nothing.
+    // If this query fails, the chart makes its own and shows the error.
     const first = spanOfAll(series).catch(() => DAY);
     void first.then((all) => setSpan((chosen) => chosen ?? all));
   }, []);
   const choose = (chosen: Span) => {
-    kept = chosen;
+    lastSpan = chosen;
     setSpan(chosen);
   };
   return (
@@ -104,7 +104,7 @@ function PastChart({ series, name, span }: { series: string; name: string; span:
   return (
     <>
       <Problem error={error} />
-      {isEmpty && <p class="lead">Nothing was measured in this time.</p>}
+      {isEmpty && <p class="lead">There are no readings in this period.</p>}
       {drawn && !isEmpty && <Chart series={drawn} />}
     </>
   );
@@ -124,6 +124,6 @@ function seriesOf(name: string, past: Past, step: number): Series {
     least: scaled(past.min),
     most: scaled(past.max),
     span: past.span,
-    height: leastTold(past.unit, largest) / size,
+    height: leastNoticeable(past.unit, largest) / size,
   };
 }

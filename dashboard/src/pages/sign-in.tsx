@@ -39,7 +39,7 @@ export function SignInPage() {
           />
         </label>
         {elsewhere !== null && (
-          <p class="hint">This address is of another node, {elsewhere}. Open it as it is.</p>
+          <p class="hint">This address belongs to another node, {elsewhere}. Open it directly.</p>
         )}
         <button type="submit">Sign in</button>
       </form>
@@ -48,7 +48,7 @@ export function SignInPage() {
   );
 }
 
-/** How a person comes in. The address of `althing page` may do everything, so it is for the node's own machine. */
+/** How to sign in. The address from `althing page` has full access, so it is only for the node's own machine. */
 function Way() {
   if (["localhost", "127.0.0.1", "[::1]"].includes(location.hostname)) {
     return (

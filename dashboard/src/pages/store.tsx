@@ -2,28 +2,27 @@ import type { ComponentChildren } from "preact";
 import { useHealth, useStore } from "../capsules/ask.ts";
 import { summaryOf } from "../capsules/health.ts";
 import { copyOf } from "../capsules/store.ts";
-import type { Answers, Checked, Collected, Report } from "../capsules/types.ts";
+import type { Checked, Collected } from "../capsules/types.ts";
 import { Frame, Paths } from "../components/capsules/frame.tsx";
 import { HealthCard } from "../components/capsules/health.tsx";
 import { Name } from "../components/capsules/member.tsx";
 import { Failure } from "../components/failure.tsx";
 import { Problem } from "../components/problem.tsx";
+import type { Schemas } from "../operations.ts";
 import { to } from "../route.ts";
 import { Unanswered, useSender } from "../send.ts";
 import { count, plain, size } from "../words.ts";
 
 /** As long as the node waits for a member that is off, so questions do not pile up. */
-const ASK_EVERY_MS = 3_000;
+const POLL_EVERY_MS = 3_000;
 
 export function StorePage() {
-  const { value, error } = useStore(ASK_EVERY_MS);
-  const health = useHealth(ASK_EVERY_MS);
+  const { value, error } = useStore(POLL_EVERY_MS);
+  const health = useHealth(POLL_EVERY_MS);
   return (
-    <Frame title="The store">
+    <Frame title="Where files are stored">
       <Problem error={error ?? health.error} />
-      {health.value && (
-        <p class="lead">{summaryOf(health.value) ?? "There are no capsules yet."}</p>
-      )}
+      {health.value && <p class="lead">{summaryOf(health.value) ?? "There are no files yet."}</p>}
       {health.value && health.value.capsules > 0 && <HealthCard health={health.value} />}
       {value && (
         <>
@@ -33,7 +32,7 @@ export function StorePage() {
               <tr>
                 <th scope="col">Machine</th>
                 <th scope="col">State</th>
-                <th scope="col">Free disk</th>
+                <th scope="col">Free space</th>
               </tr>
             </thead>
             <tbody>
@@ -49,18 +48,19 @@ export function StorePage() {
         </>
       )}
       <h2>Care</h2>
-      <Care operation="action:capsule.verify.v1" label="Verify the copies" tell={checked}>
+      <Care operation="action:capsule.verify.v1" label="Verify the copies">
         Each machine reads its copies and shards, and rebuilds damaged ones from other machines.
       </Care>
-      <Care operation="action:capsule.gc.v1" label="Free unused space" tell={collected}>
-        Each machine deletes the chunks that neither a capsule, nor the trash, nor a snapshot needs.
+      <Care operation="action:capsule.gc.v1" label="Free unused space">
+        Each machine deletes the chunks that are no longer used by any file, the trash or a
+        snapshot.
       </Care>
     </Frame>
   );
 }
 
-function Member({ member, answer, error }: Answers<Report>["members"][number]) {
-  const [state, words] = answer ? copyOf(answer) : ["away", "does not answer"];
+function Member({ member, answer, error }: Schemas["ReportAnswer"]) {
+  const [state, words] = answer ? copyOf(answer) : ["away", "not responding"];
   const free = answer?.free_bytes ?? null;
   return (
     <tr>
@@ -74,7 +74,7 @@ function Member({ member, answer, error }: Answers<Report>["members"][number]) {
           <Backlog left={answer.to_measure} all={answer.paths} work="to measure after transforms" />
         )}
       </td>
-      <td>{free === null ? "not known" : size(free)}</td>
+      <td>{free === null ? "unknown" : size(free)}</td>
     </tr>
   );
 }
@@ -85,22 +85,23 @@ function Backlog({ left, all, work }: { left: number; all: number; work: string 
     <label>
       <progress max={Math.max(all, left)} value={Math.max(all - left, 0)} />
       <small>
-        {count(left, "capsule")} {work}
+        {count(left, "file")} {work}
       </small>
     </label>
   );
 }
 
-interface CareProps<T> {
-  operation: string;
+type CareOperation = "action:capsule.verify.v1" | "action:capsule.gc.v1";
+
+interface CareProps {
+  operation: CareOperation;
   label: string;
-  tell: (answer: T) => ComponentChildren;
   children: string;
 }
 
 /** Work that every member does, with the answer of each. */
-function Care<T>({ operation, label, tell, children }: CareProps<T>) {
-  const { sending, send } = useSender<Answers<T>>();
+function Care({ operation, label, children }: CareProps) {
+  const { sending, send } = useSender<CareOperation>();
   // This work leaves no entry, so `Failure` must not send the person to the log.
   const isLost = sending.state === "failed" && sending.error instanceof Unanswered;
   return (
@@ -114,18 +115,18 @@ function Care<T>({ operation, label, tell, children }: CareProps<T>) {
         {label}
       </button>
       <div aria-live="polite">
-        {sending.state === "waiting" && <p class="soft">The machines are at work…</p>}
+        {sending.state === "waiting" && <p class="soft">Working…</p>}
         {sending.state === "done" &&
           sending.answer.members.map(({ member, answer, error }) => (
             <div key={member}>
               <b>
                 <Name member={member} />:
               </b>{" "}
-              {answer ? tell(answer) : <span class="problem">{plain(error ?? "")}</span>}
+              {answer ? resultOf(answer) : <span class="problem">{plain(error ?? "")}</span>}
             </div>
           ))}
         {isLost ? (
-          <p class="problem">No answer came. It is safe to try again.</p>
+          <p class="problem">There was no response. It is safe to try again.</p>
         ) : (
           <Failure sending={sending} />
         )}
@@ -134,17 +135,21 @@ function Care<T>({ operation, label, tell, children }: CareProps<T>) {
   );
 }
 
+function resultOf(answer: Checked | Collected): ComponentChildren {
+  return "freed_bytes" in answer ? collected(answer) : checked(answer);
+}
+
 function checked({ bytes, mended, damaged, damaged_paths }: Checked) {
-  const read = `read ${size(bytes)}${mended > 0 ? `, and mended ${count(mended, "chunk")}` : ""}.`;
-  if (damaged === 0) return `${read} No capsule is damaged.`;
+  const read = `read ${size(bytes)}${mended > 0 ? ` and repaired ${count(mended, "chunk")}` : ""}.`;
+  if (damaged === 0) return `${read} No files are damaged.`;
   return (
     <>
-      {read} <span class="problem">{count(damaged, "capsule is", "capsules are")} damaged.</span>
+      {read} <span class="problem">{count(damaged, "file is", "files are")} damaged.</span>
       <Paths paths={damaged_paths} />
     </>
   );
 }
 
 function collected({ freed_bytes, kept_bytes }: Collected): string {
-  return `freed ${size(freed_bytes)}, and keeps ${size(kept_bytes)}.`;
+  return `freed ${size(freed_bytes)}; ${size(kept_bytes)} still in use.`;
 }

@@ -8,16 +8,20 @@ import { count, plain } from "../words.ts";
 
 const UNDELETE = {
   operation: "action:trash.undelete.v1",
-  did: "Brought back",
-  left: "with newer content stayed",
-};
-const EMPTY = { operation: "action:trash.empty.v1", did: "Destroyed", left: "of snapshots stayed" };
+  did: "Restored",
+  left: "skipped because a newer version exists",
+} as const;
+const EMPTY = {
+  operation: "action:trash.empty.v1",
+  did: "Permanently deleted",
+  left: "kept for snapshots",
+} as const;
 
 export function TrashPage({ folder }: { folder: string }) {
-  const { sending, send } = useSender<TrashStep>();
+  const { sending, send } = useSender();
   const [isAsking, setAsking] = useState(false);
   const [progress, setProgress] = useState("");
-  const run = async ({ operation, did, left }: typeof EMPTY) => {
+  const run = async ({ operation, did, left }: typeof UNDELETE | typeof EMPTY) => {
     setAsking(false);
     setProgress("");
     let [done, skipped] = [0, 0];
@@ -44,7 +48,7 @@ export function TrashPage({ folder }: { folder: string }) {
       <Versions path={folder}>
         <div class="buttons">
           <button type="button" disabled={isBusy} onClick={() => run(UNDELETE)}>
-            Bring all deleted files back
+            Restore all deleted files
           </button>
           <button
             type="button"
@@ -58,12 +62,12 @@ export function TrashPage({ folder }: { folder: string }) {
         {isAsking && (
           <div class="card">
             <p role="alert">
-              Destroy all deleted and replaced files of{" "}
-              <b>{folder === "/" ? "the house" : plain(folder)}</b>? Only a backup can bring them
-              back then.
+              Permanently delete all deleted and replaced files in{" "}
+              <b>{folder === "/" ? "the house" : plain(folder)}</b>? After that, they can only be
+              restored from a backup.
             </p>
             <button type="button" class="problem" onClick={() => run(EMPTY)}>
-              Destroy them
+              Delete them permanently
             </button>
           </div>
         )}

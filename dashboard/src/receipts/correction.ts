@@ -8,8 +8,14 @@ import { CORRECTION, type Field, type Receipt } from "./receipt.ts";
 export function useCorrection({ path, revision, content }: Receipt) {
   const { sending, send } = useSender();
   const write = async (fields: JsonObject, replace: boolean) => {
-    const input = { entry: path, namespace: CORRECTION, fields, replace, if_revision: revision };
-    return (await send("action:vdfs.update_metadata.v1", input)) !== null;
+    const answer = await send("action:vdfs.update_metadata.v1", {
+      entry: path,
+      namespace: CORRECTION,
+      fields,
+      replace,
+      if_revision: revision,
+    });
+    return answer !== null;
   };
   return {
     sending,
@@ -20,11 +26,11 @@ export function useCorrection({ path, revision, content }: Receipt) {
   };
 }
 
-/** The correction for a typed text. An empty text gives null, which brings the reading back. */
+/** The correction for a typed text. An empty text returns null, which restores the recognised value. */
 export function readField(field: Field, typed: string): string | null | Error {
   const text = typed.trim();
   if (text === "") return null;
   if (field === "total" || field === "tax") return readAmount(text);
   if (field !== "currency") return text;
-  return /^[a-z]{3}$/i.test(text) ? text.toUpperCase() : new Error("Write a code like EUR.");
+  return /^[a-z]{3}$/i.test(text) ? text.toUpperCase() : new Error("Enter a code like EUR.");
 }

@@ -35,7 +35,7 @@ export function readAmount(typed: string): string | Error {
   const sign = minus ? "-" : "";
   if (/^[1-9]\d{0,2}[.,]\d{3}$/.test(text)) {
     return new Error(
-      `This has two readings. Write ${sign}${text.replace(/\D/, "")} or ${sign}${text}0.`,
+      `This amount is ambiguous. Enter ${sign}${text.replace(/\D/, "")} or ${sign}${text}0.`,
     );
   }
   const parts = GROUPED.test(text) ? null : /^(.*)([.,])(\d{1,3})0?$/.exec(text);
@@ -43,6 +43,6 @@ export function readAmount(typed: string): string | Error {
   const mark = GROUPED.exec(whole)?.[1];
   const bare = mark !== undefined && mark !== point ? whole.replaceAll(mark, "") : whole;
   if (!/^\d{1,12}$/.test(bare))
-    return new Error("Write an amount like 12.50 or 12,50, without its currency.");
+    return new Error("Enter an amount like 12.50 or 12,50, without the currency.");
   return decimal(thousandths(`${sign}${bare}.${part}`));
 }

@@ -59,7 +59,12 @@ export function isField(name: string): name is Field {
   return FIELDS.some((field) => field === name);
 }
 
-export function receiptOf({ path, revision, hash, metadata }: TreeEntry): Receipt {
+export function receiptOf({
+  path,
+  revision,
+  hash,
+  metadata,
+}: Pick<TreeEntry, "path" | "revision" | "hash" | "metadata">): Receipt {
   const summary = metadata[EXTENSION] ?? {};
   const correction = metadata[CORRECTION] ?? {};
   const content = textIn(summary.content) || hash;

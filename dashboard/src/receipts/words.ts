@@ -24,11 +24,11 @@ export const LEFT_OUT: Record<Receipt["status"], string> = {
   incomplete: "has no total",
   copy: "copy of another file",
   duplicate: "same purchase as another file",
-  ignored: "left out by hand",
-  waiting: "waits for text recognition",
-  letter: "mail without a receipt",
+  ignored: "left out manually",
+  waiting: "waiting for text recognition",
+  letter: "email without a receipt",
   unread: "not read yet",
-  skipped: "no picture, PDF or mail",
+  skipped: "not a picture, PDF or email",
   damaged: "has damaged metadata",
 };
 

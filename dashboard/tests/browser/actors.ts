@@ -6,8 +6,8 @@ export function actors(world: World): void {
   describe("actors", () => {
     test("a form made from the schema sends a message", async () => {
       const page = await world.open(world.home, "#/programs/ledger", "phone");
-      await page.getByLabel("A new actor, by the name of").fill("club/till");
-      await page.getByRole("button", { name: "Make it" }).click();
+      await page.getByLabel("Name of a new actor").fill("club/till");
+      await page.getByRole("button", { name: "Create it" }).click();
       await page.getByRole("heading", { name: "club/till" }).waitFor();
 
       await page.getByLabel("Message").selectOption("open");

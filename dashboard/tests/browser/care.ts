@@ -7,30 +7,30 @@ import type { World } from "../support/world.ts";
 
 export function care(world: World): void {
   describe("care", () => {
-    test("the first page shows a backup as soon as it is made", async (context) => {
+    test("the first page shows a backup as soon as it is made", async (t) => {
       const folder = mkdtempSync(join(tmpdir(), "althing-backups-"));
-      context.after(() => rmSync(folder, { recursive: true }));
+      t.after(() => rmSync(folder, { recursive: true }));
       const page = await world.open(world.home, "#/", "phone");
-      await page.getByText("No backup was made yet.").waitFor();
+      t.after(() => page.context().close());
+      await page.getByText("No backup has been made yet.").waitFor();
       await world.home.run("backup", folder);
       await page.getByText("The last good backup was made").waitFor();
       await page.getByRole("link", { name: "Backup", exact: true }).click();
-      await page.getByText(`It lies at ${folder}`).waitFor();
+      await page.getByText(`It is stored at ${folder}`).waitFor();
       await page.getByText("It is not encrypted.").waitFor();
-      await page.context().close();
     });
 
-    test("the audit finds the changes of a path, with their grants", async () => {
+    test("the audit finds the changes of a path, with their grants", async (t) => {
       await world.home.put("/audited/one", "1");
       await world.home.put("/unaudited", "1");
       const page = await world.open(world.home, "#/care");
+      t.after(() => page.context().close());
       await page.getByText("put /unaudited").waitFor();
       await page.getByLabel("Path").fill("/audited");
       await page.keyboard.press("Enter");
       const rows = page.locator(".rows li");
       await page.locator(".rows li:only-child").waitFor();
       assert.match(await rows.innerText(), /put \/audited\/one.*Under grant \d+ \(everything\)/s);
-      await page.context().close();
     });
   });
 }

@@ -11,17 +11,17 @@ export function connection(world: World): void {
       const pages = await Promise.all(sizes.map((size) => world.open(home, "#/", size)));
       const each = (look: (page: (typeof pages)[number]) => Promise<unknown>) =>
         Promise.all(pages.map(look));
-      await each((page) => page.getByRole("heading", { name: "Lately" }).waitFor());
+      await each((page) => page.getByRole("heading", { name: "Recent changes" }).waitFor());
       await home.kill();
       await each((page) => page.getByText("What you see is from").waitFor());
-      await each((page) => page.getByRole("heading", { name: "Lately" }).waitFor());
-      await each((page) => page.locator("h1", { hasText: "does not answer" }).waitFor());
+      await each((page) => page.getByRole("heading", { name: "Recent changes" }).waitFor());
+      await each((page) => page.locator("h1", { hasText: "not responding" }).waitFor());
       await each((page) => page.getByText(/^Last known state, from/).waitFor());
       await each((page) => page.getByRole("button", { name: "Try now" }).click());
       await each((page) => page.getByText("Still no answer.").waitFor());
       await home.up();
       await each((page) => page.getByText("What you see is from").waitFor({ state: "detached" }));
-      const silent = { hasText: "does not answer" };
+      const silent = { hasText: "not responding" };
       await each((page) => page.locator("h1", silent).waitFor({ state: "detached" }));
       await home.put("/notes/back", "1");
       await each((page) => page.getByText("put /notes/back").waitFor());
@@ -57,7 +57,7 @@ export function connection(world: World): void {
         await route.abort();
       });
       await page.getByRole("button", { name: "Send" }).click();
-      await page.getByText("It is not known whether this arrived.").waitFor();
+      await page.getByText("This may or may not have gone through.").waitFor();
       await page.getByLabel("State").getByText('"lost": 0').waitFor();
       await page.context().close();
     });
@@ -67,12 +67,12 @@ export function connection(world: World): void {
       const page = await world.open(second);
       await page.getByText("All is well.").first().waitFor();
       await page.getByText("If a machine dies").click();
-      await page.getByText("Everything goes on, and nothing is lost.").nth(2).waitFor();
+      await page.getByText("Everything keeps working, and nothing is lost.").nth(2).waitFor();
       await first.put("/before", "1");
       await third.kill();
       await page.getByText("Nothing can be written.", { exact: true }).nth(1).waitFor();
-      const needs = page.getByRole("list", { name: "What needs you" });
-      await needs.getByText("is away").first().waitFor({ timeout: 30_000 });
+      const needs = page.getByRole("list", { name: "Problems" });
+      await needs.getByText("is offline").first().waitFor({ timeout: 30_000 });
       await needs.getByRole("button", { name: "What to do" }).first().click();
       await needs.getByText("althing status --without 3").waitFor();
       await page.setViewportSize(SIZES.phone);

@@ -6,11 +6,11 @@ import { HARMLESS, openIn, type World } from "../support/world.ts";
 
 /** Each page, and words that are there once it is complete. */
 const PAGES: [hash: string, words: string][] = [
-  ["#/", "Lately"],
+  ["#/", "Recent changes"],
   ["#/programs", "Actors"],
   ["#/programs/counter", "Use it"],
   ["#/programs/ledger", "bank"],
-  ["#/actors/bank", "The actor was made."],
+  ["#/actors/bank", "The actor was created."],
   ["#/care", "Certificates"],
   ["#/people", "No folder is shared."],
   ["#/log", "Changes per minute"],

@@ -54,7 +54,7 @@ export function log(world: World): void {
       await page.getByText("Signature").first().click();
       await page.getByText(/^[0-9a-f]{128}$/).waitFor();
       await page.goBack();
-      await page.getByLabel("Only what failed").check();
+      await page.getByLabel("Only failures").check();
       await page.getByText("put /signed").waitFor({ state: "detached" });
       await page.context().close();
     });

@@ -40,14 +40,14 @@ export function phone(_: World): void {
       const page = await context.newPage();
       await page.goto(made.page);
       await page.getByRole("heading", { name: "Machines" }).waitFor();
-      await page.getByText("Does the browser warn of this page?").click();
+      await page.getByText("Does your browser warn about this page?").click();
       await page.getByRole("link", { name: "download the certificate" }).waitFor();
       await checkWidth(page, "the page with the certificate");
       await checkAccess(page, "the page with the certificate");
       await node.put("/notes/hall", "the lamp is new");
       await page.getByText("/notes/hall").first().waitFor();
       await node.run("token", "revoke", "phone");
-      await page.getByText("It may have been revoked, or its time is over.").waitFor();
+      await page.getByText("It may have expired or been revoked.").waitFor();
       await page.getByText("althing token new phone --role household --qr").waitFor();
       await context.close();
     });

@@ -20,10 +20,10 @@ export function programs(world: World): void {
       await increment.getByText("Adds `by` to the counter").waitFor();
       await increment.getByLabel("with by").check();
       await fieldOf(increment, "by").fill("-1");
-      await increment.getByRole("button", { name: "Call (goes into the log)" }).click();
+      await increment.getByRole("button", { name: "Call (recorded in the log)" }).click();
       const by = fieldOf(increment, "by");
       const problem = await by.evaluate((field: HTMLInputElement) => field.validationMessage);
-      assert.equal(problem, "The smallest number here is 0.");
+      assert.equal(problem, "The minimum is 0.");
       await by.fill(LARGEST);
       await increment.getByLabel("with name").check();
       await fieldOf(increment, "name").fill(HOSTILE);
@@ -46,7 +46,7 @@ export function programs(world: World): void {
       const list = await methodOf(page, "list");
       const ask = async () => {
         const asked = page.waitForRequest((request) => isQuery(request.postData() ?? ""));
-        await list.getByRole("button", { name: "Ask (only reads)" }).click();
+        await list.getByRole("button", { name: "Query (read-only)" }).click();
         return (await asked).postDataJSON().input;
       };
       assert.deepEqual(await ask(), { program: "counter", method: "list" });
@@ -67,7 +67,7 @@ export function programs(world: World): void {
       const page = await world.open(world.home, "#/programs/counter");
       const increment = await methodOf(page, "increment");
       await increment.getByRole("button", { name: "Write JSON" }).click();
-      const args = increment.getByLabel("What it is given, as JSON");
+      const args = increment.getByLabel("Arguments, as JSON");
       await args.fill('{"name": "by hand", "by": 18446744073709551615');
       await increment.getByText("a comma or } is missing").waitFor();
       await args.fill(`{"name": "by hand", "by": ${LARGEST}}`);
@@ -88,7 +88,7 @@ export function programs(world: World): void {
       });
       const page = await openIn(context, world.home, "#/programs/counter");
       await page.getByLabel("Method").fill("value");
-      await page.getByRole("button", { name: "Ask (only reads)" }).click();
+      await page.getByRole("button", { name: "Query (read-only)" }).click();
       await page.getByText("units of fuel").waitFor();
       await context.close();
     });
@@ -101,19 +101,19 @@ export function programs(world: World): void {
       const page = await context.newPage();
       await page.goto(`${home.address}/#token=${made.token}`);
       await page.goto(`${home.address}/#/programs/counter`);
-      await page.getByText("Write a method by hand").click();
+      await page.getByText("Enter a method manually").click();
       const answer = page.getByRole("region", { name: "Answer" });
       const method = page.getByLabel("Method");
       await method.fill("add");
       await page.getByRole("button", { name: "Call" }).click();
       await answer.getByRole("button", { name: "increment" }).click();
       assert.equal(await method.inputValue(), "increment");
-      await page.getByLabel("What it is given, as JSON").fill('{"name": "clicks", "by": 2}');
+      await page.getByLabel("Arguments, as JSON").fill('{"name": "clicks", "by": 2}');
       await page.getByRole("button", { name: "Call" }).click();
       await answer.getByText("units of fuel").waitFor();
       await method.fill("value");
-      await page.getByLabel("What it is given, as JSON").fill('{"name": "clicks"}');
-      await page.getByRole("button", { name: "Ask" }).click();
+      await page.getByLabel("Arguments, as JSON").fill('{"name": "clicks"}');
+      await page.getByRole("button", { name: "Query" }).click();
       await answer.getByText("2", { exact: true }).waitFor();
       await context.close();
     });

@@ -12,7 +12,7 @@ const PAGES: [hash: string, words: string][] = [
   ["#/", "All sensors"],
   ["#/sensors", "Gas resistance"],
   [`#/sensors/${TEMPERATURE}`, "As a table"],
-  ["#/devices", "Let it fail"],
+  ["#/devices", "Make it fail"],
   ["#/devices/dashboard", "dashboard"],
 ];
 const HUMIDITY = "kitchen/bme680/humidity";
@@ -103,14 +103,14 @@ export function sensors({ node, open }: MadeUpWorld): void {
     const card = cardOf(page, "Humidity");
     await card.waitFor();
     node.measure(HUMIDITY, { value: null, quality: "bad", reason: "no device answers" });
-    await card.getByText(/^Fails since .+: no device answers$/).waitFor();
+    await card.getByText(/^Failing since .+: no device answers$/).waitFor();
     // Beside the value stands the time, which may have the same digits.
     const value = await card.locator(".value").innerText();
     assert.doesNotMatch(value, /\d/, "a failed read gives no number");
     node.measure(HUMIDITY, { value: 48.2, quality: "good", reason: null, stale: true });
-    await card.getByText(/^Silent since .*\d/).waitFor();
+    await card.getByText(/^No readings since .*\d/).waitFor();
     node.measure(HUMIDITY, { stale: false });
-    await card.getByText(/Silent|Fails/).waitFor({ state: "detached" });
+    await card.getByText(/No readings|Failing/).waitFor({ state: "detached" });
     await card.getByText("simulated").waitFor();
     await page.context().close();
   });
@@ -138,12 +138,12 @@ export function sensors({ node, open }: MadeUpWorld): void {
     log.last += 17_280;
     const page = await open("#/");
     await page.getByText("put /notes/dinner").waitFor();
-    await page.getByRole("link", { name: "All of the log" }).click();
+    await page.getByRole("link", { name: "See the full log" }).click();
     await page.getByText("put /notes/dinner").waitFor();
     assert.equal(await page.getByText("put /readings/").count(), 0);
-    await page.getByLabel("Housekeeping too").check();
+    await page.getByLabel("Include housekeeping").check();
     await page.getByText("put /readings/").first().waitFor();
-    await page.getByLabel("Housekeeping too").uncheck();
+    await page.getByLabel("Include housekeeping").uncheck();
     await page.getByText("put /notes/dinner").waitFor();
     await page.context().close();
   });
@@ -188,9 +188,9 @@ export function sensors({ node, open }: MadeUpWorld): void {
     await page.context().close();
   });
 
-  test("a star puts a sensor on the first page", async () => {
+  test("a star puts a sensor on the home page", async () => {
     const page = await open("#/sensors");
-    const star = (name: string) => page.getByRole("button", { name: `${name} on the first page` });
+    const star = (name: string) => page.getByRole("button", { name: `${name} on the home page` });
     await star("Uptime").waitFor();
     assert.equal(await star("Uptime").getAttribute("aria-pressed"), "false");
     // Two quick choices: the second must not undo the first.
@@ -209,7 +209,7 @@ export function sensors({ node, open }: MadeUpWorld): void {
     const kept = [...node.home.readings];
     node.home.readings.clear();
     const page = await open("#/sensors", "phone");
-    await page.getByText("Nothing is measured yet.").waitFor();
+    await page.getByText("There are no readings yet.").waitFor();
     await page.locator("nav a", { hasText: "House" }).click();
     await page.getByRole("heading", { name: "Machines" }).waitFor();
     assert.doesNotMatch(await textOf(page), /All sensors/);

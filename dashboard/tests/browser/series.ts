@@ -72,10 +72,10 @@ export function series({ node, open }: MadeUpWorld): void {
       node.measure(TEMPERATURE, { value: 30 });
       await isRedrawn;
       assert.equal(await words(), before);
-      for (let at = 0; at < 60 && !(await words())?.includes("not known"); at += 1) {
+      for (let at = 0; at < 60 && !(await words())?.includes("unknown"); at += 1) {
         await page.keyboard.press("ArrowLeft");
       }
-      assert.match((await words()) ?? "", /not known$/);
+      assert.match((await words()) ?? "", /unknown$/);
       await page.keyboard.press("Escape");
       await page.locator("output", { hasText: /^.*: \S+ °C/ }).waitFor();
       await page.context().close();
@@ -112,7 +112,7 @@ export function series({ node, open }: MadeUpWorld): void {
       await page.getByText("As a table").click();
       const table = page.getByRole("table");
       await table.getByRole("columnheader", { name: "Highest" }).waitFor();
-      await table.getByRole("cell", { name: "not known" }).first().waitFor();
+      await table.getByRole("cell", { name: "unknown" }).first().waitFor();
       assert.match(await table.locator("tbody tr").first().innerText(), /°C/);
       await page.context().close();
     });

@@ -37,10 +37,10 @@ export function signIn(world: World): void {
       const context = await visitor(world.browser, "desktop");
       const page = await context.newPage();
       await page.goto(`${home.address}/#token=${made.token}`);
-      await page.getByRole("heading", { name: "Lately" }).waitFor();
+      await page.getByRole("heading", { name: "Recent changes" }).waitFor();
       await home.run("token", "revoke", "tablet");
-      await page.getByText("It may have been revoked, or its time is over.").waitFor();
-      assert.equal(await page.getByRole("heading", { name: "Lately" }).count(), 0);
+      await page.getByText("It may have expired or been revoked.").waitFor();
+      assert.equal(await page.getByRole("heading", { name: "Recent changes" }).count(), 0);
       await context.close();
     });
 

@@ -75,7 +75,7 @@ export class Home {
       ...{ name: "home", realm: "00", member: 1, index: this.log.last, needs: [] },
       sentence: "All is well.",
       rest: "This machine is alone.",
-      ...{ voters: 1, answering: 1, may_fail: 0 },
+      ...{ voters: 1, answering: 1, may_fail: 0, spare: 0 },
       machines: [{ id: 1, name: "kitchen", leads: true, here: true, says: "leads", ...machine }],
     };
   }
@@ -85,7 +85,16 @@ export class Home {
     const { unit = "", value } = this.readings.get(series) ?? {};
     const step = (toUs - fromUs) / (points - 1);
     const now = nowUs();
-    const past: SeriesHistory = { unit, step_us: step, times_us: [], mean: [], min: [], max: [] };
+    const past: SeriesHistory = {
+      series,
+      simulated: false,
+      unit,
+      step_us: step,
+      times_us: [],
+      mean: [],
+      min: [],
+      max: [],
+    };
     const add = (time: number, mean: number | null, spread: number) => {
       past.times_us.push(time);
       past.mean.push(mean);
@@ -116,7 +125,7 @@ export function nowUs(): number {
 function pluginOf(name: string, kinds: string[]): Plugin {
   const since = nowUs() - HOUR_US;
   return {
-    ...{ name, kinds, state: "running", error: null, since_us: since },
+    ...{ name, kinds, state: "running", error: null, since_us: since, start_us: 0, world: null },
     ...{ file: `${name}.py`, reload_error: null, reloads: 0, denials: [] },
     interval_us: INTERVAL_US,
     ...{ polls: 720, late: 0, poll_us: 18_200, memory_bytes: 14_000_000 },

@@ -39,7 +39,7 @@ export async function drawHouse(scene: Scene): Promise<void> {
   await usePhone(home, await landscapes(scene.browser));
   await page.reload();
   await page.getByText("/notes/shopping").waitFor();
-  await page.getByText("All capsules are whole").waitFor();
+  await page.getByText("All files are intact").waitFor();
   await page
     .locator(".sensor svg")
     .nth(SENSORS.length - 1)

@@ -65,7 +65,7 @@ async function drawAway(scene: Scene, one: Machine): Promise<void> {
   const page = await scene.desktop(two, WIDTH, 720);
   await page.getByText("One of them may fail").waitFor(LONG);
   await one.kill();
-  await page.getByText("one is away").first().waitFor(LONG);
+  await page.getByText("one is offline").first().waitFor(LONG);
   await page.getByRole("row", { name: /leads/ }).waitFor();
   await scene.save(page, "away.png");
 }

@@ -7,7 +7,7 @@ import { CredentialForm, Opener } from "./forms.tsx";
 import { Heading } from "./heading.tsx";
 
 export function Credentials() {
-  const { value, error } = useAnswer<{ credentials: Credential[] }>("query:credentials.list.v1");
+  const { value, error } = useAnswer("query:credentials.list.v1");
   return (
     <section aria-labelledby="credentials">
       <h2 id="credentials">Credentials</h2>
@@ -27,8 +27,8 @@ function Empty() {
   return (
     <div class="empty">
       <p>
-        <b>The house keeps no credentials.</b> A credential is a password, an API key or the address
-        of a webhook.
+        <b>No credentials are stored yet.</b> A credential is a password, an API key or a webhook
+        address.
       </p>
     </div>
   );
@@ -38,14 +38,14 @@ function Item({ credential }: { credential: Credential }) {
   const { name, kind, state, user, receivers, reason, command } = credential;
   return (
     <li>
-      <Heading name={name} state={state} />
+      <Heading name={name} state={state ?? undefined} />
       <small>
         {KINDS[kind]}
-        {user !== undefined && ` of ${plain(user)}`}
+        {user != null && ` for ${plain(user)}`}
         {receivers && `, only for ${plain(receivers.join(", "))}`}
       </small>
-      {reason !== undefined && <p class="problem">{plain(reason)}</p>}
-      {command !== undefined && <Command>{plain(command)}</Command>}
+      {reason != null && <p class="problem">{plain(reason)}</p>}
+      {command != null && <Command>{plain(command)}</Command>}
     </li>
   );
 }

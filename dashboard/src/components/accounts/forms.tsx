@@ -1,8 +1,7 @@
 import { useState } from "preact/hooks";
-import type { Credential, Mailbox } from "../../accounts.ts";
 import { nameOf } from "../../alarms.ts";
 import { useAnswer } from "../../answer.ts";
-import type { JsonObject } from "../../json.ts";
+import type { Input } from "../../operations.ts";
 import { useSender } from "../../send.ts";
 import { Failure } from "../failure.tsx";
 
@@ -27,7 +26,7 @@ export function Opener({ label, Form }: { label: string; Form: typeof MailboxFor
 
 export function MailboxForm({ close }: Props) {
   const { sending, send } = useSender();
-  const mailboxes = useAnswer<{ accounts: Mailbox[] }>("query:mail.accounts.v1").value?.accounts;
+  const mailboxes = useAnswer("query:mail.accounts.v1").value?.accounts;
   const [name, setName] = useState("mail");
   // After a refused mailbox, the credential of this form is there, and the next try may replace it.
   const [stored, setStored] = useState<string | null>(null);
@@ -52,8 +51,8 @@ export function MailboxForm({ close }: Props) {
       <Field name="user" label="User" />
       <Field name="secret" label="Password" />
       <small>
-        The house copies the mails of the inbox to /receipts/mail, and changes nothing in the
-        mailbox. Many providers want an app password here.
+        Emails in the inbox are copied to /receipts/mail, and the mailbox itself is not changed.
+        Many providers require an app password here.
       </small>
       <div aria-live="polite">
         <Failure sending={sending} />
@@ -63,7 +62,7 @@ export function MailboxForm({ close }: Props) {
   );
 }
 
-const SECRETS = { password: "Password", key: "API key", webhook: "Address of a webhook" };
+const SECRETS = { password: "Password", key: "API key", webhook: "Webhook address" };
 
 export function CredentialForm({ close }: Props) {
   const { sending, send } = useSender();
@@ -73,7 +72,7 @@ export function CredentialForm({ close }: Props) {
   const isTaken = useHasCredential(nameOf({ name })) && !isWaiting;
   const submit = async (event: SubmitEvent) => {
     const typed = read(event);
-    const input: JsonObject = { name: nameOf({ name }), secret: typed("secret") };
+    const input: Input<typeof STORE> = { name: nameOf({ name }), secret: typed("secret") };
     if (kind !== "webhook") input.receivers = [typed("receiver").trim()];
     if (kind === "password") input.user = typed("user").trim();
     if (kind === "key") input.api_key = true;
@@ -110,11 +109,11 @@ export function CredentialForm({ close }: Props) {
 
 /** The node would replace a credential of the same name. */
 function useHasCredential(name: string): boolean {
-  const { value } = useAnswer<{ credentials: Credential[] }>("query:credentials.list.v1");
+  const { value } = useAnswer("query:credentials.list.v1");
   return value?.credentials.some((credential) => credential.name === name) ?? false;
 }
 
-/** Takes over the sending of a form, and gives its fields by name. */
+/** Intercepts the submission of a form, and returns a getter for its fields. */
 function read(event: SubmitEvent): (name: string) => string {
   event.preventDefault();
   const fields = new FormData(event.currentTarget as HTMLFormElement);

@@ -8,7 +8,7 @@ import { MailboxForm, Opener } from "./forms.tsx";
 import { Heading } from "./heading.tsx";
 
 export function Mailboxes() {
-  const { value, error } = useAnswer<{ accounts: Mailbox[] }>("query:mail.accounts.v1");
+  const { value, error } = useAnswer("query:mail.accounts.v1");
   return (
     <section aria-labelledby="mailboxes">
       <h2 id="mailboxes">Mailboxes</h2>
@@ -28,7 +28,7 @@ function Empty() {
   return (
     <div class="empty">
       <p>
-        <b>No mailbox is connected.</b> With one, receipts come by mail.
+        <b>No mailbox is connected.</b> Connect one to receive receipts by email.
       </p>
     </div>
   );
@@ -40,12 +40,12 @@ function Item({ mailbox }: { mailbox: Mailbox }) {
     <li>
       <Heading name={name} state={state} />
       <p>
-        {last_mail_us === undefined ? (
-          "No mail was seen yet."
+        {last_mail_us == null ? (
+          "No email has arrived yet."
         ) : (
           <>
-            Mail was last seen <Ago ms={last_mail_us / 1_000} />. {count(mails, "mail")} came in
-            all.
+            The last email arrived <Ago ms={last_mail_us / 1_000} />. {count(mails, "email")} in
+            total.
           </>
         )}
       </p>
@@ -53,20 +53,12 @@ function Item({ mailbox }: { mailbox: Mailbox }) {
         From {plain(folders.join(", "))} at {plain(address)} to {plain(path)}
       </small>
       {too_large > 0 && (
-        <p class="attention">Too large, and left on the server: {count(too_large, "mail")}.</p>
+        <p class="attention">
+          Left on the server because of their size: {count(too_large, "email")}.
+        </p>
       )}
-      {trouble !== undefined && <Trouble text={trouble} />}
+      {trouble != null && <p class="problem">{plain(trouble)}</p>}
+      {mailbox.command != null && <Command>{plain(mailbox.command)}</Command>}
     </li>
-  );
-}
-
-/** If the remedy is a command, the node ends its text with that command. */
-function Trouble({ text }: { text: string }) {
-  const [, reason = text, command] = /^(.*); run `([^`]+)`$/s.exec(text) ?? [];
-  return (
-    <>
-      <p class="problem">{plain(reason)}</p>
-      {command !== undefined && <Command>{plain(command)}</Command>}
-    </>
   );
 }

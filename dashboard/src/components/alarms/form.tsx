@@ -36,7 +36,7 @@ export function AlarmForm({ first, taken, done }: Props) {
   const isTaken = !isWaiting && (taken?.includes(nameOf(draft)) ?? false);
   const program = useInstallation(["alarm"]);
   const list = useAlarms().value;
-  const isHindered = Boolean(list?.hindrance);
+  const isBlocked = Boolean(list?.hindrance);
   const needsProgram = lacksProgram(list) && !draft.needs && program.isAllowed;
   const [isPending, setPending] = useState(false);
   const set = async () => {
@@ -44,8 +44,8 @@ export function AlarmForm({ first, taken, done }: Props) {
     if (await send("action:alarm.set.v1", inputOf(draft))) done(nameOf(draft));
   };
   useEffect(() => {
-    if (isPending && !isHindered && !isTaken) void set();
-  }, [isPending, isHindered]);
+    if (isPending && !isBlocked && !isTaken) void set();
+  }, [isPending, isBlocked]);
   const submit = async (event: SubmitEvent) => {
     event.preventDefault();
     if (needsProgram) setPending(await program.begin());
@@ -56,7 +56,7 @@ export function AlarmForm({ first, taken, done }: Props) {
       {taken && <Text label="Name" value={draft.name} set={(name) => change({ name })} required />}
       {taken && (
         <Check
-          label="Tell me each thing that needs me, such as a failed backup"
+          label="Notify me of every problem, such as a failed backup"
           isOn={draft.needs}
           set={(needs) => change({ needs })}
         />
@@ -70,7 +70,7 @@ export function AlarmForm({ first, taken, done }: Props) {
           set={(for_seconds) => change({ for_seconds })}
         />
         <Span
-          label="It is over when back for"
+          label="It ends once back to normal for"
           among={CALMS_SECONDS}
           seconds={draft.calm_seconds}
           set={(calm_seconds) => change({ calm_seconds })}
@@ -84,8 +84,8 @@ export function AlarmForm({ first, taken, done }: Props) {
       {needsProgram && (
         <>
           <small>
-            The first alarm on a sensor installs the program alarm. Stay here until the alarm is
-            set.
+            The first alarm on a sensor installs the alarm program. Stay on this page until the
+            alarm is set.
           </small>
           <Progress installation={program} />
         </>
@@ -128,17 +128,13 @@ function Condition({ draft, change }: Part) {
         <Text label={`is above${unit}`} value={draft.above} set={(above) => change({ above })} />
         <Text label={`or below${unit}`} value={draft.below} set={(below) => change({ below })} />
       </div>
-      <Check label="or is silent" isOn={draft.silent} set={(silent) => change({ silent })} />
+      <Check label="or stops reporting" isOn={draft.silent} set={(silent) => change({ silent })} />
     </>
   );
 }
 
-interface Credentials {
-  credentials: { name: string; kind: string }[];
-}
-
 function Receivers({ draft, change }: Part) {
-  const stored = useAnswer<Credentials>("query:credentials.list.v1").value?.credentials ?? [];
+  const stored = useAnswer("query:credentials.list.v1").value?.credentials ?? [];
   const known = stored.filter(({ kind }) => kind === "webhook").map(({ name }) => name);
   const all = [...new Set([...known, ...draft.webhooks])];
   const choose = (name: string, isOn: boolean) =>
@@ -147,7 +143,7 @@ function Receivers({ draft, change }: Part) {
     });
   return (
     <fieldset>
-      <legend>The first page shows it. Tell me also by</legend>
+      <legend>The home page always shows it. Also notify me through</legend>
       {all.map((name) => (
         <Check
           key={name}
@@ -158,7 +154,7 @@ function Receivers({ draft, change }: Part) {
       ))}
       <Check label="MQTT" isOn={draft.mqtt} set={(mqtt) => change({ mqtt })} />
       <small>
-        You add a webhook under <a href={to.accounts}>Accounts</a>.
+        You can add a webhook under <a href={to.accounts}>Accounts</a>.
       </small>
     </fieldset>
   );

@@ -5,7 +5,7 @@ import { Install } from "../install.tsx";
 import { Time } from "../time.tsx";
 
 const STATES = { quiet: "Quiet", waiting: "Waiting", on: "On", removed: "Removed" };
-const FATES = { owed: "not sent yet", sent: "sent", failed: "failed" };
+const DELIVERY_STATES = { owed: "not sent yet", sent: "sent", failed: "failed" };
 
 export function AlarmState({ alarm }: { alarm: Alarm }) {
   const { state, trouble, since_us } = alarm;
@@ -26,7 +26,7 @@ export function Deliveries({ deliveries }: { deliveries: Delivery[] }) {
     <>
       {deliveries.map(({ to, state, reason }) => (
         <small key={to} class={reason === null ? "" : "attention"}>
-          {plain(to)}: {FATES[state]}
+          {plain(to)}: {DELIVERY_STATES[state]}
           {reason !== null && `: ${plain(reason)}`}
         </small>
       ))}
@@ -35,14 +35,14 @@ export function Deliveries({ deliveries }: { deliveries: Delivery[] }) {
 }
 
 /** The page installs a missing program. It replaces none, so it names the command for that. */
-export function Hindered({ list }: { list: AlarmList | null }) {
+export function Blocker({ list }: { list: AlarmList | null }) {
   if (!list?.hindrance) return null;
   if (lacksProgram(list)) {
     return (
       <div class="card">
         <p>
-          <b>Alarms on sensors need the program alarm.</b> Your first such alarm installs it, or
-          this button.
+          <b>Alarms on sensors require the alarm program.</b> It is installed with your first such
+          alarm, or you can install it now.
         </p>
         <Install names={["alarm"]} label="Install the program" />
       </div>
@@ -51,7 +51,8 @@ export function Hindered({ list }: { list: AlarmList | null }) {
   return (
     <div class="card asking">
       <p>
-        <b>Alarms on sensors need one command first.</b> {capital(plain(list.hindrance.reason))}.
+        <b>Run this command before you set alarms on sensors.</b>{" "}
+        {capital(plain(list.hindrance.reason))}.
       </p>
       <Command>{plain(list.hindrance.command)}</Command>
     </div>

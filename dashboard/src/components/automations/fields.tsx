@@ -1,4 +1,4 @@
-// The blanks of a sentence. The words around a blank explain it, so its label is only read out.
+// The inputs inside a sentence. The words around each input explain it, so its label is only for screen readers.
 
 import { numberOf } from "../../automations/draft.ts";
 import { plain, spanWords } from "../../words.ts";
@@ -78,7 +78,7 @@ export function Amount(props: Blank & { unit: string; placeholder?: string }) {
         inputMode={unit === "%" ? "decimal" : "text"}
         autocomplete="off"
         value={value}
-        ref={(input) => input?.setCustomValidity(isWrong ? "Write a number, such as 21.5." : "")}
+        ref={(input) => input?.setCustomValidity(isWrong ? "Enter a number, such as 21.5." : "")}
         onInput={(event) => set(event.currentTarget.value)}
       />
       {plain(unit)}

@@ -20,7 +20,7 @@ export function AutomationForm({ first, taken, done }: Props) {
   const [draft, setDraft] = useState(first);
   const offers = useOffers();
   const saving = useSender();
-  const trying = useSender<Trial>();
+  const trying = useSender<"query:automation.try.v1">();
   const [tried, setTried] = useState<Draft | null>(null);
   const rare = useRef<HTMLDetailsElement>(null);
   const change = (fields: Partial<Draft>) => {
@@ -31,13 +31,15 @@ export function AutomationForm({ first, taken, done }: Props) {
   const isTaken = !isSaving && (taken?.includes(nameOf(draft)) ?? false);
   const save = async (event: SubmitEvent) => {
     event.preventDefault();
-    if (await saving.send("action:automation.set.v1", ruleOf(draft))) done(nameOf(draft));
+    const saved = await saving.send("action:automation.set.v1", ruleOf(draft));
+    if (saved !== null) done(nameOf(draft));
   };
-  const attempt = () => {
+  const test = (form: HTMLFormElement | null) => {
+    if (!form?.reportValidity()) return;
     setTried(draft);
     void trying.send("query:automation.try.v1", { rule: ruleOf(draft), days: 7 });
   };
-  // A browser cannot point at a wrong field that is folded away.
+  // A browser cannot point at an invalid field inside a closed section.
   const unfold = () => rare.current?.setAttribute("open", "");
   return (
     <form class="card sentence" onSubmit={save}>
@@ -69,9 +71,9 @@ export function AutomationForm({ first, taken, done }: Props) {
           <button
             type="button"
             disabled={trying.sending.state === "waiting"}
-            onClick={(event) => event.currentTarget.form?.reportValidity() && attempt()}
+            onClick={(event) => test(event.currentTarget.form)}
           >
-            Try on the past week
+            Test on the past week
           </button>
         )}
       </div>
@@ -92,7 +94,7 @@ function TrialResult({ trial: { events, truncated } }: { trial: Trial }) {
     <section aria-label="The past week">
       <p>
         <b>{times === 0 ? "It would not have come on." : `It would have come on ${often}.`}</b> This
-        trial switched nothing.
+        test did not switch anything.
       </p>
       <Events events={events} />
     </section>

@@ -5,13 +5,24 @@ import { capital, count, moment, plain } from "../../words.ts";
 const EVENTS_AT_FIRST = 10;
 const MINUTE_MS = 60_000;
 
-const DOTS = { on: "dot", off: "dot catching-up", paused: "", stopped: "dot away attention" };
+const DOTS: Record<string, string> = {
+  on: "dot",
+  off: "dot catching-up",
+  paused: "",
+  stopped: "dot away attention",
+};
 
 export function AutomationState({ state }: Pick<Automation, "state">) {
   return <span class={DOTS[state]}>{capital(state)}</span>;
 }
 
-const KINDS = { on: "On", off: "Off", held: "Held back", failed: "Failed", note: "" };
+const KINDS: Record<string, string> = {
+  on: "On",
+  off: "Off",
+  held: "Held back",
+  failed: "Failed",
+  note: "",
+};
 
 /** The newest first. */
 export function Events({ events }: { events: AutomationEvent[] }) {

@@ -1,4 +1,4 @@
-// The rule as a sentence with blanks, and its rare parts.
+// The rule as a sentence with inputs, and its less common conditions.
 
 import { canLast, type Draft, hasEnd, hasLimit, type Step } from "../../automations/draft.ts";
 import { type Offers, seriesWords } from "../../automations/offers.ts";
@@ -13,7 +13,7 @@ const GAPS_SECONDS = [0, 10, 60, 300, 900, 3_600, 86_400];
 /** The name of a series has slashes, so it is none of these. */
 const SUBJECTS: Option[] = [
   ["time", "the time of day"],
-  ["need", "the house needs somebody"],
+  ["need", "there is a problem"],
 ];
 const VERBS: Option[] = [
   ["above", "is above"],
@@ -32,12 +32,24 @@ function seriesOptions({ series }: Offers, chosen: string): Option[] {
   return all.map((each) => [each, seriesWords(each)]);
 }
 
+function waitOptions(chosen: number): Option[] {
+  const options = spanOptions(WAITS_SECONDS, chosen);
+  return options.map(([value, words]) => [value, value === "0" ? "a moment" : words]);
+}
+
+/** What the node does about a silent sensor if the rule does not say. */
+function defaultWhenSilent({ off }: Draft): Draft["silent"] {
+  const switchesOff = off.kind !== "none" && off.kind !== "notice";
+  return switchesOff ? "off" : "keep";
+}
+
 export function Sentence({ draft, change, offers }: Props) {
   const setOn = (on: Step) => {
-    // The way back follows the switch, unless the person has chosen another one.
-    const before = opposite(draft.on, offers.switches) ?? { kind: "none" };
-    const follows = JSON.stringify(draft.off) === JSON.stringify(before);
-    change({ on, off: follows ? (opposite(on, offers.switches) ?? { kind: "none" }) : draft.off });
+    // The second action mirrors the first, unless the user has chosen a different one.
+    const mirrored = opposite(draft.on, offers.switches);
+    const isMirrored = JSON.stringify(draft.off) === JSON.stringify(mirrored);
+    const off = isMirrored ? opposite(on, offers.switches) : draft.off;
+    change({ on, off });
   };
   return (
     <>
@@ -64,12 +76,12 @@ export function Sentence({ draft, change, offers }: Props) {
 function Beginning({ draft, change, offers }: Props) {
   const { subject, series } = draft;
   const now = offers.readings.find((reading) => reading.series === series);
-  const choose = (value: string) =>
-    change(
-      value === "time" || value === "need"
-        ? { subject: value }
-        : { subject: "series", series: value },
-    );
+  const choose = (value: string) => {
+    if (value === "time" || value === "need") change({ subject: value });
+    else change({ subject: "series", series: value });
+  };
+  // For a time of day, the wait shows only if the command line has set one.
+  const showsWait = canLast(draft) && (subject !== "time" || draft.forSeconds > 0);
   return (
     <>
       <p class="clause">
@@ -89,7 +101,7 @@ function Beginning({ draft, change, offers }: Props) {
         </small>
       )}
       {subject === "series" && series !== "" && now === undefined && (
-        <small>No value yet. You can save once the first one has come.</small>
+        <small>No value yet. You can save once the first one arrives.</small>
       )}
       <p class="clause">
         {subject === "series" && (
@@ -115,16 +127,13 @@ function Beginning({ draft, change, offers }: Props) {
             <Clock required label="Time" value={draft.at} set={(at) => change({ at })} />
           </span>
         )}
-        {canLast(draft) && (subject !== "time" || draft.forSeconds > 0) && (
+        {showsWait && (
           <span class="together">
             for
             <Choice
               label="For how long"
               value={String(draft.forSeconds)}
-              options={spanOptions(WAITS_SECONDS, draft.forSeconds).map(([value, words]) => [
-                value,
-                value === "0" ? "a moment" : words,
-              ])}
+              options={waitOptions(draft.forSeconds)}
               set={(seconds) => change({ forSeconds: Number(seconds) })}
             />
           </span>
@@ -135,7 +144,7 @@ function Beginning({ draft, change, offers }: Props) {
 }
 
 function End({ draft, change, offers }: Props) {
-  if (draft.subject === "need") return <p class="clause">When that is over,</p>;
+  if (draft.subject === "need") return <p class="clause">When it is resolved,</p>;
   if (draft.subject === "time") {
     return (
       <p class="clause">
@@ -153,7 +162,7 @@ function End({ draft, change, offers }: Props) {
     <p class="clause">
       When it is {draft.verb === "above" ? "below" : "above"}
       <Amount
-        label="Limit of the way back"
+        label="Reset threshold"
         unit={offers.unitOf(draft.series)}
         placeholder={draft.limit}
         value={draft.release}
@@ -222,9 +231,9 @@ export function RareParts({ draft, change, offers }: Props) {
       )}
       {draft.subject === "need" && (
         <p class="clause">
-          Only needs whose id begins with
+          Only problems whose ID starts with
           <Text
-            label="Beginning of the need's id"
+            label="Start of the problem's ID"
             placeholder="backup"
             value={draft.need}
             set={(need) => change({ need })}
@@ -233,31 +242,31 @@ export function RareParts({ draft, change, offers }: Props) {
       )}
       {hasLimit(draft) && (
         <p class="clause">
-          If the sensor is silent,
+          If the sensor stops reporting,
           <Choice
             wide
-            label="If the sensor is silent"
-            value={draft.silent || (hasOff && draft.off.kind !== "notice" ? "off" : "keep")}
+            label="If the sensor stops reporting"
+            value={draft.silent || defaultWhenSilent(draft)}
             options={[
-              ["keep", "leave all as it is"],
+              ["keep", "leave everything as it is"],
               ["on", "do the first action"],
-              ["off", hasOff ? "do the second action" : "count that as over"],
+              ["off", hasOff ? "do the second action" : "treat the condition as over"],
             ]}
             set={(silent) => change({ silent: silent as Draft["silent"] })}
           />
         </p>
       )}
       <p class="clause">
-        Between two switchings, wait
+        Before switching again, wait
         <Choice
-          label="Least time between two switchings"
+          label="Minimum time before switching again"
           value={String(gapSeconds)}
           options={spanOptions(GAPS_SECONDS, gapSeconds)}
           set={(seconds) => change({ gapSeconds: Number(seconds) })}
         />
       </p>
       <p class="clause">
-        Times are those of
+        Times are in
         <Text label="Time zone" value={draft.zone} set={(zone) => change({ zone })} />
       </p>
     </>

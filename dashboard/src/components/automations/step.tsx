@@ -1,6 +1,5 @@
-// The action of an automation, for one of its two ways.
+// The fields for one of an automation's two actions.
 
-import type { Credential } from "../../accounts.ts";
 import { useAnswer } from "../../answer.ts";
 import type { Step } from "../../automations/draft.ts";
 import type { Offers } from "../../automations/offers.ts";
@@ -17,45 +16,79 @@ interface Offer {
   step: Step;
 }
 
-const WAYS = ["on", "off"] as const;
+const DEFAULT_COLOUR = "#ff8000";
 
-function switching(it: Switch, way: "on" | "off"): Step {
-  return { kind: "publish", input: { topic: it.topic, payload: it[way] } };
+const POSITIONS = ["on", "off"] as const;
+type Position = (typeof POSITIONS)[number];
+
+/** A step that sets a known switch. */
+interface Switching {
+  target: Switch;
+  position: Position;
 }
 
-function switchOf(step: Step, switches: Switch[]): [Switch, "on" | "off"] | null {
+function stepFor({ target, position }: Switching): Step {
+  return { kind: "publish", input: { topic: target.topic, payload: target[position] } };
+}
+
+function switchingOf(step: Step, switches: Switch[]): Switching | null {
   if (step.kind !== "publish" || step.isTyped || step.input.retain) return null;
-  for (const it of switches.filter(({ topic }) => topic === step.input.topic)) {
-    const way = WAYS.find((way) => it[way] === step.input.payload);
-    if (way !== undefined) return [it, way];
+  for (const target of switches) {
+    if (target.topic !== step.input.topic) continue;
+    const position = POSITIONS.find((each) => target[each] === step.input.payload);
+    if (position !== undefined) return { target, position };
   }
   return null;
 }
 
-/** The step that switches back, if `step` switches a known switch. */
-export function opposite(step: Step, switches: Switch[]): Step | null {
-  const found = switchOf(step, switches);
-  return found && switching(found[0], found[1] === "on" ? "off" : "on");
+/** The value of a switching's option in the menu. */
+function optionValueOf({ target, position }: Switching): string {
+  return `${target.name} ${position}`;
 }
 
-function offersOf({ switches, machines: [node] }: Offers, current: Step): Offer[] {
-  const offer = (words: string, step: Step): Offer => ({ value: step.kind, words, step });
-  const machine = node ?? "";
-  const ofBoards = [
-    offer("set a fan", { kind: "fan", input: { node: machine, speed: 1 } }),
-    offer("light an LED", { kind: "led", input: { node: machine, index: 0, colour: "#ff8000" } }),
-    offer("beep", { kind: "beep", input: { node: machine } }),
+/** The step that undoes `step`. It does nothing unless `step` sets a known switch. */
+export function opposite(step: Step, switches: Switch[]): Step {
+  const switching = switchingOf(step, switches);
+  if (switching === null) return { kind: "none" };
+  const position = switching.position === "on" ? "off" : "on";
+  return stepFor({ target: switching.target, position });
+}
+
+function offer(words: string, step: Step): Offer {
+  return { value: step.kind, words, step };
+}
+
+function switchOffers(switches: Switch[]): Offer[] {
+  const offers: Offer[] = [];
+  for (const target of switches) {
+    for (const position of POSITIONS) {
+      offers.push({
+        value: optionValueOf({ target, position }),
+        words: `switch ${switchWords(target, switches)} ${position}`,
+        step: stepFor({ target, position }),
+      });
+    }
+  }
+  return offers;
+}
+
+/** If no machine has a board, only the action that the rule already uses is offered. */
+function boardOffers(machines: string[], current: Step): Offer[] {
+  const node = machines[0] ?? "";
+  const offers = [
+    offer("set a fan", { kind: "fan", input: { node, speed: 1 } }),
+    offer("light an LED", { kind: "led", input: { node, index: 0, colour: DEFAULT_COLOUR } }),
+    offer("beep", { kind: "beep", input: { node } }),
   ];
+  if (machines.length > 0) return offers;
+  return offers.filter(({ step }) => step.kind === current.kind);
+}
+
+function offersOf({ switches, machines }: Offers, current: Step): Offer[] {
   return [
-    ...switches.flatMap((it) =>
-      WAYS.map((way) => ({
-        value: `${it.name} ${way}`,
-        words: `switch ${switchWords(it, switches)} ${way}`,
-        step: switching(it, way),
-      })),
-    ),
-    offer("send a notice", { kind: "notice", input: { text: "" } }),
-    ...ofBoards.filter(({ value }) => node !== undefined || value === current.kind),
+    ...switchOffers(switches),
+    offer("send a notification", { kind: "notice", input: { text: "" } }),
+    ...boardOffers(machines, current),
     offer("send an MQTT message", {
       kind: "publish",
       input: { topic: "", payload: "" },
@@ -66,7 +99,7 @@ function offersOf({ switches, machines: [node] }: Offers, current: Step): Offer[
   ];
 }
 
-/** A device with one switch lends it its name. */
+/** If a device has only one switch, the switch goes by the device's name. */
 function switchWords({ name }: Switch, all: Switch[]): string {
   const [device = ""] = name.split("/");
   const isAlone = all.filter((it) => it.name.startsWith(`${device}/`)).length === 1;
@@ -86,23 +119,28 @@ interface Props {
 
 export function StepFields({ word, label, step, set, offers, required }: Props) {
   const all = offersOf(offers, step);
-  const found = switchOf(step, offers.switches);
+  const switching = switchingOf(step, offers.switches);
   const kind = step.kind === "none" ? "" : step.kind;
   const options = all.map(({ value, words }): Option => [value, words]);
+  const choose = (chosen: string) => {
+    const found = all.find(({ value }) => value === chosen);
+    set(found?.step ?? { kind: "none" });
+  };
   return (
     <>
+      {" "}
       <p class="clause">
         {word}
         <Choice
           wide
           label={label}
           required={required ?? false}
-          value={found ? `${found[0].name} ${found[1]}` : kind}
+          value={switching ? optionValueOf(switching) : kind}
           options={[["", required ? "choose an action" : "do nothing"], ...options]}
-          set={(chosen) => set(all.find(({ value }) => value === chosen)?.step ?? { kind: "none" })}
+          set={choose}
         />
       </p>
-      {!found && step.kind !== "none" && (
+      {switching === null && step.kind !== "none" && (
         <fieldset class="detail" aria-label={`${label}: details`}>
           <Details step={step} set={set} machines={offers.machines} />
         </fieldset>
@@ -221,7 +259,7 @@ function Message({ input, put }: Fields) {
         />
       </p>
       <Check
-        words="The broker retains it"
+        words="Retain the message on the broker"
         isOn={input.retain === true}
         set={(retain) => put({ retain })}
       />
@@ -230,7 +268,7 @@ function Message({ input, put }: Fields) {
 }
 
 function Notice({ input, put }: Fields) {
-  const { value } = useAnswer<{ credentials: Credential[] }>("query:credentials.list.v1");
+  const { value } = useAnswer("query:credentials.list.v1");
   const webhooks = value?.credentials.filter(({ kind }) => kind === "webhook") ?? [];
   return (
     <>
@@ -264,7 +302,7 @@ function Fan({ input, put }: Fields) {
       <Choice
         label="Speed"
         value={textOf(input.speed)}
-        options={[...speeds, ["", "the speed of the plugins"]]}
+        options={[...speeds, ["", "the speed that the plugins choose"]]}
         set={(speed) => put({ speed: speed === "" ? null : Number(speed) })}
       />
     </p>
@@ -283,7 +321,7 @@ function Led({ input, put }: Fields) {
           required
           min={0}
           max={255}
-          aria-label="Number of the LED"
+          aria-label="LED number"
           value={textOf(input.index)}
           onInput={({ currentTarget: { value } }) =>
             put({ index: value === "" ? null : Number(value) })
@@ -292,7 +330,7 @@ function Led({ input, put }: Fields) {
         {!isReleased && (
           <input
             type="color"
-            aria-label="Colour of the LED"
+            aria-label="LED colour"
             value={textOf(input.colour)}
             onInput={(event) => put({ colour: event.currentTarget.value })}
           />
@@ -301,16 +339,14 @@ function Led({ input, put }: Fields) {
       <Check
         words="Leave it to the plugins"
         isOn={isReleased}
-        set={(isOn) => put({ colour: isOn ? null : "#ff8000" })}
+        set={(isOn) => put({ colour: isOn ? null : DEFAULT_COLOUR })}
       />
     </>
   );
 }
 
 function JobType({ input, put }: Fields) {
-  const { value } = useAnswer<{ types: { name: string; place?: string | null }[] }>(
-    "query:jobs.types.v1",
-  );
+  const { value } = useAnswer("query:jobs.types.v1");
   const types = value?.types ?? [];
   const choose = (type: string) => {
     const place = types.find(({ name }) => name === type)?.place;
@@ -318,11 +354,11 @@ function JobType({ input, put }: Fields) {
   };
   return (
     <p class="clause">
-      of the type
+      of type{" "}
       <Choice
         wide
         required
-        label="Type of the job"
+        label="Job type"
         value={textOf(input.type)}
         options={optionsOf(types.map(({ name }) => name))}
         set={choose}
@@ -332,10 +368,8 @@ function JobType({ input, put }: Fields) {
 }
 
 function Operations({ value, set }: { value: string; set: (operation: string) => void }) {
-  const listed = useAnswer<{ operations: { name: string }[] }>("query:operation.list.v1").value;
-  const actions = listed?.operations
-    .map(({ name }) => name)
-    .filter((it) => it.startsWith("action:"));
+  const listed = useAnswer("query:operation.list.v1").value?.operations ?? [];
+  const actions = listed.map(({ name }) => name).filter((name) => name.startsWith("action:"));
   return (
     <p class="clause">
       <Choice
@@ -343,7 +377,7 @@ function Operations({ value, set }: { value: string; set: (operation: string) =>
         required
         label="Operation"
         value={value}
-        options={optionsOf(actions ?? [])}
+        options={optionsOf(actions)}
         set={set}
       />
     </p>

@@ -9,8 +9,8 @@ type Take = (files: File[], hasFolder?: boolean) => void;
 
 /** With these types, a phone opens its camera roll. */
 const ROLL = "image/*,video/*";
-const NO_FOLDERS = "Nothing was added: the page takes no folders. Drop the files inside.";
-const TOO_MANY = `Nothing was added: at most ${number(UPLOADS_MAX)} files can wait. Choose fewer.`;
+const NO_FOLDERS = "Nothing was added: folders cannot be uploaded. Drop the files in them instead.";
+const TOO_MANY = `Nothing was added: at most ${number(UPLOADS_MAX)} files can be queued. Choose fewer.`;
 
 interface Props {
   folder: string;
@@ -39,7 +39,7 @@ export function AddFiles({ folder, only }: Props) {
           </button>
         )}
         <small class="wide">
-          {isDragging ? "Let go to add the files." : "Or drop files on this page."}
+          {isDragging ? "Drop to add the files." : "Or drop files on this page."}
         </small>
       </div>
       {refusal && (
@@ -123,7 +123,7 @@ function OtherFolder({ folder }: { folder: string }) {
       <PathField label="Name of a new or existing folder" value={name} onInput={setName} />
       <div class="buttons">
         <button type="submit">Open it</button>
-        <small>A new folder stays once it holds a file.</small>
+        <small>A new folder is saved once it contains a file.</small>
       </div>
     </form>
   );

@@ -1,9 +1,8 @@
 import { useEffect, useState } from "preact/hooks";
 import { useAnswer } from "../../answer.ts";
 import { isKind } from "../../api.ts";
-import type { Stat } from "../../capsules/types.ts";
 import { useCell } from "../../cell.ts";
-import type { Sidecar, TreeEntry } from "../../entries.ts";
+import type { Sidecar } from "../../entries.ts";
 import { learn, nameOf, names } from "../../names.ts";
 import { plain, size } from "../../words.ts";
 import { ShowJson } from "../json.tsx";
@@ -13,11 +12,11 @@ import { Side } from "./preview.tsx";
 
 /** The sidecars and the metadata of the entry at `path`, if it has any. */
 export function Attached({ path }: { path: string }) {
-  const entry = useAnswer<TreeEntry>("query:vdfs.get_entry.v1", { entry: path });
-  const list = useAnswer<{ sidecars: Sidecar[] }>("query:vdfs.list_sidecars.v1", { entry: path });
+  const entry = useAnswer("query:vdfs.get_entry.v1", { entry: path });
+  const list = useAnswer("query:vdfs.list_sidecars.v1", { entry: path });
   const sidecars = list.value?.sidecars ?? [];
   const namespaces = Object.entries(entry.value?.metadata ?? {});
-  // A capsule at a reserved path is no entry.
+  // A capsule at a reserved path is not an entry.
   if (isKind(entry.error, "invalid")) return null;
   return (
     <>
@@ -76,7 +75,7 @@ function Item({ sidecar }: { sidecar: Sidecar }) {
 }
 
 function Content({ sidecar: { path, name } }: { sidecar: Sidecar }) {
-  const { value, error } = useAnswer<Stat>("query:capsule.stat.v1", { path });
+  const { value, error } = useAnswer("query:capsule.stat.v1", { path });
   if (value === null) return <Problem error={error} />;
   const { capsule } = value;
   return <Side key={capsule.revision} title={plain(name)} capsule={capsule} isRaw={false} />;

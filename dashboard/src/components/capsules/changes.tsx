@@ -43,8 +43,8 @@ function Rename({ path }: { path: string }) {
   const target = within(folderOf(path), typed.endsWith("/") ? typed + nameIn(path) : typed);
   const rename = async (event: SubmitEvent) => {
     event.preventDefault();
-    const input = { from: path, to: target, if_revision: 0 };
-    if (await send("action:capsule.move.v1", input)) go(to.capsule(target));
+    if (await send("action:capsule.move.v1", { from: path, to: target, if_revision: 0 }))
+      go(to.capsule(target));
   };
   const type = (text: string) => {
     setTyped(text);
@@ -56,7 +56,7 @@ function Rename({ path }: { path: string }) {
       <div aria-live="polite">
         <Failure sending={sending} />
         {sending.state === "failed" && isKind(sending.error, "conflict") && (
-          <p>The page replaces nothing. If the name is taken, choose another one.</p>
+          <p>Renaming never replaces a file. If the name is taken, choose another one.</p>
         )}
       </div>
       <button type="submit" disabled={sending.state === "waiting" || target === path}>
@@ -75,8 +75,8 @@ function Remove({ path, close }: { path: string; close: () => void }) {
     <div class="card">
       <div role="alert">
         <p>
-          Remove <b>{plain(path)}</b> on all machines? It goes to the trash, unless its policy has
-          none.
+          Remove <b>{plain(path)}</b> on all machines? It goes to the trash, unless its policy turns
+          the trash off.
         </p>
         <Failure sending={sending} />
       </div>

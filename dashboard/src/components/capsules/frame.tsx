@@ -9,17 +9,17 @@ import { Title } from "../title.tsx";
 
 /** The parts that all pages of capsules share. Links lead to the folders above `path`, or to the top. */
 export function Frame(props: { title: string; path?: string; children: ComponentChildren }) {
-  const isObserver = useCell(house)?.reads !== undefined;
+  const isObserver = useCell(house)?.reads != null;
   const home = useAccess().home ?? "/";
   const all = props.path === undefined ? [home] : foldersAbove(props.path);
   const above = all.filter((folder) => folder.startsWith(home));
   return (
     <div class="capsules">
       {above.length > 0 && (
-        <nav class="crumbs" aria-label="Folders above">
+        <nav class="crumbs" aria-label="Parent folders">
           {above.map((folder) => (
             <span key={folder}>
-              <a href={to.capsule(folder)}>{folder === "/" ? "Capsules" : plain(nameIn(folder))}</a>
+              <a href={to.capsule(folder)}>{folder === "/" ? "Files" : plain(nameIn(folder))}</a>
             </span>
           ))}
         </nav>
@@ -27,8 +27,7 @@ export function Frame(props: { title: string; path?: string; children: Component
       <Title tab={plain(props.title)}>{plain(props.title)}</Title>
       {isObserver ? (
         <p class="lead">
-          This machine is an observer, so it has no capsules. Open the page of a member of the
-          realm.
+          This machine is an observer, so it has no files. Open the page of a member of the realm.
         </p>
       ) : (
         props.children

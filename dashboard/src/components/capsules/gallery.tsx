@@ -2,7 +2,6 @@ import { useEffect, useState } from "preact/hooks";
 import { isDenied } from "../../api.ts";
 import { Album, CAPSULES_MAX, type Photo } from "../../capsules/album.ts";
 import { nameIn } from "../../capsules/path.ts";
-import type { TrashStep } from "../../capsules/types.ts";
 import { useCell } from "../../cell.ts";
 import { useSender } from "../../send.ts";
 import { count, number, plain } from "../../words.ts";
@@ -42,8 +41,8 @@ export function Gallery({ folder }: { folder: string }) {
       )}
       <p class="soft summary">
         {count(photos.length, "picture")}.
-        {unseen > 0 && ` The list has ${count(unseen, "more item")}.`}
-        {isCut && ` The grid has read only the first ${number(CAPSULES_MAX)} names.`}
+        {unseen > 0 && ` The list view shows ${count(unseen, "more item")}.`}
+        {isCut && ` The grid covers only the first ${number(CAPSULES_MAX)} items.`}
       </p>
       <Photos album={album} photos={photos} />
     </>
@@ -55,7 +54,7 @@ function Photos({ album, photos }: { album: Album; photos: Photo[] }) {
   const [focus, setFocus] = useState<{ at: number } | null>(null);
   const [deleted, setDeleted] = useState<{ photo: Photo; hasTrash: boolean } | null>(null);
   const [isLost, setLost] = useState(false);
-  const { sending, send } = useSender<TrashStep>();
+  const { sending, send } = useSender();
   const at = opened === null ? -1 : photos.findIndex(({ path }) => path === opened);
   const photo = photos[at];
   // A photo that another person has deleted must not open again when it comes back.
@@ -77,7 +76,7 @@ function Photos({ album, photos }: { album: Album; photos: Photo[] }) {
     album.change(back, true);
     open((now) => now && back.path);
   };
-  const news = (
+  const status = (
     <div class="deleted" aria-live="polite">
       {deleted && (
         <div class="buttons">
@@ -105,7 +104,7 @@ function Photos({ album, photos }: { album: Album; photos: Photo[] }) {
   };
   return (
     <>
-      {!photo && news}
+      {!photo && status}
       <Grid photos={photos} focus={focus} open={({ path }) => open(path)} />
       {photo && (
         <Viewer
@@ -116,7 +115,7 @@ function Photos({ album, photos }: { album: Album; photos: Photo[] }) {
           remove={remove}
           close={close}
         >
-          {news}
+          {status}
         </Viewer>
       )}
     </>

@@ -82,7 +82,7 @@ function useWindow(element: RefObject<HTMLElement | null>) {
       );
     };
     measure();
-    // The things above the grid grow and shrink, like the list of uploads.
+    // The content above the grid changes in height, like the list of uploads.
     const observer = new ResizeObserver(() => requestAnimationFrame(measure));
     observer.observe(document.body);
     const stop = new AbortController();

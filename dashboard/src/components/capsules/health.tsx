@@ -17,9 +17,11 @@ export function HealthCard({ health }: { health: Health }) {
       <Some title="Lost" named={health.lost} isOpen />
       <Some title="Degraded" named={health.degraded} />
       <Some title="Being repaired" named={health.being_repaired} />
-      {moving > 0 && <p>{count(moving, "capsule moves", "capsules move")} to other places.</p>}
+      {moving > 0 && <p>{count(moving, "file is", "files are")} being moved to other machines.</p>}
       {waiting > 0 && (
-        <p>{count(waiting, "capsule")} will move if the placement program keeps its answer.</p>
+        <p>
+          {count(waiting, "file")} will be moved unless the placement program changes its decision.
+        </p>
       )}
       {left_bytes > 0 && (
         <label>
@@ -27,7 +29,7 @@ export function HealthCard({ health }: { health: Health }) {
           <small>{workOf(health)}</small>
         </label>
       )}
-      <Hindrances health={health} />
+      <Obstacles health={health} />
     </section>
   );
 }
@@ -46,7 +48,7 @@ function Some({ title, named, isOpen = false }: { title: string; named: Named; i
   );
 }
 
-function Hindrances({ health }: { health: Health }) {
+function Obstacles({ health }: { health: Health }) {
   return (
     <>
       {health.members.map(
@@ -60,7 +62,7 @@ function Hindrances({ health }: { health: Health }) {
       {health.warnings.map(({ program, warning, count: capsules, path }) => (
         <p key={`${program} ${warning}`}>
           The placement program <a href={to.program(program)}>{plain(program)}</a> failed for{" "}
-          {count(capsules, "capsule")}, like <a href={to.capsule(path)}>{plain(path)}</a>:{" "}
+          {count(capsules, "file")}, such as <a href={to.capsule(path)}>{plain(path)}</a>:{" "}
           {plain(warning)}
         </p>
       ))}

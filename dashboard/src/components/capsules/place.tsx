@@ -1,51 +1,41 @@
 import { Fragment } from "preact";
 import { useState } from "preact/hooks";
 import { useAccess } from "../../access.ts";
-import { useAsked } from "../../answer.ts";
+import { usePolled } from "../../answer.ts";
 import { call } from "../../api.ts";
+import type { Schemas } from "../../operations.ts";
 import { to } from "../../route.ts";
 import { count, plain } from "../../words.ts";
 import { Problem } from "../problem.tsx";
 import { Name } from "./member.tsx";
 
 const EXPLAIN = "query:capsule.explain.v1";
-const ASK_EVERY_MS = 3_000;
+const POLL_EVERY_MS = 3_000;
 
-/** `query:capsule.explain.v1` */
-interface Explanation {
-  layout: Layout;
-  is_settled: boolean;
-  decided: { program: string; warning: string | null } | null;
-  /** Null if the member does not answer. */
-  members: { member: number; forms: Record<string, number> | null }[];
-}
+type Explanation = Schemas["Explanation"];
+type Layout = Schemas["Layout"];
 
-interface Layout {
-  stripe?: { data: number; parity: number };
-  members: number[];
-}
-
-/** Where the chunks of a capsule lie. Each question goes to all members, so the page asks only on demand. */
+/** Where the chunks of a capsule are stored. The query goes to all members, so it runs only on demand. */
 export function Place({ path }: { path: string }) {
   const [isOpen, setOpen] = useState(false);
   if (!useAccess().may("members")) return null;
   return (
     <details onToggle={(event) => setOpen(event.currentTarget.open)}>
-      <summary>Where it lies</summary>
+      <summary>Where it is stored</summary>
       {isOpen && <Explained path={path} />}
     </details>
   );
 }
 
 function Explained({ path }: { path: string }) {
-  const ask = () => call<Explanation>(EXPLAIN, { path });
-  const { value, error } = useAsked(EXPLAIN + path, ask, { everyMs: ASK_EVERY_MS, ages: true });
+  const ask = () => call(EXPLAIN, { path });
+  const { value, error } = usePolled(EXPLAIN + path, ask, { everyMs: POLL_EVERY_MS, ages: true });
   if (value === null) return <Problem error={error} />;
   return (
     <>
       <Problem error={error} />
       <p>
-        {layoutOf(value.layout)} {!value.is_settled && "The chunks are on their way there. "}
+        {layoutOf(value.layout)} {!value.is_settled && "The chunks are still being moved there. "}
         <Decider decided={value.decided} />
       </p>
       <dl class="facts">
@@ -54,7 +44,7 @@ function Explained({ path }: { path: string }) {
             <dt>
               <Name member={member} />
             </dt>
-            <dd>{forms ? formsOf(forms) : "does not answer"}</dd>
+            <dd>{forms ? formsOf(forms) : "not responding"}</dd>
           </Fragment>
         ))}
       </dl>
@@ -74,8 +64,8 @@ function Decider({ decided }: Pick<Explanation, "decided">) {
 }
 
 function layoutOf({ stripe, members }: Layout): string {
-  if (stripe === undefined) return `${count(members.length, "whole copy", "whole copies")}.`;
-  return `Shards on ${members.length} machines. Any ${stripe.data} of them give all bytes.`;
+  if (stripe == null) return `${count(members.length, "full copy", "full copies")}.`;
+  return `Shards on ${members.length} machines. Any ${stripe.data} of them are enough to rebuild the file.`;
 }
 
 function formsOf(forms: Record<string, number>): string {

@@ -11,7 +11,7 @@ interface Props {
 export function PolicyWords({ policy, trusted }: Props) {
   const chain = (trigger: Transform["trigger"]) => {
     const steps = policy.transform.filter((transform) => transform.trigger === trigger);
-    if (steps.length === 0) return "The bytes stay as they are.";
+    if (steps.length === 0) return "The content is not changed.";
     return steps.map((step, at) => (
       <p key={at}>
         {at > 0 && "Then "}
@@ -45,7 +45,7 @@ export function PolicyWords({ policy, trusted }: Props) {
       {policy.require_signature && (
         <>
           <dt>Trust</dt>
-          <dd>Each transform needs the signature of a trusted publisher.</dd>
+          <dd>Every transform must be signed by a trusted publisher.</dd>
         </>
       )}
     </dl>
@@ -61,7 +61,7 @@ function storageOf({ compression, encryption, dedupe }: Policy): string {
   return [
     compression === "none" ? "Not compressed." : `Compressed with ${compression}.`,
     encryption === "none" ? "Not encrypted." : `Encrypted with ${encryption}.`,
-    dedupe ? "Equal parts are kept once." : "Equal parts are kept each time.",
+    dedupe ? "Duplicate data is stored once." : "Duplicate data is stored each time.",
   ].join(" ");
 }
 

@@ -18,9 +18,9 @@ export function Side({ title, ...source }: Source<Capsule> & { title: string }) 
         {bytes !== undefined && <span class="soft">{size(bytes)}</span>}
       </div>
       {/* A stream that breaks has no reason, and a transform may fail behind the part that is shown. */}
-      {failure !== undefined && <Unread error={new Error(failure)} />}
+      {failure != null && <Unread error={new Error(failure)} />}
       {shown === null && <p class="soft">Reading…</p>}
-      {shown instanceof Error && failure === undefined && <Unread error={shown} />}
+      {shown instanceof Error && failure == null && <Unread error={shown} />}
       {shown instanceof Error && !isDenied(shown) && (
         <button type="button" onClick={again}>
           Try again
@@ -57,7 +57,7 @@ function usePreview(source: Source<Capsule>): [shown: Preview | Error | null, ag
   return [shown, again];
 }
 
-/** Unlike `Problem`, this tells of a broken connection too: the node may answer all other requests. */
+/** Unlike `Problem`, this also reports a lost connection, because the node may answer all other requests. */
 function Unread({ error }: { error: Error }) {
   if (isDenied(error)) return <Denied error={error} />;
   return (
@@ -81,7 +81,7 @@ function Content({ shown, title }: { shown: Preview; title: string }) {
 
 function Picture({ address, title }: { address: string; title: string }) {
   const [pixels, setPixels] = useState<string | null>("");
-  if (pixels === null) return <p class="soft">This browser cannot show the bytes as a picture.</p>;
+  if (pixels === null) return <p class="soft">This browser cannot show this file as a picture.</p>;
   const measure = ({ naturalWidth, naturalHeight }: HTMLImageElement) =>
     setPixels(`${number(naturalWidth)} × ${number(naturalHeight)} pixels`);
   return (

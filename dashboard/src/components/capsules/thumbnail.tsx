@@ -1,7 +1,7 @@
 import { useEffect, useRef, useState } from "preact/hooks";
 import { useAccess } from "../../access.ts";
 import { isDenied } from "../../api.ts";
-import { keptThumbnail, keyOf, type Picture, thumbnail } from "../../capsules/thumbnails.ts";
+import { cachedThumbnail, keyOf, type Picture, thumbnail } from "../../capsules/thumbnails.ts";
 import { asError, sleep } from "../../live.ts";
 import "../../style/gallery.css";
 
@@ -17,8 +17,8 @@ export function Thumbnail({ picture }: { picture: Picture }) {
 function Square({ picture }: { picture: Picture }) {
   const access = useAccess();
   const place = useRef<HTMLSpanElement>(null);
-  const [shown, setShown] = useState<string | Error | undefined>(() => keptThumbnail(picture));
-  const fails = picture.failure !== undefined;
+  const [shown, setShown] = useState<string | Error | undefined>(() => cachedThumbnail(picture));
+  const fails = picture.failure != null;
   useEffect(() => {
     if (fails || place.current === null) return;
     let stop = new AbortController();
@@ -30,7 +30,7 @@ function Square({ picture }: { picture: Picture }) {
         } catch (error) {
           if (signal.aborted) return;
           const isFinal = isDenied(asError(error));
-          setShown(new Error(isFinal ? "may not be read" : "did not load"));
+          setShown(new Error(isFinal ? "no access" : "did not load"));
           if (isFinal) return;
         }
       }
@@ -54,7 +54,7 @@ function Square({ picture }: { picture: Picture }) {
       {typeof shown === "string" ? (
         <img src={shown} alt="" />
       ) : (
-        <small>{fails ? "a transform fails" : shown?.message}</small>
+        <small>{fails ? "a transform failed" : shown?.message}</small>
       )}
     </span>
   );

@@ -97,11 +97,11 @@ function wordsFor({ state, transfer: { file, path, wanted, sent } }: Upload): st
   const progress = `${size(sent)} of ${size(file.size)}`;
   switch (state) {
     case "waiting":
-      return "Waits for its turn.";
+      return "Waiting.";
     case "sending":
       return progress;
     case "interrupted":
-      return `Interrupted at ${progress}. It goes on by itself.`;
+      return `Interrupted at ${progress}. It will resume automatically.`;
     case "failed":
       return "Not added.";
     case "done":

@@ -22,22 +22,23 @@ interface Props {
   children: ComponentChildren;
 }
 
-/** The versions of a file or a folder that lie in the trash. */
+/** The versions of a file or folder that are in the trash. */
 export function Versions({ path, exact = false, children }: Props) {
   const [after, setAfter] = useState<string | null>(null);
-  const input = { path, exact, after, limit: PAGE_ITEMS };
-  const { value, error } = useAnswer<{ versions: Version[]; next?: string }>(
-    "query:trash.list.v1",
-    input,
-  );
+  const { value, error } = useAnswer("query:trash.list.v1", {
+    path,
+    exact,
+    after,
+    limit: PAGE_ITEMS,
+  });
   const versions = value?.versions ?? [];
   return (
     <>
       {!exact && <Problem error={error} />}
       {!exact && value && versions.length === 0 && (
         <p class="empty">
-          Nothing lies here. Deleted and replaced files stay in the trash for 30 days, unless a
-          policy names another time.
+          The trash is empty. Deleted and replaced files stay in the trash for 30 days, unless a
+          policy says otherwise.
         </p>
       )}
       {versions.length > 0 && children}
@@ -53,7 +54,7 @@ export function Versions({ path, exact = false, children }: Props) {
 
 function Item({ path, id, size: bytes, deleted_us, until_us, replaced }: Version) {
   const { sending, send } = useSender();
-  const input = { path, version: id, replace: replaced };
+  const restore = () => send("action:trash.undelete.v1", { path, version: id, replace: replaced });
   return (
     <li>
       <div>
@@ -66,12 +67,8 @@ function Item({ path, id, size: bytes, deleted_us, until_us, replaced }: Version
         </span>
         <Failure sending={sending} />
       </div>
-      <button
-        type="button"
-        disabled={sending.state === "waiting"}
-        onClick={() => send("action:trash.undelete.v1", input)}
-      >
-        {replaced ? "Go back to it" : "Bring back"}
+      <button type="button" disabled={sending.state === "waiting"} onClick={restore}>
+        {replaced ? "Restore this version" : "Restore"}
       </button>
     </li>
   );

@@ -4,8 +4,7 @@ import { useAccess } from "../../access.ts";
 import { useAnswer } from "../../answer.ts";
 import type { Photo } from "../../capsules/album.ts";
 import { nameIn } from "../../capsules/path.ts";
-import { keptThumbnail, keyOf, original, Unshowable } from "../../capsules/thumbnails.ts";
-import type { Rule } from "../../capsules/types.ts";
+import { cachedThumbnail, keyOf, original, Unshowable } from "../../capsules/thumbnails.ts";
 import { asError, sleep } from "../../live.ts";
 import { to } from "../../route.ts";
 import { number, plain } from "../../words.ts";
@@ -24,7 +23,7 @@ interface Props {
   step: (by: number) => void;
   remove: (hasTrash: boolean) => void;
   close: () => void;
-  /** The news of the last deletion. */
+  /** The message about the last deletion. */
   children: ComponentChildren;
 }
 
@@ -33,10 +32,10 @@ export function Viewer({ photo, at, count, step, remove, close, children }: Prop
   const dialog = useRef<HTMLDialogElement>(null);
   const down = useRef<PointerEvent | null>(null);
   const mayRemove = useAccess().may("delete", photo.path);
-  const [asked, setAsked] = useState<string | null>(null);
+  const [confirming, setConfirming] = useState<string | null>(null);
   const hasTrash = useHasTrash(photo.path);
   const name = plain(nameIn(photo.path));
-  const askOrRemove = () => (hasTrash ? remove(true) : setAsked(photo.path));
+  const askOrRemove = () => (hasTrash ? remove(true) : setConfirming(photo.path));
   useLayoutEffect(() => dialog.current?.showModal(), []);
   // The focus is lost when its button goes, and the keys must still work.
   useLayoutEffect(() => {
@@ -77,10 +76,10 @@ export function Viewer({ photo, at, count, step, remove, close, children }: Prop
       >
         <Large key={keyOf(photo)} photo={photo} name={name} />
       </div>
-      {asked === photo.path && (
+      {confirming === photo.path && (
         <div class="buttons" role="alert">
-          <span>The page cannot undo this.</span>
-          <button type="button" onClick={() => setAsked(null)}>
+          <span>This cannot be undone here.</span>
+          <button type="button" onClick={() => setConfirming(null)}>
             Keep it
           </button>
           <button type="button" class="problem" onClick={() => remove(false)}>
@@ -120,7 +119,7 @@ export function Viewer({ photo, at, count, step, remove, close, children }: Prop
 
 /** False until the node has said so. A snapshot of a dataset keeps its files from the trash. */
 function useHasTrash(path: string): boolean {
-  const { value } = useAnswer<Rule>("query:policy.get.v1", { path });
+  const { value } = useAnswer("query:policy.get.v1", { path });
   return value !== null && value.policy.trash !== "off" && !path.startsWith("/zfs/");
 }
 
@@ -138,7 +137,7 @@ function Large({ photo, name }: { photo: Photo; name: string }) {
     return <img src={shown} alt={name} draggable={false} onError={fail} />;
   }
   if (shown === null) {
-    const small = keptThumbnail(photo);
+    const small = cachedThumbnail(photo);
     return typeof small === "string" ? <img src={small} alt="" /> : null;
   }
   // Most browsers decode no HEIC, but the extension `photos` does.

@@ -3,6 +3,7 @@ import { useAnswer } from "../../answer.ts";
 import type { AuditGrant, AuditPage, AuditRecord } from "../../care.ts";
 import { useCell } from "../../cell.ts";
 import { learn, names, whoIs } from "../../names.ts";
+import type { Input } from "../../operations.ts";
 import { to } from "../../route.ts";
 import { number, plain } from "../../words.ts";
 import { Problem } from "../problem.tsx";
@@ -11,12 +12,15 @@ import { Time } from "../time.tsx";
 const ROWS = 15;
 
 /** The filters of `query:audit.list.v1` that the page sets. */
-type Search = { path?: string; before?: number };
+type Search = Pick<Input<"query:audit.list.v1">, "path" | "before">;
 
 export function Audit() {
   const [search, setSearch] = useState<Search>({});
-  const input = { ...search, backwards: true, limit: ROWS };
-  const { value, error } = useAnswer<AuditPage>("query:audit.list.v1", input);
+  const { value, error } = useAnswer("query:audit.list.v1", {
+    ...search,
+    backwards: true,
+    limit: ROWS,
+  });
   const { before, ...newest } = search;
   const next = value?.next;
   return (
@@ -25,16 +29,16 @@ export function Audit() {
       <PathFilter onSearch={(path) => setSearch(path === "" ? {} : { path })} />
       <Problem error={error} />
       {value?.records.length === 0 && (
-        <p class="soft">{next === undefined ? "No change" : "No recent change"} was found.</p>
+        <p class="soft">{next == null ? "No changes" : "No recent changes"} found.</p>
       )}
       {value && <Records {...value} />}
       <p class="buttons">
-        {before !== undefined && (
+        {before != null && (
           <button type="button" onClick={() => setSearch(newest)}>
             Newest
           </button>
         )}
-        {next !== undefined && (
+        {next != null && (
           <button type="button" onClick={() => setSearch({ ...search, before: next })}>
             Older
           </button>
@@ -89,9 +93,9 @@ function Records({ records, grants }: AuditPage) {
 
 /** The grants under which an instruction ran, or the reason for its failure. */
 function authority(record: AuditRecord, known: AuditGrant[]): string {
-  if (record.failure !== undefined) return `Failed: ${record.failure}`;
-  if (record.grants === undefined) return "This machine has no note of the grant.";
-  if (record.grants.length === 0) return "It needed no grant.";
+  if (record.failure != null) return `Failed: ${record.failure}`;
+  if (record.grants == null) return "This machine has no record of the grant.";
+  if (record.grants.length === 0) return "No grant was required.";
   const named = record.grants.map((id) => {
     const grant = known.find((one) => one.id === id);
     return grant ? `grant ${id} (${reach(grant)})` : `grant ${id} (revoked)`;

@@ -15,9 +15,9 @@ type Stored = [to: Setting, at: Setting, zone: Setting];
 export function BackupSetup({ done }: { done: () => void }) {
   const [first, setFirst] = useState<Stored | null>(null);
   const [error, setError] = useState<Error | null>(null);
-  // Asked once: the form sends several changes, and must not begin anew between two of them.
+  // Loaded once: the form sends several changes, and must not reset between them.
   useEffect(() => {
-    const get = (key: string) => call<Setting>(GET, { key });
+    const get = (key: string) => call(GET, { key });
     Promise.all([get("backup.to"), get("backup.at"), get("backup.zone")]).then(setFirst, setError);
   }, []);
   if (first === null) return <Problem error={error} />;
@@ -59,7 +59,7 @@ function Form({ stored: [to, at, storedZone], done }: { stored: Stored; done: ()
           spellcheck={false}
           onInput={(event) => setPlace(event.currentTarget.value)}
         />
-        <small>Choose another disk. The node makes the folder, but not the folders above it.</small>
+        <small>Choose another disk. The node creates the folder, but not its parent folders.</small>
       </label>
       <label class="field">
         <span>Time of day ({plain(shownZone)})</span>
@@ -83,7 +83,7 @@ function Form({ stored: [to, at, storedZone], done }: { stored: Stored; done: ()
         </button>
         {to.value !== "" && (
           <button type="button" disabled={isWaiting} onClick={end}>
-            End the schedule
+            Stop the schedule
           </button>
         )}
       </div>

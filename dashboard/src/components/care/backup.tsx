@@ -18,9 +18,9 @@ const UNITS: [name: string, seconds: number][] = [
   ["minute", 60],
 ];
 
-/** The last good backup on the first page. */
+/** The last good backup on the home page. */
 export function BackupLine() {
-  const { value } = useAnswer<Backups>(BACKUP_STATUS);
+  const { value } = useAnswer(BACKUP_STATUS);
   if (value === null) return null;
   return (
     <p class="more">
@@ -30,7 +30,7 @@ export function BackupLine() {
 }
 
 export function Backup() {
-  const { value, error } = useAnswer<Backups>(BACKUP_STATUS);
+  const { value, error } = useAnswer(BACKUP_STATUS);
   return (
     <section aria-labelledby="backup">
       <h2 id="backup">Backup</h2>
@@ -43,9 +43,9 @@ export function Backup() {
             </b>
           </p>
           {value.last && <Facts {...value.last} />}
-          {value.recovery_key === undefined && <NoKey />}
+          {value.recovery_key == null && <NoKey />}
           <Schedule schedule={value.schedule} />
-          <Actions hasSchedule={value.schedule !== undefined} />
+          <Actions hasSchedule={value.schedule != null} />
         </div>
       )}
     </section>
@@ -53,7 +53,7 @@ export function Backup() {
 }
 
 function Age({ last }: { last: Backups["last"] }) {
-  if (last === undefined) return <>No backup was made yet.</>;
+  if (last == null) return <>No backup has been made yet.</>;
   return (
     <>
       The last good backup was made <Ago ms={last.time_us / 1_000} />.
@@ -65,8 +65,9 @@ function Facts(last: NonNullable<Backups["last"]>) {
   return (
     <>
       <p>
-        It lies at {plain(last.to)}, and holds {size(last.bytes)} up to entry {number(last.index)}
-        {last.capsules ? "" : ", without the bytes of capsules"}.
+        It is stored at {plain(last.to)} and holds {size(last.bytes)} up to entry{" "}
+        {number(last.index)}
+        {last.capsules ? "" : ", without the contents of files"}.
       </p>
       {!last.is_encrypted && <p class="attention">It is not encrypted.</p>}
     </>
@@ -77,8 +78,9 @@ function NoKey() {
   return (
     <>
       <p>
-        Without a recovery key, anybody who gets a backup can read the whole house. This command
-        prints words to write down. Only these words open the backups that follow.
+        Without a recovery key, anyone who gets hold of a backup can read everything in it. This
+        command prints words for you to write down. Later backups can only be opened with those
+        words.
       </p>
       <Command>althing key recovery</Command>
     </>
@@ -87,7 +89,7 @@ function NoKey() {
 
 function Actions({ hasSchedule }: { hasSchedule: boolean }) {
   const [isOpen, setOpen] = useState(false);
-  const { sending, send } = useSender<{ warnings: string[] }>();
+  const { sending, send } = useSender<"action:backup.take.v1">();
   const isWaiting = sending.state === "waiting";
   return (
     <>
@@ -107,7 +109,7 @@ function Actions({ hasSchedule }: { hasSchedule: boolean }) {
       </div>
       <div class="said" aria-live="polite">
         {isWaiting && <p class="soft">The backup is under way. Keep this page open.</p>}
-        {sending.state === "done" && <p>The backup is written.</p>}
+        {sending.state === "done" && <p>The backup is complete.</p>}
         {sending.state === "done" &&
           sending.answer.warnings.map((warning) => (
             <small key={warning} class="attention">
@@ -122,16 +124,18 @@ function Actions({ hasSchedule }: { hasSchedule: boolean }) {
 }
 
 function Schedule({ schedule }: { schedule: Backups["schedule"] }) {
-  if (schedule === undefined) {
+  if (schedule == null) {
     return <p class="soft">No schedule is set.</p>;
   }
   return (
     <>
       <p>
         The schedule writes to {plain(schedule.to)}, with {interval(schedule.interval_seconds)}{" "}
-        between two backups.
+        between backups.
       </p>
-      {schedule.trouble && <p class="problem">Its last try failed: {plain(schedule.trouble)}</p>}
+      {schedule.trouble && (
+        <p class="problem">The last attempt failed: {plain(schedule.trouble)}</p>
+      )}
     </>
   );
 }

@@ -1,6 +1,6 @@
-import { useAsked } from "../../answer.ts";
+import { usePolled } from "../../answer.ts";
 import { call } from "../../api.ts";
-import type { Diagnosis, Finding } from "../../care.ts";
+import type { Finding } from "../../care.ts";
 import { useCell } from "../../cell.ts";
 import { house } from "../../live.ts";
 import { capital, plain } from "../../words.ts";
@@ -9,11 +9,11 @@ import { Problem } from "../problem.tsx";
 
 const CHECK = "query:doctor.check.v1";
 /** Each check writes to the disk and asks all members. */
-const ASK_EVERY_MS = 30_000;
+const POLL_EVERY_MS = 30_000;
 
 export function Checks() {
-  const asking = { everyMs: ASK_EVERY_MS, ages: true };
-  const { value, error } = useAsked(CHECK, () => call<Diagnosis>(CHECK), asking);
+  const polling = { everyMs: POLL_EVERY_MS, ages: true };
+  const { value, error } = usePolled(CHECK, () => call(CHECK), polling);
   const checks = (value?.checks ?? []).map((one) => ({
     ...one,
     findings: value?.findings.filter(({ check }) => check === one.check) ?? [],
@@ -21,7 +21,7 @@ export function Checks() {
   checks.sort((one, other) => other.findings.length - one.findings.length);
   return (
     <section aria-labelledby="checks">
-      <h2 id="checks">Checks of this machine</h2>
+      <h2 id="checks">Checks on this machine</h2>
       <Problem error={error} />
       {value === null && error === null && <p class="soft">The node is checking…</p>}
       <ul class="list padded">
@@ -34,9 +34,9 @@ export function Checks() {
 }
 
 function Check({ check, seen, findings }: { check: string; seen: string; findings: Finding[] }) {
-  const hasBackup = useCell(house)?.last_backup !== undefined;
+  const hasBackup = useCell(house)?.last_backup != null;
   const lack = check === "backup" && !hasBackup ? "none yet" : null;
-  const fault = findings.length > 0 ? "needs you" : lack;
+  const fault = findings.length > 0 ? "needs attention" : lack;
   return (
     <li>
       <div class="apart wraps">
@@ -48,7 +48,7 @@ function Check({ check, seen, findings }: { check: string; seen: string; finding
         <div key={id}>
           <p class="attention">{plain(finding)}</p>
           <p>{plain(remedy)}</p>
-          {command !== undefined && <Command>{plain(command)}</Command>}
+          {command != null && <Command>{plain(command)}</Command>}
         </div>
       ))}
     </li>

@@ -1,6 +1,5 @@
 import { useState } from "preact/hooks";
-import type { Credential } from "../../accounts.ts";
-import { type Alarm, type Delivery, useAlarms } from "../../alarms.ts";
+import { type Alarm, useAlarms } from "../../alarms.ts";
 import { useMqtt } from "../../mqtt.ts";
 import { to } from "../../route.ts";
 import { useSender } from "../../send.ts";
@@ -9,7 +8,7 @@ import { Deliveries } from "../alarms/parts.tsx";
 import { Failure } from "../failure.tsx";
 import { Problem } from "../problem.tsx";
 
-/** The name of each service, and the look of its addresses. */
+/** The name of each service, and an example of its address. */
 const SERVICES = {
   ntfy: ["ntfy", "https://ntfy.sh/TOPIC"],
   gotify: ["Gotify", "https://HOST/message?token=TOKEN"],
@@ -21,11 +20,11 @@ const SERVICES = {
 
 type Service = keyof typeof SERVICES;
 
-/** The receivers of the alarm on the needs of the house. */
+/** The recipients of the alarm that reports problems. */
 export function Notices() {
   const { value, error } = useAlarms();
   const [isAdding, setAdding] = useState(false);
-  const { sending, send, forget } = useSender<{ deliveries: Delivery[] }>();
+  const { sending, send, forget } = useSender<"action:alarm.try.v1">();
   const alarm = value?.alarms.find(({ needs, state }) => needs && state !== "removed");
   const receivers = [...(alarm?.webhooks ?? []), ...(alarm?.mqtt ? ["MQTT"] : [])];
   const added = () => {
@@ -34,19 +33,19 @@ export function Notices() {
   };
   return (
     <section aria-labelledby="notices">
-      <h2 id="notices">Notices</h2>
+      <h2 id="notices">Notifications</h2>
       <Problem error={error} />
       {value && (
         <div class="card">
           {alarm && receivers.length > 0 ? (
             <p>
-              <b>When something needs you, a notice goes to {plain(receivers.join(", "))}.</b>{" "}
+              <b>When there is a problem, a notification goes to {plain(receivers.join(", "))}.</b>{" "}
               <a href={to.alarm(alarm.name)}>See or change the alarm</a>
             </p>
           ) : (
             <p>
-              <b>No notice leaves the house.</b> Only the first page shows a failed backup, or a
-              machine that is away.
+              <b>No notifications are sent.</b> A failed backup or an offline machine shows up only
+              on the home page.
             </p>
           )}
           <div class="buttons">
@@ -56,11 +55,11 @@ export function Notices() {
                 disabled={sending.state === "waiting"}
                 onClick={() => send("action:alarm.try.v1", { name: alarm.name })}
               >
-                Send a trial
+                Send a test
               </button>
             )}
             <button type="button" aria-expanded={isAdding} onClick={() => setAdding(!isAdding)}>
-              Add a receiver…
+              Add a recipient…
             </button>
           </div>
           <div class="said" aria-live="polite">
@@ -85,16 +84,16 @@ function Form({ alarm, name, done }: { alarm: Alarm | undefined; name: string; d
   const [address, setAddress] = useState("");
   // If the alarm refuses the receiver, the next try replaces the credential and leaves no second one.
   const [stored, setStored] = useState<string | null>(null);
-  const { sending, send } = useSender<{ credentials: Credential[] }>();
+  const { sending, send } = useSender();
   const lacksBroker = useMqtt().value?.state === "off" && service === "mqtt";
-  const store = async () => {
+  const store = async (kind: Exclude<Service, "mqtt">) => {
     const list = await send("query:credentials.list.v1", {});
     if (list === null) return null;
     const credential = {
-      name: stored ?? freeName(service, list.credentials),
+      name: stored ?? freeName(kind, list.credentials),
       secret: address.trim(),
     };
-    const format = service === "webhook" ? null : service;
+    const format = kind === "webhook" ? null : kind;
     if (!(await send("action:credentials.store.v1", { ...credential, format }))) return null;
     setStored(credential.name);
     return credential.name;
@@ -103,7 +102,7 @@ function Form({ alarm, name, done }: { alarm: Alarm | undefined; name: string; d
     event.preventDefault();
     const webhooks = [...(alarm?.webhooks ?? [])];
     if (service !== "mqtt") {
-      const webhook = await store();
+      const webhook = await store(service);
       if (webhook === null) return;
       webhooks.push(webhook);
     }
@@ -128,7 +127,7 @@ function Form({ alarm, name, done }: { alarm: Alarm | undefined; name: string; d
       </label>
       {service !== "mqtt" && (
         <label class="field">
-          <span>Address, as the service hands it out</span>
+          <span>Address from the service</span>
           <input
             required
             type="url"
@@ -137,12 +136,12 @@ function Form({ alarm, name, done }: { alarm: Alarm | undefined; name: string; d
             autocomplete="off"
             onInput={(event) => setAddress(event.currentTarget.value)}
           />
-          <small>The address is a secret. The house keeps it encrypted.</small>
+          <small>The address is a secret. It is stored encrypted.</small>
         </label>
       )}
       {lacksBroker && (
         <p>
-          The house has no broker yet. <a href={to.devices}>Connect one under Devices.</a>
+          No broker is connected yet. <a href={to.devices}>Connect one under Devices.</a>
         </p>
       )}
       <div aria-live="polite">
@@ -150,7 +149,7 @@ function Form({ alarm, name, done }: { alarm: Alarm | undefined; name: string; d
       </div>
       <div class="buttons">
         <button type="submit" disabled={sending.state === "waiting" || lacksBroker}>
-          Send notices there
+          Send notifications there
         </button>
       </div>
     </form>

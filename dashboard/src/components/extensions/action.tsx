@@ -1,30 +1,31 @@
 import { useState } from "preact/hooks";
-import { isDenied } from "../../api.ts";
-import type { JsonObject } from "../../json.ts";
+import { hasCause } from "../../api.ts";
+import type { Input, Operation } from "../../operations.ts";
 import { useSender } from "../../send.ts";
 import { Failure } from "../failure.tsx";
 
-type Verb = "activate" | "discard" | "reload" | "disable" | "enable" | "grant" | "revoke";
+type ExtensionAction = Extract<Operation, `action:extension.${string}`>;
 
-/** Sends actions about the extension `name`. `outcome` shows the fate of the last action. */
-export function useAction(name: string) {
+/** Sends actions about an extension. `outcome` shows the result of the last one. */
+export function useAction() {
   const { sending, send } = useSender();
   const [success, setSuccess] = useState("");
-  const act = async (verb: Verb, input: JsonObject = {}, words = "") => {
+  const act = async <Name extends ExtensionAction>(
+    operation: Name,
+    input: Input<Name>,
+    words = "",
+  ) => {
     setSuccess(words);
-    return (await send(`action:extension.${verb}.v1`, { name, ...input })) !== null;
+    return (await send(operation, input)) !== null;
   };
   const isBusy = sending.state === "waiting";
   // That path is reserved for owners, so the grant that the refusal proposes would not help.
-  const isNoOwner =
-    sending.state === "failed" &&
-    isDenied(sending.error) &&
-    sending.error.message.includes("sys/put at /.althing");
+  const isForOwners = sending.state === "failed" && hasCause(sending.error, "owners-only");
   const outcome = (
     <div aria-live="polite">
-      {isBusy && <p class="soft">The node is at work…</p>}
+      {isBusy && <p class="soft">Working…</p>}
       {sending.state === "done" && success !== "" && <p class="soft">{success}</p>}
-      {isNoOwner ? (
+      {isForOwners ? (
         <p class="soft">Only an owner of the realm may change extensions.</p>
       ) : (
         <Failure sending={sending} />

@@ -45,7 +45,7 @@ function ownGrants(request: GrantRequest, requests: GrantRequest[], held: Permit
 }
 
 function Item({ name, request, own }: { name: string; request: GrantRequest; own: Permit[] }) {
-  const { act, isBusy, outcome } = useAction(name);
+  const { act, isBusy, outcome } = useAction();
   const { granted } = request;
   const grants = granted ? own : request.grants;
   const verb = granted ? "revoke" : "grant";
@@ -62,7 +62,7 @@ function Item({ name, request, own }: { name: string; request: GrantRequest; own
             type="button"
             disabled={isBusy}
             aria-label={`${capital(verb)}: ${plain(request.words.join("; "))}`}
-            onClick={() => act(verb, { grants })}
+            onClick={() => act(`action:extension.${verb}.v1`, { name, grants })}
           >
             {capital(verb)}
           </button>

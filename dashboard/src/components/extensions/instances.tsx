@@ -20,12 +20,12 @@ export function Instances({ instances }: { instances: Instance[] }) {
 }
 
 function Behind({ lag }: Pick<Instance, "lag">) {
-  if (lag === null) return <>The machine does not tell its queue.</>;
+  if (lag === null) return <>The machine has not reported its queue.</>;
   if (lag.oldest_us === null) return <>Its queue is empty.</>;
   return (
     <>
-      Its queue has {count(lag.events, "event")}; the oldest came <Ago ms={lag.oldest_us / 1_000} />
-      .
+      Its queue has {count(lag.events, "event")}; the oldest arrived{" "}
+      <Ago ms={lag.oldest_us / 1_000} />.
     </>
   );
 }

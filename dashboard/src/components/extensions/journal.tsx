@@ -1,26 +1,28 @@
 import { useState } from "preact/hooks";
-import { useAsked } from "../../answer.ts";
+import { usePolled } from "../../answer.ts";
 import { call } from "../../api.ts";
-import type { Called, Logged } from "../../extensions.ts";
+import type { Called } from "../../extensions.ts";
 import { to } from "../../route.ts";
 import { number, plain } from "../../words.ts";
 import { Problem } from "../problem.tsx";
 import { Some } from "../some.tsx";
 import { Time } from "../time.tsx";
 
-const ASK_EVERY_MS = 2_000;
+const POLL_EVERY_MS = 2_000;
 const FIRST_ITEMS = 8;
 
-/** Queries and log lines leave no entry in the log, so no news tells of them. */
-function useJournal<T>(operation: string, name: string) {
-  return useAsked(`${operation} ${name}`, () => call<T>(operation, { name }), {
-    everyMs: ASK_EVERY_MS,
+/** Queries and log lines leave no entry in the log, so the page has to poll for them. */
+function useJournal<T>(title: string, name: string, ask: () => Promise<T>) {
+  return usePolled(`${title} of ${name}`, ask, {
+    everyMs: POLL_EVERY_MS,
     ages: true,
   });
 }
 
 export function Journal({ name }: { name: string }) {
-  const { value, error } = useJournal<{ calls: Called[] }>("query:extension.audit.v1", name);
+  const { value, error } = useJournal("calls", name, () =>
+    call("query:extension.audit.v1", { name }),
+  );
   const [onlyFailed, setOnlyFailed] = useState(false);
   const calls = value?.calls.filter((called) => !onlyFailed || called.error !== null).reverse();
   return (
@@ -34,7 +36,7 @@ export function Journal({ name }: { name: string }) {
       </div>
       <Problem error={error} />
       {calls?.length === 0 && (
-        <p class="soft">The leader remembers no {onlyFailed && "failed "}call.</p>
+        <p class="soft">The leader has no {onlyFailed && "failed "}calls on record.</p>
       )}
       <Some items={calls ?? []} first={FIRST_ITEMS} noun="calls">
         {(shown) => (
@@ -70,12 +72,14 @@ function Call({ time_us, operation, target, index, error, count }: Called) {
 }
 
 export function Lines({ name }: { name: string }) {
-  const { value, error } = useJournal<{ lines: Logged[] }>("query:extension.logs.v1", name);
+  const { value, error } = useJournal("log lines", name, () =>
+    call("query:extension.logs.v1", { name }),
+  );
   return (
     <section aria-label="Log lines">
       <h2>Log lines</h2>
       <Problem error={error} />
-      {value?.lines.length === 0 && <p class="soft">The leader remembers no line.</p>}
+      {value?.lines.length === 0 && <p class="soft">The leader has no log lines on record.</p>}
       <Some items={value?.lines.toReversed() ?? []} first={FIRST_ITEMS} noun="lines">
         {(shown) => (
           <ol class="lines">

@@ -6,7 +6,7 @@ import { SHIPPED, ShippedExtension, type ShippedName } from "./shipped.tsx";
 const USES: Record<string, string> = {
   ocr: "Reads the text of photos and scans.",
   embeddings:
-    "Finds files by their meaning. For indexing, the machines get the grants to read and write outside private folders, and to use OCR.",
+    "Finds files by their meaning. For indexing, the machines are granted permission to read and write outside private folders, and to use OCR.",
 };
 
 /** The shipped extensions and the models that the realm lacks. */

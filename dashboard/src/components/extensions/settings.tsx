@@ -4,10 +4,16 @@ import { useAction } from "./action.tsx";
 
 /** Only edited settings are sent, so the others keep following their defaults. */
 export function Settings({ name, settings }: { name: string; settings: Record<string, string> }) {
-  const { act, isBusy, outcome } = useAction(name);
+  const { act, isBusy, outcome } = useAction();
   const [edits, setEdits] = useState(new Map<string, string>());
   const save = async (changes: Iterable<[string, string | null]>) => {
-    if (await act("reload", { settings: Object.fromEntries(changes) }, "Saved."))
+    if (
+      await act(
+        "action:extension.reload.v1",
+        { name, settings: Object.fromEntries(changes) },
+        "Saved.",
+      )
+    )
       setEdits(new Map());
   };
   const submit = (event: SubmitEvent) => {

@@ -5,8 +5,8 @@ import { Staged } from "./staged.tsx";
 
 /** The extensions that the node's binary ships, with their uses. */
 export const SHIPPED = {
-  receipts: "Reads the pictures, PDFs and mails in /receipts, and sums them by month.",
-  photos: "Has a thumbnail made of each picture in /photos.",
+  receipts: "Reads the pictures, PDFs and emails in /receipts and totals them by month.",
+  photos: "Makes a thumbnail of each picture in /photos.",
   vault: "Moves the files that you mark from /documents to /vault, where they are encrypted.",
 };
 
@@ -15,7 +15,7 @@ export type ShippedName = keyof typeof SHIPPED;
 const THUMBNAILS = "photo-thumbnails";
 
 export function useExtensions(): Extension[] | undefined {
-  return useAnswer<{ extensions: Extension[] }>("query:extension.list.v1").value?.extensions;
+  return useAnswer("query:extension.list.v1").value?.extensions;
 }
 
 /** The button for a missing extension, and then the question about its grants. */
@@ -33,7 +33,7 @@ export function ShippedExtension({ name }: { name: ShippedName }) {
 
 /** A task of the same name may be the owner's own, so it stays. */
 function InstallPhotos() {
-  const { value, error } = useAnswer<{ types: { name: string }[] }>("query:jobs.types.v1");
+  const { value, error } = useAnswer("query:jobs.types.v1");
   if (value === null && error === null) return null;
   const hasTask = value?.types.some(({ name }) => name === THUMBNAILS);
   return <Install names={hasTask ? ["photos"] : [THUMBNAILS, "photos"]} label="Install photos" />;

@@ -11,10 +11,10 @@ import { useAction } from "./action.tsx";
 import { RequestWords } from "./grants.tsx";
 import { VersionFacts } from "./version.tsx";
 
-/** The owner's answer to a version that waits. For another version, give another `key`. */
+/** Lets the owner accept or discard a staged version. Use a new `key` for each version. */
 export function Staged({ extension, staged }: { extension: Extension; staged: Version }) {
   const { name, active, waits_for } = extension;
-  const { act, isBusy, outcome } = useAction(name);
+  const { act, isBusy, outcome } = useAction();
   const [ticks, setTicks] = useState<Record<number, boolean>>({});
   const held = extension.grants.map(({ grant }) => grant);
   // An upgrade must not bring back a grant that the owner has refused.
@@ -26,16 +26,18 @@ export function Staged({ extension, staged }: { extension: Extension; staged: Ve
   const accept = (event: SubmitEvent) => {
     event.preventDefault();
     const grants = staged.requests.filter(isTicked).flatMap(({ grants }) => grants);
-    void act("activate", { accept: staged.id, grants });
+    void act("action:extension.activate.v1", { name, accept: staged.id, grants });
   };
   return (
     <form class="card asking" aria-label="Waiting version" onSubmit={accept}>
-      <h2>Version {versionName(staged)} waits for your answer</h2>
+      <h2>Version {versionName(staged)} is waiting for your approval</h2>
       <ul>
         {waits_for.map((sentence) => (
           <li key={sentence}>{plain(sentence)}</li>
         ))}
-        {active && <li class="soft">Until you accept it, the active version stays.</li>}
+        {active && (
+          <li class="soft">The current version stays active until you accept this one.</li>
+        )}
       </ul>
       {staged.requests.map(
         (request, at) =>
@@ -55,7 +57,11 @@ export function Staged({ extension, staged }: { extension: Extension; staged: Ve
         <button type="submit" disabled={isBusy}>
           {staged.requests.some(isTicked) ? "Grant and accept" : "Accept"}
         </button>
-        <button type="button" disabled={isBusy} onClick={() => act("discard")}>
+        <button
+          type="button"
+          disabled={isBusy}
+          onClick={() => act("action:extension.discard.v1", { name })}
+        >
           Discard it
         </button>
       </div>

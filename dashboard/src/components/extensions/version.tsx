@@ -8,7 +8,7 @@ export function VersionFacts({ version }: { version: Version }) {
       <summary>Publisher, events and limits</summary>
       <dl class="facts">
         <dt>Publisher</dt>
-        <dd>{publisher === null ? "Nobody has signed this version." : <code>{publisher}</code>}</dd>
+        <dd>{publisher === null ? "This version is not signed." : <code>{publisher}</code>}</dd>
         <dt>Events</dt>
         <dd>{events.length === 0 ? "None" : `Changes under ${plain(events.join(", "))}`}</dd>
         <dt>Topics</dt>

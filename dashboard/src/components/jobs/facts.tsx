@@ -33,12 +33,13 @@ export function Facts({ job }: { job: Job }) {
 }
 
 function factsOf(job: Job): Record<string, ComponentChildren> {
-  const lost = job.lost > 0 ? `; the worker fell silent ${count(job.lost, "time")}` : "";
+  const allowed = job.attempts === null ? "" : ` of ${number(job.attempts)}`;
+  const lost = job.lost > 0 ? `; the worker stopped responding ${count(job.lost, "time")}` : "";
   return {
     Author: nameOf(job.author),
-    Asked: <Entry index={job.requested} us={job.requested_us} />,
+    Requested: <Entry index={job.requested} us={job.requested_us} />,
     Changed: job.changed !== job.requested && <Entry index={job.changed} us={job.changed_us} />,
-    Attempts: `${number(job.attempt)} of ${number(job.attempts)}${lost}`,
+    Attempts: `${number(job.attempt)}${allowed}${lost}`,
     Priority: job.priority,
     Starts: job.start_us && due(job.start_us),
     Deadline: job.deadline_at_us && due(job.deadline_at_us),

@@ -1,12 +1,12 @@
 import type { ComponentChildren } from "preact";
-import { isKind } from "../../api.ts";
+import { hasCause, isKind } from "../../api.ts";
 import { to } from "../../route.ts";
 import { Command } from "../command.tsx";
 import { Problem } from "../problem.tsx";
 import { Title } from "../title.tsx";
 
 interface Props {
-  /** Absent on the first page of jobs. */
+  /** Absent on the main jobs page. */
   title?: string;
   error: Error | null;
   children: ComponentChildren;
@@ -14,8 +14,7 @@ interface Props {
 
 /** The parts that all pages of jobs share. */
 export function Frame({ title, error, children }: Props) {
-  // A light observer answers with a conflict, too.
-  const isUnswitched = isKind(error, "conflict") && error?.message.includes("runs semantics 1");
+  const isUnswitched = hasCause(error, "semantics-too-old");
   return (
     <div class="jobs">
       {title !== undefined && (
@@ -36,8 +35,8 @@ function Unswitched() {
   return (
     <div class="empty">
       <p>
-        <b>Jobs need semantics 2, and this realm runs semantics 1.</b> This command checks whether
-        all machines are ready:
+        <b>Jobs require semantics 2, and this realm runs semantics 1.</b> This command checks
+        whether all machines are ready:
       </p>
       <Command>althing semantics 2 --dry-run</Command>
       <p>This command switches the realm. Afterwards, no machine can run the first release.</p>

@@ -1,5 +1,5 @@
 import { useLayoutEffect, useRef } from "preact/hooks";
-import { useAsked } from "../../answer.ts";
+import { usePolled } from "../../answer.ts";
 import { call } from "../../api.ts";
 import { useJobs } from "../../jobs/ask.ts";
 import type { Job } from "../../jobs/types.ts";
@@ -41,12 +41,12 @@ function Written({ path }: { path: string }) {
       () => true,
       () => false,
     );
-  const { value } = useAsked(`is a capsule: ${path}`, isCapsule, { everyMs: STAT_EVERY_MS });
+  const { value } = usePolled(`is a capsule: ${path}`, isCapsule, { everyMs: STAT_EVERY_MS });
   return <li>{value ? <a href={to.capsule(path)}>{plain(path)}</a> : plain(path)}</li>;
 }
 
 export function JobLog({ id }: { id: number }) {
-  const { value, error } = useJobs<{ text: string; dropped: number }>("logs", { id });
+  const { value, error } = useJobs("query:jobs.logs.v1", { id });
   if (!value?.text) return <Problem error={error} />;
   return (
     <section aria-label="Log">
@@ -78,7 +78,7 @@ function Printed({
   // Commands like ffmpeg end each line of their progress with a carriage return.
   const lines = text.replace(/\r\n?/g, "\n");
   return (
-    // biome-ignore lint/a11y/useSemanticElements: a group that is no part of a form.
+    // biome-ignore lint/a11y/useSemanticElements: a group that is not part of a form.
     // biome-ignore lint/a11y/noNoninteractiveTabindex: the keyboard must reach a box that scrolls.
     <pre ref={box} tabIndex={0} role="group" aria-label={label}>
       {plain(lines)}

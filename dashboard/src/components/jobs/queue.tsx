@@ -2,6 +2,7 @@ import { useState } from "preact/hooks";
 import { useJobs } from "../../jobs/ask.ts";
 import type { Counts, Job, State } from "../../jobs/types.ts";
 import { DOTS } from "../../jobs/words.ts";
+import type { Input } from "../../operations.ts";
 import { useSender } from "../../send.ts";
 import { capital, count, number, plain } from "../../words.ts";
 import { Failure } from "../failure.tsx";
@@ -32,8 +33,14 @@ function useFilter(): [Filter, (change: Partial<Filter>) => void] {
 
 export function Queue({ counts, group = null }: { counts: Counts; group?: string | null }) {
   const [{ state, type, cursors }, change] = useFilter();
-  const input = { state, type, group, next: cursors.at(-1) ?? null, limit: ROWS };
-  const { value, error } = useJobs<{ jobs: Job[]; next: string | null }>("list", input);
+  const input: Input<"query:jobs.list.v1"> = {
+    state,
+    type,
+    group,
+    next: cursors.at(-1) ?? null,
+    limit: ROWS,
+  };
+  const { value, error } = useJobs("query:jobs.list.v1", input);
   const next = value?.next ?? null;
   return (
     <section aria-label="Queue">
@@ -102,7 +109,7 @@ function States({ counts, chosen, choose }: Choice<State> & { counts: Counts }) 
 }
 
 function Types({ jobs, chosen, choose }: Choice<string> & { jobs: Job[] }) {
-  const offered = useJobs<{ types: { name: string }[] }>("types").value?.types ?? [];
+  const offered = useJobs("query:jobs.types.v1", {}).value?.types ?? [];
   const names = new Set([...offered.map(({ name }) => name), ...jobs.map(({ type }) => type)]);
   if (chosen !== null) names.add(chosen);
   return (
@@ -122,11 +129,12 @@ function Types({ jobs, chosen, choose }: Choice<string> & { jobs: Job[] }) {
 }
 
 function RetryAll({ ids }: { ids: number[] }) {
-  const { sending, send } = useSender<{ jobs: unknown[]; refused: { message: string }[] }>();
+  const { sending, send } = useSender<"action:jobs.retry_many.v1">();
   const answer = sending.state === "done" ? sending.answer : null;
   // A job must be open again before the jobs that wait for it.
-  const input = { ids: [...ids].sort((one, other) => one - other) };
-  const retry = () => sending.state !== "waiting" && send("action:jobs.retry_many.v1", input);
+  const retry = () =>
+    sending.state !== "waiting" &&
+    send("action:jobs.retry_many.v1", { ids: [...ids].sort((one, other) => one - other) });
   return (
     <div class="buttons">
       {ids.length > 0 && (

@@ -4,11 +4,12 @@ import type { Timed } from "../../jobs/ask.ts";
 import { isRush } from "../../jobs/pace.ts";
 import type { Job } from "../../jobs/types.ts";
 import { DOTS, progressOf } from "../../jobs/words.ts";
+import type { Output } from "../../operations.ts";
 import { to } from "../../route.ts";
 import { moment, plain } from "../../words.ts";
 import { Time } from "../time.tsx";
 
-type Listed = Timed<{ jobs: Job[] }>;
+type Listed = Timed<Output<"query:jobs.list.v1">>;
 
 /** Rows keep their places while a person aims at one, and while jobs come too fast to read. */
 export function Rows(props: { fresh: Listed; children: (shown: Job[]) => ComponentChildren }) {
@@ -56,7 +57,7 @@ function renewed(old: Listed, fresh: Listed): Listed {
 }
 
 function Row({ job }: { job: Job }) {
-  const needsPerson = job.state === "dead" || job.waits?.is_stuck;
+  const needsAttention = job.state === "dead" || job.waits?.is_stuck;
   return (
     <li>
       <a href={to.job(job.id)}>
@@ -65,7 +66,7 @@ function Row({ job }: { job: Job }) {
           <span>
             <b>{plain(job.type)}</b> {plain(job.inputs[0] ?? "")}
           </span>
-          <small class={needsPerson ? "attention" : ""}>{noteOf(job)}</small>
+          <small class={needsAttention ? "attention" : ""}>{noteOf(job)}</small>
         </span>
         <small>
           job {job.id} · <Time ms={job.changed_us / 1_000} />
@@ -79,5 +80,5 @@ function noteOf({ state, waits, error, worker, progress }: Job): string {
   if (waits) return plain(waits.text);
   if (state === "dead") return plain(error ?? "");
   const steps = state === "running" && progress ? ` · ${progressOf(progress)}` : "";
-  return worker === null ? "no worker had claimed it" : `on ${plain(worker)}${steps}`;
+  return worker === null ? "not claimed by any worker" : `on ${plain(worker)}${steps}`;
 }

@@ -7,7 +7,7 @@ import { Problem } from "../problem.tsx";
 import { Some } from "../some.tsx";
 
 export function Schedules() {
-  const { value, error } = useJobs<{ schedules: Schedule[] }>("schedules");
+  const { value, error } = useJobs("query:jobs.schedules.v1", {});
   if (!value?.schedules.length) return <Problem error={error} />;
   const refusedFirst = [...value.schedules].sort(
     (one, other) => +other.is_refused - +one.is_refused,
@@ -46,7 +46,7 @@ function Item({ schedule }: { schedule: Schedule }) {
       )}
       {skipped !== null && (
         <small class={is_refused ? "attention" : ""}>
-          The last firing made no job: {plain(skipped)}
+          The last scheduled run was skipped: {plain(skipped)}
         </small>
       )}
     </li>

@@ -70,7 +70,7 @@ function Item({ worker, nowUs }: { worker: Worker; nowUs: number }) {
 }
 
 function stateOf({ is_away, running, slots }: Worker): [dot: string, words: string] {
-  if (is_away) return slots === 0 ? ["ended", "has stopped"] : ["away", "is away"];
+  if (is_away) return slots === 0 ? ["ended", "has stopped"] : ["away", "is offline"];
   if (running.length === 0) return ["catching-up", "is idle"];
   return ["", `is busy: ${number(running.length)} of ${count(slots, "slot")}`];
 }

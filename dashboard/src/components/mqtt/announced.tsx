@@ -1,6 +1,6 @@
 // The devices that announce themselves at the broker.
 
-import { askAgain } from "../../answer.ts";
+import { refreshAll } from "../../answer.ts";
 import { nameWords } from "../../measure.ts";
 import { type Entity, type Mqtt, useEntities } from "../../mqtt.ts";
 import { useSender } from "../../send.ts";
@@ -19,17 +19,17 @@ export function Announced({ mqtt }: { mqtt: Mqtt }) {
   }
   return (
     <div class="announced">
-      <h3>Devices at the broker</h3>
+      <h3>Devices on the broker</h3>
       <Problem error={error} />
       {value === null && error === null && <p class="soft">Listening…</p>}
-      {value !== null && devices.size === 0 && <p class="soft">No device announces itself.</p>}
+      {value !== null && devices.size === 0 && <p class="soft">No device has announced itself.</p>}
       <ul class="list padded">
         {[...devices].map(([device, entities]) => (
           <Device key={device} device={device} entities={entities} recorded={mqtt.inputs} />
         ))}
       </ul>
-      <button type="button" onClick={askAgain}>
-        Look again
+      <button type="button" onClick={refreshAll}>
+        Search again
       </button>
     </div>
   );
@@ -42,7 +42,7 @@ function Device(props: { device: string; entities: Named[]; recorded: Mqtt["inpu
   const open = known.filter(([name]) => !Object.hasOwn(recorded, name));
   const record = async () => {
     for (const [name, { input }] of open) {
-      if (!(await send("action:mqtt.add.v1", { name, ...input }))) return;
+      if (input !== null && !(await send("action:mqtt.add.v1", { name, ...input }))) return;
     }
   };
   const short = (name: string) => plain(name.slice(device.length + 1));

@@ -1,6 +1,6 @@
 import { useState } from "preact/hooks";
-import type { JsonObject } from "../../json.ts";
 import type { Broker } from "../../mqtt.ts";
+import type { Input } from "../../operations.ts";
 import { useSender } from "../../send.ts";
 import { Failure } from "../failure.tsx";
 
@@ -15,7 +15,7 @@ export function BrokerForm({ broker, done }: { broker?: Broker; done?: () => voi
   const submit = async (event: SubmitEvent) => {
     event.preventDefault();
     const address = typed.includes("://") ? typed.trim() : `mqtt://${typed.trim()}`;
-    const input: JsonObject = { ...broker, address, user: user.trim() || null };
+    const input: Input<"action:mqtt.set.v1"> = { ...broker, address, user: user.trim() || null };
     if (input.user === null) input.credential = null;
     if (input.user !== null && secret !== "") {
       const credential = { name: CREDENTIAL, secret, receivers: [address] };
@@ -27,7 +27,7 @@ export function BrokerForm({ broker, done }: { broker?: Broker; done?: () => voi
   return (
     <form class="card broker" onSubmit={submit}>
       <label class="field">
-        <span>Address of the broker</span>
+        <span>Broker address</span>
         <input
           required
           value={typed}
@@ -53,7 +53,7 @@ export function BrokerForm({ broker, done }: { broker?: Broker; done?: () => voi
         <input
           type="password"
           value={secret}
-          placeholder={broker?.credential === undefined ? "" : "as before"}
+          placeholder={broker?.credential == null ? "" : "unchanged"}
           autocomplete="new-password"
           onInput={(event) => setSecret(event.currentTarget.value)}
         />

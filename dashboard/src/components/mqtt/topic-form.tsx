@@ -2,9 +2,9 @@ import { useSender } from "../../send.ts";
 import { Failure } from "../failure.tsx";
 
 const FIELDS = [
-  ["topic", "Topic of the sensor", "tele/cellar/SENSOR"],
+  ["topic", "Sensor topic", "tele/cellar/SENSOR"],
   ["field", "Field with the value, if the messages are JSON", "AM2301.Humidity"],
-  ["unit", "Unit of the values", "%"],
+  ["unit", "Unit", "%"],
   ["name", "Place and quantity", "cellar/humidity"],
 ] as const;
 

@@ -1,21 +1,27 @@
 import { useState } from "preact/hooks";
-import { type Holder, ISSUE, type Issued, tokenName } from "../../people.ts";
+import { type Holder, ISSUE, tokenName } from "../../people.ts";
 import { useSender } from "../../send.ts";
 import { Failure } from "../failure.tsx";
 import { Lifetime } from "./lifetime.tsx";
-import { NewLink, Unreached } from "./link.tsx";
+import { NewLink, Unreachable } from "./link.tsx";
 
 const ROLES: Record<string, [words: string, hint: string]> = {
-  household: ["Lives here", "Sees the house, and changes all files but the private ones."],
-  reader: ["Looks at everything", "Changes nothing. The log shows private names and values too."],
-  operator: ["Looks after the house", "May do everything, also add people and remove you."],
+  household: ["Lives here", "Can see the house and change all files except private ones."],
+  reader: [
+    "Can view everything",
+    "Cannot change anything. The log shows private names and values too.",
+  ],
+  operator: [
+    "Looks after the house",
+    "Can do everything, including adding people and removing you.",
+  ],
 };
 
 export function AddPerson({ others, close }: { others: Holder[]; close: () => void }) {
   const [typed, setTyped] = useState("");
   const [role, setRole] = useState("household");
   const [seconds, setSeconds] = useState(0);
-  const { sending, send } = useSender<Issued>();
+  const { sending, send } = useSender<typeof ISSUE>();
   if (sending.state === "done") {
     const { name, token } = sending.answer;
     return <NewLink title={`The link for ${name}`} token={token} close={close} />;
@@ -29,7 +35,7 @@ export function AddPerson({ others, close }: { others: Holder[]; close: () => vo
   };
   return (
     <form class="card" onSubmit={add}>
-      <Unreached />
+      <Unreachable />
       <label class="field">
         <span>Name</span>
         <input required value={typed} onInput={(event) => setTyped(event.currentTarget.value)} />
@@ -48,11 +54,11 @@ export function AddPerson({ others, close }: { others: Holder[]; close: () => vo
       <Lifetime seconds={seconds} set={setSeconds} mayLast />
       <div aria-live="polite">
         {typed !== "" && name === "" && <p class="problem">A name needs a letter from a to z.</p>}
-        {isTaken && <p class="problem">Somebody else has this name.</p>}
+        {isTaken && <p class="problem">Someone else has this name.</p>}
         <Failure sending={sending} />
       </div>
       <button type="submit" disabled={isWaiting || isTaken || name === ""}>
-        Make the link
+        Create the link
       </button>
     </form>
   );

@@ -12,7 +12,7 @@ interface Props {
 export function Lifetime({ seconds, set, mayLast }: Props) {
   return (
     <label class="field">
-      <span>Ends</span>
+      <span>Expires</span>
       <select value={seconds} onChange={(event) => set(Number(event.currentTarget.value))}>
         {mayLast && <option value={0}>Never</option>}
         {Object.entries(DAYS).map(([words, days]) => (

@@ -15,13 +15,13 @@ export function NewLink(props: { title: string; token: string; close: () => void
   return (
     <section ref={card} class="card secret" tabIndex={-1} aria-label={props.title}>
       <b>{props.title}</b>
-      <p>The page shows it only this once. Anybody who has it gets in.</p>
+      <p>This link is shown only once. Anyone who has it can sign in.</p>
       {origin && <Qr text={link} />}
       {origin !== undefined && <Command>{link}</Command>}
       {origin && (
         <small>
-          Scan it with the phone's camera. If the browser warns of the certificate, continue: the
-          page says how to end that.
+          Scan it with the phone's camera. If the browser warns about the certificate, continue: the
+          page explains how to stop the warning.
         </small>
       )}
       {origin === null && <small>This link works only on the node's own machine.</small>}
@@ -35,18 +35,18 @@ export function NewLink(props: { title: string; token: string; close: () => void
 }
 
 /** Says that no phone reaches the node, and offers to change that. */
-export function Unreached() {
+export function Unreachable() {
   const { sending, send } = useSender();
   if (usePhoneOrigin() !== null) return null;
   const listen = { key: "http.listen", value: `0.0.0.0:${location.port || 80}` };
   return (
     <div class="notice">
-      <b>No phone reaches this node.</b>
-      <span>It listens only on its own machine, so a link opens nowhere else.</span>
+      <b>Phones cannot reach this node.</b>
+      <span>It listens only on its own machine, so links will not work anywhere else.</span>
       <div aria-live="polite">
         <Failure sending={sending} />
         {sending.state === "done" && (
-          <p>Saved. Start the node again, without --listen. Then make the link.</p>
+          <p>Saved. Restart the node without --listen. Then create the link.</p>
         )}
       </div>
       {sending.state !== "done" && (

@@ -1,25 +1,20 @@
 import { useState } from "preact/hooks";
 import { call } from "../../api.ts";
-import type { JsonObject } from "../../json.ts";
 import { asError } from "../../live.ts";
 import { isLoopback, useMembers } from "../../members.ts";
+import type { Output } from "../../operations.ts";
+import type { Send } from "../../send.ts";
 import { useSender } from "../../send.ts";
 import { Command } from "../command.tsx";
 import { Failure } from "../failure.tsx";
 import { Problem } from "../problem.tsx";
 import { useNow } from "../time.tsx";
 import { End } from "./holders.tsx";
-import { TakeBack } from "./take-back.tsx";
+import { Revocable } from "./revocable.tsx";
 
 /** On all addresses of the machine, so that a new one from the router changes nothing. */
 const LISTEN = { key: "peers.listen", value: "0.0.0.0:3001" };
 const LIFETIME_US = 3_600_000_000;
-
-/** `action:member.draft_token.v1` */
-interface Draft {
-  token: string;
-  invite: string;
-}
 
 /** The open invitations, and the button for a new one. */
 export function Invitations() {
@@ -27,28 +22,23 @@ export function Invitations() {
   const addresses = value?.members.flatMap(({ address }) => address ?? []);
   const { drafts, invite, isWaiting, outcome } = useInviting(addresses?.length === 0);
   const nowMs = useNow();
-  const isUnreached =
+  const isUnreachable =
     addresses !== undefined && addresses.length > 0 && addresses.every(isLoopback);
   return (
     <>
       <Problem error={error} />
-      {isUnreached && <Unreached />}
+      {isUnreachable && <Unreachable />}
       <ul class="list padded">
         {value?.invites.map(({ invite, expires_us }) => {
           const token = drafts.find((draft) => draft.invite === invite)?.token;
           return (
-            <TakeBack
-              key={invite}
-              operation="action:member.uninvite.v1"
-              input={{ invite }}
-              before={() => revocations(invite)}
-            >
+            <Revocable key={invite} revoke={(send) => withdraw(invite, send)}>
               <b>Invitation for one machine</b>
               <small>
                 <End us={expires_us} isOver={expires_us < nowMs * 1_000} />
               </small>
               {token && <Join token={token} />}
-            </TakeBack>
+            </Revocable>
           );
         })}
       </ul>
@@ -59,8 +49,8 @@ export function Invitations() {
         </button>
       </div>
       <p class="more">
-        It gets all data and a vote, and its commands may do everything. With three machines, the
-        first page says whether one may fail.
+        The new machine gets all the data and a vote, and its commands have full access. With three
+        machines, the home page shows whether you can afford to lose one.
       </p>
     </>
   );
@@ -69,21 +59,21 @@ export function Invitations() {
 function Join({ token }: { token: string }) {
   return (
     <div class="secret">
-      <p>Run this on the new machine. It is a secret, and the page shows it only this once.</p>
+      <p>Run this on the new machine. It is a secret and is shown only once.</p>
       <Command>{`althing join ${token}`}</Command>
     </div>
   );
 }
 
 /** Says that the members listen only on their own machine, and offers to change that. */
-function Unreached() {
+function Unreachable() {
   const { sending, send } = useSender();
   return (
     <div class="card asking">
-      <b>No other machine reaches this node.</b>
+      <b>Other machines cannot reach this node.</b>
       <div aria-live="polite">
         <Failure sending={sending} />
-        {sending.state === "done" && <p>Saved. Start the node again. Then add the machine.</p>}
+        {sending.state === "done" && <p>Saved. Restart the node, then add the machine.</p>}
       </div>
       <button
         type="button"
@@ -96,15 +86,17 @@ function Unreached() {
   );
 }
 
-/** The changes that take its grants from the key of an invitation. */
-async function revocations(invite: string): Promise<[string, JsonObject][]> {
-  const listed = await call<{ grants: { id: number; subject: string }[] }>("query:grant.list.v1");
-  const own = listed.grants.filter(({ subject }) => subject === `key:${invite}`);
-  return own.map(({ id }) => ["action:grant.revoke.v1", { id }]);
+/** Revokes the grants of an invitation's key, and then the invitation. */
+async function withdraw(invite: string, send: Send): Promise<void> {
+  const { grants } = await call("query:grant.list.v1");
+  for (const { id } of grants.filter(({ subject }) => subject === `key:${invite}`)) {
+    if ((await send("action:grant.revoke.v1", { id })) === null) return;
+  }
+  await send("action:member.uninvite.v1", { invite });
 }
 
 function useInviting(mustListen: boolean) {
-  const [drafts, setDrafts] = useState<Draft[]>([]);
+  const [drafts, setDrafts] = useState<Output<"action:member.draft_token.v1">[]>([]);
   const [isWaiting, setWaiting] = useState(false);
   const [error, setError] = useState<Error | null>(null);
   const { sending, send } = useSender();
@@ -113,9 +105,9 @@ function useInviting(mustListen: boolean) {
     setError(null);
     try {
       if (mustListen) await call("action:config.set.v1", LISTEN);
-      const draft = await call<Draft>("action:member.draft_token.v1");
+      const draft = await call("action:member.draft_token.v1");
       // The realm judges the end by its own clock, which may differ from this device's.
-      const { clock_us } = await call<{ clock_us: number }>("query:realm.status.v1");
+      const { clock_us } = await call("query:realm.status.v1");
       setDrafts([...drafts, draft]);
       const expires_us = clock_us + LIFETIME_US;
       // With this grant, the machine that joins makes itself an owner. Then it revokes the grant.

@@ -1,27 +1,19 @@
 import { useState } from "preact/hooks";
-import { isDenied } from "../../api.ts";
+import { hasCause } from "../../api.ts";
 import { nameIn } from "../../capsules/path.ts";
-import {
-  DAY_SECONDS,
-  freeName,
-  ISSUE,
-  type Issued,
-  sharedFolder,
-  tokenName,
-  useHolders,
-} from "../../people.ts";
+import { DAY_SECONDS, freeName, ISSUE, sharedFolder, tokenName, useHolders } from "../../people.ts";
 import { useSender } from "../../send.ts";
 import { plain } from "../../words.ts";
 import { Failure } from "../failure.tsx";
 import { Holders } from "./holders.tsx";
 import { Lifetime } from "./lifetime.tsx";
-import { NewLink, Unreached } from "./link.tsx";
+import { NewLink, Unreachable } from "./link.tsx";
 import "../../style/people.css";
 
 export function ShareForm({ folder, close }: { folder: string; close: () => void }) {
   const holders = useHolders().value ?? [];
   const [seconds, setSeconds] = useState(7 * DAY_SECONDS);
-  const { sending, send } = useSender<Issued>();
+  const { sending, send } = useSender<typeof ISSUE>();
   const title = `The link to ${plain(nameIn(folder))}`;
   const share = (event: SubmitEvent) => {
     event.preventDefault();
@@ -30,29 +22,30 @@ export function ShareForm({ folder, close }: { folder: string; close: () => void
     const prefix = folder.endsWith("//") ? folder : folder.slice(0, -1);
     void send(ISSUE, { name, role: "guest", prefix, ttl_seconds: seconds });
   };
-  const error = sending.state === "failed" ? sending.error : null;
-  const isPrivate = isDenied(error) && error.message.includes("reserves it for others");
+  const isPrivate = sending.state === "failed" && hasCause(sending.error, "private-folder");
   return (
     <div class="people">
       {sending.state === "done" ? (
         <NewLink title={title} token={sending.answer.token} close={close} />
       ) : (
         <form class="card" onSubmit={share}>
-          <Unreached />
+          <Unreachable />
           <p>
-            A guest sees the files of this folder and below it, and changes nothing. Deleted files,
-            earlier versions and private folders in it stay hidden.
+            A guest can view the files in this folder and its subfolders, but cannot change them.
+            Deleted files, earlier versions and private folders in it stay hidden.
           </p>
           <Lifetime seconds={seconds} set={setSeconds} />
           <div aria-live="polite">
             {isPrivate ? (
-              <p class="soft">This folder is private. Only its holders may share it.</p>
+              <p class="soft">
+                This folder is private. Only the people it is reserved for can share it.
+              </p>
             ) : (
               <Failure sending={sending} />
             )}
           </div>
           <button type="submit" disabled={sending.state === "waiting"}>
-            Make the link
+            Create the link
           </button>
         </form>
       )}

@@ -87,8 +87,8 @@ export function Fields({ receipt, sources }: { receipt: Receipt; sources: Readin
 }
 
 function hintFor(typed: string | undefined, isCorrected: boolean, source?: Source | null): string {
-  if (typed?.trim() === "") return "If this stays empty, the extension's reading counts.";
-  if (isCorrected) return "Set by hand.";
+  if (typed?.trim() === "") return "Leave this empty to use the value that the extension found.";
+  if (isCorrected) return "Set manually.";
   if (!source) return "";
   return plain(
     source.line === null ? `From ${source.text}` : `Line ${source.line}: ${source.text}`,

@@ -70,7 +70,7 @@ function Row({ receipt, isMarked }: { receipt: Receipt; isMarked?: boolean }) {
   const facts = [
     period(date),
     LEFT_OUT[status] || plain(category),
-    isPending && "a correction waits",
+    isPending && "correction pending",
   ];
   return (
     <a href={to.receipt(path)}>

@@ -1,6 +1,5 @@
 import { useAnswer } from "../../answer.ts";
 import { RASTER } from "../../capsules/content.ts";
-import type { Stat } from "../../capsules/types.ts";
 import type { Reading } from "../../receipts/reading.ts";
 import { plain } from "../../words.ts";
 import { Download, Side } from "../capsules/preview.tsx";
@@ -10,10 +9,10 @@ const LINES_MAX = 2_000;
 
 /** The picture and the text of a receipt. A PDF may hold a script, so it shows only its text. */
 export function Paper({ path, reading }: { path: string; reading: Reading | null }) {
-  const { value, error } = useAnswer<Stat>("query:capsule.stat.v1", { path });
+  const { value, error } = useAnswer("query:capsule.stat.v1", { path });
   if (value === null) return <Problem error={error} />;
   const source = { capsule: value.capsule, isRaw: false };
-  const text = reading?.text ? <Text {...reading} /> : <p class="soft">No text was read.</p>;
+  const text = reading?.text ? <Text {...reading} /> : <p class="soft">No text was found.</p>;
   if (!RASTER.test(value.capsule.content_type)) {
     return (
       <section class="card" aria-label="Text">

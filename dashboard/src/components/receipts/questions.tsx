@@ -32,7 +32,7 @@ export function Questions({ receipt, onAnswer }: { receipt: Receipt; onAnswer?: 
               </button>
             ))}
             {isField(doubt.field) && answersTo(doubt, receipt).length === 0 && (
-              <small>Type it on the page of the receipt.</small>
+              <small>Open the receipt to enter it.</small>
             )}
           </div>
         </fieldset>
@@ -60,6 +60,6 @@ function answersTo({ field, candidates }: Doubt, receipt: Receipt): Answer[] {
   if (field === "correction") {
     return (correction.content ?? content) === content ? [] : [["Keep the correction", {}]];
   }
-  const ignore: Answer = ["It is no receipt", { ignore: true }];
+  const ignore: Answer = ["Not a receipt", { ignore: true }];
   return total === "" ? [ignore] : [[`${price(total, currency)} is right`, { total }], ignore];
 }

@@ -27,7 +27,7 @@ export function ExtensionNotice() {
   return (
     <div class="card asking">
       <p>
-        <b>The extension {runs ? "lacks grants" : STATES[value.state][1]}.</b> New files and
+        <b>The extension {runs ? "is missing grants" : STATES[value.state][1]}.</b> New files and
         corrections may have to wait. <a href={to.extension(EXTENSION)}>Have a look</a>
       </p>
     </div>
@@ -38,7 +38,7 @@ export function ExtensionNotice() {
 export function ModelNotice({ receipts }: { receipts: Receipt[] }) {
   const { value, error } = useModels();
   const waiting = receipts.filter(({ status }) => status === "waiting");
-  const files = count(waiting.length, "file waits", "files wait");
+  const files = count(waiting.length, "file is waiting", "files are waiting");
   const missing = value?.models.find(({ name, installed }) => name === "ocr" && !installed);
   // A person with only text PDFs never needs the model.
   if (missing && (waiting.length > 0 || receipts.length === 0)) {
@@ -59,7 +59,7 @@ export function ModelNotice({ receipts }: { receipts: Receipt[] }) {
     <details>
       <summary>{files} for text recognition.</summary>
       <p class="soft">
-        The last try ended so: {capital(plain(waiting[0]?.doubts[0]?.reason ?? ""))}
+        Result of the last attempt: {capital(plain(waiting[0]?.doubts[0]?.reason ?? ""))}
       </p>
     </details>
   );

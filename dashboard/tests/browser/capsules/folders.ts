@@ -7,11 +7,11 @@ import { checkAccess, checkWidth } from "../../support/checks.ts";
 
 /** Each page, and words that are there once it is complete. */
 const PAGES: [hash: string, words: string][] = [
-  ["#/capsules", ODD_SHOWN],
-  ["#/capsules/photos/board.png", "64 × 32 pixels"],
+  ["#/files", ODD_SHOWN],
+  ["#/files/photos/board.png", "64 × 32 pixels"],
   ["#/policies", "resize runs with width 64."],
   [to.capsule(`/${ODD}/${ODD}`), "Download"],
-  ["#/store", "Free disk"],
+  ["#/store", "Free space"],
   ["#/datasets", "There are no datasets yet."],
 ];
 
@@ -33,19 +33,19 @@ export function folders(shelf: Shelf): void {
 
   test("odd names are text, and the keyboard follows their links", async (t) => {
     await shelf.put("/gap//a", "behind two slashes");
-    const page = await shelf.open(t, "#/capsules");
+    const page = await shelf.open(t, "#/files");
     for (const name of [`${ODD_SHOWN}/`, "bytes"])
       await page.getByRole("link", { name }).press("Enter");
     assert.equal(await page.locator("pre").innerText(), ODD_SHOWN);
     assert.equal(await page.locator("#page img").count(), 0);
-    await page.getByLabel("Folders above").getByText("Capsules").press("Enter");
+    await page.getByLabel("Parent folders").getByText("Files").press("Enter");
     for (const name of ["gap/", "(no name)/", "bytes"])
       await page.getByRole("link", { name }).press("Enter");
     await page.getByText("behind two slashes").waitFor();
   });
 
   test("a folder fills while it is open, and has pages", async (t) => {
-    const page = await shelf.open(t, "#/capsules/many/");
+    const page = await shelf.open(t, "#/files/many/");
     await page.getByText("This folder is empty.").waitFor();
     for (let name = 10; name <= 60; name += 1) await shelf.put(`/many/${name}.txt`, "");
     await page.getByRole("link", { name: "Next page" }).click();
@@ -57,7 +57,7 @@ export function folders(shelf: Shelf): void {
 
   test("renaming replaces nothing, and removing asks first", async (t) => {
     for (const name of ["a", "b"]) await shelf.put(`/notes/${name}`, name);
-    const page = await shelf.open(t, "#/capsules/notes/a", "phone");
+    const page = await shelf.open(t, "#/files/notes/a", "phone");
     await press(page, "Rename…");
     await page.getByLabel("New name").fill("b");
     await press(page, "Rename it");
@@ -72,10 +72,10 @@ export function folders(shelf: Shelf): void {
     assert.deepEqual(await shelf.pathsIn("/notes/"), ["/notes/b"]);
     assert.equal(String(await shelf.get("/notes/b")), "b");
     await page.goBack();
-    await page.getByText("No capsule has this path.").waitFor();
+    await page.getByText("There is no file at this path.").waitFor();
     await goTo(page, to.house);
     for (const words of [
-      "put the capsule /notes/b",
+      "put the file /notes/b",
       "moved /notes/a to /notes/c",
       "deleted /notes/c",
     ]) {
@@ -91,16 +91,14 @@ export function folders(shelf: Shelf): void {
     const signedIn = { page: async () => `${node.address}/#token=${token}` };
     const page = await shelf.open(t, "#/", "phone", signedIn);
     await page.getByRole("heading", { name: "phone" }).waitFor();
-    assert.deepEqual(await page.locator("#page > nav :is(a, button)").allInnerTexts(), [
-      "Capsules",
-    ]);
+    assert.deepEqual(await page.locator("#page > nav :is(a, button)").allInnerTexts(), ["Files"]);
     await page.getByText("This folder is empty.").waitFor();
     await choose(page, [["a.txt", "secret"]]);
     await page.locator(".files").getByText("a.txt").click();
-    await page.getByText("which takes the grant sys/get_raw").waitFor();
+    await page.getByText("which requires the grant sys/get_raw").waitFor();
     assert.equal(await page.locator("pre").innerText(), "SECRET");
     assert.equal(await page.locator(".old, .notice").count(), 0);
-    await page.goto(`${node.address}/#/capsules/other/`);
+    await page.goto(`${node.address}/#/files/other/`);
     await page.getByText("This token may not see this list.").waitFor();
   });
 

@@ -30,7 +30,7 @@ export function gallery(shelf: Shelf): void {
   });
 
   test("a phone adds photos, sees them by day, deletes one and brings it back", async (t) => {
-    const page = await shelf.open(t, "#/capsules/roll/", "phone");
+    const page = await shelf.open(t, "#/files/roll/", "phone");
     const photos: [string, Buffer][] = [
       ["a.jpg", takenAt(JPEG, "2023:05:02 08:00:00")],
       ["b.jpg", takenAt(JPEG, "2024:07:01 23:30:00")],
@@ -65,7 +65,7 @@ export function gallery(shelf: Shelf): void {
   test("without a trash, the viewer asks before it deletes", async (t) => {
     await shelf.node.call("action:policy.set.v1", { prefix: "/final", policy: { trash: "off" } });
     await shelf.put("/final/a.png", picture());
-    const page = await shelf.open(t, "#/capsules/final/");
+    const page = await shelf.open(t, "#/files/final/");
     await tile(page, "a.png").press("Enter");
     await page.getByRole("dialog").waitFor();
     await page.keyboard.press("Delete");
@@ -93,7 +93,7 @@ export function gallery(shelf: Shelf): void {
     await press(page, "Close");
     await find(page, ".PNG");
     await page.locator(".results img").waitFor();
-    await page.getByText("lacks the model").waitFor();
+    await page.getByText("requires a model that is not installed").waitFor();
     assert.equal(await page.locator(".results li").count(), 2);
     await checkWidth(page, "a search");
     await checkAccess(page, "a search");
@@ -104,7 +104,7 @@ export function gallery(shelf: Shelf): void {
     await shelf.put("/processed_photos/x/new.heic.jpg", JPEG);
     for (const name of ["new", "old"]) await shelf.put(`/photos/x/${name}.heic`, "no browser's");
     await shelf.put("/processed_photos/x/old.heic.jpg", JPEG);
-    const page = await shelf.open(t, "#/capsules/photos/x/");
+    const page = await shelf.open(t, "#/files/photos/x/");
     await tile(page, "old.heic").locator("img").waitFor();
     await tile(page, "new.heic").getByText("cannot be shown").waitFor();
   });
@@ -112,7 +112,7 @@ export function gallery(shelf: Shelf): void {
   test("a search finds a Mac's umlaut, and words in another order", async (t) => {
     for (const name of ["Oma Mu\u0308ller", "Opa Mu\u0308ller"])
       await shelf.put(`/kin/${name}`, "a");
-    const page = await shelf.open(t, "#/capsules/kin/");
+    const page = await shelf.open(t, "#/files/kin/");
     await find(page, "Müller oma");
     await page.locator(".results").getByText("Oma M").waitFor();
     assert.equal(await page.locator(".results li").count(), 1);
@@ -141,7 +141,7 @@ export function gallery(shelf: Shelf): void {
   });
 
   test("of many uploads, the failed ones show first, and one button tries them again", async (t) => {
-    const page = await shelf.open(t, "#/capsules/heap/", "phone");
+    const page = await shelf.open(t, "#/files/heap/", "phone");
     const refusal = { status: 507, json: { error: { kind: "exhausted", message: "disk: full" } } };
     await page.route(/heap%2F2[01]\?/, (route) => route.fulfill(refusal), { times: 2 });
     await choose(

@@ -14,15 +14,15 @@ export function keeping(shelf: Shelf): void {
     await page.getByRole("link", { name: "notes 1 file, 3 bytes" }).click();
     await page.getByLabel("Name of a new snapshot").fill("monday");
     await press(page, "Take a snapshot");
-    await page.getByText("Changes since, and rolling back").click();
-    await page.getByText("The dataset is as in this snapshot.").waitFor();
+    await page.getByText("See changes or roll back").click();
+    await page.getByText("Nothing has changed since this snapshot.").waitFor();
     await node.call("action:capsule.remove.v1", { path: `/zfs/notes/${ODD}` });
     await page.getByText(`${ODD_SHOWN} removed`).waitFor();
     await press(page, "Roll back");
-    await page.getByText("The dataset is as in this snapshot.").waitFor();
+    await page.getByText("Nothing has changed since this snapshot.").waitFor();
     assert.equal(String(await shelf.get(`/zfs/notes/${ODD}`)), "abc");
     await goTo(page, "#/programs/zfs");
-    await page.getByText("It holds 1 capsule, 3 bytes in all.").waitFor();
+    await page.getByText("It holds 1 file, 3 bytes in total.").waitFor();
   });
 
   test("a capsule says where it lies, and the store names a program that fails", async (t) => {
@@ -30,13 +30,13 @@ export function keeping(shelf: Shelf): void {
     const policy = { placement: { program: "placement", args: { scheme: "2+1" } } };
     await node.call("action:policy.set.v1", { prefix: "/coded", policy });
     await shelf.put("/coded/a.txt", "one node cannot keep three shards");
-    const page = await shelf.open(t, "#/capsules/coded/a.txt", "phone");
+    const page = await shelf.open(t, "#/files/coded/a.txt", "phone");
     await page.getByText("The program placement decides with scheme 2+1.").waitFor();
-    await page.getByText("Where it lies").click();
-    await page.getByText(/1 whole copy\. This is the default, because .* 2\+1/).waitFor();
+    await page.getByText("Where it is stored").click();
+    await page.getByText(/1 full copy\. This is the default, because .* 2\+1/).waitFor();
     await page.getByText("copy: 1 chunk").waitFor();
     await goTo(page, "#/store");
-    await page.getByText("All capsules are whole.").waitFor();
-    await page.getByText("The placement program placement failed for 1 capsule").waitFor();
+    await page.getByText("All files are intact.").waitFor();
+    await page.getByText("The placement program placement failed for 1 file").waitFor();
   });
 }

@@ -9,7 +9,7 @@ export function manyPhotos(world: MadeUpWorld): void {
     const page = await world.open("#/", "phone", true);
     t.after(() => page.context().close());
     const begun = Date.now();
-    await page.evaluate(() => location.assign("#/capsules/roll/"));
+    await page.evaluate(() => location.assign("#/files/roll/"));
     await page.getByRole("button", { name: "00000.png" }).locator("img").waitFor();
     const openMs = Date.now() - begun;
     const frames = await page.evaluate(scrollThrough);

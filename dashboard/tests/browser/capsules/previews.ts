@@ -8,7 +8,7 @@ const SCRIPT = `<svg xmlns="http://www.w3.org/2000/svg"><script>localStorage.hac
 
 export function previews(shelf: Shelf): void {
   test("a picture shows before and after its transform, and follows the policy", async (t) => {
-    const page = await shelf.open(t, "#/capsules/photos/board.png");
+    const page = await shelf.open(t, "#/files/photos/board.png");
     const sides = [
       ["Original", "128 × 64", picture()],
       ["After resize", "64 × 32", await shelf.get("/photos/board.png")],
@@ -30,42 +30,42 @@ export function previews(shelf: Shelf): void {
 
   test("a transform that fails shows its reason", async (t) => {
     await shelf.put("/photos/cut.png", picture().subarray(0, 50));
-    const page = await shelf.open(t, "#/capsules/photos/cut.png", "phone");
+    const page = await shelf.open(t, "#/files/photos/cut.png", "phone");
     await page
       .getByRole("alert")
       .getByText(/transform resize: \w+/)
       .waitFor();
-    await goTo(page, "#/capsules/photos/");
-    await page.getByText("a transform fails").waitFor();
+    await goTo(page, "#/files/photos/");
+    await page.getByText("a transform failed").waitFor();
   });
 
   test("previews and downloads are bounded", async (t) => {
     await shelf.put("/large/text", "€".repeat(1 << 20));
     await shelf.put("/large/picture.png", Buffer.alloc((24 << 20) + 1));
-    const page = await shelf.open(t, "#/capsules/large/text");
+    const page = await shelf.open(t, "#/files/large/text");
     await page.getByText("This is only the beginning.").waitFor();
     assert.equal(await page.locator("pre").innerText(), "€".repeat((16 << 10) / 3));
     await shelf.put("/large/text", Buffer.of(0xff));
     await page.getByText("Only pictures and text have a preview.").waitFor();
-    await goTo(page, "#/capsules/large/picture.png");
-    await page.getByText("A picture over 24 MiB has no preview.").waitFor();
+    await goTo(page, "#/files/large/picture.png");
+    await page.getByText("Pictures over 24 MiB have no preview.").waitFor();
     await pretend(page, { size: 2 ** 30 + 1 });
-    await goTo(page, "#/capsules/large/text");
+    await goTo(page, "#/files/large/text");
     await page.getByText("1 GiB", { exact: true }).waitFor();
     await press(page, "Download");
-    await page.getByText("The page saves at most 1 GiB.").waitFor();
+    await page.getByText("The page can download up to 1 GiB.").waitFor();
   });
 
   test("a script in a capsule never runs, not even from the address of its download", async (t) => {
-    const page = await shelf.open(t, "#/capsules");
+    const page = await shelf.open(t, "#/files");
     const tab = await page.context().newPage();
     for (const [name, words] of [
       ["a.svg", SCRIPT],
-      ["a.png", "cannot show the bytes"],
+      ["a.png", "cannot show this file"],
       ["a.html", SCRIPT],
     ] as const) {
       await shelf.put(`/scripts/${name}`, SCRIPT);
-      await goTo(page, `#/capsules/scripts/${name}`);
+      await goTo(page, `#/files/scripts/${name}`);
       await page.getByText(words).waitFor();
       const [saved] = await Promise.all([page.waitForEvent("download"), press(page, "Download")]);
       await assert.rejects(tab.goto(saved.url()), /Download is starting|ERR_ABORTED/);

@@ -36,33 +36,33 @@ export function store(shelf: Shelf): void {
     await node.call("action:capsule.remove.v1", { path: "/gone" });
     await node.call("action:trash.empty.v1", { path: "/gone" });
     const page = await shelf.open(t, "#/");
-    await page.getByRole("link", { name: "The store" }).click();
+    await page.getByRole("link", { name: "Storage" }).click();
     await press(page, "Verify the copies");
-    await page.getByText(/kitchen: read [1-9].* No capsule is damaged/).waitFor();
+    await page.getByText(/kitchen: read [1-9].* No files are damaged/).waitFor();
     await press(page, "Free unused space");
     await page.getByText(/kitchen: freed [1-9]/).waitFor();
     await pretend(page, { paths: 10, to_fill: 3, to_measure: 1, done_bytes: 9, left_bytes: 3 });
     assert.equal(await page.getByLabel("3 bytes left").getAttribute("value"), "9");
-    assert.equal(await page.getByLabel("3 capsules to copy").getAttribute("value"), "7");
-    assert.equal(await page.getByLabel("1 capsule to measure").getAttribute("value"), "9");
+    assert.equal(await page.getByLabel("3 files to copy").getAttribute("value"), "7");
+    assert.equal(await page.getByLabel("1 file to measure").getAttribute("value"), "9");
   });
 
   test("a new realm says what will be here, and then counts its copies", async (t) => {
     const [first, second] = [new Machine(), new Machine()];
     t.after(() => Promise.all([first.remove(), second.remove()]));
     await first.up();
-    const page = await shelf.open(t, "#/capsules", "phone", first);
-    await page.getByText("There are no capsules yet.").waitFor();
+    const page = await shelf.open(t, "#/files", "phone", first);
+    await page.getByText("There are no files yet.").waitFor();
     await goTo(page, "#/policies");
     await page.getByText("There are no policies yet.").waitFor();
     await first.fetch("/v1/capsules/a", { method: "PUT", body: "abc" });
     await second.join(first);
     await goTo(page, "#/store");
-    await page.getByText("1 capsule, 3 bytes in all.").waitFor();
+    await page.getByText("1 file, 3 bytes in total.").waitFor();
     await page.getByText("has its share").nth(1).waitFor();
-    await page.getByText("All capsules are whole.").waitFor();
+    await page.getByText("All files are intact.").waitFor();
     await second.kill();
-    await page.getByText("1 capsule is degraded").waitFor();
+    await page.getByText("1 file is degraded").waitFor();
     await page.locator(".dot.away").waitFor();
   });
 
@@ -71,7 +71,7 @@ export function store(shelf: Shelf): void {
     t.after(() => Promise.all([member.remove(), observer.remove()]));
     await member.upFor("0.0.0.0");
     await observer.observe(member);
-    const page = await shelf.open(t, "#/capsules", "phone", observer);
-    await page.getByText("This machine is an observer, so it has no capsules.").waitFor();
+    const page = await shelf.open(t, "#/files", "phone", observer);
+    await page.getByText("This machine is an observer, so it has no files.").waitFor();
   });
 }

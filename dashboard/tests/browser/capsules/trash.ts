@@ -8,23 +8,25 @@ export function trash(shelf: Shelf): void {
     await shelf.node.call("action:capsule.remove.v1", { path: `/bin/${ODD}` });
     await shelf.put("/bin/letter", "first");
     await shelf.put("/bin/letter", "the second");
-    const page = await shelf.open(t, "#/capsules/bin/", "phone");
+    const page = await shelf.open(t, "#/files/bin/", "phone");
     await page.getByRole("link", { name: "Trash" }).click();
     await page.getByText(ODD_SHOWN).waitFor();
-    await press(page, "Bring all deleted files back");
-    await page.getByText("Brought back 1 file. 1 file with newer content stayed.").waitFor();
+    await press(page, "Restore all deleted files");
+    await page
+      .getByText("Restored 1 file. 1 file skipped because a newer version exists.")
+      .waitFor();
     assert.equal(String(await shelf.get(`/bin/${ODD}`)), "deleted");
 
     await page.getByRole("link", { name: "/bin/letter" }).click();
     await page.getByRole("heading", { name: "Earlier versions" }).waitFor();
-    await press(page, "Go back to it");
+    await press(page, "Restore this version");
     await page.getByText("10 bytes · replaced").waitFor();
     assert.equal(String(await shelf.get("/bin/letter")), "first");
 
     await goTo(page, "#/trash/bin/");
     await press(page, "Empty the trash…");
-    await press(page, "Destroy them");
-    await page.getByText("Destroyed 1 file.").waitFor();
-    await page.getByText("Nothing lies here.").waitFor();
+    await press(page, "Delete them permanently");
+    await page.getByText("Permanently deleted 1 file.").waitFor();
+    await page.getByText("The trash is empty.").waitFor();
   });
 }

@@ -11,7 +11,7 @@ const SECOND_PIECE = new RegExp(`offset=${MIB}$`);
 
 export function uploads(shelf: Shelf): void {
   test("a phone adds files and photos, and no photo replaces another", async (t) => {
-    const page = await shelf.open(t, "#/capsules/trip/", "phone");
+    const page = await shelf.open(t, "#/files/trip/", "phone");
     await choose(page, [
       [ODD, "odd"],
       ["empty", ""],
@@ -30,17 +30,17 @@ export function uploads(shelf: Shelf): void {
   });
 
   test("dropped files are added, unless they are too many", async (t) => {
-    const page = await shelf.open(t, "#/capsules/dropped/");
+    const page = await shelf.open(t, "#/files/dropped/");
     await page.getByText("This folder is empty.").waitFor();
     await page.evaluate(drop, 1_001);
-    await page.getByText("at most 1,000 files can wait").waitFor();
+    await page.getByText("at most 1,000 files can be queued").waitFor();
     await page.evaluate(drop, 2);
     await page.getByText("2 of 2 files added.").waitFor();
     assert.deepEqual(await textsIn(shelf, "/dropped/"), ["0", "1"]);
   });
 
   test("after lost answers, no byte is sent twice and no capsule is made twice", async (t) => {
-    const page = await shelf.open(t, "#/capsules/lossy/");
+    const page = await shelf.open(t, "#/files/lossy/");
     const offsets: number[] = [];
     page.on("request", (request) => {
       if (request.method() === "PUT") offsets.push(Number(request.url().split("offset=")[1]));
@@ -56,7 +56,7 @@ export function uploads(shelf: Shelf): void {
   });
 
   test("if another writer takes the path meanwhile, both capsules stay", async (t) => {
-    const page = await shelf.open(t, "#/capsules/race/");
+    const page = await shelf.open(t, "#/files/race/");
     await onFinish(page, (route) => shelf.put("/race/a", "theirs").then(() => route.continue()));
     await choose(page, [["a", "ours"]]);
     await page.getByText("Added under a new name").waitFor();
@@ -64,7 +64,7 @@ export function uploads(shelf: Shelf): void {
   });
 
   test("an upload that is stopped leaves nothing, and the next one begins", async (t) => {
-    const page = await shelf.open(t, "#/capsules/stopped/");
+    const page = await shelf.open(t, "#/files/stopped/");
     await page.route(SECOND_PIECE, () => {});
     await choose(page, [
       ["film", FILM],
@@ -78,7 +78,7 @@ export function uploads(shelf: Shelf): void {
 
   test("while the node is dead, the list stays and an upload waits", async (t) => {
     await shelf.put("/dead/before", "a");
-    const page = await shelf.open(t, "#/capsules/dead/", "phone");
+    const page = await shelf.open(t, "#/files/dead/", "phone");
     await page.locator(".files").getByText("before").waitFor();
     await page.route(SECOND_PIECE, (route) => shelf.node.kill().then(() => route.continue()), {
       times: 1,

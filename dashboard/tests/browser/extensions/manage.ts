@@ -15,7 +15,7 @@ export function manage(office: Office): void {
     await shows(page, "State", "Reloaded.");
     await page.getByLabel("date_order").fill("sideways");
     await press(page, "Save and reload");
-    await shows(page, "Settings", "stays as it was");
+    await shows(page, "Settings", "is unchanged");
     await page.getByLabel("date_order").fill("day-first");
     await press(page, "Save and reload");
     await shows(page, "Settings", "Saved.");
@@ -25,10 +25,10 @@ export function manage(office: Office): void {
     await shows(page, "State", "is disabled.");
     await office.correct("/receipts/early.pdf", { category: "gifts" });
     await goTo(page, "#/receipts/early.pdf");
-    await page.getByText("A correction waits for the extension.").waitFor();
+    await page.getByText("A correction is waiting for the extension.").waitFor();
     await page.getByRole("link", { name: "Have a look" }).click();
     await press(page, "Enable");
-    await shows(page, "State", "runs.");
+    await shows(page, "State", "is running.");
   });
 
   test("the first page leads to a failing extension, and a grant mends it", async (t) => {
@@ -42,7 +42,7 @@ export function manage(office: Office): void {
     await page.getByLabel("Only failures").check();
     await shows(page, "Journal", "denied");
     await press(page, "Grant: write everything under /reports/receipts");
-    await shows(page, "State", "runs.");
+    await shows(page, "State", "is running.");
   });
 
   test("an upgrade waits for an answer, and brings no revoked grant back", async (t) => {

@@ -20,14 +20,14 @@ export function receipts(office: Office): void {
     ]);
     await choose(page, [["image.png", picture()]], "Take a photo");
     await shows(page, "Totals", /0\.30 EUR\s*January 2025/);
-    await page.getByText("is missing. 1 file waits for it.").waitFor();
+    await page.getByText("is missing. 1 file is waiting for it.").waitFor();
     await checkPage(page);
     await press(page, "4 Mar 2025");
     await shows(page, "Totals", "March 2025");
     await page.getByLabel("Review").getByRole("link", { name: "Harbour" }).click();
     await page.getByLabel("Currency", { exact: true }).fill("usd");
     await press(page, "Save");
-    await page.getByText("Counts with 7.00 USD on 4 Mar 2025.").waitFor();
+    await page.getByText("Counted as 7.00 USD on 4 Mar 2025.").waitFor();
     await goTo(page, "#/receipts/image.png");
     await page.getByRole("img").waitFor();
     assert.equal(await page.locator(".old").count(), 0);
@@ -39,18 +39,18 @@ export function receipts(office: Office): void {
     const total = page.getByLabel("Total", { exact: true });
     await total.fill("1.234");
     await total.press("Enter");
-    await shows(page, "Values", "two readings");
+    await shows(page, "Values", "is ambiguous");
     await checkPage(page);
     await total.fill("1.234,56");
     await office.correct("/receipts/early.pdf", { merchant: "Typed elsewhere" });
     await page.getByRole("heading", { name: "Typed elsewhere" }).waitFor();
     await total.press("Enter");
-    await page.getByText("Counts with 1,234.56 EUR").waitFor();
+    await page.getByText("Counted as 1,234.56 EUR").waitFor();
     assert.equal(await page.locator("h1").innerText(), "Typed elsewhere");
     await press(page, "Leave it out");
-    await page.getByText("Not in the totals: left out by hand.").waitFor();
+    await page.getByText("Not in the totals: left out manually.").waitFor();
     await press(page, "Undo corrections");
-    await page.getByText("Counts with 0.10 EUR").waitFor();
+    await page.getByText("Counted as 0.10 EUR").waitFor();
   });
 
   test("the CSV equals that of the command line, and odd names stay text", async (t) => {

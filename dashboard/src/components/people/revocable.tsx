@@ -1,30 +1,25 @@
 import type { ComponentChildren } from "preact";
 import { useState } from "preact/hooks";
-import type { JsonObject } from "../../json.ts";
 import { asError } from "../../live.ts";
+import type { Send } from "../../send.ts";
 import { useSender } from "../../send.ts";
 import { Failure } from "../failure.tsx";
 
 interface Props {
-  operation: string;
-  input: JsonObject;
-  /** Gives the changes that must come first. */
-  before?: () => Promise<[operation: string, input: JsonObject][]>;
+  /** Sends the changes that end the item. */
+  revoke: (send: Send) => Promise<unknown>;
   children: ComponentChildren;
 }
 
-/** An item of a list with the button that ends it. That cannot be undone, so the button asks first. */
-export function TakeBack({ operation, input, before, children }: Props) {
+/** A list item with a button that revokes it. That cannot be undone, so the button asks first. */
+export function Revocable({ revoke, children }: Props) {
   const [isAsking, setAsking] = useState(false);
   const [error, setError] = useState<Error | null>(null);
   const { sending, send } = useSender();
-  const takeBack = async () => {
+  const revokeNow = async () => {
     setError(null);
     try {
-      for (const change of (await before?.()) ?? []) {
-        if ((await send(...change)) === null) return;
-      }
-      await send(operation, input);
+      await revoke(send);
     } catch (failure) {
       setError(asError(failure));
     }
@@ -39,16 +34,16 @@ export function TakeBack({ operation, input, before, children }: Props) {
       </div>
       <div class="buttons">
         <button type="button" onClick={() => setAsking(!isAsking)}>
-          {isAsking ? "Keep it" : "Take back…"}
+          {isAsking ? "Keep it" : "Revoke…"}
         </button>
         {isAsking && (
           <button
             type="button"
             class="problem"
             disabled={sending.state === "waiting"}
-            onClick={takeBack}
+            onClick={revokeNow}
           >
-            Take it back
+            Revoke it
           </button>
         )}
       </div>

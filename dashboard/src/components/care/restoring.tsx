@@ -1,25 +1,25 @@
 import { useAccess } from "../../access.ts";
 import { useAnswer } from "../../answer.ts";
-import { BACKUP_STATUS, type Backups } from "../../care.ts";
+import { BACKUP_STATUS } from "../../care.ts";
 import { to } from "../../route.ts";
 import { plain } from "../../words.ts";
 import { Command } from "../command.tsx";
 
-/** The ways back: the trash for a file, and a backup if the trash has it no more. */
-export function BringBack() {
+/** Two ways to restore: the trash for a file, and a backup if the file is no longer there. */
+export function Restoring() {
   const { home } = useAccess();
-  const last = useAnswer<Backups>(BACKUP_STATUS).value?.last;
-  if (home === null && last === undefined) return null;
+  const last = useAnswer(BACKUP_STATUS).value?.last;
+  if (home === null && last == null) return null;
   return (
     <section aria-labelledby="bring-back">
-      <h2 id="bring-back">Bring back</h2>
+      <h2 id="bring-back">Restore</h2>
       <div class="card">
         {home !== null && (
           <>
-            <p>Deleted files and the older versions of files lie in the trash.</p>
+            <p>Deleted files and earlier versions are in the trash.</p>
             <div class="buttons">
               <a class="button" href={to.trash(home)}>
-                Bring back a file
+                Restore a file
               </a>
             </div>
           </>
@@ -35,11 +35,11 @@ function Restore({ place, id }: { place: string; id: string }) {
   return (
     <details>
       <summary>Restore from the last backup</summary>
-      <p>One file or folder, into the folder “out”. The house stays as it is:</p>
+      <p>To copy one file or folder into the folder “out”, without changing the house:</p>
       <Command>{`${restore} --path /PATH --to out/`}</Command>
-      <p>The whole house, on a new machine, or on this one while its node is stopped:</p>
+      <p>To restore the whole house, on a new machine or on this one while its node is stopped:</p>
       <Command>{restore}</Command>
-      <p>The older backups of this place, with their ids:</p>
+      <p>To list the older backups in this location, with their IDs:</p>
       <Command>{`althing backup ${place} --list`}</Command>
     </details>
   );

@@ -106,6 +106,8 @@ pub(super) fn bench() -> Result<Tested> {
     build_programs()?;
     model::provide()?;
     let mut bench = Command::new(target_dir().join("debug/althing-bench"));
+    // Other tests run beside it, and would starve the nodes' compiler.
+    bench.env("ALTHING_NODE_BACKGROUND_NICENESS", "0");
     untested(bench.arg("--guests").arg(guests::out()).args(["--scale", "0.002"]))
 }
 

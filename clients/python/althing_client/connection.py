@@ -2,6 +2,8 @@
 
 import json
 import ssl
+from collections.abc import Iterable, Iterator
+from contextlib import contextmanager
 from http.client import HTTPConnection, HTTPException, HTTPResponse, HTTPSConnection
 from pathlib import Path
 from selectors import EVENT_READ, DefaultSelector
@@ -10,6 +12,7 @@ from typing import Any
 from urllib.parse import urlsplit
 
 from .errors import AlthingError, refused, unavailable
+from .types import Concluded
 
 Headers = dict[str, str]
 
@@ -34,15 +37,52 @@ class Connections:
 
     def call(self, path: str, body: Any) -> Any:
         """Posts JSON, and gives the JSON of the answer."""
+        with self.borrow() as connection:
+            return self._json(self.send(connection, "POST", path, {}, json.dumps(body)))
+
+    @contextmanager
+    def borrow(self) -> Iterator[HTTPConnection]:
+        """A connection for one request. After an error it is closed, because bytes may be left in it."""
         connection = self._take()
-        response = self.send(connection, "POST", path, {}, json.dumps(body))
         try:
-            answer = json.load(response)
-        except (OSError, HTTPException, ValueError) as error:
+            yield connection
+        except BaseException:
             connection.close()
-            raise unavailable(f"node at {self._url}: its answer was cut off: {error}") from error
+            raise
         self._idle.append(connection)
-        return answer
+
+    def upload(
+        self, path: str, headers: Headers, pieces: Iterable[bytes], size: int | None
+    ) -> Concluded:
+        """Puts `pieces`. If reading them fails, the request breaks off, so the node stores nothing."""
+        framing = (
+            {"transfer-encoding": "chunked"} if size is None else {"content-length": str(size)}
+        )
+        with self.borrow() as connection:
+            with self._failures(connection):
+                connection.putrequest("PUT", path)
+                for name, value in (self._headers | headers | framing).items():
+                    connection.putheader(name, value)
+                connection.endheaders()
+            for piece in chunked(pieces) if size is None else pieces:
+                try:
+                    connection.send(piece)
+                except OSError:
+                    # A node that refuses the file hangs up. Its answer says why.
+                    break
+            concluded: Concluded = self._json(self._response(connection))
+        return concluded
+
+    def receive(self, response: HTTPResponse, piece_bytes: int) -> Iterator[bytes]:
+        """The body of `response`. It ends with an error unless all of it has arrived."""
+        try:
+            while piece := response.read(piece_bytes):
+                yield piece
+        except (OSError, HTTPException) as error:
+            raise self._cut_off(error) from error
+        # `read` with a size does not mind an early end.
+        if response.length:
+            raise self._cut_off(f"{response.length} bytes are missing")
 
     def open(self, timeout_s: float) -> HTTPConnection:
         """A new connection, on which each read may take `timeout_s`."""
@@ -54,12 +94,33 @@ class Connections:
         self, connection: HTTPConnection, method: str, path: str, headers: Headers, body: str = ""
     ) -> HTTPResponse:
         """Sends a request, and gives the answer unless it is a refusal."""
-        try:
+        with self._failures(connection):
             connection.request(method, path, body.encode(), self._headers | headers)
+        return self._response(connection)
+
+    def _response(self, connection: HTTPConnection) -> HTTPResponse:
+        with self._failures(connection):
             response = connection.getresponse()
             if response.status == 200:
                 return response
             answer = response.read()
+        connection.close()
+        raise self._refusal(response.status, answer)
+
+    def _json(self, response: HTTPResponse) -> Any:
+        try:
+            return json.load(response)
+        except (OSError, HTTPException, ValueError) as error:
+            raise self._cut_off(error) from error
+
+    def _cut_off(self, reason: object) -> AlthingError:
+        return unavailable(f"node at {self._url}: its answer was cut off: {reason}")
+
+    @contextmanager
+    def _failures(self, connection: HTTPConnection) -> Iterator[None]:
+        """Turns what goes wrong with `connection` into an `AlthingError`."""
+        try:
+            yield
         except ssl.SSLCertVerificationError as error:
             connection.close()
             why = f"{error.verify_message}; name its certificate in ca_file"
@@ -68,8 +129,6 @@ class Connections:
         except (OSError, HTTPException) as error:
             connection.close()
             raise unavailable(f"node at {self._url}: {error or type(error).__name__}") from error
-        connection.close()
-        raise self._refusal(response.status, answer)
 
     def _refusal(self, status: int, answer: bytes) -> AlthingError:
         try:
@@ -86,6 +145,13 @@ class Connections:
             if connection.sock and is_silent(connection.sock):
                 return connection
             connection.close()
+
+
+def chunked(pieces: Iterable[bytes]) -> Iterator[bytes]:
+    """A body of unknown size, as HTTP/1.1 frames it."""
+    for piece in pieces:
+        yield b"%x\r\n%b\r\n" % (len(piece), piece)
+    yield b"0\r\n\r\n"
 
 
 def is_silent(sock: socket) -> bool:

@@ -22,3 +22,7 @@ def refused(refusal: Refusal) -> AlthingError:
 
 def unavailable(message: str) -> AlthingError:
     return AlthingError({"kind": "unavailable", "message": message})
+
+
+def invalid(message: str) -> AlthingError:
+    return AlthingError({"kind": "invalid", "message": message})

@@ -7,11 +7,13 @@ from pathlib import Path
 from typing import Any, Self
 from urllib.parse import quote
 
+from . import files
 from .connection import Connections
 from .errors import unavailable
+from .files import Downloaded, LocalPath, Readable, Writable
 from .operations import Actions, Queries, Read
 from .stream import Followed, follow
-from .types import Event, KeyChange
+from .types import Concluded, Event, KeyChange
 
 
 class Node:
@@ -43,6 +45,27 @@ class Node:
         freshness = f"at-least={read}" if isinstance(read, int) else read
         path = f"/v1/call/{quote(operation, safe=':')}?read={quote(freshness)}"
         return self._connections.call(path, {} if input is None else input)
+
+    def put_file(
+        self,
+        path: str,
+        source: LocalPath | Readable,
+        *,
+        content_type: str | None = None,
+        raw: bool = False,
+    ) -> Concluded:
+        """Stores a local file, or the rest of an open binary file, at `path`. It replaces what is there.
+
+        Without `content_type`, the node goes by the name in `path`. `raw` leaves out the transforms.
+        """
+        return files.put(self._connections, files.route_of(path, raw), source, content_type)
+
+    def get_file(self, path: str, target: LocalPath | Writable, *, raw: bool = False) -> Downloaded:
+        """Writes the file at `path` to a local file, or to an open binary file.
+
+        A local file is replaced only when all bytes have arrived. `raw` leaves out the transforms.
+        """
+        return files.get(self._connections, files.route_of(path, raw), target)
 
     def watch(
         self,

@@ -11,6 +11,7 @@ from typing import NamedTuple
 class Answer(NamedTuple):
     body: str
     status: int = 200
+    headers: tuple[tuple[str, str], ...] = ()
 
 
 class Seen(NamedTuple):
@@ -31,14 +32,20 @@ def serving(*answers: Answer, tls: SSLContext | None = None) -> Iterator[Mock]:
     class Handler(BaseHTTPRequestHandler):
         def do_GET(self) -> None:
             seen.append(Seen(self.path, self.headers["last-event-id"]))
-            body, status = left.pop(0)
+            body, status, headers = left.pop(0)
             self.send_response(status)
             self.send_header("althing-index", "41")
+            for name, value in headers:
+                self.send_header(name, value)
             self.end_headers()
             self.wfile.write(body.encode())
 
         def do_POST(self) -> None:
             self.rfile.read(int(self.headers["content-length"]))
+            self.do_GET()
+
+        def do_PUT(self) -> None:
+            """Answers without reading the body."""
             self.do_GET()
 
         def log_message(self, format: str, *args: object) -> None:

@@ -4,6 +4,7 @@ import { readFileSync } from "node:fs";
 import * as http from "node:http";
 import * as https from "node:https";
 import type { Socket } from "node:net";
+import type { Readable } from "node:stream";
 import { text } from "node:stream/consumers";
 import { TLSSocket } from "node:tls";
 import { AlthingError, unavailable } from "./error.js";
@@ -19,10 +20,10 @@ export interface Options {
 }
 
 export interface Request {
-  method: "GET" | "POST";
+  method: "GET" | "POST" | "PUT";
   path: string;
   headers?: Record<string, string>;
-  body?: string;
+  body?: string | Readable;
   timeoutMs?: number;
   signal?: AbortSignal | undefined;
 }
@@ -43,12 +44,25 @@ export class Connections {
 
   /** Posts JSON, and gives the JSON of the answer. */
   async call(path: string, input: unknown): Promise<unknown> {
-    const body = JSON.stringify(input);
-    const answer = await this.open({ method: "POST", path, body });
+    return this.json({ method: "POST", path, body: JSON.stringify(input) });
+  }
+
+  /** Sends a request, and gives the JSON of the answer. */
+  async json(request: Request): Promise<unknown> {
+    const answer = await this.open(request);
     try {
       return JSON.parse(await text(answer));
     } catch (error) {
-      throw unavailable(`node at ${this.options.url}: its answer was cut off: ${error}`, error);
+      throw this.cutOff(error);
+    }
+  }
+
+  /** The body of `answer`. It ends with an error unless all of it has arrived. */
+  async *receive(answer: http.IncomingMessage): AsyncGenerator<Buffer, void, void> {
+    try {
+      yield* answer;
+    } catch (error) {
+      throw this.cutOff(error);
     }
   }
 
@@ -60,12 +74,19 @@ export class Connections {
     throw refusal(said) ?? unavailable(`node at ${this.options.url}: HTTP ${answer.statusCode}`);
   }
 
+  private cutOff(error: unknown): AlthingError {
+    return unavailable(`node at ${this.options.url}: its answer was cut off: ${error}`, error);
+  }
+
   private answer(request: Request): Promise<http.IncomingMessage> {
     const { url, token, timeoutMs = 60_000 } = this.options;
+    const { body } = request;
+    // If the node hangs up on a body that it has refused, the failed write can hide its answer.
+    const expect = typeof body === "object" ? { expect: "100-continue" } : {};
     const options: http.RequestOptions = {
       agent: this.agent,
       method: request.method,
-      headers: { authorization: `Bearer ${token.trim()}`, ...request.headers },
+      headers: { authorization: `Bearer ${token.trim()}`, ...expect, ...request.headers },
       timeout: request.timeoutMs ?? timeoutMs,
     };
     if (request.signal) options.signal = request.signal;
@@ -73,9 +94,21 @@ export class Connections {
       const sent = this.send(new URL(request.path, url), options, resolve);
       sent.on("timeout", () => sent.destroy(new Error(`silent for ${options.timeout} ms`)));
       sent.on("error", (error) => reject(failure(url, error, sent.socket)));
-      sent.end(request.body);
+      if (typeof body === "object") upload(body, sent, reject);
+      else sent.end(body);
     });
   }
+}
+
+/** Sends `body` once the node asks for it. An error of `body` goes to `fail` as it is. */
+function upload(body: Readable, sent: http.ClientRequest, fail: (error: Error) => void): void {
+  sent.once("continue", () => body.pipe(sent));
+  sent.once("response", () => body.unpipe(sent));
+  body.once("error", fail);
+  body.once("close", () => {
+    // Without the end of the request, the node stores nothing.
+    if (!sent.writableEnded) sent.destroy();
+  });
 }
 
 function failure(url: string, error: Error, socket: Socket | null): AlthingError {

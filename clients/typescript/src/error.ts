@@ -20,3 +20,7 @@ export class AlthingError extends Error {
 export function unavailable(message: string, cause?: unknown): AlthingError {
   return new AlthingError({ kind: "unavailable", message }, { cause });
 }
+
+export function invalid(message: string): AlthingError {
+  return new AlthingError({ kind: "invalid", message });
+}

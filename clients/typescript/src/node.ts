@@ -5,6 +5,16 @@ import { homedir } from "node:os";
 import { join } from "node:path";
 import { Connections, type Options } from "./connection.js";
 import type { components, Operations } from "./document.js";
+import {
+  type Downloaded,
+  type GetOptions,
+  get,
+  type PutOptions,
+  put,
+  type Source,
+  type Stored,
+  type Target,
+} from "./files.js";
 import { type Begin, type Followed, follow } from "./stream.js";
 
 type Schemas = components["schemas"];
@@ -49,6 +59,19 @@ export class Node {
     const freshness = typeof read === "number" ? `at-least=${read}` : read;
     const path = `/v1/call/${operation}?${new URLSearchParams({ read: freshness })}`;
     return (await this.connections.call(path, input ?? {})) as Output<Name>;
+  }
+
+  /** Stores a file at `path`. It replaces what is there. */
+  putFile(path: string, source: Source, options: PutOptions = {}): Promise<Stored> {
+    return put(this.connections, path, source, options);
+  }
+
+  /**
+   * Writes the file at `path` to `target`. A local file is replaced only when all bytes have arrived.
+   * A stream is ended, or destroyed if the download fails.
+   */
+  getFile(path: string, target: Target, options: GetOptions = {}): Promise<Downloaded> {
+    return get(this.connections, path, target, options);
   }
 
   /** Follows the changes of keys. */

@@ -7,6 +7,9 @@ import type { AddressInfo } from "node:net";
 export interface Answer {
   body: string;
   status?: number;
+  /** Hangs up after `body`, before the answer has ended. */
+  breaksOff?: boolean;
+  headers?: Record<string, string>;
 }
 
 export interface Mock extends AsyncDisposable {
@@ -22,10 +25,15 @@ export async function serving(
   const seen: Mock["seen"] = [];
   const answer: RequestListener = (request, response) => {
     seen.push({ path: request.url, lastId: request.headers["last-event-id"] });
-    const { body, status = 200 } = answers[seen.length - 1] ?? { body: "", status: 500 };
-    response.writeHead(status, { "althing-index": "41", connection: "close" }).end(body);
+    const next: Answer = answers[seen.length - 1] ?? { body: "", status: 500 };
+    const { body, status = 200, breaksOff, headers } = next;
+    response.writeHead(status, { "althing-index": "41", connection: "close", ...headers });
+    if (breaksOff) response.write(body, () => response.destroy());
+    else response.end(body);
   };
   const server: Server = tls ? createSecureServer(tls, answer) : createServer(answer);
+  // The answer to an upload comes without a request for its body.
+  server.on("checkContinue", answer);
   await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
   const { port } = server.address() as AddressInfo;
   return {

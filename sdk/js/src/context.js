@@ -1,5 +1,6 @@
 // Who calls, and when: the same on every node.
 
+import { generator } from "./generator.js";
 import { host } from "./host.js";
 
 /** Who calls: the public key of who signs, or the id of another program; the other one is null. */
@@ -48,22 +49,10 @@ export function seed() {
 
 /**
  * A generator that starts from `seed`: a function that gives numbers from 0 to below 1. Make one per
- * call, and use it on. `Math.random` starts at the same point in every call.
+ * call, and use it on. Unlike `Math.random`, it follows `realm.context.seed` in unit tests too.
  */
 export function random() {
-  const bytes = seed();
-  const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
-  // sfc32: four words of state, the last of them a counter.
-  let [a, b, c, count] = [0, 4, 8, 12].map((at) => view.getUint32(at, true) | 0);
-  const next = () => {
-    const sum = (a + b + count) | 0;
-    count = (count + 1) | 0;
-    a = b ^ (b >>> 9);
-    b = (c + (c << 3)) | 0;
-    c = (((c << 21) | (c >>> 11)) + sum) | 0;
-    return sum >>> 0;
-  };
-  return () => (next() * 2 ** 21 + (next() >>> 11)) / 2 ** 53;
+  return generator(seed());
 }
 
 /** The id under which this program runs. */

@@ -1,13 +1,11 @@
 // A contract: its methods, and what happens when one is called.
 
+import { logDefect } from "./defects.js";
 import { ContractError, Refused, outcomeOf } from "./errors.js";
-import { host } from "./host.js";
+import { finished } from "./hooks.js";
 import { encoded, parse } from "./json.js";
 import { object, oneOf, shown } from "./types.js";
 import { decode } from "./utf8.js";
-
-/** Characters of a stack that are logged. */
-const STACK_CHARS_MAX = 2048;
 
 class Method {
   constructor(args, run, about) {
@@ -73,15 +71,14 @@ export function kindOf(value) {
 export function run(contract, side, name, args) {
   return guarded(() => {
     const method = found(contract.sides[side], name);
-    const reply = method.run(values(method, name, args));
-    if (typeof reply?.then === "function") throw new TypeError("a call cannot wait for a promise");
+    const reply = finished(name, () => method.run(values(method, name, args)));
     return encoded(reply, "reply");
   });
 }
 
 /** Runs the migration; whatever goes wrong is `Refused`. */
 export function migrate(contract, fromVersion) {
-  guarded(() => contract.migrate(fromVersion));
+  guarded(() => finished("migrate", () => contract.migrate(fromVersion)));
 }
 
 function found(methods, name) {
@@ -104,10 +101,7 @@ function guarded(run) {
   try {
     return run();
   } catch (error) {
-    const outcome = outcomeOf(error);
-    if (!(error instanceof ContractError)) {
-      host().log("error", `${outcome}\n${error?.stack ?? ""}`.trim().slice(0, STACK_CHARS_MAX));
-    }
-    throw new Refused(outcome, { cause: error });
+    if (!(error instanceof ContractError)) logDefect(error);
+    throw new Refused(outcomeOf(error), { cause: error });
   }
 }

@@ -1,5 +1,8 @@
 // Why a call fails.
 
+import { withRemedy } from "./absent.js";
+import { inspect } from "./inspect.js";
+
 /** Characters of an unexpected error that become part of the outcome. */
 const MESSAGE_CHARS_MAX = 512;
 
@@ -28,7 +31,9 @@ export function outcomeOf(error) {
   if (error instanceof ContractError) return error.message;
   let text;
   try {
-    text = error instanceof Error ? `${error.name}: ${error.message}` : `thrown: ${String(error)}`;
+    if (error instanceof Error) text = `${error.name}: ${error.message}`;
+    else text = `thrown: ${typeof error === "object" ? inspect(error) : String(error)}`;
+    if (error instanceof ReferenceError) text = withRemedy(text);
   } catch {
     text = "thrown: what has no text";
   }

@@ -6,10 +6,10 @@ import db from "althing:contract/db@0.1.0";
 import events from "althing:contract/events@0.1.0";
 import log from "althing:contract/log@0.1.0";
 import programs from "althing:contract/programs@0.1.0";
-import { giveConsole } from "./console.js";
+import random from "wasi:random/random@0.2.12";
 import * as contracts from "./contract.js";
 import { ContractError, Refused } from "./errors.js";
-import { enter } from "./host.js";
+import { start } from "./runtime/index.js";
 
 /** A function of the host whose error, which comes as a payload, becomes a `ContractError`. */
 export function asked(call) {
@@ -47,14 +47,13 @@ function answered(run) {
     return run();
   } catch (error) {
     // What the world calls an error is a text that is thrown.
-    throw error instanceof Refused ? error.message : String(error);
+    throw (error instanceof Refused ? error.message : String(error)).toWellFormed();
   }
 }
 
 /** The functions that the component exports. Called once, when it is built. */
 export function exported(contract, capsules) {
-  giveConsole();
-  enter({ ...guest, capsules });
+  start({ ...guest, capsules }, random.getRandomBytes);
   return {
     apply: (method, args) => answered(() => contracts.run(contract, "apply", method, args)),
     query: (method, args) => answered(() => contracts.run(contract, "query", method, args)),

@@ -17,6 +17,11 @@ export function host() {
   return current;
 }
 
+/** Whether a host is there. While modules load, there is none. */
+export function hasHost() {
+  return current !== undefined;
+}
+
 /** Makes `next` the host of what runs from here on; gives the one before. */
 export function enter(next) {
   const before = current;

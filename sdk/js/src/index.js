@@ -34,9 +34,9 @@
  * the outcome: say why with `ContractError`. Of any other error the outcome holds name and message,
  * and the log the stack (`althing logs PROGRAM`).
  *
- * What there is not: no clock but the realm's (`Date.now()` gives it too), no randomness but
- * `context.random()`, no files but those of `althing/capsules`, no network, no timers, no promises: a
- * call is over when its function returns.
+ * `Date.now()` is the time of the log entry. `Math.random()` and the global `crypto` draw from the entry's
+ * seed: their numbers differ from call to call, and are no secret. There are no files but those of
+ * `althing/capsules`, no network, no timers and no promises: a call is over when its function returns.
  *
  * @module
  */
@@ -49,24 +49,5 @@ export * as db from "./db.js";
 export * as events from "./events.js";
 export * as log from "./log.js";
 export * as programs from "./programs.js";
-export {
-  any,
-  bool,
-  choice,
-  i16,
-  i32,
-  i64,
-  i8,
-  integer,
-  list,
-  map,
-  nullable,
-  number,
-  object,
-  text,
-  u16,
-  u32,
-  u64,
-  u8,
-} from "./types.js";
+export * from "./public-types.js";
 export { decode as fromUtf8, encode as utf8 } from "./utf8.js";

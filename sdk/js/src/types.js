@@ -34,10 +34,63 @@ class Type {
 
   /** The same, for an argument that may be left out: then it is `value`. */
   or(value) {
-    const type = new Type(this.expected, this.decode, this.schema);
-    type.fallback = { value };
-    return type;
+    return this.#with({ fallback: { value } });
   }
+
+  /** The same, with a text that tells people what the value means. */
+  about(description) {
+    return this.#with({ schema: () => ({ ...schemaOf(this), description }) });
+  }
+
+  /** The same, for numbers from `limit` on, or with at least that many characters or items. */
+  min(limit) {
+    return this.#bounded("min", limit, "at least", (size) => size >= limit);
+  }
+
+  /** The same, for numbers up to `limit`, or with at most that many characters or items. */
+  max(limit) {
+    return this.#bounded("max", limit, "at most", (size) => size <= limit);
+  }
+
+  #bounded(side, limit, words, holds) {
+    const measure = MEASURES[schemaOf(this).type];
+    if (measure === undefined || !Number.isFinite(Number(limit))) {
+      throw new TypeError(`${side}: takes a number, and works on numbers, text, lists and maps`);
+    }
+    const decode = (value) => {
+      const decoded = this.decode(value);
+      if (isSurely(holds, value)) return decoded;
+      const size = measure.of(value);
+      if (!holds(size)) throw new Mismatch(`${size}${measure.unit}, expected ${words} ${limit}`);
+      return decoded;
+    };
+    return this.#with({ decode, schema: () => ({ ...schemaOf(this), [measure[side]]: limit }) });
+  }
+
+  #with(changes) {
+    return Object.assign(new Type(), this, changes);
+  }
+}
+
+const AMOUNT = { min: "minimum", max: "maximum", unit: "", of: (value) => value };
+
+/** What `min` and `max` measure in each type of JSON, and their keywords in its schema. */
+const MEASURES = {
+  integer: AMOUNT,
+  number: AMOUNT,
+  string: { min: "minLength", max: "maxLength", unit: " characters", of: (text) => [...text].length },
+  array: { min: "minItems", max: "maxItems", unit: " items", of: (value) => value.length },
+  object: {
+    min: "minProperties",
+    max: "maxProperties",
+    unit: " fields",
+    of: (value) => Object.keys(value).length,
+  },
+};
+
+/** Counting characters costs much fuel. A text has between half its length and its length of them. */
+function isSurely(holds, value) {
+  return typeof value === "string" && holds(value.length) && holds(Math.ceil(value.length / 2));
 }
 
 function plain(expected, fits, schema) {
@@ -114,6 +167,27 @@ export function nullable(type) {
   return new Type(type.expected, decode, () => ({ anyOf: [schemaOf(type), { type: "null" }] }));
 }
 
+/** The first of these types that fits. */
+export function either(...types) {
+  const decode = (value) => {
+    const mismatches = [];
+    for (const type of types) {
+      try {
+        return type.decode(value);
+      } catch (error) {
+        if (!(error instanceof Mismatch)) throw error;
+        mismatches.push(error);
+      }
+    }
+    // If only one form got as far as a field, that form was meant.
+    const inner = mismatches.filter(({ path }) => path !== "");
+    if (inner.length === 1) throw inner[0];
+    const reasons = mismatches.map(({ message }) => message).join("; ");
+    throw new Mismatch(`fits none of the ${types.length} forms: ${reasons}`);
+  };
+  return new Type("one of several forms", decode, () => ({ anyOf: types.map(schemaOf) }));
+}
+
 /** An array of the type. */
 export function list(type) {
   const decode = (value) => {
@@ -165,7 +239,7 @@ export function object(fields) {
 }
 
 /** A type that an author wrote by hand, say one that holds itself, has no schema: anything may fit it. */
-function schemaOf(type) {
+export function schemaOf(type) {
   return type.schema?.() ?? {};
 }
 

@@ -1,69 +1,76 @@
-// Text to bytes and back. The interpreter in a component has no TextEncoder.
+// Text to bytes and back. The functions for URIs are the interpreter's only built-in UTF-8 codec, and
+// they use a sixth of the fuel of a loop in JavaScript.
 
-/** Bytes that are turned into text at a time: arguments of a function have to fit on its stack. */
+import { fromLatin1, toLatin1 } from "./bytes.js";
+
+/** Bytes that are checked at a time: arguments of a function have to fit on its stack. */
 const STEP_BYTES = 4096;
+
+/** In a string of bytes: one character beyond ASCII, as much of one as there is, or a stray byte. */
+const SEQUENCE = new RegExp(
+  [
+    "[\xc2-\xdf][\x80-\xbf]",
+    "(?:\xe0[\xa0-\xbf]|\xed[\x80-\x9f]|[\xe1-\xec\xee\xef][\x80-\xbf])[\x80-\xbf]?",
+    "(?:\xf0[\x90-\xbf]|\xf4[\x80-\x8f]|[\xf1-\xf3][\x80-\xbf])[\x80-\xbf]{0,2}",
+    "[\x80-\xff]",
+  ].join("|"),
+  "g",
+);
+/** U+FFFD, as a string of bytes. */
+const REPLACEMENT = "\xef\xbf\xbd";
 
 /** `text` as UTF-8; a lone half of a surrogate pair becomes U+FFFD. */
 export function encode(text) {
-  const bytes = new Uint8Array(text.length);
-  for (let at = 0; at < text.length; at += 1) {
-    const unit = text.charCodeAt(at);
-    if (unit >= 0x80) return encodeWide(text);
-    bytes[at] = unit;
+  let escaped;
+  try {
+    escaped = encodeURI(text);
+  } catch {
+    escaped = encodeURI(text.replace(/\p{Surrogate}/gu, "\ufffd"));
   }
-  return bytes;
-}
-
-function encodeWide(text) {
-  const bytes = new Uint8Array(text.length * 3);
-  let size = 0;
-  for (const character of text) {
-    let point = character.codePointAt(0);
-    if (point >= 0xd800 && point <= 0xdfff) point = 0xfffd;
-    if (point < 0x80) {
-      bytes[size++] = point;
-      continue;
-    }
-    const more = point < 0x800 ? 1 : point < 0x10000 ? 2 : 3;
-    bytes[size++] = [0xc0, 0xe0, 0xf0][more - 1] | (point >> (6 * more));
-    for (let left = more - 1; left >= 0; left -= 1) {
-      bytes[size++] = 0x80 | ((point >> (6 * left)) & 0x3f);
-    }
-  }
-  return bytes.slice(0, size);
+  return fromLatin1(unescape(escaped));
 }
 
 /** The text whose UTF-8 `bytes` are; throws a `RangeError` when they are not. */
 export function decode(bytes) {
-  let text = "";
-  for (let at = 0; at < bytes.length; at += STEP_BYTES) {
-    const step = bytes.subarray(at, at + STEP_BYTES);
-    if (step.some((byte) => byte >= 0x80)) return text + decodeWide(bytes, at);
-    text += String.fromCharCode.apply(null, step);
+  const latin1 = toLatin1(bytes);
+  if (isAscii(bytes)) return latin1;
+  try {
+    return decodeURIComponent(escape(latin1));
+  } catch (error) {
+    for (const found of latin1.matchAll(SEQUENCE)) {
+      if (!isWhole(found[0])) throw new RangeError(`no UTF-8 at byte ${found.index}`);
+    }
+    throw error;
   }
-  return text;
 }
 
-function decodeWide(bytes, start) {
-  let text = "";
-  for (let at = start; at < bytes.length; ) {
-    const first = bytes[at];
-    const more = first < 0x80 ? 0 : first < 0xc2 ? -1 : first < 0xe0 ? 1 : first < 0xf0 ? 2 : 3;
-    let point = more === 0 ? first : first & (0x3f >> more);
-    for (let next = 1; next <= more; next += 1) {
-      const byte = bytes[at + next];
-      point = byte >> 6 === 2 ? (point << 6) | (byte & 0x3f) : -1;
-      if (point < 0) break;
-    }
-    // Neither longer than needed, nor half of a surrogate pair, nor beyond Unicode.
-    const least = [0, 0x80, 0x800, 0x10000][more] ?? Infinity;
-    if (point < least || point > 0x10ffff || (point >= 0xd800 && point <= 0xdfff)) {
-      throw new RangeError(`no UTF-8 at byte ${at}`);
-    }
-    text += String.fromCodePoint(point);
-    at += more + 1;
+/** As `decode`, but each invalid sequence becomes U+FFFD. */
+export function decodeLossy(bytes) {
+  try {
+    return decode(bytes);
+  } catch {
+    const repair = (sequence) => (isWhole(sequence) ? sequence : REPLACEMENT);
+    return decodeURIComponent(escape(toLatin1(bytes).replace(SEQUENCE, repair)));
   }
-  return text;
+}
+
+/** How many bytes the character has that begins with the byte `first`. */
+export function sequenceBytes(first) {
+  if (first >= 0xf0) return 4;
+  if (first >= 0xe0) return 3;
+  return first >= 0x80 ? 2 : 1;
+}
+
+function isWhole(sequence) {
+  return sequence.length === sequenceBytes(sequence.charCodeAt(0));
+}
+
+function isAscii(bytes) {
+  if (bytes.length <= STEP_BYTES) return Math.max.apply(null, bytes) < 0x80;
+  for (let at = 0; at < bytes.length; at += STEP_BYTES) {
+    if (!isAscii(bytes.subarray(at, at + STEP_BYTES))) return false;
+  }
+  return true;
 }
 
 /** Bytes as they are, text as UTF-8. */

@@ -28,7 +28,10 @@ const methods = {
   wander: on((capsule) => {
     const reader = capsules.open(capsule);
     assert.throws(() => reader.seek(-1), { kind: "invalid" });
-    const lengths = [0, 9997n, 2 ** 40].map((at) => (reader.seek(at), reader.read(5000).length));
+    const lengths = [0, 9997n, 2 ** 40].map((at) => {
+      reader.seek(at);
+      return reader.read(5000).length;
+    });
     reader.close();
     assert.throws(() => reader.read(), { kind: "invalid" });
     return lengths;

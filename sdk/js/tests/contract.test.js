@@ -40,10 +40,11 @@ test("any other error is name and message, its stack is logged", () => {
     later: async () => 1,
   });
   assert.throws(() => world.call("defect"), /^ContractError: TypeError: /);
-  assert.match(world.logs[0].text, /^TypeError.*\n.*at .*defect/s);
+  assert.match(world.logs[0].text, /^TypeError.*$/);
+  assert.match(world.logs[1].text, /^ +at .*defect.*contract.test.js:\d+.*$/);
   assert.throws(() => world.call("text"), refused("thrown: text"));
   assert.throws(() => world.call("long"), (error) => error.message.length < 600);
-  assert.throws(() => world.call("later"), refused("TypeError: a call cannot wait for a promise"));
+  assert.throws(() => world.call("later"), /later: returned a promise.*remove `async`/);
 });
 
 test("replies are JSON or bytes", () => {
@@ -184,6 +185,42 @@ test("a migration gets the version before", () => {
   const world = realm({}, {}, (from) => db.put("from", from));
   world.migrate("0.1.0");
   assert.equal(Buffer.from(world.db.get("from")).toString(), "0.1.0");
+});
+
+test("an async migration fails, and its writes are undone", () => {
+  const world = realm({}, {}, async () => {
+    db.putJson("half", true);
+    throw new Error("the old rows cannot be converted");
+  });
+  assert.throws(() => world.migrate("0.1.0"), /migrate: returned a promise.*remove `async`/);
+  assert.equal(world.db.size, 0);
+  assert.throws(() => realm({}, {}, function* () {}).migrate("0.1.0"), /returned a generator/);
+});
+
+test("the log shows the fields of an object", () => {
+  const world = realm({
+    print() {
+      log.info({ name: "milk", sizes: [1, 2] });
+      log.info(context.caller());
+    },
+  });
+  world.call("print");
+  const texts = world.logs.map(({ text }) => text);
+  assert.deepEqual(texts, ['{ name: "milk", sizes: [ 1, 2 ] }', `key:${"01".repeat(32)}`]);
+});
+
+test("a global that a component lacks comes with the remedy", () => {
+  const world = realm({ page: () => document.title });
+  assert.throws(() => world.call("page"), /document is not defined: .*plain JavaScript/);
+});
+
+test("large integers stay exact at any depth", () => {
+  const echo = contract({ calls: { it: method({ value: any }, ({ value }) => value) } });
+  for (const levels of [0, 3, 100]) {
+    let value = -(2n ** 53n) - 1n;
+    for (let level = 0; level < levels; level += 1) value = ["text", { value }];
+    assert.deepEqual(new Realm(echo).call("it", { value }), value);
+  }
 });
 
 test("hashes and signatures are those of the node", () => {

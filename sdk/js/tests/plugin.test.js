@@ -4,6 +4,7 @@ import {
   Fault, Reading, buzzer, fan, gpio, i2c, leds, log, sensors, spi, system, uart,
 } from "althing/plugin";
 import { FakeBoard, Registers } from "althing/plugin/testing";
+import { readingsOf } from "../src/plugin/poll.js";
 
 test("a reading has a value or a reason", () => {
   const { name, value, unit, quality, reason, timeUs } = new Reading("load", 0.5);
@@ -17,8 +18,22 @@ test("a reading has a value or a reason", () => {
   }
 });
 
+test("a poll gives readings, or an error with the remedy", () => {
+  const reading = new Reading("one", 1);
+  assert.deepEqual(readingsOf(() => [reading]), [reading]);
+  assert.deepEqual(readingsOf(function* () { yield reading; }), [reading]);
+  assert.throws(() => readingsOf(async () => [reading]), /remove `async`/);
+  assert.throws(() => readingsOf(async function* () {}), /remove `async`/);
+  assert.throws(() => readingsOf(() => [Promise.resolve(reading)]), /remove `async`/);
+  assert.throws(() => readingsOf(() => {}), /returned undefined; return a list/);
+  assert.throws(() => readingsOf(() => reading), /return a list/);
+  assert.throws(() => readingsOf(() => [{ value: 1 }]), /{ value: 1 } is no Reading/);
+  assert.throws(() => new FakeBoard().run(async function poll() {}), /poll: .*remove `async`/);
+});
+
 test("a conversation goes in steps", () => {
   const board = new FakeBoard();
+  // biome-ignore lint/complexity/useSimpleNumberKeys: data sheets give registers in hexadecimal
   const device = new Registers({ 0xd0: [0x60], 0xf7: [1, 2, 3] });
   board.devices.set(0x76, device);
   const steps = [{ write: [0xf4, 0x25] }, { delayMs: 1.5 }, { write: [0xf7] }, { read: 2 }, { read: 1 }];

@@ -110,6 +110,7 @@ export class Extension {
    * After an `AlthingError`, the host brings the event again, and later events wait. Any other throw
    * ends the instance. After three such ends, the host skips the event.
    */
+  // biome-ignore lint/suspicious/noConfusingVoidType: a handler without `return` must fit
   onEvent(event: Event): Progress | void;
   /** Runs last, if the instance ends in good order. */
   cleanup(): void;

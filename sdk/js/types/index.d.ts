@@ -30,33 +30,48 @@ export interface Type<T> {
   or(value: T): Type<T>;
 }
 
+/** A type of this SDK, which can be narrowed and described. */
+export interface Refinable<T> extends Type<T> {
+  or(value: T): Refinable<T>;
+  /** The same, with a text that tells people what the value means. */
+  about(description: string): Refinable<T>;
+  /** The same, for numbers from `limit` on, or with at least that many characters or items. */
+  min(limit: number | bigint): Refinable<T>;
+  /** The same, for numbers up to `limit`, or with at most that many characters or items. */
+  max(limit: number | bigint): Refinable<T>;
+}
+
 /** Types by name. */
 export type Fields = Record<string, Type<any>>;
 /** What a method gets for its `Fields`. */
 export type Values<F extends Fields> = { [K in keyof F]: F[K] extends Type<infer T> ? T : never };
 
 /** Anything that JSON can hold; integers beyond 2^53 are BigInt. */
-export const any: Type<any>;
-export const bool: Type<boolean>;
-export const text: Type<string>;
-export const number: Type<number>;
+export const any: Refinable<any>;
+export const bool: Refinable<boolean>;
+export const text: Refinable<string>;
+export const number: Refinable<number>;
 /** An integer of any size. */
-export const integer: Type<bigint>;
-export const u8: Type<number>;
-export const u16: Type<number>;
-export const u32: Type<number>;
-export const u64: Type<bigint>;
-export const i8: Type<number>;
-export const i16: Type<number>;
-export const i32: Type<number>;
-export const i64: Type<bigint>;
+export const integer: Refinable<bigint>;
+export const u8: Refinable<number>;
+export const u16: Refinable<number>;
+export const u32: Refinable<number>;
+export const u64: Refinable<bigint>;
+export const i8: Refinable<number>;
+export const i16: Refinable<number>;
+export const i32: Refinable<number>;
+export const i64: Refinable<bigint>;
 /** One of these texts. */
-export function choice<const T extends string>(...texts: T[]): Type<T>;
-export function nullable<T>(type: Type<T>): Type<T | null>;
-export function list<T>(type: Type<T>): Type<T[]>;
-export function map<T>(type: Type<T>): Type<Map<string, T>>;
+export function choice<const T extends string>(...texts: T[]): Refinable<T>;
+export function nullable<T>(type: Type<T>): Refinable<T | null>;
+/** The first of these types that fits. */
+export function either<Types extends Type<unknown>[]>(
+  ...types: Types
+): Refinable<ReturnType<Types[number]["decode"]>>;
+export function list<T>(type: Type<T>): Refinable<T[]>;
+export function map<T>(type: Type<T>): Refinable<Map<string, T>>;
 /** An object with exactly these fields. */
-export function object<F extends Fields>(fields: F): Type<Values<F>>;
+export function object<F extends Fields>(fields: F): Refinable<Values<F>>;
 
 /** Made by `method`. */
 export interface Method {

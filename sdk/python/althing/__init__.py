@@ -1,5 +1,5 @@
 """Write contracts and actors for Althing in Python. :mod:`althing.actor` explains actors.
-:mod:`althing.extension` is for extensions.
+:mod:`althing.extension` is for extensions, and :mod:`althing.task` for tasks.
 
 A contract is a class. Its methods are functions with typed arguments: a ``@call`` runs an
 instruction, a ``@query`` answers a question. Arguments come as JSON and are checked against the
@@ -35,9 +35,12 @@ outcome holds type and message, and the log the traceback (``althing logs PROGRA
 they become a part of the component, with the types and defaults of the arguments.
 
 **What there is not.** No clock but the realm's (``time.time()`` gives it too), no randomness but
-:func:`althing.context.random`, no files but :mod:`althing.capsules`, no network, no threads. A set
-iterates in the same order on every node, but in no order that means anything: where order matters,
-sort.
+the entry's seed (``random`` and ``uuid4`` start from it too), no files but :mod:`althing.capsules`,
+no network, no threads, no ``async``. A set iterates in the same order on every node, but in no order
+that means anything: where order matters, sort.
+
+**Imports.** An ``import`` inside a function works. A module whose name is computed, as for
+``importlib.import_module``, must also be imported at the top of a file.
 
 **Time zones.** :mod:`zoneinfo` works. Its zones are those of the build, on every node.
 """

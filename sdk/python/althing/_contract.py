@@ -10,6 +10,7 @@ from typing import Any, ClassVar, NamedTuple, TypeVar
 from althing import _args
 from althing._errors import Error, outcome_of
 from althing._fields import Fields
+from althing._hooks import finished
 from althing._host import host
 from althing._mismatch import Mismatch, one_of, shown
 
@@ -24,7 +25,15 @@ QUERY = "query"
 
 _MARK = "__althing_method__"
 #: Modules between an export and what the author wrote.
-_OWN = ("althing._contract", "althing._actor")
+_OWN = (
+    "althing._contract",
+    "althing._actor",
+    "althing._hooks",
+    "althing.extension._guest",
+    "althing.extension._life",
+    "althing.task._task",
+    "contextlib",
+)
 
 
 def call(function: _Function) -> _Function:
@@ -120,11 +129,11 @@ def _dispatch(contract: type[Contract], side: str, name: str, args: bytes) -> by
         values = method.fields.decode(_args.parse(args))
     except Mismatch as mismatch:
         raise Error(f"args of {name}: {mismatch}") from None
-    return encode(method.function(contract(), **values), "reply")
+    return encode(finished(method.function, method.function(contract(), **values)), "reply")
 
 
 def _migrate(contract: type[Contract], from_version: str) -> None:
-    contract().migrate(from_version)
+    finished(contract.migrate, contract().migrate(from_version))  # type: ignore[func-returns-value]
 
 
 def _guarded(run: Callable[..., _Output], *args: Any) -> _Output:
@@ -176,6 +185,9 @@ def _plain(value: Any) -> Any:
         raise TypeError("a set has no order that is the same everywhere: give `sorted(...)`")
     if isinstance(value, (bytes, bytearray, memoryview)):
         raise TypeError("JSON has no bytes: give `.hex()`, or text")
+    if inspect.iscoroutine(value):
+        value.close()
+        raise TypeError(f"{value.__qualname__} is `async`, and nothing awaits it; remove `async`")
     raise TypeError(f"JSON has no {type(value).__name__}")
 
 

@@ -53,6 +53,11 @@ def ensure(condition: object, message: str) -> None:
         raise Error(message)
 
 
+def printable(value: object) -> str:
+    """``value`` as ``print`` shows it. A host takes only text, and no half of a surrogate pair."""
+    return str(value).encode(errors="replace").decode()
+
+
 def outcome_of(error: BaseException) -> str:
     """The text of an outcome: the own one of an :class:`Error`, else type and message.
 

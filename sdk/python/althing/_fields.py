@@ -39,7 +39,7 @@ class Field:
             default = json.loads(text.encode())
             self.decoder.decode(default)
         # A factory may want the call that there is not, and a default may be of another type.
-        except Exception:
+        except Exception:  # noqa: BLE001
             return schema
         return {**schema, "default": default}
 

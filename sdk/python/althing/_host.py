@@ -51,7 +51,7 @@ class ActorHost(Protocol):
 
 
 class LogHost(Protocol):
-    """The part of an extension's host that :mod:`althing.log` uses."""
+    """The part of the host of an extension or a task that :mod:`althing.log` uses."""
 
     def log(self, level: str, text: str) -> None: ...
 
@@ -60,7 +60,7 @@ _current: LogHost | None = None
 
 
 def host() -> Host:
-    """The host of the call that runs. Of an actor or an extension there is only ``log``."""
+    """The host of the call that runs. Of an actor, an extension or a task there is only ``log``."""
     if _current is None:
         raise RuntimeError(
             "no call is running: state, context and events are there within a call only, not when "
@@ -69,9 +69,14 @@ def host() -> Host:
     return cast(Host, _current)
 
 
+def is_actor_running() -> bool:
+    """Whether the call that runs is one of an actor."""
+    return hasattr(_current, "send")
+
+
 def actor_host() -> ActorHost:
     """The host of the actor that runs."""
-    if not hasattr(_current, "send"):
+    if not is_actor_running():
         raise RuntimeError("no actor is running: only `handle` of an actor sends")
     return cast(ActorHost, _current)
 

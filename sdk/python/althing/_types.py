@@ -40,9 +40,10 @@ def decoder_of(hint: Any) -> Decoder:
     """The decoder for a type; :class:`TypeError` when JSON cannot hold it."""
     if hint is Any or hint is object:
         return Decoder("anything", lambda value: value, dict)
-    if hint in _PLAIN:
-        return _PLAIN[hint]
     origin, args = typing.get_origin(hint), typing.get_args(hint)
+    # `Annotated` may hold a dict, and then has no hash.
+    if origin is None and hint in _PLAIN:
+        return _PLAIN[hint]
     if origin is Annotated:
         limits = [limit for limit in args[1:] if isinstance(limit, Between)]
         return _between(limits[0]) if limits else decoder_of(args[0])

@@ -1,8 +1,9 @@
 """The time zones of a component, which has no files to read them from when it runs.
 
-They are those of its build, on every node. Imported only by a component that has :mod:`zoneinfo`.
+They are those of its build, on every node. Imported only by a component that needs them.
 """
 
+import functools
 import io
 import os
 import zoneinfo
@@ -13,7 +14,7 @@ import tzdata
 
 def provide() -> None:
     """Makes the package ``tzdata`` all that :mod:`zoneinfo` knows, and keeps it in memory."""
-    zones = _read(os.path.dirname(tzdata.__file__))
+    zones = by_name()
 
     def load(key: str) -> io.BytesIO:
         if key not in zones:
@@ -28,7 +29,10 @@ def provide() -> None:
     zoneinfo.ZoneInfo.no_cache("UTC")
 
 
-def _read(package: str) -> dict[str, bytes]:
+@functools.cache
+def by_name() -> dict[str, bytes]:
+    """The data of each zone in the package ``tzdata``."""
+    package = os.path.dirname(tzdata.__file__)
     zones: dict[str, bytes] = {}
     # Many zones have two names or more.
     kept: dict[bytes, bytes] = {}

@@ -52,7 +52,8 @@ forms in ``message_schema``. Of a changed key, :func:`kv` says what became of it
             state["mirror"].pop(key, None)
 
 **An actor knows nothing else**: no clock, no chance, no keyspace, not who sent a message, not its
-own id. What it is to know stands in a message.
+own id. What it is to know stands in a message. ``time.time()``, ``datetime.now()``, ``uuid4()`` and
+random numbers without a seed raise ``RuntimeError``.
 
 **Numbers are those of JSON.** Beyond 2**53 not every integer is one: larger ones are strings.
 ``2.0`` comes back as ``2``.
@@ -97,6 +98,8 @@ class Actor:
 
     def handle(self, message: Any, state: Any) -> Any:
         """The state after ``message``; it may be ``state`` itself, changed.
+
+        ``None`` is an error, unless the state was ``None``, or ``state_schema`` names null.
 
         What is sent here goes out once the new state is stored. An exception fails the message as a
         refusal does, but costs the whole fuel limit.

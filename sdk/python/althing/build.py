@@ -12,24 +12,20 @@ A component has no files to import from when it runs. So what is imported inside
 imported by ``althing_component`` as well.
 """
 
-import ast
 import importlib
-import importlib.util
 import inspect
 import sys
-import tokenize
 import types
-from collections.abc import Iterator
-from contextlib import suppress
 from pathlib import Path
 
-from althing import _actor, _contract
+from althing import _actor, _ahead, _contract
 from althing._contract import Contract
 from althing._description import description_of
 from althing._mistake import told
 from althing.actor import Actor
 from althing.extension import Extension
 from althing.plugin.interpreter import Interpreter, import_all
+from althing.task._task import Arguments, Task
 
 #: The module that becomes the component.
 MODULE = "althing_component"
@@ -50,6 +46,12 @@ except Exception as error:
     raise
 """
 _ZONES = "import althing._zones; althing._zones.provide()"
+_WITHHOLD = "import althing._withheld; althing._withheld.withhold()"
+_LIBRARIES = (
+    "import althing._ahead; althing._ahead.import_for_libraries()",
+    "import althing._libraries; althing._libraries.provide()",
+    "import althing._late; althing._late.explain_missing_modules()",
+)
 
 _CONTRACT = """\
 import althing._guest
@@ -75,6 +77,12 @@ import althing.extension._guest
 Start, Stop, Events = althing.extension._guest.exports(app.{name})
 """
 
+_TASK = """\
+import althing.task._guest
+
+Work = althing.task._guest.exports(app.{name})
+"""
+
 _INTERPRETER = """\
 import althing.plugin._guest
 
@@ -82,16 +90,16 @@ Driver, Display, Page, Memory, Interpreter = althing.plugin._guest.exports(app.{
 """
 
 
-Program = type[Contract] | type[Actor] | type[Extension] | type[Interpreter]
+Program = type[Contract] | type[Actor] | type[Extension] | type[Task] | type[Interpreter]
 
 
 def program_in(app: types.ModuleType) -> Program:
-    """The one contract, actor, extension, or interpreter of plugins that the module defines."""
+    """The one contract, actor, extension, task, or interpreter of plugins that the module defines."""
     found = [
         value
         for value in vars(app).values()
         if inspect.isclass(value)
-        and issubclass(value, (Contract, Actor, Extension, Interpreter))
+        and issubclass(value, (Contract, Actor, Extension, Task, Interpreter))
         and value.__module__ == app.__name__
     ]
     # A base class of another one is not what is meant.
@@ -100,41 +108,12 @@ def program_in(app: types.ModuleType) -> Program:
         return found[0]
     if not found:
         sys.exit(
-            "app.py: defines no contract, no actor and no extension: "
-            "`class NAME(althing.Contract)`, `class NAME(althing.Actor)`, or "
-            "`class NAME(althing.extension.Extension)`"
+            "app.py: defines no contract, no actor, no extension and no task: "
+            "`class NAME(althing.Contract)`, `class NAME(althing.Actor)`, "
+            "`class NAME(althing.extension.Extension)`, or `class NAME(althing.task.Task)`"
         )
     names = ", ".join(one.__name__ for one in found)
-    sys.exit(f"app.py: defines {names}; a component is one contract, one actor, or one extension")
-
-
-def nested_imports(source: str) -> Iterator[str]:
-    """The modules that are imported inside of functions, absolutely."""
-    for function in ast.walk(ast.parse(source)):
-        if isinstance(function, (ast.FunctionDef, ast.AsyncFunctionDef, ast.Lambda)):
-            for node in ast.walk(function):
-                if isinstance(node, ast.Import):
-                    yield from (alias.name for alias in node.names)
-                elif isinstance(node, ast.ImportFrom) and node.module and not node.level:
-                    yield node.module
-                    yield from (f"{node.module}.{alias.name}" for alias in node.names)
-
-
-def _is_module(name: str) -> bool:
-    try:
-        return importlib.util.find_spec(name) is not None
-    except (ImportError, ValueError):
-        return False
-
-
-def _sources(directory: Path) -> Iterator[str]:
-    """The texts of those modules of the directory that were imported."""
-    for module in list(sys.modules.values()):
-        file = getattr(module, "__file__", None)
-        if file and file.endswith(".py") and Path(file).resolve().is_relative_to(directory):
-            # As Python reads a source: with a byte-order mark, or in the encoding that it names.
-            with tokenize.open(file) as source:
-                yield source.read()
+    sys.exit(f"app.py: defines {names}; a component is one contract, actor, extension or task")
 
 
 def _tzdata() -> dict[str, bytes]:
@@ -150,18 +129,19 @@ def _tzdata() -> dict[str, bytes]:
     return {f"tzdata/{path.relative_to(package)}": path.read_bytes() for path in files}
 
 
-def _imports(directory: Path) -> str:
+def _imports(directory: Path, program: Program) -> str:
     """Imports what the program may import later; the text that does all of it again."""
-    names = {name for source in _sources(directory) for name in nested_imports(source)}
-    names = {name for name in names if _is_module(name)}
-    for name in names:
-        # What is not there may be there for a component.
-        with suppress(ImportError):
-            importlib.import_module(name)
-    lines = [f"import {name}" for name in sorted(names)]
+    lines = [f"import {name}" for name in _ahead.import_for_project(directory)]
+    lines.append("import app")
+    if issubclass(program, Actor):
+        lines.insert(0, _WITHHOLD)
+    # An interpreter of plugins names all its modules itself.
+    if not issubclass(program, Interpreter):
+        _ahead.import_for_libraries()
+        lines.extend(_LIBRARIES)
     if "zoneinfo" in sys.modules:
         lines.insert(0, _ZONES)
-    return _IMPORTS.format(lines="\n    ".join([*lines, "import app"]))
+    return _IMPORTS.format(lines="\n    ".join(lines))
 
 
 def _target(program: Program) -> tuple[str, str]:
@@ -170,6 +150,8 @@ def _target(program: Program) -> tuple[str, str]:
         return _ACTOR, "migrating-actor" if _actor.migrates(program) else "described-actor"
     if issubclass(program, Extension):
         return _EXTENSION, "extension"
+    if issubclass(program, Task):
+        return _TASK, "task"
     if issubclass(program, Interpreter):
         return _INTERPRETER, "python-plugin"
     migrating = "migrating-" if _contract.migrates(program) else ""
@@ -185,10 +167,13 @@ def files_of(directory: Path) -> dict[str, bytes]:
     files = {}
     if issubclass(program, Contract):
         files["description"] = description_of(program).encode()
+    if issubclass(program, Task):
+        # Fails for an argument whose type JSON cannot hold.
+        Arguments(program)
     if issubclass(program, Interpreter):
         import_all(program)
     # An import inside of a function counts for the world, too.
-    imports = _imports(directory)
+    imports = _imports(directory, program)
     text, world = _target(program)
     files["world"] = world.encode()
     files[f"{MODULE}.py"] = (imports + text.format(name=program.__qualname__)).encode()

@@ -71,7 +71,8 @@ def seed() -> bytes:
 def random() -> _random.Random:
     """A generator that starts from :func:`seed`: make one per call, and use it on.
 
-    The functions of the module ``random`` itself start at the same point in every call.
+    The functions of the module ``random`` differ from call to call as well, but a unit test cannot
+    set their seed. A generator that is made at the top of a file repeats itself in every call.
     """
     return _random.Random(seed())
 

@@ -42,6 +42,7 @@ def play(line: str) -> subprocess.CompletedProcess[str]:
         env={"PYTHONPATH": str(SDK)},
         capture_output=True,
         text=True,
+        check=False,
     )
 
 

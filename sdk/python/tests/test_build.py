@@ -58,6 +58,7 @@ class Build(unittest.TestCase):
             ("import althing\nclass One(althing.Contract):\n" + migrate, "migrating-contract"),
             (ONE + "class Two(One):\n" + migrate, "migrating-contract"),
             ("from althing.extension import *\nclass One(Extension): ...\n", "extension"),
+            ("from althing.task import *\nclass One(Task): ...\n", "task"),
             (ONE + "import althing.testing\nfrom althing import *\n", "contract"),
             (ONE + "def f():\n    from althing import capsules\n", "capsule-contract"),
             (ONE + migrate + "import althing.capsules\n", "migrating-capsule-contract"),

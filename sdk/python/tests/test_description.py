@@ -59,7 +59,7 @@ class Description(unittest.TestCase):
             """
 
             @call
-            def sell(self, to: str, how: Transfer = Transfer("me", 2)) -> None:
+            def sell(self, to: str, how: Transfer = Transfer("me", 2)) -> None:  # noqa: B008
                 """Sells."""
 
             @query
@@ -105,7 +105,7 @@ class Description(unittest.TestCase):
             (U8, BYTE),
             (str | U8 | None, {"anyOf": [{"type": "string"}, BYTE, NULL]}),
             (str | int, {"anyOf": [{"type": "string"}, {"type": "integer"}]}),
-            (Literal["a", 1, True, None], {"enum": ["a", 1, True, None]}),
+            (Literal["a", 1, True, None], {"enum": ["a", 1, True, None]}),  # noqa: PYI061
             # JSON can give none of these.
             (Literal[b"a", Colour.RED], {"enum": []}),
             (enum.Enum("Odd", {"A": float("nan"), "B": (1,), "C": 2}), {"enum": [2]}),

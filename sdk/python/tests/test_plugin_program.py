@@ -3,8 +3,8 @@
 import unittest
 
 from althing.plugin import Measured, Reading
-from althing.plugin._program import SAVED_CHARS_MAX, Program, traceback_of
-from althing.plugin.interpreter import Interpreter, Missing, import_all
+from althing.plugin._program import SAVED_BYTES_MAX, Program, traceback_of
+from althing.plugin.interpreter import Interpreter, Missing, import_all, refuse_encoding
 from althing.plugin.testing import FakeBoard
 
 HEAD = "from althing.plugin import Reading\n"
@@ -14,7 +14,7 @@ def said_of(source: str) -> str:
     """What the author reads when ``source`` fails."""
     try:
         Program(source)
-    except BaseException as error:
+    except BaseException as error:  # noqa: BLE001
         return traceback_of(error)
     raise AssertionError(f"it loads: {source}")
 
@@ -89,9 +89,13 @@ class Loading(unittest.TestCase):
 
     def test_a_missing_module_names_those_that_there_are(self) -> None:
         with self.assertRaisesRegex(
-            ImportError, "no module numpy; plugins have althing.plugin, a, b"
+            ImportError, "no module numpy; .* PyPI, so copy .* can import althing.plugin, a, b"
         ):
             Missing(["b", "a"]).find_spec("numpy")
+
+    def test_a_missing_encoding_names_those_that_there_are(self) -> None:
+        with self.assertRaisesRegex(LookupError, "unknown encoding: koi8_r; plugins have .*utf_8"):
+            refuse_encoding("koi8_r")
 
     def test_every_module_of_an_interpreter_must_be_there(self) -> None:
         class Wrong(Interpreter):
@@ -104,7 +108,7 @@ class Loading(unittest.TestCase):
 class Calls(unittest.TestCase):
     def test_what_a_plugin_returns_is_checked(self) -> None:
         for returned, words in [
-            ("None", "poll returned None, not a list of Reading"),
+            ("None", "poll returned None, not a list of Reading; return the readings in a list"),
             ("21.4", "poll returned 21.4, not"),
             ("{'a': 1}", "poll returned {'a': 1}, not"),
             ("Reading('a', 1)", "poll returned Reading"),
@@ -119,6 +123,22 @@ class Calls(unittest.TestCase):
             Program("def render(json): return 5").render("{}")
         with self.assertRaisesRegex(TypeError, "no function `update`"):
             Program("def poll(): ...").update([])
+
+    def test_an_async_function_is_refused_at_the_start(self) -> None:
+        for source, name in [
+            ("async def poll(): return []", "poll"),
+            ("async def poll(): yield", "poll"),
+            ("async def update(readings): ...", "update"),
+            ("async def render(text): return ''", "render"),
+            ("class Dht22Logic:\n    async def poll(self): return []", "poll"),
+        ]:
+            self.assertIn(f"`{name}` is async", said_of(source))
+
+    def test_a_returned_coroutine_is_refused(self) -> None:
+        program = Program("async def later(*_): ...\npoll = update = render = lambda *_: later()")
+        self.assertRaisesRegex(TypeError, "is `async`", program.poll)
+        self.assertRaisesRegex(TypeError, "is `async`", program.update, [])
+        self.assertRaisesRegex(TypeError, "is `async`", program.render, "{}")
 
     def test_displays_and_pages_get_readings(self) -> None:
         program = Program(
@@ -146,6 +166,14 @@ class State(unittest.TestCase):
         new.poll()
         self.assertEqual(new.save(), '{"n": 2, "new": 1}')
 
+    def test_text_takes_only_its_bytes_in_utf_8(self) -> None:
+        source = "state = {'text': %s}\ndef poll(): ..."
+        saved = Program(source % "'é' * 32_000 + '\\ud83d'").save()
+        self.assertLess(len(saved.encode()), SAVED_BYTES_MAX)
+        program = Program(source % "''")
+        program.restore(saved)
+        self.assertEqual(program._state(), {"text": "é" * 32_000 + "\ud83d"})
+
     def test_a_plugin_without_state_saves_nothing(self) -> None:
         program = Program("def poll(): ...")
         self.assertEqual(program.save(), "")
@@ -165,7 +193,8 @@ class State(unittest.TestCase):
         for state, words in [
             ("5", "it is a dict, not 5"),
             ("{'a': {1}}", "is no JSON: Object of type set"),
-            (f"{{'a': 'b' * {SAVED_CHARS_MAX}}}", "65536 are kept"),
+            (f"{{'a': 'b' * {SAVED_BYTES_MAX}}}", "65536 are kept"),
+            (f"{{'a': 'é' * {SAVED_BYTES_MAX // 2}}}", "65536 are kept"),
         ]:
             program = Program(f"state = {state}\ndef poll(): ...")
             with self.subTest(state), self.assertRaises((TypeError, ValueError)) as caught:

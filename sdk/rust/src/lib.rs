@@ -79,6 +79,8 @@ pub mod log;
 #[cfg(target_arch = "wasm32")]
 mod memory;
 mod message;
+#[cfg(target_arch = "wasm32")]
+mod panics;
 #[cfg(any(feature = "placement", not(target_arch = "wasm32")))]
 pub mod placement;
 #[cfg(any(feature = "plugin", not(target_arch = "wasm32")))]

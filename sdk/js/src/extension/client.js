@@ -1,5 +1,6 @@
 // The client: operations, and bytes of any size through payloads of a limited size.
 
+import { joined } from "../bytes.js";
 import { AlthingError } from "../page/error.js";
 import { bytesOf, encode } from "../utf8.js";
 import { fromBase64, toBase64 } from "./base64.js";
@@ -108,9 +109,8 @@ export class Client {
   }
 
   #upload(path, bytes) {
-    // In a reload, two instances have one key. Their uploads for one path must not mix. All instances
-    // of a component begin with the same `Math.random`, so the time tells them apart.
-    const upload = `sdk-${Date.now()}`;
+    // In a reload, two instances have one key. Their uploads for one path must not mix.
+    const upload = `sdk-${Math.random().toString(36).slice(2)}`;
     // No offset has more digits than the size.
     const step = pieceBytes(this.#roomIn({ path, upload, offset: bytes.length }));
     // An empty upload must begin, too.
@@ -136,18 +136,6 @@ function room(limit, used) {
 /** Without any room, the host's error names the limit. */
 function pieceBytes(room) {
   return Math.max(1, Math.min(room, PIECE_BYTES_MAX));
-}
-
-/** The pieces as one array. */
-export function joined(iterable) {
-  const pieces = [...iterable];
-  const all = new Uint8Array(pieces.reduce((sum, piece) => sum + piece.length, 0));
-  let at = 0;
-  for (const piece of pieces) {
-    all.set(piece, at);
-    at += piece.length;
-  }
-  return all;
 }
 
 function changed(subject) {

@@ -1,5 +1,7 @@
 // The life of an instance, and the events that it gets.
 
+import { finished } from "../hooks.js";
+
 /** The base of an extension. Each of its three methods is optional. */
 export class Extension {
   constructor(client) {
@@ -29,25 +31,19 @@ export function eventOf(topic, payload) {
 
 /** Makes an instance, and runs its `init`. */
 export function begin(kind, client) {
-  const extension = new kind(client);
-  finished("init", extension.init());
+  const extension = finished("constructor", () => new kind(client));
+  finished("init", () => extension.init());
   return extension;
 }
 
 /** Runs `onEvent`, and gives `"done"` or `"more"`. */
 export function deliver(extension, event) {
-  const progress = finished("onEvent", extension.onEvent(event)) ?? "done";
+  const progress = finished("onEvent", () => extension.onEvent(event)) ?? "done";
   if (progress === "done" || progress === "more") return progress;
   throw new TypeError(`onEvent: returned ${String(progress)}; return "done", "more" or nothing`);
 }
 
 /** Runs `cleanup`. */
 export function end(extension) {
-  finished("cleanup", extension.cleanup());
-}
-
-/** The host would take the work of an `async` method for done, and would miss its errors. */
-function finished(method, result) {
-  if (!(result instanceof Promise)) return result;
-  throw new TypeError(`${method}: returned a promise; remove \`async\`, because each call blocks`);
+  finished("cleanup", () => extension.cleanup());
 }

@@ -10,11 +10,12 @@ import sensors from "althing:driver/sensors@0.1.0";
 import spi from "althing:driver/spi@0.1.0";
 import system from "althing:driver/system@0.1.0";
 import uart from "althing:driver/uart@0.1.0";
-import { giveConsole } from "../console.js";
-import { enter } from "../host.js";
-import * as lines from "../log.js";
+import random from "wasi:random/random@0.2.12";
+import { logDefect } from "../defects.js";
+import { start } from "../runtime/index.js";
+import { trap } from "../runtime/trap.js";
 import { Fault } from "./fault.js";
-import { Reading } from "./reading.js";
+import { readingsOf } from "./poll.js";
 import { restore, save } from "./state.js";
 
 /** An interface of the host whose errors, which come as payloads, are faults. */
@@ -35,9 +36,7 @@ function asked(functions) {
 
 const interfaces = { buzzer, fan, gpio, i2c, leds, sensors, spi, system, uart };
 
-function given(reading) {
-  if (!(reading instanceof Reading)) throw new TypeError(`poll: ${reading} is no Reading`);
-  const { name, value, unit, quality, reason, timeUs } = reading;
+function given({ name, value, unit, quality, reason, timeUs }) {
   return { name, value, unit, quality: { tag: quality, val: reason }, timeUs };
 }
 
@@ -46,18 +45,18 @@ function logged(call) {
   try {
     return call();
   } catch (error) {
-    lines.error(`${error}\n${error?.stack ?? ""}`.trim());
-    throw error;
+    // `althing plugins` shows the last error line, which must be the message and not a frame.
+    logDefect(error, "warn");
+    return trap();
   }
 }
 
 /** What the component exports. Called once, when it is built. */
 export function exported(app) {
-  giveConsole();
   const wrapped = Object.entries(interfaces).map(([name, functions]) => [name, asked(functions)]);
-  enter({ ...Object.fromEntries(wrapped), log: log.log });
+  start({ ...Object.fromEntries(wrapped), log: log.log }, random.getRandomBytes);
   return {
-    driver: { poll: () => logged(() => Array.from(app.poll(), given)) },
+    driver: { poll: () => logged(() => readingsOf(app.poll).map(given)) },
     memory: {
       save: () => logged(() => save(app.state)),
       restore: (saved) => logged(() => restore(app.state, saved)),

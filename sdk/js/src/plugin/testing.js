@@ -8,6 +8,7 @@
  * @module
  */
 
+import { finished } from "../hooks.js";
 import { enter } from "../host.js";
 import { Fault } from "./fault.js";
 
@@ -76,7 +77,9 @@ export class FakeBoard {
   run(part) {
     const before = enter(this.#host());
     try {
-      return part();
+      const result = part();
+      // A driver may yield its readings, and the test then runs that generator.
+      return result?.[Symbol.iterator] ? result : finished(part.name || "run", () => result);
     } finally {
       enter(before);
     }
@@ -86,16 +89,26 @@ export class FakeBoard {
     const told = (name) => () => given(this.system[name]);
     return {
       i2c: { run: (address, steps) => this.#converse(given(this.devices.get(address)), steps) },
-      spi: { transfer: (data) => (this.spi.push([...data]), new Uint8Array(data.length)) },
+      spi: {
+        transfer: (data) => {
+          this.spi.push([...data]);
+          return new Uint8Array(data.length);
+        },
+      },
       uart: {
         read: (countMax) => this.#receive(countMax),
-        write: (data) => (this.sent.push(...data), data.length),
-        setBaud: (rate) => void (this.baud = rate),
+        write: (data) => {
+          this.sent.push(...data);
+          return data.length;
+        },
+        setBaud: (rate) => {
+          this.baud = rate;
+        },
       },
       gpio: {
         read: (pin) => given(this.pins.get(pin), absent(`line ${pin}`)),
         write: (pin, high) => void this.pins.set(pin, high),
-        edges: (pin, lowUs, windowUs) =>
+        edges: (pin, _lowUs, windowUs) =>
           given(this.edges.get(pin), absent(`line ${pin}`)).filter(({ atUs }) => atUs <= windowUs),
         dht22: (pin) => given(this.dht22s.get(pin), null),
         pwm: (pin, frequencyHz, duty) => void this.pwm.set(pin, { frequencyHz, duty }),
@@ -114,7 +127,11 @@ export class FakeBoard {
         uptime: told("uptime"),
       },
       buzzer: { beep: (frequencyHz, durationMs) => void this.beeps.push({ frequencyHz, durationMs }) },
-      fan: { set: (speed) => void (this.fanSpeed = speed) },
+      fan: {
+        set: (speed) => {
+          this.fanSpeed = speed;
+        },
+      },
       sensors: { latest: () => this.measured },
       log: (level, text) => void this.lines.push({ level, text }),
     };

@@ -4,10 +4,10 @@
 # mypy: disable-error-code="no-any-return"
 
 import gc
+import os
 import random
 import sys
 import time
-import traceback
 from collections.abc import Iterator
 from contextlib import contextmanager
 from typing import Any
@@ -16,11 +16,12 @@ from componentize_py_types import Err
 from wit_world.exports import events
 from wit_world.imports import host
 
-from althing._errors import Error, outcome_of
+from althing._contract import traceback_of
+from althing._errors import Error, outcome_of, printable
 from althing._host import enter
 from althing.extension._calls import Refusal, config_of
 from althing.extension._client import Client
-from althing.extension._life import Extension, deliver, event_of
+from althing.extension._life import Extension, deliver, event_of, start, stop
 
 
 class _Node:
@@ -36,37 +37,29 @@ class _Node:
         time.sleep(seconds)
 
     def log(self, level: str, text: str) -> None:
-        host.log(host.Level[level.upper()], _text(text))
-
-
-def _text(text: object) -> str:
-    """The world takes no half of a surrogate pair."""
-    return str(text).encode(errors="replace").decode()
+        host.log(host.Level[level.upper()], printable(text))
 
 
 @contextmanager
 def _answering(fails: type[Exception] | tuple[()]) -> Iterator[None]:
-    """Makes an exception of the type ``fails`` the export's error.
-
-    After any other exception, the interpreter prints the traceback and traps.
-    """
+    """Makes an exception of the type ``fails`` the export's error. Any other exception traps."""
     try:
         yield
     except fails as error:
         if not isinstance(error, Error):
-            traceback.print_exc()
-        raise Err(_text(outcome_of(error))) from None
+            _log_traceback(error)
+        raise Err(printable(outcome_of(error))) from None
+    except BaseException as error:  # noqa: BLE001
+        _log_traceback(error)
+        # An exception that leaves the component traps as well, but its runtime logs a panic first.
+        os.abort()
     finally:
         sys.stdout.flush()
 
 
-def _import_for_tracebacks() -> None:
-    """A component can import nothing when it runs, and a traceback imports its helpers late."""
-    try:
-        # The misspelt name brings the module for suggestions, and the accent the one for widths.
-        sys.stdot.write("é")  # type: ignore[attr-defined]
-    except AttributeError:
-        traceback.format_exc()
+def _log_traceback(error: BaseException) -> None:
+    sys.stdout.flush()
+    print(*traceback_of(error), sep="\n", file=sys.stderr, flush=True)
 
 
 def exports(kind: type[Extension]) -> tuple[type, type, type]:
@@ -79,20 +72,18 @@ def exports(kind: type[Extension]) -> tuple[type, type, type]:
             # The image has one seed for all instances.
             random.seed()
             with _answering(Exception):
-                instance = kind(Client(_Node(), config_of(config)))
-                instance.init()
+                instance = start(kind, Client(_Node(), config_of(config)))
 
     class Stop:
         def cleanup(self) -> None:
             with _answering(()):
-                instance.cleanup()
+                stop(instance)
 
     class Events:
         def on_event(self, topic: str, payload: str) -> Any:
             with _answering(Error):
                 return events.Progress[deliver(instance, event_of(topic, payload)).name]
 
-    _import_for_tracebacks()
     enter(_Node())
     gc.collect()
     gc.freeze()

@@ -3,10 +3,13 @@
 import enum
 import json
 from dataclasses import dataclass
-from typing import Any
+from typing import Any, TypeVar
 
+from althing._hooks import finished
 from althing.extension._calls import known
 from althing.extension._client import Client
+
+_Kind = TypeVar("_Kind", bound="Extension")
 
 
 @dataclass(frozen=True)
@@ -100,9 +103,21 @@ def event_of(topic: str, payload: str) -> Event:
     return Other(topic, fields)
 
 
+def start(kind: type[_Kind], client: Client) -> _Kind:
+    """Makes an instance, and runs ``init``."""
+    extension = kind(client)
+    finished(extension.init, extension.init())
+    return extension
+
+
+def stop(extension: Extension) -> None:
+    """Runs ``cleanup``."""
+    finished(extension.cleanup, extension.cleanup())  # type: ignore[func-returns-value]
+
+
 def deliver(extension: Extension, event: Event) -> Progress:
-    """Runs ``on_event``. An ``async def`` would do nothing, and must not count as done."""
-    progress: object = extension.on_event(event)
+    """Runs ``on_event``."""
+    progress: object = finished(extension.on_event, extension.on_event(event))
     if progress is None:
         return Progress.DONE
     if isinstance(progress, Progress):

@@ -24,7 +24,9 @@ The same file runs in plain Python, on a board that a test makes: :mod:`althing.
 """
 
 from althing.plugin import (
+    bme680,
     buzzer,
+    buzzer_controller,
     fan,
     gpio,
     gpio_provider,
@@ -35,6 +37,7 @@ from althing.plugin import (
     sensors,
     spi,
     system,
+    system_info,
     uart,
 )
 from althing.plugin._board import Colour
@@ -53,7 +56,9 @@ __all__ = [
     "Quality",
     "Reading",
     "Stuck",
+    "bme680",
     "buzzer",
+    "buzzer_controller",
     "fan",
     "gpio",
     "gpio_provider",
@@ -64,5 +69,6 @@ __all__ = [
     "sensors",
     "spi",
     "system",
+    "system_info",
     "uart",
 ]

@@ -4,6 +4,11 @@
 class Fault(Exception):
     """All of them. ``except Fault as fault`` and ``Reading.bad(name, unit, fault)`` go together."""
 
+    @property
+    def value(self) -> str:
+        """The text, where a plugin of another host looks for it: in ``Err.value``."""
+        return str(self)
+
 
 class NoAnswer(Fault):
     """Nothing answers at this address."""

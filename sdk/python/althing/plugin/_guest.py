@@ -3,6 +3,7 @@
 # The functions of the world come with the component: what they return has no type here.
 # mypy: disable-error-code="no-any-return"
 
+import codecs
 import gc
 import os
 import random
@@ -18,7 +19,7 @@ from althing.plugin import _board, _faults
 from althing.plugin._board import Board, Climate, Colour, Delay, Edge, Read, Step, Write, enter
 from althing.plugin._program import Program, traceback_of
 from althing.plugin._readings import Measured, Quality, Reading
-from althing.plugin.interpreter import Interpreter, Missing, import_all
+from althing.plugin.interpreter import Interpreter, Missing, import_all, refuse_encoding
 
 _T = TypeVar("_T")
 
@@ -218,6 +219,7 @@ def exports(interpreter: type[Interpreter]) -> tuple[type, ...]:
 
     import_all(interpreter)
     sys.meta_path.append(Missing(interpreter.modules))
+    codecs.register(refuse_encoding)
     enter(Guest())
     gc.collect()
     gc.freeze()

@@ -1,15 +1,18 @@
-"""The DHT22 (AM2302), under the names that other hosts of sensors use.
+"""The DHT22 (AM2302), the BME680 and the clock, under the names that other hosts of sensors use.
 
-The sensor answers in pulses. A short one is a 0, a long one is a 1. If the kernel has a driver for
+The DHT22 answers in pulses. A short one is a 0, a long one is a 1. If the kernel has a driver for
 the line, that driver reads them. Otherwise the host times them, and this module decodes them.
 """
 
+import time
 from itertools import pairwise
+from typing import TYPE_CHECKING
 
-from althing.plugin import gpio
+from althing.plugin import bme680, gpio, system
 from althing.plugin._faults import Broken
+from althing.plugin._offered import refuse_others
 
-__all__ = ["read_dht22"]
+__all__ = ["get_cpu_temp", "get_timestamp_ms", "read_bme680", "read_dht22"]
 
 #: How long the line is held low to wake the sensor up: at least 1 ms.
 WAKE_US = 1_500
@@ -24,6 +27,24 @@ SIGN = 0x8000
 
 #: What the sensor is made for. Anything else is no measurement.
 TEMPERATURE_C = (-40.0, 80.0)
+
+
+def get_timestamp_ms() -> int:
+    """Milliseconds since 1970."""
+    return time.time_ns() // 1_000_000
+
+
+def get_cpu_temp() -> float:
+    """The temperature of the processor, in degrees Celsius."""
+    return system.cpu_temperature()
+
+
+def read_bme680(i2c_addr: int) -> tuple[float, float, float, float]:
+    """Degrees Celsius, percent, hPa, and the resistance of the gas sensor in kΩ."""
+    celsius, humidity_percent, pressure_hpa, gas_ohms = bme680.measure(i2c_addr)
+    if gas_ohms is None:
+        raise Broken("the heater has not reached its temperature")
+    return celsius, humidity_percent, pressure_hpa, gas_ohms / 1_000
 
 
 def read_dht22(pin: int) -> tuple[float, float]:
@@ -57,3 +78,8 @@ def _decode(pin: int, edges: list[gpio.Edge]) -> tuple[float, float]:
     # Sign and size, as the data sheet says and the kernel's driver reads it.
     temperature = (int.from_bytes(data[2:4]) & 0x7FFF) / 10 * (-1 if data[2] & 0x80 else 1)
     return temperature, humidity
+
+
+# A type checker would accept every name of a module with `__getattr__`.
+if not TYPE_CHECKING:
+    __getattr__ = refuse_others("gpio_provider", __all__)

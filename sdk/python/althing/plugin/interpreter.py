@@ -5,10 +5,19 @@ any plugin. The component has no files to import from, so it has what was import
 """
 
 import importlib
+import sys
 from collections.abc import Sequence
-from typing import ClassVar
+from typing import ClassVar, NoReturn
 
-__all__ = ["MODULES", "Interpreter", "Missing", "import_all"]
+__all__ = [
+    "MODULES",
+    "SUBMODULES",
+    "Interpreter",
+    "Missing",
+    "import_all",
+    "import_remedy",
+    "refuse_encoding",
+]
 
 #: The modules of the interpreter that Althing ships. Each takes memory in every plugin.
 MODULES = (
@@ -29,6 +38,7 @@ MODULES = (
     "enum",
     "fractions",
     "functools",
+    "hashlib",
     "heapq",
     "html",
     "io",
@@ -36,6 +46,7 @@ MODULES = (
     "json",
     "math",
     "operator",
+    "os",
     "random",
     "re",
     "statistics",
@@ -47,8 +58,18 @@ MODULES = (
     "traceback",
     "types",
     "typing",
+    "uuid",
     "warnings",
     "zlib",
+)
+#: The public parts of these modules that come with them.
+SUBMODULES = (
+    "collections.abc",
+    "html.entities",
+    "json.decoder",
+    "json.encoder",
+    "json.scanner",
+    "os.path",
 )
 
 
@@ -65,13 +86,28 @@ class Missing:
     """The last one that is asked for a module: says which ones there are."""
 
     def __init__(self, modules: Sequence[str]) -> None:
-        self._there = ", ".join(["althing.plugin", *sorted(modules)])
+        self._remedy = import_remedy(modules)
 
     def find_spec(self, name: str, path: object = None, target: object = None) -> None:
         """Never finds one."""
-        raise ModuleNotFoundError(
-            f"there is no module {name}; plugins have {self._there}", name=name
-        )
+        raise ModuleNotFoundError(f"there is no module {name}; {self._remedy}", name=name)
+
+
+def refuse_encoding(name: str) -> NoReturn:
+    """The last one that is asked for a codec: says which ones there are."""
+    modules = [module.partition(".") for module in sorted(sys.modules)]
+    there = [
+        codec for top, _, codec in modules if top == "encodings" and codec not in ("", "aliases")
+    ]
+    raise LookupError(f"unknown encoding: {name}; plugins have {', '.join(there)}")
+
+
+def import_remedy(modules: Sequence[str]) -> str:
+    """What to do about a module that is not among ``modules``."""
+    return (
+        "a plugin is one file and cannot use packages from PyPI, so copy the code that you need "
+        f"into it; it can import {', '.join(['althing.plugin', *sorted(modules)])}"
+    )
 
 
 def import_all(interpreter: type[Interpreter]) -> None:

@@ -11,13 +11,16 @@ What is no part of the board fails as it does on a machine.
 """
 
 from collections.abc import Mapping, Sequence
+from os import PathLike
+from pathlib import Path
 from typing import Protocol, Self, TypeVar
 
 from althing.plugin._board import Board, Climate, Colour, Edge, Memory, Read, Step, Write, enter
 from althing.plugin._faults import Absent, Fault, NoAnswer
+from althing.plugin._program import Program
 from althing.plugin._readings import Measured
 
-__all__ = ["Device", "FakeBoard", "Registers"]
+__all__ = ["Device", "FakeBoard", "Registers", "load"]
 
 _T = TypeVar("_T")
 
@@ -184,6 +187,14 @@ class FakeBoard(Board):
 
     def log_line(self, level: str, message: str) -> None:
         self.lines.append((level, message))
+
+
+def load(file: str | PathLike[str]) -> Program:
+    """Runs a plugin as a node does. The result has ``poll``, ``update`` and ``render``.
+
+    Use it for a plugin that imports ``wit_world``, which a plain ``import`` cannot find.
+    """
+    return Program(Path(file).read_text(encoding="utf-8-sig"))
 
 
 def _given(value: _T | Fault) -> _T:

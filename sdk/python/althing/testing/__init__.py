@@ -5,6 +5,7 @@ keys and values, queries that cannot write, a failed call that leaves nothing be
 programs. For actors there is a stage: it keeps to the order in which a realm asks the contracts
 and delivers what is sent. Neither counts fuel or memory, both grant everything but capsules,
 and a module is imported once: a global that one call changes stays changed here, and not on a node.
+A module that the component would lack cannot be imported during a call.
 """
 
 from althing._errors import Error, Kind

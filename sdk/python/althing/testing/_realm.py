@@ -13,6 +13,7 @@ from althing._host import Host, Pairs, enter
 from althing.testing._blake3 import blake3
 from althing.testing._capsules import Access, CallCapsules, Capsules
 from althing.testing._ed25519 import verify
+from althing.testing._imports import as_in_component
 
 _Output = TypeVar("_Output")
 
@@ -172,7 +173,8 @@ class _Frame(Host):
         holds = self._realm.capsules._holds.copy()
         outer = enter(self)
         try:
-            return run()
+            with as_in_component(programs[self._program].contract):
+                return run()
         except Refused as refused:
             for id, db in before.items():
                 # In place: a test may hold on to it.

@@ -13,7 +13,9 @@ from althing._actor import Refused
 from althing._errors import Error, Kind
 from althing._host import enter
 from althing._mismatch import shown
+from althing._withheld import withheld
 from althing.actor import Actor, text_of
+from althing.testing._imports import as_in_component
 
 _Output = TypeVar("_Output")
 
@@ -93,7 +95,7 @@ class Stage:
         _check_id(id)
         if id in self._members:
             raise Error(f"{id}: there is an actor of that id", Kind.CONFLICT)
-        state = self._run(id, lambda _: _began(actor))
+        state = self._run(id, actor, lambda _: _began(actor))
         self._members[id] = _Member(actor, state)
         return json.loads(state)
 
@@ -115,7 +117,7 @@ class Stage:
     def migrate(self, id: str, actor: type[Actor], from_version: str) -> Any:
         """Lets ``actor`` take over an actor of another version; its new state."""
         member = self._members[id]
-        state = self._run(id, lambda _: _migrated(actor, member.state, from_version))
+        state = self._run(id, actor, lambda _: _migrated(actor, member.state, from_version))
         member.actor, member.state = actor, state
         return json.loads(state)
 
@@ -123,7 +125,7 @@ class Stage:
         if id not in self._members:
             raise Error(f"{id}: there is no actor of that id", Kind.NOT_FOUND)
         member = self._members[id]
-        state, sends = self._run(id, lambda hands: _turned(member, message, hands))
+        state, sends = self._run(id, member.actor, lambda hands: _turned(member, message, hands))
         member.state = state
         for to, text in sends:
             self.sent.append(Sent(id, to, json.loads(text)))
@@ -162,11 +164,12 @@ class Stage:
         if self._ready:
             raise RuntimeError(f"more than {DELIVERIES_MAX} messages follow from this one")
 
-    def _run(self, id: str, work: Callable[[_Hands], _Output]) -> _Output:
+    def _run(self, id: str, actor: type[Actor], work: Callable[[_Hands], _Output]) -> _Output:
         hands = _Hands()
         outer = enter(hands)
         try:
-            return work(hands)
+            with withheld(), as_in_component(actor):
+                return work(hands)
         except Error as error:
             raise Error(f"{id}: {error.message}", error.kind) from error.__cause__
         finally:

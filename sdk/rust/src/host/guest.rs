@@ -12,6 +12,7 @@ use crate::{
     context::Caller,
     db::{Deleted, Range},
     log::Level,
+    panics,
 };
 use std::cell::Cell;
 
@@ -152,7 +153,7 @@ pub(crate) fn enter_actor() {
         Level::Error => log_line(&format!("error: {text}")),
     });
     // The last line becomes the reason of the error, so this one has no level.
-    std::panic::set_hook(Box::new(|panic| log_line(&panic.to_string())));
+    std::panic::set_hook(Box::new(|panic| log_line(&panics::line_of(panic))));
 }
 
 /// A line of an actor.
@@ -166,7 +167,7 @@ pub(crate) fn send(actor: &str, message: &str) {
 
 /// A panic ends the guest without a word otherwise.
 fn report_panics() {
-    std::panic::set_hook(Box::new(|panic| log(Level::Error, &panic.to_string())));
+    std::panic::set_hook(Box::new(|panic| log(Level::Error, &panics::line_of(panic))));
 }
 
 /// The host gives 32 bytes where the world says so.
@@ -183,7 +184,7 @@ pub(crate) fn enter_plugin() {
     LOG.set(log::log);
     // The node says why a driver ended by its last line, if that is a warning: what the runtimes of other
     // languages write to stderr.
-    std::panic::set_hook(Box::new(|panic| log::log(Level::Warn, &panic.to_string())));
+    std::panic::set_hook(Box::new(|panic| log::log(Level::Warn, &panics::line_of(panic))));
 }
 
 /// An instance of an extension begins.

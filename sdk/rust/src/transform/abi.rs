@@ -6,16 +6,24 @@
 #![allow(unsafe_code)]
 
 use super::{Args, Transform, start};
-use crate::Result;
+use crate::{Result, panics};
 use core::{
     arch::wasm32,
     cell::{Cell, RefCell},
     slice,
 };
-use std::alloc::{self as heap, Layout};
+use std::{
+    alloc::{self as heap, Layout},
+    panic,
+};
 
 /// The address of an empty buffer, which is none of the heap's.
 const EMPTY: u32 = 1;
+
+thread_local! {
+    /// The text of the error or panic that has ended the run, as an output.
+    static REFUSAL: Cell<u64> = const { Cell::new(0) };
+}
 
 /// A buffer of `len` bytes.
 #[inline]
@@ -49,21 +57,18 @@ fn layout(len: u32) -> Option<Layout> {
 #[derive(Debug)]
 pub struct Run<T> {
     transform: RefCell<Option<T>>,
-    refusal: Cell<u64>,
 }
 
 impl<T: Transform> Run<T> {
     /// Not begun yet.
     #[expect(clippy::new_without_default, reason = "a default is no constant")]
     pub const fn new() -> Self {
-        Self { transform: RefCell::new(None), refusal: Cell::new(0) }
+        Self { transform: RefCell::new(None) }
     }
 
     /// Begins the run with the arguments at `ptr`.
     pub fn configure(&self, ptr: u32, len: u32) {
-        let transform =
-            self.or_trap(Args::from_json(bytes(ptr, len)).and_then(|args| start(&args)));
-        self.transform.replace(Some(transform));
+        self.transform.replace(Some(begin(&or_trap(Args::from_json(bytes(ptr, len))))));
     }
 
     /// The output for the chunk at `ptr`.
@@ -80,9 +85,9 @@ impl<T: Transform> Run<T> {
         self.output(Vec::new(), T::finish)
     }
 
-    /// After a trap: the text of the error, as an output. It is empty after a panic.
+    /// After a trap: the text of the error or the panic, as an output.
     pub fn refusal(&self) -> u64 {
-        self.refusal.get()
+        REFUSAL.get()
     }
 
     fn output(
@@ -91,18 +96,23 @@ impl<T: Transform> Run<T> {
         work: impl FnOnce(&mut T, &mut Vec<u8>) -> Result<()>,
     ) -> u64 {
         let mut run = self.transform.borrow_mut();
-        let transform = run.get_or_insert_with(|| self.or_trap(start(&Args::default())));
-        self.or_trap(work(transform, &mut output));
+        let transform = run.get_or_insert_with(|| begin(&Args::default()));
+        or_trap(work(transform, &mut output));
         hand_over(output)
     }
+}
 
-    /// The host has no other way to learn of an error than a trap.
-    fn or_trap<V>(&self, result: Result<V>) -> V {
-        result.unwrap_or_else(|error| {
-            self.refusal.set(hand_over(error.into_text().into_bytes()));
-            wasm32::unreachable()
-        })
-    }
+fn begin<T: Transform>(args: &Args) -> T {
+    panic::set_hook(Box::new(|panic| REFUSAL.set(hand_over(panics::line_of(panic).into_bytes()))));
+    or_trap(start(args))
+}
+
+/// The host has no other way to learn of an error than a trap.
+fn or_trap<V>(result: Result<V>) -> V {
+    result.unwrap_or_else(|error| {
+        REFUSAL.set(hand_over(error.into_text().into_bytes()));
+        wasm32::unreachable()
+    })
 }
 
 #[inline]

@@ -2,9 +2,10 @@
 
 import { isUtf8 } from "node:buffer";
 import { isDeepStrictEqual } from "node:util";
+import { joined } from "../../bytes.js";
 import { decode } from "../../utf8.js";
 import { toBase64 } from "../base64.js";
-import { joined, SCRATCH } from "../client.js";
+import { SCRATCH } from "../client.js";
 import {
   bounded,
   bytesIn,

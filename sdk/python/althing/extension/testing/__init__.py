@@ -17,9 +17,10 @@ from althing._errors import Error, Kind
 from althing._host import enter
 from althing.extension._calls import Config, Limits, Refusal, payload_of
 from althing.extension._client import Client
-from althing.extension._life import Event, Extension, Progress, Resync, deliver
+from althing.extension._life import Event, Extension, Progress, Resync, deliver, start, stop
 from althing.extension.testing._operations import Operations
 from althing.extension.testing._tree import folder
+from althing.testing._imports import as_in_component
 
 __all__ = ["OWNER", "MockHost"]
 
@@ -74,16 +75,15 @@ class MockHost:
 
     def start(self, kind: type[_E]) -> _E:
         """Runs ``init``, as an install does. One resync takes the place of all earlier events."""
-        with self._logging():
-            extension = kind(self.client)
-            extension.init()
+        with self._logging(), as_in_component(kind):
+            extension = start(kind, self.client)
         self._events = deque([Resync("start")])
         return extension
 
     def stop(self, extension: Extension) -> None:
         """Runs ``cleanup``."""
-        with self._logging():
-            extension.cleanup()
+        with self._logging(), as_in_component(type(extension)):
+            stop(extension)
 
     def emit(self, event: Event) -> None:
         """Adds an event behind the waiting ones."""
@@ -91,7 +91,7 @@ class MockHost:
 
     def settle(self, extension: Extension) -> None:
         """Delivers all waiting events. After an exception, its event waits for the next call."""
-        with self._logging():
+        with self._logging(), as_in_component(type(extension)):
             for _ in range(STEPS_MAX):
                 if not self._events:
                     return

@@ -1,0 +1,92 @@
+// What each kind of program becomes: its world, and the module that exports what the world wants.
+
+import { join } from "node:path";
+import { fileURLToPath } from "node:url";
+import { STAND_IN } from "./init.js";
+
+/** The folder of the SDK. */
+export const SDK = fileURLToPath(new URL("..", import.meta.url));
+
+const CLOCK = "import wasi:clocks/monotonic-clock@0.2.12;";
+/** A component with this import can trap: see `trap.js`. */
+export const EXIT = "import wasi:cli/exit@0.2.12;";
+const RANDOM = "import wasi:random/random@0.2.12;";
+
+/** The path of a module of the SDK, as a string literal. */
+export function sdkModule(name) {
+  return JSON.stringify(join(SDK, "src", name));
+}
+
+/**
+ * The target for `facts`, as `examine` gives them:
+ *
+ * - `folder` of `wit`, the `world` in it, and `additions` to that world
+ * - `entry`, the text of the main module. It imports the guest first, which sets up the globals
+ * - `exportsInit`, if the world has an export of that name
+ */
+export function targetOf(facts) {
+  const target = { contract, actor, task, extension, driver }[facts.kind];
+  if (target !== undefined) return target(facts);
+  throw new Error(
+    "app.js: exports no program; write `export default contract({ ... })`, the same with `actor` " +
+      "or `task`, `export default class extends Extension`, or `export function poll()` in a driver",
+  );
+}
+
+function entry(guest, exports, program = "app.default") {
+  return `import { exported } from ${sdkModule(guest)};
+    import * as app from "./app.js";
+    export const { ${exports} } = exported(${program});`;
+}
+
+function contract({ migrates, usesCapsules }) {
+  const exports = migrates ? "apply, query, migration" : "apply, query";
+  // A realm at semantics 1 refuses the import, so only a contract that uses capsules gets it.
+  const capsules = usesCapsules
+    ? `import { capsules } from ${sdkModule("capsule-guest.js")};`
+    : "const capsules = undefined;";
+  return {
+    folder: "contract",
+    world: `${migrates ? "migrating-" : ""}${usesCapsules ? "capsule-" : ""}contract`,
+    additions: [RANDOM],
+    entry: `${capsules} ${entry("guest.js", exports, "app.default, capsules")}`,
+  };
+}
+
+function actor({ migrates }) {
+  const exports = `init: ${STAND_IN}, handle, messageContract, stateContract, description`;
+  return {
+    folder: "actor",
+    world: migrates ? "migrating-actor" : "described-actor",
+    additions: [EXIT],
+    entry: entry("actor/guest.js", migrates ? `${exports}, migration` : exports),
+    exportsInit: true,
+  };
+}
+
+function task() {
+  return {
+    folder: "task",
+    world: "task",
+    additions: [CLOCK, RANDOM],
+    entry: entry("task/guest.js", "work"),
+  };
+}
+
+function extension() {
+  return {
+    folder: "extension",
+    world: "extension",
+    additions: [CLOCK, EXIT, RANDOM],
+    entry: entry("extension/guest.js", "start, events, stop"),
+  };
+}
+
+function driver({ hasState }) {
+  return {
+    folder: "driver",
+    world: "driver-plugin",
+    additions: hasState ? [EXIT, RANDOM, "export memory;"] : [EXIT, RANDOM],
+    entry: entry("plugin/guest.js", hasState ? "driver, memory" : "driver", "app"),
+  };
+}

@@ -1,0 +1,27 @@
+// The types of arguments, messages and states.
+
+export {
+  any,
+  bool,
+  choice,
+  either,
+  type Fields,
+  i8,
+  i16,
+  i32,
+  i64,
+  integer,
+  list,
+  map,
+  nullable,
+  number,
+  object,
+  type Refinable,
+  type Type,
+  text,
+  u8,
+  u16,
+  u32,
+  u64,
+  type Values,
+} from "./index.js";

@@ -1,5 +1,6 @@
 //! Tests and checks of what lies in `packages/plugins/`, and of the part of the SDK for Python that belongs to it.
 
+mod sdks;
 mod templates;
 
 use crate::{
@@ -34,7 +35,7 @@ pub(crate) fn lint() -> Result<()> {
     run(in_rust().args(["clippy", "--locked", "--all-targets", "--", "-D", "warnings"]))?;
 
     let bin = checkers()?;
-    let (plugins, sdk) = (root().join("packages/plugins"), root().join("sdk/python"));
+    let plugins = root().join("packages/plugins");
     let cache = root().join("target/tmp/checks");
     let scripts = scripts()?;
     run(Command::new(bin.join("mypy"))
@@ -42,11 +43,6 @@ pub(crate) fn lint() -> Result<()> {
         .arg(cache.join("mypy"))
         .args(&scripts)
         .current_dir(&plugins))?;
-    run(Command::new(bin.join("mypy"))
-        .arg("--cache-dir")
-        .arg(cache.join("mypy-sdk"))
-        .args(["-p", "althing.plugin", "-p", "althing.extension"])
-        .current_dir(&sdk))?;
     let peer = root().join("verify/bench/src/jobs/rq_peer.py");
     run(Command::new(bin.join("mypy"))
         .args(["--strict", "--ignore-missing-imports", "--cache-dir"])
@@ -54,7 +50,8 @@ pub(crate) fn lint() -> Result<()> {
     run(Command::new(bin.join("ruff"))
         .args(["check", "--cache-dir"])
         .arg(cache.join("ruff"))
-        .args([plugins, sdk.join("althing/plugin"), sdk.join("althing/extension"), peer]))?;
+        .args([plugins, peer]))?;
+    sdks::lint(&bin, &cache)?;
     templates::lint(&bin, &cache)
 }
 

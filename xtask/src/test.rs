@@ -19,6 +19,7 @@ mod runner;
 mod s3;
 mod sources;
 mod steps;
+mod wasi;
 mod workspace;
 
 use crate::{Result, counts::Tested};

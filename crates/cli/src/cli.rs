@@ -3,12 +3,12 @@
 use crate::{
     commands::{
         access, actor, ai, alarm, audit, automation, board, build, capsule, command, completions,
-        config, credentials, deploy, describe, doctor, entry, events, explain, extension, grant,
-        ingest, init, inspect, invite, job, join, key, keys, kv, leases, leave, lifecycle, lock,
-        log, mail, man, mcp, members, models, mqtt, new, observe, ocr, ops, outbox, own, packages,
-        page, placement, plugins, policy, private, program, programs, readings, receipts, recover,
-        repair, role, search, semantics, service, sidecar, sign, snapshot, spokes, status, test,
-        token, transform, trust, up, worker, zfs,
+        config, credentials, deploy, describe, dev, doctor, entry, events, explain, extension,
+        grant, ingest, init, inspect, invite, job, join, key, keys, kv, leases, leave, lifecycle,
+        lock, log, mail, man, mcp, members, models, mqtt, new, observe, ocr, ops, outbox, own,
+        packages, page, placement, plugins, policy, private, program, programs, readings, receipts,
+        recover, repair, role, search, semantics, service, sidecar, sign, snapshot, spokes, status,
+        test, token, transform, trust, up, worker, zfs,
     },
     context::{Context, Globals},
     diagnostics::Format,
@@ -113,6 +113,7 @@ enum Command {
     New(new::Command),
     Build(build::Args),
     Test(test::Args),
+    Dev(dev::Args),
     Inspect(inspect::Args),
     Deploy(deploy::Deploy),
     Upgrade(deploy::Upgrade),
@@ -254,6 +255,7 @@ async fn run(cli: Cli) -> Outcome {
         Command::Credentials(command) => credentials::run(&context, command).await,
         Command::New(command) => new::run(&context, command),
         Command::Build(args) => build::run(&context, args).await,
+        Command::Dev(args) => dev::run(&context, args).await,
         Command::Test(args) => test::run(&context, args).await,
         Command::Inspect(args) => inspect::run(&context, &args),
         Command::Deploy(args) => deploy::deploy(&context, args).await,
@@ -357,8 +359,9 @@ fn trace(cli: &Cli, format: Format) {
     let filter = wish.and_then(|wish| EnvFilter::try_new(wish).ok()).unwrap_or_else(|| {
         // The crates below follow -v late, and consensus warns of what is no news with one voter.
         let below = if cli.globals.verbose > 2 { "debug" } else { "warn,openraft=error" };
-        // s3s and rmcp log each refusal as an error, and signatures and inputs for debugging.
-        EnvFilter::new(format!("{below},s3s=off,rmcp=off,althing={level}"))
+        // s3s and rmcp log each refusal as an error, and signatures and inputs for debugging. A WASI command
+        // could make wasmtime_wasi warn without end.
+        EnvFilter::new(format!("{below},s3s=off,rmcp=off,wasmtime_wasi=off,althing={level}"))
     });
     format.start(filter);
 }

@@ -22,7 +22,7 @@ const GROUPS: [(&str, &str); 12] = [
         "Run programs",
         "deploy upgrade rollback disable enable programs program packages rules describe call query actor",
     ),
-    ("Write programs", "new build test inspect sign"),
+    ("Write programs", "new build test dev inspect sign"),
     ("Look inside", "log explain audit ops man completions"),
 ];
 

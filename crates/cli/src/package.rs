@@ -10,6 +10,7 @@ use althing_client::shell_word;
 use althing_operations::sys::Signature;
 use althing_packaging::{ManifestFile, is_extension, is_task};
 use althing_protocol::{Error, Hash, ImageClaim, ProgramId, Result, limits, v1::Manifest};
+use althing_wasi::Foreign;
 use std::{fs, path::Path};
 
 /// A component, and what it is to become.
@@ -111,15 +112,14 @@ fn image(file: &Path) -> Result<Vec<u8>> {
     if !image.starts_with(b"\0asm") {
         return Err(Error::invalid(format!("{}: is not a WebAssembly component", file.display())));
     }
-    let (kind, group) = match (is_extension(&image), is_task(&image)) {
-        (true, _) => ("an extension", "extension"),
-        (_, true) => ("a task", "job"),
-        _ => return Ok(image),
+    let (kind, command) = match Foreign::read(&image) {
+        _ if is_extension(&image) => ("an extension".to_owned(), "extension install"),
+        _ if is_task(&image) => ("a task".to_owned(), "job install"),
+        Some(foreign) => (format!("a {}", foreign.kind), "inspect"),
+        None => return Ok(image),
     };
     let file = shell_word(&file.to_string_lossy());
-    Err(Error::invalid(format!(
-        "{file}: is {kind}, not a program; run: althing {group} install {file}"
-    )))
+    Err(Error::invalid(format!("{file}: is {kind}, not a program; run: althing {command} {file}")))
 }
 
 #[cfg(test)]

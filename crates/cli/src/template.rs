@@ -219,7 +219,7 @@ mod tests {
         let [contract, actor] = ["vendor/wit/contract/world.wit", "vendor/wit/actor/world.wit"];
         for (kind, languages, own) in [
             (Kind::Contract, &Language::ALL[..], ["tests/scenario.toml", contract]),
-            (Kind::Actor, &[Language::Rust, Language::Python], ["tests/scenario.yaml", actor]),
+            (Kind::Actor, &Language::ALL[..], ["tests/scenario.yaml", actor]),
             (
                 Kind::Transform,
                 &[Language::Rust],
@@ -237,6 +237,8 @@ mod tests {
             ),
             (Kind::Extension, &[Language::Js], ["app.js", "vendor/sdk/js/types/operations.d.ts"]),
             (Kind::Task, &[Language::Rust], ["src/lib.rs", "vendor/sdk/rust/wit/task/world.wit"]),
+            (Kind::Task, &[Language::Python], ["app.py", "vendor/wit/task/world.wit"]),
+            (Kind::Task, &[Language::Js], ["app.js", "vendor/wit/task/world.wit"]),
             (Kind::Driver, &Language::ALL[..], ["permission.toml", "vendor/wit/driver/world.wit"]),
             (Kind::Placement, &[Language::Rust], ["src/lib.rs", "vendor/wit/placement/world.wit"]),
         ] {
@@ -269,7 +271,7 @@ mod tests {
     #[test]
     fn a_language_without_an_sdk_for_the_kind_is_told_in_words() {
         for (kind, language, words) in [
-            (Kind::Actor, Language::Js, "for actors in JavaScript; choose --lang rust or python"),
+            (Kind::Placement, Language::Js, "for placements in JavaScript; choose --lang rust"),
             (Kind::Transform, Language::Python, "for transforms in Python; choose --lang rust"),
         ] {
             let error = project(kind, &ProgramId::new("a").unwrap(), language).unwrap_err();

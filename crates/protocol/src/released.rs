@@ -116,6 +116,11 @@ pub fn for_terminal(error: &Error) -> String {
     text
 }
 
+/// Whether a guest has ended with a panic or an abort. Such an error cannot have the guest's own words.
+pub fn is_panic(error: &Error) -> bool {
+    error.kind == Kind::GuestFailed && error.message.contains("trapped: unreachable code")
+}
+
 /// How people know the holder of a key.
 #[derive(Clone, Copy, Debug)]
 pub enum Holder<'a> {

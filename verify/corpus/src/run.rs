@@ -1,7 +1,7 @@
 //! Running a log, and what is said about each entry.
 
 use crate::{Log, Step, contents::InMemory, placement};
-use althing_machine::{EntryAt, Fault, Halt, Images, Machine, genesis_writes};
+use althing_machine::{EntryAt, Fault, Halt, Images, Machine, Queried, genesis_writes};
 use althing_protocol::{Error, Hash, next_entry_chain, next_result_chain, realm_id, v1};
 use althing_sandbox::{
     Deadline, Engine, EngineOptions, Image, LoadError, limits::THREAD_STACK_BYTES, placement::Facts,
@@ -171,10 +171,12 @@ impl Node {
         let answer =
             self.machine.query(view, caller, program, method, args, Deadline::after_ms(u64::MAX));
         let outcome = match answer {
-            Ok((output, fuel, _)) => {
+            Ok(Queried { output: Ok(output), fuel, .. }) => {
                 Outcome { kind: "ok", fuel, bytes: output, topics: Vec::new() }
             }
-            Err(Fault::Outcome(error)) => Outcome::failed(&error, 0),
+            Ok(Queried { output: Err(error), .. }) | Err(Fault::Outcome(error)) => {
+                Outcome::failed(&error, 0)
+            }
             Err(Fault::Halt(halt)) => bail!(halt),
         };
         let at = format!("query {program}/{method}");

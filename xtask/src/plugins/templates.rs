@@ -1,4 +1,4 @@
-//! Checks the templates of drivers and extensions as authors get them. So the checks also show that the
+//! Checks the templates of drivers, extensions, tasks and actors as authors get them. So the checks also show that the
 //! settings of a new project find the types of the SDK.
 
 use super::in_rust;
@@ -18,14 +18,16 @@ use std::{
 pub(super) fn lint(checkers: &Path, scratch: &Path) -> Result<()> {
     // The tests of the SDK for Rust include its template of extensions.
     scripts("extension", checkers, scratch)?;
+    scripts("task", checkers, scratch)?;
+    javascript(&projects("actor", scratch)?.join("js"))?;
     let rust = scripts("driver", checkers, scratch)?.join("rust");
     let style = root().join("rustfmt.toml");
     run(in_rust().current_dir(&rust).args(["fmt", "--check", "--", "--config-path"]).arg(style))?;
     run(in_rust().current_dir(&rust).args(["clippy", "--all-targets", "--", "-D", "warnings"]))
 }
 
-/// Makes the projects of `kind`, checks those in Python and JavaScript, and gives the folder of all.
-fn scripts(kind: &str, checkers: &Path, scratch: &Path) -> Result<PathBuf> {
+/// Makes a project of `kind` in each language, and gives the folder of all.
+fn projects(kind: &str, scratch: &Path) -> Result<PathBuf> {
     let (althing, projects) = (debug_althing()?, scratch.join(format!("{kind}s")));
     if projects.exists() {
         fs::remove_dir_all(&projects).map_err(|e| format!("{}: {e}", projects.display()))?;
@@ -35,7 +37,12 @@ fn scripts(kind: &str, checkers: &Path, scratch: &Path) -> Result<PathBuf> {
         new.args(["new", kind, "sample", "--lang", language, "--dir"]);
         run(new.arg(projects.join(language)).stdout(Stdio::null()))?;
     }
+    Ok(projects)
+}
 
+/// Makes the projects of `kind`, checks those in Python and JavaScript, and gives the folder of all.
+fn scripts(kind: &str, checkers: &Path, scratch: &Path) -> Result<PathBuf> {
+    let projects = projects(kind, scratch)?;
     let python = projects.join("python");
     let mut mypy = Command::new(checkers.join("mypy"));
     run(mypy.arg("--cache-dir").arg(scratch.join("mypy-template")).current_dir(&python))?;
@@ -46,27 +53,30 @@ fn scripts(kind: &str, checkers: &Path, scratch: &Path) -> Result<PathBuf> {
     Ok(projects)
 }
 
-/// Checks the project, its tests and the SDK's declarations with the tools of the page.
-fn javascript(project: &Path) -> Result<()> {
-    let modules = root().join("dashboard/node_modules");
-    if !modules.join(".bin/tsc").exists() {
+/// A tool of the page, at work in `dir`.
+pub(super) fn page_tool(name: &str, dir: &Path) -> Result<Command> {
+    let program = root().join("dashboard/node_modules/.bin").join(name);
+    if !program.exists() {
         node::provide()?;
         browser::install()?;
     }
-    let tool = |name: &str| {
-        let mut tool = Command::new(modules.join(".bin").join(name));
-        tool.env("PATH", node::path()).current_dir(project);
-        tool
-    };
-    run(tool("tsc").args(["--project", "jsconfig.json"]))?;
+    let mut tool = Command::new(program);
+    tool.env("PATH", node::path()).current_dir(dir);
+    Ok(tool)
+}
+
+/// Checks the project, its tests and the SDK's declarations with the tools of the page.
+fn javascript(project: &Path) -> Result<()> {
+    let tool = |name| page_tool(name, project);
+    run(tool("tsc")?.args(["--project", "jsconfig.json"]))?;
 
     // The tests need the types of Node.js, which a driver must not use.
     let settings = project.join("tests.json");
     let text = r#"{"extends": "./jsconfig.json", "include": ["tests"]}"#;
     fs::write(&settings, text).map_err(|e| format!("{}: {e}", settings.display()))?;
-    let mut tests = tool("tsc");
+    let mut tests = tool("tsc")?;
     tests.args(["--project", "tests.json", "--allowJs", "--noEmit", "--types", "node"]);
-    run(tests.arg("--typeRoots").arg(modules.join("@types")))?;
+    run(tests.arg("--typeRoots").arg(root().join("dashboard/node_modules/@types")))?;
 
-    run(tool("biome").args(["lint", "--error-on-warnings", "app.js", "tests"]))
+    run(tool("biome")?.args(["lint", "--error-on-warnings", "app.js", "tests"]))
 }

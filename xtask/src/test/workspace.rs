@@ -3,6 +3,7 @@
 use super::{
     ignored, mail, neighbours, privileges,
     runner::{has, tested, untested},
+    wasi,
 };
 use crate::{
     Result, browser,
@@ -61,6 +62,7 @@ pub(super) fn provide_tools() -> Result<Tested> {
     }
     neighbours::provide_broker()?;
     mail::provide_server()?;
+    wasi::provide()?;
     model::provide()?;
     browser::provide()?;
     browser::install().map(|()| Tested::default())

@@ -168,15 +168,8 @@ fn shown(built: &Built, inspected: &Inspected) -> String {
     let component = here(&built.component);
     let mut pairs = vec![("component", component.clone()), ("manifest", here(&built.manifest))];
     pairs.extend(inspected.summary());
-    if inspected.is_accepted() && !built.is_driver {
-        let next = match (inspected.is_transform(), inspected.is_plugin()) {
-            _ if built.is_extension => "extension install",
-            _ if built.is_task => "job install",
-            (true, _) => "transform FILE --image",
-            (false, true) => "plugins install",
-            (false, false) => "deploy",
-        };
-        pairs.push(("next", format!("althing {next} {component}")));
+    if !built.is_driver {
+        pairs.extend(inspected.next(&component));
     }
     fields(&pairs) + &inspected.refusals()
 }

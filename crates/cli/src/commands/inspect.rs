@@ -5,18 +5,22 @@ use althing_client::shell_word;
 use althing_packaging::Plugin;
 use althing_protocol::{Hash, limits};
 use althing_sandbox::{Import, Report};
+use althing_wasi::Foreign;
 use std::path::{Path, PathBuf};
 
-/// Show what a component contains, and why it would be refused
+/// A component has another version behind the same four bytes.
+const MODULE_HEADER: &[u8] = b"\0asm\x01\0\0\0";
+
+/// Show what kind of program a .wasm file is, and how to run it or why it would be refused
 #[derive(Debug, clap::Args)]
 #[command(after_help = "\
 Needs no node. The exit code is 1 when a realm would refuse the program, or a machine the plugin.
 
 Examples:
   althing inspect build/guestbook.wasm
-  althing inspect counter.wasm --json")]
+  althing inspect pulldown-cmark.wasm --json")]
 pub(crate) struct Args {
-    /// The component, a .wasm file
+    /// A module or a component
     file: PathBuf,
 }
 
@@ -24,12 +28,7 @@ pub(crate) fn run(context: &Context, args: &Args) -> Outcome {
     let inspected = read(&args.file)?;
     context.out.show(&inspected.document(), || {
         let mut pairs = inspected.summary();
-        if let Some(command) = inspected.installer()
-            && inspected.is_accepted()
-        {
-            let file = shell_word(&args.file.to_string_lossy());
-            pairs.push(("next", format!("althing {command} {file}")));
-        }
+        pairs.extend(inspected.next(&shell_word(&args.file.to_string_lossy())));
         fields(&pairs) + &inspected.refusals()
     })?;
     verdict(inspected.is_accepted())
@@ -46,7 +45,12 @@ pub(super) fn read(file: &Path) -> Result<Inspected> {
             import.offered = plugin.offers(&import.name);
         }
     }
-    Ok(Inspected { report, hash: Hash::of(&image), plugin })
+    let foreign = Foreign::read(&image).filter(|_| plugin.is_none());
+    if let Some(foreign) = foreign.as_ref().filter(|_| image.len() <= limits::IMAGE_BYTES_MAX) {
+        report.refusals = Vec::from_iter(foreign.refusal.clone());
+    }
+    let is_module = image.starts_with(MODULE_HEADER);
+    Ok(Inspected { report, hash: Hash::of(&image), plugin, foreign, is_module })
 }
 
 /// The file, whatever is in it. Of one that is too large, enough to see that.
@@ -59,6 +63,8 @@ pub(super) struct Inspected {
     report: Report,
     hash: Hash,
     plugin: Option<Plugin>,
+    foreign: Option<Foreign>,
+    is_module: bool,
 }
 
 impl Inspected {
@@ -77,21 +83,41 @@ impl Inspected {
         if plugin.is_task() { Some("job install") } else { extension }
     }
 
+    /// For people: the commands that run `file`. None if it is refused.
+    pub(super) fn next(&self, file: &str) -> Vec<(&'static str, String)> {
+        const TRANSFORM: &str = "transform FILE --image";
+        let commands = match self.installer() {
+            _ if !self.is_accepted() => Vec::new(),
+            _ if self.foreign.is_some() => {
+                vec![("as a task", "job install"), ("as a transform", TRANSFORM)]
+            }
+            Some(installer) => vec![("next", installer)],
+            None if self.is_transform() => vec![("next", TRANSFORM)],
+            None if self.is_plugin() => vec![("next", "plugins install")],
+            None => vec![("next", "deploy")],
+        };
+        let line = |(title, command)| (title, format!("althing {command} {file}"));
+        commands.into_iter().map(line).collect()
+    }
+
     pub(super) fn is_transform(&self) -> bool {
         self.plugin.as_ref().is_some_and(|plugin| plugin.kind == "transform")
     }
 
-    /// Whether it is a transform, or an extension with the raw ABI. The report counts no parts of these.
+    /// Whether it is foreign, a transform, or an extension with the raw ABI. The report counts no parts of these.
     fn is_plain(&self) -> bool {
-        self.is_transform() || (self.installer().is_some() && self.report.modules == 0)
+        self.foreign.is_some()
+            || self.is_transform()
+            || (self.installer().is_some() && self.report.modules == 0)
     }
 
     /// For programs.
     pub(super) fn document(&self) -> Value {
-        let Self { report, hash, plugin } = self;
-        if let Some(plugin) = plugin.as_ref().filter(|_| self.is_plain()) {
+        let Self { report, hash, plugin, .. } = self;
+        if self.is_plain() {
+            let kind = plugin.as_ref().map_or_else(|| self.kind(), |plugin| plugin.kind.clone());
             return json!({
-                "kind": plugin.kind, "hash": hash.to_string(),
+                "kind": kind, "hash": hash.to_string(),
                 "bytes": report.bytes, "accepted": self.is_accepted(), "refusals": report.refusals,
             });
         }
@@ -122,10 +148,15 @@ impl Inspected {
     }
 
     fn kind(&self) -> String {
+        if let Some(foreign) = &self.foreign {
+            return foreign.kind.to_string();
+        }
         match (&self.plugin, self.report.kind) {
             (Some(plugin), _) if self.installer().is_some() => plugin.kind.clone(),
             (Some(plugin), _) => format!("plugin: {}", plugin.kind),
             (None, Some(kind)) => kind.to_string(),
+            (None, None) if self.is_module => "core module of no known kind".to_owned(),
+            (None, None) if self.report.modules > 0 => "component of no known kind".to_owned(),
             (None, None) => "none that a realm can run".to_owned(),
         }
     }
@@ -165,8 +196,8 @@ impl Inspected {
         if self.is_accepted() {
             return String::new();
         }
-        let who =
-            if self.is_plugin() { "No machine would run it" } else { "A realm would refuse it" };
+        let is_local = self.is_plugin() || self.foreign.is_some();
+        let who = if is_local { "No machine would run it" } else { "A realm would refuse it" };
         let reasons = self.report.refusals.iter();
         let reasons = reasons.map(|reason| format!("\n  {}", output::printable(reason)));
         format!("\n\n{who}:{}", reasons.collect::<String>())

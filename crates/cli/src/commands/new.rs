@@ -24,9 +24,9 @@ Examples:
     Actor(Actor),
     /// Make a transform, which changes files, ready to build, with tests and a README
     #[command(after_help = "\
-Transforms are written in Rust; other languages have no SDK for them yet. To build the project, you
-need `althing` and a toolchain for Rust. `althing build` says what is missing, and installs what it
-can.
+Only Rust has an SDK for transforms. In another language, write a WASI command that reads stdin and
+writes stdout. To build the project, you need `althing` and a toolchain for Rust. `althing build`
+says what is missing, and installs what it can.
 
 Examples:
   althing new transform shrink --lang rust
@@ -36,15 +36,15 @@ Examples:
     /// Make a task, which does the work of jobs, ready to build, with tests and a README
     #[command(after_help = "\
 The new task keeps the lines of its inputs that contain a text. To build the project, you need
-`althing` and a toolchain for Rust.
+`althing` and a toolchain for the language.
 
 Examples:
   althing new task sieve
-  althing new task sieve --dir tasks/sieve")]
+  althing new task sieve --lang python --dir tasks/sieve")]
     Task {
         /// Name of the task: a-z 0-9 - _, a letter first
         name: String,
-        /// Language of the project; only Rust has an SDK for tasks
+        /// Language of the project: rust, python or js
         #[arg(long = "lang", value_name = "LANGUAGE", default_value = "rust")]
         language: Language,
         /// Directory of the project; must be new or empty [default: NAME]
@@ -83,8 +83,8 @@ Examples:
 /// Make an actor that is ready to build, with tests and a README
 #[derive(Debug, clap::Args)]
 #[command(after_help = "\
-To build the project, you need `althing` and a toolchain for the language, rust or python.
-`althing build` says what is missing, and installs what it can.
+To build the project, you need `althing` and a toolchain for the language. `althing build` says what
+is missing, and installs what it can.
 
 Examples:
   althing actor new tally --lang rust
@@ -120,7 +120,7 @@ pub(crate) struct Extension {
 pub(crate) struct Project {
     /// Name of the project and id of the program: 1 to 64 characters of a-z 0-9 - _, a letter first
     name: String,
-    /// Language of the project: rust, python (no transforms) or js (only contracts and drivers)
+    /// Language of the project: rust, python or js; only rust for a transform
     #[arg(long = "lang", value_name = "LANGUAGE")]
     language: Language,
     /// Directory of the project; must be new or empty [default: NAME]

@@ -52,14 +52,18 @@ pub(crate) async fn run(context: &Context, command: Command) -> Outcome {
             context.out.show(found, || describe(found))
         }
         Command::Call { name, input } => {
-            let input = input.read_json(2 * limits::ENVELOPE_BYTES_MAX)?;
-            if context.globals.later {
-                return outbox::later::keep(context, &name, &input);
-            }
-            let output = context.remote().await?.call_as_typed(&name, input).await?;
-            context.out.show(&output, || shown(&output))
+            call(context, &name, input.read_json(2 * limits::ENVELOPE_BYTES_MAX)?).await
         }
     }
+}
+
+/// Runs the operation `name` with the user's own JSON, and prints its output.
+pub(super) async fn call(context: &Context, name: &str, input: Value) -> Outcome {
+    if context.globals.later {
+        return outbox::later::keep(context, name, &input);
+    }
+    let output = context.remote().await?.call_as_typed(name, input).await?;
+    context.out.show(&output, || shown(&output))
 }
 
 fn describe(operation: &Descriptor) -> String {

@@ -13,9 +13,10 @@ use althing_client::Endpoint;
 use althing_node::{
     Plugin,
     api::drivers::DEVICE_LIST,
-    outputs::devices::{Denial, Devices, PluginShown},
+    outputs::devices::{Denial, Devices, LineShown, PluginShown},
 };
 use althing_operations::{api::KV_DELETE, sys::DeleteInput};
+use althing_wasi::Foreign;
 use std::{fs, path::Path, time::Duration};
 use tokio::sync::OnceCell;
 
@@ -23,7 +24,7 @@ use tokio::sync::OnceCell;
 const PAUSE: Duration = Duration::from_millis(500);
 /// A plugin ends after a poll and a `save`, each of a minute at most.
 const PATIENCE: Duration = Duration::from_secs(130);
-const NO_BOARD: &str = "no plugin runs here, because the node has no board; set board.kind, such as \
+pub(super) const NO_BOARD: &str = "no plugin runs here, because the node has no board; set board.kind, such as \
                         with `althing up --board linux`, when you start it again";
 
 /// List, install and remove the plugins of this machine: drivers of sensors, displays, pages
@@ -116,7 +117,7 @@ async fn list(context: &Context) -> Outcome {
 }
 
 /// The problems that the machine's owner must fix, a paragraph each.
-fn problems(devices: &Devices) -> Vec<String> {
+pub(super) fn problems(devices: &Devices) -> Vec<String> {
     let mut problems = Vec::from_iter(devices.permission_error.clone());
     for PluginShown { name, reload_error, denials, .. } in &devices.plugins {
         let stays =
@@ -191,12 +192,15 @@ async fn log(context: &Context, name: &str) -> Outcome {
     let devices = context.remote().await?.send(DEVICE_LIST, &Nothing {}).await?;
     let plugin = devices.plugins.iter().find(|plugin| plugin.name == name);
     for line in &plugin.ok_or_else(|| absent(name))?.log {
-        let time = time(line.time_us);
-        context.out.item(&json!(line), || {
-            format!("{time}  {:5}  {}", line.level, printable(&line.message))
-        })?;
+        print_line(context.out, line)?;
     }
     Ok(())
+}
+
+pub(super) fn print_line(out: Output, line: &LineShown) -> Outcome {
+    out.item(line, || {
+        format!("{}  {:5}  {}", time(line.time_us), line.level, printable(&line.message))
+    })
 }
 
 fn absent(name: &str) -> Error {
@@ -292,6 +296,11 @@ async fn bring(folder: &Folder, plugin: Shipped, python: &OnceCell<()>) -> Resul
     folder.note(plugin.name)
 }
 
+/// Puts the plugin `file` on this machine.
+pub(super) async fn install_file(context: &Context, file: &Path) -> Result<()> {
+    take(&Folder::of(&context.data()?)?, file, &OnceCell::new()).await.map(drop)
+}
+
 /// Takes a file of the user's own. Its name becomes that of the plugin.
 async fn take(folder: &Folder, file: &Path, python: &OnceCell<()>) -> Result<String> {
     let name = file.file_stem().and_then(|name| name.to_str()).unwrap_or_default();
@@ -306,6 +315,13 @@ async fn take(folder: &Folder, file: &Path, python: &OnceCell<()>) -> Result<Str
         )));
     }
     let bytes = fs::read(file).map_err(|e| file_error(file, &e))?;
+    if let Some(foreign) = Foreign::read(&bytes) {
+        return Err(Error::invalid(format!(
+            "{}: is a {}, not a plugin; `althing inspect` tells how to run it",
+            file.display(),
+            foreign.kind
+        )));
+    }
     if (name, ending) == (INTERPRETER, "wasm") {
         folder.put_interpreter(&bytes)?;
         return Ok(name.to_owned());

@@ -2,7 +2,7 @@
 
 use super::{
     arguments::{self, By},
-    inline, programs, shown,
+    inline, ops, programs, shown,
 };
 use crate::{
     prelude::*,
@@ -11,8 +11,12 @@ use crate::{
 use althing_node::api::realm::{
     ACTOR_LOGS, ActorLogsInput, PROGRAM_LOGS, PROGRAM_QUERY, ProgramLogsInput, QueryInput,
 };
-use althing_operations::{api::PROGRAM_CALL, sys::CallInput, text::decode_base64};
-use althing_protocol::{Hash, ProgramId, limits};
+use althing_operations::{
+    api::{KV_CAS, KV_DELETE, KV_PUT, KV_TXN, PROGRAM_CALL},
+    sys::CallInput,
+    text::decode_base64,
+};
+use althing_protocol::{Hash, ProgramId, SYS, limits, released};
 use data_encoding::BASE64;
 use std::time::Duration;
 
@@ -23,6 +27,7 @@ Examples:
   althing call counter increment '{\"by\": 2}'
   althing call tagger set_rule @rule.json
   althing call wc count '{\"path\": \"/books/edda.txt\"}' --capsule /books/edda.txt
+  althing call sys put '{\"key\": \"/notes/first\", \"value\": \"hello\"}'
 
 `althing describe PROGRAM` lists the methods and their arguments.")]
 pub(crate) struct Call {
@@ -104,10 +109,15 @@ pub(crate) async fn call(context: &Context, args: Call) -> Outcome {
     if args.writes || !args.capsule.is_empty() {
         input.capsules = Some(args.capsule.into_iter().map(capsule).collect());
     }
+    if input.program == SYS && input.args_base64.is_none() {
+        let args = input.args.unwrap_or_else(|| json!({}));
+        return ops::call(context, operation_of_sys(&input.method)?, args).await;
+    }
     context.defer(PROGRAM_CALL, &input)?;
     let remote = context.remote().await?;
     arguments::check(&remote, By::Call, &input).await?;
-    let Answer { output: called, json } = remote.answer(PROGRAM_CALL, &input).await?;
+    let answer = remote.answer(PROGRAM_CALL, &input).await;
+    let Answer { output: called, json } = answer.map_err(|it| with_log(it, &input.program))?;
     given(context.out, &json, called.output, called.output_base64)?;
     if context.verbose() {
         let pairs = [("index", called.index.to_string()), ("fuel", output::number(called.fuel))];
@@ -118,6 +128,32 @@ pub(crate) async fn call(context: &Context, args: Call) -> Outcome {
         }
     }
     Ok(())
+}
+
+/// The operation that makes the instruction for `method` of JSON. `sys` itself reads only protocol buffers.
+fn operation_of_sys(method: &str) -> Result<&'static str> {
+    match method {
+        "put" => Ok(KV_PUT.name()),
+        "delete" => Ok(KV_DELETE.name()),
+        "compare_and_swap" => Ok(KV_CAS.name()),
+        "txn" => Ok(KV_TXN.name()),
+        _ => Err(Error::invalid(format!(
+            "`{}` of sys: takes no JSON here, as put, delete, compare_and_swap and txn do; `althing ops \
+             list` has the operations for its other methods",
+            printable(method)
+        ))),
+    }
+}
+
+/// The outcome of a panic is the same for all, so the panic's own words are only in the log.
+fn with_log(error: Error, program: &str) -> Error {
+    if !released::is_panic(&error) {
+        return error;
+    }
+    error.reworded(format!(
+        "{}; for its message, run `althing program logs {program}`",
+        error.message
+    ))
 }
 
 /// As in the other commands, a path may lack its first slash.
@@ -132,7 +168,8 @@ pub(crate) async fn query(context: &Context, args: Query) -> Outcome {
     arguments::check(&remote, By::Query, &input).await?;
     let CallInput { program, method, args, args_base64, .. } = input;
     let input = QueryInput { program, method, args, args_base64 };
-    let Answer { output: answered, json } = remote.answer(PROGRAM_QUERY, &input).await?;
+    let answer = remote.answer(PROGRAM_QUERY, &input).await;
+    let Answer { output: answered, json } = answer.map_err(|it| with_log(it, &input.program))?;
     given(context.out, &json, answered.output, answered.output_base64)
 }
 
@@ -148,14 +185,38 @@ fn given(out: Output, document: &Value, output: Option<Value>, base64: Option<St
 
 pub(crate) async fn logs(context: &Context, args: Logs) -> Outcome {
     const POLL: Duration = Duration::from_millis(500);
-    /// As many as a node keeps.
-    const LINES_MAX: u64 = 1_000;
     let remote = context.remote().await?;
     let is_actor = is_actor(&remote, &args.of).await;
-    let (mut after, mut wanted) = (0, args.lines);
+    let mut tail = Tail { is_actor, ..Tail::new(&args.of) };
+    tail.print_news(&remote, args.lines).await?;
+    if !args.follow {
+        return Ok(());
+    }
     loop {
-        let (id, limit) = (args.of.clone(), Some(LINES_MAX));
-        let output = match is_actor {
+        tokio::time::sleep(POLL).await;
+        tail.print_news(&remote, usize::MAX).await?;
+    }
+}
+
+/// Reads the lines of a program or an actor, each line once.
+pub(super) struct Tail {
+    of: String,
+    is_actor: bool,
+    /// The number of the last line that was read.
+    after: u64,
+}
+
+impl Tail {
+    pub(super) fn new(program: &str) -> Self {
+        Self { of: program.to_owned(), is_actor: false, after: 0 }
+    }
+
+    /// Prints the last `wanted` of the lines since the last call.
+    pub(super) async fn print_news(&mut self, remote: &Remote, wanted: usize) -> Outcome {
+        /// As many as a node keeps.
+        const LINES_MAX: u64 = 1_000;
+        let (id, after, limit) = (self.of.clone(), self.after, Some(LINES_MAX));
+        let output = match self.is_actor {
             true => remote.send(ACTOR_LOGS, &ActorLogsInput { actor: id, after, limit }).await?,
             false => {
                 remote.send(PROGRAM_LOGS, &ProgramLogsInput { program: id, after, limit }).await?
@@ -163,19 +224,15 @@ pub(crate) async fn logs(context: &Context, args: Logs) -> Outcome {
         };
         let lines = &output.lines;
         for line in &lines[lines.len().saturating_sub(wanted)..] {
-            context.out.item(&json!(line), || {
+            remote.out.item(&json!(line), || {
                 // The lines of one actor need not all say that they are.
-                let actor = line.actor.as_ref().filter(|id| **id != args.of);
+                let actor = line.actor.as_ref().filter(|id| **id != self.of);
                 let actor = or_blank(actor.map(|id| format!("{id}: ")));
                 format!("{:>8}  {:5}  {actor}{}", line.index, line.level, printable(&line.text))
             })?;
         }
-        after = lines.last().map_or(after, |last| last.number);
-        if !args.follow {
-            return Ok(());
-        }
-        wanted = usize::MAX;
-        tokio::time::sleep(POLL).await;
+        self.after = lines.last().map_or(after, |last| last.number);
+        Ok(())
     }
 }
 

@@ -33,6 +33,7 @@ A scenario:
   call = \"remove\"
   args = { number = 1 }
   fails = \"was written by key:{ada}\"    # a part of the error
+  times = 2                             # repeats the step
 
   [[step]]
   put = \"/books/edda.txt\"               # or remove = PATH; a call names it in capsules = [PATH]

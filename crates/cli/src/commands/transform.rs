@@ -2,7 +2,7 @@
 
 use super::build::blocking;
 use crate::{prelude::*, values};
-use althing_transforms::{Body, Chain, Policy, Transform, Transforms, Trigger, limits};
+use althing_transforms::{ARGV, Body, Chain, Policy, Transform, Transforms, Trigger, limits};
 use etcetera::BaseStrategy as _;
 use futures::{StreamExt as _, TryStreamExt as _, stream};
 use std::{
@@ -19,7 +19,8 @@ const READ_BYTES: usize = 512 << 10;
 /// Change a file with WebAssembly programs, on this machine
 #[derive(Debug, clap::Args)]
 #[command(after_help = "\
-The programs see only the bytes of the file: no other file, no network, no clock.
+The programs see only the bytes of the file: no other file, and no network. A program is a
+transform of the SDK, or any WASI command that reads stdin and writes stdout.
 A policy in YAML names several, and the limits of each:
 
   transform:
@@ -33,7 +34,8 @@ Examples:
   althing packages build resize redact gzip
   althing transform photo.jpg --image resize.wasm --arg width=1920 --out small.jpg
   althing transform photo.jpg --policy photos.yaml --out small.jpg.gz
-  cat notes.txt | althing transform - --image redact.wasm")]
+  cat notes.txt | althing transform - --image redact.wasm
+  althing transform notes.md --image pulldown-cmark.wasm -- --enable-tables")]
 pub(crate) struct Args {
     /// The file; - for stdin
     file: PathBuf,
@@ -50,6 +52,20 @@ pub(crate) struct Args {
     /// Write the result to this file, whole or not at all [default: stdout]
     #[arg(long, value_name = "FILE")]
     out: Option<PathBuf>,
+    /// The command line of a WASI command
+    #[arg(last = true, value_name = "WORDS", conflicts_with = "policy")]
+    words: Vec<String>,
+}
+
+impl Args {
+    /// The arguments of `--image`, as a policy would have them.
+    fn arguments(&self) -> Result<Vec<(String, String)>> {
+        let line = shlex::try_join(self.words.iter().map(String::as_str));
+        let line =
+            line.map_err(|error| Error::invalid(format!("the words after `--`: {error}")))?;
+        let argv = (!line.is_empty()).then(|| (ARGV.to_owned(), line));
+        Ok(self.arg.iter().cloned().chain(argv).collect())
+    }
 }
 
 pub(crate) async fn run(context: &Context, args: &Args) -> Outcome {
@@ -118,7 +134,7 @@ fn chain(args: &Args) -> Result<Chain> {
                 Policy::parse(&values::read_text(path)?).map_err(|it| it.at(path.display()))?;
             (policy.transform, path.parent().unwrap_or(Path::new("")).to_owned())
         }
-        (None, Some(image)) => (vec![Transform::of(image, &args.arg)?], PathBuf::new()),
+        (None, Some(image)) => (vec![Transform::of(image, &args.arguments()?)?], PathBuf::new()),
         (None, None) => return Err(Error::invalid("--image or --policy: is missing")),
     };
     // As a file would meet them that is written first and read later.

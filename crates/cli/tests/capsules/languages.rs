@@ -15,6 +15,7 @@ fn check(language: &str, source: &str, unit_test: &str) {
     let scenario = fs::read_to_string(ours.join("scenario.toml")).unwrap();
     let digits = "0123456789".repeat(1000);
     user.write("cutter/tests/scenario.toml", &scenario.replace("DIGITS", &digits));
+    fs::remove_file(dir.join("tests/whole-page.toml")).unwrap();
     user.write("cutter/althing.toml", "name = \"cutter\"\n");
 
     let tested = user.json(&["test", at]);

@@ -33,7 +33,9 @@ fn check(user: &User, language: &str, source: &str) -> PathBuf {
     let at = dir.to_str().unwrap();
     let tested = user.json(&["test", at]);
     assert_eq!((&tested["passed"], &tested["unit"]["passed"]), (&json!(true), &json!(true)));
-    assert_eq!(tested["scenarios"][0]["passed"], true, "{tested}");
+    // The second scenario asks for the largest page.
+    let scenarios = tested["scenarios"].as_array().unwrap();
+    assert!(scenarios.len() == 2 && scenarios.iter().all(|it| it["passed"] == true), "{tested}");
 
     let built = user.json(&["build", at]);
     assert_eq!((&built["program"], &built["version"]), (&json!("my-book"), &json!("0.1.0")));
@@ -123,13 +125,33 @@ fn transform_in_rust() {
     assert!(ran.err.contains("imports `get` of `althing:contract/db@0.1.0`"), "{ran:?}");
 }
 
-/// Makes an actor, tests it, sees what it became, and what becomes of a scenario that is wrong.
+/// The table of behaviour shows that components come of such projects.
+#[test]
+fn tasks_in_python_and_javascript() {
+    for language in ["python", "js"] {
+        let user = User::new();
+        let dir = make(&user, &["new", "task", "my-book", "--lang", language]);
+        let tested = user.json(&["test", "--unit", dir.to_str().unwrap()]);
+        assert_eq!(tested["unit"]["passed"], true, "{tested}");
+    }
+}
+
 #[test]
 fn actor_in_python() {
+    check_actor("python");
+}
+
+#[test]
+fn actor_in_javascript() {
+    check_actor("js");
+}
+
+/// Makes an actor, tests it, sees what it became, and what becomes of a scenario that is wrong.
+fn check_actor(language: &str) {
     let user = User::new();
     let dir = user.path("my-book");
     let at = dir.to_str().unwrap();
-    user.json(&["actor", "new", "my-book", "--lang", "python", "--dir", at]);
+    user.json(&["actor", "new", "my-book", "--lang", language, "--dir", at]);
     let tested = user.json(&["test", at]);
     assert_eq!((&tested["passed"], &tested["unit"]["passed"]), (&json!(true), &json!(true)));
     assert_eq!(tested["scenarios"][0]["passed"], true, "{tested}");
@@ -182,7 +204,7 @@ fn a_project_is_made_where_there_is_nothing() {
     assert_eq!(fs::read_dir(at).unwrap().count(), 1);
     assert_eq!(user.fails(&["new", "contract", "My Book", "--lang", "js"]).0, 2);
     assert_eq!(user.fails(&["new", "contract", "book", "--lang", "cobol"]).0, 2);
-    assert!(user.fails(&["new", "actor", "book", "--lang", "js"]).2.contains("JavaScript"));
+    assert!(user.fails(&["new", "transform", "book", "--lang", "js"]).2.contains("JavaScript"));
 }
 
 #[test]

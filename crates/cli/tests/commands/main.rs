@@ -11,6 +11,7 @@ mod cluster;
 mod compiled;
 mod config;
 mod describe;
+mod dev;
 #[path = "../../../core/sandbox/tests/common/mod.rs"]
 mod guests;
 mod kill;

@@ -10,4 +10,5 @@ mod outbox;
 mod queue;
 mod schedules;
 mod tasks;
+mod wasi;
 mod workers;

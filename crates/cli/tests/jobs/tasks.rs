@@ -10,7 +10,7 @@ fn package(name: &str) -> String {
 }
 
 /// A house whose node is a worker that may read and write everywhere.
-fn with_worker(config: &str) -> House {
+pub(crate) fn with_worker(config: &str) -> House {
     let house =
         House::configured(&format!("[node]\nlabels = {{ name = 'box' }}\n[worker]\n{config}"));
     house.soon("role add worker worker@box", "role worker");

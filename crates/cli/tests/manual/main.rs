@@ -49,6 +49,7 @@ pages! {
     keys_and_values: "docs/guides/programs/keys-and-values.md",
     leases: "docs/guides/programs/leases.md",
     programs: "docs/guides/programs/programs.md",
+    wasi: "docs/guides/programs/wasi.md",
     writing_programs: "docs/guides/programs/writing-programs.md",
     alarms: "docs/guides/sensors/alarms.md",
     automations: "docs/guides/sensors/automations.md",

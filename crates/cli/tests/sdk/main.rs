@@ -1,6 +1,7 @@
 //! The SDK for extensions: its types, its client, its mock, its template, and its packed crate.
 #![allow(clippy::unwrap_used, clippy::expect_used, missing_docs, dead_code)]
 
+mod behaviour;
 mod client;
 mod generator;
 #[path = "../faults/outside/ai/server.rs"]

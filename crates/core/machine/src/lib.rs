@@ -71,6 +71,7 @@ pub use machine::{Images, Machine};
 pub use native::{Call, Native};
 pub use proposal::{Handling, IntakeDecision, Prerequisite};
 
+pub use query::Queried;
 pub use recovery::{Recovery, SoleMember, adoption_writes};
 pub use sessions::Session;
 pub use upkeep::{Budget, Due, Tick, Upkeep};

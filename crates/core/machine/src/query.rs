@@ -6,7 +6,7 @@ use crate::{
     keyspace, programs, sessions,
     sessions::Session,
 };
-use althing_protocol::{PublicKey, limits, v1};
+use althing_protocol::{Error, PublicKey, limits, v1};
 use althing_sandbox::Deadline;
 use althing_state::{Page, Value, View};
 use std::ops::Bound;
@@ -14,6 +14,17 @@ use std::ops::Bound;
 /// Limits of one count of a program's keys, in keys and in bytes read. A view must not be held for long.
 const KEYS_COUNTED_MAX: usize = 100_000;
 const BYTES_COUNTED_MAX: usize = 64 << 20;
+
+/// A query that a contract has run.
+#[derive(Debug)]
+pub struct Queried {
+    /// The contract's answer, or its error.
+    pub output: Result<Vec<u8>, Error>,
+    /// The fuel that it used.
+    pub fuel: u64,
+    /// What it logged. After an error, this is where the traceback is.
+    pub lines: Vec<LogLine>,
+}
 
 impl Machine {
     /// The stored value of a key of `sys`; [`decode_pair`] reads it.
@@ -63,7 +74,7 @@ impl Machine {
     /// Asks a contract's read-only `query`, which must answer before `deadline`.
     ///
     /// # Errors
-    /// `not-found` for an unknown program, the guest's error, or a halt.
+    /// `not-found` for an unknown program, or a halt.
     pub fn query(
         &self,
         view: View,
@@ -72,7 +83,7 @@ impl Machine {
         method: &str,
         args: &[u8],
         deadline: Deadline,
-    ) -> Result<(Vec<u8>, u64, Vec<LogLine>), Fault> {
+    ) -> Result<Queried, Fault> {
         let context = Context {
             semantics: self.grants(&view)?.semantics(),
             author: caller,
@@ -85,7 +96,8 @@ impl Machine {
         let index = context.index;
         let (work, finished) =
             self.contracts.query(view, context, program, method, args, deadline)?;
-        Ok((finished.output?, finished.fuel_used, work.logs.into_lines(index, program)))
+        let lines = work.logs.into_lines(index, program);
+        Ok(Queried { output: finished.output, fuel: finished.fuel_used, lines })
     }
 
     /// The record of a program, if the program exists.

@@ -4,7 +4,7 @@ use crate::{
     Guests, halt::outcome, images::NodeImages, logs::Logs, queries::Queries, supply::NodeContents,
     unfit::Unfit,
 };
-use althing_machine::Machine;
+use althing_machine::{Machine, Queried};
 use althing_protocol::{PublicKey, Result};
 use althing_sandbox::Deadline;
 use althing_state::View;
@@ -61,9 +61,9 @@ impl Execution {
         deadline: Deadline,
     ) -> Result<(Vec<u8>, u64)> {
         let asked = machine.query(view, caller, program, method, args, deadline);
-        let (output, fuel, lines) = asked.map_err(outcome)?;
+        let Queried { output, fuel, lines } = asked.map_err(outcome)?;
         self.logs.extend(lines);
-        Ok((output, fuel))
+        Ok((output?, fuel))
     }
 
     pub(crate) fn status(&self) -> Guests {

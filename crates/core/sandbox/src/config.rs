@@ -16,6 +16,8 @@ const PORTABLE_TARGET: &str = "pulley64";
 const INSTANCE_BYTES_MAX: usize = 64 << 20;
 /// With fewer slots than these, a pool leaves too few to queries.
 const SMALL_SLOTS_MIN: u32 = 16;
+/// Room for the host's functions above the deepest frame of a guest.
+const HOST_STACK_BYTES: usize = 2 << 20;
 
 /// Core instances of a call: the engine adds one before each of the guest's at most, to pass values
 /// between nested components, and one in the end; the meter adds one to each component.
@@ -76,7 +78,7 @@ pub(crate) const FEATURES: &[(F, bool, &str)] = &[
 ];
 
 /// The proposals that are on.
-pub(crate) fn features() -> F {
+pub fn features() -> F {
     FEATURES.iter().filter(|(_, on, _)| *on).fold(F::empty(), |all, (feature, ..)| all | *feature)
 }
 
@@ -102,7 +104,7 @@ pub(crate) fn semantics() -> Config {
     // Native frames differ by processor, so the meter limits recursion. A guest should never reach this native limit
     // first. If one does, the node stops.
     config.max_wasm_stack(limits::STACK_BYTES_MAX);
-    // Unused, but must be at least `max_wasm_stack`.
+    // Replicated guests do not use it, but it must be at least `max_wasm_stack`.
     config.async_stack_size(limits::STACK_BYTES_MAX);
     // Calls are synchronous, and support for concurrency would slow down each one.
     config.concurrency_support(false);
@@ -169,6 +171,8 @@ pub(crate) fn config(
     // A function that was compiled before has the same code as one that is compiled now: its key is
     // a hash of all that the compiler looks at.
     config.enable_incremental_compilation(Arc::clone(functions) as _)?;
+    // WASI commands run on stacks of the engine's own, which must hold the host's functions too.
+    config.async_stack_size(limits::STACK_BYTES_MAX + HOST_STACK_BYTES);
     match options.backend {
         Backend::Native => {
             // Bounds are checked by guard pages, divisions by the processor. The interpreter has
@@ -210,6 +214,8 @@ fn pool(calls: u32) -> PoolingAllocationConfig {
         .total_core_instances(calls.saturating_mul(CORE_SLOTS))
         .total_memories(calls.saturating_mul(limits::MEMORIES_MAX))
         .total_tables(calls.saturating_mul(TABLE_SLOTS))
+        // Replicated guests run on the stack of their thread.
+        .total_stacks(0)
         .max_core_instances_per_component(CORE_SLOTS)
         .max_memories_per_component(limits::MEMORIES_MAX)
         .max_tables_per_component(TABLE_SLOTS)

@@ -49,6 +49,7 @@ pub use actor::{ActorLimits, Next, Sent, Turn};
 pub use call::{Call, Export, Finished};
 pub use child::Compilation;
 pub use compiler::Compiler;
+pub use config::features;
 pub use deadline::Deadline;
 pub use description::description;
 pub use engine::{Engine, LoadError};

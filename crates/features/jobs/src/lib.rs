@@ -2,7 +2,7 @@
 //!
 //! ```text
 //!   polls ──> loop ───claims──> attempt ──> command ──> warden ──> the owner's program
-//!              │  ^               │  │  └─> task
+//!              │  ^               │  │  └─> task, or wasi for a standard command
 //!              │  └────reports────┘  └────> transfer: inputs and outputs
 //!              └─> signer ──> link ──> one of the nodes
 //! ```
@@ -15,16 +15,19 @@ mod command;
 pub mod descendants;
 mod failures;
 mod link;
+mod outputs;
 mod polls;
 mod settings;
 mod signer;
 mod task;
+mod wasi;
 mod worker;
 mod worker_loop;
 mod workspace;
 
 pub use command::{Argument, ArgumentType, Usage, serve_if_helper};
 pub use settings::{CommandSettings, Settings, TaskSettings};
+pub use wasi::wasi_arguments;
 pub use worker::{Labels, Worker, WorkerState};
 
 use althing_operations::task::spawn_blocking;

@@ -2,12 +2,12 @@
 
 use crate::{
     attempt::{Attempt, Product},
-    blocking,
+    blocking, wasi,
     workspace::{OUT, disk_error, make_private},
 };
 use althing_operations::{api::JOBS_CHECKPOINT, jobs::IdInput, task::spawn, text::decode_base64};
 use althing_protocol::{Error, Result, jobs, limits, v1};
-use althing_tasks::{Done, Engine, Failure, Host, Stop, Task};
+use althing_tasks::{Code, Done, Engine, Failure, Host, Stop};
 use futures::FutureExt as _;
 use parking_lot::Mutex;
 use serde::Deserialize;
@@ -32,7 +32,7 @@ pub(crate) struct Tasks {
     /// A worker that gets no task needs no engine.
     engine: OnceCell<Arc<sync::Mutex<Engine>>>,
     /// The package that was used last comes first.
-    loaded: Mutex<VecDeque<(Package, Arc<OnceCell<Task>>)>>,
+    loaded: Mutex<VecDeque<(Package, Arc<OnceCell<Code>>)>>,
 }
 
 #[derive(Deserialize)]
@@ -58,7 +58,10 @@ impl Tasks {
         let path = jobs::package_path(&attempt.spec.job_type);
         let place = self.place_of((path.clone(), attempt.job.package_revision));
         let loading = place.get_or_try_init(|| self.load(attempt, &path)).boxed();
-        let task = attempt.unless_halted(loading).await?.clone();
+        let task = match attempt.unless_halted(loading).await?.clone() {
+            Code::Task(task) => task,
+            Code::Command(command) => return Ok(wasi::run(command, attempt).boxed().await?),
+        };
         let checkpoint = checkpoint(attempt).await?;
         let stop = Arc::new(Stop::default());
         let (halt, told) = (attempt.halt.clone(), Arc::clone(&stop));
@@ -79,7 +82,7 @@ impl Tasks {
     }
 
     /// Attempts that need the same package share one download and one compilation.
-    fn place_of(&self, package: Package) -> Arc<OnceCell<Task>> {
+    fn place_of(&self, package: Package) -> Arc<OnceCell<Code>> {
         let mut loaded = self.loaded.lock();
         let known = loaded.iter().position(|(known, _)| *known == package);
         let place = known.and_then(|at| loaded.remove(at)).map_or_else(Arc::default, |one| one.1);
@@ -88,7 +91,7 @@ impl Tasks {
         place
     }
 
-    async fn load(&self, attempt: &Attempt, path: &str) -> Result<Task> {
+    async fn load(&self, attempt: &Attempt, path: &str) -> Result<Code> {
         let stat: Stat =
             attempt.query("query:capsule.stat.v1".into(), &json!({ "path": path })).await?;
         if stat.capsule.size > limits::IMAGE_BYTES_MAX as u64 {
@@ -109,7 +112,7 @@ impl Tasks {
             // A transform may give more bytes than the capsule has.
             let (most, mut bytes) = (limits::IMAGE_BYTES_MAX as u64 + 1, Vec::new());
             let read = File::open(file).and_then(|file| file.take(most).read_to_end(&mut bytes));
-            read.map_err(disk_error).and_then(|_| engine.load(&bytes))
+            read.map_err(disk_error).and_then(|_| engine.load_any(&bytes))
         };
         blocking(load).await.map_err(|error| error.at(format!("package {path}")))
     }

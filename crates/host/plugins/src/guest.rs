@@ -191,7 +191,7 @@ fn refuel<T>(store: &mut Store<State<T>>) -> wasmtime::Result<()> {
 /// The cause alone. What the engine says around it is about its insides.
 fn reason<T>(store: &Store<State<T>>, error: &wasmtime::Error) -> String {
     let (cause, memory) = (error.root_cause(), &store.data().memory);
-    if !memory.was_refused {
+    if !memory.was_refused() {
         return cause.to_string();
     }
     format!("{cause}, after it asked for more memory than its limit of {} bytes", memory.bytes_max)

@@ -22,21 +22,21 @@ mod state;
 mod stop;
 mod wasi;
 
-pub use althing_sandbox::Level;
+pub use althing_sandbox::{Level, features};
 pub use bounds::Bounds;
 pub use clock::{Clock, Ticking};
 pub use engine::{Engine, Program};
 pub use guest::{Ended, Guest, Run};
 pub use lines::{Line, Lines, now_us};
 pub use link::interface_name;
-pub use state::State;
+pub use state::{Memory, State};
 pub use stop::Stop;
 
 /// Limits of every guest, unless its [`Bounds`] say otherwise.
 pub mod limits {
     pub use althing_sandbox::limits::STACK_BYTES_MAX;
 
-    /// Linear memory. An interpreter of Python starts with 12.3 MiB.
+    /// Linear memory. An interpreter of Python starts with 15 MiB.
     pub const MEMORY_BYTES_MAX: usize = 64 << 20;
     /// Elements of a table.
     pub const TABLE_ELEMENTS_MAX: usize = 100_000;

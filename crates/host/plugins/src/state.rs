@@ -29,7 +29,7 @@ impl<T> State<T> {
             data,
             lines,
             stop,
-            memory: Memory { bytes: 0, bytes_max: bounds.memory_bytes_max, was_refused: false },
+            memory: Memory::new(bounds.memory_bytes_max),
             cpu: Cpu::new(&bounds),
             handles,
             started,
@@ -81,11 +81,22 @@ impl<T> State<T> {
 
 /// Counts a guest's memory, and bounds it.
 #[derive(Debug)]
-pub(crate) struct Memory {
+pub struct Memory {
     bytes: usize,
     pub(crate) bytes_max: usize,
+    was_refused: bool,
+}
+
+impl Memory {
+    /// Allows `bytes_max` for all memories of a guest together.
+    pub fn new(bytes_max: usize) -> Self {
+        Self { bytes: 0, bytes_max, was_refused: false }
+    }
+
     /// Whether the guest's last request went beyond the bound.
-    pub(crate) was_refused: bool,
+    pub fn was_refused(&self) -> bool {
+        self.was_refused
+    }
 }
 
 impl ResourceLimiter for Memory {

@@ -21,7 +21,7 @@ pub use althing_plugins::Stop;
 pub use attempt::{Attempt, Bounds, Done, Failure, Host};
 pub use gate::wit::exports::althing::task::work::Description;
 pub use grants::Grants;
-pub use task::{Engine, Task};
+pub use task::{Code, Engine, Task};
 
 /// Limits of every task, beside its [`Bounds`].
 pub mod limits {

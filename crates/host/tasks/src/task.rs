@@ -7,6 +7,7 @@ use crate::{
 };
 use althing_plugins::{Ended, Guest, Lines, Program, State};
 use althing_protocol::{Error, Kind, Result, limits::ERROR_TEXT_BYTES_MAX, v1};
+use althing_wasi::{Command, Foreign};
 use std::{
     path::Path,
     sync::{
@@ -29,6 +30,17 @@ impl Engine {
     /// An engine that keeps compiled tasks in `cache_dir`, which nothing else uses.
     pub fn new(cache_dir: &Path) -> Result<Self> {
         althing_plugins::Engine::for_large_guests(cache_dir).map(Self)
+    }
+
+    /// As [`load`](Self::load), but takes a WASI command too.
+    ///
+    /// # Errors
+    /// `invalid` when the bytes are neither a task nor a command.
+    pub fn load_any(&self, bytes: &[u8]) -> Result<Code> {
+        match Foreign::read(bytes) {
+            Some(foreign) => Command::load(&self.0, &foreign, bytes).map(Code::Command),
+            None => self.load(bytes).map(Code::Task),
+        }
     }
 
     /// Compiles a package, or takes it from the cache. Blocks.
@@ -59,6 +71,15 @@ impl Engine {
             .map_err(|error| no_task(&error.to_string()))?;
         Ok(Task { program, exports })
     }
+}
+
+/// The compiled code of a job type. A clone is cheap.
+#[derive(Clone)]
+pub enum Code {
+    /// A guest of the world `althing:task`.
+    Task(Task),
+    /// A program that knows nothing of jobs.
+    Command(Command),
 }
 
 /// A compiled task. A clone is cheap.

@@ -6,7 +6,7 @@
 
 use crate::{
     Transform,
-    guest::{self, Image, Program},
+    guest::{self, Code, Image, Program},
     limits::{CHUNK_BYTES, RUNNING_MAX},
     pipe::{self, Batch},
     stage,
@@ -46,7 +46,7 @@ impl Chain {
     /// The transforms whose modules cannot take their args, each with a note for its author.
     pub fn unused_args(&self) -> impl Iterator<Item = (&Transform, String)> {
         self.programs.iter().filter_map(|program| {
-            let Program { transform, image: Image::V0(module), .. } = &**program else {
+            let Program { transform, code: Code::Image(Image::V0(module)), .. } = &**program else {
                 return None;
             };
             let note = "its args are ignored, because its module has no export `configure`";

@@ -1,8 +1,8 @@
 //! From the transforms of a policy to a chain that can run.
 
 use crate::{
-    Chain, Transform,
-    guest::{self, Guest, Image, Program},
+    Chain, Transform, command,
+    guest::{self, Code, Guest, Program},
     limits::{CALL_TIME_MAX, RUNNING_MAX},
 };
 use althing_plugins::Engine;
@@ -65,7 +65,7 @@ impl Transforms {
         transform.verify(image)?;
         Ok(Arc::new(Program {
             transform: transform.clone(),
-            image: Image::compile(&self.engine, image)?,
+            code: Code::compile(&self.engine, image)?,
             clock: self.engine.clock(),
             call_time: self.call_time,
         }))
@@ -74,6 +74,10 @@ impl Transforms {
 
 /// Starts a guest, and says whether the guest is seekable. The caller's stack may be too small for a guest.
 fn try_out(program: Arc<Program>) -> Result<bool> {
-    let start = move || Guest::start(&program, Arc::default()).map(|guest| guest.is_seekable());
+    let start = move || match &program.code {
+        Code::Image(image) => Ok(Guest::start(image, &program, Arc::default())?.is_seekable()),
+        // A command may refuse an empty input, so only a real file can try it.
+        Code::Command(_) => command::words(&program.transform).map(|_| false),
+    };
     guest::spawn(start)?.join().map_err(|_| Error::internal("its thread panicked"))?
 }

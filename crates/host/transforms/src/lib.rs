@@ -9,6 +9,7 @@
 //! Does not know: where bytes come from and go to.
 
 mod chain;
+mod command;
 mod compile;
 mod guest;
 mod pipe;
@@ -18,6 +19,7 @@ mod stage;
 mod verification;
 
 pub use chain::{Body, Chain};
+pub use command::ARGV;
 pub use compile::Transforms;
 pub use placement::Placement;
 pub use policy::{
@@ -47,6 +49,8 @@ pub mod limits {
     pub const PLACEMENT_ARGS_BYTES_MAX: usize = 1 << 10;
     /// A transform's module, in bytes.
     pub const IMAGE_BYTES_MAX: u64 = 64 << 20;
+    /// A page of memory, in bytes.
+    pub const PAGE_BYTES: usize = 64 << 10;
     /// All memories of a transform together, in pages of 64 KiB: 256 MiB.
     pub const MEMORY_PAGES_MAX: u32 = 4_096;
     /// A call of a transform must end within this time.

@@ -1,7 +1,8 @@
 //! The thread of one transform in a chain: it cuts its input into chunks, and passes the guest's output on.
 
 use crate::{
-    guest::{Guest, Program},
+    command,
+    guest::{Code, Guest, Program},
     limits::CHUNK_BYTES,
     pipe::{self, Batch},
 };
@@ -23,10 +24,14 @@ pub(crate) fn run(
     mut input: pipe::Receiver,
     output: &pipe::Sender,
 ) -> Result<()> {
+    let image = match &program.code {
+        Code::Image(image) => image,
+        Code::Command(it) => return command::run(it, program, stop, input, output),
+    };
     let mut outlet = Outlet { pipe: output, batch: Batch::default(), sent: Instant::now() };
     // Errors that come down the pipe do not get this name.
     let named = |error| program.transform.named(error);
-    let mut guest = Guest::start(program, stop).map_err(named)?;
+    let mut guest = Guest::start(image, program, stop).map_err(named)?;
     let mut rest = Vec::new();
     while let Some(batch) = input.blocking_recv().ok_or_else(pipe::broken)?? {
         for piece in batch {

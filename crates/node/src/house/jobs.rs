@@ -30,7 +30,7 @@ pub(super) fn problems(troubles: JobTroubles, now_us: u64) -> impl Iterator<Item
         let reason =
             "Such a worker takes few jobs of that type, and leaves their next attempts to others.";
         let remedy =
-            "Its label `failing` names the type. See the log of such a job, and fix the worker.";
+            "Its label `failing` names the type. The log of such a job shows whether the worker or the job is at fault.";
         let problem =
             Problem::new("jobs-failing", format!("{some} each job of a type"), reason, remedy);
         problem.command("althing job workers")

@@ -5,7 +5,7 @@
 //! until then. A command gets the words behind `# answer` as lines on stdin. `# press Ctrl-C` ends the command
 //! that was started last. `page.sh` comes first.
 
-use crate::{User, present_binary};
+use crate::{User, present_binary, wasi_tools};
 use althing_testing::checkout;
 use std::{
     collections::BTreeMap,
@@ -50,6 +50,7 @@ pub fn follow_as(user: &User, page: &str) {
         symlink(checkout().join("target").join(built), user.path("target").join(built)).unwrap();
     }
     symlink(checkout().join("packages/plugins"), user.path("target/plugin-sources")).unwrap();
+    symlink(wasi_tools().join("bin"), user.path("bin")).unwrap();
     symlink(checkout().join("docs"), user.path("docs")).unwrap();
     fs::copy(checkout().join("docs/pictures/house.png"), user.path("photo.jpg")).unwrap();
     let commands = commands(&read(page)).join("\n");
@@ -72,7 +73,9 @@ fn shell(user: &User) -> Command {
     }
     let own = present_binary().parent().unwrap().to_owned();
     let others = env::var_os("PATH").unwrap();
-    let path = env::join_paths([own].into_iter().chain(env::split_paths(&others))).unwrap();
+    let ours = [own, wasi_tools().join("go/bin")];
+    let path = env::join_paths(ours.into_iter().chain(env::split_paths(&others))).unwrap();
+    shell.env("GOCACHE", wasi_tools().join("go-cache"));
     // The SDK's dependencies are most of a first build in Rust, and are the same for all new projects.
     shell.env("CARGO_BUILD_BUILD_DIR", checkout().join("target/guests/authors"));
     shell.env("PATH", path).current_dir(user.path(""));

@@ -177,6 +177,11 @@ pub fn present_binary() -> PathBuf {
     env::current_exe().unwrap().ancestors().nth(2).unwrap().join("althing")
 }
 
+/// The folder where `cargo xtask test` puts Go, and a WASI command from crates.io.
+pub fn wasi_tools() -> PathBuf {
+    checkout().join("target/tools/wasi")
+}
+
 /// Lets cargo build `project` in the folder that all new projects share. The SDK's dependencies are the same for all.
 pub fn share_rust_builds(project: &Path) {
     let shared = checkout().join("target/guests/authors");

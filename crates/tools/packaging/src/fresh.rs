@@ -12,12 +12,15 @@ use walkdir::{DirEntry, WalkDir};
 const MADE: [&str; 6] = ["build", "target", "node_modules", "__pycache__", "tests", ".git"];
 
 /// The parts of the SDKs for Python and JavaScript that only the worlds of one folder use.
-const PARTS: [(&str, &str); 5] = [
+const PARTS: [(&str, &str); 8] = [
+    ("actor", "src/actor"),
     ("driver", "althing/plugin"),
     ("driver", "src/plugin"),
     ("extension", "althing/extension"),
     ("extension", "src/extension"),
     ("extension", "src/page"),
+    ("task", "althing/task"),
+    ("task", "src/task"),
 ];
 /// The declarations of the SDK for JavaScript. They change with each new operation, and reach no component.
 const TYPES: &str = "types";

@@ -1,5 +1,4 @@
-//! Contracts, drivers and extensions in JavaScript: a component of the sources, the SDK and QuickJS, made by
-//! `build.js` of the SDK, in Node.
+//! Programs in JavaScript: a component of the sources, the SDK and QuickJS, made by `build.js` of the SDK, in Node.
 
 use crate::{
     Project, Tools,
@@ -9,7 +8,9 @@ use crate::{
     project::write_if_changed,
     world::{self, folder},
 };
-use althing_protocol::{Error, Result, file_error};
+use althing_protocol::{Error, Result, file_error, if_exists};
+use serde::Deserialize;
+use serde_json::{Map, Value};
 use std::{
     env, fs,
     path::{Path, PathBuf},
@@ -22,19 +23,52 @@ pub(crate) const TOOLS: &str = "componentize-qjs@0.4.5 esbuild@0.28.2";
 
 /// Where the tests of a project are.
 const TESTS: &str = "tests";
+/// The name of the SDK as a package.
+const SDK: &str = "althing";
+
+/// The packages that `package.json` names.
+#[derive(Default, Deserialize)]
+#[serde(default, rename_all = "camelCase")]
+struct Packages {
+    dependencies: Map<String, Value>,
+    dev_dependencies: Map<String, Value>,
+}
+
+impl Packages {
+    /// Those of the project in `dir`. A project without the file has none.
+    fn read(dir: &Path) -> Result<Self> {
+        let file = dir.join("package.json");
+        let Some(bytes) = if_exists(fs::read(&file)).map_err(|e| file_error(&file, &e))? else {
+            return Ok(Self::default());
+        };
+        // npm accepts the byte order mark that some editors write.
+        let json = bytes.strip_prefix(b"\xef\xbb\xbf").unwrap_or(&bytes);
+        serde_json::from_slice(json)
+            .map_err(|e| Error::invalid(format!("{}: {e}; correct the file", file.display())))
+    }
+
+    /// `build.js` finds the SDK by itself.
+    fn for_build(&self) -> impl Iterator<Item = &String> {
+        self.dependencies.keys().filter(|name| *name != SDK)
+    }
+
+    fn for_tests(&self) -> impl Iterator<Item = &String> {
+        self.dependencies.keys().chain(self.dev_dependencies.keys())
+    }
+}
 
 /// Builds the component of `project` into the file `component`, and names the folder of its world.
 pub(crate) fn build(project: &Project, tools: &Tools, component: &Path) -> Result<&'static str> {
     let packages: Vec<&str> = TOOLS.split(' ').collect();
     let modules = npm(tools, &packages.join("+"), &packages)?;
+    if !Packages::read(project.dir())?.for_build().all(|name| is_installed(project.dir(), name)) {
+        install(project, tools)?;
+    }
     let made = tempfile::tempdir().map_err(|e| file_error(env::temp_dir(), &e))?;
     let mut build = Command::new("node");
     build.arg(project.sdk().join("build.js"));
     build.arg(project.dir()).arg(project.wit()).arg(modules).arg(made.path());
-    run(
-        &mut build,
-        "fix the errors above; install the packages that it imports with `npm install`",
-    )?;
+    run(&mut build, "fix the errors above")?;
     let new = made.path().join("component.wasm");
     let mut bytes = fs::read(&new).map_err(|e| file_error(&new, &e))?;
     description::attach(project.name(), tools, &mut bytes, description::read(made.path())?);
@@ -45,15 +79,25 @@ pub(crate) fn build(project: &Project, tools: &Tools, component: &Path) -> Resul
 /// The command that runs the unit tests of `project`, natively.
 pub(crate) fn tests(project: &Project, tools: &Tools) -> Result<Command> {
     provide_npm(tools)?;
-    if !project.dir().join("node_modules/althing").exists() {
-        tools.notify(&format!("installing the dependencies in package.json of {}", project.name()));
-        let mut npm = Command::new("npm");
-        npm.args(["install", "--no-audit", "--no-fund", "--loglevel=error"]);
-        run(npm.current_dir(project.dir()), "is package.json right, and the registry reachable?")?;
+    if !Packages::read(project.dir())?.for_tests().all(|name| is_installed(project.dir(), name)) {
+        install(project, tools)?;
     }
     let mut node = Command::new("node");
     node.arg("--test").args(test_files(&project.dir().join(TESTS))?).current_dir(project.dir());
     Ok(node)
+}
+
+/// Whether Node finds the package `name` from `dir`. In a workspace, npm installs into a folder further up.
+fn is_installed(dir: &Path, name: &str) -> bool {
+    dir.ancestors().any(|dir| dir.join("node_modules").join(name).exists())
+}
+
+fn install(project: &Project, tools: &Tools) -> Result<()> {
+    provide_npm(tools)?;
+    tools.notify(&format!("installing the dependencies in package.json of {}", project.name()));
+    let mut npm = Command::new("npm");
+    npm.args(["install", "--no-audit", "--no-fund", "--loglevel=error"]);
+    run(npm.current_dir(project.dir()), "is package.json right, and the registry reachable?")
 }
 
 /// Lists the test files, because Node's own test discovery differs between its versions.
@@ -70,4 +114,26 @@ fn test_files(dir: &Path) -> Result<Vec<PathBuf>> {
         return Err(Error::not_found(format!("{}: contains no file NAME.test.js", dir.display())));
     }
     Ok(files)
+}
+
+#[cfg(test)]
+mod tests {
+    #![allow(clippy::unwrap_used)]
+    use super::*;
+
+    #[test]
+    fn a_library_that_was_added_later_is_missing() {
+        let project = tempfile::tempdir().unwrap();
+        let dir = project.path();
+        assert_eq!(Packages::read(dir).unwrap().for_tests().count(), 0);
+
+        let json = r#"{"dependencies": {"althing": "file:sdk", "@some/library": "1"},
+            "devDependencies": {"checker": "2"}}"#;
+        fs::write(dir.join("package.json"), json).unwrap();
+        fs::create_dir_all(dir.join("node_modules/althing")).unwrap();
+        let packages = Packages::read(dir).unwrap();
+        assert_eq!(packages.for_build().collect::<Vec<_>>(), ["@some/library"]);
+        let missing: Vec<_> = packages.for_tests().filter(|it| !is_installed(dir, it)).collect();
+        assert_eq!(missing, ["@some/library", "checker"]);
+    }
 }

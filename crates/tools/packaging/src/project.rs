@@ -112,8 +112,8 @@ impl Project {
         let manifest = dir.join(FILE);
         if !manifest.is_file() {
             return Err(Error::not_found(format!(
-                "{}: is not a project, because it has no {FILE}; `althing new contract NAME`, \
-                 `althing new actor NAME` or `althing extension new NAME` makes one",
+                "{}: is not a project, because it has no {FILE}; `althing new contract NAME` \
+                 makes one, and `althing new --help` lists the other kinds",
                 dir.display()
             )));
         }

@@ -1,5 +1,5 @@
-//! Contracts, actors and extensions in Python, and the runner of Python plugins: a component of the sources, the SDK
-//! and an interpreter, made by componentize-py.
+//! Contracts, actors, extensions and tasks in Python, and the runner of Python plugins: a component of the sources, the
+//! SDK and an interpreter, made by componentize-py.
 //!
 //! The SDK's `althing.build` first checks the program in native Python, so that authors get ordinary errors, and not
 //! errors from an interpreter inside a component. `althing.build` also derives the world from the class in `app.py`, so
@@ -13,7 +13,7 @@ use crate::{
     project::write_if_changed,
     world::{self, folder},
 };
-use althing_protocol::{Error, Result, file_error};
+use althing_protocol::{Error, Hash, Result, file_error, if_exists};
 use std::{
     env,
     ffi::OsString,
@@ -41,17 +41,10 @@ const REQUIREMENTS: &str = "requirements.txt";
 
 /// Builds the component of `project` into the file `component`, and names the folder of its world.
 pub(crate) fn build(project: &Project, tools: &Tools, component: &Path) -> Result<&'static str> {
-    let packages: Vec<&str> = TOOLS.split(' ').collect();
-    let bin = venv(tools, &packages.join("+"), &packages)?;
-    let python = bin.join("python");
+    let python = with_tools(tools)?;
     let made = tempfile::tempdir().map_err(|e| file_error(env::temp_dir(), &e))?;
     let mut paths = vec![project.sdk(), made.path().to_owned()];
-    let requirements = project.dir().join(REQUIREMENTS);
-    if requirements.is_file() {
-        let packages = made.path().join("packages");
-        install(tools, &python, &requirements, &packages)?;
-        paths.push(packages);
-    }
+    paths.extend(requirements(project, tools)?);
 
     let mut look = isolated(&python);
     look.args(["-m", "althing.build"])
@@ -92,22 +85,67 @@ pub(crate) fn tests(project: &Project, tools: &Tools) -> Result<Command> {
     Ok(unittest)
 }
 
-/// The Python of this machine, with the SDK of `project` in its path.
+/// The Python of this machine, with the SDK and the requirements of `project` in its path.
 pub(crate) fn native(project: &Project, tools: &Tools) -> Result<Command> {
     let advice = "install Python 3.11 or newer (on Debian: `apt-get install python3`)";
     require(tools, &["python3"], &["python3"], advice)?;
     let mut paths = vec![project.sdk()];
+    paths.extend(requirements(project, tools)?);
     paths.extend(env::var_os("PYTHONPATH").iter().flat_map(env::split_paths));
     let mut python = Command::new("python3");
     python.env("PYTHONPATH", joined(&paths)?).env("PYTHONDONTWRITEBYTECODE", "1");
     Ok(python)
 }
 
-fn install(tools: &Tools, python: &Path, requirements: &Path, to: &Path) -> Result<()> {
+/// The Python that has the build tools and pip.
+fn with_tools(tools: &Tools) -> Result<PathBuf> {
+    let packages: Vec<&str> = TOOLS.split(' ').collect();
+    Ok(venv(tools, &packages.join("+"), &packages)?.join("python"))
+}
+
+/// The folder with the packages that `project` requires, if it has a list of them.
+fn requirements(project: &Project, tools: &Tools) -> Result<Option<PathBuf>> {
+    let file = project.dir().join(REQUIREMENTS);
+    let Some(list) = if_exists(fs::read(&file)).map_err(|e| file_error(&file, &e))? else {
+        return Ok(None);
+    };
+    if project.is_script() {
+        return Err(Error::invalid(format!(
+            "{REQUIREMENTS}: cannot be used, because a plugin in Python is one source file; remove \
+             {REQUIREMENTS}, and copy the code that you need into plugin.py"
+        )));
+    }
+    installed(project.dir(), tools, &list, |to| install(project, tools, to)).map(Some)
+}
+
+/// The folder with the packages of `list`. Builds and tests share it, and `install` runs again only if the list changes.
+/// Each project has a folder of its own, because a list may name paths in the project.
+fn installed(
+    project: &Path,
+    tools: &Tools,
+    list: &[u8],
+    install: impl FnOnce(&Path) -> Result<()>,
+) -> Result<PathBuf> {
+    let name = format!("requirements-{}", Hash::of(project.as_os_str().as_encoded_bytes()));
+    let dir = tools.dir().join(&name);
+    let (kept, packages) = (dir.join(REQUIREMENTS), dir.join("packages"));
+    if fs::read(&kept).is_ok_and(|old| old != list) {
+        if_exists(fs::remove_dir_all(&dir)).map_err(|e| file_error(&dir, &e))?;
+    }
+    tools.provide(&name, |_| {
+        // pip makes no folder for an empty list.
+        fs::create_dir_all(&packages).map_err(|e| file_error(&packages, &e))?;
+        install(&packages)?;
+        write_if_changed(&kept, list)
+    })?;
+    Ok(packages)
+}
+
+fn install(project: &Project, tools: &Tools, to: &Path) -> Result<()> {
+    let mut pip = isolated(&with_tools(tools)?);
     tools.notify(&format!("installing {REQUIREMENTS} with pip"));
-    let mut pip = isolated(python);
     pip.args(["-m", "pip", "install", "--quiet", "--disable-pip-version-check"]);
-    pip.arg("--target").arg(to).arg("--requirement").arg(requirements);
+    pip.arg("--target").arg(to).args(["--requirement", REQUIREMENTS]).current_dir(project.dir());
     run(&mut pip, "a component can only use pure Python packages; is the package index reachable?")
 }
 
@@ -124,4 +162,63 @@ fn isolated(program: &Path) -> Command {
 
 fn joined(paths: &[PathBuf]) -> Result<OsString> {
     env::join_paths(paths).map_err(|e| Error::invalid(format!("the path of the project: {e}")))
+}
+
+#[cfg(test)]
+mod tests {
+    #![allow(clippy::unwrap_used)]
+    use super::*;
+    use std::cell::Cell;
+
+    /// A project with an SDK, a list of requirements, and the file `source`.
+    fn project(dir: &Path, source: &str) -> Project {
+        for folder in ["vendor/sdk/python", "vendor/wit/contract"] {
+            fs::create_dir_all(dir.join(folder)).unwrap();
+        }
+        fs::write(dir.join("althing.toml"), "name = \"x\"").unwrap();
+        fs::write(dir.join(REQUIREMENTS), "markdown").unwrap();
+        fs::write(dir.join(source), "").unwrap();
+        Project::open(dir).unwrap()
+    }
+
+    #[test]
+    fn requirements_are_installed_again_only_after_a_change() {
+        let dir = tempfile::tempdir().unwrap();
+        let (tools, installs) = (Tools::at(dir.path().into(), |_| {}), Cell::new(0));
+        let provide = |list: &str| {
+            let install = |to: &Path| {
+                installs.set(installs.get() + 1);
+                write_if_changed(&to.join(list), b"")
+            };
+            installed(Path::new("/project"), &tools, list.as_bytes(), install).unwrap()
+        };
+        provide("old");
+        assert!(provide("old").join("old").is_file());
+        assert_eq!(installs.get(), 1);
+        let packages = provide("new");
+        assert!(packages.join("new").is_file() && !packages.join("old").exists());
+    }
+
+    #[test]
+    fn unit_tests_get_the_requirements() {
+        let dir = tempfile::tempdir().unwrap();
+        let project = project(dir.path(), "app.py");
+        let tools = Tools::at(dir.path().join("tools"), |_| {});
+        let packages = installed(project.dir(), &tools, b"markdown", |_| Ok(())).unwrap();
+        let unittest = tests(&project, &tools).unwrap();
+        let (_, path) = unittest.get_envs().find(|(name, _)| *name == "PYTHONPATH").unwrap();
+        assert!(env::split_paths(path.unwrap()).any(|each| each == packages));
+    }
+
+    #[test]
+    fn a_plugin_cannot_have_requirements() {
+        let dir = tempfile::tempdir().unwrap();
+        let project = project(dir.path(), "plugin.py");
+        let tools = Tools::at(dir.path().join("tools"), |_| {});
+        let tested = project.test_unit(&tools, dir.path());
+        let built = project.build_script(&tools, dir.path());
+        for error in [tested.unwrap_err(), built.unwrap_err()] {
+            assert!(error.message.starts_with("requirements.txt: cannot be used"), "{error}");
+        }
+    }
 }

@@ -6,6 +6,10 @@
 //! 1. the user's own toolchain, when it has the target;
 //! 2. the same after `rustup target add`, when there is rustup;
 //! 3. Debian's packages, which bring the library as source: it is built along with the contract.
+//!
+//! A project may ask for the library on WASI instead, which only the first two have.
+
+mod standard;
 
 use crate::{
     Project, Tools,
@@ -18,22 +22,29 @@ use crate::{
 };
 use althing_protocol::{Error, Result, file_error};
 use serde::Deserialize;
+use standard::{Target, USE_WASI};
 use std::{
     env, fs,
     io::{IsTerminal as _, stderr},
     path::{Path, PathBuf},
     process::Command,
 };
+use wasi_preview1_component_adapter_provider::{
+    WASI_SNAPSHOT_PREVIEW1_ADAPTER_NAME, WASI_SNAPSHOT_PREVIEW1_REACTOR_ADAPTER,
+};
 
-const TARGET: &str = "wasm32-unknown-unknown";
 const DEBIAN_PACKAGES: [&str; 4] = ["rustc-web", "cargo-web", "rust-web-src", "lld-19"];
 
 /// Builds the component of `project`, or the module of a transform.
 pub(crate) fn build(project: &Project, tools: &Tools, component: &Path) -> Result<()> {
     let target_dir = target_dir(component.parent().unwrap_or(component));
-    let mut cargo = tools.toolchain()?.cargo();
+    let Library { name, target } = Library::of(project)?;
+    let mut cargo = match target {
+        Target::Bare => tools.toolchain()?.cargo(),
+        Target::Wasi => cargo_for_wasi(tools)?,
+    };
     cargo
-        .args(["build", "--release", "--lib", "--target", TARGET])
+        .args(["build", "--release", "--lib", "--target", target.name()])
         // A terminal shows progress. Other outputs get only diagnostics.
         .args((!stderr().is_terminal()).then_some("--quiet"))
         .args(tools.is_locked.then_some("--locked"))
@@ -41,21 +52,36 @@ pub(crate) fn build(project: &Project, tools: &Tools, component: &Path) -> Resul
         .arg(&target_dir)
         .current_dir(project.dir())
         .env("CARGO_ENCODED_RUSTFLAGS", flags(project));
-    run(&mut cargo, "fix the compiler errors above")?;
-    let name = library(project)?;
-    let module = target_dir.join(TARGET).join("release").join(format!("{name}.wasm"));
+    run(&mut cargo, "fix the compiler errors above").map_err(|error| {
+        if target == Target::Wasi || !wants_randomness(project) {
+            return error;
+        }
+        // Without a module, the kind of the guest is not known.
+        let advice = format!(
+            "if a crate lacks a source of random numbers, {USE_WASI}; but an actor, a transform or a \
+             placement program must get such values as input"
+        );
+        error.reworded(format!("{}; {advice}", error.message))
+    })?;
+    let module = target_dir.join(target.name()).join("release").join(format!("{name}.wasm"));
     let mut module = fs::read(&module).map_err(|e| {
         let error = file_error(&module, &e).message;
         Error::invalid(format!(
             "{error}; Cargo.toml must have `[lib] crate-type = [\"cdylib\", \"rlib\"]`"
         ))
     })?;
+    match target {
+        Target::Bare => {
+            standard::warnings(project.name(), &module).iter().for_each(|it| tools.notify(it));
+        }
+        Target::Wasi => standard::check_may_use_wasi(project.name(), &module)?,
+    }
     if transform::is_transform(&module) {
         return write_if_changed(component, &transform::package(project.name(), &module)?);
     }
     let description = description::take(project.name(), tools, &mut module);
     let module = prepared(project.name(), module)?;
-    let mut bytes = component_of(project.name(), &module)?;
+    let mut bytes = component_of(project.name(), &module, target)?;
     description::attach(project.name(), tools, &mut bytes, description);
     write_if_changed(component, &bytes)
 }
@@ -97,32 +123,68 @@ fn flags(project: &Project) -> String {
     flags.join("\u{1f}")
 }
 
-/// The name of the library that the package makes.
-fn library(project: &Project) -> Result<String> {
-    #[derive(Deserialize)]
-    struct Cargo {
-        package: Package,
-        lib: Option<Lib>,
-    }
-    #[derive(Deserialize)]
-    struct Package {
-        name: String,
-    }
-    #[derive(Deserialize)]
-    struct Lib {
-        name: Option<String>,
-    }
-    let path = project.dir().join("Cargo.toml");
-    let text = fs::read_to_string(&path).map_err(|e| file_error(&path, &e))?;
-    let cargo: Cargo = toml::from_str(&text)
-        .map_err(|e| Error::invalid(format!("{}: is not a package: {e}", path.display())))?;
-    let own = cargo.lib.and_then(|lib| lib.name);
-    Ok(own.unwrap_or_else(|| cargo.package.name.replace('-', "_")))
+/// Whether the project depends on the crate through which all others get random numbers.
+fn wants_randomness(project: &Project) -> bool {
+    let lock = fs::read_to_string(project.dir().join("Cargo.lock")).unwrap_or_default();
+    lock.lines().any(|line| line == r#"name = "getrandom""#)
 }
 
-fn component_of(name: &str, module: &[u8]) -> Result<Vec<u8>> {
-    wit_component::ComponentEncoder::default()
-        .module(module)
+/// The library that the package makes.
+#[derive(Debug)]
+struct Library {
+    name: String,
+    target: Target,
+}
+
+impl Library {
+    fn of(project: &Project) -> Result<Self> {
+        #[derive(Deserialize)]
+        struct Cargo {
+            package: Package,
+            lib: Option<Lib>,
+        }
+        #[derive(Deserialize)]
+        struct Package {
+            name: String,
+            #[serde(default)]
+            metadata: Metadata,
+        }
+        #[derive(Default, Deserialize)]
+        struct Metadata {
+            #[serde(default)]
+            althing: Settings,
+        }
+        #[derive(Default, Deserialize)]
+        #[serde(default, deny_unknown_fields)]
+        struct Settings {
+            wasi: bool,
+        }
+        #[derive(Deserialize)]
+        struct Lib {
+            name: Option<String>,
+        }
+        let path = project.dir().join("Cargo.toml");
+        let text = fs::read_to_string(&path).map_err(|e| file_error(&path, &e))?;
+        let Cargo { package, lib } = toml::from_str(&text)
+            .map_err(|e| Error::invalid(format!("{}: is not a package: {e}", path.display())))?;
+        Ok(Self {
+            name: lib.and_then(|lib| lib.name).unwrap_or_else(|| package.name.replace('-', "_")),
+            target: if package.metadata.althing.wasi { Target::Wasi } else { Target::Bare },
+        })
+    }
+}
+
+fn component_of(name: &str, module: &[u8], target: Target) -> Result<Vec<u8>> {
+    let encoder = wit_component::ComponentEncoder::default();
+    let encoder = match target {
+        Target::Bare => Ok(encoder),
+        // The SDK imports a small part of WASI by itself, which cannot be merged with the adapter's whole.
+        Target::Wasi => encoder
+            .merge_imports_based_on_semver(false)
+            .adapter(WASI_SNAPSHOT_PREVIEW1_ADAPTER_NAME, WASI_SNAPSHOT_PREVIEW1_REACTOR_ADAPTER),
+    };
+    encoder
+        .and_then(|encoder| encoder.module(module))
         .and_then(|encoder| encoder.validate(true).encode())
         .map_err(|e| {
             Error::invalid(format!(
@@ -144,20 +206,14 @@ pub(crate) enum Toolchain {
 
 impl Toolchain {
     pub(crate) fn find(tools: &Tools) -> Result<Self> {
-        if has_target() {
+        if provide_target(tools, Target::Bare) {
             return Ok(Self::Own);
         }
-        if works(Command::new("rustup").arg("--version")) {
-            tools.notify(&format!("adding the target {TARGET} to the toolchain, with rustup"));
-            // A failure is not fatal: Debian's archive may be reachable when rustup's server is not.
-            if works(Command::new("rustup").args(["target", "add", TARGET])) && has_target() {
-                return Ok(Self::Own);
-            }
-        }
         if !debian_has(&DEBIAN_PACKAGES) {
+            let target = Target::Bare.name();
             let advice = format!(
-                "guests in Rust need a standard library for {TARGET}: `rustup target add \
-                 {TARGET}`, or on Debian `apt-get install {}`",
+                "guests in Rust need a standard library for {target}: `rustup target add \
+                 {target}`, or on Debian `apt-get install {}`",
                 DEBIAN_PACKAGES.join(" ")
             );
             debian_install(tools, &DEBIAN_PACKAGES, &advice)?;
@@ -201,11 +257,34 @@ fn native_cargo(tools: &Tools) -> Result<Command> {
     tools.toolchain().map(|_| debian_cargo())
 }
 
-/// Whether the active toolchain has a standard library for `TARGET`.
-fn has_target() -> bool {
+fn cargo_for_wasi(tools: &Tools) -> Result<Command> {
+    if provide_target(tools, Target::Wasi) {
+        return Ok(Command::new(own_cargo()));
+    }
+    Err(Error::unavailable(format!(
+        "Cargo.toml: has `wasi = true`, which needs a standard library for {0}; run `rustup target add \
+         {0}`, or remove that line",
+        Target::Wasi.name()
+    )))
+}
+
+/// Adds `target` to the user's toolchain if it is missing and there is rustup. Says whether it is there now.
+fn provide_target(tools: &Tools, target: Target) -> bool {
+    if has_target(target) {
+        return true;
+    }
+    if !works(Command::new("rustup").arg("--version")) {
+        return false;
+    }
+    tools.notify(&format!("adding the target {} to the toolchain, with rustup", target.name()));
+    works(Command::new("rustup").args(["target", "add", target.name()])) && has_target(target)
+}
+
+/// Whether the active toolchain has a standard library for `target`.
+fn has_target(target: Target) -> bool {
     let rustc = env::var_os("RUSTC").unwrap_or_else(|| "rustc".into());
     let output =
-        Command::new(rustc).args(["--print", "target-libdir", "--target", TARGET]).output();
+        Command::new(rustc).args(["--print", "target-libdir", "--target", target.name()]).output();
     output.is_ok_and(|output| {
         let dir = String::from_utf8_lossy(&output.stdout).trim().to_owned();
         // The directory may be there without the library.
@@ -234,12 +313,13 @@ mod tests {
             ("[package]\nname = \"my-book\"", Ok("my_book")),
             ("[package]\nname = \"x\"\n[lib]\nname = \"contract\"", Ok("contract")),
             ("[package]\nname = \"x\"\n[lib]\ncrate-type = []", Ok("x")),
+            ("[package]\nname = \"x\"\nmetadata.althing.wsai = true", Err("unknown field `wsai`")),
             ("[workspace]", Err("is not a package")),
         ] {
             write("Cargo.toml", text);
-            let found = library(&Project::open(dir.path()).unwrap());
+            let found = Library::of(&Project::open(dir.path()).unwrap());
             match name {
-                Ok(name) => assert_eq!(found.unwrap(), name),
+                Ok(name) => assert_eq!(found.unwrap().name, name),
                 Err(words) => assert!(found.unwrap_err().message.contains(words), "{text}"),
             }
         }
@@ -248,6 +328,8 @@ mod tests {
     #[test]
     fn a_module_that_is_no_contract_is_told_what_it_lacks() {
         let empty = b"\0asm\x01\0\0\0";
-        assert!(component_of("x", &empty[..7]).unwrap_err().message.contains("contract!"));
+        assert!(
+            component_of("x", &empty[..7], Target::Bare).unwrap_err().message.contains("contract!")
+        );
     }
 }

@@ -20,6 +20,8 @@ pub(crate) fn folder(world: &str) -> &'static str {
         "driver"
     } else if world.ends_with("extension") {
         "extension"
+    } else if world == "task" {
+        "task"
     } else {
         "contract"
     }
@@ -38,7 +40,7 @@ mod tests {
             ("python-plugin", "driver"),
             ("driver-plugin", "driver"),
             ("extension", "extension"),
-            ("waiting-extension", "extension"),
+            ("task", "task"),
         ] {
             assert_eq!(folder(world), of, "{world}");
         }

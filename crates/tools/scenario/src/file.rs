@@ -12,6 +12,8 @@ use toml::Spanned;
 
 /// The signer that needs no name: who deploys the contract.
 pub(super) const OPERATOR: &str = "me";
+/// How often one step may be repeated.
+const TIMES_MAX: usize = 1_000;
 
 /// A scenario.
 #[derive(Debug)]
@@ -26,7 +28,7 @@ pub struct Scenario {
 }
 
 /// A step, and what must come of it.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub(crate) struct Step {
     /// Where it begins in the file.
     pub line: usize,
@@ -35,7 +37,7 @@ pub(crate) struct Step {
 }
 
 /// What a step does.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub(crate) enum Action {
     /// An instruction. With `capsules`, the contract may open these and create others.
     Call { method: String, args: Value, signer: String, capsules: Option<Vec<String>> },
@@ -50,7 +52,7 @@ pub(crate) enum Action {
 }
 
 /// What must come of a step.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub(crate) enum Expected {
     /// It succeeds.
     Success { output: Option<(Value, Extent)>, events: Option<Value> },
@@ -85,6 +87,7 @@ struct WrittenStep {
     contains: Option<Value>,
     fails: Option<String>,
     events: Option<Value>,
+    times: Option<usize>,
 }
 
 impl Scenario {
@@ -124,8 +127,10 @@ impl Scenario {
         let mut steps = Vec::new();
         for step in written.steps {
             let line = 1 + text[..step.span().start].matches('\n').count();
-            let step = step.into_inner().check(line, &names);
-            steps.push(step.map_err(|e| Error::invalid(format!("line {line}: {}", e.message)))?);
+            let repeated = step.into_inner().repeat(line, &names);
+            steps.extend(
+                repeated.map_err(|e| Error::invalid(format!("line {line}: {}", e.message)))?,
+            );
         }
         let (signers, from) = (written.signers, written.from);
         Ok(Self { path: path.to_owned(), signers, from, steps })
@@ -133,6 +138,14 @@ impl Scenario {
 }
 
 impl WrittenStep {
+    fn repeat(self, line: usize, names: &BTreeSet<&str>) -> Result<Vec<Step>> {
+        let times = self.times.unwrap_or(1);
+        if !(1..=TIMES_MAX).contains(&times) {
+            return Err(Error::invalid(format!("times = {times}: use 1 to {TIMES_MAX}")));
+        }
+        Ok(vec![self.check(line, names)?; times])
+    }
+
     fn check(self, line: usize, names: &BTreeSet<&str>) -> Result<Step> {
         let signer = self.signer.clone().unwrap_or_else(|| OPERATOR.to_owned());
         if !names.contains(signer.as_str()) {
@@ -218,10 +231,10 @@ mod tests {
     #[test]
     fn a_scenario_is_read_with_its_lines() {
         let text = "signers = [\"ada\"]\n\n[[step]]\ncall = \"add\"\nas = \"ada\"\nargs = { by = 2 }\nexpect = 2\n\n\
-                    [[step]]\nquery = \"value\"\nfails = \"no\"\n[[step]]\nupgrade = true\n";
+                    [[step]]\nquery = \"value\"\nfails = \"no\"\n[[step]]\nupgrade = true\ntimes = 2\n";
         let scenario = Scenario::parse(Path::new("x"), text).unwrap();
         let lines: Vec<_> = scenario.steps.iter().map(|step| step.line).collect();
-        assert_eq!(lines, [3, 9, 12]);
+        assert_eq!(lines, [3, 9, 12, 12]);
         let Action::Call { method, args, signer, .. } = &scenario.steps[0].action else { panic!() };
         assert_eq!((method.as_str(), args, signer.as_str()), ("add", &json!({"by": 2}), "ada"));
         assert!(matches!(&scenario.steps[1].expected, Expected::Failure(text) if text == "no"));
@@ -235,6 +248,7 @@ mod tests {
             ("[[step]]\ncal = \"x\"", "cal"),
             ("\n[[step]]\ncall = \"x\"\nquery = \"y\"", "line 2"),
             ("[[step]]\nargs = {}", "a step has one of `call"),
+            ("[[step]]\ncall = \"x\"\ntimes = 1001", "use 1 to 1000"),
             ("[[step]]\nupgrade = false", "upgrade = true"),
             ("[[step]]\nupgrade = true\nexpect = 1", "no answer"),
             ("[[step]]\ncall = \"x\"\nas = \"bob\"", "not one of `signers`"),

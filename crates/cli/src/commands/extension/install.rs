@@ -18,7 +18,10 @@ use althing_ocr::{
     Models,
     api::{ListModelsInput, MODELS_LIST},
 };
-use std::{collections::BTreeMap, path::PathBuf};
+use std::{
+    collections::BTreeMap,
+    path::{Path, PathBuf},
+};
 
 /// Install or upgrade an extension, and answer its requests for grants
 #[derive(Debug, clap::Args)]
@@ -48,9 +51,9 @@ pub(crate) struct Args {
 
 /// The owner's decisions about a version.
 #[derive(Clone, Debug, clap::Args)]
-pub(super) struct Choices {
+pub(in crate::commands) struct Choices {
     #[command(flatten)]
-    pub answers: Answers,
+    pub(super) answers: Answers,
     /// Change a setting of the extension; may be repeated
     #[arg(long, value_name = "KEY=VALUE")]
     #[arg(value_parser = values::pair("KEY=VALUE, like currency=EUR"))]
@@ -143,6 +146,20 @@ async fn stage(remote: &Remote, package: &Package) -> Result<Extension> {
         signature.clone().map(|it| Signature { publisher: it.publisher, signature: it.signature });
     let input = StageInput { manifest: manifest.clone(), upload, signature };
     remote.send(EXTENSION_STAGE, &input).await
+}
+
+/// Installs the component `file`. A version that does not run afterwards is an error.
+pub(in crate::commands) async fn file(
+    remote: &Remote,
+    file: &Path,
+    choices: &Choices,
+) -> Result<()> {
+    let package = Files::default().package(remote.out, file).await?;
+    let extension = bring(remote, &package, choices).await?;
+    match extension.staged {
+        Some(_) => Err(Error::conflict(status(&extension))),
+        None => Ok(()),
+    }
 }
 
 /// Stages the shipped extension `name`, which then waits for the owner's answer.

@@ -52,17 +52,16 @@ pub(super) async fn logs(
     LogsArgs { follow, journal: args }: &LogsArgs,
 ) -> Outcome {
     let remote = context.remote().await?;
-    let mut tail = Tail { member: args.member, ..Tail::new(&remote, &args.name) };
-    let lines = tail.news().await?;
-    if lines.is_empty() {
+    let mut tail = Tail { member: args.member, ..Tail::new(&args.name) };
+    tail.print_news(&remote, args.lines).await?;
+    if tail.last.is_none() {
         context.out.note("no lines on this member");
     }
-    print(remote.out, &lines[lines.len().saturating_sub(args.lines)..])?;
     if !follow {
         return Ok(());
     }
     tokio::select! {
-        ended = tail.follow() => ended,
+        ended = tail.follow(&remote) => ended,
         Ok(()) = tokio::signal::ctrl_c() => Ok(()),
     }
 }
@@ -75,36 +74,43 @@ fn print(out: Output, lines: &[LogLine]) -> Outcome {
 }
 
 /// Reads the lines of an extension, each line once.
-pub(super) struct Tail<'a> {
-    remote: &'a Remote,
-    name: &'a str,
+pub(in crate::commands) struct Tail {
+    name: String,
     member: Option<u64>,
     last: Option<LogLine>,
 }
 
-impl<'a> Tail<'a> {
-    pub(super) fn new(remote: &'a Remote, name: &'a str) -> Self {
-        Self { remote, name, member: None, last: None }
+impl Tail {
+    pub(in crate::commands) fn new(name: &str) -> Self {
+        Self { name: name.to_owned(), member: None, last: None }
     }
 
-    /// The lines since the last call. Their times cannot tell, because the next node has another clock.
-    pub(super) async fn news(&mut self) -> Result<Vec<LogLine>> {
-        let input = InstanceInput { name: self.name.into(), member: self.member };
-        let Logs { mut lines } = self.remote.send(EXTENSION_LOGS, &input).await?;
+    /// Prints the last `wanted` of the lines since the last call. Their times cannot tell which those are, because
+    /// the next node has another clock.
+    pub(in crate::commands) async fn print_news(
+        &mut self,
+        remote: &Remote,
+        wanted: usize,
+    ) -> Outcome {
+        let input = InstanceInput { name: self.name.clone(), member: self.member };
+        let Logs { lines } = remote.send(EXTENSION_LOGS, &input).await?;
         let seen = lines.iter().rposition(|line| Some(line) == self.last.as_ref());
         self.last = lines.last().cloned();
-        Ok(lines.split_off(seen.map_or(0, |at| at + 1)))
+        let first = seen.map_or(0, |at| at + 1).max(lines.len().saturating_sub(wanted));
+        print(remote.out, &lines[first..])
     }
 
     /// Prints new lines, also across elections and restarts.
-    pub(super) async fn follow(&mut self) -> Outcome {
+    pub(super) async fn follow(&mut self, remote: &Remote) -> Outcome {
         loop {
             tokio::time::sleep(ASK_EVERY).await;
-            match self.news().await {
-                Err(error) if matches!(error.kind, Kind::Unavailable | Kind::Exhausted) => {
+            match self.print_news(remote, usize::MAX).await {
+                Err(Stop::Failed(error))
+                    if matches!(error.kind, Kind::Unavailable | Kind::Exhausted) =>
+                {
                     tracing::warn!("{error}; trying again");
                 }
-                lines => print(self.remote.out, &lines?)?,
+                printed => printed?,
             }
         }
     }

@@ -9,6 +9,8 @@ mod list;
 mod reload;
 mod source;
 
+pub(super) use journal::Tail;
+
 use super::{deploy, new, word};
 use crate::{output::printable_lines, prelude::*};
 use althing_extensions::{

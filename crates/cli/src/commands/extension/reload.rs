@@ -10,20 +10,16 @@ use super::{
     status,
 };
 use crate::{
-    commands::{build, up::Signals},
+    commands::{dev::Saves, up::Signals},
     context::{Context, Remote},
     exit::Outcome,
     output::printable_lines,
     package::extension::Package,
 };
 use althing_extensions::api::{EXTENSION_RELOAD, ReloadInput};
-use althing_ingest::{Touched, Watch};
 use althing_packaging::Project;
 use althing_protocol::{Error, ProgramId, Result};
 use std::path::{Path, PathBuf};
-
-/// Outside `src`, only files with these endings start a build. The command's own output may go to a file there.
-const SOURCE_ENDINGS: [&str; 5] = ["rs", "toml", "wit", "py", "js"];
 
 /// Replace the running instance: with other settings, or with a new build
 #[derive(Debug, clap::Args)]
@@ -103,14 +99,14 @@ async fn check_is_installed(remote: &Remote, name: &str) -> Result<()> {
 
 async fn watch(remote: &Remote, project: &Project, choices: &Choices) -> Outcome {
     check_is_installed(remote, project.name()).await?;
-    let mut tail = Tail::new(remote, project.name());
-    tail.news().await?;
+    let mut tail = Tail::new(project.name());
+    tail.print_news(remote, 0).await?;
     let mut choices = choices.clone();
     choices.answers = choices.answers.unattended();
     let mut signals = Signals::new()?;
     tokio::select! {
         ended = rebuild(remote, project, &choices) => ended,
-        ended = tail.follow() => ended,
+        ended = tail.follow(remote) => ended,
         () = signals.any() => Ok(()),
     }
 }
@@ -118,8 +114,7 @@ async fn watch(remote: &Remote, project: &Project, choices: &Choices) -> Outcome
 /// Reloads now, and after each change. A failure is only printed.
 async fn rebuild(remote: &Remote, project: &Project, choices: &Choices) -> Outcome {
     let (dir, mut sent) = (project.dir(), None);
-    let mut watch = Watch::start(dir, Some(build::out(project)))?;
-    remote.out.say(format!("watching {}; Ctrl-C stops", dir.display()))?;
+    let mut saves = Saves::of(project, remote.out)?;
     loop {
         let reloaded = match (package(remote, dir, None).await, sent.take()) {
             (Ok(new), Some(old)) if new == old => {
@@ -137,17 +132,6 @@ async fn rebuild(remote: &Remote, project: &Project, choices: &Choices) -> Outco
                 format!("not reloaded: {}", printable_lines(&error.message))
             })?,
         }
-        while !touches_source(&watch.next().await?, dir) {}
+        saves.next().await?;
     }
-}
-
-fn touches_source(touched: &Touched, dir: &Path) -> bool {
-    let Touched::Paths(paths) = touched else { return true };
-    paths.keys().filter_map(|path| path.strip_prefix(dir).ok()).any(|path| {
-        let is_hidden = path.iter().any(|part| part.as_encoded_bytes().starts_with(b"."));
-        let has_ending =
-            SOURCE_ENDINGS.iter().any(|ending| path.extension() == Some(ending.as_ref()));
-        let is_in_src = path.parent().is_some_and(|parent| parent.starts_with("src"));
-        !is_hidden && !path.starts_with("target") && (has_ending || is_in_src)
-    })
 }

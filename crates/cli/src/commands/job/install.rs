@@ -14,9 +14,11 @@ use althing_capsules::{
     limits::METADATA_BYTES_MAX,
     path,
 };
+use althing_jobs::wasi_arguments;
 use althing_packaging::{ManifestFile, Patience, is_task};
 use althing_protocol::{Hash, ProgramId, jobs::package_path, limits::IMAGE_BYTES_MAX};
-use althing_tasks::{Description, Engine};
+use althing_tasks::{Code, Description, Engine};
+use althing_wasi::Foreign;
 use serde_json::Map;
 use std::{
     collections::BTreeMap,
@@ -29,7 +31,8 @@ const CACHE: &str = "compiled-tasks";
 /// Install a task, so that workers can run its jobs
 #[derive(Debug, clap::Args)]
 #[command(after_help = "\
-Only an owner of the realm may install. A task of the same name is replaced.
+Only an owner of the realm may install. A task of the same name is replaced. A .wasm file may be a
+task of an SDK, or any command for WASI 0.2 or preview 1.
 
 Examples:
   althing job install photo-thumbnails
@@ -113,9 +116,9 @@ impl Package {
                 "is larger than {IMAGE_BYTES_MAX} bytes; optimize the build for size"
             )));
         }
-        if !is_task(&bytes) {
+        if !is_task(&bytes) && Foreign::read(&bytes).is_none() {
             return Err(refused(
-                "is not a task, or is truncated; `althing new task NAME` creates a task",
+                "is not a task or a WASI command, or is truncated; `althing inspect` tells what it is",
             ));
         }
         let manifest =
@@ -124,9 +127,10 @@ impl Package {
         let name = match (name, &manifest) {
             (Some(name), _) => name_of(&name)?,
             (None, Some(manifest)) => manifest.name.clone(),
-            (None, None) => name_of(&file.file_stem().unwrap_or_default().to_string_lossy())?,
+            (None, None) => name_of(&file.file_stem().unwrap_or_default().to_string_lossy())
+                .map_err(|it| it.reworded(format!("{}, and give it with --name", it.message)))?,
         };
-        let Description { schema, place } = describe(&bytes)?;
+        let Description { schema, place } = describe(&bytes).map_err(|it| it.at(file.display()))?;
         let about = manifest.map(|manifest| manifest.package).unwrap_or_default();
         let mut metadata = BTreeMap::from([
             ("description".to_owned(), about.description),
@@ -150,7 +154,10 @@ impl Package {
 fn describe(bytes: &[u8]) -> Result<Description> {
     let _patience = Patience::with("compiling the task");
     let Description { schema, place } =
-        Engine::new(&tools()?.dir().join(CACHE))?.load(bytes)?.describe()?;
+        match Engine::new(&tools()?.dir().join(CACHE))?.load_any(bytes)? {
+            Code::Task(task) => task.describe()?,
+            Code::Command(_) => Description { schema: wasi_arguments().to_string(), place: None },
+        };
     serde_json::from_str::<Map<String, Value>>(&schema).map_err(|error| {
         Error::invalid(format!(
             "schema of the task: is not a JSON object ({error}); fix `describe`"

@@ -18,7 +18,7 @@ use althing_protocol::{limits, without_subject};
 use clap::builder::NonEmptyStringValueParser;
 use serde::Serialize;
 use std::{
-    collections::{HashSet, VecDeque},
+    collections::{BTreeSet, HashSet, VecDeque},
     time::{Duration, Instant},
 };
 
@@ -40,7 +40,8 @@ The exit code is 0 if all jobs are done, 8 if a job is dead, and 1 if a job was 
 
 Examples:
   althing job map photo-thumbnails --over /photos --to /processed_photos --ending .jpg,.png
-  althing job map transcode --over /films --to /films/small --require gpu=yes --no-wait")]
+  althing job map transcode --over /films --to /films/small --require gpu=yes --no-wait
+  althing job map wc --over /texts --to /counts -- --lines {input}")]
 pub(crate) struct Args {
     #[command(flatten)]
     work: Work,
@@ -69,6 +70,9 @@ struct Summary {
     new: u64,
     #[serde(flatten)]
     tally: Tally,
+    /// The paths that more than one job has written, so that only the last result is there.
+    #[serde(skip_serializing_if = "BTreeSet::is_empty")]
+    overwritten: BTreeSet<String>,
 }
 
 pub(super) async fn run(context: &Context, args: Args) -> Outcome {
@@ -98,10 +102,18 @@ pub(super) async fn run(context: &Context, args: Args) -> Outcome {
 }
 
 fn report(out: Output, summary: &Summary) -> Outcome {
-    let Summary { group, inputs, new, tally } = summary;
+    let Summary { group, inputs, new, tally, overwritten } = summary;
     out.show(summary, || {
         format!("{}, {}: {tally}", counted(*inputs, "input"), counted(*new, "new job"))
     })?;
+    if let Some(first) = overwritten.first() {
+        out.note(&format!(
+            "several jobs wrote {} ({} in all), and only the last result stays; give each result the \
+             name of its input, for example with {{stem}}",
+            printable(first),
+            counted(overwritten.len() as u64, "such path")
+        ));
+    }
     if tally.left > 0 {
         out.note(&format!("to follow the jobs: althing job watch --group {}", shell_word(group)));
     } else if *new == 0 && tally.done == *inputs {
@@ -109,7 +121,7 @@ fn report(out: Output, summary: &Summary) -> Outcome {
     }
     if tally.failed > 0 {
         out.note(
-            "if files are at fault, repair them or select others with --ending, and run map again",
+            "correct the arguments, repair the files or select others with --ending, and run map again",
         );
     }
     tally.verdict(out, group)
@@ -245,7 +257,20 @@ impl<'a> Run<'a> {
         let failed = self.count(JobState::Dead, counts.dead, self.before.dead).await?;
         let cancelled =
             self.count(JobState::Cancelled, counts.cancelled, self.before.cancelled).await?;
-        Ok(Summary { tally: self.tally(counts, failed, cancelled), ..self.summary })
+        let overwritten = if counts.done > 1 { self.overwritten().await? } else { BTreeSet::new() };
+        Ok(Summary { tally: self.tally(counts, failed, cancelled), overwritten, ..self.summary })
+    }
+
+    /// The paths that several of this run's jobs have written.
+    async fn overwritten(&self) -> Result<BTreeSet<String>> {
+        let (mut once, mut again) = (HashSet::new(), BTreeSet::new());
+        let visit = |job: ShownJob| {
+            if self.jobs.contains(&job.id) {
+                again.extend(job.written.into_iter().filter_map(|path| once.replace(path)));
+            }
+        };
+        self.follower.each(&self.mapping.group, Some(JobState::Done), visit).await?;
+        Ok(again)
     }
 
     /// This run's jobs in `state`. The group has `now` jobs in that state, and had `before`.

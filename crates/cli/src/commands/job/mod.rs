@@ -13,8 +13,11 @@ mod schedule;
 pub(super) mod show;
 mod sources;
 mod submit;
+mod tail;
 mod watch;
 mod work;
+
+pub(super) use tail::Tail;
 
 use crate::{prelude::*, values};
 use change::Change;

@@ -35,6 +35,9 @@ pub(super) struct Work {
     /// Do not compare type and arguments with `althing job types`
     #[arg(long)]
     unchecked: bool,
+    /// The command line of a WASI command. It may have {input}, {inputs}, {name}, {stem} and {out}
+    #[arg(last = true, value_name = "WORDS")]
+    words: Vec<String>,
 }
 
 #[derive(Debug, clap::Args)]
@@ -50,9 +53,15 @@ pub(super) struct Files {
 impl Work {
     /// Needs no node.
     pub(super) fn read(&self, files: &Files) -> Result<JobWork> {
+        let mut arguments = self.arguments.as_ref().map(object).transpose()?.unwrap_or_default();
+        if !self.words.is_empty() && arguments.insert("args".into(), json!(self.words)).is_some() {
+            return Err(Error::invalid(
+                "args: are given in the JSON and after `--`; keep one of them",
+            ));
+        }
         Ok(JobWork {
             job_type: self.job_type.clone(),
-            arguments: self.arguments.as_ref().map(object).transpose()?.unwrap_or_default(),
+            arguments,
             inputs: files.input.iter().map(|input| path::parse(input)).collect::<Result<_>>()?,
             places: files.to.iter().map(|to| place(to)).collect::<Result<_>>()?,
             requires: self.require.clone(),
@@ -98,7 +107,7 @@ fn object(source: &Source) -> Result<Map<String, Value>> {
         let e = parser_words(&text, e);
         Error::invalid(format!(
             "arguments: are not a JSON object ({e}); write them like '{{\"size\": 256}}', and name \
-             files with --input"
+             files with --input. The command line of a WASI command goes after `--`"
         ))
     })?;
     // serde takes a field that comes twice, and drops one of its values.

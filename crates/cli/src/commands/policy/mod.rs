@@ -13,9 +13,9 @@ use althing_capsules::{
     },
 };
 use althing_protocol::prefix;
-use althing_transforms::{Policy, Trigger};
+use althing_transforms::{Policy, Transform, Trigger};
 use clap::builder::{NonEmptyStringValueParser, TypedValueParser as _};
-use std::time::Duration;
+use std::{path::Path, time::Duration};
 
 /// `set` waits no longer for its trial, because the first capsule may be a film.
 const TRIAL_TIME_MAX: Duration = Duration::from_secs(20);
@@ -88,25 +88,7 @@ pub(super) async fn rule(remote: &Remote, path: &str) -> Result<Rule> {
 async fn set(context: &Context, proposal: &Proposal) -> Outcome {
     let policy = proposal.read()?;
     let remote = context.patient_remote().await?;
-    let input = proposal.upload(&remote, &policy).await?;
-    let index = remote.transact(POLICY_SET, &input).await?;
-    if select::is_folder(&remote, &proposal.prefix).await == Some(false) {
-        let folder = select::folder(&proposal.prefix);
-        context.out.note(&format!("there are no files below {folder} yet"));
-    }
-    let trial = async {
-        let input = proposal.upload(&remote, &policy).await?;
-        remote.send(POLICY_TEST, &PolicySetInput { samples_max: Some(1), ..input }).await
-    };
-    // The policy is set, so a trial that cannot run is no error.
-    if !policy.transform.is_empty()
-        && let Ok(Ok(trial)) = tokio::time::timeout(TRIAL_TIME_MAX, trial).await
-    {
-        trial.notes.iter().for_each(|note| context.out.note(note));
-        if let [Sample { path, failure: Some(failure), .. }] = &trial.samples[..] {
-            context.out.note(&format!("a read of {path} fails now: {failure}"));
-        }
-    }
+    let index = store(&remote, proposal, &policy).await?;
     context.out.show(&json!({ "index": index }), || {
         let (on_read, on_write) =
             (chain(&policy, Trigger::OnRead), chain(&policy, Trigger::OnWrite));
@@ -115,6 +97,48 @@ async fn set(context: &Context, proposal: &Proposal) -> Outcome {
         let (prefix, placed) = (&proposal.prefix, or_blank(placed));
         format!("policy of {prefix}: set; reads run {on_read}; later puts run {on_write}{placed}")
     })
+}
+
+/// Sets `policy`, and tries it on one file. Gives the index of its entry.
+async fn store(remote: &Remote, proposal: &Proposal, policy: &Policy) -> Result<Option<u64>> {
+    let input = proposal.upload(remote, policy).await?;
+    let index = remote.transact(POLICY_SET, &input).await?;
+    if select::is_folder(remote, &proposal.prefix).await == Some(false) {
+        let folder = select::folder(&proposal.prefix);
+        remote.out.note(&format!("there are no files below {folder} yet"));
+    }
+    let trial = async {
+        let input = proposal.upload(remote, policy).await?;
+        remote.send(POLICY_TEST, &PolicySetInput { samples_max: Some(1), ..input }).await
+    };
+    // The policy is set, so a trial that cannot run is no error.
+    if !policy.transform.is_empty()
+        && let Ok(Ok(trial)) = tokio::time::timeout(TRIAL_TIME_MAX, trial).await
+    {
+        trial.notes.iter().for_each(|note| remote.out.note(note));
+        if let [Sample { path, failure: Some(failure), .. }] = &trial.samples[..] {
+            remote.out.note(&format!("a read of {path} fails now: {failure}"));
+        }
+    }
+    Ok(index)
+}
+
+/// Makes `image` the transform `name` in the policy of `prefix`, and keeps all else. A new transform runs on reads,
+/// where a mistake loses nothing.
+pub(super) async fn set_transform(
+    remote: &Remote,
+    prefix: &str,
+    name: &str,
+    image: &Path,
+) -> Result<()> {
+    let mut policy = rule(remote, prefix).await?.policy;
+    let new = Transform { name: name.to_owned(), ..Transform::of(image, &[])? };
+    match policy.transform.iter_mut().find(|old| old.name == name) {
+        Some(old) => (old.image, old.verification) = (new.image, new.verification),
+        None => policy.transform.push(new),
+    }
+    let proposal = Proposal { prefix: prefix.to_owned(), file: "-".to_owned() };
+    store(remote, &proposal, &policy).await.map(drop)
 }
 
 async fn test(context: &Context, proposal: &Proposal) -> Outcome {

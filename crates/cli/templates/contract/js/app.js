@@ -10,6 +10,8 @@ import { context, contract, db, ensure, events, fromUtf8, method, text, u32 } fr
 const TEXT_CHARS_MAX = 280;
 /** Entries on a page. */
 const PAGE_MAX = 100;
+/** Bytes of an answer that a realm allows. */
+const ANSWER_BYTES_MAX = 64 * 1024;
 
 export default contract({
   // What changes the book.
@@ -23,7 +25,7 @@ export default contract({
     list: method(
       { after: u32.or(0), limit: u32.or(PAGE_MAX) },
       list,
-      "Entries in order, after the number `after`: at most `limit`, and at most 100.",
+      "Entries in order, after the number `after`: at most `limit`, 100, or as many as fit in 64 KiB.",
     ),
     count: method({}, count, "How many entries were ever written."),
   },
@@ -63,7 +65,14 @@ function remove({ number }) {
 
 function list({ after, limit }) {
   const range = { after: key(after), limit: Math.min(limit, PAGE_MAX) };
-  return Array.from(db.scan("entry/", range), ([, value]) => JSON.parse(fromUtf8(value)));
+  const entries = [];
+  let bytes = "[".length;
+  for (const [, value] of db.scan("entry/", range)) {
+    bytes += value.length + ",".length;
+    if (bytes > ANSWER_BYTES_MAX) break;
+    entries.push(JSON.parse(fromUtf8(value)));
+  }
+  return entries;
 }
 
 function count() {

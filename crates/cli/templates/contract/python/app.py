@@ -17,6 +17,8 @@ from althing import U32, U64, Contract, call, context, db, ensure, events, query
 TEXT_CHARS_MAX = 280
 #: Entries on a page.
 PAGE_MAX = 100
+#: Bytes of an answer that a realm allows.
+ANSWER_BYTES_MAX = 64 * 1024
 
 
 class Guestbook(Contract):
@@ -59,9 +61,15 @@ class Guestbook(Contract):
 
     @query
     def list(self, after: U64 = 0, limit: U32 = PAGE_MAX) -> list[dict[str, Any]]:
-        """Entries in order, after the number ``after``: at most ``limit``, and at most 100."""
-        pairs = db.scan("entry/", after=key(after), limit=min(limit, PAGE_MAX))
-        return [json.loads(value) for _, value in pairs]
+        """Entries in order, after the number ``after``: at most ``limit``, 100, or 64 KiB."""
+        entries = []
+        size = len("[")
+        for _, value in db.scan("entry/", after=key(after), limit=min(limit, PAGE_MAX)):
+            size += len(value) + len(",")
+            if size > ANSWER_BYTES_MAX:
+                break
+            entries.append(json.loads(value))
+        return entries
 
     @query
     def count(self) -> int:

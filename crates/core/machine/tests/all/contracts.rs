@@ -43,7 +43,7 @@ fn value(world: &World, program: &str) -> String {
         b"{}",
         Deadline::after_ms(60_000),
     );
-    String::from_utf8(asked.unwrap().0).unwrap()
+    String::from_utf8(asked.unwrap().output.unwrap()).unwrap()
 }
 
 #[test]

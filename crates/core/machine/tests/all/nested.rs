@@ -51,7 +51,7 @@ fn ask(world: &World, program: &str, item: &[u8]) -> Result<Vec<u8>, Error> {
     let deadline = Deadline::after_ms(60_000);
     let asked = world.machine.query(world.view(), key(1).public(), program, "run", item, deadline);
     match asked {
-        Ok((output, ..)) => Ok(output),
+        Ok(asked) => asked.output,
         Err(Fault::Outcome(error)) => Err(error),
         Err(Fault::Halt(halt)) => panic!("{halt}"),
     }

@@ -23,7 +23,10 @@ const CONFIG: &[(&str, Knob)] = &[
     ("enable_compiler", Left("the compiler is there, and is never taken away")),
     ("target", Set),
     ("enable_incremental_compilation", Set),
-    ("async_support", Absent("async")),
+    (
+        "async_support",
+        Left("does nothing: a store becomes async only by a call of an async function"),
+    ),
     ("debug_info", Set),
     ("debug_symbols", Set),
     ("guest_debug", Absent("debug")),
@@ -37,7 +40,7 @@ const CONFIG: &[(&str, Knob)] = &[
     ("gc_zeal_alloc_counter", Absent("gc")),
     ("max_wasm_stack", Set),
     ("async_stack_size", Set),
-    ("async_stack_zeroing", Left("calls are synchronous, there are no such stacks")),
+    ("async_stack_zeroing", Left("only WASI commands have such a stack, each a fresh one")),
     ("wasm_features", Set),
     ("wasm_tail_call", Proposal),
     ("wasm_branch_hinting", Set),
@@ -83,7 +86,7 @@ const CONFIG: &[(&str, Knob)] = &[
     ("cranelift_flag_set", Left("no flag of the compiler is set behind the engine's back")),
     ("cache", Absent("cache: `src/cache.rs` is ours, and checks what it reads")),
     ("with_host_memory", Left("memory comes from the engine's own allocators")),
-    ("with_host_stack", Absent("async")),
+    ("with_host_stack", Left("the engine's own stacks will do for WASI commands")),
     ("with_custom_code_memory", Left("code lies in ordinary memory")),
     ("allocation_strategy", Set),
     ("memory_reservation", Set),
@@ -133,7 +136,7 @@ const CONFIG: &[(&str, Knob)] = &[
 const POOL: &[(&str, Knob)] = &[
     ("max_unused_warm_slots", Set),
     ("decommit_batch_size", Set),
-    ("async_stack_keep_resident", Left("calls are synchronous, there are no such stacks")),
+    ("async_stack_keep_resident", Left("the pool has no stacks")),
     ("linear_memory_keep_resident", Set),
     ("table_keep_resident", Set),
     ("total_component_instances", Set),
@@ -143,7 +146,7 @@ const POOL: &[(&str, Knob)] = &[
     ("max_tables_per_component", Set),
     ("total_memories", Set),
     ("total_tables", Set),
-    ("total_stacks", Absent("async")),
+    ("total_stacks", Set),
     ("total_core_instances", Set),
     ("max_core_instance_size", Set),
     ("max_tables_per_module", Set),
@@ -197,10 +200,10 @@ fn options<'a>(name: &str, source: &'a str) -> BTreeSet<&'a str> {
     found
 }
 
-/// One dependent that wants `async` would switch it on for the replicated engine as well: cargo builds each
-/// crate once, with the features of all that use it.
+/// Cargo builds each crate once, with the features of all that use it. So the replicated engine gets `async`, which
+/// wasmtime's own WASI needs. It must get no more than that: async components would change each call.
 #[test]
-fn nothing_in_the_workspace_makes_the_engine_async() {
+fn nothing_in_the_workspace_switches_async_components_on() {
     let metadata = metadata();
     let nodes = metadata["resolve"]["nodes"].as_array().unwrap();
     let is_engine = |node: &&Value| node["id"].as_str().unwrap().contains("#wasmtime@");
@@ -210,7 +213,29 @@ fn nothing_in_the_workspace_makes_the_engine_async() {
     let features: Vec<_> =
         engine["features"].as_array().unwrap().iter().filter_map(Value::as_str).collect();
     assert!(features.contains(&"cranelift"), "{features:?}");
-    assert!(!features.iter().any(|feature| feature.contains("async")), "{features:?}");
+    let with_async = Vec::from_iter(features.into_iter().filter(|it| it.contains("async")));
+    assert_eq!(with_async, ["async"]);
+}
+
+/// With the feature `async`, a store stays synchronous until one of the engine's async functions is used with it.
+/// Only this crate has the stores of replicated guests.
+#[test]
+fn the_sandbox_uses_nothing_async_of_the_engine() {
+    const SIGNS: [&str; 6] =
+        ["_async", "async_yield", "Yield", "async fn", "async move", ": async"];
+    let mut open = vec![PathBuf::from(concat!(env!("CARGO_MANIFEST_DIR"), "/src"))];
+    let mut files = 0;
+    while let Some(path) = open.pop() {
+        if path.is_dir() {
+            open.extend(path.read_dir().unwrap().map(|entry| entry.unwrap().path()));
+            continue;
+        }
+        let text = std::fs::read_to_string(&path).unwrap();
+        let line = text.lines().find(|line| SIGNS.iter().any(|sign| line.contains(sign)));
+        assert_eq!(line, None, "{}", path.display());
+        files += 1;
+    }
+    assert!(files > 30, "only {files} files found; have the sources moved?");
 }
 
 /// `config.rs` of the version that this workspace is locked to.

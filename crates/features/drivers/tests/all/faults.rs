@@ -21,6 +21,8 @@ const BAD: &[(&str, &str, &str)] = &[
     ("opens", "def poll():\n    return [open('/etc/hostname').read()]", "Error"),
     ("syntax", "def poll(:\n    pass", "SyntaxError"),
     ("nothing", "x = 1", "poll"),
+    ("returns", "def poll(): pass", "return the readings in a list"),
+    ("awaits", "async def update(readings): pass", "`update` is async"),
     ("imports", "import socketserver\ndef poll(): return []", "socketserver"),
     (
         "floods",

@@ -152,6 +152,62 @@ fn python_with_the_other_names_measures_with_and_without_its_led() {
     machine.wait("its LED", || machine.devices()["leds"][1] == "#004000");
 }
 
+const ATTIC: &str = "
+from wit_world.exports import Dht22Logic
+from wit_world.exports.dht22_logic import Dht22Reading
+from wit_world.imports import buzzer_controller, gpio_provider
+class Dht22Logic(Dht22Logic):
+    def poll(self) -> list[Dht22Reading]:
+        celsius, percent = gpio_provider.read_dht22(4)
+        buzzer_controller.buzz(20)
+        return [Dht22Reading('attic', celsius, percent, gpio_provider.get_timestamp_ms())]
+";
+
+const WORKSHOP: &str = "
+import wit_world
+from wit_world.exports.bme680_logic import Bme680Reading
+class Bme680Logic(wit_world.exports.Bme680Logic):
+    def poll(self):
+        values = wit_world.imports.gpio_provider.read_bme680(0x77)
+        return [Bme680Reading('workshop', *values, 0, 0, 0)]
+";
+
+const SUMMARY: &str = "
+import json
+from wit_world.exports import DashboardLogic
+class DashboardLogic(DashboardLogic):
+    def render(self, sensor_data):
+        return ' '.join(sorted(json.loads(sensor_data).get('attic', {})))
+";
+
+#[test]
+fn python_for_the_bindings_of_the_other_host_runs_under_our_permissions() {
+    let files = [("attic.py", ATTIC), ("workshop.py", WORKSHOP), ("summary.py", SUMMARY)];
+    let machine = Machine::with(&files, Duration::from_secs(2));
+    machine.hear("attic", "denials", "allow_gpio = [4]");
+    machine.hear("workshop", "denials", "allow_i2c = [0x77]");
+
+    let permissions = "plugins.attic.allow_gpio = [4]\nplugins.workshop.allow_i2c = [0x77]\n";
+    machine.write("permission.toml", permissions);
+    assert!((5.0..40.0).contains(&machine.next("attic", "temperature")));
+    assert!((900.0..1_100.0).contains(&machine.next("workshop", "pressure")));
+    machine.hear("attic", "denials", "allow_buzzer = true");
+    machine.wait("a page with the attic", || {
+        machine.drivers.render("summary").is_ok_and(|html| html.contains("humidity"))
+    });
+}
+
+#[test]
+fn python_that_needs_more_of_the_other_host_is_sent_to_the_manual() {
+    let imports = ATTIC.replace("import buzzer_controller", "import camera");
+    let calls = ATTIC.replace("read_dht22", "read_dht11");
+    let machine = Machine::with(&[("imports.py", &*imports), ("calls.py", &*calls)], INTERVAL);
+    for (name, words) in [("imports", "has no `camera`"), ("calls", "has no `read_dht11`")] {
+        machine.hear(name, "error", words);
+        machine.hear(name, "error", "docs/if-you-come-from.md");
+    }
+}
+
 #[test]
 fn a_denied_led_costs_no_reading() {
     let two_keys = "[plugins.dht22]\nallow_i2c = []\nallow_gpio = [4]\n\

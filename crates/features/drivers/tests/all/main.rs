@@ -8,6 +8,7 @@ mod faults;
 mod foreign;
 mod outputs;
 mod permissions;
+mod python;
 mod reload;
 mod settings;
 mod shipped;

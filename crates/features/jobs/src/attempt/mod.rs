@@ -202,7 +202,7 @@ impl Attempt {
         self.check_output(blocking(move || Ok(workspace::size_of(&out))).await?)
     }
 
-    fn check_output(&self, bytes: u64) -> Result<()> {
+    pub(crate) fn check_output(&self, bytes: u64) -> Result<()> {
         let limit = self.worker.settings.output_bytes_max;
         if bytes <= limit {
             return Ok(());

@@ -3,7 +3,6 @@
 mod argument;
 mod cgroup;
 mod helpers;
-mod outputs;
 mod process;
 mod template;
 #[cfg(test)]
@@ -12,13 +11,14 @@ mod usage;
 
 pub use argument::{Argument, ArgumentType};
 pub use helpers::serve_if_helper;
-pub(crate) use template::Template;
+pub(crate) use template::{Template, file_name, stem};
 pub use usage::Usage;
+pub(crate) use usage::no_place;
 
 use crate::{
     CommandSettings, Settings,
     attempt::{Attempt, Product},
-    blocking,
+    blocking, outputs,
     workspace::{OUT, make_private},
 };
 use althing_protocol::{Result, v1};

@@ -217,7 +217,7 @@ fn is_dots(name: &str) -> bool {
     name.bytes().all(|byte| byte == b'.')
 }
 
-fn file_name(path: &str) -> Result<&str> {
+pub(crate) fn file_name(path: &str) -> Result<&str> {
     let name = path.rsplit('/').next().filter(|name| !is_dots(name));
     name.ok_or_else(|| {
         Error::invalid(format!("input {path:?}: has no file name; give the path of a file"))
@@ -225,7 +225,7 @@ fn file_name(path: &str) -> Result<&str> {
 }
 
 /// Without its ending, the name `...jpg` would be the folder above.
-fn stem(name: &str) -> &str {
+pub(crate) fn stem(name: &str) -> &str {
     name.rsplit_once('.').map(|(stem, _)| stem).filter(|stem| !is_dots(stem)).unwrap_or(name)
 }
 

@@ -49,7 +49,7 @@ impl Usage {
     }
 }
 
-pub(super) fn no_place() -> Error {
+pub(crate) fn no_place() -> Error {
     Error::invalid(
         "job: has no destination for its command's output files; name a folder with --to PATH",
     )

@@ -10,8 +10,6 @@ use std::{
 };
 use wasmtime::{Engine, ResourceLimiter, Trap, UpdateDeadline};
 
-const PAGE_BYTES: usize = 64 << 10;
-
 pub(super) type Store = wasmtime::Store<Bounds>;
 
 /// How much a guest may still use.
@@ -19,7 +17,7 @@ pub(super) struct Bounds {
     resources: Resources,
     memory_bytes: Budget,
     table_elements: Budget,
-    output_bytes_left: u64,
+    pub(super) output: OutputBudget,
     call_time: Duration,
     deadline: Instant,
     /// Whether the last call ended by the guest's own decision.
@@ -30,12 +28,12 @@ pub(super) struct Bounds {
 
 pub(super) fn store(engine: &Engine, program: &Program, stop: Arc<Stop>) -> Result<Store> {
     let resources = program.transform.resources;
-    let memory_bytes = resources.max_memory_pages as usize * PAGE_BYTES;
+    let memory_bytes = resources.max_memory_pages as usize * limits::PAGE_BYTES;
     let bounds = Bounds {
         resources,
         memory_bytes: Budget { left: memory_bytes, was_short: false },
         table_elements: Budget { left: limits::TABLE_ELEMENTS_MAX, was_short: false },
-        output_bytes_left: limits::OUTPUT_BASE_BYTES,
+        output: OutputBudget::default(),
         call_time: program.call_time,
         deadline: Instant::now(),
         has_refused: false,
@@ -69,20 +67,6 @@ pub(super) fn call<T>(
 }
 
 impl Bounds {
-    /// Counts the bytes of a call, before its output is passed on.
-    pub(super) fn count(&mut self, input_bytes: usize, output_bytes: usize) -> Result<()> {
-        let allowed =
-            self.output_bytes_left.saturating_add(input_bytes as u64 * limits::OUTPUT_FACTOR_MAX);
-        self.output_bytes_left = allowed.checked_sub(output_bytes as u64).ok_or_else(|| {
-            Error::guest_failed(format!(
-                "produced too much output: the limit is {} MiB plus {} times its input; fix the transform",
-                limits::OUTPUT_BASE_BYTES >> 20,
-                limits::OUTPUT_FACTOR_MAX
-            ))
-        })?;
-        Ok(())
-    }
-
     /// Whether `error` is the guest's own decision, and no consequence of a limit. ABI v0 has no other way to
     /// refuse than the instruction `unreachable`.
     fn is_refusal(&self, error: &wasmtime::Error) -> bool {
@@ -105,29 +89,13 @@ impl Bounds {
 
     /// Why the guest has ended, with the remedy if a limit was the reason.
     fn reason(&self, error: &wasmtime::Error) -> String {
-        let pages = self.resources.max_memory_pages;
-        // An input that passes one lowered limit usually fails at the other.
-        let both = match pages < limits::MEMORY_PAGES_MAX && self.resources.fuel_limit.is_some() {
-            true => ", or leave `resources` out, which lifts both max_memory_pages and fuel_limit",
-            false => "",
-        };
         match error.downcast_ref::<Trap>() {
-            Some(Trap::OutOfFuel) => format!(
-                "a call needs more than {} units of fuel; raise resources.fuel_limit{both}",
-                self.fuel()
-            ),
+            Some(Trap::OutOfFuel) => lack_of_fuel(self.resources),
             Some(Trap::Interrupt) => format!(
                 "a call took longer than {} s; use a smaller input, or fix the transform",
                 self.call_time.as_secs_f64()
             ),
-            _ if self.memory_bytes.was_short && pages == limits::MEMORY_PAGES_MAX => format!(
-                "it needs more than {pages} pages of memory, the most that resources.max_memory_pages \
-                 allows; use a smaller input"
-            ),
-            _ if self.memory_bytes.was_short => format!(
-                "it needs more than {pages} pages of memory; raise resources.max_memory_pages, up to {}{both}",
-                limits::MEMORY_PAGES_MAX
-            ),
+            _ if self.memory_bytes.was_short => lack_of_memory(self.resources),
             _ if self.table_elements.was_short => format!(
                 "its tables need more than {} elements; fix the transform",
                 limits::TABLE_ELEMENTS_MAX
@@ -138,6 +106,64 @@ impl Bounds {
             }
             _ => error.root_cause().to_string(),
         }
+    }
+}
+
+pub(crate) fn lack_of_fuel(resources: Resources) -> String {
+    format!(
+        "a call needs more than {} units of fuel; raise resources.fuel_limit{}",
+        resources.fuel_limit.unwrap_or(u64::MAX),
+        lifting_both(resources)
+    )
+}
+
+pub(crate) fn lack_of_memory(resources: Resources) -> String {
+    let pages = resources.max_memory_pages;
+    if pages == limits::MEMORY_PAGES_MAX {
+        return format!(
+            "it needs more than {pages} pages of memory, the most that resources.max_memory_pages \
+             allows; use a smaller input"
+        );
+    }
+    format!(
+        "it needs more than {pages} pages of memory; raise resources.max_memory_pages, up to {}{}",
+        limits::MEMORY_PAGES_MAX,
+        lifting_both(resources)
+    )
+}
+
+/// An input that passes one lowered limit usually fails at the other.
+fn lifting_both(resources: Resources) -> &'static str {
+    match resources.max_memory_pages < limits::MEMORY_PAGES_MAX && resources.fuel_limit.is_some() {
+        true => ", or leave `resources` out, which lifts both max_memory_pages and fuel_limit",
+        false => "",
+    }
+}
+
+/// The output that a transform may still give.
+pub(crate) struct OutputBudget {
+    bytes_left: u64,
+}
+
+impl Default for OutputBudget {
+    fn default() -> Self {
+        Self { bytes_left: limits::OUTPUT_BASE_BYTES }
+    }
+}
+
+impl OutputBudget {
+    /// Counts the bytes of a call, before its output is passed on.
+    pub(crate) fn count(&mut self, input_bytes: usize, output_bytes: usize) -> Result<()> {
+        let allowed =
+            self.bytes_left.saturating_add(input_bytes as u64 * limits::OUTPUT_FACTOR_MAX);
+        self.bytes_left = allowed.checked_sub(output_bytes as u64).ok_or_else(|| {
+            Error::guest_failed(format!(
+                "produced too much output: the limit is {} MiB plus {} times its input; fix the transform",
+                limits::OUTPUT_BASE_BYTES >> 20,
+                limits::OUTPUT_FACTOR_MAX
+            ))
+        })?;
+        Ok(())
     }
 }
 

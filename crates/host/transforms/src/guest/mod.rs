@@ -10,12 +10,15 @@ mod bounds;
 mod v0;
 mod v1;
 
+pub(crate) use bounds::{OutputBudget, lack_of_fuel, lack_of_memory};
+
 use crate::{
     Transform,
     limits::{CHUNK_BYTES, IMAGE_BYTES_MAX},
 };
 use althing_plugins::{Clock, Engine, Stop};
 use althing_protocol::{Error, Result};
+use althing_wasi::{Command, Foreign};
 use bytes::Bytes;
 use std::{
     sync::Arc,
@@ -32,9 +35,17 @@ type Take<'a> = &'a mut dyn FnMut(Bytes) -> Result<()>;
 /// A transform, ready to run.
 pub(crate) struct Program {
     pub(crate) transform: Transform,
-    pub(crate) image: Image,
+    pub(crate) code: Code,
     pub(crate) clock: Arc<Clock>,
     pub(crate) call_time: Duration,
+}
+
+/// The compiled code of a transform.
+pub(crate) enum Code {
+    /// The host calls it for each chunk.
+    Image(Image),
+    /// It reads and writes by itself.
+    Command(Command),
 }
 
 /// A compiled image that imports nothing.
@@ -43,14 +54,18 @@ pub(crate) enum Image {
     V1(wasmtime::component::Component),
 }
 
-impl Image {
+impl Code {
     pub(crate) fn compile(engine: &Engine, bytes: &[u8]) -> Result<Self> {
         if bytes.len() as u64 > IMAGE_BYTES_MAX {
             return Err(Error::invalid(format!("image: has more than {IMAGE_BYTES_MAX} bytes")));
         }
+        if let Some(foreign) = Foreign::read(bytes) {
+            let command = Command::load(engine, &foreign, bytes);
+            return command.map(Self::Command).map_err(|error| error.at("image"));
+        }
         match bytes.strip_prefix(b"\0asm") {
-            Some([1, 0, 0, 0, ..]) => v0::compile(engine, bytes).map(Self::V0),
-            Some(_) => v1::compile(engine, bytes).map(Self::V1),
+            Some([1, 0, 0, 0, ..]) => v0::compile(engine, bytes).map(Image::V0).map(Self::Image),
+            Some(_) => v1::compile(engine, bytes).map(Image::V1).map(Self::Image),
             None => Err(Error::invalid(
                 "image: is not a WebAssembly binary; use the compiled .wasm file, not text",
             )),
@@ -66,8 +81,8 @@ pub(crate) enum Guest {
 
 impl Guest {
     /// Starts the guest and gives it its arguments.
-    pub(crate) fn start(program: &Program, stop: Arc<Stop>) -> Result<Self> {
-        Ok(match &program.image {
+    pub(crate) fn start(image: &Image, program: &Program, stop: Arc<Stop>) -> Result<Self> {
+        Ok(match image {
             Image::V0(module) => {
                 let store = bounds::store(module.engine(), program, stop)?;
                 Self::V0(Box::new(v0::Guest::start(store, module, &program.transform)?))

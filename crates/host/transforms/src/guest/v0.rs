@@ -125,7 +125,7 @@ impl Guest {
 
     fn pass_on(&mut self, input_bytes: usize, result: u64, take: Take<'_>) -> Result<Buffer> {
         let output = self.buffer((result >> 32) as u32, result as u32)?;
-        self.store.data_mut().count(input_bytes, output.len())?;
+        self.store.data_mut().output.count(input_bytes, output.len())?;
         copy_out(&self.memory.data(&self.store)[output.clone()], take)?;
         Ok(output)
     }

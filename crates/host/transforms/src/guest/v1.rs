@@ -72,7 +72,7 @@ impl Guest {
                 output.len()
             )));
         }
-        self.store.data_mut().count(input_bytes, output.len())?;
+        self.store.data_mut().output.count(input_bytes, output.len())?;
         match output.len() {
             1..=CHUNK_BYTES => take(output.into()),
             _ => copy_out(&output, take),

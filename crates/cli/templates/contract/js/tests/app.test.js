@@ -15,6 +15,13 @@ test("entries are listed in order", () => {
   assert.equal(realm.events.length, 2);
 });
 
+test("a page of long entries fits into an answer", () => {
+  const realm = new Realm(Guestbook);
+  for (let count = 0; count < 100; count += 1) realm.call("sign", { text: "🌻".repeat(280) });
+  const bytes = realm.queryRaw("list").length;
+  assert.ok(bytes > 63 * 1024 && bytes <= 64 * 1024, `${bytes} bytes`);
+});
+
 test("only who wrote an entry removes it", () => {
   const realm = new Realm(Guestbook);
   const [ada, bob] = [1, 2].map((byte) => new Uint8Array(32).fill(byte));

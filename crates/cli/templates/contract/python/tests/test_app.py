@@ -18,6 +18,11 @@ class GuestbookTest(unittest.TestCase):
         self.assertEqual(self.realm.query("list", after=1, limit=5)[0]["number"], 2)
         self.assertEqual([event.json()["text"] for event in self.realm.events], ["first", "second"])
 
+    def test_a_page_of_long_entries_fits_into_an_answer(self) -> None:
+        for _ in range(100):
+            self.realm.call("sign", text="🌻" * 280)
+        self.assertIn(len(self.realm.query_raw("list")), range(63 * 1024, 64 * 1024 + 1))
+
     def test_only_who_wrote_an_entry_removes_it(self) -> None:
         ada, bob = b"\1" * 32, b"\2" * 32
         self.realm.context.author = ada

@@ -14,6 +14,8 @@ use serde::{Deserialize, Serialize};
 const TEXT_CHARS_MAX: usize = 280;
 /// Entries on a page.
 const PAGE_MAX: u32 = 100;
+/// Bytes of an answer that a realm allows.
+const ANSWER_BYTES_MAX: usize = 64 << 10;
 
 methods! {
     /// Instructions: what changes the book.
@@ -28,7 +30,7 @@ methods! {
 methods! {
     /// Queries: what only reads it.
     pub enum Query {
-        /// Entries in order, after the number `after`: at most `limit`, and at most 100.
+        /// Entries in order, after the number `after`: at most `limit`, 100, or as many as fit in 64 KiB.
         List {
             #[serde(default)]
             after: u64,
@@ -110,12 +112,16 @@ fn remove(number: u64) -> Result<Reply> {
 }
 
 fn list(after: u64, limit: u32) -> Result<Reply> {
-    let entries: Vec<Entry> = db::scan("entry/")
-        .after(key(after))
-        .page(limit)
-        .take(limit as usize)
-        .map(|pair| pair.and_then(|(key, value)| db::decode(&key, &value)))
-        .collect::<Result<_>>()?;
+    let mut entries: Vec<Entry> = Vec::new();
+    let mut bytes = "[".len();
+    for pair in db::scan("entry/").after(key(after)).page(limit).take(limit as usize) {
+        let (key, value) = pair?;
+        bytes += value.len() + ",".len();
+        if bytes > ANSWER_BYTES_MAX {
+            break;
+        }
+        entries.push(db::decode(&key, &value)?);
+    }
     reply(entries)
 }
 

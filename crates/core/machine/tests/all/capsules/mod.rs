@@ -144,7 +144,7 @@ impl Realm {
             words.as_bytes(),
             deadline,
         ) {
-            Ok((output, ..)) => String::from_utf8(output).unwrap().trim().to_owned(),
+            Ok(asked) => String::from_utf8(asked.output.unwrap()).unwrap().trim().to_owned(),
             Err(Fault::Outcome(error)) => panic!("failed: {error}"),
             Err(Fault::Halt(halt)) => panic!("halted: {halt}"),
         }

@@ -1,10 +1,12 @@
-//! Finds the files of a command's result.
+//! Finds the files of a command's result, be it a host command or one of WASI.
 //!
 //! An input may make a program create links, as an archive does. So each step opens one name in an open folder,
 //! and follows no link.
 
-use super::usage::no_place;
-use crate::workspace::{OUT_ENTRIES_MAX, disk_error};
+use crate::{
+    command::no_place,
+    workspace::{OUT_ENTRIES_MAX, disk_error},
+};
 use althing_protocol::{Error, Result, limits, v1};
 use rustix::{
     fs::{AtFlags, CWD, Dir, FileType, Mode, OFlags, openat, statat},
@@ -23,7 +25,7 @@ fn folder(spec: &v1::JobSpec) -> Result<String> {
 }
 
 /// Opens the files below `out`. Gives them by their paths in the realm.
-pub(super) fn collect(out: &Path, spec: &v1::JobSpec) -> Result<BTreeMap<String, File>> {
+pub(crate) fn collect(out: &Path, spec: &v1::JobSpec) -> Result<BTreeMap<String, File>> {
     let mut walk = Walk::default();
     walk.visit(&CWD, out, "")?;
     walk.files.into_iter().map(|(path, file)| Ok((folder(spec)? + &path, file))).collect()
@@ -76,6 +78,6 @@ impl Walk {
     }
 }
 
-fn too_many(limit: &str) -> Error {
+pub(crate) fn too_many(limit: &str) -> Error {
     Error::invalid(format!("result: has more than {limit}; write an archive, or split the job"))
 }

@@ -1,0 +1,100 @@
+//! The log of the program under development, wherever its kind keeps one.
+
+use super::{Route, Version};
+use crate::{
+    commands::{extension, job, plugins, program},
+    output::printable_lines,
+    prelude::*,
+};
+use althing_node::api::drivers::DEVICE_LIST;
+use std::time::Duration;
+
+const ASK_EVERY: Duration = Duration::from_millis(300);
+
+pub(super) struct Log {
+    name: String,
+    route: Route,
+    tail: Option<Tail>,
+}
+
+enum Tail {
+    Program(program::Tail),
+    Extension(extension::Tail),
+    Jobs(job::Tail),
+    Plugin(PluginTail),
+}
+
+impl Log {
+    /// A log that leaves out the lines that exist already.
+    pub(super) async fn begin(remote: &Remote, version: &Version) -> Result<Self, Stop> {
+        let Version { name, route, .. } = version;
+        let tail = match route {
+            Route::Program => Some(Tail::Program(program::Tail::new(name))),
+            Route::Extension => Some(Tail::Extension(extension::Tail::new(name))),
+            Route::Task => Some(Tail::Jobs(job::Tail::new(name))),
+            Route::Plugin => Some(Tail::Plugin(PluginTail::default())),
+            Route::Transform => None,
+        };
+        let mut log = Self { name: name.clone(), route: *route, tail };
+        log.print_news(remote, 0).await.map(|()| log)
+    }
+
+    pub(super) fn is_of(&self, version: &Version) -> bool {
+        (&self.name, self.route) == (&version.name, version.route)
+    }
+
+    /// Prints new lines until an error that will not pass.
+    pub(super) async fn follow(&mut self, remote: &Remote) -> Outcome {
+        loop {
+            self.print_news(remote, usize::MAX).await?;
+            tokio::time::sleep(ASK_EVERY).await;
+        }
+    }
+
+    /// Prints the last `wanted` of the new lines.
+    async fn print_news(&mut self, remote: &Remote, wanted: usize) -> Outcome {
+        let printed = match &mut self.tail {
+            Some(Tail::Program(tail)) => tail.print_news(remote, wanted).await,
+            Some(Tail::Extension(tail)) => tail.print_news(remote, wanted).await,
+            Some(Tail::Jobs(tail)) => tail.print_news(remote, wanted).await,
+            Some(Tail::Plugin(tail)) => tail.print_news(remote, &self.name, wanted).await,
+            None => Ok(()),
+        };
+        match printed {
+            // The program may not be installed yet, and the node may restart.
+            Err(Stop::Failed(Error {
+                kind: Kind::NotFound | Kind::Unavailable | Kind::Exhausted,
+                ..
+            })) => Ok(()),
+            printed => printed,
+        }
+    }
+}
+
+/// Reads the lines of a plugin, and the problems that keep it from running, each once.
+#[derive(Default)]
+struct PluginTail {
+    last_us: u64,
+    problems: Vec<String>,
+}
+
+impl PluginTail {
+    async fn print_news(&mut self, remote: &Remote, name: &str, wanted: usize) -> Outcome {
+        let mut devices = remote.send(DEVICE_LIST, &Nothing {}).await?;
+        devices.plugins.retain(|plugin| plugin.name == name);
+        let lines = devices.plugins.iter().flat_map(|plugin| &plugin.log);
+        let lines = Vec::from_iter(lines.filter(|line| line.time_us > self.last_us));
+        for line in &lines[lines.len().saturating_sub(wanted)..] {
+            plugins::print_line(remote.out, line)?;
+        }
+        self.last_us = lines.last().map_or(self.last_us, |line| line.time_us);
+
+        let mut problems = plugins::problems(&devices);
+        problems.extend(devices.board.is_none().then(|| plugins::NO_BOARD.to_owned()));
+        for problem in problems.iter().filter(|problem| !self.problems.contains(problem)) {
+            remote.out.item(&json!({ "problem": problem }), || printable_lines(problem))?;
+        }
+        self.problems = problems;
+        Ok(())
+    }
+}

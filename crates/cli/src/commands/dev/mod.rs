@@ -1,0 +1,178 @@
+//! `althing dev`: after each save, build the project, bring it to the node, and print its log.
+
+mod log;
+mod saves;
+
+pub(super) use saves::Saves;
+
+use super::{
+    build,
+    deploy::deploy_package,
+    extension::{self, install::Choices},
+    inspect, job, plugins, policy,
+};
+use crate::{output::printable_lines, package::Package, prelude::*};
+use althing_packaging::Project;
+use althing_protocol::{Hash, prefix};
+use clap::builder::{NonEmptyStringValueParser, TypedValueParser as _};
+use log::Log;
+use serde::Serialize;
+use std::{
+    fs,
+    path::{Path, PathBuf},
+};
+
+/// Build a project after each save, run it on the node, and print its log
+#[derive(Debug, clap::Args)]
+#[command(after_help = "\
+The command installs the program, or upgrades it, until you press Ctrl-C. The last version stays on
+the node. If a build or an upgrade fails, the old version keeps running.
+
+A plugin goes to the node of this machine. A task's log is that of its jobs. A transform needs
+--prefix, and has no log: if it fails, the error of the read says why. --grant, --yes, --set and
+--unset are for extensions.
+
+Examples:
+  althing dev
+  althing dev wordcount --grant all
+  althing dev margin --prefix /drafts")]
+pub(crate) struct Args {
+    /// The project
+    #[arg(default_value = ".")]
+    dir: PathBuf,
+    /// For a transform: run it in the policy of this folder, when a file is read
+    #[arg(long, value_name = "PREFIX")]
+    #[arg(value_parser = NonEmptyStringValueParser::new().try_map(|it| prefix::read(&it)))]
+    prefix: Option<String>,
+    #[command(flatten)]
+    choices: Choices,
+}
+
+/// The ways in which a program comes to a node.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[serde(rename_all = "lowercase")]
+enum Route {
+    /// A contract, an actor or a placement program.
+    Program,
+    Extension,
+    Task,
+    Plugin,
+    Transform,
+}
+
+/// One build of the project.
+#[derive(Clone, Debug, PartialEq, Eq)]
+struct Version {
+    name: String,
+    route: Route,
+    file: PathBuf,
+    /// Of the file and the manifest.
+    hash: Hash,
+}
+
+pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
+    let (project, out) = (Project::open(&args.dir)?, context.out);
+    // A small node may compile for minutes before it answers.
+    let remote = context.patient_remote().await?;
+    let mut saves = Saves::of(&project, out)?;
+    let (mut running, mut log) = (None, None::<Log>);
+    loop {
+        let built = build(project.dir()).await;
+        if let Ok(version) = &built {
+            check_flags(version, &args)?;
+            // The log begins before the installation, which may run the program's first lines.
+            if !log.as_ref().is_some_and(|log| log.is_of(version)) {
+                log = Some(Log::begin(&remote, version).await?);
+            }
+        }
+        let installed = match built {
+            Ok(version) if running.as_ref() == Some(&version) => Ok(version),
+            Ok(version) => install(context, &remote, &version, &args).await.map(|()| version),
+            Err(error) => Err(error.into()),
+        };
+        match installed {
+            Ok(version) => {
+                let Version { name, route, hash, .. } = &version;
+                let document = json!({ "installed": name, "as": route, "build": hash.to_string() });
+                out.item(&document, || format!("{name}: installed; waiting for the next save"))?;
+                running = Some(version);
+            }
+            Err(Stop::Failed(error)) => out.item(&error.to_json(), || {
+                format!(
+                    "not installed, so the node keeps what it had: {}",
+                    printable_lines(&error.message)
+                )
+            })?,
+            Err(stop) => return Err(stop),
+        }
+        tokio::select! {
+            saved = saves.next() => saved?,
+            Some(Err(stop)) = async { Some(log.as_mut()?.follow(&remote).await) } => return Err(stop),
+        }
+    }
+}
+
+/// Opens the project anew, because its manifest may have changed.
+async fn build(dir: &Path) -> Result<Version> {
+    let project = Project::open(dir)?;
+    let (route, file) = if project.is_script() {
+        (Route::Plugin, build::driver::script(&project, build::out(&project)).await?)
+    } else {
+        let built = build::build(&project).await?;
+        let inspected = inspect::read(&built.component)?;
+        if !inspected.is_accepted() {
+            return Err(Error::invalid(inspected.refusals().trim_start()));
+        }
+        let route = if built.is_extension {
+            Route::Extension
+        } else if built.is_task {
+            Route::Task
+        } else if inspected.is_transform() {
+            Route::Transform
+        } else if inspected.is_plugin() {
+            Route::Plugin
+        } else {
+            Route::Program
+        };
+        (route, built.component)
+    };
+    let read = |path: &Path| fs::read(path).map_err(|it| crate::values::file_error(path, &it));
+    let hash = Hash::of(&[read(&file)?, read(&dir.join("althing.toml"))?].concat());
+    Ok(Version { name: project.name().to_owned(), route, file, hash })
+}
+
+/// No save can mend a wrong flag, so it ends the command.
+fn check_flags(Version { name, route, .. }: &Version, args: &Args) -> Result<()> {
+    match (route, &args.prefix) {
+        (Route::Transform, None) => Err(Error::invalid(format!(
+            "{name}: is a transform, so it needs a folder; name one with --prefix"
+        ))),
+        (Route::Transform, Some(_)) | (_, None) => Ok(()),
+        (_, Some(_)) => Err(Error::invalid(format!(
+            "--prefix: is for transforms, and {name} is none; leave it out"
+        ))),
+    }
+}
+
+async fn install(context: &Context, remote: &Remote, version: &Version, args: &Args) -> Outcome {
+    let Version { name, route, file, .. } = version;
+    match route {
+        Route::Program => {
+            deploy_package(remote, &Package::unsigned(file, None, None)?).await?;
+        }
+        Route::Extension => {
+            context.refuse_key("changes of extensions")?;
+            extension::install::file(remote, file, &args.choices).await?;
+        }
+        Route::Task => {
+            let source = job::install::Args { source: file.clone(), name: None };
+            job::install::install(remote, source).await?;
+        }
+        Route::Plugin => plugins::install_file(context, file).await?,
+        Route::Transform => {
+            let prefix = args.prefix.as_deref().unwrap_or_default();
+            policy::set_transform(remote, prefix, name, file).await?;
+        }
+    }
+    Ok(())
+}

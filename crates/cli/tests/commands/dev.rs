@@ -1,0 +1,116 @@
+//! `althing dev`, with each way in which a program comes to a node.
+
+use althing_harness::{House, Running, User, share_rust_builds};
+use althing_testing::checkout;
+use std::{fs, os::unix::fs::symlink, path::PathBuf};
+
+/// A project, and `althing dev` at work on it.
+struct Session {
+    dir: PathBuf,
+    dev: Running,
+}
+
+impl Session {
+    /// Makes the project `mine`, and returns once it is installed.
+    fn begin(house: &House, kind: &str, language: &str, flags: &[&str]) -> Self {
+        house.says(&format!("new {kind} mine --lang {language}"));
+        let dir = house.user.path("mine");
+        share_rust_builds(&dir);
+        let dev = house.user.start_for_people(&[&["dev", dir.to_str().unwrap()], flags].concat());
+        let mut session = Self { dir, dev };
+        session.prints("mine: installed");
+        session
+    }
+
+    /// Saves `file` as an editor does, in one step.
+    fn save(&self, file: &str, edit: impl FnOnce(&str) -> String) {
+        let (path, draft) = (self.dir.join(file), self.dir.join(".draft"));
+        let old = fs::read_to_string(&path).unwrap();
+        let new = edit(&old);
+        assert_ne!(new, old, "{file}");
+        fs::write(&draft, new).unwrap();
+        fs::rename(draft, path).unwrap();
+    }
+
+    /// Reads lines until one has `text`. A failure that is not expected ends the test.
+    #[track_caller]
+    fn prints(&mut self, text: &str) {
+        loop {
+            let line = self.dev.text();
+            if line.contains(text) {
+                return;
+            }
+            assert!(!line.starts_with("not installed"), "{line}");
+        }
+    }
+}
+
+#[test]
+fn a_contract_is_upgraded_at_each_save_and_outlives_a_broken_build() {
+    let house = House::new();
+    let mut session = Session::begin(&house, "contract", "js", &[]);
+    let sign = r#"call mine sign {"text":"hello"}"#;
+    house.ends(sign, 0, "1");
+
+    session.save("app.js", |text| format!("{text}\n("));
+    session.prints("not installed");
+    house.ends(sign, 0, "2");
+
+    session.save("app.js", |text| {
+        let logs = r#"const number = console.log({ signs: "now" }) ?? "#;
+        text.trim_end_matches('(').replacen("const number = ", logs, 1)
+    });
+    session.prints("mine: installed");
+    house.ends(sign, 0, "3");
+    session.prints("signs");
+}
+
+#[test]
+fn a_task_shows_the_ends_of_its_jobs() {
+    let house = House::configured("[node]\nlabels = { name = 'box' }\n[worker]");
+    house.soon("role add worker worker@box", "role worker");
+    let mut session = Session::begin(&house, "task", "js", &[]);
+    let id = house.submit(r#"mine {"text":"tea"}"#);
+    session.prints(&format!("job {id}: done"));
+}
+
+#[test]
+fn an_extension_is_installed_with_its_grants() {
+    let house = House::new();
+    let mut session = Session::begin(&house, "extension", "js", &["--grant", "all"]);
+    house.put("/notes/a.txt", "one two");
+    session.prints("/notes/a.txt");
+}
+
+#[test]
+fn a_plugin_shows_its_denials_and_its_log() {
+    let user = User::new();
+    user.says(&["init"]);
+    user.decline_shipped_plugins();
+    fs::create_dir(user.path("data/plugins/interpreters")).unwrap();
+    let interpreter = checkout().join("target/plugins/python.wasm");
+    symlink(interpreter, user.path("data/plugins/interpreters/python.wasm")).unwrap();
+    let house = House::of(user, &["--board", "simulated", "--set", "polling.interval_seconds=1"]);
+    let mut session = Session::begin(&house, "driver", "python", &[]);
+    session.prints("althing plugins allow mine");
+    session.save("plugin.py", |text| format!("{text}\nprint('loaded', 'again')\n"));
+    session.prints("loaded again");
+}
+
+#[test]
+fn a_policy_gets_each_version_of_a_transform_in_rust() {
+    let house = House::new();
+    house.put("/drafts/a.txt", "tea\n");
+    let mut session = Session::begin(&house, "transform", "rust", &["--prefix", "/drafts"]);
+    assert_ne!(house.says("file get /drafts/a.txt"), "tea\n");
+    session.save("src/lib.rs", |text| {
+        text.replacen("extend(line)", "extend(line.to_ascii_uppercase())", 1)
+    });
+    session.prints("mine: installed");
+    house.ends("file get /drafts/a.txt", 0, "TEA");
+    assert_eq!(
+        house.json("policy get /drafts")["policy"]["transform"].as_array().unwrap().len(),
+        1
+    );
+    house.ends("dev mine", 2, "--prefix");
+}

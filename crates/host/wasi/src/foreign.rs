@@ -1,0 +1,221 @@
+//! The kinds of WebAssembly that other toolchains make, known by their imports and exports.
+
+use std::fmt;
+use wasmparser::{ComponentTypeRef, Parser, Payload, TypeBounds, Validator};
+
+/// The module from which a program of preview 1 imports its functions.
+const PREVIEW_1: &str = "wasi_snapshot_preview1";
+/// All functions of preview 1. Some runtimes have more under the same name, like `sock_open`.
+const PREVIEW_1_FUNCTIONS: &str = "args_get args_sizes_get clock_res_get clock_time_get environ_get \
+    environ_sizes_get fd_advise fd_allocate fd_close fd_datasync fd_fdstat_get fd_fdstat_set_flags \
+    fd_fdstat_set_rights fd_filestat_get fd_filestat_set_size fd_filestat_set_times fd_pread \
+    fd_prestat_dir_name fd_prestat_get fd_pwrite fd_read fd_readdir fd_renumber fd_seek fd_sync fd_tell \
+    fd_write path_create_directory path_filestat_get path_filestat_set_times path_link path_open \
+    path_readlink path_remove_directory path_rename path_symlink path_unlink_file poll_oneoff proc_exit \
+    proc_raise random_get sched_yield sock_accept sock_recv sock_send sock_shutdown";
+/// The packages of WASI 0.2 that make up the world of a command.
+const COMMAND_PACKAGES: [&str; 6] = ["cli", "clocks", "filesystem", "io", "random", "sockets"];
+/// The function at which a module starts.
+pub(crate) const START: &str = "_start";
+
+/// A module or component that was not made for Althing.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Foreign {
+    /// What it is.
+    pub kind: Kind,
+    /// Why it cannot run, with the remedy. None for a command that can.
+    pub refusal: Option<String>,
+}
+
+/// The kinds of [`Foreign`] WebAssembly.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Kind {
+    /// A module with `_start`.
+    Preview1Command,
+    /// A component that exports `wasi:cli/run`.
+    Command,
+    /// A module that uses WASI, and has no `_start`.
+    Library,
+    /// A component that exports a handler of `wasi:http`.
+    HttpHandler,
+    /// A module that needs the JavaScript that its compiler wrote beside it.
+    ForJavaScript,
+}
+
+impl fmt::Display for Kind {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(match self {
+            Self::Preview1Command => "WASI command (preview 1)",
+            Self::Command => "WASI command",
+            Self::Library => "WASI library",
+            Self::HttpHandler => "WASI HTTP handler",
+            Self::ForJavaScript => "module for JavaScript",
+        })
+    }
+}
+
+impl Foreign {
+    /// Reads `image`. None if it has the exports of a guest of ours, or is of no known kind.
+    pub fn read(image: &[u8]) -> Option<Self> {
+        let outline = Outline::read(image)?;
+        let kind = outline.kind(Parser::is_core_wasm(image))?;
+        let refusal = match kind {
+            Kind::Preview1Command | Kind::Command => outline.misfit().or_else(|| invalid(image)),
+            Kind::Library => Some(
+                "it has no `main`, so there is nothing to run; build a program, not a library".into(),
+            ),
+            Kind::HttpHandler => Some(
+                "Althing passes no web requests to WebAssembly; build a command that reads stdin, \
+                 or write an extension"
+                    .into(),
+            ),
+            Kind::ForJavaScript => Some(
+                "it runs only beside its JavaScript; build it for WASI, with `--target wasm32-wasip2` \
+                 in Rust, `GOOS=wasip1` in Go, or wasi-sdk in C"
+                    .into(),
+            ),
+        };
+        Some(Self { kind, refusal })
+    }
+}
+
+/// The reason why the engine would not compile `image`.
+fn invalid(image: &[u8]) -> Option<String> {
+    let mut validator = Validator::new_with_features(althing_plugins::features());
+    let error = validator.validate_all(image).err()?;
+    Some(match Validator::new().validate_all(image) {
+        Ok(_) => format!(
+            "it uses a feature of WebAssembly that is off here ({}); build it without threads, \
+             exceptions, tail calls and garbage collection",
+            error.message()
+        ),
+        Err(error) => format!("it is damaged ({}); build or download it again", error.message()),
+    })
+}
+
+enum Import<'a> {
+    Function { module: &'a str, name: &'a str },
+    Interface(&'a str),
+}
+
+impl Import<'_> {
+    fn is_offered(&self) -> bool {
+        match *self {
+            Self::Function { module, name } => {
+                module == PREVIEW_1 && PREVIEW_1_FUNCTIONS.split(' ').any(|known| known == name)
+            }
+            Self::Interface(name) => {
+                let package = name.strip_prefix("wasi:").and_then(|rest| rest.split('/').next());
+                package.is_some_and(|package| COMMAND_PACKAGES.contains(&package)) && is_0_2(name)
+            }
+        }
+    }
+
+    /// Whether Go, wasm-bindgen or Emscripten expects its own JavaScript to provide this.
+    fn is_javascript(&self) -> bool {
+        let Self::Function { module, name } = *self else { return false };
+        ["go", "gojs", "wbg"].contains(&module)
+            || module.ends_with(".js")
+            || name.starts_with("__wbindgen")
+            || name.contains("emscripten_")
+    }
+}
+
+impl fmt::Display for Import<'_> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Function { module, name } => write!(f, "{name:?} of {module:?}"),
+            Self::Interface(name) => write!(f, "{name:?}"),
+        }
+    }
+}
+
+fn is_0_2(interface: &str) -> bool {
+    interface.split_once('@').is_some_and(|(_, it)| it.starts_with("0.2.") && !it.contains('-'))
+}
+
+/// The imports and exports of the outermost module or component.
+#[derive(Default)]
+struct Outline<'a> {
+    imports: Vec<Import<'a>>,
+    exports: Vec<&'a str>,
+}
+
+impl<'a> Outline<'a> {
+    /// Of a file that is cut short, reads the part that is there. None if `image` is no WebAssembly.
+    fn read(image: &'a [u8]) -> Option<Self> {
+        let (mut outline, mut depth) = (None::<Self>, 0_u32);
+        for payload in Parser::new(0).parse_all(image).map_while(Result::ok) {
+            match payload {
+                Payload::Version { .. } => depth += 1,
+                Payload::End(_) => depth = depth.saturating_sub(1),
+                section if depth == 1 => outline.get_or_insert_default().add(section),
+                _ => {}
+            }
+        }
+        outline
+    }
+
+    fn add(&mut self, section: Payload<'a>) {
+        match section {
+            Payload::ImportSection(imports) => {
+                let imports = imports.into_imports().map_while(Result::ok);
+                self.imports.extend(
+                    imports.map(|it| Import::Function { module: it.module, name: it.name }),
+                );
+            }
+            Payload::ExportSection(exports) => {
+                self.exports.extend(exports.into_iter().map_while(Result::ok).map(|it| it.name));
+            }
+            Payload::ComponentImportSection(imports) => {
+                let imports = imports.into_iter().map_while(Result::ok);
+                // A type alias needs nothing from the host.
+                let needed = imports
+                    .filter(|it| !matches!(it.ty, ComponentTypeRef::Type(TypeBounds::Eq(_))));
+                self.imports.extend(needed.map(|it| Import::Interface(it.name.name)));
+            }
+            Payload::ComponentExportSection(exports) => {
+                let exports = exports.into_iter().map_while(Result::ok);
+                self.exports.extend(exports.map(|it| it.name.name));
+            }
+            _ => {}
+        }
+    }
+
+    fn kind(&self, is_module: bool) -> Option<Kind> {
+        let exports = |prefix: &str| self.exports.iter().any(|name| name.starts_with(prefix));
+        let is_wasi = |import: &Import<'_>| matches!(import, Import::Function { module, .. } if module.starts_with("wasi_"));
+        if self.is_ours() {
+            None
+        } else if self.imports.iter().any(Import::is_javascript) {
+            Some(Kind::ForJavaScript)
+        } else if is_module && self.exports.contains(&START) {
+            Some(Kind::Preview1Command)
+        } else if is_module {
+            self.imports.iter().any(is_wasi).then_some(Kind::Library)
+        } else if exports("wasi:http/") {
+            Some(Kind::HttpHandler)
+        } else {
+            exports("wasi:cli/run@").then_some(Kind::Command)
+        }
+    }
+
+    /// Some compilers give each guest a `main`, also a transform of ABI v0 or an extension of the raw ABI.
+    fn is_ours(&self) -> bool {
+        let has = |name| self.exports.contains(name);
+        self.exports.iter().any(|name| name.starts_with("althing:"))
+            || ["alloc", "dealloc", "process"].iter().all(has)
+            || ["plugin_init", "apply", "message-contract"].iter().any(has)
+    }
+
+    /// The reason why a command does not fit the host.
+    fn misfit(&self) -> Option<String> {
+        const REMEDY: &str = "build it for plain WASI 0.2 or preview 1";
+        let run = self.exports.iter().find(|name| name.starts_with("wasi:cli/run@"));
+        if let Some(run) = run.filter(|run| !is_0_2(run)) {
+            return Some(format!("it exports {run:?}, which is another version of WASI; {REMEDY}"));
+        }
+        let import = self.imports.iter().find(|import| !import.is_offered())?;
+        Some(format!("it imports {import}, which a command does not have here; {REMEDY}"))
+    }
+}

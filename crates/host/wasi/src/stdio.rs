@@ -1,0 +1,158 @@
+//! Stdin, stdout and stderr of a command. They block the command's own thread, so they are always ready.
+
+use crate::stderr::Stderr;
+use althing_protocol::{Error, Result};
+use bytes::Bytes;
+use parking_lot::Mutex;
+use std::sync::Arc;
+use tokio::io::{AsyncRead, AsyncWrite, empty};
+use wasmtime_wasi::{
+    async_trait,
+    cli::{IsTerminal, StdinStream, StdoutStream},
+    p2::{InputStream, OutputStream, Pollable, StreamError, StreamResult},
+};
+
+/// A command may write this many bytes at once.
+const WRITE_BYTES_MAX: usize = 64 << 10;
+
+/// The other end of a command's streams. An error of any method ends the command with that error.
+///
+/// The methods run on the thread that called [`Command::run`](crate::Command::run), inside a runtime of tokio.
+pub trait Host: Send + 'static {
+    /// Waits for the next piece of stdin. None is the end.
+    fn read(&mut self) -> Result<Option<Bytes>>;
+    /// Takes a piece of stdout.
+    fn write(&mut self, bytes: &[u8]) -> Result<()>;
+    /// Takes a piece of stderr.
+    fn log(&mut self, bytes: &[u8]);
+    /// Decides whether the command may go on. Called many times a second, also while the command sleeps.
+    fn check(&mut self) -> Result<()>;
+}
+
+/// The state that all handles of the three streams share.
+pub(crate) struct Stdio {
+    host: Arc<Mutex<dyn Host>>,
+    state: Mutex<State>,
+}
+
+#[derive(Default)]
+struct State {
+    unread: Bytes,
+    has_input_ended: bool,
+    stderr: Stderr,
+}
+
+impl Stdio {
+    pub(crate) fn new(host: Arc<Mutex<dyn Host>>) -> Arc<Self> {
+        Arc::new(Self { host, state: Mutex::default() })
+    }
+
+    pub(crate) fn check(&self) -> Result<()> {
+        self.host.lock().check()
+    }
+
+    pub(crate) fn stderr_excerpt(&self) -> String {
+        self.state.lock().stderr.excerpt()
+    }
+
+    /// Up to `len` bytes of stdin. None is the end.
+    fn read(&self, len: usize) -> Result<Option<Bytes>> {
+        let mut state = self.state.lock();
+        while state.unread.is_empty() && !state.has_input_ended && len > 0 {
+            match self.host.lock().read()? {
+                Some(piece) => state.unread = piece,
+                None => state.has_input_ended = true,
+            }
+        }
+        let len = len.min(state.unread.len());
+        Ok((!state.has_input_ended).then(|| state.unread.split_to(len)))
+    }
+
+    fn log(&self, bytes: &[u8]) -> Result<()> {
+        self.state.lock().stderr.add(bytes)?;
+        self.host.lock().log(bytes);
+        Ok(())
+    }
+}
+
+/// A command could ignore a failed read or write, and end well with half of its work. So it ends at once.
+fn trap(error: Error) -> StreamError {
+    StreamError::Trap(wasmtime::Error::new(error))
+}
+
+#[derive(Clone)]
+pub(crate) struct Stdin(pub(crate) Arc<Stdio>);
+
+impl InputStream for Stdin {
+    fn read(&mut self, len: usize) -> StreamResult<Bytes> {
+        self.0.read(len).map_err(trap)?.ok_or(StreamError::Closed)
+    }
+}
+
+#[async_trait]
+impl Pollable for Stdin {
+    async fn ready(&mut self) {}
+}
+
+impl IsTerminal for Stdin {
+    fn is_terminal(&self) -> bool {
+        false
+    }
+}
+
+impl StdinStream for Stdin {
+    fn p2_stream(&self) -> Box<dyn InputStream> {
+        Box::new(self.clone())
+    }
+
+    /// Only WASI 0.3 asks for this, and it is not linked.
+    fn async_stream(&self) -> Box<dyn AsyncRead + Send + Sync> {
+        Box::new(empty())
+    }
+}
+
+#[derive(Clone)]
+pub(crate) enum Output {
+    Stdout(Arc<Stdio>),
+    Stderr(Arc<Stdio>),
+}
+
+impl OutputStream for Output {
+    fn write(&mut self, bytes: Bytes) -> StreamResult<()> {
+        let written = match self {
+            Self::Stdout(stdio) => stdio.host.lock().write(&bytes),
+            Self::Stderr(stdio) => stdio.log(&bytes),
+        };
+        written.map_err(trap)
+    }
+
+    fn flush(&mut self) -> StreamResult<()> {
+        Ok(())
+    }
+
+    fn check_write(&mut self) -> StreamResult<usize> {
+        Ok(WRITE_BYTES_MAX)
+    }
+}
+
+#[async_trait]
+impl Pollable for Output {
+    async fn ready(&mut self) {}
+}
+
+impl IsTerminal for Output {
+    fn is_terminal(&self) -> bool {
+        false
+    }
+}
+
+impl StdoutStream for Output {
+    fn p2_stream(&self) -> Box<dyn OutputStream> {
+        Box::new(self.clone())
+    }
+
+    /// Only WASI 0.3 asks for this, and it is not linked.
+    fn async_stream(&self) -> Box<dyn AsyncWrite + Send + Sync> {
+        Box::new(empty())
+    }
+}

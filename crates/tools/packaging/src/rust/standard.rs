@@ -1,0 +1,91 @@
+//! The standard library of a guest in Rust: bare, or on WASI.
+//!
+//! The bare one makes the smallest and fastest guests, but it drops printed text, and panics at the clock. So a build
+//! looks for such calls, and warns.
+
+use crate::transform::{has_export, is_transform};
+use althing_protocol::{Error, Result};
+use memchr::memmem;
+
+/// The advice that gives a guest the library on WASI.
+pub(super) const USE_WASI: &str = "add `wasi = true` to [package.metadata.althing] in Cargo.toml";
+
+/// Texts of the standard library that stay in a module only if the module can reach the call.
+const PRINTS: &[u8] = b"failed printing to ";
+const ASKS_THE_TIME: &[u8] = b"time not implemented on this platform";
+
+/// The target for which a guest is compiled.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Target {
+    Bare,
+    Wasi,
+}
+
+impl Target {
+    pub(super) fn name(self) -> &'static str {
+        match self {
+            Self::Bare => "wasm32-unknown-unknown",
+            Self::Wasi => "wasm32-wasip1",
+        }
+    }
+}
+
+/// A kind of guest that must not see a clock or randomness.
+struct Pure {
+    kind: &'static str,
+    instead_of_printing: &'static str,
+    instead_of_the_clock: &'static str,
+}
+
+impl Pure {
+    fn of(module: &[u8]) -> Option<Self> {
+        if is_transform(module) {
+            Some(Self {
+                kind: "a transform of the SDK",
+                instead_of_printing: "return an error, or write it as a plain program for wasm32-wasip2",
+                instead_of_the_clock: "pass the value as an argument, or write it as a plain program for wasm32-wasip2",
+            })
+        } else if has_export(module, "message-contract") {
+            Some(Self {
+                kind: "an actor",
+                instead_of_printing: "log with `info!`",
+                instead_of_the_clock: "put the value into the message",
+            })
+        } else {
+            has_export(module, "decide").then_some(Self {
+                kind: "a placement program",
+                instead_of_printing: "return an error, or print in a unit test",
+                instead_of_the_clock: "decide by the facts alone",
+            })
+        }
+    }
+}
+
+/// Refuses WASI for the kinds whose clock would stand still there, and whose random numbers would repeat.
+pub(super) fn check_may_use_wasi(name: &str, module: &[u8]) -> Result<()> {
+    let Some(Pure { kind, instead_of_the_clock, .. }) = Pure::of(module) else { return Ok(()) };
+    Err(Error::invalid(format!(
+        "{name}: {kind} has no clock and no random numbers; remove `wasi = true` from Cargo.toml, and \
+         {instead_of_the_clock}"
+    )))
+}
+
+/// The calls in the bare `module` that would not do what its author expects.
+pub(super) fn warnings(name: &str, module: &[u8]) -> Vec<String> {
+    let pure = Pure::of(module);
+    let mut warnings = Vec::new();
+    if memmem::find(module, PRINTS).is_some() {
+        let or_wasi = format!("log with `info!`, or {USE_WASI}");
+        let remedy = pure.as_ref().map_or(or_wasi.as_str(), |it| it.instead_of_printing);
+        warnings.push(format!(
+            "warning: {name} uses `println!` or `dbg!`, whose text is lost; {remedy}"
+        ));
+    }
+    if memmem::find(module, ASKS_THE_TIME).is_some() {
+        let remedy = pure.as_ref().map_or(USE_WASI, |it| it.instead_of_the_clock);
+        warnings.push(format!(
+            "warning: {name} reads the clock of `std::time`, which panics; {remedy}"
+        ));
+    }
+    warnings
+}

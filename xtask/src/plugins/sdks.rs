@@ -1,0 +1,46 @@
+//! Checks the SDKs for Python and JavaScript.
+
+use super::templates::page_tool;
+use crate::{
+    Result,
+    checkout::root,
+    command::{output, run},
+};
+use std::{path::Path, process::Command};
+
+const UNCHECKED: &str = include_str!("unchecked.txt");
+/// The clients' generator writes this file.
+const GENERATED: &str = "types/operations.d.ts";
+
+/// Lints sources and tests, and checks the types of the sources in Python. `checkers` is the folder of mypy and ruff.
+pub(super) fn lint(checkers: &Path, scratch: &Path) -> Result<()> {
+    let sdk = root().join("sdk/python");
+    let python = files("python", &["*.py"])?;
+    let mut mypy = Command::new(checkers.join("mypy"));
+    mypy.arg("--follow-imports=silent").arg("--cache-dir").arg(scratch.join("mypy-sdk"));
+    run(mypy.args(python.iter().filter(|file| !file.starts_with("tests/"))).current_dir(&sdk))?;
+    let mut ruff = Command::new(checkers.join("ruff"));
+    run(ruff.args(["check", "--no-cache"]).args(python).current_dir(sdk))?;
+
+    let mut biome = page_tool("biome", &root().join("sdk/js"))?;
+    run(biome.args(["lint", "--error-on-warnings"]).args(files("js", &["*.js", "*.ts"])?))?;
+    lint_probes(checkers)
+}
+
+/// The programs that play the table of behaviour.
+fn lint_probes(checkers: &Path) -> Result<()> {
+    let dir = root().join("crates/cli/tests/sdk/behaviour/programs");
+    run(Command::new(checkers.join("ruff"))
+        .args(["check", "--no-cache"])
+        .current_dir(dir.join("python")))?;
+    run(page_tool("biome", &dir)?.args(["lint", "--error-on-warnings", "js"]))
+}
+
+/// The files to check, relative to the SDK for `language`.
+fn files(language: &str, patterns: &[&str]) -> Result<Vec<String>> {
+    let mut git = Command::new("git");
+    git.args(["ls-files", "--cached", "--others", "--exclude-standard"]).args(patterns);
+    let listed = output(git.current_dir(root().join("sdk").join(language)))?;
+    let is_old = |file: &str| UNCHECKED.lines().any(|line| line == format!("{language}/{file}"));
+    Ok(listed.lines().filter(|file| *file != GENERATED && !is_old(file)).map(Into::into).collect())
+}

@@ -10,13 +10,16 @@ use std::{
     path::{Path, PathBuf},
 };
 
-const CONTROLLERS: [&str; 2] = ["memory", "pids"];
 /// The attributes that systemd sets for `Delegate=yes`.
 const MARKS: [&str; 2] = ["user.delegate", "trusted.delegate"];
 
 /// The worker's delegated group.
 #[derive(Clone, Debug)]
-pub(super) struct Cgroups(PathBuf);
+pub(super) struct Cgroups {
+    dir: PathBuf,
+    /// Raspberry Pi OS boots without the controller `memory`. The number of processes can still be limited.
+    limits_memory: bool,
+}
 
 /// The group of one attempt.
 pub(super) struct Cgroup(PathBuf);
@@ -29,27 +32,41 @@ impl Cgroups {
     }
 
     pub(super) fn adopt(dir: PathBuf, pid: u32) -> Result<Self, String> {
-        let (offered, pid) = (read(&dir, "cgroup.controllers"), pid.to_string());
-        let is_missing = |name: &&str| !offered.split_whitespace().any(|one| one == *name);
-        if let Some(name) = CONTROLLERS.into_iter().find(is_missing) {
-            return Err(format!("the worker's group lacks the controller {name}"));
+        let controllers = read(&dir, "cgroup.controllers");
+        let is_offered = |name: &str| controllers.split_whitespace().any(|one| one == name);
+        if !is_offered("pids") {
+            return Err("the worker's group lacks the controller pids".into());
         }
+        let limits_memory = is_offered("memory");
+        let pid = pid.to_string();
         if read(&dir, "cgroup.procs").trim() != pid {
             return Err("other processes share the worker's group".into());
         }
         // A group that passes controllers on may have no process itself.
         let leaf = dir.join("worker");
-        let enable = CONTROLLERS.map(|name| format!("+{name}")).join(" ");
+        let enable = if limits_memory { "+memory +pids" } else { "+pids" };
         fs::create_dir_all(&leaf)
             .and_then(|()| fs::write(leaf.join("cgroup.procs"), pid))
             .and_then(|()| fs::write(dir.join("cgroup.subtree_control"), enable))
             .map_err(|error| format!("{}: {error}", dir.display()))?;
-        Ok(Self(dir))
+        Ok(Self { dir, limits_memory })
+    }
+
+    /// Tells the owner which limits hold.
+    pub(super) fn note(&self) -> &'static str {
+        if self.limits_memory {
+            "cgroup v2 limits memory and processes of each job"
+        } else {
+            "cgroup v2 limits the processes of each job, but not their total memory: the worker's \
+             group lacks the controller memory; on a Raspberry Pi, add cgroup_enable=memory to \
+             /boot/firmware/cmdline.txt and reboot"
+        }
     }
 
     pub(super) fn make(&self, name: &str, settings: &CommandSettings) -> Result<Cgroup> {
-        let group = Cgroup(self.0.join(name));
-        group.limit(settings).map_err(|error| {
+        let group = Cgroup(self.dir.join(name));
+        let memory_bytes_max = settings.memory_bytes_max.filter(|_| self.limits_memory);
+        group.limit(memory_bytes_max, settings.processes_max).map_err(|error| {
             Error::unavailable(format!("cgroup {}: {error}", group.0.display()))
         })?;
         Ok(group)
@@ -72,16 +89,16 @@ pub(super) fn delegated(root: &Path, membership: &str) -> Result<PathBuf, String
 }
 
 impl Cgroup {
-    fn limit(&self, settings: &CommandSettings) -> io::Result<()> {
+    fn limit(&self, memory_bytes_max: Option<u64>, processes_max: Option<u64>) -> io::Result<()> {
         let set = |file: &str, value: u64| fs::write(self.0.join(file), value.to_string());
         fs::create_dir(&self.0)?;
-        if let Some(bytes) = settings.memory_bytes_max {
+        if let Some(bytes) = memory_bytes_max {
             set("memory.max", bytes)?;
             set("memory.oom.group", 1)?;
             // A kernel without swap lacks the file.
             let _ = set("memory.swap.max", 0);
         }
-        settings.processes_max.map_or(Ok(()), |count| set("pids.max", count))
+        processes_max.map_or(Ok(()), |count| set("pids.max", count))
     }
 
     /// A process that writes `0` into this file joins the group.

@@ -69,7 +69,7 @@ impl Commands {
         }
         notes.push("rlimit limits the memory, CPU time and file size of each process".into());
         notes.push(match cgroups {
-            Ok(_) => "cgroup v2 limits memory and processes of each job".into(),
+            Ok(cgroups) => cgroups.note().into(),
             Err(why) => {
                 format!("cannot limit a whole job's memory and processes with a cgroup: {why}")
             }

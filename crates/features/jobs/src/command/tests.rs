@@ -148,13 +148,13 @@ fn only_a_delegated_cgroup_without_other_processes_is_changed() {
     let find = || delegated(root.path(), "1:cpu:/other\n0::/own\n");
     fs::create_dir(&own).unwrap();
     assert!(find().unwrap_err().contains("does not use cgroup v2"));
-    write("cgroup.controllers", "cpu pids\n");
+    write("cgroup.controllers", "cpu memory\n");
     assert!(find().unwrap_err().contains("not delegated"));
     // Some file systems have no attributes.
     if rustix::fs::setxattr(&own, "user.delegate", b"1", rustix::fs::XattrFlags::CREATE).is_ok() {
         assert_eq!(find().unwrap(), own);
     }
-    assert!(Cgroups::adopt(own.clone(), 7).unwrap_err().contains("controller memory"));
+    assert!(Cgroups::adopt(own.clone(), 7).unwrap_err().contains("controller pids"));
     write("cgroup.controllers", "cpu memory pids\n");
     write("cgroup.procs", "7\n8\n");
     assert!(Cgroups::adopt(own.clone(), 7).unwrap_err().contains("other processes"));
@@ -171,4 +171,19 @@ fn only_a_delegated_cgroup_without_other_processes_is_changed() {
     }
     drop(group);
     assert_eq!(read("job/cgroup.kill"), "1");
+}
+
+#[test]
+fn processes_are_limited_without_the_controller_for_memory() {
+    let own = tempfile::tempdir().unwrap();
+    let read = |file: &str| fs::read_to_string(own.path().join(file)).unwrap();
+    fs::write(own.path().join("cgroup.controllers"), "cpuset cpu io pids\n").unwrap();
+    fs::write(own.path().join("cgroup.procs"), "7\n").unwrap();
+
+    let cgroups = Cgroups::adopt(own.path().into(), 7).unwrap();
+    assert!(cgroups.note().contains("cgroup_enable=memory"));
+    let limits = toml::from_str("memory_bytes_max = 4096\nprocesses_max = 5").unwrap();
+    let _group = cgroups.make("job", &limits).unwrap();
+    assert_eq!(["cgroup.subtree_control", "job/pids.max"].map(read), ["+pids", "5"]);
+    assert!(!own.path().join("job/memory.max").exists());
 }

@@ -393,6 +393,10 @@ class Queries:
         """Lists the spokes of this realm, and shows how this node reaches its own hub. Requires the grant sys/status."""
         return self._call("query:spoke.list.v1", input, read)
 
+    def title_list(self, input: types.QueryTitleListV1Input | None = None, read: Read = "linearizable") -> types.QueryTitleListV1Output:
+        """Lists the names that people have given to devices, series, automations and people. Requires the grant sys/status."""
+        return self._call("query:title.list.v1", input, read)
+
     def token_list(self, input: types.QueryTokenListV1Input | None = None, read: Read = "linearizable") -> types.QueryTokenListV1Output:
         """Lists the tokens that this node accepts. Requires the grant node/token_list."""
         return self._call("query:token.list.v1", input, read)
@@ -907,6 +911,10 @@ class Actions:
     def snapshot_save(self, input: types.ActionSnapshotSaveV1Input | None = None) -> types.ActionSnapshotSaveV1Output:
         """Writes the state to a file on this node. Requires the grant sys/snapshot."""
         return self._call("action:snapshot.save.v1", input)
+
+    def title_set(self, input: types.ActionTitleSetV1Input) -> types.ActionTitleSetV1Output:
+        """Names a device or a series. Also names an automation, which requires sys/automation instead, or a person, which requires sys/role_add. The id does not change. Requires the grant sys/put at /readings/ID."""
+        return self._call("action:title.set.v1", input)
 
     def token_create(self, input: types.ActionTokenCreateV1Input) -> types.ActionTokenCreateV1Output:
         """Makes a token that only this node accepts, and a key with which the node signs on its behalf. Requires the grant node/token_create at the path that the input gives (name)."""

@@ -1367,6 +1367,15 @@ class FolderTakeInput(TypedDict):
     """Return the transaction for the client to sign."""
 
 
+class Gap(TypedDict):
+    """A period in which values may have been lost. Times are in microseconds since the Unix epoch."""
+
+    from_us: int
+    """Its start."""
+    to_us: int
+    """Its end."""
+
+
 class GenesisShown(TypedDict):
     """The document that founded the realm."""
 
@@ -1508,6 +1517,8 @@ class Hindrance(TypedDict):
 class HistoryOutput(TypedDict):
     """Values of a series over time. The four lists have the same length. A row of nulls marks the start of a gap."""
 
+    gaps: NotRequired[list[Gap]]
+    """The periods in which no node was listening, so that messages of the device may have been lost."""
     max: list[float | None]
     """The maximum of each row."""
     mean: list[float | None]
@@ -1707,21 +1718,6 @@ class InfoOutput(TypedDict):
     """Number of the actor's newest step. Step 1 created the actor."""
     waiting: int
     """Number of messages waiting for the actor."""
-
-
-class Input(TypedDict):
-    """A topic whose messages become a series."""
-
-    field: NotRequired[str | None]
-    """If the messages are JSON: the field with the value, such as `AM2301.Temperature`."""
-    interval_s: int
-    """The time between two messages, in seconds. After three such times without a value, the reading is stale."""
-    map: NotRequired[dict[str, float]]
-    """The numbers that words stand for, in any letter case."""
-    topic: str
-    """The topic."""
-    unit: str
-    """The unit of the values."""
 
 
 class InstallModelInput(TypedDict):
@@ -2639,34 +2635,60 @@ class Models(TypedDict):
     """The models, installed or not."""
 
 
-class MqttAddInput(TypedDict):
-    """A topic, and the series that it becomes."""
+class MqttAvailability(TypedDict):
+    """A topic at which a device, or its last will, says whether it is online."""
 
     field: NotRequired[str | None]
-    """If the messages are JSON: the field with the value. Dots lead into objects and arrays."""
-    interval_s: NotRequired[int | None]
-    """The time between two messages, in seconds. Default: 3600."""
-    map: NotRequired[dict[str, float]]
-    """The numbers that words stand for, in any letter case, such as `{"single": 1}`."""
-    name: str
-    """`DEVICE/NAME`, each 1 to 64 of `a-z 0-9 - _`."""
-    sign: NotRequired[bool]
-    """Return the transaction for the client to sign."""
+    """If the messages are JSON: the field with the word. Default: `state`."""
+    offline: str
+    """The word for offline."""
+    online: str
+    """The word for online, in any letter case."""
     topic: str
-    """One topic, without wildcards."""
-    unit: NotRequired[str]
-    """The unit of the values."""
+    """The topic."""
 
 
-class MqttEntity(TypedDict):
-    """One sensor or switch of a device."""
+class MqttAvailabilityInput(TypedDict):
+    """A topic at which a device, or its last will, says whether it is online."""
 
-    command_topic: str | None
-    """The topic that takes its commands."""
-    input: Input | None
-    """The input that records it, if the node understands the announcement."""
-    reason: str | None
-    """Why there is no input."""
+    field: NotRequired[str | None]
+    """If the messages are JSON: the field with the word. Default: `state`."""
+    offline: str
+    """The word for offline."""
+    online: str
+    """The word for online, in any letter case."""
+    topic: str
+    """The topic."""
+
+
+class MqttCommand(TypedDict):
+    """The messages that switch a device."""
+
+    off: str
+    """The payload that switches it off."""
+    on: str
+    """The payload that switches it on."""
+    topic: str
+    """The topic that takes them."""
+
+
+class MqttCommandInput(TypedDict):
+    """The messages that switch a device."""
+
+    off: str
+    """The payload that switches it off."""
+    on: str
+    """The payload that switches it on."""
+    topic: str
+    """The topic that takes them."""
+
+
+MqttInputKind: TypeAlias = Literal['measurement', 'state', 'button']
+"""What the messages of an input stand for."""
+
+
+MqttInputKindInput: TypeAlias = Literal['measurement', 'state', 'button']
+"""What the messages of an input stand for."""
 
 
 class MqttPublishInput(TypedDict):
@@ -2708,6 +2730,24 @@ class MqttSetInput(TypedDict):
     """The base topic. Default: `althing/` and the first eight digits of the realm's id."""
     user: NotRequired[str | None]
     """The name of the user at the broker."""
+
+
+class MqttSource(TypedDict):
+    """A place where a device reports a value."""
+
+    field: NotRequired[str | None]
+    """If the messages are JSON: the field with the value."""
+    topic: str
+    """The topic."""
+
+
+class MqttSourceInput(TypedDict):
+    """A place where a device reports a value."""
+
+    field: NotRequired[str | None]
+    """If the messages are JSON: the field with the value."""
+    topic: str
+    """The topic."""
 
 
 MqttState: TypeAlias = Literal['off', 'connecting', 'connected', 'failing']
@@ -3540,6 +3580,8 @@ class Reading(TypedDict):
     """The name within the plugin."""
     node: str
     """The machine that took the measurement."""
+    offline: NotRequired[bool]
+    """Whether the device is known to be gone. The quality is then `bad`."""
     plugin: str
     """Its plugin."""
     quality: QualityShown
@@ -4703,6 +4745,21 @@ class TimersInput(TypedDict):
     """Maximum number of timers to return, up to 1,000. Default: 100."""
 
 
+TitleKindInput: TypeAlias = Literal['series', 'automation', 'person']
+"""The kind of thing that has a title."""
+
+
+class Titles(TypedDict):
+    """The names that people have given, by id."""
+
+    automations: dict[str, str]
+    """By the name of the automation."""
+    people: dict[str, str]
+    """By the public key of the person's token, in hexadecimal."""
+    series: dict[str, str]
+    """By `NODE/PLUGIN` for a device, and by `NODE/PLUGIN/NAME` for a series. Only those that the caller may read."""
+
+
 class TokenInput(TypedDict):
     """Names a token."""
 
@@ -5310,7 +5367,7 @@ class WhenLimit(TypedDict):
 
 
 class WhenChange(TypedDict):
-    """Runs `on` at each new value of `series`."""
+    """Runs `on` at each new value of `series`, or at each press if it is a button."""
 
     kind: Literal['change']
     series: str
@@ -5342,7 +5399,7 @@ class WhenInputLimit(TypedDict):
 
 
 class WhenInputChange(TypedDict):
-    """Runs `on` at each new value of `series`."""
+    """Runs `on` at each new value of `series`, or at each press if it is a button."""
 
     kind: Literal['change']
     series: str
@@ -5953,6 +6010,29 @@ class HouseOutlook(TypedDict):
     """Their names."""
 
 
+class Input(TypedDict):
+    """A topic whose messages become a series."""
+
+    also: NotRequired[list[MqttSource]]
+    """Other messages that carry the same value."""
+    availability: NotRequired[list[MqttAvailability]]
+    """The device is offline while one of these topics says so."""
+    command: NotRequired[MqttCommand | None]
+    """If the input is the state of a switch: how to switch it."""
+    field: NotRequired[str | None]
+    """If the messages are JSON: the field with the value, such as `AM2301.Temperature`."""
+    interval_s: int
+    """The time between two messages, in seconds. After three such times without a value, the reading is stale."""
+    kind: NotRequired[MqttInputKind]
+    """`measurement`; `state`, which is on or off; or `button`, where each message is a press."""
+    map: NotRequired[dict[str, float]]
+    """The numbers that words stand for, in any letter case."""
+    topic: str
+    """The topic."""
+    unit: str
+    """The unit of the values."""
+
+
 class InstanceShown(TypedDict):
     """An extension on one member."""
 
@@ -6338,11 +6418,46 @@ class MoveInput(TypedDict):
     """The new path."""
 
 
-class MqttDevices(TypedDict):
-    """The devices that announce themselves."""
+class MqttAddInput(TypedDict):
+    """A topic, and the series that it becomes."""
 
-    entities: dict[str, MqttEntity]
-    """Their sensors and switches, by `DEVICE/NAME`."""
+    also: NotRequired[list[MqttSourceInput]]
+    """Up to four other messages that carry the same value."""
+    availability: NotRequired[list[MqttAvailabilityInput]]
+    """The device is offline while one of these topics says so. Up to four."""
+    command: NotRequired[MqttCommandInput | None]
+    """If the input is the state of a switch: how to switch it."""
+    field: NotRequired[str | None]
+    """If the messages are JSON: the field with the value. Dots lead into objects and arrays."""
+    interval_s: NotRequired[int | None]
+    """The time between two messages, in seconds. Default: 3600 for a measurement, else 31 days."""
+    kind: NotRequired[MqttInputKindInput]
+    """`measurement`; `state`, which is on or off; or `button`, where each message is a press."""
+    map: NotRequired[dict[str, float]]
+    """The numbers that words stand for, in any letter case, such as `{"single": 1}`."""
+    name: str
+    """`DEVICE/NAME`, each 1 to 64 of `a-z 0-9 - _`."""
+    sign: NotRequired[bool]
+    """Return the transaction for the client to sign."""
+    topic: str
+    """One topic, without wildcards."""
+    unit: NotRequired[str]
+    """The unit of the values."""
+
+
+class MqttEntity(TypedDict):
+    """One sensor, switch or button of a device."""
+
+    command_topic: str | None
+    """The topic that takes its commands."""
+    device_title: NotRequired[str | None]
+    """The same for its device."""
+    input: Input | None
+    """The input that records it, if the node understands the announcement."""
+    reason: str | None
+    """Why there is no input."""
+    title: NotRequired[str | None]
+    """Its name as the device announces it, in any script."""
 
 
 class MqttStatus(TypedDict):
@@ -6354,6 +6469,8 @@ class MqttStatus(TypedDict):
     """The topics that become series, by `DEVICE/NAME`."""
     member: NotRequired[int | None]
     """The number of the member that has the lease."""
+    reliable: NotRequired[list[str]]
+    """The inputs whose last value came with QoS 1. The broker keeps their messages while no node is connected."""
     since_us: NotRequired[int | None]
     """When this state began, in microseconds since the Unix epoch."""
     state: MqttState
@@ -6546,6 +6663,19 @@ class Taken(TypedDict):
     """The file, folder or bucket that has the backup."""
     warnings: list[str]
     """Warnings for the user, for example about lost files."""
+
+
+class TitleInput(TypedDict):
+    """A name for one thing."""
+
+    id: str
+    """`NODE/PLUGIN`, `NODE/PLUGIN/NAME`, the name of an automation, or the public key of a token."""
+    keep: NotRequired[bool]
+    """Leave an existing title as it is."""
+    kind: TitleKindInput
+    """`series`, which includes devices, `automation` or `person`."""
+    title: str
+    """Up to 80 characters in any script. The empty text removes the title."""
 
 
 class Transform(TypedDict):
@@ -6959,6 +7089,13 @@ class House(TypedDict):
     """Machines that vote."""
 
 
+class MqttDevices(TypedDict):
+    """The devices that announce themselves."""
+
+    entities: dict[str, MqttEntity]
+    """Their sensors, switches and buttons, by `DEVICE/NAME`."""
+
+
 class OcrOutput(TypedDict):
     """The text of a picture or PDF."""
 
@@ -7213,8 +7350,12 @@ class Again(TypedDict):
 class Automation(TypedDict):
     """An automation with its current state."""
 
+    author: str
+    """The public key of its author, in hexadecimal."""
     by: str
     """The name of its author."""
+    denied: NotRequired[str | None]
+    """If its author may no longer run it, the reason. Whoever sets the rule again becomes its author."""
     failure: str | None
     """The reason, if its actions keep failing."""
     history: list[AutomationEvent]
@@ -7588,6 +7729,8 @@ ActionSessionCloseV1Input = CloseInput
 ActionSessionCloseV1Output = Done
 ActionSnapshotSaveV1Input = SaveInput
 ActionSnapshotSaveV1Output = Saved
+ActionTitleSetV1Input = TitleInput
+ActionTitleSetV1Output = Nothing
 ActionTokenCreateV1Input = TokenInput
 ActionTokenCreateV1Output = TokenShown
 ActionTokenIssueV1Input = IssueInput
@@ -7807,6 +7950,8 @@ QuerySessionListV1Input = SessionListInput
 QuerySessionListV1Output = ListOutput
 QuerySpokeListV1Input = NothingInput
 QuerySpokeListV1Output = Standing
+QueryTitleListV1Input = NothingInput
+QueryTitleListV1Output = Titles
 QueryTokenListV1Input = NothingInput
 QueryTokenListV1Output = List
 QueryTrashListV1Input = TrashListInput

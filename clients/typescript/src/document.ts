@@ -587,6 +587,11 @@ export interface Operations {
     input: components["schemas"]["ActionSnapshotSaveV1Input"];
     output: components["schemas"]["ActionSnapshotSaveV1Output"];
   };
+  /** Names a device or a series. Also names an automation, which requires sys/automation instead, or a person, which requires sys/role_add. The id does not change. Requires the grant sys/put at /readings/ID. */
+  "action:title.set.v1": {
+    input: components["schemas"]["ActionTitleSetV1Input"];
+    output: components["schemas"]["ActionTitleSetV1Output"];
+  };
   /** Makes a token that only this node accepts, and a key with which the node signs on its behalf. Requires the grant node/token_create at the path that the input gives (name). */
   "action:token.create.v1": {
     input: components["schemas"]["ActionTokenCreateV1Input"];
@@ -1127,6 +1132,11 @@ export interface Operations {
     input: components["schemas"]["QuerySpokeListV1Input"];
     output: components["schemas"]["QuerySpokeListV1Output"];
   };
+  /** Lists the names that people have given to devices, series, automations and people. Requires the grant sys/status. */
+  "query:title.list.v1": {
+    input: components["schemas"]["QueryTitleListV1Input"];
+    output: components["schemas"]["QueryTitleListV1Output"];
+  };
   /** Lists the tokens that this node accepts. Requires the grant node/token_list. */
   "query:token.list.v1": {
     input: components["schemas"]["QueryTokenListV1Input"];
@@ -1457,6 +1467,8 @@ export interface components {
         ActionSessionCloseV1Output: components["schemas"]["Done"];
         ActionSnapshotSaveV1Input: components["schemas"]["SaveInput"];
         ActionSnapshotSaveV1Output: components["schemas"]["Saved"];
+        ActionTitleSetV1Input: components["schemas"]["TitleInput"];
+        ActionTitleSetV1Output: components["schemas"]["Nothing"];
         ActionTokenCreateV1Input: components["schemas"]["TokenInput"];
         ActionTokenCreateV1Output: components["schemas"]["TokenShown"];
         ActionTokenIssueV1Input: components["schemas"]["IssueInput"];
@@ -1910,8 +1922,15 @@ export interface components {
         };
         /** @description An automation with its current state. */
         Automation: {
+            /**
+             * @description The public key of its author, in hexadecimal.
+             * @default
+             */
+            author: string;
             /** @description The name of its author. */
             by: string;
+            /** @description If its author may no longer run it, the reason. Whoever sets the rule again becomes its author. */
+            denied?: string | null;
             /** @description The reason, if its actions keep failing. */
             failure: string | null;
             /** @description Oldest first. Empty in a list. */
@@ -3557,6 +3576,13 @@ export interface components {
             /** @description Null if the name is free. */
             lease: components["schemas"]["ShownLease"] | null;
         };
+        /** @description A period in which values may have been lost. Times are in microseconds since the Unix epoch. */
+        Gap: {
+            /** @description Its start. */
+            from_us: number;
+            /** @description Its end. */
+            to_us: number;
+        };
         /** @description The document that founded the realm. */
         GenesisShown: {
             /** @description The genesis, a message in base64. */
@@ -3695,6 +3721,8 @@ export interface components {
         };
         /** @description Values of a series over time. The four lists have the same length. A row of nulls marks the start of a gap. */
         HistoryOutput: {
+            /** @description The periods in which no node was listening, so that messages of the device may have been lost. */
+            gaps?: components["schemas"]["Gap"][];
             /** @description The maximum of each row. */
             max: (number | null)[];
             /** @description The mean of each row. */
@@ -3967,10 +3995,18 @@ export interface components {
         };
         /** @description A topic whose messages become a series. */
         Input: {
+            /** @description Other messages that carry the same value. */
+            also?: components["schemas"]["MqttSource"][];
+            /** @description The device is offline while one of these topics says so. */
+            availability?: components["schemas"]["MqttAvailability"][];
+            /** @description If the input is the state of a switch: how to switch it. */
+            command?: components["schemas"]["MqttCommand"] | null;
             /** @description If the messages are JSON: the field with the value, such as `AM2301.Temperature`. */
             field?: string | null;
             /** @description The time between two messages, in seconds. After three such times without a value, the reading is stale. */
             interval_s: number;
+            /** @description `measurement`; `state`, which is on or off; or `button`, where each message is a press. */
+            kind?: components["schemas"]["MqttInputKind"];
             /** @description The numbers that words stand for, in any letter case. */
             map?: {
                 [key: string]: number;
@@ -5258,10 +5294,18 @@ export interface components {
         };
         /** @description A topic, and the series that it becomes. */
         MqttAddInput: {
+            /** @description Up to four other messages that carry the same value. */
+            also?: components["schemas"]["MqttSourceInput"][];
+            /** @description The device is offline while one of these topics says so. Up to four. */
+            availability?: components["schemas"]["MqttAvailabilityInput"][];
+            /** @description If the input is the state of a switch: how to switch it. */
+            command?: components["schemas"]["MqttCommandInput"] | null;
             /** @description If the messages are JSON: the field with the value. Dots lead into objects and arrays. */
             field?: string | null;
-            /** @description The time between two messages, in seconds. Default: 3600. */
+            /** @description The time between two messages, in seconds. Default: 3600 for a measurement, else 31 days. */
             interval_s?: number | null;
+            /** @description `measurement`; `state`, which is on or off; or `button`, where each message is a press. */
+            kind?: components["schemas"]["MqttInputKindInput"];
             /** @description The numbers that words stand for, in any letter case, such as `{"single": 1}`. */
             map?: {
                 [key: string]: number;
@@ -5281,22 +5325,76 @@ export interface components {
              */
             unit?: string;
         };
+        /** @description A topic at which a device, or its last will, says whether it is online. */
+        MqttAvailability: {
+            /** @description If the messages are JSON: the field with the word. Default: `state`. */
+            field?: string | null;
+            /** @description The word for offline. */
+            offline: string;
+            /** @description The word for online, in any letter case. */
+            online: string;
+            /** @description The topic. */
+            topic: string;
+        };
+        /** @description A topic at which a device, or its last will, says whether it is online. */
+        MqttAvailabilityInput: {
+            /** @description If the messages are JSON: the field with the word. Default: `state`. */
+            field?: string | null;
+            /** @description The word for offline. */
+            offline: string;
+            /** @description The word for online, in any letter case. */
+            online: string;
+            /** @description The topic. */
+            topic: string;
+        };
+        /** @description The messages that switch a device. */
+        MqttCommand: {
+            /** @description The payload that switches it off. */
+            off: string;
+            /** @description The payload that switches it on. */
+            on: string;
+            /** @description The topic that takes them. */
+            topic: string;
+        };
+        /** @description The messages that switch a device. */
+        MqttCommandInput: {
+            /** @description The payload that switches it off. */
+            off: string;
+            /** @description The payload that switches it on. */
+            on: string;
+            /** @description The topic that takes them. */
+            topic: string;
+        };
         /** @description The devices that announce themselves. */
         MqttDevices: {
-            /** @description Their sensors and switches, by `DEVICE/NAME`. */
+            /** @description Their sensors, switches and buttons, by `DEVICE/NAME`. */
             entities: {
                 [key: string]: components["schemas"]["MqttEntity"];
             };
         };
-        /** @description One sensor or switch of a device. */
+        /** @description One sensor, switch or button of a device. */
         MqttEntity: {
             /** @description The topic that takes its commands. */
             command_topic: string | null;
+            /** @description The same for its device. */
+            device_title?: string | null;
             /** @description The input that records it, if the node understands the announcement. */
             input: components["schemas"]["Input"] | null;
             /** @description Why there is no input. */
             reason: string | null;
+            /** @description Its name as the device announces it, in any script. */
+            title?: string | null;
         };
+        /**
+         * @description What the messages of an input stand for.
+         * @enum {string}
+         */
+        MqttInputKind: "measurement" | "state" | "button";
+        /**
+         * @description What the messages of an input stand for.
+         * @enum {string}
+         */
+        MqttInputKindInput: "measurement" | "state" | "button";
         /** @description A message. */
         MqttPublishInput: {
             /** @description The text of the message, up to 256 KiB. It goes out unchanged. */
@@ -5341,6 +5439,20 @@ export interface components {
             /** @description The name of the user at the broker. */
             user?: string | null;
         };
+        /** @description A place where a device reports a value. */
+        MqttSource: {
+            /** @description If the messages are JSON: the field with the value. */
+            field?: string | null;
+            /** @description The topic. */
+            topic: string;
+        };
+        /** @description A place where a device reports a value. */
+        MqttSourceInput: {
+            /** @description If the messages are JSON: the field with the value. */
+            field?: string | null;
+            /** @description The topic. */
+            topic: string;
+        };
         /**
          * @description The state of the connection to the broker.
          * @enum {string}
@@ -5356,6 +5468,8 @@ export interface components {
             };
             /** @description The number of the member that has the lease. */
             member?: number | null;
+            /** @description The inputs whose last value came with QoS 1. The broker keeps their messages while no node is connected. */
+            reliable?: string[];
             /** @description When this state began, in microseconds since the Unix epoch. */
             since_us?: number | null;
             /** @description `off`, `connecting`, `connected` or `failing`. */
@@ -6470,6 +6584,8 @@ export interface components {
         QuerySessionListV1Output: components["schemas"]["ListOutput"];
         QuerySpokeListV1Input: components["schemas"]["NothingInput"];
         QuerySpokeListV1Output: components["schemas"]["Standing"];
+        QueryTitleListV1Input: components["schemas"]["NothingInput"];
+        QueryTitleListV1Output: components["schemas"]["Titles"];
         QueryTokenListV1Input: components["schemas"]["NothingInput"];
         QueryTokenListV1Output: components["schemas"]["List"];
         QueryTrashListV1Input: components["schemas"]["TrashListInput"];
@@ -6547,6 +6663,8 @@ export interface components {
             name: string;
             /** @description The machine that took the measurement. */
             node: string;
+            /** @description Whether the device is known to be gone. The quality is then `bad`. */
+            offline?: boolean;
             /** @description Its plugin. */
             plugin: string;
             /** @description Whether the value can be trusted. */
@@ -7994,6 +8112,40 @@ export interface components {
             after?: string | null;
             /** @description Maximum number of timers to return, up to 1,000. Default: 100. */
             limit?: number | null;
+        };
+        /** @description A name for one thing. */
+        TitleInput: {
+            /** @description `NODE/PLUGIN`, `NODE/PLUGIN/NAME`, the name of an automation, or the public key of a token. */
+            id: string;
+            /**
+             * @description Leave an existing title as it is.
+             * @default false
+             */
+            keep?: boolean;
+            /** @description `series`, which includes devices, `automation` or `person`. */
+            kind: components["schemas"]["TitleKindInput"];
+            /** @description Up to 80 characters in any script. The empty text removes the title. */
+            title: string;
+        };
+        /**
+         * @description The kind of thing that has a title.
+         * @enum {string}
+         */
+        TitleKindInput: "series" | "automation" | "person";
+        /** @description The names that people have given, by id. */
+        Titles: {
+            /** @description By the name of the automation. */
+            automations: {
+                [key: string]: string;
+            };
+            /** @description By the public key of the person's token, in hexadecimal. */
+            people: {
+                [key: string]: string;
+            };
+            /** @description By `NODE/PLUGIN` for a device, and by `NODE/PLUGIN/NAME` for a series. Only those that the caller may read. */
+            series: {
+                [key: string]: string;
+            };
         };
         /** @description Names a token. */
         TokenInput: {

@@ -6,8 +6,10 @@ pub use crate::{
     house::{House, Outlook, WithoutInput},
     membership::{JoinDraft, Left},
     names::Names,
+    titles::{TitleInput, Titles},
     tokens::{IssueInput, List, Revoked, Shown, TokenInput},
 };
+pub use althing_context::titles::TitleKind;
 pub use althing_drivers::api as drivers;
 pub use althing_installer::api as installer;
 pub use althing_operations::jobs::JobTypes;
@@ -38,6 +40,10 @@ pub const HOUSE_WITHOUT: Op<WithoutInput, Outlook> = Op::new("query:house.withou
 pub const JOBS_TYPES: Op<Nothing, JobTypes> = Op::new("query:jobs.types.v1");
 /// Lists the names of public keys.
 pub const NAME_LIST: Op<Nothing, Names> = Op::new("query:name.list.v1");
+/// Lists the names that people have given.
+pub const TITLE_LIST: Op<Nothing, Titles> = Op::new("query:title.list.v1");
+/// Names a device, a series, an automation or a person.
+pub const TITLE_SET: Op<TitleInput, Nothing> = Op::new("action:title.set.v1");
 /// Makes a token for this node.
 pub const TOKEN_CREATE: Op<TokenInput, Shown> = Op::new("action:token.create.v1");
 /// Makes a token for every node.

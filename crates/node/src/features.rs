@@ -2,6 +2,7 @@
 
 use crate::config::{Config, operations::Live};
 use crate::plugins::Plugins;
+use crate::titles::TitleStore;
 use crate::workers::Workers;
 use crate::{job_types, spokes};
 use althing_ai::Ai;
@@ -61,6 +62,7 @@ impl NodeFeatures {
         all.add(|_| Arc::new(Workers(Arc::clone(realm))));
         all.try_add(|node| Ai::new(node, &capsules, &outbound, &tree, &settings.ai))?;
         all.offer(realm, althing_readings::operations);
+        all.add(|node| Arc::new(TitleStore(node)));
         let drivers = Plugins::add(&mut all, dir, settings, realm, &secret).await?;
         let spokes = all.try_add(|node| spokes::start(node, dir, settings, drivers.as_ref()))?;
         let mqtt = all.add(|node| Mqtt::new(node, &capsules));

@@ -44,6 +44,7 @@ mod repair;
 mod restore;
 mod server;
 mod spokes;
+mod titles;
 mod tokens;
 mod visitors;
 mod watch;

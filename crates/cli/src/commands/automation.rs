@@ -1,23 +1,30 @@
 //! `althing automation`: switch things by a series, a time of day, or a need of the house.
 
+mod action;
+pub(super) mod authors;
+
 use super::{
     alarm::seconds,
-    command::{colour, speed},
     job::one_of,
+    titles::{self, Known},
 };
 use crate::prelude::*;
+use action::TypedAction;
 use althing_alarms::api::number;
 use althing_automations::api::{
     AUTOMATION_LIST, AUTOMATION_PAUSE, AUTOMATION_REMOVE, AUTOMATION_SET, AUTOMATION_SHOW,
-    AUTOMATION_TRY, Action, AutomationEvent, AutomationRule, AutomationShown, Condition, NameInput,
+    AUTOMATION_TRY, AutomationEvent, AutomationRule, AutomationShown, Condition, NameInput,
     PauseInput, Silent, TryInput, When, Window,
 };
 use althing_context::zone::Zone;
+use althing_node::api::{TitleKind, Titles};
 
 const ACTIONS: &str = "\
 Actions:
-  mqtt TOPIC PAYLOAD     notice WEBHOOK|mqtt TEXT     job TYPE [JSON]     op NAME JSON
-  command fan NODE SPEED     command led NODE INDEX COLOUR     command beep NODE
+  switch DEVICE on|off     mqtt TOPIC PAYLOAD     notice WEBHOOK|mqtt TEXT     job TYPE [JSON]
+  command fan NODE SPEED     command led NODE INDEX COLOUR     command beep NODE     op NAME JSON
+
+Put a topic with a space in quotes: --on 'mqtt \"zigbee2mqtt/Living room/set\" ON'
 
 Examples:
   althing automation set dry --series cellar/dht22/humidity --above 65 --on 'mqtt plug/POWER ON'
@@ -47,6 +54,15 @@ pub(crate) enum Command {
     Pause(Named),
     /// Resume an automation that was paused, or stopped because of a loop
     Resume(Named),
+    /// Give an automation a name in any script; its id stays
+    Rename {
+        /// The automation's id or name
+        name: String,
+        /// The new name; the empty text removes it
+        title: String,
+    },
+    /// Take an automation over, so that it runs with your rights in place of its author's
+    Adopt(Named),
     /// Remove an automation; its device stays as it is
     #[command(alias = "remove")]
     Rm(Named),
@@ -54,15 +70,15 @@ pub(crate) enum Command {
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct Named {
-    /// The automation's name
+    /// The automation's id or name
     name: String,
 }
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct Rule {
-    /// The automation's name, of a-z 0-9 - _
+    /// The automation's id, of a-z 0-9 - _, or its name in any script
     name: String,
-    /// The series to watch; without a limit, each change runs --on
+    /// The series to watch; without a limit, each change or press of a button runs --on
     #[arg(long, value_name = "NODE/PLUGIN/NAME", group = "trigger")]
     series: Option<String>,
     /// Switch on above this value, in the unit of the series
@@ -96,11 +112,11 @@ pub(crate) struct Rule {
     #[arg(long)]
     zone: Option<String>,
     /// The action for switching on, like 'mqtt cmnd/plug/POWER ON'
-    #[arg(long, value_name = "ACTION", value_parser = action)]
-    on: Option<Action>,
+    #[arg(long, value_name = "ACTION", value_parser = TypedAction::parse)]
+    on: Option<TypedAction>,
     /// The action for switching off
-    #[arg(long, value_name = "ACTION", value_parser = action)]
-    off: Option<Action>,
+    #[arg(long, value_name = "ACTION", value_parser = TypedAction::parse)]
+    off: Option<TypedAction>,
     /// The state while the series has no value [default: off if --off is not a notice, else keep]
     #[arg(long, value_parser = one_of::<Silent>(["keep", "on", "off"]))]
     silent: Option<Silent>,
@@ -115,52 +131,131 @@ pub(crate) async fn run(context: &Context, command: Command) -> Outcome {
     }
     let (remote, paused) = (context.remote().await?, matches!(command, Command::Pause(_)));
     let one = match command {
-        Command::Set(rule) => remote.answer(AUTOMATION_SET, &rule.whole()?).await?,
-        Command::Show(Named { name }) => {
-            remote.answer(AUTOMATION_SHOW, &NameInput { name }).await?
-        }
+        Command::Set(rule) => set(&remote, rule).await?,
+        Command::Show(Named { name }) => find(&remote, name).await?,
         Command::Pause(Named { name }) | Command::Resume(Named { name }) => {
+            let name = id_of(&remote, name).await?;
             remote.answer(AUTOMATION_PAUSE, &PauseInput { name, paused }).await?
         }
+        Command::Rename { name, title } => {
+            let id = &find(&remote, name).await?.rule.name;
+            return titles::rename(&remote, TitleKind::Automation, id, id, &title).await;
+        }
+        Command::Adopt(Named { name }) => {
+            remote.answer(AUTOMATION_SET, &find(&remote, name).await?.rule).await?
+        }
         Command::Rm(Named { name }) => {
+            let name = id_of(&remote, name).await?;
             let removed = remote.answer(AUTOMATION_REMOVE, &NameInput { name }).await?;
             return remote.out.show(&removed, || format!("{}: removed", removed.name));
         }
-        Command::List => {
-            let list = remote.answer(AUTOMATION_LIST, &Nothing {}).await?;
-            let row =
-                |it: &AutomationShown| vec![it.rule.name.clone(), state(it), it.sentence.clone()];
-            let (titles, rows) =
-                (["AUTOMATION", "STATE", "RULE"], list.automations.iter().map(row));
-            return remote.out.show(&list, || table(&titles, rows, "no automations"));
-        }
+        Command::List => return list(&remote).await,
         Command::Try { rule, days } => return try_rule(&remote, rule, days).await,
     };
-    remote.out.show(&one, || {
-        let mut pairs = vec![("rule", one.sentence.clone()), ("set by", one.by.clone())];
-        pairs.extend([("state", state(&one)), ("why", one.why.clone())]);
-        pairs.extend(one.failure.clone().map(|failure| ("failure", failure)));
-        format!("{}\n\n{}", fields(&pairs), events(&one.history, "no history"))
+    let titles = titles::all(&remote).await?;
+    remote.out.show(&one, || in_words(&one, &titles))
+}
+
+async fn known(remote: &Remote) -> Result<Vec<Known>> {
+    let mut titles = titles::all(remote).await?.automations;
+    let all = remote.send(AUTOMATION_LIST, &Nothing {}).await?.automations.into_iter();
+    Ok(all.map(|one| Known { title: titles.remove(&one.rule.name), id: one.rule.name }).collect())
+}
+
+/// The id of the automation that a person has typed.
+async fn id_of(remote: &Remote, typed: String) -> Result<String> {
+    if !titles::is_title(&typed) {
+        return Ok(typed);
+    }
+    titles::find(&typed, &known(remote).await?)?.ok_or_else(|| {
+        let name = printable(&typed);
+        Error::not_found(format!(
+            "automation {name}: does not exist; see `althing automation list`"
+        ))
     })
+}
+
+async fn find(remote: &Remote, typed: String) -> Result<Answer<AutomationShown>> {
+    remote.answer(AUTOMATION_SHOW, &NameInput { name: id_of(remote, typed).await? }).await
+}
+
+async fn set(remote: &Remote, rule: Rule) -> Result<Answer<AutomationShown>> {
+    let mut rule = rule.whole(remote).await?;
+    let mut new_title = None;
+    if titles::is_title(&rule.name) {
+        let known = known(remote).await?;
+        rule.name = match titles::find(&rule.name, &known)? {
+            Some(id) => id,
+            None => titles::new_id(new_title.insert(rule.name), "automation", &known)?,
+        };
+    }
+    let stored = remote.answer(AUTOMATION_SET, &rule).await?;
+    if let Some(title) = new_title {
+        let titled = titles::set(remote, TitleKind::Automation, &rule.name, &title).await;
+        titled.map_err(|error| {
+            error.at(format!("automation {} is set, but not its name", rule.name))
+        })?;
+    }
+    Ok(stored)
+}
+
+async fn list(remote: &Remote) -> Outcome {
+    let list = remote.answer(AUTOMATION_LIST, &Nothing {}).await?;
+    let titles = titles::all(remote).await?;
+    let row = |it: &AutomationShown| {
+        vec![name(it, &titles), state(it), titles::in_text(&titles, &it.sentence)]
+    };
+    let rows = list.automations.iter().map(row);
+    remote.out.show(&list, || table(&["AUTOMATION", "STATE", "RULE"], rows, "no automations"))
+}
+
+/// Like `Lüfter Keller (lufter-keller)`.
+fn name(automation: &AutomationShown, titles: &Titles) -> String {
+    let id = &automation.rule.name;
+    titles.automations.get(id).map_or_else(|| id.clone(), |title| format!("{title} ({id})"))
+}
+
+fn in_words(one: &AutomationShown, titles: &Titles) -> String {
+    let mut pairs = vec![
+        ("name", name(one, titles)),
+        ("rule", titles::in_text(titles, &one.sentence)),
+        ("set by", titles.people.get(&one.author).unwrap_or(&one.by).clone()),
+        ("state", state(one)),
+        ("why", titles::in_text(titles, &one.why)),
+    ];
+    pairs.extend(one.failure.clone().map(|failure| ("failure", failure)));
+    if let Some(denied) = &one.denied {
+        pairs.push(("denied", denied.clone()));
+        pairs.push(("take over", format!("althing automation adopt {}", one.rule.name)));
+    }
+    format!("{}\n\n{}", fields(&pairs), events(&one.history, titles, "no history"))
 }
 
 async fn try_rule(remote: &Remote, rule: Rule, days: Option<u64>) -> Outcome {
     let rule = match (&rule.series, &rule.at, &rule.on) {
-        (None, None, None) => {
-            remote.send(AUTOMATION_SHOW, &NameInput { name: rule.name }).await?.rule
-        }
-        _ => rule.whole()?,
+        (None, None, None) => find(remote, rule.name).await?.rule.clone(),
+        _ => rule.whole(remote).await?,
     };
     let trial = remote.answer(AUTOMATION_TRY, &TryInput { rule, days }).await?;
+    let titles = titles::all(remote).await?;
     let more = if trial.truncated { "\nthere are more events; try fewer --days" } else { "" };
-    remote.out.show(&trial, || events(&trial.events, "it would never have switched") + more)
+    remote
+        .out
+        .show(&trial, || events(&trial.events, &titles, "it would never have switched") + more)
 }
 
 impl Rule {
-    fn whole(self) -> Result<AutomationRule> {
-        let Self { name, above, below, release, until, only_if, off, silent, .. } = self;
+    async fn whole(self, remote: &Remote) -> Result<AutomationRule> {
+        let Self { name, above, below, release, until, only_if, silent, .. } = self;
         let lacks = |flags| Error::invalid(format!("automation: is incomplete; give {flags}"));
-        let when = match (self.series, self.at, self.need) {
+        // `althing mqtt` shows its inputs without the first part of their series.
+        let mut series = self.series;
+        if let Some(name) = series.as_mut().filter(|series| series.matches('/').count() == 1)
+            && super::mqtt::inputs(remote).await?.contains_key(name)
+        {
+            *name = format!("{}/{name}", althing_mqtt::NODE);
+        }
+        let when = match (series, self.at, self.need) {
             (Some(series), ..) if above.or(below).or(release).is_none() => When::Change { series },
             (Some(series), ..) => When::Limit { series, above, below, release },
             (_, Some(at), _) => When::Time { at, until },
@@ -170,7 +265,12 @@ impl Rule {
         };
         let zone =
             self.zone.map_or_else(|| Zone::of_machine().map(|it| it.name.unwrap_or(it.rule)), Ok);
-        let (on, zone) = (self.on.ok_or_else(|| lacks("--on ACTION"))?, Some(zone?));
+        let zone = Some(zone?);
+        let on = self.on.ok_or_else(|| lacks("--on ACTION"))?.resolve(remote).await?;
+        let off = match self.off {
+            Some(off) => Some(off.resolve(remote).await?),
+            None => None,
+        };
         let (for_seconds, gap_seconds, only_between) = (self.lasting, self.gap, self.between);
         Ok(AutomationRule {
             name,
@@ -188,11 +288,19 @@ impl Rule {
 }
 
 fn state(it: &AutomationShown) -> String {
-    format!("{}{}", it.state, if it.owes { "; its last action has not succeeded yet" } else { "" })
+    let trouble = match it {
+        AutomationShown { denied: Some(_), .. } => "; its author may no longer run it",
+        AutomationShown { owes: true, failure: None, .. } => "; its action is under way",
+        AutomationShown { owes: true, .. } => "; its last action has not succeeded yet",
+        _ => "",
+    };
+    format!("{}{trouble}", it.state)
 }
 
-fn events(events: &[AutomationEvent], none: &str) -> String {
-    let row = |it: &AutomationEvent| vec![time(it.time_ms.saturating_mul(1_000)), it.text.clone()];
+fn events(events: &[AutomationEvent], titles: &Titles, none: &str) -> String {
+    let row = |it: &AutomationEvent| {
+        vec![time(it.time_ms.saturating_mul(1_000)), titles::in_text(titles, &it.text)]
+    };
     table(&["TIME", "EVENT"], events.iter().map(row), none)
 }
 
@@ -208,30 +316,4 @@ fn condition(text: &str) -> Result<Condition, &'static str> {
         _ => return Err("write it like 'cellar/dht22/temperature above 10'"),
     };
     Ok(Condition { series: series.into(), above, below })
-}
-
-fn action(text: &str) -> Result<Action, String> {
-    let parse = |text| serde_json::from_str::<Value>(text).map_err(|e| format!("not JSON: {e}"));
-    let (name, input) = match Vec::from_iter(text.trim().splitn(3, ' '))[..] {
-        ["mqtt", topic, payload] => ("mqtt.publish", json!({"topic": topic, "payload": payload})),
-        ["notice", "mqtt", text] => ("alarm.notify", json!({"mqtt": true, "text": text})),
-        ["notice", to, text] => ("alarm.notify", json!({"webhook": to, "text": text})),
-        ["job", kind] => ("jobs.dispatch", json!({"type": kind})),
-        ["job", kind, json] => ("jobs.dispatch", json!({"type": kind, "arguments": parse(json)?})),
-        ["op", name, json] => (name, parse(json)?),
-        ["command", device, rest] => match (device, &Vec::from_iter(rest.split_whitespace())[..]) {
-            ("beep", [node]) => ("command.beep", json!({"node": node})),
-            ("fan", [node, share]) => {
-                ("command.fan", json!({"node": node, "speed": speed(share)?}))
-            }
-            ("led", [node, index, to]) => {
-                ("command.led", json!({"node": node, "index": parse(index)?, "colour": colour(to)}))
-            }
-            _ => return Err("is not a command; --help shows the actions".into()),
-        },
-        _ => return Err("is not an action; --help shows the actions".into()),
-    };
-    let Value::Object(input) = input else { return Err("the input must be a JSON object".into()) };
-    let operation = if name.contains(':') { name.into() } else { format!("action:{name}.v1") };
-    Ok(Action { operation, input })
 }

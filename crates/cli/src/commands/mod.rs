@@ -81,6 +81,7 @@ pub(crate) mod snapshot;
 pub(crate) mod spokes;
 pub(crate) mod status;
 pub(crate) mod test;
+mod titles;
 pub(crate) mod token;
 pub(crate) mod transform;
 pub(crate) mod trust;

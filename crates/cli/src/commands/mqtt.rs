@@ -1,18 +1,24 @@
 //! `althing mqtt`: the broker of the realm, and the topics that become series.
 
+mod add;
+pub(super) mod switch;
+
 use crate::{
-    commands::{poll, word},
+    commands::{poll, readings, word},
     prelude::*,
     values::{self, Source, seconds},
 };
 use althing_mqtt::{
-    CERTIFICATES_BYTES_MAX, Input, NODE, State, Status,
+    CERTIFICATES_BYTES_MAX, Input, InputKind, Inputs, NODE, State, Status,
     api::{
-        AddInput, Entity, MQTT_ADD, MQTT_DISCOVER, MQTT_OFF, MQTT_PUBLISH, MQTT_REMOVE, MQTT_SET,
-        MQTT_SHOW, OffInput, PublishInput, RemoveInput, SetInput,
+        Entity, MQTT_DISCOVER, MQTT_OFF, MQTT_PUBLISH, MQTT_REMOVE, MQTT_SET, MQTT_SHOW, OffInput,
+        PublishInput, RemoveInput, SetInput,
     },
 };
-use althing_node::api::HOUSE_SHOW;
+use althing_node::{
+    api::HOUSE_SHOW,
+    outputs::readings::{Reading, Readings},
+};
 use std::time::Duration;
 
 /// `set` waits this long for the first answer of the broker.
@@ -31,6 +37,7 @@ Examples:
   althing mqtt discover
   althing mqtt add plug
   althing mqtt add freezer/temperature zigbee2mqtt/freezer --field temperature --unit °C
+  althing mqtt switch plug on
   althing mqtt publish cmnd/plug/POWER ON")]
 pub(crate) struct Args {
     #[command(subcommand)]
@@ -44,7 +51,8 @@ enum Command {
     Off,
     /// List the devices that announce themselves at the broker
     Discover,
-    Add(Add),
+    Add(add::Args),
+    Switch(switch::Args),
     /// Remove an input; the history of its series stays
     #[command(visible_alias = "rm")]
     Remove {
@@ -52,7 +60,7 @@ enum Command {
         #[arg(value_name = "DEVICE/NAME")]
         name: String,
     },
-    /// Send one message, for example to switch a plug
+    /// Send one message
     Publish {
         /// One topic, without wildcards
         topic: String,
@@ -90,35 +98,6 @@ struct Set {
     lease: Option<Duration>,
 }
 
-/// Record the messages of a topic as the series mqtt-in/DEVICE/NAME
-#[derive(Debug, clap::Args)]
-struct Add {
-    /// The name of the input; an input of this name is replaced
-    #[arg(value_name = "DEVICE/NAME")]
-    name: String,
-    /// One topic, without wildcards; leave it out for a DEVICE that `discover` lists
-    topic: Option<String>,
-    /// If the messages are JSON: the field with the value, such as AM2301.Temperature
-    #[arg(long, requires = "topic")]
-    field: Option<String>,
-    /// The unit of the values
-    #[arg(long, default_value = "", hide_default_value = true, requires = "topic")]
-    unit: String,
-    /// The time between two messages; after three such times the reading is stale [default: 1h]
-    #[arg(long, value_name = "DURATION", value_parser = values::duration)]
-    every: Option<Duration>,
-    /// The number that a word stands for, such as single=1; may be repeated
-    #[arg(long, value_name = "WORD=NUMBER", value_parser = word_and_number)]
-    map: Vec<(String, f64)>,
-}
-
-fn word_and_number(text: &str) -> Result<(String, f64), &'static str> {
-    let fault = "expected WORD=NUMBER, such as single=1";
-    let (word, number) = text.rsplit_once('=').ok_or(fault)?;
-    let number = number.trim().parse().ok().filter(|it: &f64| it.is_finite());
-    Ok((word.trim().to_owned(), number.ok_or(fault)?))
-}
-
 pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
     let remote = context.remote().await?;
     let (changed, done) = match args.command {
@@ -135,19 +114,12 @@ pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
         ),
         Some(Command::Discover) => {
             let found = remote.answer(MQTT_DISCOVER, &Nothing {}).await?;
-            let titles = ["INPUT", "UNIT", "TOPIC", "COMMANDS", "NOTE"];
+            let titles = ["INPUT", "NAME", "UNIT", "TOPIC", "COMMANDS", "NOTE"];
             let rows = found.entities.iter().map(entity_row);
             return context.out.show(&found, || table(&titles, rows, "no device announces itself"));
         }
-        Some(Command::Add(Add { name, topic: Some(topic), field, unit, every, map })) => {
-            let done = format!(
-                "input {name}: added; `althing readings list {NODE}` shows its next message"
-            );
-            let (interval_s, map) = (every.map(seconds), map.into_iter().collect());
-            let input = AddInput { name, topic, field, unit, interval_s, map, sign: false };
-            (remote.transact(MQTT_ADD, &input).await, done)
-        }
-        Some(Command::Add(args)) => return add_announced(&remote, args).await,
+        Some(Command::Add(args)) => return add::run(&remote, args).await,
+        Some(Command::Switch(args)) => return switch::run(&remote, args).await,
         Some(Command::Remove { name }) => {
             let done = format!("input {name}: removed");
             (remote.transact(MQTT_REMOVE, &RemoveInput { name, sign: false }).await, done)
@@ -156,30 +128,33 @@ pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
     context.out.show(&json!({ "index": changed? }), || done)
 }
 
-/// Adds the discovered device or entity that `args` names.
-async fn add_announced(remote: &Remote, args: Add) -> Outcome {
-    let (wanted, mut index) = (args.name.as_str(), None);
-    let mut entities = remote.send(MQTT_DISCOVER, &Nothing {}).await?.entities;
-    entities.retain(|name, _| name == wanted || name.split('/').next() == Some(wanted));
-    for (name, entity) in entities {
-        let Some(Input { topic, field, unit, interval_s, mut map }) = entity.input else {
-            remote.out.note(&format!("{name} was skipped: {}", or_blank(entity.reason)));
-            continue;
-        };
-        map.extend(args.map.clone());
-        let interval_s = Some(args.every.map_or(interval_s, seconds));
-        let input = AddInput { name, topic, field, unit, interval_s, map, sign: false };
-        index = Some(remote.transact(MQTT_ADD, &input).await?);
-        remote.out.say(format!("input {}: added", input.name))?;
-    }
-    let fault = "announces nothing to record; see `althing mqtt discover`, or name a topic";
-    let index = index.ok_or_else(|| Error::not_found(format!("device {wanted}: {fault}")))?;
-    remote.out.show(&json!({ "index": index }), String::new)
+/// The inputs. There are none for a caller who may not see them.
+pub(super) async fn inputs(remote: &Remote) -> Result<Inputs> {
+    Ok(remote.send_if_offered(MQTT_SHOW).await?.map(|status| status.inputs).unwrap_or_default())
 }
 
-fn entity_row((name, Entity { input, reason, command_topic }): (&String, &Entity)) -> Vec<String> {
+/// `on` or `off`, if `reading` is of an input that has only these two states.
+pub(super) fn position(inputs: &Inputs, reading: &Reading) -> Option<&'static str> {
+    let input = inputs.get(&format!("{}/{}", reading.plugin, reading.name))?;
+    match reading.value.filter(|_| reading.node == NODE && input.kind == InputKind::State)? {
+        0.0 => Some("off"),
+        1.0 => Some("on"),
+        _ => None,
+    }
+}
+
+fn entity_row((name, entity): (&String, &Entity)) -> Vec<String> {
+    let Entity { input, reason, command_topic, title, device_title } = entity;
     let Input { unit, topic, .. } = input.clone().unwrap_or_default();
-    vec![name.clone(), unit, topic, or_blank(command_topic.as_ref()), or_blank(reason.as_ref())]
+    let title = Vec::from_iter(device_title.iter().chain(title).cloned()).join(": ");
+    vec![
+        name.clone(),
+        title,
+        unit,
+        topic,
+        or_blank(command_topic.as_ref()),
+        or_blank(reason.as_ref()),
+    ]
 }
 
 async fn set(remote: &Remote, args: Set) -> Outcome {
@@ -202,10 +177,12 @@ async fn show(remote: &Remote, status: Answer<Status>) -> Outcome {
         let mut machines = house.into_iter().flat_map(|house| house.machines);
         machines.find(|one| one.id == id).map_or_else(|| format!("member {id}"), |one| one.name)
     });
-    remote.out.show(&status, || in_words(&status, holder))
+    let readings = readings::read(remote, Some(NODE)).await.ok();
+    remote.out.show(&status, || in_words(&status, holder, readings.as_deref()))
 }
 
-fn in_words(status: &Status, holder: Option<String>) -> String {
+/// `readings` are those of the inputs, if the caller may see them.
+fn in_words(status: &Status, holder: Option<String>, readings: Option<&Readings>) -> String {
     if status.state == State::Off {
         return "no broker; set one with `althing mqtt set mqtt://HOST`".to_owned();
     }
@@ -224,14 +201,53 @@ fn in_words(status: &Status, holder: Option<String>) -> String {
         ("command", trouble.and_then(|trouble| trouble.command.clone())),
     ];
     let lines = Vec::from_iter(lines.into_iter().filter_map(|(name, text)| Some((name, text?))));
-    let titles = ["INPUT", "TOPIC", "FIELD", "UNIT", "EVERY", "MAP"];
-    let inputs = table(&titles, status.inputs.iter().map(row), "");
-    format!("{}\n\n{inputs}", fields(&lines))
+    format!("{}\n\n{}", fields(&lines), input_table(status, readings))
 }
 
-fn row((name, input): (&String, &Input)) -> Vec<String> {
-    let Input { topic, field, unit, interval_s, map } = input.clone();
-    let map = Vec::from_iter(map.iter().map(|(word, number)| format!("{word}={number}"))).join(" ");
-    let every = output::duration(interval_s.into());
-    vec![name.clone(), topic, field.unwrap_or_default(), unit, every, map]
+fn input_table(status: &Status, readings: Option<&Readings>) -> String {
+    // A mistyped topic shows only here.
+    let heard = |name: &str| {
+        let series = format!("{NODE}/{name}");
+        let newest = readings?.readings.iter().find(|reading| reading.series == series);
+        Some(newest.map_or_else(|| "never".to_owned(), |reading| time(reading.time_us)))
+    };
+    let row = |(name, input): (&String, &Input)| {
+        let Input { topic, field, unit, interval_s, map, kind, availability, command, .. } =
+            input.clone();
+        vec![
+            name.clone(),
+            if command.is_some() { "switch".to_owned() } else { word(kind) },
+            topic,
+            field.unwrap_or_default(),
+            unit,
+            interval(interval_s),
+            or_blank(heard(name)),
+            if status.reliable.contains(name) { "yes" } else { "no" }.to_owned(),
+            Vec::from_iter(availability.into_iter().map(|one| one.topic)).join(", "),
+            Vec::from_iter(map.iter().map(|(word, number)| format!("{word}={number}"))).join(" "),
+        ]
+    };
+    let titles = [
+        "INPUT",
+        "KIND",
+        "TOPIC",
+        "FIELD",
+        "UNIT",
+        "EVERY",
+        "HEARD",
+        "QOS 1",
+        "AVAILABILITY",
+        "MAP",
+    ];
+    table(&titles, status.inputs.iter().map(row), "")
+}
+
+/// The usual form would turn 31 days into a month and some hours.
+fn interval(seconds: u32) -> String {
+    const DAY_S: u32 = 86_400;
+    if seconds.is_multiple_of(DAY_S) {
+        format!("{}d", seconds / DAY_S)
+    } else {
+        output::duration(seconds.into())
+    }
 }

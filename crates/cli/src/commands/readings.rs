@@ -1,6 +1,8 @@
 //! `althing readings`: what sensors measure, now and before.
 
+use super::{mqtt, titles};
 use crate::prelude::*;
+use althing_node::api::TitleKind;
 use althing_node::outputs::readings::{self, QualityShown, Reading, Readings};
 use althing_operations::{Op, known_fields};
 use althing_readings::api::{ListInput, READINGS_KEEP, READINGS_KEEP_QUERY, READINGS_LIST};
@@ -21,6 +23,7 @@ Examples:
   althing readings list kitchen
   althing readings get kitchen/bme680/temperature
   althing readings watch
+  althing readings rename kitchen/bme680 Küche
   althing readings export --csv kitchen/bme680/temperature --from 7d > kitchen.csv
   althing readings import logger.csv --dry-run
   althing readings keep --raw 14 --minutes forever")]
@@ -40,6 +43,14 @@ pub(crate) enum Command {
     Watch {
         /// Only readings of this NODE or NODE/PLUGIN
         prefix: Option<String>,
+    },
+    /// Give a series or a device a name in any script; its id stays
+    Rename {
+        /// The series, or NODE/PLUGIN for the whole device
+        #[arg(value_name = "NODE/PLUGIN[/NAME]")]
+        id: String,
+        /// The name; the empty text removes it
+        title: String,
     },
     Export(export::Args),
     Import(import::Args),
@@ -81,6 +92,10 @@ pub(crate) async fn run(context: &Context, command: Command) -> Outcome {
         Command::List { prefix } => list(&remote.await?, prefix.as_deref()).await,
         Command::Get { series } => get(&remote.await?, &series).await,
         Command::Watch { prefix } => watch(&remote.await?, prefix.as_deref()).await,
+        Command::Rename { id, title } => {
+            context.refuse_key("new names")?;
+            rename(&remote.await?, id.trim_end_matches('/'), &title).await
+        }
         Command::Export(args) => export::run(&remote.await?, args).await,
         Command::Import(args) => import::run(context, args).await,
         Command::Keep(args) => keep(&remote.await?, args).await,
@@ -93,13 +108,36 @@ pub(super) async fn read(remote: &Remote, prefix: Option<&str>) -> Result<Answer
 
 async fn list(remote: &Remote, prefix: Option<&str>) -> Outcome {
     let output = read(remote, prefix).await?;
+    let (titles, inputs) = (titles::all(remote).await?, mqtt::inputs(remote).await?);
     remote.out.show(&output, || {
+        let title = |reading: &Reading| titles::of_series(&titles, &reading.series);
+        let has_titles = output.readings.iter().any(|reading| title(reading).is_some());
         let row = |reading: &Reading| {
-            let time = output::time(reading.time_us);
-            vec![reading.series.clone(), value(reading), time, notes(reading)]
+            let value = mqtt::position(&inputs, reading).map_or_else(|| value(reading), Into::into);
+            let mut row = vec![reading.series.clone()];
+            row.extend(has_titles.then(|| or_blank(title(reading))));
+            row.extend([value, output::time(reading.time_us), notes(reading)]);
+            row
         };
-        table(&["SERIES", "VALUE", "TIME", ""], output.readings.iter().map(row), "no readings")
+        let mut columns = vec!["SERIES"];
+        columns.extend(has_titles.then_some("NAME"));
+        columns.extend(["VALUE", "TIME", ""]);
+        table(&columns, output.readings.iter().map(row), "no readings")
     })
+}
+
+async fn rename(remote: &Remote, id: &str, title: &str) -> Outcome {
+    let is_below = |series: String| series == id || series.starts_with(&format!("{id}/"));
+    let mut inputs = mqtt::inputs(remote).await?.into_keys();
+    let exists = !read(remote, Some(id)).await?.readings.is_empty()
+        || inputs.any(|name| is_below(format!("{}/{name}", althing_mqtt::NODE)));
+    // The title of a series that is gone can still be removed.
+    if !exists && !title.is_empty() {
+        let message =
+            format!("{}: does not exist; `althing readings list` shows all series", printable(id));
+        return Err(Error::not_found(message).into());
+    }
+    titles::rename(remote, TitleKind::Series, id, id, title).await
 }
 
 async fn get(remote: &Remote, series: &str) -> Outcome {

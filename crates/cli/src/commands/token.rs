@@ -4,10 +4,14 @@ mod issue;
 pub(super) mod lifetime;
 mod s3;
 
-use super::{grant, page};
+use super::{
+    automation::authors,
+    grant, page,
+    titles::{self, Known},
+};
 use crate::{prelude::*, values};
 use althing_node::{
-    api::{TOKEN_CREATE, TOKEN_LIST, TOKEN_REVOKE, TokenInput},
+    api::{TOKEN_CREATE, TOKEN_LIST, TOKEN_REVOKE, TitleKind, TokenInput},
     outputs::tokens::Listed,
 };
 use althing_operations::presets;
@@ -52,12 +56,22 @@ pub(crate) enum Command {
         /// Revoke the grants of its key too, if only this node accepts the token; others always lose them
         #[arg(long)]
         grants: bool,
+        /// Take over the automations that it has set, so that they go on with your rights
+        #[arg(long)]
+        adopt: bool,
+    },
+    /// Give the holder of a token a name in any script; the token's id stays
+    Rename {
+        /// The token's id or name
+        name: String,
+        /// The new name; the empty text removes it
+        title: String,
     },
 }
 
 #[derive(Debug, Default, clap::Args)]
 pub(crate) struct New {
-    /// Name of the token
+    /// The token's id, of a-z 0-9 - _, or the name of its holder in any script
     name: String,
     /// A method that the token may use; may be repeated
     #[arg(long, value_name = "PROGRAM/METHOD")]
@@ -87,8 +101,49 @@ pub(crate) async fn run(context: &Context, command: Command) -> Outcome {
     match command {
         Command::New(args) => new(context, args).await,
         Command::List => list(context).await,
-        Command::Revoke { name, grants } => revoke(context, &name, grants).await,
+        Command::Revoke { name, grants, adopt } => revoke(context, name, grants, adopt).await,
+        Command::Rename { name, title } => rename(context, name, &title).await,
     }
+}
+
+async fn known(remote: &Remote) -> Result<Vec<Known>> {
+    let mut titles = titles::all(remote).await?.people;
+    let tokens = remote.send(TOKEN_LIST, &Nothing {}).await?.tokens.into_iter();
+    Ok(tokens.map(|token| Known { title: titles.remove(&token.key), id: token.name }).collect())
+}
+
+/// The id of the token that a person has typed. Later steps explain a name that no token has.
+async fn id_of(remote: &Remote, typed: String) -> Result<String> {
+    if !titles::is_title(&typed) {
+        return Ok(typed);
+    }
+    Ok(titles::find(&typed, &known(remote).await?)?.unwrap_or(typed))
+}
+
+async fn rename(context: &Context, typed: String, title: &str) -> Outcome {
+    context.refuse_key("new names")?;
+    let remote = context.remote().await?;
+    let name = id_of(&remote, typed).await?;
+    let token = named(&remote, &name).await?.pop().ok_or_else(|| {
+        Error::not_found(format!(
+            "token {}: does not exist; `althing token list` shows all",
+            printable(&name)
+        ))
+    })?;
+    titles::rename(&remote, TitleKind::Person, &token.key, &name, title).await
+}
+
+/// If the new token's name is a title, replaces it with an id, and returns it.
+async fn take_title(remote: &Remote, args: &mut New) -> Result<Option<String>> {
+    if !titles::is_title(&args.name) {
+        return Ok(None);
+    }
+    let known = known(remote).await?;
+    if let Some(id) = titles::find(&args.name, &known)? {
+        return Err(presets::name_is_taken(&id));
+    }
+    let id = titles::new_id(&args.name, "person", &known)?;
+    Ok(Some(std::mem::replace(&mut args.name, id)))
 }
 
 /// The tokens called `name`: the one that only this node takes, and the one that every node takes.
@@ -97,11 +152,15 @@ async fn named(remote: &Remote, name: &str) -> Result<Vec<Listed>> {
     Ok(list.tokens.into_iter().filter(|token| token.name == name).collect())
 }
 
-async fn revoke(context: &Context, name: &str, with_grants: bool) -> Outcome {
+async fn revoke(context: &Context, typed: String, with_grants: bool, adopt: bool) -> Outcome {
     let remote = context.remote().await?;
+    let name = &id_of(&remote, typed).await?;
     let found = named(&remote, name).await?;
     let (everywhere, here): (Vec<_>, Vec<_>) = found.iter().partition(|token| token.is_everywhere);
-    let mut notes = Vec::new();
+    // The automations of a token of one node go on for as long as its key has its grants.
+    let ending = found.iter().filter(|token| token.is_everywhere || with_grants || adopt);
+    let keys = Vec::from_iter(ending.map(|token| token.key.as_str()));
+    let mut notes = authors::offer_to_adopt(&remote, &keys, adopt).await;
     for token in &everywhere {
         notes.extend(issue::end(&remote, &token.key).await?);
     }
@@ -116,19 +175,34 @@ async fn revoke(context: &Context, name: &str, with_grants: bool) -> Outcome {
     })
 }
 
-async fn new(context: &Context, args: New) -> Outcome {
+async fn new(context: &Context, mut args: New) -> Outcome {
     let remote = context.remote().await?;
+    let title = take_title(&remote, &mut args).await?;
+    make(context, &remote, &args).await?;
+    let Some(title) = title else { return Ok(()) };
+    for token in named(&remote, &args.name).await? {
+        match titles::set(&remote, TitleKind::Person, &token.key, &title).await {
+            Ok(()) => remote.out.note(&format!("in commands, its id is {}", token.name)),
+            Err(error) => {
+                remote.out.note(&format!("it is called {}: {}", token.name, error.message))
+            }
+        }
+    }
+    Ok(())
+}
+
+async fn make(context: &Context, remote: &Remote, args: &New) -> Outcome {
     // A token that may not be listed may be there: then the realm has two of one name, told apart by their keys.
-    if named(&remote, &args.name).await.is_ok_and(|found| !found.is_empty()) {
+    if named(remote, &args.name).await.is_ok_and(|found| !found.is_empty()) {
         return Err(presets::name_is_taken(&args.name).into());
     }
     if args.s3 {
-        return s3::new(&remote, &args).await;
+        return s3::new(remote, args).await;
     }
     let is_plain = args.grant.is_empty() && args.role.is_none() && !args.qr;
-    let issued = match issue::issue(&remote, &args, issue::Names::Nodes).await {
+    let issued = match issue::issue(remote, args, issue::Names::Nodes).await {
         Err(error) if error.kind == Kind::Denied && is_plain => {
-            return new_here(&remote, &args, &error).await;
+            return new_here(remote, args, &error).await;
         }
         issued => issued?,
     };
@@ -136,14 +210,14 @@ async fn new(context: &Context, args: New) -> Outcome {
     let mut output = json!({
         "name": args.name, "key": issued.key, "token": *token, "page": issued.page, "notes": issued.notes,
     });
-    if let Err(error) = put_aside(&args, &token, &mut output) {
-        issue::end(&remote, &issued.key).await?;
+    if let Err(error) = put_aside(args, &token, &mut output) {
+        issue::end(remote, &issued.key).await?;
         return Err(error.into());
     }
     let page = issued.page.as_ref().filter(|_| args.qr);
     let shown = page.map(|page| page::qr(page).map(|code| (page, code))).transpose()?;
     context.out.show(&output, || {
-        let mut lines = vec![key_and_token(&args, &issued.key, &token)];
+        let mut lines = vec![key_and_token(args, &issued.key, &token)];
         lines.extend(issued.notes.iter().cloned());
         if let Some((page, code)) = &shown {
             lines.push(format!("\n{code}\n{page}\n\n{QR_ADVICE}"));
@@ -228,10 +302,15 @@ fn write_secret(path: &Path, secret: &str) -> Result<()> {
 }
 
 async fn list(context: &Context) -> Outcome {
-    let output = context.remote().await?.answer(TOKEN_LIST, &Nothing {}).await?;
+    let remote = context.remote().await?;
+    let output = remote.answer(TOKEN_LIST, &Nothing {}).await?;
+    let titles = titles::all(&remote).await?.people;
     context.out.show(&output, || {
         Columns::of(output.tokens.iter())
-            .column("NAME", |token| &token.name)
+            .column("NAME", |token| match titles.get(&token.key) {
+                Some(title) => format!("{title} ({})", token.name),
+                None => token.name.clone(),
+            })
             .column("KEY", |token| &token.key)
             .column(
                 "ACCEPTED BY",

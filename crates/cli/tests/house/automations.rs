@@ -10,7 +10,7 @@ const PLUG: &str = "cmnd/plug/POWER";
 const TAKEOVER_MAX: Duration = Duration::from_secs(10);
 
 /// Waits until the automation is in this state, and has recorded its action.
-async fn settles(user: &User, name: &str, state: &str) {
+pub(crate) async fn settles(user: &User, name: &str, state: &str) {
     let has_settled = async || {
         let shown = user.json(&["automation", "show", name]);
         shown["state"] == state && shown["owes"] == false
@@ -19,15 +19,17 @@ async fn settles(user: &User, name: &str, state: &str) {
 }
 
 /// The place of the machine that is connected to the broker.
-async fn holder_of_the_lease(cluster: &mut Cluster) -> usize {
-    let member = async || cluster.running().user.json(&["mqtt"])["member"].as_u64();
-    let holder = until_some("a member has the lease", member).await;
-    let statuses = cluster.statuses().await;
-    statuses.iter().position(|it| it.as_ref().is_some_and(|it| it["member"] == holder)).unwrap()
+pub(crate) async fn holder_of_the_lease(cluster: &mut Cluster) -> usize {
+    let place = async || {
+        let holder = cluster.running().user.json(&["mqtt"])["member"].as_u64()?;
+        let statuses = cluster.statuses().await;
+        statuses.iter().position(|it| it.as_ref().is_some_and(|it| it["member"] == holder))
+    };
+    until_some("a running member has the lease", place).await
 }
 
 /// Another member reaches the broker only after this lease has ended, so the lease decides how long a takeover lasts.
-async fn until_the_lease_is_short(user: &User) {
+pub(crate) async fn until_the_lease_is_short(user: &User) {
     let is_short = async || {
         let lease =
             user.json(&["ops", "call", "query:leases.get.v1", r#"{"name": "althing/mqtt"}"#]);
@@ -88,28 +90,37 @@ async fn the_plug_gets_one_message_for_each_crossing_with_the_leader_killed_in_b
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_sensor_at_the_broker_still_switches_after_the_node_that_received_it_is_killed() {
+async fn in_twenty_takeovers_the_only_message_of_a_leak_sensor_shuts_the_valve_twenty_times() {
     let (broker, mut cluster) = (Mosquitto::open().await, Cluster::of(3).await);
-    let (plug, user) = (broker.witness().await, &cluster.running().user);
+    let (valve, user) = (broker.witness().await, &cluster.running().user);
     user.says(&["mqtt", "set", &broker.address()]);
-    user.says(&["mqtt", "add", "cellar/humidity", "cellar", "--unit", "%"]);
-    let series = format!("{}/cellar/humidity", althing_mqtt::NODE);
-    let is_recorded = async || {
-        broker.publish("cellar", &["-m", "60"]).await;
-        user.says(&["readings", "list"]).contains(&series)
-    };
-    until("a reading", is_recorded).await;
-    let on = format!("mqtt {PLUG} ON");
-    user.says(&["automation", "set", "dry", "--series", &series, "--above", "65", "--on", &on]);
+    user.says(&["mqtt", "add", "cellar/leak", "cellar/leak", "--kind", "state"]);
+    let rule = ["--series", "mqtt-in/cellar/leak", "--above", "0.5", "--on", "mqtt valve/set SHUT"];
+    user.says(&[&["automation", "set", "leak"], &rule[..]].concat());
     until_the_lease_is_short(user).await;
 
-    let place = holder_of_the_lease(&mut cluster).await;
-    cluster.machines[place].kill();
-    let killed = Instant::now();
-    let has_switched = async || {
-        broker.publish("cellar", &["-m", "70"]).await;
-        plug.count(PLUG) > 0
-    };
-    until("the plug's message", has_switched).await;
-    promise("a switching after the death of the broker's client", killed.elapsed(), TAKEOVER_MAX);
+    for takeover in 1..=20 {
+        let place = holder_of_the_lease(&mut cluster).await;
+        if takeover % 4 < 2 {
+            cluster.hand_over(place).await;
+        }
+        if takeover % 2 == 0 {
+            cluster.machines[place].kill();
+        } else {
+            cluster.machines[place].terminate();
+        }
+        let gone = Instant::now();
+        broker.publish("cellar/leak", &["-m", "ON"]).await;
+        until("the valve is shut", async || valve.count("valve/set") >= takeover).await;
+        promise("a switching after the end of the broker's client", gone.elapsed(), TAKEOVER_MAX);
+
+        cluster.machines[place].start().await;
+        broker.publish("cellar/leak", &["-m", "OFF"]).await;
+        cluster.agree_on_leader().await;
+        settles(&cluster.running().user, "leak", "off").await;
+    }
+    let shown = cluster.running().user.json(&["automation", "show", "leak"]);
+    let switchings =
+        shown["history"].as_array().unwrap().iter().filter(|event| event["kind"] == "on");
+    assert_eq!(switchings.count(), 20);
 }

@@ -60,6 +60,29 @@ fn a_file_with_a_mark_semicolons_and_decimal_commas_becomes_series() {
 }
 
 #[test]
+fn a_file_in_an_old_encoding_keeps_its_titles() {
+    let user = User::new();
+    let file = user.path("log.csv");
+    let write = |title: &[u8]| {
+        fs::write(&file, [b"time;".as_slice(), title, b"\n2026-01-01 10:00Z;1\n"].concat())
+            .unwrap();
+    };
+    let command = ["readings", "import", file.to_str().unwrap(), "--dry-run"];
+
+    write(b"K\xfcche (\xb0C)");
+    let western = user.json(&command);
+    assert_eq!(western["series"][0]["title"], "Küche");
+    assert!(western["notes"].to_string().contains("Windows-1252"), "{western}");
+
+    write(b"\xca\xf3\xf5\xed\xff");
+    assert!(user.fails(&command).2.contains("--encoding"));
+    let _node = user.up();
+    let russian = user.json(&[&command[..3], &["--encoding", "windows-1251"]].concat());
+    assert_eq!(russian["series"][0]["series"], "import/log/kukhnia");
+    assert_eq!(russian["notes"], json!([]), "a title that is not stored gets a note");
+}
+
+#[test]
 fn a_refusal_names_the_flags_that_choose_a_plan() {
     let user = User::new();
     let row = |n: u64| {

@@ -4,10 +4,15 @@
 #[path = "../../../features/mqtt/tests/broker/mosquitto.rs"]
 mod mosquitto;
 
+#[path = "../faults/lots.rs"]
+mod lots;
+
 mod alarms;
 mod authors;
 mod automations;
+mod devices;
 mod import;
+mod mayhem;
 mod neighbours;
 mod prometheus;
 mod spokes;

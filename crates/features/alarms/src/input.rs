@@ -156,17 +156,17 @@ pub fn number(text: &str) -> Result<f64, &'static str> {
 mod tests {
     use super::*;
     use proptest::{prelude::*, test_runner::RngSeed};
+    use std::collections::BTreeMap;
 
+    /// The page's test reads the same table, so both follow one rule.
     #[test]
-    fn numbers_as_people_type_them() {
-        for (text, value) in
-            [("-15", -15.0), (" −15,5 ", -15.5), ("+0,125", 0.125), ("1013,250", 1013.25)]
-        {
-            assert_eq!(number(text), Ok(value), "{text}");
+    fn numbers_as_people_type_them() -> serde_json::Result<()> {
+        let table: BTreeMap<String, Option<f64>> =
+            serde_json::from_str(include_str!("numbers.json"))?;
+        for (text, value) in table {
+            assert_eq!(number(&text).ok(), value, "{text}");
         }
-        for text in ["", "-", "1,000", "1.000,5", "1,2,3", "NaN", "inf", "1e999", "-15 °C"] {
-            assert!(number(text).is_err(), "{text}");
-        }
+        Ok(())
     }
 
     proptest! {

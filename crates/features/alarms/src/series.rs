@@ -36,6 +36,10 @@ pub enum Observation {
     Value(f64),
     /// It has stopped delivering values.
     Silent,
+    /// The series is a button, and this is the value of one press.
+    Pressed(f64),
+    /// The series is a button, and no press is waiting.
+    Released,
     /// There is no value, but a restart or a single failed read may explain that.
     Unknown,
 }
@@ -134,6 +138,9 @@ impl SeriesObserver {
             Assessment::Within(_) | Assessment::Beyond(..) => {
                 self.missing_since_ms = None;
                 return Some(assessment);
+            }
+            Assessment::Missing(_) if reading.is_some_and(|reading| reading.offline) => {
+                return condition.silent.then_some(assessment);
             }
             Assessment::Missing(_) => {
                 let is_past_startup = now.watched_ms >= STARTUP_MS + interval_ms;

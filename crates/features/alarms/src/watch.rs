@@ -150,7 +150,7 @@ fn sample(view: &View, roster: &Roster, previous_us: &BTreeMap<String, u64>) -> 
         // Without a wait, a value counts even if a newer one replaced it before this poll.
         let brief = match previous_us.get(&newest.series) {
             Some(&after_us) if rule.for_ms == 0 && after_us < newest.time_us => {
-                newest.find_since(view, after_us, is_beyond)?
+                newest.values_since(view, after_us)?.into_iter().rfind(is_beyond)
             }
             _ => None,
         };

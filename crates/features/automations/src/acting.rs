@@ -3,11 +3,15 @@
 //! No node has the author's secret key. So an automation signs with a key of its own, which the nodes derive from the
 //! realm keys. That key has grants only for the instructions of its actions.
 
-use crate::{Automations, automation::Automation};
+use crate::automation::{Author, Automation};
+use crate::{Automations, rule::Action};
 use althing_alarms::series;
 use althing_capsules::path::RESERVED;
 use althing_operations::{Authority, Caller, Context, Freshness, OperationKind, RequiredGrant};
-use althing_protocol::{Error, Result, SYS, SecretKey, TOKEN_ROLE, is_prefix, sys, v1};
+use althing_protocol::{
+    Error, Kind, PublicKey, Result, SYS, SecretKey, TOKEN_ROLE, is_prefix, sys, v1,
+};
+use althing_realm::access::is_shown;
 use futures::future::BoxFuture;
 use serde_json::json;
 use std::sync::Arc;
@@ -47,28 +51,80 @@ impl Authority for AutomationAuthority {
     }
 }
 
+/// The grant to set, pause, name and remove the automation `name`.
+pub fn managing(name: &str) -> RequiredGrant {
+    RequiredGrant::new(SYS, MANAGE).at(name)
+}
+
+/// The key of the author, unless its token has ended.
+fn living_author(automations: &Automations, author: &Author) -> Result<PublicKey> {
+    let key = author.key.parse()?;
+    let (grants, now_us) = automations.node.realm.grants()?;
+    // Grants for everybody outlast a token, so no other check would notice that it has ended.
+    let can_end = author.name.starts_with(TOKEN_ROLE) || author.name.starts_with("key:");
+    if can_end && !grants.names(&key, now_us) {
+        return Err(Error::denied(format!(
+            "the token {} of its author was revoked or has expired; take the automation over, or set it again",
+            author.name.trim_start_matches(TOKEN_ROLE)
+        )));
+    }
+    Ok(key)
+}
+
+/// Why the author may no longer run the automation, by the grants that this node knows now.
+pub(crate) fn denial(automations: &Automations, automation: &Automation) -> Option<Error> {
+    let Automation { rule, author, .. } = automation;
+    let check = || -> Result<()> {
+        let key = living_author(automations, author)?;
+        let realm = &automations.node.realm;
+        realm.allow(&key, &managing(&rule.name))?;
+        let (grants, now_us) = realm.grants()?;
+        for series in rule.all_series() {
+            let required = althing_readings::need(series);
+            realm.allow(&key, &required)?;
+            if !is_shown(&grants, &key, &required, now_us) {
+                // This denial names the method that is reserved for others.
+                realm.allow(&key, &RequiredGrant::new(SYS, "get").at(required.path))?;
+            }
+        }
+        for action in rule.actions() {
+            let ActionGrants { operation, instructions } = ActionGrants::of(automations, action)?;
+            operation.iter().chain(&instructions).try_for_each(|grant| realm.allow(&key, grant))?;
+        }
+        Ok(())
+    };
+    check().err().filter(|error| error.kind == Kind::Denied)
+}
+
+/// The grants that one action requires.
+struct ActionGrants {
+    operation: Option<RequiredGrant>,
+    instructions: Vec<RequiredGrant>,
+}
+
+impl ActionGrants {
+    fn of(automations: &Automations, action: &Action) -> Result<Self> {
+        let node = automations.running_node()?;
+        let operation = node.registry().resolve(&action.operation)?;
+        let input = json!(action.input);
+        let instructions = automations.node.realm.needs_of(&operation.plan(input.clone())?)?;
+        Ok(Self { operation: operation.need(input)?, instructions })
+    }
+}
+
 /// The context in which the actions run. Fails unless the author could still set this automation.
 pub(crate) async fn context(
     automations: &Arc<Automations>,
     automation: &Automation,
 ) -> Result<Context> {
     let Automation { rule, author, .. } = automation;
-    let key = author.key.parse()?;
-    let (grants, now_us) = automations.node.realm.grants()?;
-    // Grants for everybody outlast a token, so the checks below would not notice that it has ended.
-    let can_end = author.name.starts_with(TOKEN_ROLE) || author.name.starts_with("key:");
-    if can_end && !grants.names(&key, now_us) {
-        return Err(Error::denied(format!(
-            "its author {}: was revoked or has expired; set the automation again with another token",
-            author.name
-        )));
-    }
+    let key = living_author(automations, author)?;
     // The author's name is not used, because a name like `local` has rights of its own on each node.
     let caller = Caller { key, name: format!("automation {}", rule.name) };
     let authority =
         AutomationAuthority { automations: Arc::clone(automations), name: rule.name.clone() };
     let context = Context { caller, read: Freshness::Linearizable, authority: Arc::new(authority) };
-    context.allow(&RequiredGrant::new(SYS, MANAGE).at(rule.name.as_str())).await?;
+    context.allow(&managing(&rule.name)).await?;
     for name in rule.all_series() {
         series::check_readable(&automations.node.realm, &context, name).await?;
     }
@@ -83,12 +139,11 @@ pub(crate) async fn check(
     let context = context(automations, automation).await?;
     let node = automations.running_node()?;
     let mut for_key = Vec::new();
-    for action in [&automation.rule.on].into_iter().chain(&automation.rule.off) {
-        let operation = node.registry().resolve(&action.operation)?;
-        let input = json!(action.input);
-        let for_instructions = automations.node.realm.needs_of(&operation.plan(input.clone())?)?;
-        let for_operation = operation.need(input)?;
-        let is_supported = operation.descriptor().kind == OperationKind::Action
+    for action in automation.rule.actions() {
+        let ActionGrants { operation: for_operation, instructions: for_instructions } =
+            ActionGrants::of(automations, action)?;
+        let kind = node.registry().resolve(&action.operation)?.descriptor().kind;
+        let is_supported = kind == OperationKind::Action
             && !for_operation.as_ref().is_some_and(has_unplanned_instructions)
             && for_instructions.iter().all(may_be_granted);
         if !is_supported {

@@ -43,6 +43,8 @@ pub(crate) struct State {
     pub(crate) is_pending: bool,
     /// The error, while the action keeps failing.
     pub(crate) failure: Option<String>,
+    /// Whether a series that the rule watches has stopped delivering values.
+    pub(crate) has_silent_series: bool,
     /// Whether it was stopped for being part of a loop.
     pub(crate) is_stopped: bool,
     pub(crate) history: History,
@@ -78,26 +80,46 @@ impl Automation {
         !self.is_paused && self.rule.all_series().into_iter().any(is_on_node)
     }
 
-    /// The state that `new_rule` starts with when it replaces this rule. A state is only valid for the same device and
-    /// the same series.
+    /// The state that `new_rule` starts with when it replaces this rule.
     pub(crate) fn into_state_for(self, new_rule: &AutomationRule, now_ms: u64) -> State {
-        let has_same_on = self.rule.on == new_rule.on;
-        let has_same_off = new_rule.off.is_some() && self.rule.off == new_rule.off;
-        if (has_same_on || has_same_off) && self.rule.series() == new_rule.series() {
-            return self.state;
+        let Self { rule: old_rule, state: mut old, .. } = self;
+        let has_same_off = new_rule.off.is_some() && old_rule.off == new_rule.off;
+        let has_same_device = old_rule.on == new_rule.on || has_same_off;
+        if !has_same_device {
+            let mut state = State::default();
+            if old.is_on && old_rule.off.is_some() {
+                state.history.add(EventKind::Note, words::DEVICE_LEFT_ON, now_ms);
+            }
+            return state;
         }
-        let mut state = State::default();
-        if self.state.is_on && self.rule.off.is_some() {
-            state.history.add(EventKind::Note, words::DEVICE_LEFT_ON, now_ms);
+        if old_rule.series() != new_rule.series() {
+            // The history has values of the old series, which the readers of the new one may not see.
+            old.history = History::default();
         }
-        state
+
+        let is_on = old.is_on && !new_rule.is_momentary();
+        let is_due = match new_rule.action(is_on) {
+            // Nothing has ended, so there is no all-clear to give.
+            Some(action) if !is_on && action.is_notice() => false,
+            Some(action) => old_rule.action(is_on) != Some(action),
+            None => false,
+        };
+        if is_due {
+            old.history.add(EventKind::Note, words::ACTION_CHANGED, now_ms);
+            old.request_action(is_on, now_ms);
+        } else if old.is_on && !is_on && old_rule.off.is_some() {
+            old.history.add(EventKind::Note, words::DEVICE_LEFT_ON, now_ms);
+        }
+        old
     }
 
-    /// Keeps the state of the device and the history, and forgets everything else.
-    pub(crate) fn restart(&mut self) {
+    /// Keeps the state of the device and the history, and forgets everything else. Earlier values no longer count.
+    pub(crate) fn restart(&mut self, now_ms: u64) {
         let State { is_on, last_switch, is_pending, history, .. } = std::mem::take(&mut self.state);
         let is_on = is_on && !self.rule.is_momentary();
-        self.state = State { is_on, last_switch, is_pending, history, ..State::default() };
+        let seen_us = self.rule.series().trigger.map(|_| now_ms * 1_000);
+        let memory = Memory { seen_us, ..Memory::default() };
+        self.state = State { is_on, last_switch, is_pending, history, memory, ..State::default() };
     }
 
     /// Decides, and applies the decision. As long as the decision and its reason stay the same, nothing changes, so
@@ -108,8 +130,19 @@ impl Automation {
         last_actions: &LastActions,
         now_ms: u64,
     ) {
+        self.note_silence(inputs);
         if let Some(step) = self.decide(inputs, last_actions, now_ms) {
             self.apply(step, inputs.trigger, now_ms);
+        }
+    }
+
+    fn note_silence(&mut self, inputs: Inputs<Observation>) {
+        let Inputs { trigger, condition } = self.rule.series();
+        let observed = [trigger.map(|_| inputs.trigger), condition.map(|_| inputs.condition)];
+        if observed.contains(&Some(Observation::Silent)) {
+            self.state.has_silent_series = true;
+        } else if !observed.contains(&Some(Observation::Unknown)) {
+            self.state.has_silent_series = false;
         }
     }
 

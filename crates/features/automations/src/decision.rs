@@ -2,9 +2,11 @@
 
 use crate::automation::Automation;
 use crate::echoes::Echoes;
-use crate::rule::{Inputs, Limits, Silent, When, Window, daily};
+use crate::rule::{Inputs, Limits, Silent, When, Window, daily, minute_of_day};
 use althing_alarms::series::Observation;
 use std::collections::BTreeMap;
+
+const DAY_MINUTES: u32 = 1_440;
 
 /// The time of the last action of each automation, by name.
 pub(crate) type LastActions = BTreeMap<String, u64>;
@@ -37,6 +39,7 @@ pub(crate) enum Finding {
     Compared(Comparison),
     Silent { series: String },
     Change { series: String, has_changed: bool },
+    Press { series: String, is_pressed: bool },
     Time { at: String, is_reached: bool },
     Window { window: Window, is_inside: bool },
     Problem { is_present: bool },
@@ -74,6 +77,8 @@ pub(crate) struct Memory {
     pub(crate) met_since_ms: Option<u64>,
     /// For a trigger on changes: the last value.
     pub(crate) last_value: Option<f64>,
+    /// The values of the trigger's series up to this time have been dealt with. A new leader looks at the later ones.
+    pub(crate) seen_us: Option<u64>,
     /// For a trigger on a time of day: its next occurrence.
     pub(crate) next_due_ms: Option<u64>,
     /// Whether a switch is waiting for the gap to end.
@@ -192,6 +197,19 @@ impl Automation {
                 let is_present = observed == Observation::PRESENT;
                 Some(Verdict { is_met: is_present, finding: Finding::Problem { is_present } })
             }
+            (When::Change { series }, Observation::Pressed(_)) => {
+                if memory.is_deferred {
+                    // The button was pressed without any action, so no loop is driving it.
+                    memory.echoes.reset();
+                }
+                let finding = Finding::Press { series: series.clone(), is_pressed: true };
+                Some(Verdict { is_met: true, finding })
+            }
+            (When::Change { series } | When::Limit { series, .. }, Observation::Released) => {
+                let is_met = memory.is_deferred && !self.state.is_on;
+                let finding = Finding::Press { series: series.clone(), is_pressed: is_met };
+                Some(Verdict { is_met, finding })
+            }
             (When::Change { series }, Observation::Silent) => {
                 let finding = Finding::Silent { series: series.clone() };
                 Some(Verdict { is_met: memory.is_deferred, finding })
@@ -214,7 +232,9 @@ impl Automation {
                 };
                 Some(Verdict { is_met, finding: Finding::Silent { series: series.clone() } })
             }
-            (When::Limit { .. }, Observation::Value(value)) => self.check_limit(value),
+            (When::Limit { .. }, Observation::Value(value) | Observation::Pressed(value)) => {
+                self.check_limit(value)
+            }
         }
     }
 
@@ -242,7 +262,7 @@ impl Automation {
         }
         if let Some(condition) = &self.rule.only_if {
             match observed {
-                Observation::Value(value) => {
+                Observation::Value(value) | Observation::Pressed(value) => {
                     let comparison = Comparison::new(&condition.series, condition.limits(), value);
                     if !comparison.holds {
                         return Some(Blocker::ConditionFails(comparison));
@@ -250,7 +270,7 @@ impl Automation {
                 }
                 // A brief lack of values turns nothing off, but turns nothing on either.
                 Observation::Unknown if self.state.is_on => {}
-                Observation::Unknown | Observation::Silent => {
+                Observation::Unknown | Observation::Silent | Observation::Released => {
                     return Some(Blocker::ConditionSilent { series: condition.series.clone() });
                 }
             }
@@ -266,7 +286,14 @@ impl Automation {
 
     /// Inside a window, its end comes before its next start. That also holds across midnight and changes of summer time.
     fn is_inside(&self, window: &Window, now_ms: u64) -> bool {
-        self.next_occurrence_ms(&window.to, now_ms) < self.next_occurrence_ms(&window.from, now_ms)
+        let [start, end] =
+            [&window.from, &window.to].map(|time| self.next_occurrence_ms(time, now_ms));
+        if start != end {
+            return end < start;
+        }
+        // The clock will skip both times, and both then count right after the gap. They keep their order.
+        let [start, end] = [&window.from, &window.to].map(|time| minute_of_day(time).unwrap_or(0));
+        (1..DAY_MINUTES / 2).contains(&((start + DAY_MINUTES - end) % DAY_MINUTES))
     }
 
     fn next_occurrence_ms(&self, time_of_day: &str, now_ms: u64) -> Option<u64> {

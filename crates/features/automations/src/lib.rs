@@ -7,18 +7,21 @@
 //!
 //! Start at `decision`, which has the rule for switching. `automation` applies a decision, `words` describes it, and
 //! `stored` is the format in the realm. `acting` limits each action to the rights of the automation's author.
+//! `sensor` finds the values that a decision must not miss, and `confirmation` waits for a switch to report its new state.
 //!
 //! Does not know: the source of a reading, the address of a webhook.
 
 mod acting;
 pub mod api;
 mod automation;
+mod confirmation;
 mod decision;
 mod echoes;
 mod history;
 mod operations;
 mod rule;
 mod runner;
+mod sensor;
 mod shown;
 mod stored;
 #[cfg(test)]
@@ -27,16 +30,19 @@ mod trial;
 mod watch;
 mod words;
 
+pub use acting::managing;
+
 use althing_alarms::Alarms;
 use althing_capsules::Capsules;
 use althing_context::records::{self, NAME_BYTES_MAX, Records};
+use althing_context::titles::TitleKind;
 use althing_context::{
     Duty, Feature, NamedKey, NodeContext, Problem, ProblemKinds, Problems, RunningNode, Urgency,
 };
 use althing_mqtt::Mqtt;
 use althing_operations::{Operation, text::on_one_line};
 use althing_protocol::{Error, Result};
-use althing_realm::Freshness;
+use althing_realm::{Freshness, View};
 use automation::Automation;
 use futures::future::BoxFuture;
 use std::sync::{Arc, OnceLock, Weak};
@@ -100,7 +106,15 @@ impl Feature for Automations {
     fn problems(&self, _now_us: u64) -> BoxFuture<'_, Result<Problems>> {
         Box::pin(async move {
             let records = self.records.all(Freshness::Local).await?;
-            let mut present = Vec::from_iter(records.values().filter_map(Automation::problem));
+            let mut present = Vec::new();
+            for (name, automation) in records {
+                let is_denied = acting::denial(self, &automation).is_some();
+                let Some(fault) = automation.fault(is_denied) else { continue };
+                let named = move |view: &View| {
+                    Ok(fault.problem(&name, TitleKind::Automation.get(view, &name)?.as_deref()))
+                };
+                present.push(self.node.read(Freshness::Local, named).await?);
+            }
             for name in self.records.unreadable(Freshness::Local).await? {
                 // If someone wrote the key by hand, its name can be anything.
                 let name = on_one_line(&name, NAME_BYTES_MAX);

@@ -7,11 +7,12 @@ use crate::rule::{AutomationRule, Inputs, daily};
 use crate::shown::{AutomationList, AutomationShown};
 use crate::{Automations, api, api::NameInput};
 use althing_alarms::{check_name, series};
-use althing_context::{records::NAME_BYTES_MAX, words::quoted, zone::Zone};
+use althing_context::{records::NAME_BYTES_MAX, titles::TitleKind, words::quoted, zone::Zone};
+use althing_mqtt::{Input, InputKind};
 use althing_operations::{
     Context, GrantTemplate, Nothing, Operation, RequiredGrant, text::on_one_line, with,
 };
-use althing_protocol::{Error, Result, SYS};
+use althing_protocol::{Error, Kind, Result, SYS};
 use althing_realm::{Freshness, access::is_private, blocking};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -36,7 +37,7 @@ pub struct PauseInput {
 pub(crate) fn all(automations: &Arc<Automations>) -> Vec<Operation> {
     let managing = || GrantTemplate::new(SYS, MANAGE).at("name");
     let see = || RequiredGrant::new(SYS, SEE);
-    let manage = |name: &str| Ok(RequiredGrant::new(SYS, MANAGE).at(check_name(MANAGE, name)?));
+    let manage = |name: &str| Ok(acting::managing(check_name(MANAGE, name)?));
     let when = json!({"kind": "limit", "series": "cellar/dht22/humidity", "above": 65});
     let input = json!({"topic": "cmnd/plug/POWER", "payload": "ON"});
     let on = json!({"operation": "action:mqtt.publish.v1", "input": input});
@@ -110,6 +111,12 @@ pub(crate) async fn new_automation(
         trigger: readable_unit(automations, context, series.trigger).await?,
         condition: readable_unit(automations, context, series.condition).await?,
     };
+    if rule.for_seconds > 0 && watches_button(automations, &rule).await? {
+        return Err(Error::invalid(format!(
+            "automation {}: a press of a button is a single moment, so it cannot have a delay; remove it",
+            quoted(&rule.name)
+        )));
+    }
     Ok(Automation {
         rule,
         author: Author { key: context.caller.key.to_string(), name: caller_name(context) },
@@ -130,7 +137,41 @@ async fn readable_unit(
     let Some(name) = name else { return Ok(String::new()) };
     let realm = &automations.node.realm;
     series::check_readable(realm, context, name).await?;
-    series::current_unit(realm, context, name.parse()?).await
+    match series::current_unit(realm, context, name.parse()?).await {
+        // A leak sensor or a button may have had nothing to say yet.
+        Err(error) if error.kind == Kind::NotFound => {
+            Ok(mqtt_input(automations, name).await?.ok_or(error)?.unit)
+        }
+        unit => unit,
+    }
+}
+
+async fn mqtt_input(automations: &Automations, series: &str) -> Result<Option<Input>> {
+    let series = series.to_owned();
+    automations.node.read(Freshness::Local, move |view| althing_mqtt::input_of(view, &series)).await
+}
+
+/// Whether the trigger of `rule` is a button.
+pub(crate) async fn watches_button(
+    automations: &Automations,
+    rule: &AutomationRule,
+) -> Result<bool> {
+    let Some(series) = rule.series().trigger else { return Ok(false) };
+    Ok(mqtt_input(automations, series).await?.is_some_and(|input| input.kind == InputKind::Button))
+}
+
+/// The automations as a caller sees them.
+async fn present(automations: &Automations, all: Vec<Automation>) -> Result<Vec<AutomationShown>> {
+    let devices = automations.node.read(Freshness::Local, althing_mqtt::inputs).await?;
+    let shown = |automation: Automation| {
+        let denied = acting::denial(automations, &automation).map(|error| error.message);
+        AutomationShown { denied, ..automation.shown(&devices) }
+    };
+    Ok(all.into_iter().map(shown).collect())
+}
+
+async fn present_one(automations: &Automations, automation: Automation) -> Result<AutomationShown> {
+    Ok(present(automations, vec![automation]).await?.remove(0))
 }
 
 async fn set(
@@ -165,11 +206,11 @@ async fn set(
             automation.is_paused = old.is_paused;
             automation.state = old.into_state_for(&new.rule, now_ms);
         }
-        automation.restart();
+        automation.restart(now_ms);
         Some(automation)
     };
     let stored = automations.records.replace(&name, &mut merge).await?;
-    Ok(stored.ok_or_else(|| not_found(&name))?.shown())
+    present_one(&automations, stored.ok_or_else(|| not_found(&name))?).await
 }
 
 async fn pause(
@@ -186,7 +227,7 @@ async fn pause(
     let change = |automation: &mut Automation| {
         if paused != automation.is_paused || automation.state.is_stopped {
             automation.is_paused = paused;
-            automation.restart();
+            automation.restart(now_ms);
             automation.state.history.add(EventKind::Note, &note, now_ms);
         }
     };
@@ -210,6 +251,7 @@ async fn remove(
         }
     }
     automations.records.remove(name).await?;
+    TitleKind::Automation.store(&automations.node, name, None).await?;
     Ok(input)
 }
 
@@ -241,12 +283,9 @@ async fn list(
 ) -> Result<AutomationList> {
     let all = automations.records.all(context.read).await?;
     let is_visible = visibility_filter(&automations, &context)?;
-    let mut shown = Vec::new();
-    for automation in all.into_values() {
-        if is_visible(&automation) {
-            shown.push(AutomationShown { history: Vec::new(), ..automation.shown() });
-        }
-    }
+    let visible = all.into_values().filter(|automation| is_visible(automation)).collect();
+    let mut shown = present(&automations, visible).await?;
+    shown.iter_mut().for_each(|automation| automation.history.clear());
     Ok(AutomationList { automations: shown })
 }
 
@@ -255,7 +294,7 @@ async fn show(
     context: Context,
     input: NameInput,
 ) -> Result<AutomationShown> {
-    Ok(find(&automations, &context, &input.name).await?.shown())
+    present_one(&automations, find(&automations, &context, &input.name).await?).await
 }
 
 async fn find(automations: &Automations, context: &Context, name: &str) -> Result<Automation> {

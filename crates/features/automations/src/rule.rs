@@ -3,6 +3,7 @@
 use althing_alarms::api::ALARM_NOTIFY;
 use althing_context::words::quoted;
 use althing_machine::Calendar;
+use althing_mqtt::api::MQTT_PUBLISH;
 use althing_protocol::{Error, Result};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -49,7 +50,7 @@ pub struct AutomationRule {
 pub enum When {
     /// On while `series` is `above` or `below` a limit. With `release`, it stays on until the value is back past that.
     Limit { series: String, above: Option<f64>, below: Option<f64>, release: Option<f64> },
-    /// Runs `on` at each new value of `series`.
+    /// Runs `on` at each new value of `series`, or at each press if it is a button.
     Change { series: String },
     /// Runs `on` every day at the time in `at`, and `off` at the time in `until`.
     Time { at: String, until: Option<String> },
@@ -103,6 +104,13 @@ pub enum Silent {
     On,
     /// The automation switches off.
     Off,
+}
+
+/// The effect of an action on a switch whose state is recorded.
+pub(crate) struct Switching {
+    /// The series of its state.
+    pub(crate) series: String,
+    pub(crate) turns_on: bool,
 }
 
 /// One value for each of the two things that a rule watches.
@@ -165,6 +173,10 @@ impl AutomationRule {
         if turns_on { Some(&self.on) } else { self.off.as_ref() }
     }
 
+    pub(crate) fn actions(&self) -> impl Iterator<Item = &Action> {
+        [&self.on].into_iter().chain(&self.off)
+    }
+
     /// By default a device is switched off, which is safer. If `off` only sends a notice, the state is kept:
     /// that notice would be a false all-clear.
     pub(crate) fn when_silent(&self) -> Silent {
@@ -172,6 +184,7 @@ impl AutomationRule {
         self.silent.unwrap_or(if switches_device { Silent::Off } else { Silent::Keep })
     }
 
+    /// The start of each window comes right before its end.
     pub(crate) fn times_of_day(&self) -> Vec<&String> {
         let mut times = Vec::new();
         if let Some(Window { from, to }) = &self.only_between {
@@ -206,6 +219,11 @@ impl AutomationRule {
         if let Some(Condition { above: None, below: None, .. }) = self.only_if {
             return invalid("`only_if` requires `above` or `below`");
         }
+        if let Some(Condition { above: Some(above), below: Some(below), .. }) = self.only_if
+            && above >= below
+        {
+            return invalid("no value meets both limits of `only_if`; swap the two");
+        }
         if self.has_empty_window() {
             return invalid(
                 "a time window starts and ends at the same time; give two different times",
@@ -223,14 +241,30 @@ impl AutomationRule {
     }
 
     fn has_empty_window(&self) -> bool {
-        self.only_between.as_ref().is_some_and(|window| window.from == window.to)
-            || matches!(&self.when, When::Time { at, until: Some(until) } if at == until)
+        let is_empty = |pair: &[&String]| match pair {
+            [from, to] => minute_of_day(from).is_ok_and(|from| minute_of_day(to) == Ok(from)),
+            _ => false,
+        };
+        self.times_of_day().chunks(2).any(is_empty)
     }
 }
 
 impl Action {
     pub(crate) fn is_notice(&self) -> bool {
         self.operation == ALARM_NOTIFY.name()
+    }
+
+    /// If this is a message to a recorded switch: which switch, and what the message does.
+    pub(crate) fn switching(&self, inputs: &althing_mqtt::Inputs) -> Option<Switching> {
+        if self.operation != MQTT_PUBLISH.name() {
+            return None;
+        }
+        let (topic, payload) =
+            (self.input.get("topic")?.as_str()?, self.input.get("payload")?.as_str()?);
+        inputs.iter().find_map(|(name, input)| {
+            let turns_on = input.command.as_ref()?.position(topic, payload)?;
+            Some(Switching { series: format!("{}/{name}", althing_mqtt::NODE), turns_on })
+        })
     }
 
     /// If this is a notice to a webhook, the name of the webhook's credential.
@@ -241,11 +275,17 @@ impl Action {
 
 /// A calendar that fires every day at `time`. `zone` is a POSIX time zone rule.
 pub(crate) fn daily(time: &str, zone: &str) -> Result<Calendar> {
+    let minutes = minute_of_day(time)?;
+    Calendar::parse(&format!("{} {} * * *", minutes % 60, minutes / 60), zone)
+}
+
+/// The minutes from midnight to `time`.
+pub(crate) fn minute_of_day(time: &str) -> Result<u32> {
     if let Some((hour, minute)) = time.split_once(':')
-        && let Ok(hour @ 0..24) = hour.parse::<u8>()
-        && let Ok(minute @ 0..60) = minute.parse::<u8>()
+        && let Ok(hour @ 0..24) = hour.parse::<u32>()
+        && let Ok(minute @ 0..60) = minute.parse::<u32>()
     {
-        return Calendar::parse(&format!("{minute} {hour} * * *"), zone);
+        return Ok(hour * 60 + minute);
     }
     Err(Error::invalid(format!("time {}: write it like 18:30", quoted(time))))
 }

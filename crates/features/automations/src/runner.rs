@@ -2,7 +2,8 @@
 //! holds up no other.
 
 use crate::automation::{Attempt, Automation, Switch};
-use crate::{Automations, acting, watch::POLL_INTERVAL};
+use crate::{Automations, acting, confirmation, watch::POLL_INTERVAL};
+use althing_context::records::Record as _;
 use althing_operations::text::on_one_line;
 use althing_protocol::{Backoff, Error, Result};
 use althing_realm::Freshness;
@@ -17,6 +18,8 @@ const ACTION_TIMEOUT: Duration = Duration::from_secs(15);
 const RETRY_BACKOFF: Backoff = Backoff::new(Duration::from_secs(1), Duration::from_secs(30));
 /// After this many failures in a row, the error is stored and reported as a problem.
 const FAILURES_BEFORE_REPORT: u32 = 3;
+/// Slow failures are reported after this time.
+const TIME_BEFORE_REPORT: Duration = Duration::from_secs(6);
 /// Enough for a denial and the command that fixes it.
 const FAILURE_CHARS_MAX: usize = 400;
 
@@ -43,6 +46,7 @@ impl Runners {
 /// Ends when nothing is pending, or this node no longer leads.
 async fn run(automations: Arc<Automations>, name: String) -> Result<()> {
     let mut failures = 0;
+    let mut begun = Instant::now();
     let mut backoff = RETRY_BACKOFF;
     // With a stale state, a deposed leader could run an old action after the next leader has run a newer one.
     while let Some(automation) = automations.records.get(&name, Freshness::Linearizable).await?
@@ -51,18 +55,22 @@ async fn run(automations: Arc<Automations>, name: String) -> Result<()> {
         && automations.node.realm.leads()
     {
         let result = match timeout(ACTION_TIMEOUT, act(&automations, &automation, switch)).await {
-            Ok(result) => result,
+            Ok(Ok(())) => confirmation::wait(&automations, &automation, switch).await,
+            Ok(Err(error)) => Err(error),
             Err(_) => Err(Error::unavailable("the action timed out")),
         };
         if result.is_ok() {
             failures = 0;
+            begun = Instant::now();
             backoff = RETRY_BACKOFF;
         } else {
             failures += 1;
         }
-        record(&automations, &name, switch, &result, failures).await?;
+        let is_reported =
+            failures >= FAILURES_BEFORE_REPORT || begun.elapsed() >= TIME_BEFORE_REPORT;
+        record(&automations, &name, switch, &result, is_reported).await?;
         if result.is_err() {
-            pause(&automations, &name, &automation, backoff.pause()).await?;
+            pause(&automations, &automation, is_reported, backoff.pause()).await?;
         }
     }
     Ok(())
@@ -90,14 +98,14 @@ async fn record(
     name: &str,
     switch: Switch,
     result: &Result<()>,
-    failures: u32,
+    is_reported: bool,
 ) -> Result<()> {
     let now_ms = automations.node.log_time_ms()?;
     let attempt = if result.is_ok() { Attempt::Succeeded } else { Attempt::Failed };
     let change = |automation: &mut Automation| {
         automation.state.record_attempt(switch, attempt, now_ms);
         if let Err(error) = result
-            && failures >= FAILURES_BEFORE_REPORT
+            && is_reported
         {
             automation.state.record_failure(on_one_line(&error.message, FAILURE_CHARS_MAX), now_ms);
         }
@@ -108,18 +116,21 @@ async fn record(
     Ok(())
 }
 
-/// Waits before the next attempt. A newer switch or another rule ends the wait early.
+/// Waits before the next attempt. A newer switch ends the wait early, and so does a person who sets or resumes the
+/// automation, which also clears a reported failure.
 async fn pause(
     automations: &Automations,
-    name: &str,
     attempted: &Automation,
+    is_reported: bool,
     duration: Duration,
 ) -> Result<()> {
     let end = Instant::now() + duration;
     while Instant::now() < end
-        && let Some(current) = automations.records.get(name, Freshness::Local).await?
+        && let Some(current) =
+            automations.records.get(&attempted.rule.name, Freshness::Local).await?
         && current.state.last_switch == attempted.state.last_switch
-        && current.rule == attempted.rule
+        && current.has_same_settings(attempted)
+        && (current.state.failure.is_some() || !is_reported)
     {
         sleep(POLL_INTERVAL).await;
     }

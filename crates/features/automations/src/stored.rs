@@ -1,4 +1,5 @@
-//! The stored form of an automation, version 1. Released nodes read and write exactly these fields.
+//! The stored form of an automation, version 1. A released node ignores the two optional fields of the state, and drops
+//! them when it writes. That loses nothing for good.
 //!
 //! The rule is stored as it was given to `action:automation.set.v1`, which rejects unknown fields. So a new field in a
 //! rule requires a new version.
@@ -53,6 +54,10 @@ struct StateV1 {
     is_put_off: bool,
     value: Option<f64>,
     due_ms: Option<u64>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    seen_us: Option<u64>,
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    is_silent: bool,
 }
 
 #[derive(Serialize, Deserialize)]
@@ -109,11 +114,13 @@ impl From<StateV1> for State {
             last_switch: stored.newest.map(switch),
             is_pending: stored.is_owed,
             failure: stored.failure,
+            has_silent_series: stored.is_silent,
             is_stopped: stored.is_stopped,
             history: History { events: stored.history.into_iter().map(event).collect() },
             memory: Memory {
                 met_since_ms: stored.met_ms,
                 last_value: stored.value,
+                seen_us: stored.seen_us,
                 next_due_ms: stored.due_ms,
                 is_deferred: stored.is_put_off,
                 echoes: Echoes { count: stored.echoes, partners: stored.partners },
@@ -140,6 +147,8 @@ impl From<State> for StateV1 {
             is_put_off: state.memory.is_deferred,
             value: state.memory.last_value,
             due_ms: state.memory.next_due_ms,
+            seen_us: state.memory.seen_us,
+            is_silent: state.has_silent_series,
         }
     }
 }

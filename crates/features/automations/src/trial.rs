@@ -4,7 +4,11 @@ use crate::automation::Automation;
 use crate::decision::LastActions;
 use crate::history::EventKind;
 use crate::rule::{AutomationRule, Inputs};
-use crate::{Automations, operations::new_automation, shown::AutomationEvent};
+use crate::{
+    Automations,
+    operations::{new_automation, watches_button},
+    shown::AutomationEvent,
+};
 use althing_alarms::series::Observation;
 use althing_context::RunningNode;
 use althing_operations::Context;
@@ -64,10 +68,13 @@ pub(crate) async fn run(
     let to_ms = automations.node.log_time_ms()?;
     let from_ms = to_ms.saturating_sub(days * DAY_MS);
     let series = automation.rule.series();
-    let past = Inputs {
+    let mut past = Inputs {
         trigger: read_past(&*node, &context, series.trigger, from_ms..to_ms).await?,
         condition: read_past(&*node, &context, series.condition, from_ms..to_ms).await?,
     };
+    if watches_button(&automations, &automation.rule).await? {
+        past.trigger = presses(&past.trigger);
+    }
     althing_realm::blocking(move || Ok(replay(automation, &past, from_ms, to_ms))).await
 }
 
@@ -90,10 +97,29 @@ async fn read_past(
             node.registry().dispatch(context.clone(), READINGS_HISTORY.name(), query).await?;
         let chart = READINGS_HISTORY.decode(&chart)?;
         for (time_us, mean) in chart.times_us.iter().zip(&chart.mean) {
-            past.insert(time_us / 1_000, mean.map_or(Observation::Silent, Observation::Value));
+            // While no node was listening, the automation kept the last value.
+            if chart.gaps.iter().all(|gap| gap.from_us != *time_us) {
+                past.insert(time_us / 1_000, mean.map_or(Observation::Silent, Observation::Value));
+            }
         }
     }
     Ok(past)
+}
+
+/// The past of a button, whose values other than 0 are presses.
+fn presses(values: &Past) -> Past {
+    let mut presses = Past::new();
+    for (&time_ms, &observed) in values {
+        if let Observation::Value(value) = observed
+            && value != 0.0
+        {
+            presses.extend([
+                (time_ms, Observation::Pressed(value)),
+                (time_ms + 1, Observation::Released),
+            ]);
+        }
+    }
+    presses
 }
 
 /// Evaluates the automation at each value, and every minute on the minute.
@@ -108,6 +134,7 @@ pub(crate) fn replay(
     times_ms.extend(past.trigger.keys());
     times_ms.extend(past.condition.keys());
     times_ms.sort_unstable();
+    times_ms.dedup();
 
     let mut events = Vec::new();
     for now_ms in times_ms {

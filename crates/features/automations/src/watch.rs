@@ -5,11 +5,11 @@ use crate::automation::Automation;
 use crate::decision::LastActions;
 use crate::rule::{Inputs, When};
 use crate::runner::Runners;
+use crate::sensor::{Sensor, Sight};
 use althing_alarms::ProblemSubscription;
-use althing_alarms::series::{Now, Observation, SeriesObserver};
+use althing_alarms::series::{Now, Observation};
 use althing_context::records::Changes;
 use althing_protocol::Result;
-use althing_readings::Reading;
 use althing_realm::{Freshness, View};
 use std::{collections::BTreeMap, sync::Arc, time::Duration};
 use tokio::time::{Instant, sleep};
@@ -84,12 +84,26 @@ impl<'a> Term<'a> {
                 continue;
             }
             let sensors = known_sensors.remove(&name).unwrap_or_default();
-            let inputs = self.observe(&name, &old, sensors, now).await?;
+            let Observed { sight, condition, mut sensors } =
+                self.observe(&old, sensors, now).await?;
             let mut new = old.clone();
-            new.evaluate(inputs, &last_actions, now.log_ms);
-            if new != old {
-                result = result.and(self.store(&name, &old, &new).await);
+            new.evaluate(
+                Inputs { trigger: sight.observation, condition },
+                &last_actions,
+                now.log_ms,
+            );
+            let mut is_dealt_with = new == old;
+            if !is_dealt_with {
+                new.state.memory.seen_us = sight.seen_us.or(old.state.memory.seen_us);
+                match self.store(&name, &old, &new).await {
+                    Ok(is_stored) => is_dealt_with = is_stored,
+                    Err(error) => result = result.and(Err(error)),
+                }
             }
+            if is_dealt_with {
+                sensors.trigger.mark_seen(&sight);
+            }
+            self.sensors.insert(name.clone(), sensors);
             if new.state.is_stopped {
                 for partner in &new.state.memory.echoes.partners {
                     let stopped =
@@ -105,47 +119,41 @@ impl<'a> Term<'a> {
     }
 
     async fn observe(
-        &mut self,
-        name: &str,
+        &self,
         automation: &Automation,
         mut sensors: Inputs<Sensor>,
         now: Now,
-    ) -> Result<Inputs<Observation>> {
+    ) -> Result<Observed> {
         let owned = automation.clone();
         let read_series = move |view: &View| {
-            let series = owned.rule.series();
-            let units = &owned.units;
-            let would_react = |value| owned.would_react_to(value);
-            let trigger = sensors.trigger.observe(
-                view,
-                series.trigger,
-                &units.trigger,
-                Some(&would_react),
-                now,
-            );
-            let condition =
-                sensors.condition.observe(view, series.condition, &units.condition, None, now);
-            Ok((Inputs { trigger, condition }, sensors))
+            let sight = sensors.trigger.observe_trigger(view, &owned, now);
+            let condition = sensors.condition.observe_condition(view, &owned, now);
+            Ok(Observed { sight, condition, sensors })
         };
-        let (mut inputs, sensors) =
-            self.automations.node.read(Freshness::Local, read_series).await?;
-        self.sensors.insert(name.to_owned(), sensors);
+        let mut observed = self.automations.node.read(Freshness::Local, read_series).await?;
         if let When::Problem { id } = &automation.rule.when
             && let Some(problems) = &self.problems
         {
-            inputs.trigger = problems.observe(id.as_deref().unwrap_or_default());
+            observed.sight.observation = problems.observe(id.as_deref().unwrap_or_default());
         }
-        Ok(inputs)
+        Ok(observed)
     }
 
-    /// If a person or a runner has changed the automation in the meantime, this stores nothing, and the next poll decides
-    /// again.
-    async fn store(&self, name: &str, old: &Automation, new: &Automation) -> Result<()> {
+    /// If a person or a runner has changed the automation in the meantime, this stores nothing and returns false. The next
+    /// poll then decides again.
+    async fn store(&self, name: &str, old: &Automation, new: &Automation) -> Result<bool> {
         let mut plan = |current: Option<Automation>| {
             if current.as_ref() == Some(old) { Some(new.clone()) } else { current }
         };
-        self.automations.records.replace(name, &mut plan).await.map(drop)
+        Ok(self.automations.records.replace(name, &mut plan).await?.as_ref() == Some(new))
     }
+}
+
+/// The inputs of one automation at one poll, and the sensors to keep for the next.
+struct Observed {
+    sight: Sight,
+    condition: Observation,
+    sensors: Inputs<Sensor>,
 }
 
 pub(crate) fn last_actions<'a>(all: impl IntoIterator<Item = &'a Automation>) -> LastActions {
@@ -156,45 +164,4 @@ pub(crate) fn last_actions<'a>(all: impl IntoIterator<Item = &'a Automation>) ->
         }
     }
     last_actions
-}
-
-/// Follows one series of one automation.
-#[derive(Default)]
-struct Sensor {
-    observer: SeriesObserver,
-    /// The time of the newest reading at the last poll.
-    last_reading_us: Option<u64>,
-}
-
-impl Sensor {
-    /// Observes the newest value. But if a value since the last poll passes `must_not_miss`, that one counts, even if a
-    /// newer one has replaced it. Blocks.
-    fn observe(
-        &mut self,
-        view: &View,
-        series: Option<&String>,
-        unit: &str,
-        must_not_miss: Option<&dyn Fn(f64) -> bool>,
-        now: Now,
-    ) -> Observation {
-        let Some(Ok(series)) = series.map(|series| series.parse()) else {
-            return Observation::Unknown;
-        };
-        let Ok(mut reading) = althing_readings::reading(view, &series) else {
-            return Observation::Unknown;
-        };
-        let previous_us = self.last_reading_us;
-        self.last_reading_us = reading.as_ref().map(|newest| newest.time_us);
-        if let Some(must_not_miss) = must_not_miss
-            && let Some(newest) = &reading
-            && let Some(previous_us) = previous_us
-            && previous_us < newest.time_us
-        {
-            let is_wanted = |past: &Reading| past.value_in(unit).is_some_and(must_not_miss);
-            if let Ok(Some(brief)) = newest.find_since(view, previous_us, is_wanted) {
-                reading = Some(brief);
-            }
-        }
-        self.observer.observe(unit, reading.as_ref(), now)
-    }
 }

@@ -2,9 +2,10 @@
 
 use crate::automation::Automation;
 use crate::decision::{Blocker, Comparison, Finding, Reason};
-use crate::rule::{Action, AutomationRule, Inputs, Limits, Silent, When, Window};
+use crate::rule::{Action, AutomationRule, Inputs, Limits, Silent, Switching, When, Window};
 use althing_alarms::series::{Observation, amount};
 use althing_context::words::quoted;
+use althing_mqtt::{InputKind, Inputs as Devices};
 use althing_operations::text::on_one_line;
 use serde_json::json;
 use std::time::Duration;
@@ -15,6 +16,8 @@ const ACTION_CHARS_MAX: usize = 160;
 pub(crate) const DEVICE_LEFT_ON: &str =
     "The previous rule was on, and its device has been left on. Switch it off yourself.";
 pub(crate) const REPLACES_UNCONFIRMED: &str = "This replaces an action that was not confirmed.";
+pub(crate) const ACTION_CHANGED: &str =
+    "The action for its present state has changed, and is run now.";
 pub(crate) const RECOVERED: &str = "The action has now succeeded.";
 
 /// Completes "because ...".
@@ -32,6 +35,8 @@ fn finding(finding: &Finding, unit: &str) -> String {
         Finding::Silent { series } => format!("{series} is silent"),
         Finding::Change { series, has_changed: true } => format!("{series} has changed"),
         Finding::Change { series, has_changed: false } => format!("{series} is unchanged"),
+        Finding::Press { series, is_pressed: true } => format!("{series} was pressed"),
+        Finding::Press { series, is_pressed: false } => format!("{series} is not pressed"),
         Finding::Time { at, is_reached: true } => format!("{at} has been reached"),
         Finding::Time { at, is_reached: false } => format!("it is waiting for {at}"),
         Finding::Window { window, is_inside: true } => format!("it is {}", between(window)),
@@ -55,7 +60,7 @@ fn blocker(blocker: &Blocker, unit: &str) -> String {
 
 /// The event for a switch. The automation already has its new explanation.
 pub(crate) fn switched(automation: &Automation, turns_on: bool, trigger: Observation) -> String {
-    let position = if turns_on { "on" } else { "off" };
+    let position = position(turns_on);
     let explanation = &automation.state.explanation;
     if automation.rule.series().trigger.is_some()
         && let Observation::Value(value) = trigger
@@ -64,6 +69,10 @@ pub(crate) fn switched(automation: &Automation, turns_on: bool, trigger: Observa
         return format!("Switched {position}, because {explanation} (now {value}).");
     }
     format!("Switched {position}, because {explanation}.")
+}
+
+pub(crate) fn position(is_on: bool) -> &'static str {
+    if is_on { "on" } else { "off" }
 }
 
 pub(crate) fn held(explanation: &str) -> String {
@@ -83,8 +92,14 @@ pub(crate) fn failing(error: &str) -> String {
 }
 
 /// The whole rule.
-pub(crate) fn sentence(rule: &AutomationRule, units: &Inputs<String>) -> String {
-    let mut text = trigger(&rule.when, &units.trigger);
+pub(crate) fn sentence(rule: &AutomationRule, units: &Inputs<String>, devices: &Devices) -> String {
+    let action = |one| action(one, devices);
+    let mut text = match &rule.when {
+        When::Change { series } if kind_of(series, devices) == InputKind::Button => {
+            format!("When {series} is pressed")
+        }
+        when => trigger(when, &units.trigger),
+    };
     if rule.for_seconds > 0 {
         text += &format!(" for {}", duration(rule.for_seconds));
     }
@@ -106,6 +121,32 @@ pub(crate) fn sentence(rule: &AutomationRule, units: &Inputs<String>) -> String 
             Silent::Off => " If the sensor is silent, switch off.",
             Silent::Keep => "",
         };
+    }
+    text
+}
+
+fn kind_of(series: &str, devices: &Devices) -> InputKind {
+    let name = series.strip_prefix(althing_mqtt::NODE).and_then(|rest| rest.strip_prefix('/'));
+    name.and_then(|name| devices.get(name)).map(|input| input.kind).unwrap_or_default()
+}
+
+/// Says "is on" in place of "is above 0.5" for a series that is only ever on or off. The stored texts have the number,
+/// because the kind of a series can change.
+pub(crate) fn with_positions(mut text: String, rule: &AutomationRule, devices: &Devices) -> String {
+    for series in rule.all_series() {
+        if kind_of(series, devices) != InputKind::State {
+            continue;
+        }
+        for (comparison, position) in
+            [("above", "on"), ("not above", "off"), ("below", "off"), ("not below", "on")]
+        {
+            // The end tells 0.5 from 0.55.
+            for end in [" (now 0)", " (now 1)", " ", ",", ";", "."] {
+                let kept = if end.len() == 1 { end } else { "" };
+                let number = format!("{series} is {comparison} 0.5{end}");
+                text = text.replace(&number, &format!("{series} is {position}{kept}"));
+            }
+        }
     }
     text
 }
@@ -132,7 +173,10 @@ fn end_of_trigger(when: &When, unit: &str) -> String {
     }
 }
 
-fn action(action: &Action) -> String {
+fn action(action: &Action, devices: &Devices) -> String {
+    if let Some(Switching { series, turns_on }) = action.switching(devices) {
+        return format!("switch {series} {}", position(turns_on));
+    }
     let input = json!(action.input);
     let field = |name: &str| quoted(input[name].as_str().unwrap_or_default());
     if action.is_notice() {

@@ -57,6 +57,9 @@ impl LatestReadings {
                     althing_readings::Quality::Good => Quality::Good,
                     althing_readings::Quality::Uncertain(why) => Quality::Uncertain(why.clone()),
                     althing_readings::Quality::Bad(why) => Quality::Bad(why.clone()),
+                    althing_readings::Quality::Offline => {
+                        Quality::Bad("the device is offline".into())
+                    }
                 },
                 time_us: Some(reading.time_us),
             },

@@ -5,9 +5,9 @@ use althing_outbound::{credentials, tls};
 use althing_protocol::{Error, Result, tls_failure};
 use althing_realm::blocking;
 use rumqttc::{
-    AsyncClient, ConnectReturnCode, ConnectionError, Event, EventLoop, LastWill, MqttOptions,
-    NetworkOptions, Packet, Publish, PublishOptions, QoS, StateError, SubscribeNoticeError,
-    Transport, mqttbytes,
+    AckMode, AsyncClient, ConnectReturnCode, ConnectionError, Event, EventLoop, LastWill,
+    ManualAck, MqttOptions, NetworkOptions, Packet, PubAck, Publish, PublishOptions, QoS,
+    StateError, SubscribeNoticeError, Transport, mqttbytes,
 };
 use std::{io::ErrorKind, time::Duration};
 use tokio::time::timeout;
@@ -32,18 +32,37 @@ pub(crate) struct Message {
 pub(crate) struct Sender(AsyncClient);
 
 /// The receiving half. If it is dropped, the connection ends, and the broker publishes the last will.
-pub(crate) struct Receiver(Box<EventLoop>);
+pub(crate) struct Receiver {
+    events: Box<EventLoop>,
+    is_stuck: bool,
+}
+
+/// An open connection.
+pub(crate) struct Link {
+    pub(crate) sender: Sender,
+    pub(crate) receiver: Receiver,
+    /// Whether the broker has continued a session.
+    pub(crate) is_resumed: bool,
+}
+
+pub(crate) enum Login {
+    /// The session ends with the connection. An earlier session of the client ends at once.
+    Brief,
+    /// The broker keeps the subscriptions, and each message of QoS 1 until [`Sender::acknowledge`].
+    Lasting { will: Message },
+}
 
 /// Connects and logs in as the client `id`. The broker drops an earlier client with that id.
 pub(crate) async fn open(
     mqtt: &Mqtt,
     broker: &Broker,
     id: &str,
-    will: Option<Message>,
-) -> Result<(Sender, Receiver), Trouble> {
+    login: Login,
+) -> Result<Link, Trouble> {
     let mut options = Box::pin(options(mqtt, broker, id)).await?;
-    if let Some(Message { topic, payload }) = will {
+    if let Login::Lasting { will: Message { topic, payload } } = login {
         options.set_last_will(LastWill::new(topic, payload, QoS::AtLeastOnce, true));
+        options.set_clean_session(false).set_ack_mode(AckMode::Manual);
     }
     let built = AsyncClient::builder(options).capacity(WINDOW_MESSAGES).try_build();
     let (client, mut events) = built.map_err(|error| Error::internal(error.to_string()))?;
@@ -51,10 +70,16 @@ pub(crate) async fn open(
     network.set_tcp_nodelay(true);
     network.set_connection_timeout(ANSWER_WAIT.as_secs());
     events.set_network_options(network);
-    let mut receiver = Receiver(Box::new(events));
+    let mut receiver = Receiver { events: Box::new(events), is_stuck: false };
     // The first event is the broker's answer to the login.
-    in_time(receiver.event()).await?;
-    Ok((Sender(client), receiver))
+    let answer = in_time(receiver.event()).await?;
+    let is_resumed = matches!(answer, Event::Incoming(Packet::ConnAck(it)) if it.session_present);
+    Ok(Link { sender: Sender(client), receiver, is_resumed })
+}
+
+/// Makes the broker forget the lasting session of the client `id`, and the messages that it keeps for it.
+pub(crate) async fn end_session(mqtt: &Mqtt, broker: &Broker, id: &str) -> Result<(), Trouble> {
+    open(mqtt, broker, id, Login::Brief).await.map(drop)
 }
 
 async fn options(mqtt: &Mqtt, broker: &Broker, id: &str) -> Result<MqttOptions> {
@@ -99,10 +124,18 @@ impl Sender {
         Ok(())
     }
 
+    pub(crate) async fn acknowledge(&self, packets: &[u16]) -> Result<(), Trouble> {
+        for packet in packets {
+            let ack = ManualAck::PubAck(PubAck::new(*packet));
+            in_time(async { self.0.manual_ack(ack).await.map_err(broken) }).await?;
+        }
+        Ok(())
+    }
+
     /// Gives whether the broker allows the subscription.
-    pub(crate) async fn subscribe(&self, filter: &str) -> Result<bool, Trouble> {
+    pub(crate) async fn subscribe(&self, filter: &str, qos: QoS) -> Result<bool, Trouble> {
         in_time(async {
-            let notice = self.0.subscribe_tracked(filter, QoS::AtMostOnce).await.map_err(broken)?;
+            let notice = self.0.subscribe_tracked(filter, qos).await.map_err(broken)?;
             match notice.wait_completion_async().await {
                 Err(SubscribeNoticeError::V4SubAckFailure(_)) => Ok(false),
                 answered => answered.map(|()| true).map_err(broken),
@@ -130,12 +163,26 @@ impl Receiver {
         }
     }
 
+    /// Whether a message was too large. In the same session, the broker would send it again at each connection.
+    pub(crate) fn is_stuck(&self) -> bool {
+        self.is_stuck
+    }
+
     async fn event(&mut self) -> Result<Event, Trouble> {
         // A flood must leave time for the sending half and the lease, which run in the same task.
         tokio::task::yield_now().await;
-        let polled = althing_operations::task::confined("node", Box::pin(self.0.poll())).await;
+        let polled = althing_operations::task::confined("node", Box::pin(self.events.poll())).await;
         let unread = |_| Trouble::passing("The node cannot read a packet from the broker.", REMEDY);
-        polled.map_err(unread)?.map_err(|error| in_words(&error))
+        polled.map_err(unread)?.map_err(|error| {
+            use mqttbytes::Error::PayloadSizeLimitExceeded;
+            self.is_stuck = matches!(
+                error,
+                ConnectionError::MqttState(StateError::Deserialization(PayloadSizeLimitExceeded(
+                    _
+                )))
+            );
+            in_words(&error)
+        })
     }
 }
 
@@ -214,7 +261,8 @@ pub(crate) async fn once<F: Future<Output = Result<(), Trouble>>>(
 ) -> Result<()> {
     let done = async {
         let id = format!("althing{:016x}", rand::random::<u64>());
-        let (Sender(client), mut receiver) = open(mqtt, broker, &id, None).await?;
+        let Link { sender: Sender(client), mut receiver, .. } =
+            open(mqtt, broker, &id, Login::Brief).await?;
         let mut receiving = Box::pin(async {
             loop {
                 match receiver.next().await {

@@ -57,6 +57,11 @@ impl Topics {
         format!("{}/status", self.base)
     }
 
+    /// A topic that nobody subscribes to.
+    pub(crate) fn unused(&self) -> String {
+        format!("{}/unused", self.base)
+    }
+
     /// Home Assistant says `online` here when it has started.
     pub(crate) fn birth(&self) -> String {
         format!("{}/status", self.discovery)
@@ -77,6 +82,11 @@ impl Topics {
     /// The filter for the configs of all series of this realm.
     pub(crate) fn configs(&self) -> String {
         self.config_of("+")
+    }
+
+    /// Whether `topic` matches [`Self::configs`].
+    pub(crate) fn is_config(&self, topic: &str) -> bool {
+        topic.rsplit('/').nth(1).is_some_and(|object| self.config_of(object) == topic)
     }
 
     fn config_of(&self, object: &str) -> String {

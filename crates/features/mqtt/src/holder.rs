@@ -1,8 +1,10 @@
 //! The life of a member towards the broker: it waits for the lease, talks, and gives the lease up.
 
 use crate::{
-    Mqtt, Trouble,
-    inbox::{self, Inbox},
+    Mqtt, Trouble, connection,
+    discovery::Topics,
+    inbox::Inbox,
+    recording::Recording,
     session,
     settings::Settings,
     status::{LEASE, REPORT, Report},
@@ -21,8 +23,9 @@ use tokio::{sync::watch, time::sleep};
 
 /// Between two looks at the settings, and between two reports.
 const POLL_INTERVAL: Duration = Duration::from_millis(500);
-/// The pause after a failure doubles, from the first of these times to the second.
-const PAUSES: Backoff = Backoff::new(Duration::from_millis(500), Duration::from_secs(30));
+/// The pause after a failure doubles, from the first of these times to the second. A broker that has restarted may
+/// keep no messages until the node is back, so the pause stays short.
+const PAUSES: Backoff = Backoff::new(Duration::from_millis(500), Duration::from_secs(4));
 /// With an election and a new connection, the inputs are then recorded again within ten seconds.
 const SHORT_LEASE: Duration = Duration::from_secs(5);
 
@@ -35,12 +38,17 @@ pub(crate) struct Holder<'a> {
 
 pub(crate) async fn run(mqtt: Arc<Mqtt>) {
     let mqtt = &mqtt;
-    let work = |lease: Arc<Lease>, settings| async move { hold(mqtt, &lease, settings).await };
+    let work = |lease: Arc<Lease>, ()| async move {
+        if let Err(error) = hold(mqtt, &lease).await {
+            althing_context::note_error(&error);
+            sleep(POLL_INTERVAL).await;
+        }
+    };
     mqtt.node.while_leased(mqtt.node.stopping(), || terms(mqtt), work).await;
 }
 
 /// None unless a broker is set. `status` tells people why no node gets the lease.
-async fn terms(mqtt: &Mqtt) -> Result<Option<(LeaseTerms, Settings)>> {
+async fn terms(mqtt: &Mqtt) -> Result<Option<(LeaseTerms, ())>> {
     let Some(settings) = Settings::load(mqtt, Freshness::Local).await? else { return Ok(None) };
     let view = mqtt.node.realm.view(Freshness::Local).await?;
     if mqtt.obstacle(&view).await.is_some() {
@@ -48,7 +56,7 @@ async fn terms(mqtt: &Mqtt) -> Result<Option<(LeaseTerms, Settings)>> {
     }
     let ttl = ttl(mqtt, &settings).await?;
     let terms = LeaseTerms { name: LEASE.into(), note: "the connection to the MQTT broker", ttl };
-    Ok(Some((terms, settings)))
+    Ok(Some((terms, ())))
 }
 
 /// A short lease costs many entries. It pays only if another feature is waiting for an input, and a node may die.
@@ -61,16 +69,27 @@ async fn ttl(mqtt: &Mqtt, settings: &Settings) -> Result<Duration> {
 }
 
 /// Returns when the settings ask for another lease, or for none.
-async fn hold(mqtt: &Mqtt, lease: &Lease, first: Settings) {
+async fn hold(mqtt: &Mqtt, lease: &Lease) -> Result<()> {
+    let recording = Recording::take_over(mqtt, lease).await?;
+    // These settings include each input that the last holder has subscribed to.
+    let Some(first) = Settings::load(mqtt, Freshness::Local).await? else { return Ok(()) };
     let (changes, settings) = watch::channel(first);
     let (reports, reported) = watch::channel(None);
-    let holder = Holder { mqtt, settings, inbox: Inbox::default() };
+    let holder = Holder { mqtt, settings, inbox: recording.new_inbox() };
     tokio::select! {
         () = follow(mqtt, lease, &changes) => {}
         never = talk(&holder, &reports).boxed() => match never {},
-        never = inbox::record(&holder).boxed() => match never {},
+        never = recording.run(&holder).boxed() => match never {},
         never = write_reports(lease, reported) => match never {},
     }
+
+    if Settings::load(mqtt, Freshness::Local).await?.is_none() {
+        let broker = holder.settings.borrow().broker.clone();
+        let id = Topics::new(&mqtt.node.realm.id(), &broker).id;
+        // If the broker is down, the session stays there, and a later holder ends it.
+        let _ = connection::end_session(mqtt, &broker, &id).await;
+    }
+    Ok(())
 }
 
 async fn follow(mqtt: &Mqtt, lease: &Lease, changes: &watch::Sender<Settings>) {

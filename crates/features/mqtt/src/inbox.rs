@@ -1,87 +1,258 @@
-//! The messages of inputs, on their way to the recorder.
+//! The messages of inputs, between the connection and the recorder.
 //!
-//! A flood costs a copy of each message and no more: the inbox keeps only so many of each topic, counts the others,
-//! and reads the messages once a cycle.
+//! A flood costs a copy of each message and no more: the inbox keeps only the newest ones of its topic, and counts the
+//! others. They are acknowledged at once, because the broker sends only a few messages ahead of their acknowledgements,
+//! and the other devices would have to wait.
 
 use crate::{
-    Trouble,
-    holder::Holder,
-    input::{Input, Inputs, NODE},
-    payload::{self, Fault, PAYLOAD_BYTES_MAX},
+    Inputs, Trouble,
+    ledger::Ledger,
+    pace::{Allowance, Pace},
+    payload::PAYLOAD_BYTES_MAX,
+    receipts::{Receipt, Receipts},
+    settings::SessionId,
 };
-use althing_capsules::Change;
-use althing_context::{records, words::quoted};
-use althing_protocol::Result;
-use althing_readings::{Measurement, NODE_SERIES_MAX, Quality, Recorder};
-use althing_realm::{Freshness, now_us};
+use althing_context::words::quoted;
+use althing_realm::now_us;
 use parking_lot::Mutex;
+use rumqttc::{Publish, QoS};
 use std::{
     collections::{BTreeMap, BTreeSet, VecDeque},
-    convert::Infallible,
     time::{Duration, Instant},
 };
-use tokio::{
-    sync::Notify,
-    time::{sleep, timeout},
-};
+use tokio::sync::Notify;
 
-/// Each cycle is an entry of the log, so cycles are at least this far apart.
-const CYCLE: Duration = Duration::from_secs(5);
-/// Without messages, the recorder still has hours to close, and writes to repeat.
-const IDLE_CYCLE: Duration = Duration::from_secs(10);
-/// Messages of one topic in one cycle. An hour of so many values still fits into one key of the history.
-const MESSAGES_MAX: usize = 64;
-const TOPIC_BYTES_MAX: usize = 128 << 10;
-/// A flood is over when its topic has lost no message for this time.
-const FLOOD_END: Duration = Duration::from_secs(60);
+/// Within this time after a connection, the broker has sent what it kept for the session.
+const BACKLOG_TIME: Duration = Duration::from_secs(15);
 
-/// The time and the payload of each message of one topic, the oldest first.
-type Messages = VecDeque<(u64, Vec<u8>)>;
+/// A message as it has arrived.
+pub(crate) struct Arrival {
+    pub(crate) topic: String,
+    pub(crate) payload: Vec<u8>,
+    /// Unique, and later than that of all earlier messages.
+    pub(crate) time_us: u64,
+    /// Whether the message is from before the subscription. Its age is unknown then.
+    pub(crate) is_retained: bool,
+    /// Present if it came with QoS 1.
+    pub(crate) receipt: Option<Receipt>,
+}
+
+/// The start of a connection.
+#[derive(Clone, Copy)]
+pub(crate) struct Reconnection {
+    pub(crate) time_us: u64,
+    /// Whether the broker still had the session, and with it the messages of QoS 1.
+    pub(crate) is_resumed: bool,
+}
+
+/// All that the recorder has not seen yet.
+pub(crate) struct Batch {
+    /// In the order of their arrival.
+    pub(crate) arrivals: Vec<Arrival>,
+    /// The receipts that the recorder has to give back with [`Inbox::mark_recorded`].
+    pub(crate) owed: Vec<Receipt>,
+    /// The receipts that it has given back, and that the broker may still repeat.
+    pub(crate) recorded: Vec<Receipt>,
+    pub(crate) reconnection: Option<Reconnection>,
+    pub(crate) session: Option<SessionId>,
+    pub(crate) is_connected: bool,
+}
+
+pub(crate) struct Inbox {
+    state: Mutex<State>,
+    /// Wakes the recorder before its next cycle.
+    pub(crate) urgent: Notify,
+    acknowledgeable: Notify,
+}
+
+struct State {
+    queues: BTreeMap<String, Queue>,
+    receipts: Receipts,
+    last_us: u64,
+    session: Option<SessionId>,
+    reconnection: Option<Reconnection>,
+    is_connected: bool,
+    /// While the broker may be sending its backlog: since when.
+    resumed: Option<Instant>,
+}
+
+/// The messages of one topic.
+struct Queue {
+    arrivals: VecDeque<Arrival>,
+    bytes: usize,
+    pace: Pace,
+    flood: Option<Flood>,
+}
 
 #[derive(Default)]
-pub(crate) struct Inbox {
-    /// By topic: the messages that wait, and the number of those that were dropped for them.
-    waiting: Mutex<BTreeMap<String, (Messages, u64)>>,
-    /// By topic: the number of dropped messages, and the last cycle that missed some.
-    floods: Mutex<BTreeMap<String, (u64, Instant)>>,
-    arrived: Notify,
+struct Flood {
+    dropped: u64,
+    /// Whether its subscription has gone down to QoS 0. Messages with QoS 1 are then old ones that were overtaken.
+    is_downgraded: bool,
+}
+
+/// Tells the inbox when the connection ends.
+pub(crate) struct Connected<'a>(&'a Inbox);
+
+impl Drop for Connected<'_> {
+    fn drop(&mut self) {
+        self.0.state.lock().is_connected = false;
+    }
 }
 
 impl Inbox {
-    /// Keeps a message. The caller has checked that an input names `topic`.
-    pub(crate) fn put(&self, topic: &str, payload: &[u8]) {
-        // One byte more than the limit is enough to see that there are too many.
-        let payload = payload[..payload.len().min(PAYLOAD_BYTES_MAX + 1)].to_vec();
-        let mut waiting = self.waiting.lock();
-        let (messages, dropped) = waiting.entry(topic.to_owned()).or_default();
-        // The history has one value for each time.
-        let time_us = now_us().max(messages.back().map_or(0, |(last_us, _)| last_us + 1));
-        messages.push_back((time_us, payload));
-        while messages.len() > MESSAGES_MAX
-            || messages.iter().map(|(_, payload)| payload.len()).sum::<usize>() > TOPIC_BYTES_MAX
-        {
-            messages.pop_front();
-            *dropped += 1;
-        }
-        self.arrived.notify_one();
+    /// Continues where the last holder has stopped. All messages get a time after `last_us`.
+    pub(crate) fn new(ledger: &Ledger, last_us: u64) -> Self {
+        let state = State {
+            queues: BTreeMap::new(),
+            receipts: Receipts::inherited(&ledger.receipts),
+            last_us,
+            session: ledger.session.clone(),
+            reconnection: None,
+            is_connected: false,
+            resumed: None,
+        };
+        Self { state: Mutex::new(state), urgent: Notify::new(), acknowledgeable: Notify::new() }
     }
 
-    fn take(&self) -> BTreeMap<String, Messages> {
-        let (waiting, mut floods) = (std::mem::take(&mut *self.waiting.lock()), self.floods.lock());
-        floods.retain(|_, (_, last)| last.elapsed() < FLOOD_END);
-        for (topic, (_, dropped)) in waiting.iter().filter(|(_, (_, dropped))| *dropped > 0) {
-            let before = floods.get(topic).map_or(0, |(count, _)| *count);
-            floods.insert(topic.clone(), (before + dropped, Instant::now()));
+    /// Whether a session that the broker has kept is the one to continue.
+    pub(crate) fn continues(&self, session: &SessionId) -> bool {
+        self.state.lock().session.as_ref() == Some(session)
+    }
+
+    /// Makes the next connection begin a new session.
+    pub(crate) fn abandon_session(&self) {
+        self.state.lock().session = None;
+    }
+
+    pub(crate) fn connect(&self, session: SessionId, is_resumed: bool) -> Connected<'_> {
+        let mut state = self.state.lock();
+        if is_resumed {
+            state.receipts.reconnect();
+        } else {
+            state.receipts = Receipts::default();
         }
-        waiting.into_iter().map(|(topic, (messages, _))| (topic, messages)).collect()
+        state.resumed = is_resumed.then(Instant::now);
+        let is_resumed = is_resumed && state.reconnection.is_none_or(|earlier| earlier.is_resumed);
+        state.reconnection = Some(Reconnection { time_us: state.next_time_us(), is_resumed });
+        (state.session, state.is_connected) = (Some(session), true);
+        self.urgent.notify_one();
+        Connected(self)
+    }
+
+    /// Keeps a message. The caller has checked that an input names its topic.
+    pub(crate) fn put(&self, message: &Publish) {
+        let (state, now) = (&mut *self.state.lock(), Instant::now());
+        let receipt = receipt_of(message);
+        if receipt.is_some_and(|receipt| !state.receipts.arrive(receipt, message.dup)) {
+            self.acknowledgeable.notify_one();
+            return;
+        }
+        let arrival = Arrival {
+            topic: String::from_utf8_lossy(&message.topic).into_owned(),
+            // One byte more than the limit is enough to see that there are too many.
+            payload: message.payload[..message.payload.len().min(PAYLOAD_BYTES_MAX + 1)].to_vec(),
+            time_us: state.next_time_us(),
+            is_retained: message.retain,
+            receipt,
+        };
+        let allowance = if state.resumed.is_some() { Allowance::BACKLOG } else { Allowance::USUAL };
+        let queue = state.queues.entry(arrival.topic.clone()).or_insert_with(|| Queue::new(now));
+        let waived = queue.push(arrival, allowance, now);
+        // The broker is waiting for the acknowledgement of a message with QoS 1.
+        if queue.flood.is_none() && (receipt.is_some() || !queue.pace.is_chatty()) {
+            self.urgent.notify_one();
+        }
+        for receipt in waived {
+            state.receipts.waive(receipt);
+            self.acknowledgeable.notify_one();
+        }
+    }
+
+    /// Acknowledges a message that no input wants.
+    pub(crate) fn discard(&self, message: &Publish) {
+        if let Some(receipt) = receipt_of(message) {
+            let receipts = &mut self.state.lock().receipts;
+            receipts.arrive(receipt, message.dup);
+            receipts.waive(receipt);
+            self.acknowledgeable.notify_one();
+        }
+    }
+
+    /// Takes the waiting messages. Those of a flood wait until `with_floods`.
+    pub(crate) fn take(&self, with_floods: bool) -> Batch {
+        let (state, now) = (&mut *self.state.lock(), Instant::now());
+        if state.resumed.take_if(|at| at.elapsed() >= BACKLOG_TIME).is_some() {
+            state.receipts.forget_unclaimed();
+        }
+        let (mut arrivals, mut owed) = (Vec::new(), Vec::new());
+        for queue in state.queues.values_mut() {
+            if queue.flood.is_none() {
+                owed.extend(queue.arrivals.iter().filter_map(|arrival| arrival.receipt));
+            } else if !with_floods {
+                continue;
+            }
+            arrivals.extend(queue.arrivals.drain(..));
+            queue.bytes = 0;
+            queue.flood.take_if(|_| !queue.pace.is_flood(now));
+        }
+        arrivals.sort_by_key(|arrival| arrival.time_us);
+        Batch {
+            arrivals,
+            owed,
+            recorded: state.receipts.recorded(),
+            reconnection: state.reconnection.take(),
+            session: state.session.clone(),
+            is_connected: state.is_connected,
+        }
+    }
+
+    /// Forgets the topics that no input names any more.
+    pub(crate) fn retain(&self, inputs: &Inputs) {
+        let named = BTreeSet::from_iter(inputs.values().flat_map(|input| input.topics()));
+        let is_needed =
+            |topic: &String, queue: &mut Queue| named.contains(topic) || !queue.arrivals.is_empty();
+        self.state.lock().queues.retain(is_needed);
+    }
+
+    /// The messages of these receipts are in the log.
+    pub(crate) fn mark_recorded(&self, recorded: impl IntoIterator<Item = Receipt>) {
+        let receipts = &mut self.state.lock().receipts;
+        for receipt in recorded {
+            receipts.mark_recorded(receipt);
+            self.acknowledgeable.notify_one();
+        }
+    }
+
+    /// Waits for packets that can be acknowledged.
+    pub(crate) async fn due_acknowledgements(&self) -> Vec<u16> {
+        loop {
+            let due = self.state.lock().receipts.take_due();
+            if !due.is_empty() {
+                return due;
+            }
+            self.acknowledgeable.notified().await;
+        }
+    }
+
+    /// The broker has the acknowledgements of these packets.
+    pub(crate) fn mark_acknowledged(&self, packets: &[u16]) {
+        self.state.lock().receipts.forget(packets);
+    }
+
+    pub(crate) fn flooded_topics(&self) -> BTreeSet<String> {
+        let state = self.state.lock();
+        let flooded = state.queues.iter().filter(|(_, queue)| queue.flood.is_some());
+        flooded.map(|(topic, _)| topic.clone()).collect()
     }
 
     /// Names the devices that send too much. Each new text is an entry of the log, so a count shows only its doublings.
     pub(crate) fn flood(&self, inputs: &Inputs) -> Option<Trouble> {
-        let floods = self.floods.lock();
-        let sentences = floods.iter().filter_map(|(topic, (count, _))| {
-            let (name, _) = inputs.iter().find(|(_, input)| input.topic == *topic)?;
-            let (device, topic, count) = (name.split('/').next()?, quoted(topic), 1_u64 << count.ilog2());
+        let state = self.state.lock();
+        let sentences = state.queues.iter().filter_map(|(topic, queue)| {
+            let count = 1_u64 << queue.flood.as_ref()?.dropped.checked_ilog2()?;
+            let (name, _) = inputs.iter().find(|(_, input)| input.topics().any(|it| it == topic))?;
+            let (device, topic) = (name.split('/').next()?, quoted(topic));
             Some(format!("The device {device} sends too much at {topic}: the node has dropped at least {count} of its messages."))
         });
         let reason = Vec::from_iter(sentences).join(" ");
@@ -90,118 +261,114 @@ impl Inbox {
     }
 }
 
-/// Records the messages, cycle by cycle.
-pub(crate) async fn record(holder: &Holder<'_>) -> Infallible {
-    let Holder { mqtt, inbox, .. } = holder;
-    let recorder = Recorder::under(mqtt.node.realm.clone(), mqtt.node.key.clone(), NODE.into());
-    let mut was_told = None;
-    loop {
-        let _ = timeout(IDLE_CYCLE, inbox.arrived.notified()).await;
-        let told = cycle(holder, &recorder).await.err();
-        if let Some(error) = told.as_ref().filter(|_| told != was_told) {
-            tracing::warn!(%error, "some messages from the broker could not be recorded");
+fn receipt_of(message: &Publish) -> Option<Receipt> {
+    (message.qos == QoS::AtLeastOnce)
+        .then(|| Receipt::new(message.pkid, &message.topic, &message.payload))
+}
+
+impl State {
+    /// The history has one value for each time.
+    fn next_time_us(&mut self) -> u64 {
+        let now_us = now_us();
+        // A time that is far ahead came from a wrong clock, and the recorder would refuse its successor.
+        let is_near = self.last_us < now_us + althing_readings::AHEAD_US_MAX;
+        self.last_us = if is_near { now_us.max(self.last_us + 1) } else { now_us };
+        self.last_us
+    }
+}
+
+impl Queue {
+    fn new(now: Instant) -> Self {
+        Self { arrivals: VecDeque::new(), bytes: 0, pace: Pace::new(now), flood: None }
+    }
+
+    /// Returns the receipts of the messages that need no longer wait for the log.
+    fn push(&mut self, arrival: Arrival, allowance: Allowance, now: Instant) -> Vec<Receipt> {
+        let bytes = arrival.payload.len();
+        self.pace.count(bytes, allowance, now);
+        // While the realm takes no writes, even a slow topic fills its queue.
+        let is_full = allowance.is_exceeded_by(self.arrivals.len() + 1, self.bytes + bytes);
+        let mut waived = Vec::new();
+        if self.flood.is_none() && (is_full || self.pace.is_flood(now)) {
+            self.flood = Some(Flood::default());
+            waived.extend(self.arrivals.iter().filter_map(|waiting| waiting.receipt));
         }
-        was_told = told;
-        sleep(CYCLE).await;
-    }
-}
-
-async fn cycle(Holder { mqtt, settings, inbox }: &Holder<'_>, recorder: &Recorder) -> Result<()> {
-    let inputs = settings.borrow().inputs.clone();
-    let messages = inbox.take();
-    let prefix = format!("/readings/{NODE}/");
-    let below = prefix.clone();
-    let names =
-        mqtt.node.read(Freshness::Local, move |view| records::names(view, &below, NODE_SERIES_MAX));
-    let known = BTreeSet::from_iter(names.await?);
-    // A realm without inputs needs no grants for readings.
-    if inputs.is_empty() && known.is_empty() {
-        return Ok(());
-    }
-    let measured = inputs.iter().filter_map(|(name, input)| {
-        Some(measure(name, input, messages.get(&input.topic)?, known.contains(name)))
-    });
-    let recorded = recorder.record(measured.flatten().collect()).await;
-    // The reading of a removed input would count as a silent sensor for ever. Its history stays.
-    for name in known.iter().filter(|name| !inputs.contains_key(*name)) {
-        mqtt.capsules.commit_as_node(Change::default().delete(&format!("{prefix}{name}"))).await?;
-    }
-    recorded
-}
-
-/// The values among `messages`. An absent field is a fault only until the series has a reading: then the field is
-/// probably misspelt.
-fn measure(
-    name: &str,
-    input: &Input,
-    messages: &Messages,
-    mut has_reading: bool,
-) -> Vec<Measurement> {
-    let (device, name) = name.split_once('/').unwrap_or_default();
-    let measured = messages.iter().filter_map(|(time_us, payload)| {
-        let (value, quality) = match payload::number(payload, input.field.as_deref(), &input.map) {
-            Ok(value) => (Some(value?), Quality::Good),
-            Err(Fault::Absent(_)) if has_reading => return None,
-            Err(Fault::Absent(reason) | Fault::Bad(reason)) => (None, Quality::Bad(reason)),
+        let Some(flood) = &mut self.flood else {
+            self.bytes += bytes;
+            self.arrivals.push_back(arrival);
+            return waived;
         };
-        has_reading = true;
-        Some(Measurement {
-            plugin: device.into(),
-            name: name.into(),
-            value,
-            unit: input.unit.clone(),
-            quality,
-            time_us: *time_us,
-            interval_us: u64::from(input.interval_s) * 1_000_000,
-            simulated: false,
-        })
-    });
-    measured.collect()
+
+        waived.extend(arrival.receipt);
+        flood.is_downgraded |= arrival.receipt.is_none();
+        if flood.is_downgraded && arrival.receipt.is_some() {
+            flood.dropped += 1;
+            return waived;
+        }
+        self.bytes += bytes;
+        self.arrivals.push_back(arrival);
+        while Allowance::USUAL.is_exceeded_by(self.arrivals.len(), self.bytes) {
+            self.bytes -= self.arrivals.pop_front().map_or(0, |oldest| oldest.payload.len());
+            flood.dropped += 1;
+        }
+        waived
+    }
 }
 
 #[cfg(test)]
 mod tests {
     #![allow(clippy::unwrap_used)]
     use super::*;
+    use crate::Input;
+    use futures::FutureExt as _;
+
+    fn inbox() -> Inbox {
+        Inbox::new(&Ledger::default(), 0)
+    }
+
+    fn plain(topic: &str, payload: impl Into<Vec<u8>>) -> Publish {
+        Publish::new(topic, QoS::AtMostOnce, payload)
+    }
+
+    fn reliable(topic: &str, pkid: u16) -> Publish {
+        Publish { pkid, ..Publish::new(topic, QoS::AtLeastOnce, "1") }
+    }
 
     #[test]
     fn a_flood_leaves_the_newest_messages_and_is_named_and_counted() {
-        let inbox = Inbox::default();
+        let inbox = inbox();
         let input = |topic: &str| Input { topic: topic.into(), ..Input::default() };
         let inputs = [("meter/power".into(), input("t")), ("door/a".into(), input("door"))].into();
-        inbox.put("door", b"open");
-        (0..100).for_each(|_| inbox.put("long", &[b'1'; 2 * PAYLOAD_BYTES_MAX]));
-        (0..1_000).for_each(|n| inbox.put("t", n.to_string().as_bytes()));
-        let kept = inbox.take();
-        assert_eq!(
-            (kept["t"].len(), &kept["t"].back().unwrap().1[..]),
-            (MESSAGES_MAX, &b"999"[..])
-        );
-        assert!(kept["t"].iter().is_sorted_by(|a, b| a.0 < b.0));
-        assert_eq!((kept["long"].len(), kept["long"][0].1.len()), (7, PAYLOAD_BYTES_MAX + 1));
-        assert_eq!(kept["door"].len(), 1);
+        (0..100).for_each(|_| inbox.put(&plain("long", [b'1'; 2 * PAYLOAD_BYTES_MAX])));
+        (0..1_000).for_each(|n| inbox.put(&plain("t", n.to_string())));
+        inbox.put(&plain("door", "open"));
+        assert_eq!(Vec::from_iter(inbox.take(false).arrivals.iter().map(|it| &it.topic)), ["door"]);
+
+        let kept = inbox.take(true).arrivals;
+        assert!(kept.iter().is_sorted_by(|a, b| a.time_us < b.time_us));
+        let (long, short): (Vec<_>, Vec<_>) = kept.iter().partition(|it| it.topic == "long");
+        assert_eq!((short.len(), &short.last().unwrap().payload[..]), (64, &b"999"[..]));
+        assert_eq!((long.len(), long[0].payload.len()), (7, PAYLOAD_BYTES_MAX + 1));
         let flood = inbox.flood(&inputs).unwrap();
         let words = "The device meter sends too much at \"t\": the node has dropped at least 512 of its messages.";
         assert_eq!(flood.reason, words);
-        (0..100).for_each(|_| inbox.put("t", b"1"));
-        inbox.take();
+        (0..100).for_each(|_| inbox.put(&plain("t", "1")));
         assert_eq!(inbox.flood(&inputs), Some(flood), "the count has not doubled");
-        inbox.floods.lock().values_mut().for_each(|(_, last)| *last -= FLOOD_END);
-        inbox.take();
+
+        inbox.state.lock().queues.get_mut("t").unwrap().pace = Pace::new(Instant::now());
+        inbox.take(true);
         assert_eq!(inbox.flood(&inputs), None);
     }
 
     #[test]
-    fn each_value_counts_and_a_message_without_one_spoils_no_reading() {
-        let input = Input { field: Some("a".into()), ..Input::default() };
-        let values = |messages: &[&str], has_reading| {
-            let messages = messages.iter().map(|text| (1, text.as_bytes().to_vec())).collect();
-            Vec::from_iter(measure("d/a", &input, &messages, has_reading).iter().map(|it| it.value))
-        };
-        let messages = [r#"{"a":3}"#, r#"{"a":2}"#, r#"{"b":1}"#];
-        assert_eq!(values(&messages, false), [Some(3.0), Some(2.0)]);
-        assert_eq!(values(&[r#"{"b":1}"#], true), []);
-        assert_eq!(values(&[r#"{"b":1}"#], false), [None]);
-        assert_eq!(values(&[r#"{"a":""}"#], false), []);
+    fn a_flood_is_acknowledged_at_once_and_another_message_only_from_the_log() {
+        let inbox = inbox();
+        inbox.put(&reliable("leak", 500));
+        (1..=100).for_each(|packet| inbox.put(&reliable("meter", packet)));
+        assert_eq!(inbox.due_acknowledgements().now_or_never(), Some(Vec::from_iter(1..=100)));
+        let batch = inbox.take(true);
+        assert_eq!(inbox.due_acknowledgements().now_or_never(), None);
+        inbox.mark_recorded(batch.owed);
+        assert_eq!(inbox.due_acknowledgements().now_or_never(), Some(vec![500]));
     }
 }

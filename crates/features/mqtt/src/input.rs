@@ -15,13 +15,19 @@ const INPUTS: Folder<Input> = Folder::new("/.althing/mqtt/inputs/");
 const INPUTS_MAX: usize = 256;
 const FIELD_BYTES_MAX: usize = 128;
 const WORDS_MAX: usize = 32;
+/// Further sources of one input, and its topics of availability.
+const TOPICS_MAX: usize = 4;
 /// The recorder has this limit. An input beyond it would never get a value.
 const UNIT_BYTES_MAX: usize = 16;
-/// The holder records at most every five seconds, so a shorter interval would make each reading stale.
-pub(crate) const INTERVAL_S: RangeInclusive<u32> = 5..=31 * 24 * 3_600;
+/// A message may wait five seconds to be recorded, so a shorter interval would make each reading stale.
+pub(crate) const INTERVAL_S: RangeInclusive<u32> = 5..=ONLY_CHANGES_S;
+/// The interval of a device that sends only changes. Its silence says little.
+pub(crate) const ONLY_CHANGES_S: u32 = 31 * 24 * 3_600;
+/// Sensors on batteries are often silent for most of an hour.
+const MEASUREMENT_S: u32 = 3_600;
 
 /// The inputs, by `DEVICE/NAME`.
-pub(crate) type Inputs = BTreeMap<String, Input>;
+pub type Inputs = BTreeMap<String, Input>;
 
 /// A topic whose messages become a series.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
@@ -38,6 +44,106 @@ pub struct Input {
     /// The numbers that words stand for, in any letter case.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub map: BTreeMap<String, f64>,
+    /// `measurement`; `state`, which is on or off; or `button`, where each message is a press.
+    #[serde(default, skip_serializing_if = "InputKind::is_default")]
+    pub kind: InputKind,
+    /// Other messages that carry the same value.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub also: Vec<Source>,
+    /// The device is offline while one of these topics says so.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub availability: Vec<Availability>,
+    /// If the input is the state of a switch: how to switch it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub command: Option<Command>,
+}
+
+/// What the messages of an input stand for.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "lowercase")]
+#[schemars(rename = "MqttInputKind")]
+#[allow(missing_docs, reason = "with comments on the variants, the schema is no plain enum")]
+pub enum InputKind {
+    #[default]
+    Measurement,
+    State,
+    Button,
+}
+
+/// A place where a device reports a value.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[schemars(rename = "MqttSource")]
+pub struct Source {
+    /// The topic.
+    pub topic: String,
+    /// If the messages are JSON: the field with the value.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub field: Option<String>,
+}
+
+/// A topic at which a device, or its last will, says whether it is online.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[schemars(rename = "MqttAvailability")]
+pub struct Availability {
+    /// The topic.
+    pub topic: String,
+    /// If the messages are JSON: the field with the word. Default: `state`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub field: Option<String>,
+    /// The word for online, in any letter case.
+    pub online: String,
+    /// The word for offline.
+    pub offline: String,
+}
+
+/// The messages that switch a device.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[schemars(rename = "MqttCommand")]
+pub struct Command {
+    /// The topic that takes them.
+    pub topic: String,
+    /// The payload that switches it on.
+    pub on: String,
+    /// The payload that switches it off.
+    pub off: String,
+}
+
+impl InputKind {
+    pub(crate) fn is_default(&self) -> bool {
+        *self == Self::default()
+    }
+
+    /// The interval of an input that names none.
+    pub(crate) fn usual_interval_s(self) -> u32 {
+        match self {
+            Self::Measurement => MEASUREMENT_S,
+            Self::State | Self::Button => ONLY_CHANGES_S,
+        }
+    }
+}
+
+impl Availability {
+    /// With the usual words, `online` and `offline`.
+    pub fn at(topic: String) -> Self {
+        Self { topic, field: None, online: "online".into(), offline: "offline".into() }
+    }
+}
+
+impl Command {
+    /// With the usual payloads, `ON` and `OFF`.
+    pub fn at(topic: String) -> Self {
+        Self { topic, on: "ON".into(), off: "OFF".into() }
+    }
+
+    /// The payload for a position.
+    pub fn payload(&self, turns_on: bool) -> &str {
+        if turns_on { &self.on } else { &self.off }
+    }
+
+    /// Whether this message switches the device on, or off. None if it does neither.
+    pub fn position(&self, topic: &str, payload: &str) -> Option<bool> {
+        [true, false].into_iter().find(|on| self.topic == topic && self.payload(*on) == payload)
+    }
 }
 
 impl Record for Input {
@@ -46,13 +152,48 @@ impl Record for Input {
 }
 
 impl Input {
+    /// The topics that carry its value.
+    pub(crate) fn value_topics(&self) -> impl Iterator<Item = &String> {
+        [&self.topic].into_iter().chain(self.also.iter().map(|source| &source.topic))
+    }
+
+    pub(crate) fn availability_topics(&self) -> impl Iterator<Item = &String> {
+        self.availability.iter().map(|availability| &availability.topic)
+    }
+
+    /// All topics that it listens to.
+    pub(crate) fn topics(&self) -> impl Iterator<Item = &String> {
+        self.value_topics().chain(self.availability_topics())
+    }
+
+    /// The fields, words and payloads of its other sources, its availability and its command.
+    fn texts(&self) -> Vec<&String> {
+        let mut texts = Vec::from_iter(self.also.iter().flat_map(|source| &source.field));
+        for Availability { field, online, offline, .. } in &self.availability {
+            texts.extend(field.iter().chain([online, offline]));
+        }
+        texts.extend(self.command.iter().flat_map(|command| [&command.on, &command.off]));
+        texts
+    }
+
     pub(crate) fn check(&self, name: &str) -> Result<()> {
         key(name)?;
-        check_topic(&self.topic)?;
+        let command_topic = self.command.iter().map(|command| &command.topic);
+        self.topics().chain(command_topic).try_for_each(|topic| check_topic(topic))?;
         let is_plain = |text: &str, most| text.len() <= most && !text.contains(char::is_control);
         let is_field = |field: &str| !field.is_empty() && is_plain(field, FIELD_BYTES_MAX);
         let fault = if !self.field.as_deref().is_none_or(is_field) {
             format!("the field must be 1 to {FIELD_BYTES_MAX} bytes of plain text")
+        } else if self.also.len().max(self.availability.len()) > TOPICS_MAX {
+            format!(
+                "may have at most {TOPICS_MAX} other sources, and as many topics of availability"
+            )
+        } else if !self.texts().into_iter().all(|text| is_field(text)) {
+            format!(
+                "each field, word and command must be 1 to {FIELD_BYTES_MAX} bytes of plain text"
+            )
+        } else if self.command.is_some() && self.kind != InputKind::State {
+            "only an input of the kind `state` can have a command".to_owned()
         } else if !is_plain(&self.unit, UNIT_BYTES_MAX) {
             format!("the unit must be at most {UNIT_BYTES_MAX} bytes of plain text")
         } else if self.map.len() > WORDS_MAX
@@ -86,8 +227,17 @@ pub(crate) fn key(name: &str) -> Result<String> {
     Ok(INPUTS.key(name))
 }
 
+/// The input that records `series`, if there is one. Blocks.
+pub fn input_of(view: &View, series: &str) -> Result<Option<Input>> {
+    let name = short(series);
+    if name == series {
+        return Ok(None);
+    }
+    Ok(INPUTS.get(view, name)?.and_then(|entry| validated(name, entry)))
+}
+
 /// The valid inputs. Blocks.
-pub(crate) fn read(view: &View) -> Result<Inputs> {
+pub fn inputs(view: &View) -> Result<Inputs> {
     let mut inputs = Inputs::new();
     for (name, entry) in INPUTS.list(view, INPUTS_MAX)? {
         if let Some(input) = validated(&name, entry) {

@@ -2,7 +2,9 @@
 //!
 //! ```text
 //!   holder ─┬─> session ─> connection ─┬─ outbox ─> discovery       readings out
-//!           │                          └─ inbox ─> payload          readings in
+//!           │                          ├─ subscriptions
+//!           │                          └─ inbox ─> pace, receipts    messages in
+//!           ├─> recording ─> meaning ─> payload                      messages become readings
 //!           └─> status                    the state in words, for all nodes
 //!
 //!   topic, settings, input       the keys that people write, by `operations`
@@ -11,10 +13,15 @@
 //!
 //! All work of the holder is one task. So when the task drops that work, the node has stopped talking.
 //!
+//! The realm has one lasting session at the broker. A message is acknowledged only after its readings are in the log, so
+//! the broker gives the next holder whatever the last one has not finished. `ledger` has all else that the next one needs.
+//!
 //! ```text
 //!   /.althing/mqtt/broker               address, user and topics of the broker
 //!   /.althing/mqtt/inputs/DEVICE/NAME   a topic that becomes a series
 //!   /.althing/nodes/mqtt                the state of the connection; disappears with the lease
+//!   /.althing/nodes/mqtt/holder         the fence of the lease; disappears with it
+//!   /.althing/nodes/mqtt/ledger         written with the readings
 //! ```
 //!
 //! Start at [`Mqtt`].
@@ -28,17 +35,23 @@ mod discovery;
 mod holder;
 mod inbox;
 mod input;
+mod ledger;
+mod meaning;
 mod mqtt;
 mod operations;
 mod outbox;
+mod pace;
 mod payload;
 mod problems;
+mod receipts;
+mod recording;
 mod session;
 mod settings;
 mod status;
+mod subscriptions;
 mod topic;
 
-pub use input::{Input, NODE};
+pub use input::{Availability, Command, Input, InputKind, Inputs, NODE, Source, input_of, inputs};
 pub use mqtt::{Mqtt, ShortLeaseTest};
 pub use settings::{Broker, CERTIFICATES_BYTES_MAX};
 pub use status::{State, Status, Trouble};

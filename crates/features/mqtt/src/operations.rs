@@ -1,7 +1,7 @@
 //! Sets the broker and the inputs, shows their state, and publishes messages.
 
 use crate::{
-    Broker, Input, Mqtt, api,
+    Availability, Broker, Command, Input, InputKind, Mqtt, Source, api,
     connection::Message,
     devices, input, parse_broker,
     settings::{BROKER, Settings},
@@ -20,8 +20,6 @@ use std::{collections::BTreeMap, sync::Arc};
 
 /// The holder renews three times in this time: 2,880 entries a day.
 const LEASE_S: u32 = 90;
-/// Sensors on batteries are often silent for most of an hour.
-pub(crate) const EVERY_S: u32 = 3_600;
 const MESSAGE_BYTES_MAX: usize = 256 << 10;
 
 pub(crate) fn all(mqtt: &Arc<Mqtt>) -> Vec<Operation> {
@@ -128,14 +126,36 @@ pub struct AddInput {
     /// The unit of the values.
     #[serde(default)]
     pub unit: String,
-    /// The time between two messages, in seconds. Default: 3600.
+    /// The time between two messages, in seconds. Default: 3600 for a measurement, else 31 days.
     pub interval_s: Option<u32>,
     /// The numbers that words stand for, in any letter case, such as `{"single": 1}`.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub map: BTreeMap<String, f64>,
+    /// `measurement`; `state`, which is on or off; or `button`, where each message is a press.
+    #[serde(default, skip_serializing_if = "InputKind::is_default")]
+    pub kind: InputKind,
+    /// Up to four other messages that carry the same value.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub also: Vec<Source>,
+    /// The device is offline while one of these topics says so. Up to four.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub availability: Vec<Availability>,
+    /// If the input is the state of a switch: how to switch it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub command: Option<Command>,
     /// Return the transaction for the client to sign.
     #[serde(default)]
     pub sign: bool,
+}
+
+impl AddInput {
+    /// The request that stores `input` under `name`.
+    pub fn of(name: String, input: Input) -> Self {
+        let Input { topic, field, unit, interval_s, map, kind, also, availability, command } =
+            input;
+        let (interval_s, sign) = (Some(interval_s), false);
+        Self { name, topic, field, unit, interval_s, map, kind, also, availability, command, sign }
+    }
 }
 
 /// An input.
@@ -190,14 +210,14 @@ async fn set(mqtt: Arc<Mqtt>, context: Context, input: SetInput) -> Result<Concl
     if let Some(name) = &broker.credential {
         credentials::password(&mqtt.capsules, name, &address).await?;
     }
-    let inputs = mqtt.node.read(Freshness::Linearizable, input::read).await?;
+    let inputs = mqtt.node.read(Freshness::Linearizable, input::inputs).await?;
     inputs.iter().try_for_each(|(name, input)| check_is_no_loop(&broker, name, input))?;
     let change = Change::default().put(BROKER, records::encode(&broker)?);
     mqtt.capsules.conclude(&context, change, sign).await
 }
 
 fn check_is_no_loop(broker: &Broker, name: &str, input: &Input) -> Result<()> {
-    if !broker.is_own(&input.topic) {
+    if !input.topics().any(|topic| broker.is_own(topic)) {
         return Ok(());
     }
     Err(Error::invalid(format!(
@@ -211,9 +231,22 @@ async fn off(mqtt: Arc<Mqtt>, context: Context, input: OffInput) -> Result<Concl
 }
 
 async fn add(mqtt: Arc<Mqtt>, context: Context, input: AddInput) -> Result<Concluded> {
-    let AddInput { name, topic, field, unit, interval_s, map, sign } = input;
+    let AddInput {
+        name,
+        topic,
+        field,
+        unit,
+        interval_s,
+        map,
+        kind,
+        also,
+        availability,
+        command,
+        sign,
+    } = input;
     let name = input::short(&name);
-    let input = Input { topic, field, unit, interval_s: interval_s.unwrap_or(EVERY_S), map };
+    let interval_s = interval_s.unwrap_or(kind.usual_interval_s());
+    let input = Input { topic, field, unit, interval_s, map, kind, also, availability, command };
     input.check(name)?;
     let Settings { broker, inputs, .. } = Settings::now(&mqtt).await?;
     check_is_no_loop(&broker, name, &input)?;

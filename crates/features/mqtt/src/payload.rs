@@ -23,31 +23,33 @@ pub(crate) fn number(
     field: Option<&str>,
     map: &BTreeMap<String, f64>,
 ) -> Result<Option<f64>, Fault> {
+    let word = word(payload, field)?;
+    of_text(&word, map).map_err(|()| {
+        let (shown, flag) = (quoted(&word), "name a field with --field");
+        Fault::Bad(match field {
+            Some(field) => format!("the field {} is not a number: {shown}; {MAP}", quoted(field)),
+            None if word.starts_with('{') => format!("the message {shown} is not a number; {flag}"),
+            None => format!("the message {shown} is not a number; {MAP}"),
+        })
+    })
+}
+
+/// The text that `payload` is, or that its `field` has.
+pub(crate) fn word(payload: &[u8], field: Option<&str>) -> Result<String, Fault> {
     if payload.len() > PAYLOAD_BYTES_MAX {
         return Err(Fault::Bad(format!("the message has more than {PAYLOAD_BYTES_MAX} bytes")));
     }
     let text = String::from_utf8_lossy(payload);
     // Firmware in C often sends the end of its string along.
     let text = text.trim_start_matches('\u{feff}').trim_end_matches('\0').trim();
-    let Some(field) = field else {
-        let flag = if text.starts_with('{') { "name a field with --field" } else { MAP };
-        let fault =
-            |()| Fault::Bad(format!("the message {} is not a number; {flag}", quoted(text)));
-        return of_text(text, map).map_err(fault);
-    };
+    let Some(field) = field else { return Ok(text.to_owned()) };
     let json: Value = serde_json::from_str(text)
         .or_else(|_| serde_json::from_str(&quote_bare_words(text)))
         .map_err(|_| Fault::Bad(format!("the message {} is not JSON", quoted(text))))?;
     let value = find(&json, field).map(text_of).ok_or_else(|| {
         Fault::Absent(format!("the message {} has no field {}", quoted(text), quoted(field)))
     })?;
-    of_text(value.trim(), map).map_err(|()| {
-        Fault::Bad(format!(
-            "the field {} is not a number: {}; {MAP}",
-            quoted(field),
-            quoted(&value)
-        ))
-    })
+    Ok(value.trim().to_owned())
 }
 
 /// A string without its quotes, or any other value as JSON.
@@ -55,7 +57,7 @@ pub(crate) fn text_of(value: &Value) -> String {
     value.as_str().map_or_else(|| value.to_string(), str::to_owned)
 }
 
-/// The empty text is neither a value nor a fault: Zigbee2MQTT sends it after each press of a button.
+/// The empty text is neither a value nor a fault: older versions of Zigbee2MQTT send it after each press of a button.
 fn of_text(text: &str, map: &BTreeMap<String, f64>) -> Result<Option<f64>, ()> {
     let text = text.to_lowercase();
     let mapped = map.iter().find(|(word, _)| word.to_lowercase() == text);

@@ -2,23 +2,21 @@
 
 use crate::{
     Trouble,
-    connection::{self, Message, Receiver, Sender},
+    connection::{self, Link, Login, Message, Receiver, Sender},
     discovery::{OFFLINE, ONLINE, Topics},
     holder::Holder,
     outbox::{Outbox, SERIES_MAX},
+    settings::Settings,
+    subscriptions::{Subscriptions, Wanted},
 };
 use parking_lot::Mutex;
-use rumqttc::Publish;
-use std::{
-    collections::{BTreeMap, BTreeSet},
-    convert::Infallible,
-    mem,
-    time::Duration,
-};
+use std::{collections::BTreeSet, convert::Infallible, mem, time::Duration};
 use tokio::time::sleep;
 
 /// Between two rounds of messages.
 const ROUND: Duration = Duration::from_millis(500);
+/// The most leftover subscriptions that one round ends.
+const STRAYS_MAX: usize = 64;
 
 /// The news that the receiving half has for the sending half.
 #[derive(Default)]
@@ -27,6 +25,8 @@ struct Heard {
     wants_all: bool,
     /// The series whose configs the broker had already.
     announced: BTreeSet<String>,
+    /// Topics that the session still has from inputs that were removed.
+    strays: BTreeSet<String>,
 }
 
 struct Session<'a> {
@@ -40,43 +40,79 @@ pub(crate) async fn run(
     holder: &Holder<'_>,
     well: impl Fn(Option<Trouble>),
 ) -> Result<Infallible, Trouble> {
-    let (mqtt, broker) = (holder.mqtt, holder.settings.borrow().broker.clone());
+    let Holder { mqtt, settings, inbox } = holder;
+    let Settings { broker, session: id, .. } = settings.borrow().clone();
     let topics = Topics::new(&mqtt.node.realm.id(), &broker);
-    let will = Message { topic: topics.status(), payload: OFFLINE.into() };
-    // All holders have one id, so the broker itself ends the connection of a holder that hangs.
-    let (sender, receiver) = connection::open(mqtt, &broker, &topics.id, Some(will)).await?;
+    // All holders have one client id, so the broker itself ends the connection of a holder that hangs.
+    let open = || {
+        let will = Message { topic: topics.status(), payload: OFFLINE.into() };
+        connection::open(mqtt, &broker, &topics.id, Login::Lasting { will })
+    };
+    let mut link = open().await?;
+    if link.is_resumed && !inbox.continues(&id) {
+        drop(link);
+        connection::end_session(mqtt, &broker, &topics.id).await?;
+        link = open().await?;
+    }
+    let Link { sender, mut receiver, is_resumed } = link;
+    let _connected = inbox.connect(id, is_resumed);
+
     let session = Session { holder, topics, heard: Mutex::default() };
-    tokio::select! {
+    let ended = tokio::select! {
         // If the connection fails, the receiving half knows why.
         biased;
-        ended = session.receive(receiver) => ended,
+        ended = session.receive(&mut receiver) => ended,
+        ended = session.acknowledge(&sender) => ended,
         ended = session.send(&sender, well) => ended,
+    };
+    if receiver.is_stuck() {
+        inbox.abandon_session();
     }
+    ended
 }
 
 impl Session<'_> {
-    async fn receive(&self, mut receiver: Receiver) -> Result<Infallible, Trouble> {
+    async fn receive(&self, receiver: &mut Receiver) -> Result<Infallible, Trouble> {
         let (birth, status) = (self.topics.birth(), self.topics.status());
         loop {
-            let Publish { topic, payload, retain, .. } = receiver.next().await?;
-            let topic = String::from_utf8_lossy(&topic);
-            let says = |at: &str, word: &str| topic == at && payload == word;
-            // The broker sets this flag only on a message from before the subscription. Its age is unknown.
-            if retain {
-                let mut heard = self.heard.lock();
+            let message = receiver.next().await?;
+            let topic = String::from_utf8_lossy(&message.topic);
+            let is_input = self.is_input(&topic);
+            if is_input {
+                self.holder.inbox.put(&message);
+            } else {
+                self.holder.inbox.discard(&message);
+            }
+
+            let mut heard = self.heard.lock();
+            let says = |at: &str, word: &str| topic == at && message.payload == word;
+            // The broker sets this flag only on a message from before the subscription.
+            if message.retain {
                 if heard.announced.len() < SERIES_MAX {
-                    heard.announced.extend(self.topics.announced(&topic, &payload));
+                    heard.announced.extend(self.topics.announced(&topic, &message.payload));
                 }
             } else if says(&birth, ONLINE) || says(&status, OFFLINE) {
-                self.heard.lock().wants_all = true;
-            } else if !payload.is_empty() && self.is_input(&topic) {
-                self.holder.inbox.put(&topic, &payload);
+                heard.wants_all = true;
+            } else if !is_input && !self.topics.is_config(&topic) && heard.strays.len() < STRAYS_MAX
+            {
+                heard.strays.insert(topic.into_owned());
             }
         }
     }
 
     fn is_input(&self, topic: &str) -> bool {
-        self.holder.settings.borrow().inputs.values().any(|input| input.topic == topic)
+        let settings = self.holder.settings.borrow();
+        settings.inputs.values().any(|input| input.topics().any(|it| it == topic))
+    }
+
+    async fn acknowledge(&self, sender: &Sender) -> Result<Infallible, Trouble> {
+        loop {
+            let packets = self.holder.inbox.due_acknowledgements().await;
+            sender.acknowledge(&packets).await?;
+            // Nothing answers an acknowledgement. But a broker works in order, so any later answer proves its arrival.
+            sender.unsubscribe(&self.topics.unused()).await?;
+            self.holder.inbox.mark_acknowledged(&packets);
+        }
     }
 
     async fn send(
@@ -85,11 +121,15 @@ impl Session<'_> {
         well: impl Fn(Option<Trouble>),
     ) -> Result<Infallible, Trouble> {
         let Holder { mqtt, settings, inbox } = self.holder;
-        let (mut outbox, mut subscribed) = (Outbox::new(&mqtt.node.realm), BTreeMap::new());
+        let (mut outbox, mut subscriptions) =
+            (Outbox::new(&mqtt.node.realm), Subscriptions::default());
         self.heard.lock().wants_all = true;
         loop {
-            let refused = self.subscribe(sender, &mut subscribed).await?;
-            let Heard { wants_all, announced } = mem::take(&mut *self.heard.lock());
+            let wanted =
+                Wanted::new(&self.topics, &settings.borrow().inputs, &inbox.flooded_topics());
+            let strays = mem::take(&mut self.heard.lock().strays);
+            let refused = subscriptions.update(sender, wanted, strays).await?;
+            let Heard { wants_all, announced, .. } = mem::take(&mut *self.heard.lock());
             announced.into_iter().for_each(|series| outbox.inherit(series));
             if wants_all {
                 outbox.repeat();
@@ -102,29 +142,5 @@ impl Session<'_> {
             well(refused.or_else(|| inbox.flood(&settings.borrow().inputs)));
             sleep(ROUND).await;
         }
-    }
-
-    /// Makes the subscriptions match the inputs. `subscribed` says of each topic whether the broker allowed it.
-    async fn subscribe(
-        &self,
-        sender: &Sender,
-        subscribed: &mut BTreeMap<String, bool>,
-    ) -> Result<Option<Trouble>, Trouble> {
-        let mut wanted =
-            BTreeSet::from([self.topics.birth(), self.topics.status(), self.topics.configs()]);
-        wanted
-            .extend(self.holder.settings.borrow().inputs.values().map(|input| input.topic.clone()));
-        let unwanted: Vec<_> =
-            subscribed.extract_if(.., |topic, _| !wanted.contains(topic)).collect();
-        for (topic, _) in unwanted {
-            sender.unsubscribe(&topic).await?;
-        }
-        wanted.retain(|topic| !subscribed.contains_key(topic));
-        for topic in wanted {
-            let is_allowed = sender.subscribe(&topic).await?;
-            subscribed.insert(topic, is_allowed);
-        }
-        let refused = subscribed.iter().find(|(_, is_allowed)| !**is_allowed);
-        Ok(refused.map(|(topic, _)| connection::refused(topic)))
     }
 }

@@ -90,11 +90,20 @@ fn check_base(topic: &str) -> Result<()> {
 /// The entries that wrote the broker and its credential. If either changes, the holder connects anew.
 pub(crate) type Revision = [u64; 2];
 
+/// Tells the realm's session at a broker from an abandoned one, whose messages may be weeks old.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct SessionId {
+    address: String,
+    /// The entry since which the realm has had a broker without a break.
+    since: u64,
+}
+
 /// All that the holder of the lease goes by.
 #[derive(Clone, Debug, PartialEq)]
 pub(crate) struct Settings {
     pub(crate) broker: Broker,
     pub(crate) revision: Revision,
+    pub(crate) session: SessionId,
     pub(crate) inputs: Inputs,
 }
 
@@ -124,8 +133,10 @@ impl Settings {
             None => 0,
         };
         let revision = [entry.revision, credential];
-        let mut inputs = input::read(view)?;
-        inputs.retain(|_, input| !broker.is_own(&input.topic));
-        Ok(Some(Self { broker, revision, inputs }))
+        let mut inputs = input::inputs(view)?;
+        inputs.retain(|_, input| !input.topics().any(|topic| broker.is_own(topic)));
+        let since = kv::get(view, BROKER)?.map_or(0, |stored| stored.create);
+        let session = SessionId { address: broker.address.clone(), since };
+        Ok(Some(Self { broker, revision, session, inputs }))
     }
 }

@@ -1,7 +1,9 @@
 //! The state of the connection in words. The holder writes a report into the realm, so all nodes say the same.
 
 use crate::{
-    Broker, Input, Mqtt, input, problems,
+    Broker, Input, Mqtt, input,
+    ledger::Ledger,
+    problems,
     settings::{Revision, Settings},
 };
 use althing_context::records::{self, Record};
@@ -13,7 +15,7 @@ use althing_protocol::{Error, Kind, MessageParts, Result};
 use althing_realm::{Freshness, View, blocking};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 pub(crate) const LEASE: &str = "althing/mqtt";
 pub(crate) const REPORT: &str = "/.althing/nodes/mqtt";
@@ -29,6 +31,9 @@ pub struct Status {
     pub broker: Option<Broker>,
     /// The topics that become series, by `DEVICE/NAME`.
     pub inputs: BTreeMap<String, Input>,
+    /// The inputs whose last value came with QoS 1. The broker keeps their messages while no node is connected.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub reliable: BTreeSet<String>,
     /// The number of the member that has the lease.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub member: Option<u64>,
@@ -154,18 +159,24 @@ impl Mqtt {
         let NodeContext { realm, key, .. } = &self.node;
         let view = realm.view(read).await?;
         let at = view.clone();
-        let (settings, report) =
-            blocking(move || Ok((Settings::read(&at), records::get::<Report>(&at, REPORT)?)))
-                .await?;
-        let Settings { broker, revision, inputs } = match settings.map_err(Trouble::from) {
+        let (settings, report, ledger) = blocking(move || {
+            Ok((Settings::read(&at), records::get::<Report>(&at, REPORT)?, Ledger::read(&at)?))
+        })
+        .await?;
+        let Settings { broker, revision, inputs, .. } = match settings.map_err(Trouble::from) {
             Ok(Some(settings)) => settings,
             failed => {
                 let state = if failed.is_ok() { State::Off } else { State::Failing };
                 return Ok(Status { state, trouble: failed.err(), ..Status::default() });
             }
         };
-        let mut status =
-            Status { state: State::Connecting, broker: Some(broker), inputs, ..Status::default() };
+        let mut status = Status {
+            state: State::Connecting,
+            broker: Some(broker),
+            inputs,
+            reliable: ledger.reliable,
+            ..Status::default()
+        };
         let report = report.and_then(|entry| entry.record.ok());
         if let Some(report) = report.filter(|report| report.revision == revision) {
             status.state = if report.is_connected { State::Connected } else { State::Failing };

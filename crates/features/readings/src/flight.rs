@@ -1,7 +1,8 @@
 //! Readings on their way into the realm.
 
 use crate::newest::Newest;
-use crate::submit::submit;
+use crate::store::fenced_transactions;
+use crate::submit::submit_transactions;
 use crate::waiting::Waiting;
 use crate::{Recorder, claim, list};
 use althing_operations::{Freshness, task::spawn};
@@ -24,6 +25,7 @@ impl Flight {
         let realm = Arc::clone(&of.realm);
         let secret = of.secret.clone();
         let wish = of.wish.clone();
+        let fence = of.fence.clone();
         let mut taken = load.clone();
         let task = spawn(async move {
             let (node, known) = match node {
@@ -38,7 +40,8 @@ impl Flight {
             taken.newest.retain(|name, newest| {
                 known.get(name).is_none_or(|it| newest.time_us > it.time_us || it.time_us > now_us)
             });
-            submit(&realm, &secret, taken.writes(&node)).await?;
+            let transactions = fenced_transactions(taken.writes(&node), fence.as_ref());
+            submit_transactions(&realm, &secret, transactions).await?;
             Ok((node, known))
         });
         Self { task: AbortOnDropHandle::new(task), load }

@@ -3,6 +3,7 @@
 use crate::api;
 use crate::chart::Stretch;
 use crate::cycle;
+use crate::gaps::{self, Gap};
 use crate::run::{self, Item, Point, Row, Run};
 use crate::series::{DAY_US, HISTORY, HOUR_US, Level, MINUTE_US, Series};
 use crate::store;
@@ -59,6 +60,9 @@ pub struct HistoryOutput {
     pub min: Vec<Option<f64>>,
     /// The maximum of each row.
     pub max: Vec<Option<f64>>,
+    /// The periods in which no node was listening, so that messages of the device may have been lost.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub gaps: Vec<Gap>,
 }
 
 pub(crate) fn operation(realm: &Arc<Realm>) -> Operation {
@@ -101,7 +105,8 @@ fn history(view: &View, series: &Series, input: &HistoryInput) -> Result<History
     let now_us = store::now_us();
     let span = Span::of(input, now_us)?;
     let stretches = Reader { view, series, found: Vec::new(), rows: 0 }.read(&span)?;
-    let chart = HistoryOutput::of(&stretches, span.step_us, span.to_us.min(now_us));
+    let mut chart = HistoryOutput::of(&stretches, span.step_us, span.to_us.min(now_us));
+    chart.mark(gaps::within(view, series, span.from_us..span.to_us)?);
     Ok(HistoryOutput { series: series.to_string(), step_us: span.step_us, ..chart })
 }
 

@@ -8,6 +8,7 @@
 //!                        /readings-history/NODE/PLUGIN/NAME/raw/...     points of an hour
 //!                                                          /minute/...  rows of a day
 //!                                                          /hour/...    rows of thirty days
+//!                                                          /gaps        when nobody was listening
 //! ```
 //!
 //! The measuring node writes readings, closes hours and deletes expired history. Every node answers queries. A chart
@@ -28,6 +29,7 @@ mod cycle;
 mod draft;
 mod feed;
 mod flight;
+mod gaps;
 mod history;
 mod import;
 mod intake;
@@ -52,12 +54,13 @@ mod waiting;
 pub use access::{grant_at, grants, missing_grant_at, missing_grants};
 pub use claim::{MQTT_IN, node_name};
 pub use feed::{Feed, NewReadings};
+pub use gaps::Gap;
 pub use history::HistoryOutput;
 pub use import::Imported;
 pub use keep::{Keep, KeepOutput};
 pub use list::{Readings, current, need};
-pub use lookup::{each_series, reading};
-pub use measurement::{Measurement, Quality};
+pub use lookup::{each_series, reading, readings_of};
+pub use measurement::{AHEAD_US_MAX, Measurement, Quality};
 pub use newest::{QualityShown, Reading};
 pub use recorder::Recorder;
 pub use sensors::{NODE_SERIES_MAX, PLUGIN_SERIES_MAX};

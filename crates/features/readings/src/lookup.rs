@@ -1,7 +1,9 @@
 //! Single readings, for features that compare them with limits. These functions read the disk.
 
+use crate::measurement::AHEAD_US_MAX;
 use crate::newest::{Newest, QualityShown, Reading};
-use crate::series::Series;
+use crate::run::{self, Point, Run};
+use crate::series::{HOUR_US, Level, Series};
 use crate::unit::Conversion;
 use crate::{cycle, list, store};
 use althing_protocol::Result;
@@ -15,6 +17,16 @@ pub fn reading(view: &View, series: &Series) -> Result<Option<Reading>> {
     Ok(newest.map(|newest| Reading::new(series.clone(), newest, store::now_us())))
 }
 
+/// The newest readings of `node`.
+pub fn readings_of(view: &View, node: &str) -> Result<Vec<Reading>> {
+    let (mut readings, now_us) = (Vec::new(), store::now_us());
+    list::each(view, node, |series, newest, _| {
+        readings.push(Reading::new(series, newest, now_us));
+        Ok(())
+    })?;
+    Ok(readings)
+}
+
 /// Hands each series that has a reading to `take`, in order.
 pub fn each_series(view: &View, mut take: impl FnMut(Series)) -> Result<()> {
     list::each(view, "", |series, _, _| {
@@ -24,30 +36,48 @@ pub fn each_series(view: &View, mut take: impl FnMut(Series)) -> Result<()> {
 }
 
 impl Reading {
-    /// The last value of the series after `after_us` that `is_wanted`, among those of the open hour.
-    pub fn find_since(
-        &self,
-        view: &View,
-        after_us: u64,
-        is_wanted: impl Fn(&Self) -> bool,
-    ) -> Result<Option<Self>> {
+    /// The values of the series after `after_us`, the oldest first. Looks back at most an hour from this reading.
+    pub fn values_since(&self, view: &View, after_us: u64) -> Result<Vec<Self>> {
+        let after_us = after_us.max(self.time_us.saturating_sub(HOUR_US));
+        let series = Series {
+            node: self.node.clone(),
+            plugin: self.plugin.clone(),
+            name: self.name.clone(),
+        };
+        // Damage must not stop alarms and automations. The history query reports it.
+        let mut closed = Vec::new();
+        for hour in after_us / HOUR_US..=self.time_us / HOUR_US {
+            if let Some(stored) = store::get(view, &Level::Raw.key(&series, hour * HOUR_US))? {
+                closed.extend(run::decode::<Point>(&stored.value).unwrap_or_default());
+            }
+        }
+        let mut open = Vec::new();
         let name = format!("{}/{}", self.plugin, self.name);
-        let mut found = None;
-        let mut past = Self { quality: QualityShown::Good, stale: false, ..self.clone() };
-        let start = cycle::key(&self.node, after_us);
+        // The times of a cycle's points may be a little ahead of its number.
+        let start = cycle::key(&self.node, after_us.saturating_sub(AHEAD_US_MAX));
         store::each(view, &cycle::prefix(&self.node), Some(&start), |_, stored| {
-            // A damaged cycle must not stop the alarms. The history query reports it.
-            let _ = cycle::decode(&stored.value, Some(&name), |_, run| {
-                past.unit = run.head.unit;
-                for point in run.items.iter().filter(|point| point.time_us > after_us) {
-                    past.value = Some(point.value);
-                    past.time_us = point.time_us;
-                    found = is_wanted(&past).then(|| past.clone()).or(found.take());
-                }
-            });
+            let _ = cycle::decode(&stored.value, Some(&name), |_, run| open.push(run));
             Ok(ControlFlow::Continue(()))
         })?;
-        Ok(found)
+
+        let mut values = Vec::new();
+        for Run { head, items } in run::merge(closed, open) {
+            for Point { time_us, value } in items {
+                if after_us < time_us && time_us <= self.time_us {
+                    values.push(Self {
+                        value: Some(value),
+                        unit: head.unit.clone(),
+                        quality: QualityShown::Good,
+                        reason: None,
+                        time_us,
+                        stale: false,
+                        offline: false,
+                        ..self.clone()
+                    });
+                }
+            }
+        }
+        Ok(values)
     }
 
     /// The value in `unit`. None if there is no value, or the two units measure different things.

@@ -11,7 +11,7 @@ pub(crate) const INTERVAL_US: std::ops::RangeInclusive<u64> = 100_000..=31 * 24 
 /// A measurement that is older comes too late.
 const AGE_US_MAX: u64 = HOUR_US;
 /// Two clocks of one machine never differ by more.
-pub(crate) const AHEAD_US_MAX: u64 = 10_000_000;
+pub const AHEAD_US_MAX: u64 = 10_000_000;
 
 /// A value that a plugin measured, or the reason why there is none.
 #[derive(Clone, Debug, PartialEq)]
@@ -43,6 +43,8 @@ pub enum Quality {
     Uncertain(String),
     /// There is no value, for this reason.
     Bad(String),
+    /// There is no value, because the device is known to be gone. Unlike a failed read, this leaves no doubt.
+    Offline,
 }
 
 impl Measurement {
@@ -58,7 +60,7 @@ impl Measurement {
 
     /// The value, if there is one.
     pub(crate) fn present(&self) -> Option<f64> {
-        self.value.filter(|_| !matches!(self.quality, Quality::Bad(_)))
+        self.value.filter(|_| !matches!(self.quality, Quality::Bad(_) | Quality::Offline))
     }
 
     /// What the history keeps of it.
@@ -106,7 +108,7 @@ impl Measurement {
             ));
         }
         match (&self.quality, self.value) {
-            (Quality::Bad(_), _) => None,
+            (Quality::Bad(_) | Quality::Offline, _) => None,
             (_, Some(value)) if value.is_finite() => None,
             (_, Some(value)) => Some(format!("the value {value} is not a finite number")),
             (_, None) => Some("it has no value, but its quality is not `bad`".into()),

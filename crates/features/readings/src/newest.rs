@@ -22,6 +22,8 @@ pub(crate) struct Newest {
     pub(crate) interval_us: u64,
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     simulated: bool,
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    offline: bool,
 }
 
 /// Whether a value can be trusted.
@@ -40,8 +42,9 @@ impl From<&Measurement> for Newest {
     fn from(measured: &Measurement) -> Self {
         let (quality, reason) = match &measured.quality {
             Quality::Good => (QualityShown::Good, None),
-            Quality::Uncertain(reason) => (QualityShown::Uncertain, Some(reason)),
-            Quality::Bad(reason) => (QualityShown::Bad, Some(reason)),
+            Quality::Uncertain(reason) => (QualityShown::Uncertain, Some(reason.as_str())),
+            Quality::Bad(reason) => (QualityShown::Bad, Some(reason.as_str())),
+            Quality::Offline => (QualityShown::Bad, Some("the device is offline")),
         };
         Self {
             value: measured.present(),
@@ -51,6 +54,7 @@ impl From<&Measurement> for Newest {
             time_us: measured.time_us,
             interval_us: measured.interval_us,
             simulated: measured.simulated,
+            offline: measured.quality == Quality::Offline,
         }
     }
 }
@@ -67,10 +71,11 @@ impl Newest {
 
     /// The measurement that gave this reading.
     pub(crate) fn measurement(self, plugin: &str, name: &str) -> Measurement {
-        let Self { value, unit, quality, reason, time_us, interval_us, simulated } = self;
+        let Self { value, unit, quality, reason, time_us, interval_us, simulated, offline } = self;
         let quality = match quality {
             QualityShown::Good => Quality::Good,
             QualityShown::Uncertain => Quality::Uncertain(reason.unwrap_or_default()),
+            QualityShown::Bad if offline => Quality::Offline,
             QualityShown::Bad => Quality::Bad(reason.unwrap_or_default()),
         };
         let plugin = plugin.into();
@@ -112,6 +117,9 @@ pub struct Reading {
     pub simulated: bool,
     /// Whether three measurements have been missed since this one.
     pub stale: bool,
+    /// Whether the device is known to be gone. The quality is then `bad`.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub offline: bool,
 }
 
 impl Reading {
@@ -129,6 +137,7 @@ impl Reading {
             time_us: newest.time_us,
             interval_us: newest.interval_us,
             simulated: newest.simulated,
+            offline: newest.offline,
         }
     }
 }

@@ -3,6 +3,7 @@
 use crate::close;
 use crate::cycle;
 use crate::flight::Flight;
+use crate::gaps::{self, Gap};
 use crate::intake;
 use crate::measurement::Measurement;
 use crate::sensors::Sensors;
@@ -10,7 +11,7 @@ use crate::series::{HOUR_US, Series};
 use crate::store;
 use crate::waiting::Waiting;
 use althing_operations::{Freshness, task::spawn};
-use althing_protocol::{Error, Kind, Result, SecretKey};
+use althing_protocol::{Error, Kind, Result, SecretKey, v1};
 use althing_realm::{CLOCK_US_MIN, Lead, Realm};
 use std::sync::Arc;
 use std::time::Duration;
@@ -30,6 +31,8 @@ pub struct Recorder {
     pub(crate) realm: Arc<Realm>,
     pub(crate) secret: SecretKey,
     pub(crate) wish: String,
+    /// Readings are written only while this holds.
+    pub(crate) fence: Option<v1::Condition>,
     state: Mutex<State>,
 }
 
@@ -54,14 +57,36 @@ impl Recorder {
     /// A recorder for the node that signs with `secret`. Its series begin with a name based on `node`. It keeps the
     /// first name it got, even if the machine is renamed.
     pub fn open(realm: Arc<Realm>, secret: SecretKey, node: String) -> Self {
-        Self { realm, secret, wish: node, state: Mutex::default() }
+        Self { realm, secret, wish: node, fence: None, state: Mutex::default() }
     }
 
     /// A recorder for series that begin with `name`, which belongs to no machine. The caller makes sure that only one
     /// node at a time records under the name.
     pub fn under(realm: Arc<Realm>, secret: SecretKey, name: String) -> Self {
         let state = Mutex::new(State { node: Some(name.clone()), ..State::default() });
-        Self { realm, secret, wish: name, state }
+        Self { realm, secret, wish: name, fence: None, state }
+    }
+
+    /// Writes readings only while `fence` holds. So a node that has been replaced cannot overwrite newer ones.
+    pub fn fenced(self, fence: v1::Condition) -> Self {
+        Self { fence: Some(fence), ..self }
+    }
+
+    /// Queues the value of any other key. It is written in one entry with the last of the queued measurements.
+    pub async fn attach(&self, key: &str, value: Vec<u8>) {
+        self.state.lock().await.waiting.attached.insert(key.to_owned(), value);
+    }
+
+    /// Queues a note that each of `series` may lack values during `gap`.
+    ///
+    /// # Errors
+    /// `unavailable` when the realm has stopped.
+    pub async fn note_gap(&self, series: Vec<Series>, gap: Gap) -> Result<()> {
+        let view = self.realm.view(Freshness::Local).await?;
+        let noted = move || series.iter().map(|one| gaps::with(&view, one, gap)).collect();
+        let values: Vec<_> = store::blocking(noted).await?;
+        self.state.lock().await.waiting.attached.extend(values);
+        Ok(())
     }
 
     /// Records the measurements of one cycle. On success they are durable. Call it every cycle, even if nothing was

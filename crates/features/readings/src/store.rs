@@ -70,6 +70,14 @@ pub(crate) fn changing(view: &View, writes: Vec<Write>) -> Result<Vec<Write>> {
 
 /// The writes as few transactions, in order. Each is done as a whole or not at all.
 pub(crate) fn transactions(writes: Vec<Write>) -> Vec<v1::Instruction> {
+    fenced_transactions(writes, None)
+}
+
+/// As [`transactions`], and each takes effect only while `fence` holds.
+pub(crate) fn fenced_transactions(
+    writes: Vec<Write>,
+    fence: Option<&v1::Condition>,
+) -> Vec<v1::Instruction> {
     let mut transactions = Vec::new();
     let mut txn = v1::Txn::default();
     let mut bytes = 0;
@@ -88,5 +96,9 @@ pub(crate) fn transactions(writes: Vec<Write>) -> Vec<v1::Instruction> {
         });
     }
     transactions.push(txn);
-    transactions.iter().filter(|txn| !txn.success.is_empty()).map(sys::txn).collect()
+    transactions.retain(|txn| !txn.success.is_empty());
+    for txn in &mut transactions {
+        txn.conditions.extend(fence.cloned());
+    }
+    transactions.iter().map(sys::txn).collect()
 }

@@ -13,7 +13,16 @@ const ENTRY_BYTES_MAX: usize = limits::ENVELOPE_BYTES_MAX - (64 << 10);
 /// # Errors
 /// `conflict` when a key is not what a write depends on; else what the realm says. Some may be written.
 pub(crate) async fn submit(realm: &Realm, secret: &SecretKey, writes: Vec<Write>) -> Result<()> {
-    let mut left = transactions(writes).into_iter().peekable();
+    submit_transactions(realm, secret, transactions(writes)).await
+}
+
+/// As [`submit`], for writes that are already packed.
+pub(crate) async fn submit_transactions(
+    realm: &Realm,
+    secret: &SecretKey,
+    transactions: Vec<v1::Instruction>,
+) -> Result<()> {
+    let mut left = transactions.into_iter().peekable();
     while let Some(first) = left.next() {
         let mut bytes = first.args.len();
         let mut entry = vec![first];

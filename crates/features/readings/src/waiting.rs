@@ -21,11 +21,13 @@ pub(crate) struct Waiting {
     /// The size of the cycles.
     pub(crate) bytes: usize,
     pub(crate) newest: BTreeMap<String, Newest>,
+    /// Other values by their key. They are written with the last of the cycles, and never before it.
+    pub(crate) attached: BTreeMap<String, Vec<u8>>,
 }
 
 impl Waiting {
     pub(crate) fn is_empty(&self) -> bool {
-        self.cycles.is_empty() && self.newest.is_empty()
+        self.cycles.is_empty() && self.newest.is_empty() && self.attached.is_empty()
     }
 
     /// Adds a cycle. Returns how many old ones were dropped to make room.
@@ -51,6 +53,9 @@ impl Waiting {
             load.cycles.extend(self.cycles.pop_front());
         }
         self.bytes -= load.bytes;
+        if self.cycles.is_empty() {
+            load.attached = std::mem::take(&mut self.attached);
+        }
         load
     }
 
@@ -59,6 +64,7 @@ impl Waiting {
         let later = std::mem::replace(self, load);
         self.bytes += later.bytes;
         self.cycles.extend(later.cycles);
+        self.attached.extend(later.attached);
         self.push(None, later.newest)
     }
 
@@ -66,7 +72,8 @@ impl Waiting {
         let cycles = self.cycles.iter().map(|(at, value)| (cycle::key(node, *at), value.clone()));
         let key = |name: &str| format!("{READINGS}{node}/{name}");
         let newest = self.newest.iter().map(|(name, newest)| (key(name), newest.to_json()));
-        cycles.chain(newest).map(|(key, value)| Write::put(key, value)).collect()
+        let all = cycles.chain(newest).chain(self.attached.clone());
+        all.map(|(key, value)| Write::put(key, value)).collect()
     }
 }
 

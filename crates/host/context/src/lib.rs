@@ -6,6 +6,7 @@
 //!                          └─> NodeContext    the realm, the node's key, tasks, leases, the leader's work
 //!
 //!   records                              the JSON that a feature stores, with a version
+//!   titles                               the names that people give to things
 //!   Follower                             reads the log, a page at a time
 //! ```
 //!
@@ -19,6 +20,7 @@ pub mod lease;
 mod problem;
 pub mod records;
 mod task;
+pub mod titles;
 pub mod words;
 pub mod zone;
 

@@ -225,7 +225,10 @@ fn failing(facts: &Facts, silence: &Silence) -> Option<Problem> {
     let reason = reason.as_ref().filter(|_| has_lasted(facts, silence))?;
     let since = words::time(*since_us, facts.now_us);
     let (remedy, command) = match node == althing_mqtt::NODE {
-        true => ("Compare the device's messages with the input.", "althing mqtt".into()),
+        true => (
+            "Check the device's power and connection. If it is online, compare its messages with the input.",
+            "althing mqtt".into(),
+        ),
         false => (
             "Check the sensor and its wires. The log of the plugin may say more.",
             format!("althing plugins log {plugin}"),

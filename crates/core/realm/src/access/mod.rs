@@ -12,7 +12,7 @@ pub use visible::Visible;
 use crate::{GrantTable, Realm};
 use althing_machine::Subject;
 use althing_operations::{Authority, Caller, Context};
-use althing_protocol::{PublicKey, RequiredGrant, Result, SYS, is_prefix};
+use althing_protocol::{Error, PublicKey, RequiredGrant, Result, SYS, is_prefix};
 use joins::Joins;
 use std::sync::Arc;
 
@@ -131,6 +131,24 @@ pub fn is_shown<'a>(
     now_us: u64,
 ) -> bool {
     shown_since(table, subject.into(), need, now_us, &Joins::UNKNOWN).is_some()
+}
+
+/// The rule of a [`ReadCheck`] about the records of nodes, for a read of the single key `path`.
+///
+/// # Errors
+/// `denied` if the key is such a record, and the caller may not read the log.
+pub fn check_record_of_nodes(realm: &Realm, context: &Context, path: &[u8]) -> Result<()> {
+    if !path.starts_with(OF_NODES) {
+        return Ok(());
+    }
+    let check = ReadCheck::of(realm, context, RequiredGrant::new(SYS, "get").at(path))?;
+    check.present(path).map(drop).ok_or_else(|| {
+        Error::denied(format!(
+            "key {}: is a record of the nodes, which may contain other people's private data; only callers \
+             with sys/log_read may read it",
+            path.escape_ascii()
+        ))
+    })
 }
 
 /// Whether an exclusive grant keeps any reader from the key `path`.

@@ -32,6 +32,7 @@ fn value(value: f64) -> Reading {
         interval_us: INTERVAL_MS * 1_000,
         simulated: false,
         stale: false,
+        offline: false,
     }
 }
 

@@ -5,7 +5,8 @@ use crate::api::NameInput;
 use althing_context::Feature as _;
 use althing_operations::{GrantTemplate, Nothing, Operation, RequiredGrant};
 use althing_protocol::{Kind, Result, SYS, sys, v1};
-use althing_realm::Freshness;
+use althing_readings::{Measurement, Quality, Recorder};
+use althing_realm::{Freshness, now_us};
 use althing_test_host::{key, refused, until};
 use serde_json::{Value, json};
 use std::sync::{Arc, Mutex};
@@ -13,6 +14,7 @@ use std::sync::{Arc, Mutex};
 const SET: &str = "action:automation.set.v1";
 const REMOVE: &str = "action:automation.remove.v1";
 const AUTHOR: u8 = 2;
+const HOUR_US: u64 = 3_600_000_000;
 
 type Plug = Mutex<Vec<String>>;
 
@@ -70,6 +72,11 @@ impl World {
         all.into_iter().filter(|(_, grant)| grant.method == method).map(|(id, _)| id).collect()
     }
 
+    async fn automation_owes_nothing(&self) {
+        until("the record", async || self.automation_as(FOUNDER).await.unwrap()["owes"] == false)
+            .await;
+    }
+
     async fn automation_fails(&self, words: &str) {
         let has_failed =
             |shown: Value| shown["failure"].as_str().is_some_and(|it| it.contains(words));
@@ -109,10 +116,18 @@ async fn an_automation_has_the_rights_of_its_author_at_each_act() {
     world.call_as(AUTHOR, SET, cool(json!({}))).await.unwrap();
     world.measure(-9.0).await;
     has(&plug, &["on"]).await;
-    until("the record", async || world.automation_as(FOUNDER).await.unwrap()["owes"] == false)
-        .await;
+    world.automation_owes_nothing().await;
 
     world.run(sys::revoke(world.grants_for("plug").await[0])).await;
+    // No action has failed yet.
+    let problems = world.automations.problems(0).await.unwrap().present;
+    assert_eq!(problems[0].title, "The automation cool can no longer switch");
+    assert!(
+        world.automation_as(FOUNDER).await.unwrap()["denied"]
+            .as_str()
+            .unwrap()
+            .contains("sys/plug")
+    );
     world.measure(-18.0).await;
     world.automation_fails("sys/plug").await;
     let problems = world.automations.problems(0).await.unwrap().present;
@@ -140,6 +155,8 @@ async fn bad_rules_and_hostile_names_are_refused() {
         (json!({"when": {"kind": "change", "series": SERIES}}), "is a single moment"),
         (json!({"when": {"kind": "time", "at": "24:00", "until": "*:*"}}), "like 18:30"),
         (json!({"only_between": night, "zone": "../zoneinfo/UTC"}), "is a path"),
+        (json!({"only_between": {"from": "7:00", "to": "07:00"}}), "two different times"),
+        (json!({"only_if": {"series": SERIES, "above": 9, "below": 5}}), "no value meets both"),
         (json!({"gap_seconds": u64::MAX}), "31 days"),
         (json!({"on": send(&"x".repeat(9_000))}), "8 KiB"),
         (call("action:plug.set.v1", json!({"nmae": "on"})), "unknown field"),
@@ -200,19 +217,24 @@ async fn a_notice_needs_no_right_to_grant_and_names_its_switching() {
 }
 
 #[tokio::test]
-async fn a_changed_rule_still_switches_its_device_off_or_says_that_it_cannot() {
+async fn the_device_follows_a_changed_rule_or_the_history_says_that_it_cannot() {
     let (world, plug) = house().await;
     world.call(SET, cool(json!({}))).await.unwrap();
     world.measure(-9.0).await;
     has(&plug, &["on"]).await;
-    until("the record", async || world.automation_as(FOUNDER).await.unwrap()["owes"] == false)
-        .await;
+    world.automation_owes_nothing().await;
     world.call(SET, cool(json!({"on": send("1")}))).await.unwrap();
+    has(&plug, &["on", "1"]).await;
+    world.automation_owes_nothing().await;
     world.measure(-20.0).await;
-    has(&plug, &["on", "off"]).await;
+    has(&plug, &["on", "1", "off"]).await;
+    world.automation_owes_nothing().await;
+    world.call(SET, cool(json!({"on": send("1"), "off": send("0")}))).await.unwrap();
+    has(&plug, &["on", "1", "off", "0"]).await;
+    world.automation_owes_nothing().await;
 
     world.measure(-9.0).await;
-    has(&plug, &["on", "off", "1"]).await;
+    has(&plug, &["on", "1", "off", "0", "1"]).await;
     let other = world.call(SET, cool(json!({"on": send("a"), "off": send("b")}))).await.unwrap();
     assert!(other["history"][0]["text"].as_str().unwrap().contains("Switch it off yourself"));
 }
@@ -224,4 +246,56 @@ async fn a_notice_to_an_unknown_webhook_is_refused_at_once() {
     let input = json!({"text": "warm", "webhook": "nowhere"});
     let rule = cool(json!({"on": {"operation": "action:alarm.notify.v1", "input": input}}));
     assert_eq!(world.call(SET, rule).await.unwrap_err().message, "credential nowhere");
+}
+
+#[tokio::test]
+async fn a_rule_with_another_series_still_switches_its_device_off() {
+    let (world, plug) = house().await;
+    world.call(SET, cool(json!({}))).await.unwrap();
+    world.measure(-9.0).await;
+    has(&plug, &["on"]).await;
+    world.automation_owes_nothing().await;
+    let cold = json!({"value": -30, "unit": "°C", "quality": "good", "time_us": now_us(), "interval_us": HOUR_US});
+    world.run(sys::put("/readings/a/b/c", cold.to_string())).await;
+    let when = json!({"kind": "limit", "series": "a/b/c", "above": -15});
+    world.call(SET, cool(json!({"when": when}))).await.unwrap();
+    has(&plug, &["on", "off"]).await;
+}
+
+#[tokio::test]
+async fn a_value_that_came_and_went_without_a_leader_counts_once() {
+    let (mut world, plug) = house().await;
+    world.run(sys::grant(&althing_readings::grants()[0])).await;
+    world.run(sys::grant(&althing_readings::grants()[1])).await;
+    world.call(SET, cool(json!({"off": null}))).await.unwrap();
+    world.node.stop(&world.automations).await;
+    let measured = |(after_us, value)| Measurement {
+        plugin: "dht22".into(),
+        name: "temperature".into(),
+        value: Some(value),
+        unit: "°C".into(),
+        quality: Quality::Good,
+        time_us: now_us() + after_us,
+        interval_us: HOUR_US,
+        simulated: false,
+    };
+    let recorder =
+        Recorder::under(Arc::clone(&world.realm), world.node.key.clone(), "kitchen".into());
+    recorder.record([(1_000_000, -9.0), (2_000_000, -18.0)].map(measured).to_vec()).await.unwrap();
+
+    world.automations = World::start(&world.node, &world.alarms, &world.mqtt);
+    has(&plug, &["on"]).await;
+    let switchings = async |world: &World| {
+        world.automation_as(FOUNDER).await.unwrap()["history"].as_array().unwrap().len()
+    };
+    until("off", async || switchings(&world).await == 2).await;
+    world.automation_owes_nothing().await;
+    world.restart().await;
+    let when = json!({"kind": "limit", "series": SERIES, "below": 0});
+    world
+        .call(SET, cool(json!({"name": "witness", "when": when, "on": send("seen")})))
+        .await
+        .unwrap();
+    has(&plug, &["on", "seen"]).await;
+    assert_eq!(switchings(&world).await, 2);
 }

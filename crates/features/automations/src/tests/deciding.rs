@@ -4,8 +4,9 @@ use crate::automation::{Attempt, Author, Automation, State};
 use crate::decision::LastActions;
 use crate::history::{EVENTS_MAX, EventKind};
 use crate::rule::Inputs;
+use crate::shown::Fault;
 use crate::watch::last_actions;
-use althing_alarms::series::Observation::{self, Silent, Unknown, Value};
+use althing_alarms::series::Observation::{self, Pressed, Released, Silent, Unknown, Value};
 use serde_json::json;
 use std::collections::BTreeMap;
 
@@ -189,7 +190,7 @@ fn a_rule_reads_as_a_sentence() {
     let send = |payload| json!({"operation": "action:mqtt.publish.v1", "input": {"topic": "p", "payload": payload}});
     let automation = dry(json!({"for_seconds": 300, "on": send("ON"), "off": send("O\nFF")}));
     let sentence = "When a/b/c is above 65 % for 5m, send \"ON\" to \"p\"; below 55 %, send \"O\u{fffd}FF\" to \"p\". If the sensor is silent, switch off.";
-    assert_eq!(automation.shown().sentence, sentence);
+    assert_eq!(automation.shown(&BTreeMap::new()).sentence, sentence);
 }
 
 #[test]
@@ -203,7 +204,7 @@ fn a_command_for_a_board_reads_as_words() {
     ] {
         input["node"] = json!("pi");
         let on = json!({"operation": format!("action:command.{device}.v1"), "input": input});
-        let sentence = dry(json!({"on": on, "off": null})).shown().sentence;
+        let sentence = dry(json!({"on": on, "off": null})).shown(&BTreeMap::new()).sentence;
         assert_eq!(sentence, format!("When a/b/c is above 65 %, {words}."));
     }
 }
@@ -235,7 +236,7 @@ fn two_that_set_each_other_off_are_stopped_and_a_fluttering_sensor_is_not() {
         stopped.state.memory.echoes.partners.len() == 1
             && stopped.state.memory.echoes.partners[0] != stopped.rule.name
     );
-    assert!(stopped.problem().unwrap().title.ends_with("is stopped"));
+    assert!(stopped.fault(false).unwrap().problem("up", None).title.ends_with("is stopped"));
     for period in [1, 2, 4, 5] {
         let flutter = two_rules(|second, _| if second / period % 2 == 0 { 70.0 } else { 60.0 });
         assert!(flutter.iter().all(Automation::is_active), "{period}");
@@ -262,4 +263,67 @@ fn a_silent_sensor_gives_no_all_clear() {
         json!({"operation": "action:alarm.notify.v1", "input": {"text": "dry", "mqtt": true}});
     let steps = [(1, Value(70.0), ON), (2, Silent, None), (3, Value(50.0), OFF)];
     plays(&mut dry(json!({"off": notice})), &steps);
+}
+
+#[test]
+fn a_window_whose_ends_the_clock_skips_holds_on_the_day_before() {
+    let window = |at, until| dry(json!({"when": {"kind": "time", "at": at, "until": until}}));
+    let at = |time, action| (second(time), Unknown, action);
+    let restart = [
+        at("2026-03-28T00:59", ON),
+        at("2026-03-28T01:00", OFF),
+        at("2026-03-28T01:10", ON),
+        at("2026-03-29T00:59", None),
+        at("2026-03-29T01:00", None),
+        at("2026-03-30T00:00", OFF),
+    ];
+    plays(&mut window("02:10", "02:00"), &restart);
+    plays(
+        &mut window("02:10", "02:40"),
+        &[at("2026-03-28T12:00", None), at("2026-03-29T01:00", None)],
+    );
+    let repeated_hour =
+        [at("2026-10-25T00:10", ON), at("2026-10-25T00:40", OFF), at("2026-10-25T01:20", None)];
+    plays(&mut window("02:10", "02:40"), &repeated_hour);
+}
+
+#[test]
+fn each_press_runs_the_action_and_a_limit_picks_the_press() {
+    let mut bell = dry(json!({"when": {"kind": "change", "series": "a/b/c"}, "off": null}));
+    plays(
+        &mut bell,
+        &[(1, Released, None), (2, Pressed(1.0), ON), (3, Pressed(1.0), ON), (4, Released, None)],
+    );
+    let mut double =
+        dry(json!({"when": {"kind": "limit", "series": "a/b/c", "above": 1.5}, "off": null}));
+    plays(&mut double, &[(1, Pressed(1.0), None), (2, Pressed(2.0), ON), (3, Released, None)]);
+    plays(&mut double, &[(4, Pressed(2.0), ON)]);
+}
+
+#[test]
+fn a_silent_series_is_a_fault_until_it_has_a_value_again() {
+    let mut automation = dry(json!({}));
+    for (observed, fault) in
+        [(Silent, Some(Fault::Silent)), (Unknown, Some(Fault::Silent)), (Value(1.0), None)]
+    {
+        plays(&mut automation, &[(1, observed, None)]);
+        assert_eq!(automation.fault(false), fault);
+    }
+}
+
+#[test]
+fn a_rule_for_recorded_devices_reads_as_its_form() {
+    let send = |payload| json!({"operation": "action:mqtt.publish.v1", "input": {"topic": "v/set", "payload": payload}});
+    let state = json!({"topic": "t", "unit": "", "interval_s": 60, "kind": "state"});
+    let mut valve = state.clone();
+    valve["command"] = json!({"topic": "v/set", "on": "OPEN", "off": "SHUT"});
+    let devices =
+        serde_json::from_value(json!({"cellar/leak": state, "main/valve": valve})).unwrap();
+    let when = json!({"kind": "limit", "series": "mqtt-in/cellar/leak", "above": 0.5});
+    let mut automation = dry(json!({"when": when, "on": send("SHUT"), "off": null}));
+    automation.units = Inputs::default();
+    plays(&mut automation, &[(1, Value(1.0), ON)]);
+    let shown = automation.shown(&devices);
+    assert_eq!(shown.sentence, "When mqtt-in/cellar/leak is on, switch mqtt-in/main/valve off.");
+    assert_eq!(shown.history[0].text, "Switched on, because mqtt-in/cellar/leak is on.");
 }

@@ -6,10 +6,12 @@ mod tasmota;
 mod tests;
 
 use crate::{Broker, Input, Mqtt, connection, settings::Settings};
+use althing_context::titles::TITLE_CHARS_MAX;
+use althing_operations::text::on_one_line;
 use althing_protocol::Result;
 use althing_readings::transfer::plain;
-use config::Config;
-use rumqttc::Publish;
+use config::{Config, Device, is_legible};
+use rumqttc::{Publish, QoS};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
@@ -27,11 +29,11 @@ const ENTITIES_MAX: usize = 4_096;
 #[derive(Serialize, Deserialize, JsonSchema)]
 #[schemars(rename = "MqttDevices")]
 pub struct Devices {
-    /// Their sensors and switches, by `DEVICE/NAME`.
+    /// Their sensors, switches and buttons, by `DEVICE/NAME`.
     pub entities: BTreeMap<String, Entity>,
 }
 
-/// One sensor or switch of a device.
+/// One sensor, switch or button of a device.
 #[derive(Serialize, Deserialize, JsonSchema)]
 #[schemars(rename = "MqttEntity")]
 pub struct Entity {
@@ -41,6 +43,12 @@ pub struct Entity {
     pub reason: Option<String>,
     /// The topic that takes its commands.
     pub command_topic: Option<String>,
+    /// Its name as the device announces it, in any script.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub title: Option<String>,
+    /// The same for its device.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub device_title: Option<String>,
 }
 
 pub(crate) async fn discover(mqtt: &Mqtt) -> Result<Devices> {
@@ -50,7 +58,9 @@ pub(crate) async fn discover(mqtt: &Mqtt) -> Result<Devices> {
     let filters = [short, long, format!("{}+/+", tasmota::DISCOVERY)];
     let listen = |sender: connection::Sender| async move {
         for filter in &filters {
-            if !sender.subscribe(filter).await? && !filter.starts_with(tasmota::DISCOVERY) {
+            if !sender.subscribe(filter, QoS::AtMostOnce).await?
+                && !filter.starts_with(tasmota::DISCOVERY)
+            {
                 return Err(connection::refused(filter));
             }
         }
@@ -74,30 +84,52 @@ fn devices(broker: &Broker, mut messages: BTreeMap<String, Value>) -> Devices {
     let translated = messages.keys().filter_map(|topic| tasmota::translate(topic, &messages));
     messages.extend(Vec::from_iter(translated.take(TASMOTAS_MAX)));
     let configs = messages.iter().flat_map(|(topic, json)| Config::all(broker, topic, json));
-    let configs = configs.filter_map(|it| Some((it.topic(&["state_topic", "stat_t"])?, it)));
-    let configs = Vec::from_iter(configs.filter(|(at, _)| !broker.is_own(at)).take(ENTITIES_MAX));
+    let configs = configs.filter_map(|it| Some((it.state_topic()?, it)));
+    let mut configs =
+        Vec::from_iter(configs.filter(|(at, _)| !broker.is_own(at)).take(ENTITIES_MAX));
+    // Released versions do not list triggers, so a trigger must not take the name of another entity.
+    configs.sort_by_key(|(_, config)| config.is_trigger());
     // Only one config of a device needs to have its name.
     let devices = configs.iter().map(|(_, config)| config.device());
-    let titles = BTreeMap::from_iter(devices.filter_map(|(id, name)| Some((id, plain(name?)))));
+    let titles = BTreeMap::from_iter(devices.filter_map(|Device { id, title }| Some((id, title?))));
+    let legible = titles.iter().filter(|(_, title)| is_legible(title));
+    let names = BTreeMap::from_iter(legible.map(|(id, title)| (*id, plain(title))));
     let mut entities = BTreeMap::new();
     for (topic, config) in configs {
-        let (id, _) = config.device();
-        let device = match titles.get(id) {
-            Some(title) if titles.values().filter(|it| *it == title).count() == 1 => title.clone(),
-            Some(title) => plain(&format!("{title:.24}-{id}")),
+        let id = config.device().id;
+        let device = match names.get(id) {
+            Some(name) if names.values().filter(|it| *it == name).count() == 1 => name.clone(),
+            Some(name) => plain(&format!("{name:.24}-{id}")),
             None => plain(id),
         };
         // Home Assistant's older convention begins each name with that of the device.
-        let title = plain(config.name());
-        let title = title.strip_prefix(&format!("{device}-")).unwrap_or(&title);
-        let first = format!("{device}/{title}");
+        let own = plain(config.name());
+        let own = own.strip_prefix(&format!("{device}-")).unwrap_or(&own);
+        let first = format!("{device}/{own}");
         let mut names = std::iter::once(first.clone()).chain((2..).map(|n| format!("{first}-{n}")));
         let name = names.find(|name| !entities.contains_key(name)).unwrap_or_default();
-        let input = config.input(topic);
-        let input = input.and_then(|it| it.check(&name).map(|()| it).map_err(|it| it.message));
-        let command_topic = config.topic(&["command_topic", "cmd_t"]);
-        let reason = input.as_ref().err().cloned();
-        entities.insert(name, Entity { input: input.ok(), reason, command_topic });
+        let entity = entity(&name, topic, &config, titles.get(id).copied());
+        entities.insert(name, entity);
     }
     Devices { entities }
+}
+
+fn entity(name: &str, topic: String, config: &Config<'_>, device_title: Option<&str>) -> Entity {
+    let input = config.input(topic);
+    let input = input.and_then(|it| it.check(name).map(|()| it).map_err(|it| it.message));
+    let without_device = |title: &'_ str| {
+        let rest = device_title.and_then(|device| title.strip_prefix(device)?.strip_prefix(' '));
+        shown(rest.unwrap_or(title))
+    };
+    Entity {
+        reason: input.as_ref().err().cloned(),
+        input: input.ok(),
+        command_topic: config.topic(&["command_topic", "cmd_t"]),
+        title: config.title().and_then(without_device),
+        device_title: device_title.and_then(shown),
+    }
+}
+
+fn shown(title: &str) -> Option<String> {
+    Some(on_one_line(title.trim(), TITLE_CHARS_MAX)).filter(|title| !title.is_empty())
 }

@@ -1,10 +1,22 @@
 //! Tasmota's own format of discovery: the settings of a device, and a sample of its sensors' message.
 
+use super::config::ALSO;
 use althing_readings::PLUGIN_SERIES_MAX;
 use serde_json::{Map, Value, json};
 use std::collections::BTreeMap;
 
 pub(super) const DISCOVERY: &str = "tasmota/discovery/";
+/// The most keys that lead to a value, as in `TX23.Speed.Act`.
+const DEPTH_MAX: usize = 3;
+
+/// The topics and words of one device.
+struct Tasmota<'a> {
+    command: String,
+    state: String,
+    telemetry: String,
+    on: &'a str,
+    off: &'a str,
+}
 
 /// The device whose settings lie at `topic`, as a topic and a message in Home Assistant's format.
 pub(super) fn translate(topic: &str, all: &BTreeMap<String, Value>) -> Option<(String, Value)> {
@@ -17,34 +29,90 @@ pub(super) fn translate(topic: &str, all: &BTreeMap<String, Value>) -> Option<(S
     let full = full.replace("%id%", mac.get(6..12).unwrap_or_default());
     let [command, state, telemetry] = [text("/tp/0")?, text("/tp/1")?, text("/tp/2")?]
         .map(|prefix| full.replacen("%prefix%", prefix, 1));
+    let (on, off) = (text("/state/1").unwrap_or("ON"), text("/state/0").unwrap_or("OFF"));
+    let tasmota = Tasmota { command, state, telemetry, on, off };
+
     let mut components = Map::new();
     // 1 is a relay, and 2 a light.
     let relays = (1..=32_usize).filter(|n| matches!(settings["rl"][n - 1].as_u64(), Some(1 | 2)));
     let relays: Vec<usize> = relays.collect();
     for n in &relays {
-        let power = if relays == [1] { "POWER".to_owned() } else { format!("POWER{n}") };
-        let relay = json!({"p": "switch", "stat_t": format!("{state}/{power}"), "cmd_t": format!("{command}/{power}"),
-            "pl_off": text("/state/0").unwrap_or("OFF"), "pl_on": text("/state/1").unwrap_or("ON")});
-        components.insert(power, relay);
+        let key = if relays == [1] { "POWER".to_owned() } else { format!("POWER{n}") };
+        let relay = tasmota.relay(&key);
+        components.insert(key, relay);
     }
     let sample = &all.get(&format!("{DISCOVERY}{mac}/sensors")).unwrap_or(&Value::Null)["sn"];
     for (sensor, fields) in sample.as_object().into_iter().flatten() {
-        for (field, value) in fields.as_object().into_iter().flatten() {
-            // A meter with several channels has a list.
-            let indices = match value {
-                Value::Number(_) | Value::Null => vec![String::new()],
-                Value::Array(list) => (0..list.len()).map(|n| format!("[{n}]")).collect(),
-                _ => continue,
-            };
-            for index in indices.iter().take(PLUGIN_SERIES_MAX - components.len()) {
-                let path = format!("value_json['{sensor:.128}']['{field:.128}']{index}");
-                let config = json!({"p": "sensor", "val_tpl": format!("{{{{ {path} }}}}"), "unit_of_meas": unit(field, sample)});
-                components.insert(format!("{sensor:.24} {field:.24}{index}"), config);
-            }
+        let is_contact = sensor.strip_prefix("Switch").is_some_and(|n| n.parse::<u8>().is_ok());
+        if fields.is_object() {
+            add_numbers(&mut components, &[sensor.as_str()], fields, sample);
+        } else if is_contact && components.len() < PLUGIN_SERIES_MAX {
+            components.insert(sensor.clone(), tasmota.contact(sensor));
         }
     }
-    let device = json!({"dev": {"ids": mac, "name": settings["dn"]}, "stat_t": format!("{telemetry}/SENSOR"), "cmps": components});
+    let device = json!({
+        "dev": {"ids": mac, "name": settings["dn"]},
+        "stat_t": format!("{}/SENSOR", tasmota.telemetry),
+        "avty_t": format!("{}/LWT", tasmota.telemetry),
+        "pl_avail": text("/onln").unwrap_or("Online"),
+        "pl_not_avail": text("/ofln").unwrap_or("Offline"),
+        "cmps": components,
+    });
     Some((format!("device/{mac}/config"), device))
+}
+
+impl Tasmota<'_> {
+    /// With `SetOption26`, a single relay is `POWER1`. With `SetOption90`, a relay reports only in JSON.
+    fn relay(&self, key: &str) -> Value {
+        let keys = if key == "POWER" { vec![key, "POWER1"] } else { vec![key] };
+        let mut also = Vec::new();
+        for topic in [format!("{}/RESULT", self.state), format!("{}/STATE", self.telemetry)] {
+            also.extend(keys.iter().map(|key| json!({"topic": topic, "field": key})));
+        }
+        json!({
+            "p": "switch",
+            "stat_t": format!("{}/{key}", self.state),
+            "cmd_t": format!("{}/{key}", self.command),
+            "pl_on": self.on,
+            "pl_off": self.off,
+            ALSO: also,
+        })
+    }
+
+    /// With `SetOption114`, a contact reports each change as a result.
+    fn contact(&self, key: &str) -> Value {
+        json!({
+            "p": "binary_sensor",
+            "val_tpl": format!("{{{{ value_json['{key}'] }}}}"),
+            "pl_on": self.on,
+            "pl_off": self.off,
+            ALSO: [{"topic": format!("{}/RESULT", self.state), "field": format!("{key}.Action")}],
+        })
+    }
+}
+
+/// Adds a sensor for each number in `value`, which lies at `path` of the `sample`.
+fn add_numbers(components: &mut Map<String, Value>, path: &[&str], value: &Value, sample: &Value) {
+    // A meter with several channels has a list.
+    let indices = match value {
+        Value::Object(fields) if path.len() < DEPTH_MAX => {
+            for (field, value) in fields {
+                add_numbers(components, &[path, &[field.as_str()]].concat(), value, sample);
+            }
+            return;
+        }
+        Value::Number(_) | Value::Null => vec![String::new()],
+        Value::Array(list) => (0..list.len()).map(|n| format!("[{n}]")).collect(),
+        _ => return,
+    };
+    let keys = String::from_iter(path.iter().map(|key| format!("['{key:.128}']")));
+    let name = Vec::from_iter(path.iter().map(|key| format!("{key:.24}"))).join(" ");
+    let unit = path.get(1).and_then(|field| unit(field, sample));
+    for index in indices.iter().take(PLUGIN_SERIES_MAX.saturating_sub(components.len())) {
+        let template = format!("{{{{ value_json{keys}{index} }}}}");
+        let config = json!({"p": "sensor", "val_tpl": template, "unit_of_meas": unit});
+        components.insert(format!("{name}{index}"), config);
+    }
 }
 
 /// Tasmota sends no units but those of temperature and pressure.

@@ -4,13 +4,14 @@
 use super::*;
 use serde_json::json;
 
+fn entities(messages: Value) -> BTreeMap<String, Entity> {
+    let broker = json!({"address": "", "topic": "house", "discovery": "ha", "lease_s": 90});
+    let messages = serde_json::from_value(messages).unwrap();
+    devices(&serde_json::from_value(broker).unwrap(), messages).entities
+}
+
 /// A line for each entity: name, then topic, field, unit, map and command topic, or the reason.
 fn found(messages: Value) -> Vec<String> {
-    let broker = json!({"address": "", "topic": "house", "discovery": "ha", "lease_s": 90});
-    let found = devices(
-        &serde_json::from_value(broker).unwrap(),
-        serde_json::from_value(messages).unwrap(),
-    );
     let line = |(name, entity): (String, Entity)| {
         let Some(Input { topic, field, unit, map, .. }) = entity.input else {
             return format!("{name}: {}", entity.reason.unwrap());
@@ -20,7 +21,7 @@ fn found(messages: Value) -> Vec<String> {
         let parts = parts.chain([entity.command_topic]).flatten().filter(|it| !it.is_empty());
         Vec::from_iter(parts).join(" ")
     };
-    found.entities.into_iter().map(line).collect()
+    entities(messages).into_iter().map(line).collect()
 }
 
 #[test]
@@ -78,6 +79,73 @@ fn two_tasmotas_with_one_name_stay_apart() {
             "tasmota-b2/power2 stat/strip/POWER2 OFF=0 ON=1 cmnd/strip/POWER2",
         ]
     );
+}
+
+#[test]
+fn availability_and_expiry_are_read_in_both_layouts() {
+    let found = entities(json!({
+        "ha/sensor/boiler/temp/config": {"~": "boiler", "stat_t": "~/temp", "avty_t": "~/status", "exp_aft": 120},
+        "ha/binary_sensor/leak/wet/config": {"state_topic": "z/leak", "availability_mode": "all", "availability": [
+            {"topic": "z/bridge/state", "value_template": "{{ value_json.state }}"},
+            {"topic": "z/leak/up", "payload_available": "1", "payload_not_available": 0}]},
+    }));
+    let temp = json!(found["boiler/temp"].input);
+    assert_eq!(temp["interval_s"], 40);
+    assert_eq!(
+        temp["availability"],
+        json!([{"topic": "boiler/status", "online": "online", "offline": "offline"}])
+    );
+    let expected = json!([
+        {"topic": "z/bridge/state", "field": "state", "online": "online", "offline": "offline"},
+        {"topic": "z/leak/up", "online": "1", "offline": "0"},
+    ]);
+    assert_eq!(json!(found["leak/wet"].input)["availability"], expected);
+}
+
+#[test]
+fn buttons_and_lights_are_found_and_keep_their_names() {
+    let device = json!({"ids": "z2m_0x07", "name": "Кухня"});
+    let found = entities(json!({
+        "ha/device_automation/0x07/action_double/config": {"device": device, "automation_type": "trigger",
+            "topic": "z/bell/action", "payload": "double"},
+        "ha/event/0x07/knob/config": {"device": device, "stat_t": "z/knob", "event_types": ["left", "right"]},
+        "ha/light/0x07/light/config": {"device": device, "name": "Кухня Свет", "schema": "json",
+            "stat_t": "z/lamp", "cmd_t": "z/lamp/set"},
+    }));
+    let input = |name: &str| json!(found[name].input);
+    let double = input("z2m_0x07/action_double");
+    assert_eq!((&double["kind"], &double["map"]), (&json!("button"), &json!({"double": 1.0})));
+    assert_eq!(input("z2m_0x07/knob")["map"], json!({"left": 1.0, "right": 2.0}));
+    assert_eq!(input("z2m_0x07/light")["command"]["on"], r#"{"state":"ON"}"#);
+    let light = &found["z2m_0x07/light"];
+    assert_eq!(
+        (light.device_title.as_deref(), light.title.as_deref()),
+        (Some("Кухня"), Some("Свет"))
+    );
+}
+
+#[test]
+fn a_tasmota_has_its_contacts_its_nested_numbers_and_its_last_will() {
+    let found = entities(json!({
+        "tasmota/discovery/A1/config": {"dn": "Shed", "t": "shed", "ft": "%prefix%/%topic%/",
+            "tp": ["cmnd", "stat", "tele"], "rl": [1, 0], "onln": "Online", "ofln": "Offline"},
+        "tasmota/discovery/A1/sensors": {"sn": {"Switch2": "OFF", "TX23": {"Speed": {"Act": 1.0}}}},
+    }));
+    assert_eq!(Vec::from_iter(found.keys()), ["shed/power", "shed/switch2", "shed/tx23-speed-act"]);
+    let input = |name: &str| found[name].input.clone().unwrap();
+    assert_eq!(input("shed/tx23-speed-act").field.unwrap(), "TX23.Speed.Act");
+    assert_eq!(input("shed/switch2").availability[0].topic, "tele/shed/LWT");
+    let also = input("shed/power")
+        .also
+        .into_iter()
+        .map(|it| format!("{} {}", it.topic, it.field.unwrap()));
+    let expected = [
+        "stat/shed/RESULT POWER",
+        "stat/shed/RESULT POWER1",
+        "tele/shed/STATE POWER",
+        "tele/shed/STATE POWER1",
+    ];
+    assert_eq!(Vec::from_iter(also), expected);
 }
 
 #[test]

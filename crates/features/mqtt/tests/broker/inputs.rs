@@ -8,7 +8,7 @@ use std::fs;
 const ADD: &str = "action:mqtt.add.v1";
 
 /// Sets the broker with these inputs, and waits until the node has subscribed to them.
-async fn subscribed(broker: &Mosquitto, inputs: &[Value]) -> Node {
+pub(crate) async fn subscribed(broker: &Mosquitto, inputs: &[Value]) -> Node {
     let mut node = Node::new().await;
     node.stop(&node.mqtt).await;
     node.set(broker, json!({})).await;
@@ -39,7 +39,7 @@ async fn messages_become_readings_with_history_and_do_not_go_out_again() {
     assert_eq!((&found["value"], &found["unit"]), (&json!(-18.5), &json!("°C")));
     let typo = reading(&node, "freezer/typo").await.unwrap();
     assert!(typo["reason"].as_str().unwrap().contains("has no field \"tempreature\""), "{typo}");
-    assert_eq!(reading(&node, "old/value").await, None, "a retained message has no age");
+    assert_eq!(reading(&node, "old/value").await.unwrap()["value"], 1.0, "the retained state");
     let range = json!({"series": "mqtt-in/freezer/temperature", "from_us": now_us() - 600_000_000, "to_us": now_us()});
     let history = node.call("query:readings.history.v1", range).await.to_string();
     assert!(history.contains("-18.5"), "{history}");
@@ -61,7 +61,7 @@ async fn messages_become_readings_with_history_and_do_not_go_out_again() {
 }
 
 /// The values of the last minute. Those within 12 ms share a row.
-async fn history(node: &Node, name: &str) -> Vec<f64> {
+pub(crate) async fn history(node: &Node, name: &str) -> Vec<f64> {
     let range = json!({"series": format!("mqtt-in/{name}"), "from_us": now_us() - 60_000_000, "points": 5_000});
     let history = node.call("query:readings.history.v1", range).await;
     history["mean"].as_array().unwrap().iter().filter_map(Value::as_f64).collect()
@@ -95,6 +95,9 @@ async fn each_change_is_kept_and_a_flood_is_named_and_holds_up_no_other_device()
 async fn a_flood_makes_few_entries() {
     let broker = Mosquitto::open().await;
     let node = subscribed(&broker, &[json!({"name": "meter/power", "topic": "power"})]).await;
+    // Its first messages are written one by one, like those of any device.
+    broker.publish("power", &["-m", "0", "--repeat", "500"]).await;
+    node.troubled("sends too much").await;
     let (before, begun) = (*node.realm.applied().borrow(), std::time::Instant::now());
     broker.publish("power", &["-m", "1", "--repeat", "500"]).await;
     broker.publish("power", &["-m", "2"]).await;

@@ -1,4 +1,5 @@
 //! MQTT, with realms in this process and Debian's mosquitto on loopback.
+#![allow(dead_code, reason = "the tests of the command line use more of the broker")]
 #![allow(clippy::unwrap_used, clippy::expect_used, missing_docs)]
 
 mod credentials;
@@ -8,6 +9,7 @@ mod lease;
 mod mosquitto;
 mod node;
 mod outputs;
+mod sessions;
 mod troubles;
 
 use althing_test_host::until_some as until;

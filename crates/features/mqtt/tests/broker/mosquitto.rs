@@ -18,7 +18,7 @@ use tokio::{
 
 pub(crate) struct Mosquitto {
     dir: TempDir,
-    port: u16,
+    pub(crate) port: u16,
     scheme: &'static str,
     child: Option<Child>,
 }
@@ -34,6 +34,14 @@ impl Mosquitto {
     /// A broker that lets everybody in.
     pub(crate) async fn open() -> Self {
         let mut broker = Self::configured("mqtt", "allow_anonymous true");
+        broker.start().await;
+        broker
+    }
+
+    /// A broker that lets everybody in, and keeps its sessions across a [`Self::stop`].
+    pub(crate) async fn persistent() -> Self {
+        let settings = "allow_anonymous true\npersistence true\npersistence_location DIR/";
+        let mut broker = Self::configured("mqtt", settings);
         broker.start().await;
         broker
     }
@@ -72,6 +80,12 @@ impl Mosquitto {
         self.child.take().unwrap().kill().await.unwrap();
     }
 
+    /// Ends the broker as systemd does.
+    pub(crate) async fn stop(&mut self) {
+        self.signal(Signal::TERM);
+        self.child.take().unwrap().wait().await.unwrap();
+    }
+
     pub(crate) fn signal(&self, signal: Signal) {
         let pid = self.child.as_ref().and_then(Child::id).unwrap();
         kill_process(Pid::from_raw(pid.cast_signed()).unwrap(), signal).unwrap();
@@ -97,16 +111,29 @@ impl Mosquitto {
 
     /// The witness gets the retained messages first.
     pub(crate) async fn witness(&self) -> Witness {
+        self.witness_with(&[]).await
+    }
+
+    /// A witness that misses nothing while a persistent broker restarts.
+    pub(crate) async fn lasting_witness(&self) -> Witness {
+        self.witness_with(&["-c", "-i", "witness", "-q", "1"]).await
+    }
+
+    async fn witness_with(&self, args: &[&str]) -> Witness {
         self.publish("ready", &["-r", "-m", "yes"]).await;
         let mut command = self.client("mosquitto_sub");
-        let mut child =
-            command.args(["-t", "#", "-F", "%t %p"]).stdout(Stdio::piped()).spawn().unwrap();
+        let mut child = command
+            .args(["-t", "#", "-F", "%t|%p"])
+            .args(args)
+            .stdout(Stdio::piped())
+            .spawn()
+            .unwrap();
         let mut lines = BufReader::new(child.stdout.take().unwrap()).lines();
         let witness = Witness { heard: Arc::default(), _child: child };
         let heard = witness.heard.clone();
         tokio::spawn(async move {
             while let Ok(Some(line)) = lines.next_line().await {
-                let (topic, payload) = line.split_once(' ').unwrap();
+                let (topic, payload) = line.split_once('|').unwrap();
                 heard.lock().unwrap().push((topic.into(), payload.into()));
             }
         });

@@ -23,7 +23,9 @@ impl<'a> Cell<'a> {
             other => other,
         };
         if let Some(stamp) = Stamp::parse(text) {
-            Self::Date(stamp)
+            // `10.15.30` is more often a time of day than a date that begins with the month.
+            let is_clock = stamp.needs_unusual_order() && Clock::parse(text).is_some();
+            if is_clock { Self::Clock } else { Self::Date(stamp) }
         } else if is_gap(text) {
             Self::Gap
         } else if Clock::parse(text).is_some() {

@@ -1,6 +1,8 @@
 //! The profile of each column, from one pass over all cells.
 
-use super::{Cell, Layout, List, Mark, SERIES_MAX, Stamp, check_count, layout, title, words};
+use super::title::{self, Title};
+use super::{Cell, Layout, List, Mark, Number, Order, SERIES_MAX, Stamp};
+use super::{check_count, layout, name, words};
 use csv::StringRecord;
 use std::collections::HashMap;
 
@@ -8,6 +10,8 @@ use std::collections::HashMap;
 pub(super) struct Column {
     pub(super) at: usize,
     pub(super) title: String,
+    /// The title without the unit.
+    pub(super) bare_title: String,
     /// The title without the unit, as a part of a series' name.
     pub(super) name: String,
     pub(super) unit: String,
@@ -42,8 +46,10 @@ pub(super) struct Profile {
 impl Profile {
     pub(super) fn of(layout: &Layout<'_>) -> Result<Self, String> {
         check_count(layout.header.len(), SERIES_MAX, "columns")?;
+        let header = &layout.header;
+        let titles: Vec<_> = header.iter().map(|text| title::split(text, header)).collect();
         let mut columns: Vec<_> =
-            (0..layout.header.len()).map(|at| Column::new(at, layout)).collect();
+            (0..titles.len()).map(|at| Column::new(at, &titles, layout)).collect();
         let mut first_aside = None;
         for row in layout.all_rows() {
             if layout::is_aside(&row) {
@@ -52,7 +58,7 @@ impl Profile {
             }
             if row.iter().skip(columns.len()).any(|cell| !cell.is_empty()) {
                 let remedy = match layout.separator {
-                    b',' => "a number with a decimal comma needs quotes",
+                    b',' => "put numbers with a decimal comma in quotes, or add the missing titles",
                     _ => "remove the extra cells, or add their titles to the header",
                 };
                 return Err(format!(
@@ -63,7 +69,7 @@ impl Profile {
                 ));
             }
             for column in &mut columns {
-                column.add(column.cell(&row));
+                column.add(column.cell(&row), layout.choices.dates);
             }
         }
         Ok(Self { columns, first_aside })
@@ -71,25 +77,43 @@ impl Profile {
 }
 
 impl Column {
-    fn new(at: usize, layout: &Layout<'_>) -> Self {
-        let parts = title::split(&layout.header[at], &layout.header);
+    fn new(at: usize, titles: &[Title], layout: &Layout<'_>) -> Self {
+        let parts = &titles[at];
         let unit = match layout.units.get(at).map(title::unbracketed) {
             Some(below) if Cell::of(below) != Cell::Gap => title::usual_spelling(below),
-            _ => parts.unit,
+            _ => parts.unit.clone(),
         };
-        let mut name = title::slug(&parts.name);
-        // A title in a non-Latin script leaves no letters for a name.
+        let neighbours = titles.iter().map(Title::bare);
+        let mut name = name::slug(&name::in_latin(parts.bare(), neighbours));
         if name.is_empty() {
-            name = format!("column-{}", at + 1);
+            name = name_by_position(at);
         }
-        Self { at, title: layout.header[at].into(), name, unit, ..Self::default() }
+        let title = layout.header[at].into();
+        Self { at, title, bare_title: parts.bare().into(), name, unit, ..Self::default() }
     }
 
-    fn add(&mut self, text: &str) {
-        let cell = match Stamp::of_epoch(text) {
-            Some(stamp) if self.mentions(List::Time) => Cell::Date(stamp),
-            _ => Cell::of(text),
-        };
+    /// The kind of `text` in this column. `order` is that of `--dates`.
+    fn kind<'t>(&self, text: &'t str, order: Option<Order>) -> Cell<'t> {
+        if let Some(stamp) = Stamp::of_epoch(text)
+            && self.mentions(List::Time)
+        {
+            return Cell::Date(stamp);
+        }
+        let cell = Cell::of(text);
+        // With `--dates mdy`, `10.15.25` is a date.
+        if cell == Cell::Clock
+            && let Some(order) = order
+            && let Some(stamp) = Stamp::parse(text)
+            && stamp.local(order).is_some()
+            && !self.is(List::Clock)
+        {
+            return Cell::Date(stamp);
+        }
+        cell
+    }
+
+    fn add(&mut self, text: &str, order: Option<Order>) {
+        let cell = self.kind(text, order);
         self.count(&cell);
         let next_label = self.labels.len();
         if next_label <= SERIES_MAX {
@@ -138,7 +162,11 @@ impl Column {
 
     /// Whether `name`, as the user typed it, refers to this column.
     pub(super) fn is_called(&self, name: &str) -> bool {
-        self.title.eq_ignore_ascii_case(name) || self.name == title::slug(name)
+        // Scripts written for earlier releases call a column with a non-Latin title by its position.
+        let is_position = !self.title.is_ascii() && name == name_by_position(self.at);
+        self.title.to_lowercase() == name.to_lowercase()
+            || self.name == name::of(name)
+            || is_position
     }
 
     pub(super) fn is_named_in(&self, names: &[String]) -> bool {
@@ -161,6 +189,16 @@ impl Column {
     /// Whether the cells are integers without a unit, like row numbers and sensor ids.
     pub(super) fn has_only_integers(&self) -> bool {
         self.unit.is_empty() && self.has_only(|label| label.bytes().all(|b| b.is_ascii_digit()))
+    }
+
+    /// The number in each row, as far as `rows` goes. It may be off by a factor of 1,000 if it is ambiguous.
+    pub(super) fn rough_values(&self) -> Vec<Option<f64>> {
+        let mark = if self.has_decimal_comma { Mark::Comma } else { Mark::Point };
+        let mut of_label = vec![None; self.labels.len()];
+        for (text, &label) in &self.labels {
+            of_label[usize::from(label)] = Number::parse(text).and_then(|it| it.value_with(mark));
+        }
+        self.rows.iter().map(|&label| of_label[usize::from(label)]).collect()
     }
 
     /// Whether most rows have a text or an integer, with a limited number of distinct ones.
@@ -187,4 +225,8 @@ impl Column {
             is_likely || has_only_values
         }
     }
+}
+
+fn name_by_position(at: usize) -> String {
+    format!("column-{}", at + 1)
 }

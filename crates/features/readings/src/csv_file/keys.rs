@@ -1,10 +1,15 @@
 //! Chooses the key columns: those that identify the sensor, room or quantity of a row.
 
-use super::{Column, List, Moments, SERIES_MAX, check_count, quoted};
+use super::{Cell, Column, List, Moments, SERIES_MAX, check_count, quoted};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// `--by none` says that no column is a key on the evidence of its cells alone.
 pub(super) const NONE: &str = "none";
+
+/// Values jump this much more between two sensors than between two rows of one sensor.
+const JUMP_FACTOR: f64 = 5.0;
+/// Comparing each column with all others would take too long in a wide table.
+const COMPARED_COLUMNS_MAX: usize = 4;
 
 /// The key columns, and how they divide the rows.
 pub(super) struct Keys<'a> {
@@ -42,8 +47,14 @@ pub(super) fn choose<'a>(
             Evidence::Suspected => {
                 let restores_order =
                     || is_in_order(&split.groups, times) && !is_in_order(&keys.groups, times);
-                if divides_rows && (has_key_title(column) || alternates(column) || restores_order())
-                {
+                let may_be_key = || {
+                    has_key_title(column)
+                        || holds_names(column)
+                        || alternates(column)
+                        || restores_order()
+                        || table.has_jumps_between(column, &keys.groups)
+                };
+                if divides_rows && may_be_key() {
                     return Err(ask_user(column));
                 }
                 false
@@ -123,6 +134,18 @@ impl<'a, 'b> Table<'a, 'b> {
             .any(|other| other.at != column.at && other.has_values() && !other.is(List::Counter));
         may_guess && leaves_values && !column.mentions(List::Remark) && repeats(column)
     }
+
+    /// Whether the values of another column jump when the number in `column` changes, as they do between
+    /// numbered sensors. A switch or a level makes values jump too, but is sometimes 0.
+    fn has_jumps_between(&self, column: &Column, groups: &[u16]) -> bool {
+        let is_measured = column.labels.contains_key("0") || column.mentions(List::Measured);
+        if !column.has_only_integers() || is_measured {
+            return false;
+        }
+        let others = self.columns.iter().filter(|it| it.at != column.at && it.has_values());
+        let mut compared = others.take(COMPARED_COLUMNS_MAX);
+        compared.any(|other| jumps_between(&column.rows, groups, &other.rough_values()))
+    }
 }
 
 /// The groups that result from adding one more key column.
@@ -145,6 +168,36 @@ impl Split {
 
 fn has_key_title(column: &Column) -> bool {
     column.is(List::Key) || column.mentions(List::Id)
+}
+
+/// Whether several of the labels could name a sensor, unlike `ok` and `low`.
+fn holds_names(column: &Column) -> bool {
+    let is_name = |label: &&String| Cell::of(label) != Cell::Gap && !List::Status.contains(label);
+    !column.has_values() && column.labels.keys().filter(is_name).count() > 1
+}
+
+/// Whether `values` change far more from one of the `labels` to another than within one label. Only rows of
+/// the same group are compared.
+fn jumps_between(labels: &[u16], groups: &[u16], values: &[Option<f64>]) -> bool {
+    let mut steps_within = Vec::new();
+    let mut steps_between = Vec::new();
+    let mut last_of_label = BTreeMap::new();
+    let mut last_of_group = BTreeMap::new();
+    for ((label, group), value) in labels.iter().zip(groups).zip(values) {
+        let Some(value) = *value else { continue };
+        if let Some(last) = last_of_label.insert((group, label), value) {
+            steps_within.push((value - last).abs());
+        }
+        if let Some((last_label, last)) = last_of_group.insert(group, (label, value))
+            && last_label != label
+        {
+            steps_between.push((value - last).abs());
+        }
+    }
+    let mean = |steps: &[f64]| steps.iter().sum::<f64>() / steps.len().max(1) as f64;
+    // Values that never change within a label are derived from it, like °F from °C.
+    let within = mean(&steps_within);
+    within > 0.0 && mean(&steps_between) > within * JUMP_FACTOR
 }
 
 /// Whether time only rises, or only falls, within the groups. The hour that repeats in autumn is ignored.

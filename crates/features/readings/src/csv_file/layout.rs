@@ -25,6 +25,9 @@ pub(super) struct Layout<'a> {
     pub(super) units: StringRecord,
     /// The rows above the first row of the table.
     pub(super) above: Vec<StringRecord>,
+    /// Whether the rows begin with a name for which the file's header has no cell, as R writes them. If so,
+    /// `header` and `units` have an empty cell for it.
+    has_row_names: bool,
 }
 
 /// A header that has rows with times and values below it.
@@ -54,6 +57,18 @@ impl<'r> Candidate<'r> {
             return None;
         }
         Some(Self { header, units, body_start, body })
+    }
+
+    /// An unquoted decimal comma makes one more cell too, so the times must show that the titles are shifted.
+    fn has_row_names(&self) -> bool {
+        let times_below_titles = |row: &StringRecord, shift: usize| {
+            let cells = self.header.iter().zip(row.iter().skip(shift));
+            cells.filter(|(title, cell)| List::Time.occurs_in(title) && is_time(cell)).count()
+        };
+        self.body.iter().all(|row| {
+            row.len() == self.header.len() + 1
+                && times_below_titles(row, 1) > times_below_titles(row, 0)
+        })
     }
 
     /// Whether this is only a summary above the real table, `lower`. In a summary, each time has its own
@@ -90,20 +105,31 @@ impl<'a> Layout<'a> {
                 table = lower;
             }
         }
+        let has_row_names = table.has_row_names();
+        let aligned = |row: &StringRecord| {
+            let title_of_names = has_row_names.then_some("");
+            title_of_names.into_iter().chain(row).collect::<StringRecord>()
+        };
         Some(Self {
             text,
             choices,
             separator,
-            header: table.header.clone(),
-            units: table.units.cloned().unwrap_or_default(),
+            header: aligned(table.header),
+            units: table.units.map(aligned).unwrap_or_default(),
             above: rows[..table.body_start].to_vec(),
+            has_row_names,
         })
     }
 
     /// The rows below the header. A logger that restarts repeats its header.
     pub(super) fn all_rows(&self) -> impl Iterator<Item = StringRecord> {
         let rows = records(self.text, self.separator).skip(self.above.len());
-        rows.filter(|row| *row != self.header && *row != self.units)
+        rows.filter(|row| !self.repeats(row, &self.header) && !self.repeats(row, &self.units))
+    }
+
+    /// Whether `row` is `heading` as the file has it.
+    fn repeats(&self, row: &StringRecord, heading: &StringRecord) -> bool {
+        row.iter().eq(heading.iter().skip(usize::from(self.has_row_names)))
     }
 
     /// Rejects a second table with a different caption, which probably belongs to another sensor.
@@ -111,7 +137,7 @@ impl<'a> Layout<'a> {
         let [.., caption, _header] = &self.above[..] else { return Ok(()) };
         let mut previous = StringRecord::new();
         for row in records(self.text, self.separator).skip(self.above.len()) {
-            if row == self.header && is_other_caption(&previous, caption) {
+            if self.repeats(&row, &self.header) && is_other_caption(&previous, caption) {
                 let reason = "begins another table; import each table as a separate file";
                 return Err(self.message(&previous, &previous[0], reason));
             }
@@ -152,6 +178,10 @@ fn is_text(cell: &str) -> bool {
     Cell::of(cell) == Cell::Text
 }
 
+fn is_time(cell: &str) -> bool {
+    matches!(Cell::of(cell), Cell::Date(_) | Cell::Clock) || Stamp::of_epoch(cell).is_some()
+}
+
 fn has_time(row: &StringRecord) -> bool {
     row.iter().any(|cell| Stamp::parse(cell).is_some() || Stamp::of_epoch(cell).is_some())
 }
@@ -182,12 +212,12 @@ fn are_units(row: &StringRecord, above: &StringRecord) -> bool {
 
 /// An unreadable time counts too, so that an error can quote it.
 fn has_time_and_value(row: &StringRecord, header: &StringRecord) -> bool {
-    let is_time = |(cell, title): (&str, &str)| {
+    let may_be_time = |(cell, title): (&str, &str)| {
         let has_digit = cell.contains(|c: char| c.is_ascii_digit());
         (has_digit && List::Time.occurs_in(title)) || Stamp::parse(cell).is_some()
     };
     let is_value = |cell: &str| matches!(Cell::of(cell), Cell::Number(_) | Cell::State(_));
-    row.len() > 1 && row.iter().zip(header).any(is_time) && row.iter().any(is_value)
+    row.len() > 1 && row.iter().zip(header).any(may_be_time) && row.iter().any(is_value)
 }
 
 fn label_before_time(row: &StringRecord) -> Option<&str> {

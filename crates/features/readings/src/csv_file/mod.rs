@@ -1,12 +1,14 @@
 //! Reads the CSV file of a logger into series.
 //!
 //! ```text
-//!   layout    finds the separator, the header and the rows     words   the lists of words.txt
-//!   column    profiles all cells of each column                cell    the kind of one cell
-//!   time      chooses the columns of the time                  moment  one date, time or zone
-//!   timeline  the time of each row                             number  one number
-//!   keys      chooses the columns that identify a series       title   the name and unit in a title
-//!   sheet     reads the other columns into series              series  sorts and checks one series
+//!   text      decodes the bytes                                words   the lists of words.txt
+//!   layout    finds the separator, the header and the rows     cell    the kind of one cell
+//!   column    profiles all cells of each column                moment  one date, time or zone
+//!   time      chooses the columns of the time                  number  one number
+//!   order     chooses the order of day, month and year         title   the name and unit in a title
+//!   timeline  the time of each row                             name    a title as part of a series' name
+//!   keys      chooses the columns that identify a series       series  sorts and checks one series
+//!   sheet     reads the other columns into series
 //! ```
 
 mod cell;
@@ -14,11 +16,14 @@ mod column;
 mod keys;
 mod layout;
 mod moment;
+mod name;
 mod number;
+mod order;
 mod series;
 mod sheet;
 #[cfg(test)]
 mod tests;
+mod text;
 mod time;
 mod timeline;
 mod title;
@@ -28,6 +33,7 @@ pub use moment::{Order, Zone};
 pub use number::Mark;
 pub use series::{Series, Value, hours};
 pub use sheet::{Choices, Sheet, looks_like_formula};
+pub use text::{Encoding, Text};
 pub use title::{prefix, unit_of};
 
 use althing_operations::shown;

@@ -22,6 +22,19 @@ pub enum Order {
     Ymd,
 }
 
+impl Order {
+    pub(super) const ALL: [Self; 3] = [Self::Dmy, Self::Mdy, Self::Ymd];
+
+    /// The option that selects this order.
+    pub(super) fn flag(self) -> &'static str {
+        match self {
+            Self::Dmy => "--dates dmy",
+            Self::Mdy => "--dates mdy",
+            Self::Ymd => "--dates ymd",
+        }
+    }
+}
+
 /// A time as it is written in a file.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub(super) struct Stamp {
@@ -59,6 +72,23 @@ impl Stamp {
         Some(Self { dates: Dates::unambiguous(Some(time.date_naive())), clock })
     }
 
+    /// Whether the date has a form like `24.06.11` or `24-Jun-11`.
+    pub(super) fn is_usually_day_first(&self) -> bool {
+        self.dates.is_usually_day_first
+    }
+
+    /// Whether the date is only valid in an order that is unusual for its form, like `10.15.30`.
+    pub(super) fn needs_unusual_order(&self) -> bool {
+        self.dates.is_usually_day_first && self.dates.dmy.is_none()
+    }
+
+    /// If the date usually begins with the day, drops its other meanings.
+    pub(super) fn assume_usual_order(&mut self) {
+        if self.dates.is_usually_day_first {
+            self.dates = Dates::unambiguous(self.dates.dmy);
+        }
+    }
+
     pub(super) fn local(&self, order: Order) -> Option<NaiveDateTime> {
         let midnight = self.dates.in_order(order)?.and_time(NaiveTime::MIN);
         midnight.checked_add_signed(TimeDelta::microseconds(self.clock.us))
@@ -71,11 +101,12 @@ struct Dates {
     dmy: Option<NaiveDate>,
     mdy: Option<NaiveDate>,
     ymd: Option<NaiveDate>,
+    is_usually_day_first: bool,
 }
 
 impl Dates {
     fn unambiguous(date: Option<NaiveDate>) -> Self {
-        Self { dmy: date, mdy: date, ymd: date }
+        Self { dmy: date, mdy: date, ymd: date, is_usually_day_first: false }
     }
 
     fn in_order(&self, order: Order) -> Option<NaiveDate> {
@@ -94,11 +125,13 @@ fn numbered_date(text: &str) -> Option<(Dates, &str)> {
     let [a, b, c] = date.split(['-', '.', '/']).collect::<Vec<_>>()[..] else { return None };
     let dates = if a.len() == 4 {
         Dates::unambiguous(date_of(a, b, c))
-    } else if date.contains('.') {
-        // No country writes the month first between dots.
-        Dates::unambiguous(date_of(c, b, a))
     } else {
-        Dates { dmy: date_of(c, b, a), mdy: date_of(c, a, b), ymd: date_of(a, b, c) }
+        Dates {
+            dmy: date_of(c, b, a),
+            mdy: date_of(c, a, b),
+            ymd: date_of(a, b, c),
+            is_usually_day_first: date.contains('.'),
+        }
     };
     let is_valid = dates.dmy.is_some() || dates.mdy.is_some() || dates.ymd.is_some();
     is_valid.then_some((dates, rest))
@@ -118,8 +151,17 @@ fn date_of(year: &str, month: &str, day: &str) -> Option<NaiveDate> {
 fn named_date(text: &str) -> Option<(Dates, &str)> {
     let read = |format: &&str| NaiveDate::parse_and_remainder(text, format).ok();
     let (date, rest) = NAMED_MONTHS.iter().find_map(read)?;
-    let date = if date.year() < 100 { date.with_year(2000 + date.year())? } else { date };
-    Some((Dates::unambiguous(Some(date)), rest))
+    if date.year() >= 100 {
+        return Some((Dates::unambiguous(Some(date)), rest));
+    }
+    let mut dates = Dates::unambiguous(Some(date.with_year(2000 + date.year())?));
+    // In `24-Jun-11`, either number can be the year.
+    if text.starts_with(|c: char| c.is_ascii_digit()) {
+        let year = 2000 + date.day().cast_signed();
+        dates.ymd = NaiveDate::from_ymd_opt(year, date.month(), date.year().cast_unsigned());
+        dates.is_usually_day_first = true;
+    }
+    Some((dates, rest))
 }
 
 /// A time of day.

@@ -1,6 +1,6 @@
 //! A series that was read from a file.
 
-use super::{quoted, title};
+use super::{name, quoted};
 use crate::series::{HOUR_US, MINUTE_US};
 use crate::{import::VALUES_MAX, unit, unit::Conversion};
 use althing_operations::shown;
@@ -15,6 +15,8 @@ pub struct Series {
     pub column: String,
     /// `NODE/PLUGIN/NAME`.
     pub name: String,
+    /// What the file calls the series, without the unit. None if the name says the same.
+    pub title: Option<String>,
     /// May be empty.
     pub unit: String,
     /// In order of time.
@@ -55,8 +57,8 @@ impl Series {
     /// Whether `name`, as the user typed it, refers to this series.
     pub(super) fn is_called(&self, name: &str) -> bool {
         let last = self.name.rsplit('/').next();
-        [&self.column, &self.name].iter().any(|own| own.eq_ignore_ascii_case(name))
-            || last == Some(&title::slug(name))
+        [&self.column, &self.name].iter().any(|own| own.to_lowercase() == name.to_lowercase())
+            || last == Some(&name::of(name))
     }
 
     /// Sorts the values, and drops those of repeated rows.

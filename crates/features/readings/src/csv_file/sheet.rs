@@ -6,7 +6,7 @@ use super::timeline::describe_zone;
 use super::{
     Cell, Column, Layout, List, Mark, Number, Order, Series, TimeColumns, Timeline, Value,
 };
-use super::{SERIES_MAX, Zone, check_count, quoted, title};
+use super::{SERIES_MAX, Zone, check_count, name, quoted, title};
 use crate::unit::{Conversion, Unit};
 use csv::StringRecord;
 use std::collections::{BTreeMap, BTreeSet};
@@ -77,7 +77,8 @@ impl Sheet {
         columns.retain(|column| !time.contains(column));
 
         let table = Table::new(&layout, columns, &timeline, &mut notes)?;
-        let builders = table.read(&timeline.times_us(&table.keys.groups))?;
+        let times_us = timeline.times_us(&table.keys.groups, &layout, &time)?;
+        let builders = table.read(&times_us)?;
         check_names(&builders, &profile.columns, choices)?;
 
         let mut all = Vec::new();
@@ -427,7 +428,7 @@ impl<'a> Table<'a> {
         let is_exported = title::is_path(&label.name, 3);
         let unit = if is_exported { unit.to_owned() } else { title::usual_spelling(unit) };
 
-        let lowercase_title = label.title.to_lowercase();
+        let lowercase_title = label.full_title.to_lowercase();
         let mut same_name = None;
         for (index, SeriesBuilder { series, .. }) in builders.iter().enumerate() {
             if !self.is_long_format() || series.column.to_lowercase() != lowercase_title {
@@ -443,21 +444,33 @@ impl<'a> Table<'a> {
         }
         let name =
             same_name.unwrap_or_else(|| unique_name(&self.series_name(&label.name), builders));
-        let series = Series { column: label.title, name, unit, values: Vec::new() };
+        let title = if is_exported { None } else { name::title(&label.bare_title) };
+        let series = Series { column: label.full_title, name, title, unit, values: Vec::new() };
         builders.push(SeriesBuilder { series, ..SeriesBuilder::default() });
         builders.len() - 1
     }
 
     fn label(&self, column: &Column, row: &StringRecord) -> Label {
-        let keys: Vec<_> = self.keys.columns.iter().map(|key| unescaped(key.cell(row))).collect();
-        let mut title = keys.join(" ");
-        let mut name = title::with_hash_if_non_latin(&title);
-        // A title like `value` adds nothing to the keys.
-        if keys.is_empty() || !column.is(List::Value) {
-            title = format!("{title} {}", column.title);
-            name = format!("{name} {}", column.name);
+        let mut keys = Vec::new();
+        let mut latin_keys = Vec::new();
+        for key in &self.keys.columns {
+            let text = unescaped(key.cell(row));
+            keys.push(text);
+            latin_keys.push(name::in_latin(text, key.labels.keys().map(|it| unescaped(it))));
         }
-        Label { title: title.trim().to_owned(), name: name.trim().to_owned() }
+        let title = keys.join(" ");
+        let name = name::with_hash_if_non_latin(&latin_keys.join(" "));
+        // A title like `value` adds nothing to the keys.
+        let names_column = keys.is_empty() || !column.is(List::Value);
+        let joined = |of_keys: &str, of_column: &str| {
+            let of_column = if names_column { of_column } else { "" };
+            format!("{of_keys} {of_column}").trim().to_owned()
+        };
+        Label {
+            full_title: joined(&title, &column.title),
+            bare_title: joined(&title, &column.bare_title),
+            name: joined(&name, &column.name),
+        }
     }
 
     /// `NODE/PLUGIN/NAME` for a series that the file calls `text`.
@@ -468,11 +481,11 @@ impl<'a> Table<'a> {
         {
             return format!("{}/{last}", choices.prefix.as_deref().unwrap_or(own_prefix));
         }
-        let last = title::slug(text);
+        let last = name::slug(text);
         if let Some(prefix) = &choices.prefix {
             return format!("{prefix}/{last}");
         }
-        let stem = title::slug(&choices.stem);
+        let stem = name::of(&choices.stem);
         let stem = if stem.is_empty() { "file" } else { &stem };
         format!("import/{stem}/{last}")
     }
@@ -488,7 +501,9 @@ impl ValueColumn<'_> {
 /// What the file calls a series: the keys of its rows, followed by its column.
 struct Label {
     /// For messages.
-    title: String,
+    full_title: String,
+    /// Without the unit.
+    bare_title: String,
     /// The basis for the name of the series.
     name: String,
 }

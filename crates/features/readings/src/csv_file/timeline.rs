@@ -1,19 +1,23 @@
 //! The time of each row of a table.
 
 use super::moment::TitleZone;
+use super::order::{self, OpenOrder};
 use super::{Choices, Layout, List, Moments, Order, Stamp, TimeColumns, Zone, quoted};
-use crate::{measurement::AHEAD_US_MAX, series::MINUTE_US};
+use crate::measurement::AHEAD_US_MAX;
+use crate::series::{DAY_US, MINUTE_US};
 use althing_operations::shown;
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
-/// No zone is further ahead of UTC.
-const EAST_US_MAX: i64 = 14 * 3_600_000_000;
 /// Rows of different sensors may be out of order by this much.
 const DISORDER_US_MAX: i64 = 300_000_000;
 const NO_TIME: &str = "is not a time like 2026-09-21 14:00; correct or delete the line, or name the time \
      columns with --time; if it is a spreadsheet's day number, format the column as a date";
+const OTHER_ORDER: &str = "is not a valid date in the usual order or that of the other rows; correct it, or \
+     use --dates dmy, mdy or ymd";
 const SPRING: &str = "because the clocks go forward then; if the logger ignores daylight saving time, give its \
      offset, like --zone +01:00";
+const UNPAIRED: &str = "is in the hour that autumn repeats, and the rows do not tell whether it is summer time; \
+     add its offset, like +02:00, or delete the line";
 const UNKNOWN_ZONE: &str =
     "names a zone that is unknown or ambiguous; use --zone, like America/Chicago or -06:00";
 
@@ -41,10 +45,10 @@ enum ZoneSource {
 /// Why the time of a row is rejected.
 enum BadTime {
     Unreadable,
-    AmbiguousDate,
+    AmbiguousDate(Stamp),
     UnclearZone,
-    /// The date is invalid in the order that the other dates use.
-    OtherOrder,
+    /// The date is invalid in the order of `--dates`, or else in that of the other dates.
+    OtherOrder(Option<Order>),
     /// Clocks skip this time when summer time begins.
     Skipped(Option<DefaultZone>),
     Before1970,
@@ -69,8 +73,11 @@ impl Timeline {
             }
         }
 
-        let order =
-            date_order(&stamps, choices).map_err(|at| reject(at, BadTime::AmbiguousDate))?;
+        let order = match choices.dates {
+            Some(order) => order,
+            None => order::infer(&mut stamps, choices.now_us)
+                .map_err(|OpenOrder { row }| reject(row, BadTime::AmbiguousDate(stamps[row])))?,
+        };
         if choices.zone.is_none()
             && let Some(at) = stamps.iter().position(|stamp| stamp.clock.has_unknown_zone)
         {
@@ -81,7 +88,7 @@ impl Timeline {
 
         let mut moments = Vec::with_capacity(stamps.len());
         for (at, stamp) in stamps.iter().enumerate() {
-            let resolved = resolve(stamp, order, zone, choices.now_us);
+            let resolved = resolve(stamp, order, zone, choices);
             moments.push(resolved.map_err(|problem| reject(at, problem))?);
         }
         Ok(Self { moments, zone })
@@ -95,25 +102,46 @@ impl Timeline {
         format!("{titles}; {first} is {}", shown::time(first_us))
     }
 
-    /// The time of each row. In the hour that repeats in autumn, a row gets the earlier instant unless time
-    /// would then run backwards. Rows of different `groups` may share a time.
-    pub(super) fn times_us(&self, groups: &[u16]) -> Vec<u64> {
-        let is_newest_first = self.is_newest_first();
+    /// The time of each row. Rows of different `groups` may share a time.
+    ///
+    /// In the hour that repeats in autumn, the first of two equal times is summer time. Any other row gets the
+    /// earlier instant unless time would then run backwards.
+    pub(super) fn times_us(
+        &self,
+        groups: &[u16],
+        layout: &Layout<'_>,
+        time: &TimeColumns<'_>,
+    ) -> Result<Vec<u64>, String> {
+        let mut rows: Vec<_> = (0..groups.len()).collect();
+        if self.is_newest_first() {
+            rows.reverse();
+        }
+        let repeated = RepeatedHours::new(&self.moments, groups, &rows);
+        if let Some(at) = repeated.undecidable_row() {
+            let row = layout.rows().nth(at).unwrap_or_default();
+            return Err(layout.message(&row, &time.text(&row), UNPAIRED));
+        }
+
         let mut previous_us = 0;
         let mut previous_us_by_group = vec![-1; usize::from(u16::MAX)];
         let mut times_us = vec![0; groups.len()];
-        for step in 0..groups.len() {
-            let at = if is_newest_first { groups.len() - 1 - step } else { step };
-            let group = usize::from(groups[at]);
+        for at in rows {
+            let group = groups[at];
             let Moments { earliest_us, latest_us } = self.moments[at];
-            let runs_forward = earliest_us > previous_us_by_group[group]
-                && earliest_us + DISORDER_US_MAX >= previous_us;
-            let time_us = if runs_forward { earliest_us } else { latest_us };
+            let previous_us_of_group = &mut previous_us_by_group[usize::from(group)];
+            let is_summer_time = match repeated.rows_at(group, earliest_us) {
+                [first, _second] => first.row == at,
+                _ => {
+                    earliest_us > *previous_us_of_group
+                        && earliest_us + DISORDER_US_MAX >= previous_us
+                }
+            };
+            let time_us = if is_summer_time { earliest_us } else { latest_us };
             times_us[at] = time_us.cast_unsigned();
             previous_us = time_us;
-            previous_us_by_group[group] = time_us;
+            *previous_us_of_group = time_us;
         }
-        times_us
+        Ok(times_us)
     }
 
     fn is_newest_first(&self) -> bool {
@@ -123,19 +151,64 @@ impl Timeline {
     }
 }
 
+/// The rows in the hours that repeat in autumn, by their group and their earlier instant.
+struct RepeatedHours(BTreeMap<(u16, i64), Vec<Occurrence>>);
+
+struct Occurrence {
+    row: usize,
+    /// The position of the row, counted from the oldest.
+    rank: usize,
+}
+
+impl RepeatedHours {
+    fn new(moments: &[Moments], groups: &[u16], oldest_first: &[usize]) -> Self {
+        let mut times = BTreeMap::<_, Vec<_>>::new();
+        for (rank, &row) in oldest_first.iter().enumerate() {
+            if moments[row].is_ambiguous() {
+                let key = (groups[row], moments[row].earliest_us);
+                times.entry(key).or_default().push(Occurrence { row, rank });
+            }
+        }
+        Self(times)
+    }
+
+    fn rows_at(&self, group: u16, earliest_us: i64) -> &[Occurrence] {
+        self.0.get(&(group, earliest_us)).map_or(&[], Vec::as_slice)
+    }
+
+    /// If an hour is sorted by the clock, nothing shows the half to which a time that occurs once belongs.
+    fn undecidable_row(&self) -> Option<usize> {
+        let mut nights = BTreeMap::<_, Vec<_>>::new();
+        for (&(group, earliest_us), rows) in &self.0 {
+            let day = earliest_us / DAY_US.cast_signed();
+            nights.entry((group, day)).or_default().push(rows.as_slice());
+        }
+        let mut sorted = nights.values().filter(|times| is_sorted_by_clock(times)).flatten();
+        sorted.find(|rows| rows.len() == 1).map(|rows| rows[0].row)
+    }
+}
+
+/// Whether a row in winter time comes before one in summer time.
+fn is_sorted_by_clock(times: &[&[Occurrence]]) -> bool {
+    let pairs = || times.iter().filter(|rows| rows.len() == 2);
+    let last_in_summer = pairs().map(|rows| rows[0].rank).max();
+    let first_in_winter = pairs().map(|rows| rows[1].rank).min();
+    first_in_winter < last_in_summer
+}
+
 fn resolve(
     stamp: &Stamp,
     order: Order,
     default: Option<DefaultZone>,
-    now_us: u64,
+    choices: &Choices,
 ) -> Result<Moments, BadTime> {
-    let local = stamp.local(order).ok_or(BadTime::OtherOrder)?;
+    let local = stamp.local(order).ok_or(BadTime::OtherOrder(choices.dates))?;
     let zone = stamp.clock.zone.or(default.map(|default| default.zone));
     let moments = zone.and_then(|zone| zone.moments(local)).ok_or(BadTime::Skipped(default))?;
     if moments.earliest_us < 0 {
         return Err(BadTime::Before1970);
     }
-    if moments.earliest_us.cast_unsigned() > now_us + AHEAD_US_MAX {
+    if moments.earliest_us.cast_unsigned() > choices.now_us + AHEAD_US_MAX {
         return Err(BadTime::InFuture(default));
     }
     Ok(moments)
@@ -155,31 +228,6 @@ fn are_ranges(stamps: &[Stamp]) -> bool {
         all_run_forward &= end > start || end == 0;
     }
     ends.len() > 2 || (ends.len() >= starts.len() && all_run_forward)
-}
-
-/// The order that gives every row a date in the past. If two such orders disagree, the error is the index of
-/// the first row on which they do.
-fn date_order(stamps: &[Stamp], choices: &Choices) -> Result<Order, usize> {
-    const ORDERS: [Order; 3] = [Order::Dmy, Order::Mdy, Order::Ymd];
-    if let Some(order) = choices.dates {
-        return Ok(order);
-    }
-    let latest_us = choices.now_us.cast_signed() + EAST_US_MAX;
-    let fitting_rows = |order: Order| {
-        let dates = stamps.iter().map_while(|stamp| stamp.local(order));
-        dates.take_while(|local| local.and_utc().timestamp_micros() <= latest_us).count()
-    };
-    // If no order fits all rows, the one that fits longest leads to the row that is wrong.
-    let best = ORDERS.into_iter().max_by_key(|&order| fitting_rows(order)).unwrap_or(Order::Dmy);
-    for rival in ORDERS {
-        if fitting_rows(rival) == stamps.len()
-            && let Some(at) =
-                stamps.iter().position(|stamp| stamp.local(rival) != stamp.local(best))
-        {
-            return Err(at);
-        }
-    }
-    Ok(best)
 }
 
 /// `--zone` wins over the header, and the header wins over this machine's zone.
@@ -214,14 +262,30 @@ pub(super) fn describe_zone(default: Option<DefaultZone>) -> String {
     }
 }
 
+/// The flag for `order` and the date that it gives, if that is valid.
+fn describe_order(stamp: &Stamp, order: Order) -> Option<String> {
+    let local = stamp.local(order)?;
+    Some(format!("{} for {}", order.flag(), local.format("%-d %B %Y")))
+}
+
 impl BadTime {
     /// The rest of a sentence that begins with the time.
     fn reason(self) -> String {
         match self {
             Self::Unreadable => NO_TIME.into(),
-            Self::AmbiguousDate => "can be read in two ways; use --dates dmy, mdy or ymd".into(),
+            Self::AmbiguousDate(stamp) => {
+                let choices: Vec<_> = Order::ALL
+                    .into_iter()
+                    .filter_map(|order| describe_order(&stamp, order))
+                    .collect();
+                let ways = if choices.len() > 2 { "three" } else { "two" };
+                format!("can be read in {ways} ways; use {}", choices.join(", or "))
+            }
             Self::UnclearZone => UNKNOWN_ZONE.into(),
-            Self::OtherOrder => "is not a valid date in the format of the other rows".into(),
+            Self::OtherOrder(Some(order)) => {
+                format!("is not a valid date with {}; correct the date or the flag", order.flag())
+            }
+            Self::OtherOrder(None) => OTHER_ORDER.into(),
             Self::Skipped(zone) => {
                 format!("does not exist in the zone ({}), {SPRING}", describe_zone(zone))
             }

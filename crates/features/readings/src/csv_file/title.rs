@@ -1,9 +1,8 @@
-//! The name and the unit in a column's title, and the names of series.
+//! The name and the unit in a column's title.
 
 use super::{List, words};
-use crate::series::{NAME_BYTES_MAX, is_name};
+use crate::series::is_name;
 use crate::unit::{self, Unit};
-use althing_protocol::Hash;
 use csv::StringRecord;
 
 const OPENING: [char; 3] = ['(', '[', '（'];
@@ -14,9 +13,16 @@ const WORD_SEPARATORS: [char; 3] = [' ', '_', ','];
 
 /// The parts of a column's title.
 pub(super) struct Title {
-    pub(super) name: String,
+    name: String,
     /// May be empty.
     pub(super) unit: String,
+}
+
+impl Title {
+    /// The name, without the separator that stood before the unit.
+    pub(super) fn bare(&self) -> &str {
+        self.name.trim_end_matches(WORD_SEPARATORS)
+    }
 }
 
 /// Whether a word is written where and how people usually write a unit.
@@ -99,9 +105,17 @@ fn is_unit(word: &str, name: &str, placement: Placement, header: &StringRecord) 
 
 /// Whether a letter after `name` distinguishes sensors, as in `phase_b` and `phase_c`.
 fn is_followed_by_label(name: &str, header: &StringRecord) -> bool {
-    let mut endings = header.iter().filter_map(|title| title.strip_prefix(name));
-    let has_sibling_b = endings.any(|ending| unbracketed(ending.trim()).eq_ignore_ascii_case("b"));
-    has_sibling_b || words::split(name).last().is_some_and(|last| List::Lettered.contains(last))
+    header.iter().any(|title| ends_in_label(title, name))
+        || words::split(name).last().is_some_and(|last| List::Lettered.contains(last))
+}
+
+/// Whether `title` is `name` and a separate letter that cannot be a unit.
+fn ends_in_label(title: &str, name: &str) -> bool {
+    let Some(ending) = title.strip_prefix(name) else { return false };
+    let is_separate = name.ends_with(WORD_SEPARATORS) || !ending.starts_with(char::is_alphabetic);
+    let letter = unbracketed(ending.trim());
+    let is_letter = letter.len() == 1 && letter.starts_with(char::is_alphabetic);
+    is_separate && is_letter && Unit::meant(letter).is_none()
 }
 
 pub(super) fn unbracketed(text: &str) -> &str {
@@ -112,34 +126,6 @@ pub(super) fn unbracketed(text: &str) -> &str {
 /// The usual spelling of a unit, by which charts convert it.
 pub(super) fn usual_spelling(unit: &str) -> String {
     Unit::meant(unit).map_or(unit, |unit| unit.names[0]).to_owned()
-}
-
-/// Turns `text` into a part of a series' name.
-pub(super) fn slug(text: &str) -> String {
-    let mut name = String::new();
-    for c in text.to_lowercase().chars() {
-        match c {
-            'a'..='z' | '0'..='9' => name.push(c),
-            'ä' | 'á' | 'à' | 'â' | 'å' => name.push('a'),
-            'é' | 'è' | 'ê' => name.push('e'),
-            'ö' | 'ó' | 'ô' | 'ø' => name.push('o'),
-            'ü' | 'ú' | 'ù' => name.push('u'),
-            'ß' => name.push_str("ss"),
-            _ if name.is_empty() || name.ends_with('-') => {}
-            _ => name.push('-'),
-        }
-    }
-    name.truncate(NAME_BYTES_MAX);
-    name.trim_end_matches('-').into()
-}
-
-/// [`slug`] drops letters beyond Latin (U+024F), so a hash keeps such labels apart. A counter would depend on
-/// the order of the rows.
-pub(super) fn with_hash_if_non_latin(label: &str) -> String {
-    if !label.contains(|c: char| c.is_alphabetic() && c > '\u{24f}') {
-        return label.into();
-    }
-    format!("{label} {:.8}", Hash::of(label.to_lowercase().as_bytes()).to_string())
 }
 
 /// Whether `text` is `count` names with slashes between them.

@@ -34,6 +34,8 @@ lists! {
     OClock = "o-clock",
     /// Labels of rows that hold a sum or an average.
     Total = "total",
+    /// Cells that describe a row, and do not name a sensor.
+    Status = "status",
 
     /// Words that suggest that a title names a time zone.
     ZoneHint = "zone-hint",

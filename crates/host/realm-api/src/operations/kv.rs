@@ -7,7 +7,7 @@ use althing_operations::{Context, GrantTemplate, Operation, RequiredGrant, text}
 use althing_protocol::{Error, Result, SYS, limits};
 use althing_realm::{
     Realm, View,
-    access::{ReadCheck, Visible},
+    access::{ReadCheck, Visible, check_record_of_nodes},
 };
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -142,8 +142,9 @@ fn item(realm: &Realm, view: &View, key: Vec<u8>, stored: &[u8], keys_only: bool
     Ok(Item { key, key_base64, value, value_base64, capsule_bytes, create, modify })
 }
 
-fn get(realm: &Realm, _: &Context, view: &View, input: GetInput) -> Result<Item> {
+fn get(realm: &Realm, context: &Context, view: &View, input: GetInput) -> Result<Item> {
     let key = input.bytes()?;
+    check_record_of_nodes(realm, context, &key)?;
     match realm.machine().kv_get(view, &key).map_err(internal)? {
         Some(stored) => item(realm, view, key, &stored, false),
         None => Err(Error::not_found(format!("key {}: does not exist", key.escape_ascii()))),

@@ -6,11 +6,12 @@ use prost::Message;
 
 /// Machines write measurements below these prefixes every few seconds. Readings have lists and charts of their own. The
 /// sizes of transformed capsules and the progress of extensions stand in their lists.
-const MEASURED: [&[u8]; 4] = [
+const MEASURED: [&[u8]; 5] = [
     b"/readings/",
     b"/readings-history/",
     b"/.althing/nodes/results/",
     b"/.althing/nodes/extensions/",
+    b"/.althing/nodes/mqtt/",
 ];
 
 /// Whether an entry only keeps the realm going: ticks, checkpoints, sessions, reports of members and workers, renewals,

@@ -6,7 +6,7 @@ mod send;
 
 use crate::{commands::job, prelude::*, values::Source};
 use althing_node::outputs::readings::Imported;
-use althing_readings::csv_file::{self, Choices, Mark, Order, Series, Sheet, Zone};
+use althing_readings::csv_file::{self, Choices, Encoding, Mark, Order, Series, Sheet, Text, Zone};
 use std::{path::Path, time::UNIX_EPOCH};
 
 /// A year of ten series, measured every 5 s, has about 400 MiB.
@@ -34,12 +34,15 @@ pub(crate) struct Args {
     /// else the zone of this machine]
     #[arg(long, allow_hyphen_values = true, value_parser = Zone::parse)]
     zone: Option<Zone>,
-    /// The order of day, month and year in dates like 01/02/26
+    /// The order of day, month and year in dates like 01/02/26 or 01.02.26
     #[arg(long, value_name = "ORDER", value_parser = job::one_of::<Order>(["dmy", "mdy", "ymd"]))]
     dates: Option<Order>,
     /// The decimal mark in numbers like 1,234
     #[arg(long, value_name = "MARK", value_parser = job::one_of::<Mark>(["point", "comma"]))]
     decimal: Option<Mark>,
+    /// The encoding of the file, like windows-1251 or gbk [default: UTF-8, UTF-16 or Windows-1252, by its bytes]
+    #[arg(long, value_name = "NAME", value_parser = Encoding::parse)]
+    encoding: Option<Encoding>,
     /// The unit of a column or series, if the file names none or a wrong one; may be repeated
     #[arg(long = "unit", value_name = "NAME=UNIT", value_parser = csv_file::unit_of)]
     units: Vec<(String, String)>,
@@ -50,9 +53,11 @@ pub(crate) struct Args {
 
 pub(super) async fn run(context: &Context, args: Args) -> Outcome {
     context.refuse_key("imports of readings")?;
-    let Args { file, dry_run, prefix, time, by, zone, dates, decimal, units, skipped } = args;
+    let Args { file, dry_run, prefix, time, by, zone, dates, decimal, encoding, units, skipped } =
+        args;
     let name = if file == "-" { "stdin" } else { file.as_str() };
-    let text = Source::file_or_stdin(&file).read_text(FILE_BYTES_MAX)?;
+    let bytes = Source::file_or_stdin(&file).read(FILE_BYTES_MAX)?;
+    let text = Text::decode(name, bytes, encoding)?;
     let stem = Path::new(name).file_stem().unwrap_or_default().to_string_lossy().into_owned();
     let now_us = UNIX_EPOCH.elapsed().unwrap_or_default().as_micros() as u64;
     let machine_zone = althing_context::zone::Zone::of_machine()
@@ -60,10 +65,22 @@ pub(super) async fn run(context: &Context, args: Args) -> Outcome {
         .and_then(|zone| Zone::parse(&zone.name?).ok());
     let facts = Choices { stem, machine_zone, now_us, ..Choices::default() };
     let choices = Choices { prefix, time, by, zone, dates, decimal, units, skipped, ..facts };
-    let sheet =
-        Sheet::read(&text, &choices).map_err(|fault| Error::invalid(format!("{name}: {fault}")))?;
-    drop(text);
-    let imported = if dry_run { None } else { Some(send::all(context, &sheet.series).await?) };
+    let mut sheet = Sheet::read(&text.content, &choices)
+        .map_err(|fault| Error::invalid(format!("{name}: {fault}")))?;
+    sheet.notes.extend(text.note);
+    drop(text.content);
+
+    let mut imported = None;
+    if !dry_run {
+        let remote = context.remote().await?;
+        imported = Some(send::values(context, &remote, &sheet.series).await?);
+        if let Err(error) = send::titles(&remote, &sheet.series).await {
+            sheet.notes.push(format!(
+                "the values are imported, but not all titles of their series: {}",
+                error.message
+            ));
+        }
+    }
     context.out.show(&document(&sheet, imported), || report(&sheet, imported))
 }
 
@@ -71,7 +88,7 @@ fn document(sheet: &Sheet, imported: Option<Imported>) -> Value {
     let series = |series: &Series| {
         let ((from_us, to_us), (min, max)) = (series.span(), series.extremes());
         json!({
-            "column": series.column, "series": series.name, "unit": series.unit,
+            "column": series.column, "series": series.name, "title": series.title, "unit": series.unit,
             "values": series.values.len(), "from_us": from_us, "to_us": to_us, "min": min, "max": max,
         })
     };
@@ -84,7 +101,7 @@ fn document(sheet: &Sheet, imported: Option<Imported>) -> Value {
 fn report(sheet: &Sheet, imported: Option<Imported>) -> String {
     let row = |series: &Series| {
         let ((from_us, to_us), (min, max)) = (series.span(), series.extremes());
-        let Series { column, name, unit, values } = series;
+        let Series { column, name, unit, values, .. } = series;
         let (count, range) = (output::number(values.len() as u64), format!("{min} to {max}"));
         let (from, to) = (output::time(from_us), output::time(to_us));
         vec![column.clone(), name.clone(), unit.clone(), count, range, from, to]

@@ -1,7 +1,7 @@
-//! Cuts series into requests of `action:readings.import.v1`, and sends them.
+//! Cuts series into requests of `action:readings.import.v1`, and sends them and their titles.
 
-use crate::prelude::*;
-use althing_node::outputs::readings::Imported;
+use crate::{commands::titles, prelude::*};
+use althing_node::{api::TitleKind, outputs::readings::Imported};
 use althing_readings::{
     api::{ImportInput, READINGS_IMPORT},
     csv_file::{Series, Value, hours},
@@ -11,8 +11,11 @@ use althing_readings::{
 const VALUES_USUAL: usize = 10_000;
 const HOURS_MAX: usize = 200;
 
-pub(super) async fn all(context: &Context, series: &[Series]) -> Result<Imported> {
-    let remote = context.remote().await?;
+pub(super) async fn values(
+    context: &Context,
+    remote: &Remote,
+    series: &[Series],
+) -> Result<Imported> {
     let bar = context.out.bar("{wide_bar} {pos}/{len}");
     bar.set_length(series.iter().map(|series| series.values.len() as u64).sum());
     let mut sum = Imported::default();
@@ -37,6 +40,17 @@ pub(super) async fn all(context: &Context, series: &[Series]) -> Result<Imported
         }
     }
     Ok(sum)
+}
+
+/// Stores what the file calls each series. A title that the series has already stays, because a person may
+/// have chosen it.
+pub(super) async fn titles(remote: &Remote, series: &[Series]) -> Result<()> {
+    for series in series {
+        if let Some(title) = &series.title {
+            titles::suggest(remote, TitleKind::Series, &series.name, title).await?;
+        }
+    }
+    Ok(())
 }
 
 fn cut_short(error: Error, Imported { added, .. }: Imported) -> Error {

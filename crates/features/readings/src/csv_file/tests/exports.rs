@@ -12,7 +12,7 @@ pub(super) fn outcome(text: &str, choices: Choices) -> String {
     )
 }
 
-fn file(name: &str) -> String {
+pub(super) fn file(name: &str) -> String {
     let folder = std::path::Path::new(env!("CARGO_MANIFEST_DIR")).join("src/csv_file/tests/files");
     std::fs::read_to_string(folder.join(format!("{name}.csv"))).unwrap()
 }

@@ -1,6 +1,8 @@
 #![allow(clippy::unwrap_used)]
 
+mod dates;
 mod exports;
+mod names;
 mod random;
 mod roles;
 

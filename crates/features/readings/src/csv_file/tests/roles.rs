@@ -1,6 +1,7 @@
 //! Columns whose role the title does not tell.
 
-use super::{exports::outcome, *};
+use super::exports::{file, outcome};
+use super::*;
 
 /// A table with a row each ten minutes.
 fn table(header: &str, rows: &[&str]) -> String {
@@ -147,4 +148,57 @@ fn a_number_that_often_marks_a_gap_gets_a_note() {
         sheet.notes,
         ["\"t\" contains -999; if that marks a missing value, clear those cells"]
     );
+}
+
+#[test]
+fn sensors_under_an_unknown_title_are_not_mixed() {
+    for rows in [
+        ["pince,11.5", "pince,11.4", "pince,11.4", "kert,11.6", "kert,11.5", "kert,11.3"],
+        ["3,11.5", "7,-18.2", "7,-18.3", "3,11.4", "3,11.6", "7,-18.1"],
+        ["3,11.5", "3,11.4", "3,11.6", "7,-18.2", "7,-18.3", "7,-18.1"],
+    ] {
+        let text = table("hely,t", &rows);
+        assert!(plain(&text).contains("use --by hely"), "{text}");
+        assert_eq!(outcome(&text, by("hely")).split("; ").count(), 2);
+    }
+    assert!(plain(&table("Χώρος,t", &["α,1", "α,1", "β,2", "β,2"])).contains("--by khoros"));
+}
+
+#[test]
+fn whole_numbers_that_are_measured_need_no_choice() {
+    for rows in [
+        ["71,11.5", "71,11.4", "72,11.3", "72,11.4", "71,11.5", "71,11.6"],
+        ["0,1.5", "0,1.4", "1,850.5", "1,851.5", "0,1.5", "0,1.6"],
+        ["10,50.0", "10,50.0", "15,59.0", "15,59.0", "10,50.0", "10,50.0"],
+    ] {
+        assert!(plain(&table("para,t", &rows)).starts_with("para  20T14:00="), "{rows:?}");
+    }
+}
+
+#[test]
+fn a_letter_is_no_unit_if_its_neighbours_are_labels() {
+    assert_eq!(
+        plain(&file("lettered")),
+        "shelf-e  20T14:00=11 20T14:10=14; shelf-f  20T14:00=12 20T14:10=15; \
+         shelf-g  20T14:00=13 20T14:10=16"
+    );
+    assert!(plain(&table("Temp (C),Temp (D)", &["1,2"])).starts_with("temp-c  "));
+    assert_eq!(plain(&table("out_c,out_f", &["1,2"])), "out °C 20T14:00=1; out-2 °F 20T14:00=2");
+    assert!(plain(&table("T (C),Td", &["1,2"])).starts_with("t °C "));
+}
+
+#[test]
+fn rows_may_begin_with_a_name_that_has_no_title() {
+    let expected = "temp  20T14:00=11.5 20T14:10=11.4";
+    assert_eq!(plain(&file("row-names")), expected);
+    let restarted =
+        "Date;Time;temp\na;20.01.2026;14:00;11,5\nDate;Time;temp\nb;20.01.2026;14:10;11,4\n";
+    assert_eq!(plain(restarted), expected);
+    for decimal_commas in [
+        "time,temp\n2026-01-20 14:00,11,5\n",
+        "no,time,temp\n1,2026-01-20 14:00,11,5\n",
+        "Time,Date,temp\n14:00,2026-01-20,11,5\n",
+    ] {
+        assert!(plain(decimal_commas).contains("has more cells"), "{decimal_commas}");
+    }
 }

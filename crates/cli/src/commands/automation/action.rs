@@ -1,0 +1,143 @@
+//! The actions of `--on` and `--off`, as people type them.
+
+use crate::{
+    commands::{
+        command::{colour, speed},
+        mqtt::switch,
+    },
+    prelude::*,
+};
+use althing_automations::api::Action;
+use althing_mqtt::api::MQTT_SHOW;
+
+const UNKNOWN: &str = "is not an action; --help shows the actions";
+
+#[derive(Clone, Debug, PartialEq)]
+pub(super) enum TypedAction {
+    Call(Action),
+    /// Only the node knows the topic and the payload of a switch.
+    Switch {
+        name: String,
+        turns_on: bool,
+    },
+}
+
+impl TypedAction {
+    pub(super) fn parse(text: &str) -> Result<Self, String> {
+        let (verb, rest) = text.trim().split_once(' ').ok_or(UNKNOWN)?;
+        match verb {
+            "switch" => parse_switch(rest),
+            "mqtt" => parse_message(rest.trim_start()).map(Self::Call),
+            _ => parse_call(verb, rest).map(Self::Call),
+        }
+    }
+
+    pub(super) async fn resolve(self, remote: &Remote) -> Result<Action> {
+        match self {
+            Self::Call(action) => Ok(action),
+            Self::Switch { name, turns_on } => {
+                let inputs = remote.send(MQTT_SHOW, &Nothing {}).await?.inputs;
+                let command = switch::find(remote, &inputs, &name).await?.command;
+                Ok(message(&command.topic, command.payload(turns_on)))
+            }
+        }
+    }
+}
+
+fn parse_switch(text: &str) -> Result<TypedAction, String> {
+    let fault = "write it like 'switch plug on'; to toggle, send the device's own word: 'mqtt TOPIC TOGGLE'";
+    let (name, position) = text.rsplit_once(' ').ok_or(fault)?;
+    let turns_on = match position.to_lowercase().as_str() {
+        "on" => true,
+        "off" => false,
+        _ => return Err(fault.into()),
+    };
+    Ok(TypedAction::Switch { name: name.trim().trim_matches(['"', '\'']).into(), turns_on })
+}
+
+/// The payload is all that follows the topic, unchanged.
+fn parse_message(text: &str) -> Result<Action, String> {
+    if let Some(quote) = text.chars().next().filter(|first| ['"', '\''].contains(first)) {
+        let parts = text[1..].split_once(&format!("{quote} "));
+        let (topic, payload) =
+            parts.ok_or("the topic's closing quote or the payload is missing")?;
+        return Ok(message(topic, payload));
+    }
+    let (topic, payload) = text.split_once(' ').ok_or(UNKNOWN)?;
+    // Before any JSON, a slash that more words follow is probably the rest of a topic.
+    let words = payload.split(['{', '[', '"']).next().unwrap_or_default();
+    if let Some((before_last, _)) = words.rsplit_once(' ')
+        && before_last.contains('/')
+    {
+        return Err(format!(
+            "it is not clear where the topic ends; put it in quotes, like \"{topic} {before_last}\" or \"{topic}\""
+        ));
+    }
+    Ok(message(topic, payload))
+}
+
+fn message(topic: &str, payload: &str) -> Action {
+    let input = [("topic".into(), topic.into()), ("payload".into(), payload.into())];
+    Action { operation: "action:mqtt.publish.v1".into(), input: input.into_iter().collect() }
+}
+
+fn parse_call(verb: &str, rest: &str) -> Result<Action, String> {
+    let parse = |text| serde_json::from_str::<Value>(text).map_err(|e| format!("not JSON: {e}"));
+    let (name, input) = match (verb, &Vec::from_iter(rest.splitn(2, ' '))[..]) {
+        ("notice", &["mqtt", text]) => ("alarm.notify", json!({"mqtt": true, "text": text})),
+        ("notice", &[to, text]) => ("alarm.notify", json!({"webhook": to, "text": text})),
+        ("job", &[kind]) => ("jobs.dispatch", json!({"type": kind})),
+        ("job", &[kind, json]) => {
+            ("jobs.dispatch", json!({"type": kind, "arguments": parse(json)?}))
+        }
+        ("op", &[name, json]) => (name, parse(json)?),
+        ("command", &[device, rest]) => {
+            match (device, &Vec::from_iter(rest.split_whitespace())[..]) {
+                ("beep", [node]) => ("command.beep", json!({"node": node})),
+                ("fan", [node, share]) => {
+                    ("command.fan", json!({"node": node, "speed": speed(share)?}))
+                }
+                ("led", [node, index, to]) => (
+                    "command.led",
+                    json!({"node": node, "index": parse(index)?, "colour": colour(to)}),
+                ),
+                _ => return Err("is not a command; --help shows the actions".into()),
+            }
+        }
+        _ => return Err(UNKNOWN.into()),
+    };
+    let Value::Object(input) = input else { return Err("the input must be a JSON object".into()) };
+    let operation = if name.contains(':') { name.into() } else { format!("action:{name}.v1") };
+    Ok(Action { operation, input })
+}
+
+#[cfg(test)]
+mod tests {
+    #![allow(clippy::unwrap_used)]
+    use super::*;
+
+    #[test]
+    fn quotes_hold_a_topic_together_and_the_payload_stays_as_typed() {
+        for (text, topic, payload) in [
+            (r#"mqtt "z/Living room plug/set" ON"#, "z/Living room plug/set", "ON"),
+            (
+                r#"mqtt 'z/Ann's lamp/set' {"state": "ON"}"#,
+                "z/Ann's lamp/set",
+                r#"{"state": "ON"}"#,
+            ),
+            (r#"mqtt a/b {"url": "c/d", "e": 1}"#, "a/b", r#"{"url": "c/d", "e": 1}"#),
+            ("mqtt cmnd/tv/Backlog Power ON; Delay 5", "cmnd/tv/Backlog", "Power ON; Delay 5"),
+        ] {
+            assert_eq!(TypedAction::parse(text), Ok(TypedAction::Call(message(topic, payload))));
+        }
+    }
+
+    #[test]
+    fn a_topic_that_may_have_a_space_is_refused() {
+        for text in
+            ["mqtt z/Living room plug/set ON", r#"mqtt z/Living room plug/set {"state": "ON"}"#]
+        {
+            assert!(TypedAction::parse(text).unwrap_err().contains(r#""z/Living room plug/set""#));
+        }
+    }
+}

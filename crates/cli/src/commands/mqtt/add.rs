@@ -1,0 +1,116 @@
+//! `althing mqtt add`: a topic, or all that a device announces, becomes series.
+
+use crate::{
+    commands::{job::one_of, titles},
+    prelude::*,
+    values::{self, seconds},
+};
+use althing_context::titles::id_of;
+use althing_mqtt::{
+    Availability, Command, InputKind, NODE,
+    api::{AddInput, Entity, MQTT_ADD, MQTT_DISCOVER},
+};
+use althing_node::api::TitleKind;
+use std::time::Duration;
+
+/// Record the messages of a topic as the series mqtt-in/DEVICE/NAME
+#[derive(Debug, clap::Args)]
+pub(super) struct Args {
+    /// The name of the input; an input of this name is replaced
+    #[arg(value_name = "DEVICE/NAME")]
+    name: String,
+    /// One topic, without wildcards; leave it out for a DEVICE that `discover` lists
+    topic: Option<String>,
+    /// If the messages are JSON: the field with the value, such as AM2301.Temperature
+    #[arg(long, requires = "topic")]
+    field: Option<String>,
+    /// The unit of the values
+    #[arg(long, default_value = "", hide_default_value = true, requires = "topic")]
+    unit: String,
+    /// The time between two messages; after three such times the reading is stale
+    /// [default: 1h for a measurement, else 31d]
+    #[arg(long, value_name = "DURATION", value_parser = values::duration)]
+    every: Option<Duration>,
+    /// The number that a word stands for, such as single=1; may be repeated
+    #[arg(long, value_name = "WORD=NUMBER", value_parser = word_and_number)]
+    map: Vec<(String, f64)>,
+    /// A state is on or off, and each message of a button is a press [default: measurement]
+    #[arg(long, requires = "topic", value_parser = one_of::<InputKind>(["measurement", "state", "button"]))]
+    kind: Option<InputKind>,
+    /// A topic at which the device says online or offline; may be repeated
+    #[arg(long, value_name = "TOPIC", requires = "topic")]
+    availability: Vec<String>,
+    /// The topic that takes ON and OFF, if the input is the state of a switch
+    #[arg(long, value_name = "TOPIC", requires = "topic")]
+    command: Option<String>,
+}
+
+fn word_and_number(text: &str) -> Result<(String, f64), &'static str> {
+    let (word, number) = text.rsplit_once('=').ok_or("expected WORD=NUMBER, such as single=1")?;
+    Ok((word.trim().to_owned(), althing_alarms::api::number(number)?))
+}
+
+pub(super) async fn run(remote: &Remote, args: Args) -> Outcome {
+    let Some(topic) = args.topic else { return add_announced(remote, args).await };
+    let usual_kind = if args.command.is_some() { InputKind::State } else { InputKind::Measurement };
+    let input = AddInput {
+        name: args.name,
+        topic,
+        field: args.field,
+        unit: args.unit,
+        interval_s: args.every.map(seconds),
+        map: args.map.into_iter().collect(),
+        kind: args.kind.unwrap_or(usual_kind),
+        availability: args.availability.into_iter().map(Availability::at).collect(),
+        command: args.command.map(Command::at),
+        ..AddInput::default()
+    };
+    let index = remote.transact(MQTT_ADD, &input).await?;
+    remote.out.show(&json!({ "index": index }), || {
+        format!(
+            "input {}: added; `althing readings list {NODE}` shows its next message",
+            input.name
+        )
+    })
+}
+
+/// Adds the discovered device or entity that `args` names.
+async fn add_announced(remote: &Remote, args: Args) -> Outcome {
+    let (wanted, mut index) = (args.name.as_str(), None);
+    let mut entities = remote.send(MQTT_DISCOVER, &Nothing {}).await?.entities;
+    entities.retain(|name, entity| {
+        let is_title = |title: &str| title == wanted || id_of(title) == wanted;
+        name == wanted
+            || device_of(name) == wanted
+            || entity.device_title.as_deref().is_some_and(is_title)
+    });
+    for (name, entity) in entities {
+        let Some(mut input) = entity.input.clone() else {
+            remote.out.note(&format!("{name} was skipped: {}", or_blank(entity.reason)));
+            continue;
+        };
+        input.map.extend(args.map.clone());
+        input.interval_s = args.every.map_or(input.interval_s, seconds);
+        index = Some(remote.transact(MQTT_ADD, &AddInput::of(name.clone(), input)).await?);
+        remote.out.say(format!("input {name}: added"))?;
+        if let Err(error) = suggest_titles(remote, &name, &entity).await {
+            remote.out.note(&format!("{name} keeps its id as its name: {}", error.message));
+        }
+    }
+    let fault = "announces nothing to record; see `althing mqtt discover`, or name a topic";
+    let index = index.ok_or_else(|| Error::not_found(format!("device {wanted}: {fault}")))?;
+    remote.out.show(&json!({ "index": index }), String::new)
+}
+
+fn device_of(name: &str) -> &str {
+    name.split_once('/').map_or(name, |(device, _)| device)
+}
+
+async fn suggest_titles(remote: &Remote, name: &str, entity: &Entity) -> Result<()> {
+    for (id, title) in [(device_of(name), &entity.device_title), (name, &entity.title)] {
+        if let Some(title) = title {
+            titles::suggest(remote, TitleKind::Series, &format!("{NODE}/{id}"), title).await?;
+        }
+    }
+    Ok(())
+}

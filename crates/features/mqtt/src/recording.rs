@@ -1,0 +1,245 @@
+//! Turns the messages in the inbox into readings, and writes them with the ledger.
+
+use crate::{
+    Input, Inputs, Mqtt, NODE,
+    holder::Holder,
+    inbox::{Arrival, Batch, Inbox, Reconnection},
+    ledger::{LEDGER, Ledger},
+    meaning::{Newest, News, Tracked},
+    pace::CYCLE,
+    receipts::Receipt,
+};
+use althing_capsules::Change;
+use althing_context::{lease::Lease, records};
+use althing_protocol::{Kind, Result, v1};
+use althing_readings::{AHEAD_US_MAX, Gap, Measurement, NODE_SERIES_MAX, Quality, Recorder};
+use althing_realm::{Freshness, View, now_us};
+use std::{collections::BTreeMap, convert::Infallible, time::Duration};
+use tokio::time::{Instant, sleep, timeout_at};
+
+const HOLDER: &str = "/.althing/nodes/mqtt/holder";
+/// Each write is an entry of the log, so even urgent ones are this far apart.
+const PAUSE: Duration = Duration::from_millis(100);
+/// In a quiet house, the start of a gap is known only this exactly.
+const HEARTBEAT_US: u64 = 60_000_000;
+
+pub(crate) struct Recording {
+    recorder: Recorder,
+    /// By the name of the input. It includes the readings that the recorder has not written yet.
+    tracked: BTreeMap<String, Tracked>,
+    /// The last time at which a holder is known to have been listening.
+    heard_us: u64,
+    /// As the recorder has got it last.
+    ledger: Ledger,
+    /// The measurements that the recorder has not accepted yet.
+    measured: Vec<Measurement>,
+    /// The receipts of the messages that are not in the log yet.
+    unwritten: Vec<Receipt>,
+}
+
+impl Recording {
+    /// Shuts out the last holder, and then reads what it has left.
+    pub(crate) async fn take_over(mqtt: &Mqtt, lease: &Lease) -> Result<Self> {
+        let fence = lease.fence.to_string().into_bytes();
+        lease.put(HOLDER, fence.clone()).await?;
+        let read =
+            |view: &View| Ok((Ledger::read(view)?, althing_readings::readings_of(view, NODE)?));
+        let (ledger, readings) = mqtt.node.read(Freshness::Linearizable, read).await?;
+
+        let (mut tracked, mut heard_us) = (BTreeMap::new(), ledger.heard_us);
+        for reading in readings {
+            let name = format!("{}/{}", reading.plugin, reading.name);
+            heard_us = heard_us.max(reading.time_us);
+            let known = Tracked {
+                newest: Some(Newest { value: reading.value, time_us: reading.time_us }),
+                outage: ledger.outages.get(&name).cloned(),
+                is_reliable: ledger.reliable.contains(&name),
+            };
+            tracked.insert(name, known);
+        }
+        let recorder = Recorder::under(mqtt.node.realm.clone(), mqtt.node.key.clone(), NODE.into())
+            .fenced(v1::Condition {
+                key: HOLDER.into(),
+                comparison: v1::condition::Comparison::Equal.into(),
+                target: Some(v1::condition::Target::Value(fence)),
+            });
+        Ok(Self {
+            recorder,
+            tracked,
+            heard_us,
+            ledger,
+            measured: Vec::new(),
+            unwritten: Vec::new(),
+        })
+    }
+
+    pub(crate) fn new_inbox(&self) -> Inbox {
+        Inbox::new(&self.ledger, self.heard_us)
+    }
+
+    /// Writes once a cycle, and at once for an urgent message.
+    pub(crate) async fn run(mut self, holder: &Holder<'_>) -> Infallible {
+        let (mut next_cycle, mut was_told) = (Instant::now(), None);
+        loop {
+            let _ = timeout_at(next_cycle, holder.inbox.urgent.notified()).await;
+            let is_cycle = Instant::now() >= next_cycle;
+            if is_cycle {
+                next_cycle = Instant::now() + CYCLE;
+            }
+            let told = self.step(holder, is_cycle).await.err();
+            if let Some(error) = told.as_ref().filter(|_| told != was_told) {
+                tracing::warn!(%error, "some messages from the broker could not be recorded");
+            }
+            // After an election, a waiting message must not wait for the next cycle too.
+            if told.as_ref().is_some_and(|error| error.kind == Kind::Unavailable) {
+                holder.inbox.urgent.notify_one();
+            }
+            was_told = told;
+            sleep(PAUSE).await;
+        }
+    }
+
+    async fn step(&mut self, holder: &Holder<'_>, is_cycle: bool) -> Result<()> {
+        let inputs = holder.settings.borrow().inputs.clone();
+        self.follow(&inputs);
+        // Until the recorder accepts the last batch, new messages stay in the inbox, which bounds them.
+        self.queue_measurements().await?;
+        let Batch { arrivals, owed, recorded, reconnection, session, is_connected } =
+            holder.inbox.take(is_cycle);
+        let noted = match reconnection {
+            Some(reconnection) => self.note_gap(reconnection).await,
+            None => Ok(()),
+        };
+        if is_connected {
+            self.heard_us = now_us();
+        }
+        self.measure(&inputs, &arrivals);
+        self.unwritten.extend(owed);
+        self.queue_measurements().await?;
+
+        let receipts = [recorded, self.unwritten.clone()].concat();
+        self.queue_ledger(Ledger { session, receipts, ..self.devices() }).await?;
+        self.recorder.record(Vec::new()).await?;
+        holder.inbox.mark_recorded(self.unwritten.drain(..));
+
+        if is_cycle {
+            holder.inbox.retain(&inputs);
+            delete_readings_without_input(holder.mqtt, &inputs).await?;
+        }
+        noted
+    }
+
+    /// Forgets what the inputs no longer name.
+    fn follow(&mut self, inputs: &Inputs) {
+        let latest_us = now_us() + AHEAD_US_MAX;
+        self.tracked.retain(|name, tracked| {
+            let Some(input) = inputs.get(name) else { return false };
+            if let Some(outage) = &mut tracked.outage {
+                outage.topics.retain(|topic| input.availability_topics().any(|it| it == topic));
+            }
+            tracked.outage.take_if(|outage| outage.topics.is_empty());
+            // A time in the future came from a wrong clock, and must not block newer messages.
+            if let Some(newest) = tracked.newest.as_mut().filter(|it| it.time_us > latest_us) {
+                newest.time_us = 0;
+            }
+            true
+        });
+    }
+
+    fn measure(&mut self, inputs: &Inputs, arrivals: &[Arrival]) {
+        let mut by_topic: BTreeMap<&String, Vec<&Arrival>> = BTreeMap::new();
+        for arrival in arrivals {
+            by_topic.entry(&arrival.topic).or_default().push(arrival);
+        }
+        for (name, input) in inputs {
+            let own = input.topics().filter_map(|topic| by_topic.get(topic)).flatten();
+            let mut own = Vec::from_iter(own);
+            own.sort_by_key(|arrival| arrival.time_us);
+            for arrival in own {
+                let news = self.tracked.entry(name.clone()).or_default().hear(input, arrival);
+                self.measured
+                    .extend(news.map(|news| measurement(name, input, news, arrival.time_us)));
+            }
+        }
+    }
+
+    /// Notes the time without a connection in each series whose messages the broker has not kept.
+    async fn note_gap(&self, Reconnection { time_us, is_resumed }: Reconnection) -> Result<()> {
+        let gap = Gap { from_us: self.heard_us + 1, to_us: time_us };
+        let mut series = Vec::new();
+        for (name, tracked) in &self.tracked {
+            if tracked.newest.is_some() && !(is_resumed && tracked.is_reliable) {
+                series.push(format!("{NODE}/{name}").parse()?);
+            }
+        }
+        if gap.from_us < gap.to_us { self.recorder.note_gap(series, gap).await } else { Ok(()) }
+    }
+
+    async fn queue_measurements(&mut self) -> Result<()> {
+        if self.measured.is_empty() {
+            return Ok(());
+        }
+        match self.recorder.add(self.measured.clone()).await {
+            Err(error) if error.kind == Kind::Unavailable => return Err(error),
+            // The others are queued, and a second try would not help this one.
+            Err(error) => tracing::warn!(%error, "a message from the broker cannot be recorded"),
+            Ok(()) => {}
+        }
+        self.measured.clear();
+        Ok(())
+    }
+
+    /// The part of the ledger that is about the devices.
+    fn devices(&self) -> Ledger {
+        let is_due = self.heard_us.abs_diff(self.ledger.heard_us) >= HEARTBEAT_US;
+        let heard_us =
+            if is_due && !self.tracked.is_empty() { self.heard_us } else { self.ledger.heard_us };
+        let mut ledger = Ledger { heard_us, ..Ledger::default() };
+        for (name, tracked) in &self.tracked {
+            ledger.reliable.extend(tracked.is_reliable.then(|| name.clone()));
+            ledger.outages.extend(tracked.outage.clone().map(|outage| (name.clone(), outage)));
+        }
+        ledger
+    }
+
+    async fn queue_ledger(&mut self, ledger: Ledger) -> Result<()> {
+        if ledger != self.ledger {
+            self.recorder.attach(LEDGER, records::encode(&ledger)?).await;
+            self.ledger = ledger;
+        }
+        Ok(())
+    }
+}
+
+fn measurement(name: &str, input: &Input, news: News, time_us: u64) -> Measurement {
+    let (device, name) = name.split_once('/').unwrap_or_default();
+    let (value, quality) = match news {
+        News::Value(value) => (Some(value), Quality::Good),
+        News::Bad(reason) => (None, Quality::Bad(reason)),
+        News::Offline => (None, Quality::Offline),
+    };
+    Measurement {
+        plugin: device.into(),
+        name: name.into(),
+        value,
+        unit: input.unit.clone(),
+        quality,
+        time_us,
+        interval_us: u64::from(input.interval_s) * 1_000_000,
+        simulated: false,
+    }
+}
+
+/// The reading of a removed input would count as a silent sensor for ever. Its history stays.
+async fn delete_readings_without_input(mqtt: &Mqtt, inputs: &Inputs) -> Result<()> {
+    let prefix = format!("/readings/{NODE}/");
+    let below = prefix.clone();
+    let names = move |view: &View| records::names(view, &below, NODE_SERIES_MAX);
+    for name in mqtt.node.read(Freshness::Local, names).await? {
+        if !inputs.contains_key(&name) {
+            let key = format!("{prefix}{name}");
+            mqtt.capsules.commit_as_node(Change::default().delete(&key)).await?;
+        }
+    }
+    Ok(())
+}

@@ -1,0 +1,82 @@
+//! Turns what a file calls a series into a part of its name.
+//!
+//! People import a file again when it has grown, so a text must keep the name that releases gave it. That is
+//! why [`slug`] knows so few accents, and why only a text that it would lose is transliterated.
+
+use crate::series::NAME_BYTES_MAX;
+use althing_context::titles::id_of;
+use althing_protocol::Hash;
+
+/// The last character of Unicode's main blocks for Latin.
+const LAST_LATIN: char = '\u{24f}';
+
+/// The name for `text` on its own.
+pub(super) fn of(text: &str) -> String {
+    slug(&in_latin(text, []))
+}
+
+/// The Latin letters and the digits of `text`, with dashes for the rest.
+pub(super) fn slug(text: &str) -> String {
+    let mut name = String::new();
+    for c in text.to_lowercase().chars() {
+        match c {
+            'a'..='z' | '0'..='9' => name.push(c),
+            'ä' | 'á' | 'à' | 'â' | 'å' => name.push('a'),
+            'é' | 'è' | 'ê' => name.push('e'),
+            'ö' | 'ó' | 'ô' | 'ø' => name.push('o'),
+            'ü' | 'ú' | 'ù' => name.push('u'),
+            'ß' => name.push_str("ss"),
+            _ if name.is_empty() || name.ends_with('-') => {}
+            _ => name.push('-'),
+        }
+    }
+    name.truncate(NAME_BYTES_MAX);
+    name.trim_end_matches('-').into()
+}
+
+/// Transliterates `text` if [`slug`] would lose it. Different words can sound alike, so it gets a hash if one
+/// of its `neighbours` does. A counter would depend on the order of the rows.
+pub(super) fn in_latin<'a>(text: &str, neighbours: impl IntoIterator<Item = &'a str>) -> String {
+    if !is_lost_in_slug(text) {
+        return text.into();
+    }
+    let text = text.to_lowercase();
+    let id = id_of(&text);
+    let mut neighbours = neighbours.into_iter().map(str::to_lowercase);
+    if id.is_empty() || neighbours.any(|other| other != text && id_of(&other) == id) {
+        // The id is shortened, so that the hash fits within the limit for names.
+        return format!("{id:.40} {}", short_hash(&text));
+    }
+    id
+}
+
+/// [`slug`] drops the other script from a label like `T Кухня`, so a hash keeps such labels apart.
+pub(super) fn with_hash_if_non_latin(label: &str) -> String {
+    if !has_non_latin_letter(label) {
+        return label.into();
+    }
+    format!("{label} {}", short_hash(&label.to_lowercase()))
+}
+
+/// `text` as the title of its series, unless the name says the same.
+pub(super) fn title(text: &str) -> Option<String> {
+    let is_kept_in_name = |c: char| c.is_ascii_alphanumeric() || " _-".contains(c);
+    let title = text.split_whitespace().collect::<Vec<_>>().join(" ");
+    (!title.chars().all(is_kept_in_name)).then_some(title)
+}
+
+fn is_lost_in_slug(text: &str) -> bool {
+    let slug = slug(text);
+    if slug.is_empty() {
+        return text.contains(|c| c > LAST_LATIN);
+    }
+    has_non_latin_letter(text) && !slug.contains(char::is_alphabetic)
+}
+
+fn has_non_latin_letter(text: &str) -> bool {
+    text.contains(|c: char| c.is_alphabetic() && c > LAST_LATIN)
+}
+
+fn short_hash(text: &str) -> String {
+    format!("{:.8}", Hash::of(text.as_bytes()).to_string())
+}

@@ -1,0 +1,102 @@
+//! Chooses the order of day, month and year for a file whose user names none.
+
+use super::{Order, Stamp};
+use chrono::{NaiveDateTime, TimeDelta};
+
+/// No zone is further ahead of UTC.
+const EAST_US_MAX: i64 = 14 * 3_600_000_000;
+/// Swapping day and year turns days into years, so the right order is far closer than this.
+const CLOSER_FACTOR: i32 = 10;
+/// Rows this close on both sides of midnight come from a logger that kept running.
+const MIDNIGHT_STEP_MAX: TimeDelta = TimeDelta::hours(1);
+
+/// A row whose date depends on an order that the file leaves open.
+pub(super) struct OpenOrder {
+    pub(super) row: usize,
+}
+
+/// The order that gives every row a date in the past. Settles the dates that usually begin with the day.
+pub(super) fn infer(stamps: &mut [Stamp], now_us: u64) -> Result<Order, OpenOrder> {
+    let latest_us = now_us.cast_signed() + EAST_US_MAX;
+    Dates { stamps, latest_us }.check_day_first()?;
+    for stamp in stamps.iter_mut() {
+        stamp.assume_usual_order();
+    }
+    Dates { stamps, latest_us }.only_fitting_order()
+}
+
+/// The dates of all rows.
+struct Dates<'a> {
+    stamps: &'a [Stamp],
+    /// Later dates are in the future in every zone.
+    latest_us: i64,
+}
+
+impl Dates<'_> {
+    /// Dates like `24.06.11` usually begin with the day, but some loggers write them in any order. The year
+    /// comes first often enough that the rows must rule it out. The month rarely does, so the rows must
+    /// suggest it.
+    fn check_day_first(&self) -> Result<(), OpenOrder> {
+        if !self.stamps.iter().any(Stamp::is_usually_day_first) {
+            return Ok(());
+        }
+        if self.fits(Order::Ymd) && !self.is_much_closer(Order::Dmy, Order::Ymd) {
+            self.check_agreement(Order::Dmy, Order::Ymd)?;
+        }
+        if self.fits(Order::Mdy)
+            && self.runs_through_midnight(Order::Mdy)
+            && !self.runs_through_midnight(Order::Dmy)
+        {
+            self.check_agreement(Order::Dmy, Order::Mdy)?;
+        }
+        Ok(())
+    }
+
+    fn only_fitting_order(&self) -> Result<Order, OpenOrder> {
+        // If no order fits all rows, the one that fits longest leads to the row that is wrong.
+        let best = Order::ALL.into_iter().max_by_key(|&order| self.fitting_rows(order));
+        let best = best.unwrap_or(Order::Dmy);
+        for rival in Order::ALL {
+            if self.fits(rival) {
+                self.check_agreement(rival, best)?;
+            }
+        }
+        Ok(best)
+    }
+
+    fn check_agreement(&self, one: Order, other: Order) -> Result<(), OpenOrder> {
+        match self.stamps.iter().position(|stamp| stamp.local(one) != stamp.local(other)) {
+            Some(row) => Err(OpenOrder { row }),
+            None => Ok(()),
+        }
+    }
+
+    /// Ends before the first date that is invalid in `order`.
+    fn times(&self, order: Order) -> impl Iterator<Item = NaiveDateTime> {
+        self.stamps.iter().map_while(move |stamp| stamp.local(order))
+    }
+
+    fn fitting_rows(&self, order: Order) -> usize {
+        let is_past = |time: &NaiveDateTime| time.and_utc().timestamp_micros() <= self.latest_us;
+        self.times(order).take_while(is_past).count()
+    }
+
+    fn fits(&self, order: Order) -> bool {
+        self.fitting_rows(order) == self.stamps.len()
+    }
+
+    /// The time from the earliest row to the latest.
+    fn span(&self, order: Order) -> Option<TimeDelta> {
+        Some(self.times(order).max()? - self.times(order).min()?)
+    }
+
+    fn is_much_closer(&self, order: Order, rival: Order) -> bool {
+        let spans = self.span(order).zip(self.span(rival));
+        spans.is_some_and(|(own, rivals)| own * CLOSER_FACTOR < rivals)
+    }
+
+    fn runs_through_midnight(&self, order: Order) -> bool {
+        let mut steps = self.times(order).zip(self.times(order).skip(1));
+        steps.any(|(from, to)| from.date() != to.date() && (to - from).abs() <= MIDNIGHT_STEP_MAX)
+    }
+}

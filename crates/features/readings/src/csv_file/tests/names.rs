@@ -1,0 +1,95 @@
+//! Titles in any script and encoding, and the names that they give.
+
+use super::*;
+use crate::csv_file::{Encoding, Text};
+
+/// The name of each series without its beginning, and its title if it has one.
+fn names_with(text: &str, choices: &Choices) -> Vec<String> {
+    let describe = |series: crate::csv_file::Series| {
+        let name = series.name.trim_start_matches("import/cellar-1/");
+        series.title.map_or(name.to_owned(), |title| format!("{name}: {title}"))
+    };
+    Sheet::read(text, choices).unwrap().series.into_iter().map(describe).collect()
+}
+
+fn columns(titles: &[&str]) -> Vec<String> {
+    let cells = ";1".repeat(titles.len());
+    names_with(&format!("time;{}\n2026-01-20 14:00{cells}\n", titles.join(";")), &choices())
+}
+
+fn rooms(rooms: &[&str]) -> Vec<String> {
+    let rows: String = rooms.iter().map(|room| format!("2026-01-20 14:00;{room};1\n")).collect();
+    names_with(&format!("time;room;value\n{rows}"), &choices())
+}
+
+#[test]
+fn a_title_in_another_script_gives_a_legible_name() {
+    let expected = ["kukhnia: Кухня", "cherdak-1: Чердак 1", "wen-du: 温度"];
+    assert_eq!(columns(&["Кухня (°C)", "Чердак 1", "温度（℃）"]), expected);
+    assert_eq!(rooms(&["Кухня", "Чердак 1", "温度"]), expected);
+
+    let named = Choices { stem: "Кухня".into(), ..choices() };
+    assert_eq!(names_with("time,t\n2026-01-20 14:00,1\n", &named), ["import/kukhnia/t"]);
+}
+
+#[test]
+fn the_names_that_releases_gave_stay() {
+    assert_eq!(
+        columns(&["Küche, °C", "Baño", "CO2 Кухня", "Living room", "temp_c"]),
+        ["kuche: Küche", "ba-o: Baño", "co2: CO2 Кухня", "living-room", "temp"]
+    );
+    assert_eq!(rooms(&["Küche", "T Кухня"]), ["kuche: Küche", "t-fe87e97c: T Кухня"]);
+    assert_eq!(rooms(&["a/b/c", "a/b/d"]), ["a/b/c", "a/b/d"]);
+}
+
+#[test]
+fn titles_that_sound_alike_keep_their_names_in_any_order() {
+    for names in [columns, rooms] {
+        let mut reversed = names(&["冬屋", "东屋"]);
+        reversed.reverse();
+        assert_eq!(names(&["东屋", "冬屋"]), reversed);
+        assert!(reversed.iter().all(|name| name.starts_with("dong-wu-")), "{reversed:?}");
+    }
+}
+
+#[test]
+fn a_flag_finds_a_column_by_its_title_its_name_or_its_position() {
+    let text = "Ώρα;Кухня (°C);Чердак (°C)\n2026-01-20 14:00;1;2\n";
+    for name in ["кухня", "кухня (°C)", "kukhnia", "column-2"] {
+        let skipping = Choices { skipped: vec![name.into()], ..choices() };
+        assert_eq!(names_with(text, &skipping), ["cherdak: Чердак"], "{name}");
+    }
+}
+
+fn decode(bytes: &[u8], encoding: Option<&str>) -> Result<Text, String> {
+    let encoding = encoding.map(|name| Encoding::parse(name).unwrap());
+    Text::decode("log.csv", bytes.to_vec(), encoding).map_err(|error| error.message)
+}
+
+#[test]
+fn windows_1252_is_read_with_a_note() {
+    let text = decode(b"Gr\xf6\xdfe (\xb0C);\xb5g/m\xb3;\x80", None).unwrap();
+    assert_eq!(text.content, "Größe (°C);µg/m³;€");
+    assert!(text.note.unwrap().contains("--encoding"));
+    for unicode in ["\u{feff}Größe".as_bytes(), b"\xff\xfeG\0r\0\xf6\0\xdf\0e\0"] {
+        let text = decode(unicode, None).unwrap();
+        assert_eq!((text.content.as_str(), text.note), ("Größe", None));
+    }
+}
+
+#[test]
+fn another_encoding_must_be_named() {
+    for (bytes, encoding, title) in [
+        (&b"\n\xca\xf3\xf5\xed\xff"[..], "windows-1251", "\nКухня"),
+        (b"\n\xce\xc2\xb6\xc8", "gbk", "\n温度"),
+        (b"\n\x89\xb7\x93\x78\x81\x8e", "shift_jis", "\n温度℃"),
+    ] {
+        let refusal = decode(bytes, None).unwrap_err();
+        assert!(refusal.starts_with("log.csv: line 2:") && refusal.contains("--encoding"));
+        assert_eq!(decode(bytes, Some(encoding)).unwrap().content, title);
+    }
+    let damaged_utf8 = b"K\xc3\xbcche\n\n\xb0";
+    assert!(decode(damaged_utf8, None).unwrap_err().contains("line 3"));
+    assert!(decode(damaged_utf8, Some("utf-8")).unwrap_err().contains("not valid UTF-8"));
+    assert!(Encoding::parse("klingon").is_err());
+}

@@ -1,0 +1,124 @@
+//! The names that people give to things, in any script.
+//!
+//! An id never changes, because keys, grants and programs use it. A title stands beside the id, only for display. It has
+//! a key of its own, so that a released node cannot drop it when it rewrites the record of its subject.
+
+use crate::NodeContext;
+use crate::records::{self, Folder, Record};
+use althing_operations::text::{on_one_line, steers};
+use althing_protocol::{Error, Result, sys};
+use althing_realm::View;
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+use std::collections::BTreeMap;
+
+/// The longest title.
+pub const TITLE_CHARS_MAX: usize = 80;
+/// The most titles of one kind.
+pub const TITLES_MAX: usize = 4_096;
+/// This leaves room for a prefix, and for a number that tells equal ids apart.
+const ID_BYTES_MAX: usize = 48;
+
+/// The kind of thing that has a title.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "lowercase")]
+#[allow(missing_docs, reason = "with comments on the variants, the schema is no plain enum")]
+pub enum TitleKind {
+    Series,
+    Automation,
+    Person,
+}
+
+#[derive(Serialize, Deserialize)]
+struct Title {
+    title: String,
+}
+
+impl Record for Title {
+    const NOUN: &str = "title";
+    const VERSION: u32 = 1;
+}
+
+impl TitleKind {
+    fn folder(self) -> Folder<Title> {
+        Folder::new(match self {
+            Self::Series => "/.althing/nodes/titles/series/",
+            Self::Automation => "/.althing/nodes/titles/automations/",
+            Self::Person => "/.althing/nodes/titles/people/",
+        })
+    }
+
+    /// The title of `id`. Blocks.
+    pub fn get(self, view: &View, id: &str) -> Result<Option<String>> {
+        Ok(self.folder().get(view, id)?.and_then(shown))
+    }
+
+    /// All titles of this kind, by id. Blocks.
+    pub fn list(self, view: &View) -> Result<BTreeMap<String, String>> {
+        let entries = self.folder().list(view, TITLES_MAX)?.into_iter();
+        Ok(entries.filter_map(|(id, entry)| Some((id, shown(entry)?))).collect())
+    }
+
+    /// Stores the title of `id` in the node's name, or deletes it. Checks no grant of a caller.
+    pub async fn store(self, node: &NodeContext, id: &str, title: Option<&str>) -> Result<()> {
+        let key = self.folder().key(id);
+        let instruction = match title {
+            Some(title) => sys::put(key, records::encode(&Title { title: title.into() })?),
+            None => sys::delete(key),
+        };
+        let outcomes = node.realm.submit_as(&node.key, vec![instruction]).await?;
+        outcomes.into_iter().try_for_each(|outcome| outcome.into_output().map(drop))
+    }
+}
+
+/// An owner may have written the key by hand.
+fn shown(entry: records::Entry<Title>) -> Option<String> {
+    Some(on_one_line(&entry.record.ok()?.title, TITLE_CHARS_MAX))
+}
+
+/// Checks that `title` is one short line of text.
+pub fn check(title: &str) -> Result<()> {
+    if title.chars().count() <= TITLE_CHARS_MAX && !title.contains(steers) {
+        return Ok(());
+    }
+    Err(Error::invalid(format!(
+        "name {}: must be one line of at most {TITLE_CHARS_MAX} characters, without control characters",
+        crate::words::quoted(title)
+    )))
+}
+
+/// An id that resembles `title`, such as `kuche-oben` for "Küche oben". Empty if nothing of the title can be spelt.
+pub fn id_of(title: &str) -> String {
+    let latin = deunicode::deunicode_with_tofu(title, " ").to_ascii_lowercase();
+    let words = latin.split(|c: char| !c.is_ascii_alphanumeric() && c != '_');
+    let mut id = Vec::from_iter(words.filter(|word| !word.is_empty())).join("-");
+    id.truncate(ID_BYTES_MAX);
+    id.trim_end_matches('-').to_owned()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_title_in_any_script_gives_an_id() {
+        for (title, id) in [
+            ("Lüfter  Keller", "lufter-keller"),
+            ("Бабушка", "babushka"),
+            ("厨房", "chu-fang"),
+            ("../<b>", "b"),
+            ("?!", ""),
+        ] {
+            assert_eq!(id_of(title), id);
+            assert_eq!(check(title), Ok(()));
+        }
+        assert_eq!(id_of(&"ж".repeat(500)).len(), ID_BYTES_MAX);
+    }
+
+    #[test]
+    fn a_title_is_one_short_line() {
+        for title in ["a\nb", "\u{202e}a", &"ü".repeat(TITLE_CHARS_MAX + 1)] {
+            assert!(check(title).is_err(), "{title}");
+        }
+    }
+}

@@ -1,0 +1,121 @@
+//! The operations on titles: the names that people give to devices, series, automations and each other.
+
+use crate::{api, names};
+use althing_context::records::check_name;
+use althing_context::titles::{self, TITLES_MAX, TitleKind};
+use althing_context::{Feature, NodeContext, words::quoted};
+use althing_operations::{Context, GrantTemplate, Nothing, Operation, RequiredGrant, text, with};
+use althing_protocol::{Error, Result, SYS};
+use althing_readings::transfer::is_name;
+use althing_realm::{Freshness, View, access::ReadCheck};
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+use serde_json::json;
+use std::{collections::BTreeMap, sync::Arc};
+
+/// The names that people have given, by id.
+#[derive(Clone, Debug, Default, Serialize, Deserialize, JsonSchema)]
+pub struct Titles {
+    /// By `NODE/PLUGIN` for a device, and by `NODE/PLUGIN/NAME` for a series. Only those that the caller may read.
+    pub series: BTreeMap<String, String>,
+    /// By the name of the automation.
+    pub automations: BTreeMap<String, String>,
+    /// By the public key of the person's token, in hexadecimal.
+    pub people: BTreeMap<String, String>,
+}
+
+/// A name for one thing.
+#[derive(Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct TitleInput {
+    /// `series`, which includes devices, `automation` or `person`.
+    pub kind: TitleKind,
+    /// `NODE/PLUGIN`, `NODE/PLUGIN/NAME`, the name of an automation, or the public key of a token.
+    pub id: String,
+    /// Up to 80 characters in any script. The empty text removes the title.
+    pub title: String,
+    /// Leave an existing title as it is.
+    #[serde(default)]
+    pub keep: bool,
+}
+
+pub(crate) struct TitleStore(pub(crate) NodeContext);
+
+impl Feature for TitleStore {
+    fn name(&self) -> &'static str {
+        "titles"
+    }
+
+    fn operations(self: Arc<Self>) -> Vec<Operation> {
+        vec![
+            Operation::needing(
+                api::TITLE_LIST,
+                "Lists the names that people have given to devices, series, automations and people.",
+                RequiredGrant::new(SYS, names::METHOD),
+                with(&self, list),
+            ),
+            Operation::local_action(
+                api::TITLE_SET,
+                "Names a device or a series. Also names an automation, which requires sys/automation instead, or a \
+                 person, which requires sys/role_add. The id does not change.",
+                GrantTemplate::new(SYS, "put at /readings/ID"),
+                required_grant,
+                with(&self, set),
+            )
+            .example(json!({"kind": "series", "id": "mqtt-in/freezer", "title": "Gefriertruhe"})),
+        ]
+    }
+}
+
+/// Whoever may change a thing may name it.
+fn required_grant(TitleInput { kind, id, .. }: &TitleInput) -> Result<RequiredGrant> {
+    match kind {
+        TitleKind::Series => {
+            if !(2..=3).contains(&id.split('/').count()) || !id.split('/').all(is_name) {
+                return Err(Error::invalid(format!(
+                    "id {}: expected NODE/PLUGIN or NODE/PLUGIN/NAME; `althing readings list` shows all series",
+                    quoted(id)
+                )));
+            }
+            Ok(RequiredGrant::new(SYS, "put").at(althing_readings::need(id).path))
+        }
+        TitleKind::Automation => {
+            check_name("automation", id)?;
+            Ok(althing_automations::managing(id))
+        }
+        TitleKind::Person => {
+            text::public_key("id", id)?;
+            Ok(RequiredGrant::new(SYS, "role_add"))
+        }
+    }
+}
+
+async fn list(store: Arc<TitleStore>, context: Context, _: Nothing) -> Result<Titles> {
+    let check = ReadCheck::of(&store.0.realm, &context, althing_readings::need(""))?;
+    let read = move |view: &View| {
+        let mut series = TitleKind::Series.list(view)?;
+        series.retain(|id, _| check.present(althing_readings::need(id).path).is_some());
+        let automations = TitleKind::Automation.list(view)?;
+        Ok(Titles { series, automations, people: TitleKind::Person.list(view)? })
+    };
+    store.0.read(context.read, read).await
+}
+
+async fn set(store: Arc<TitleStore>, _: Context, input: TitleInput) -> Result<Nothing> {
+    let TitleInput { kind, id, title, keep } = input;
+    let (id, title) = (id.to_ascii_lowercase(), title.trim());
+    titles::check(title)?;
+    let all = store.0.read(Freshness::Linearizable, move |view| kind.list(view)).await?;
+    let exists = all.contains_key(&id);
+    if !exists && all.len() >= TITLES_MAX {
+        return Err(Error::exhausted(format!(
+            "name {}: the realm has {TITLES_MAX} names of this kind, which is the limit; remove one by setting it \
+             to the empty text",
+            quoted(title)
+        )));
+    }
+    if !(exists && keep) {
+        kind.store(&store.0, &id, Some(title).filter(|title| !title.is_empty())).await?;
+    }
+    Ok(Nothing {})
+}

@@ -47,6 +47,7 @@ import { TrashPage } from "./pages/trash.tsx";
 import { forgetReceipts } from "./receipts/store.ts";
 import { parse, type Route, route } from "./route.ts";
 import { signOut, token } from "./session.ts";
+import { forgetTitles, useFollowedTitles } from "./titles/store.ts";
 import { plain } from "./words.ts";
 
 const Automations = lazy(() => import("./pages/automations.tsx").then((it) => it.Automations));
@@ -65,6 +66,7 @@ export function App() {
         forgetLog();
         forgetNames();
         forgetReceipts();
+        forgetTitles();
         forgetUploads();
       }),
     [],
@@ -88,6 +90,7 @@ function useRoute(): Route {
 }
 
 function Signed() {
+  useFollowedTitles();
   const here = useRoute();
   const content = useRef<HTMLElement>(null);
   const connection = useCell(link);

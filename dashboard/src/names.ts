@@ -2,13 +2,23 @@
 
 import { call } from "./api.ts";
 import { Cell } from "./cell.ts";
-import { plain } from "./words.ts";
+import { titles } from "./titles/store.ts";
+import { isolated } from "./words.ts";
 
 const ASK_AGAIN_MS = 5_000;
 
 export const names = new Cell<ReadonlyMap<string, string>>(new Map());
 
 let askedMs = 0;
+/** By key, as the node lists them. */
+let listed: [key: string, name: string][] = [];
+
+/** The title of a person comes before the name of their token. */
+function update(): void {
+  const titled = Object.entries(titles.value.given.people);
+  names.value = new Map([...listed, ...titled].map(([key, name]) => [key, isolated(name)]));
+}
+titles.watch(update);
 
 export function nameOf(key: string): string {
   return names.value.get(key) ?? "an unnamed key";
@@ -28,8 +38,8 @@ export function learn(keys: Iterable<string | null>): void {
   call("query:name.list.v1").then(
     (known) => {
       // A key may have several names; the first is the one that a person gave.
-      const pairs = known.names.map(({ key, name }): [string, string] => [key, plain(name)]);
-      names.value = new Map(pairs.reverse());
+      listed = known.names.toReversed().map(({ key, name }) => [key, name]);
+      update();
     },
     // Keys stay without names where the token may not read them.
     () => {},
@@ -38,5 +48,6 @@ export function learn(keys: Iterable<string | null>): void {
 
 export function forgetNames(): void {
   askedMs = 0;
-  names.value = new Map();
+  listed = [];
+  update();
 }

@@ -3,12 +3,13 @@
 import { Access, type Grant } from "./access.ts";
 import { type Answered, usePolled } from "./answer.ts";
 import { call } from "./api.ts";
+import { freeId, idOf } from "./ids.ts";
 import type { Schemas } from "./operations.ts";
 
 export const ISSUE = "action:token.issue.v1";
 export const DAY_SECONDS = 86_400;
-/** The role that names a token has 64 letters at most. A number may follow the name. */
-const NAME_LETTERS_MAX = 48;
+/** The token of the machine itself. */
+const LOCAL = "local";
 
 type Listed = Schemas["Listed"];
 
@@ -33,7 +34,7 @@ async function holders(): Promise<Holder[]> {
     const subjects = [`key:${token.key}`, ...roles];
     return { ...token, grants: grants.filter(({ subject }) => subjects.includes(subject)) };
   };
-  return tokens.filter(({ name }) => name !== "local").map(withGrants);
+  return tokens.filter(({ name }) => name !== LOCAL).map(withGrants);
 }
 
 /** The folder of a token that is a shared link, with its final slash. */
@@ -54,16 +55,7 @@ export function rightsOf({ grants }: Holder): string {
   return `${verb} ${place}${access.may("log_read") ? ", and can read the log" : ""}`;
 }
 
-/** The name that the realm takes for `typed`. Empty if `typed` has no Latin letter. */
-export function tokenName(typed: string): string {
-  const bare = typed.toLowerCase().replaceAll("ß", "ss").normalize("NFKD").replace(/\p{M}/gu, "");
-  const joined = bare.replace(/[^a-z0-9]+/g, "-").replace(/^[^a-z]+/, "");
-  return joined.slice(0, NAME_LETTERS_MAX).replace(/-$/, "");
-}
-
-/** `name`, with a number if another token has it. */
-export function freeName(name: string, others: Holder[]): string {
-  let free = name;
-  for (let n = 2; others.some((other) => other.name === free); n += 1) free = `${name}-${n}`;
-  return free;
+/** A name for a new token that resembles `typed`, and that no other token has. */
+export function freeName(typed: string, others: Holder[]): string {
+  return freeId(idOf(typed) || "person", [LOCAL, ...others.map(({ name }) => name)]);
 }

@@ -4,6 +4,7 @@
 
 import { decode } from "./decode.ts";
 import { isObject, type Json, type JsonObject, write } from "./json.ts";
+import { readDecimal, withHyphens } from "./numbers.ts";
 
 export type Schema = JsonObject;
 
@@ -240,14 +241,10 @@ function fitsObject(
 
 /** Parses the text of a number field. An error explains why it is invalid. */
 export function readNumber(text: string, schema: Schema, isInteger: boolean): Json | Error {
-  const given = text.trim().replace(/^\+/, "");
-  if (isInteger ? !/^-?\d+$/.test(given) : !/^-?(\d+\.?\d*|\.\d+)(e[+-]?\d+)?$/i.test(given)) {
-    return new Error(
-      isInteger ? "Enter a whole number, such as 12." : "Enter a number, such as 2.5.",
-    );
-  }
-  const value = Number(given);
-  if (!Number.isFinite(value)) return new Error("This number is too large.");
+  const given = withHyphens(text).replace(/^\+/, "");
+  if (isInteger && !/^-?\d+$/.test(given)) return new Error("Enter a whole number, such as 12.");
+  const value = readDecimal(text);
+  if (value instanceof Error) return value;
   const { minimum: least, maximum: most } = schema;
   // Comparing a bigint with a number is exact.
   const exact = /^-?\d+$/.test(given) ? BigInt(given) : value;

@@ -103,3 +103,15 @@ export function capital(text: string): string {
 export function plain(text: string): string {
   return text.replace(UNSEEN, escaped);
 }
+
+/** The blocks of the scripts that run from right to left. */
+const RIGHT_TO_LEFT =
+  /[\u0590-\u08ff\ufb1d-\ufdff\ufe70-\ufefc\u{10800}-\u{10fff}\u{1e800}-\u{1efff}]/u;
+
+/**
+ * A name from elsewhere that cannot reorder the words and numbers around it. Unlike an element, these marks also work
+ * in an option, a label and the title of the tab.
+ */
+export function isolated(name: string): string {
+  return RIGHT_TO_LEFT.test(name) ? `\u2068${plain(name)}\u2069` : plain(name);
+}

@@ -7,6 +7,7 @@ import type { AddressInfo } from "node:net";
 import { json } from "node:stream/consumers";
 import { after, before, test } from "node:test";
 import type { Browser, Page } from "playwright-core";
+import { capital } from "../src/words.ts";
 import { complaints, launch, SIZES, type Size, visitor } from "./support/browser.ts";
 import { checkAccess, checkWidth } from "./support/checks.ts";
 import { Machine } from "./support/node.ts";
@@ -96,7 +97,7 @@ for (const size of Object.keys(SIZES) as Size[]) {
     const history = page.getByRole("region", { name: "History" });
     await history.getByText("webhook:pager: sent").waitFor();
     await page.getByRole("main").getByRole("link", { name: "Alarms" }).click();
-    await page.getByText(`When ${series} is above`).waitFor();
+    await page.getByText(`When ${capital(size)}: temperature (${LONG}) is above`).waitFor();
     await check(page);
     await page.getByRole("link", { name, exact: true }).click();
 

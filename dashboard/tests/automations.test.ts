@@ -41,6 +41,9 @@ test("an automation is made from a chart, and then paused, changed and removed",
   const field = (label: string) => page.getByLabel(label, { exact: true });
   await page.getByRole("link", { name: "Create an automation" }).click();
   await field("Condition").selectOption("is below");
+  await field("Limit").fill("1,500");
+  const fault = await field("Limit").evaluate((input: HTMLInputElement) => input.validationMessage);
+  assert.match(fault, /decimals or thousands/);
   await field("Limit").fill("−2,5");
   await field("Then").selectOption("call an operation");
   await field("Operation").selectOption("action:kv.put.v1");
@@ -57,7 +60,7 @@ test("an automation is made from a chart, and then paused, changed and removed",
   await page.getByText("It would not have come on.").waitFor();
   await check(page);
   await press(page, "Save");
-  await page.getByRole("heading", { name: "frost-guard" }).waitFor();
+  await page.getByRole("heading", { name: "Frost guard" }).waitFor();
 
   await measure(-3);
   await page.locator(".present").getByText("On", { exact: true }).waitFor();
@@ -75,10 +78,10 @@ test("an automation is made from a chart, and then paused, changed and removed",
   await page.locator(".lead", { hasText: "7.5" }).waitFor();
 
   await page.getByRole("main").getByRole("link", { name: "Automations" }).click();
-  await page.getByRole("link", { name: "frost-guard" }).waitFor();
+  await page.getByRole("link", { name: "Frost guard" }).waitFor();
   await check(page);
   await page.getByRole("link", { name: "Create an automation" }).click();
-  await field("Name").fill("frost-guard");
+  await field("Name").fill("Frost guard");
   await page.getByText("Another automation has this name.").waitFor();
 
   await page.goto(`${node.address}/#/automations/frost-guard`);

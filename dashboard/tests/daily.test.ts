@@ -83,7 +83,7 @@ test("a person connects the broker, and records the cellar's sensor", STEP, asyn
   await check();
   await press(page, "Connect");
   await press(page, "Record Cellar");
-  await field("When").selectOption("Cellar: humidity");
+  await field("When").selectOption("Cellar: Humidity");
   await measure(60, page.getByText("Now 60 %").waitFor());
 });
 

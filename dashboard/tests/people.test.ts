@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { after, before, test } from "node:test";
 import type { Browser, Page } from "playwright-core";
 import { complaints, launch, textOf, visitor } from "./support/browser.ts";
+import { goTo } from "./support/capsules.ts";
 import { checkAccess, checkWidth } from "./support/checks.ts";
 import { Machine } from "./support/node.ts";
 import { openIn } from "./support/world.ts";
@@ -61,8 +62,70 @@ test("a person gets a code for the address that a phone reaches", async () => {
   await write();
   await press(page, "Done");
   assert.doesNotMatch(await textOf(page), /althing_/);
-  await takeBack(page, "tante-jurgen");
+  await takeBack(page, "Tante Jürgen");
   await assert.rejects(write);
+  await page.context().close();
+});
+
+/** Adds a person who looks after the house, and returns their token. */
+async function addOperator(page: Page, name: string): Promise<string> {
+  await press(page, "Add a person");
+  await page.getByLabel("Name").fill(name);
+  await page.getByLabel("Role").selectOption("Looks after the house");
+  await press(page, "Create the link");
+  const [, token = ""] = (await page.locator(".secret code").innerText()).split("/#token=");
+  await press(page, "Done");
+  await page.getByRole("listitem").getByText(name).waitFor();
+  return token;
+}
+
+test("people have names in any script, and can be renamed", async () => {
+  const page = await open(named, "#/people");
+  const tokens = [await addOperator(page, "Бабушка"), await addOperator(page, "爷爷")];
+  for (const token of tokens) await named.call("query:house.show.v1", {}, token);
+  const item = page.getByRole("listitem").filter({ hasText: "爷爷" });
+  await item.getByRole("button", { name: "Rename…" }).click();
+  await page.getByLabel("New name").fill("<b>Opa</b>");
+  await check(page);
+  await press(page, "Save the name");
+  await takeBack(page, "<b>Opa</b>");
+  await takeBack(page, "Бабушка");
+  await page.context().close();
+});
+
+test("revoking names a person's automations, and they can be taken over", async () => {
+  const page = await open(named, "#/people");
+  const token = await addOperator(page, "Zoë");
+  for (const [name, at] of Object.entries({ early: "06:00", late: "22:00" })) {
+    const on = { operation: "action:kv.put.v1", input: { key: `/${name}`, value: "on" } };
+    await named.call("action:automation.set.v1", { name, when: { kind: "time", at }, on }, token);
+  }
+  await page.getByRole("listitem").filter({ hasText: "Zoë" }).getByText("Revoke…").click();
+  await page.getByText("At 06:00, run").waitFor();
+  await press(page, "Take over early");
+  await page.getByText("It now acts as you.").waitFor();
+
+  // A takeover that fails leaves the way to the revocation open.
+  await page.route("**/v1/call", (route) =>
+    route.request().postData()?.includes("automation.set") ? route.abort() : route.fallback(),
+  );
+  await press(page, "Take over late");
+  await page.getByText("This may or may not have gone through.").waitFor();
+  await page.unroute("**/v1/call");
+  await check(page);
+  await press(page, "Revoke it");
+  await page.getByText("Zoë", { exact: true }).waitFor({ state: "detached" });
+  await assert.rejects(named.call("query:house.show.v1", {}, token));
+
+  await goTo(page, "#/automations");
+  await page.getByRole("button", { name: "Take over late" }).waitFor();
+  assert.equal(await page.getByText("It can no longer switch").count(), 1);
+  await check(page);
+  await page.getByRole("link", { name: "late" }).click();
+  await page.locator(".facts").getByText("Zoë").waitFor();
+  await check(page);
+  await press(page, "Take over late");
+  await page.getByText("It can no longer switch").waitFor({ state: "detached" });
   await page.context().close();
 });
 

@@ -1,7 +1,15 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { draftOf, nameOf, newDraft, numberOf, ruleOf } from "../src/automations/draft.ts";
+import {
+  type Draft,
+  draftOf,
+  fitted,
+  freeName,
+  newDraft,
+  ruleOf,
+} from "../src/automations/draft.ts";
 import type { Rule } from "../src/automations/types.ts";
+import type { InputKind } from "../src/switches.ts";
 
 const SERIES = "mqtt-in/cellar/humidity";
 const FULL: Rule = {
@@ -35,9 +43,29 @@ test("fields that the form hides are not sent", () => {
   assert.deepEqual([off, for_seconds], [undefined, 0]);
 });
 
-test("numbers and names are read as a phone writes them", () => {
-  assert.deepEqual([" 65 ", "−2,5", "1e-7"].map(numberOf), [65, -2.5, 1e-7]);
-  assert.deepEqual(["", "0x10", "1e999", "6 5"].map(numberOf), [null, null, null, null]);
-  assert.equal(nameOf(newDraft(SERIES)), "cellar-humidity");
-  assert.equal(nameOf({ ...newDraft(SERIES), name: "Dry cellar " }), "dry-cellar");
+test("numbers are read as a phone writes them", () => {
+  const limitOf = (limit: string) => ruleOf({ ...newDraft(SERIES), limit }).when;
+  const above = (above: number | null) => ({ kind: "limit", series: SERIES, above, release: null });
+  assert.deepEqual([" 65 ", "−2,5", "1e-7"].map(limitOf), [65, -2.5, 1e-7].map(above));
+  for (const bad of ["", "0x10", "1e999", "6 5", "1,500"])
+    assert.deepEqual(limitOf(bad), above(null));
+});
+
+test("a name in any script gives an id that no other automation has", () => {
+  const taken = ["automation", "automation-2", "dry-cellar"];
+  const ids = ["", "Lüfter Keller", "Dry cellar", "Вентилятор"].map((title) =>
+    freeName(newDraft(SERIES), title, taken),
+  );
+  assert.deepEqual(ids, ["cellar-humidity", "lufter-keller", "dry-cellar-2", "automation-3"]);
+});
+
+test("a state and a button need no limit, but a saved limit stays", () => {
+  const whenOf = (draft: Draft, kind: InputKind) => ruleOf(fitted(draft, kind)).when;
+  const isOn = { kind: "limit", series: SERIES, above: 0.5, release: null } as const;
+  assert.deepEqual(whenOf(newDraft(SERIES), "state"), isOn);
+  assert.deepEqual(whenOf(newDraft(SERIES), "button"), { kind: "change", series: SERIES });
+  for (const kind of ["state", "button"] as const) {
+    assert.deepEqual(whenOf(draftOf(FULL), kind), FULL.when);
+    assert.deepEqual(whenOf(draftOf({ ...FULL, when: isOn }), kind), isOn);
+  }
 });

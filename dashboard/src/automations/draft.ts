@@ -1,7 +1,10 @@
 // A rule while a person edits it. Numbers stay text until the rule is sent.
 
+import { freeId, idOf } from "../ids.ts";
 import { isObject, type JsonObject, readOrNot, write } from "../json.ts";
+import { readDecimal } from "../numbers.ts";
 import type { Operation } from "../operations.ts";
+import type { InputKind } from "../switches.ts";
 import type { Action, Rule, When } from "./types.ts";
 
 /** The operations that the form has fields for. */
@@ -23,13 +26,19 @@ export type Step =
   | { kind: "job"; input: JsonObject; json: string }
   | { kind: "other"; operation: string; json: string };
 
+/** A state is on above this limit, and off below it. */
+export const HALFWAY = "0.5";
+
 export interface Draft {
+  /** The id. A new automation gets it when it is saved. */
   name: string;
   subject: "series" | "time" | "need";
   series: string;
   verb: "above" | "below" | "change";
   limit: string;
   release: string;
+  /** The limit that the saved rule has for `series`. */
+  savedLimit: "none" | "halfway" | "other";
   at: string;
   until: string;
   need: string;
@@ -66,6 +75,7 @@ export function draftOf(rule: Rule): Draft {
     verb: when.kind === "change" ? "change" : side,
     limit: String(limit?.[side] ?? ""),
     release: String(limit?.release ?? ""),
+    savedLimit: savedLimitOf(when),
     at: when.kind === "time" ? when.at : "",
     until: when.kind === "time" ? (when.until ?? "") : "",
     need: when.kind === "need" ? (when.id ?? "") : "",
@@ -81,6 +91,25 @@ export function draftOf(rule: Rule): Draft {
     gapSeconds: rule.gap_seconds ?? 0,
     zone: rule.zone ?? "UTC",
   };
+}
+
+function savedLimitOf(when: When): Draft["savedLimit"] {
+  if (when.kind !== "limit" || (when.above ?? when.below) == null) return "none";
+  const isHalfway = String(when.above ?? when.below) === HALFWAY && when.release == null;
+  return isHalfway ? "halfway" : "other";
+}
+
+/** How the form treats a series of `kind`. A limit that the words of that kind cannot say keeps its fields. */
+export function treatedAs({ savedLimit }: Draft, kind: InputKind): InputKind {
+  const hasWords = savedLimit === "none" || (savedLimit === "halfway" && kind === "state");
+  return hasWords ? kind : "measurement";
+}
+
+/** `draft` with the values that the form does not ask for if its series is of `kind`. */
+export function fitted(draft: Draft, kind: InputKind): Draft {
+  const treated = treatedAs(draft, kind);
+  if (treated === "state") return { ...draft, limit: HALFWAY, release: "" };
+  return treated === "button" ? { ...draft, verb: "change" } : draft;
 }
 
 function stepOf({ operation, input }: Action): Step {
@@ -105,7 +134,7 @@ export function canLast(draft: Draft): boolean {
 /** Fields that the form hides for this kind of rule are left out. */
 export function ruleOf(draft: Draft): Rule {
   const rule: Rule = {
-    name: nameOf(draft),
+    name: draft.name,
     when: whenOf(draft),
     for_seconds: canLast(draft) ? draft.forSeconds : 0,
     zone: draft.zone.trim() || "UTC",
@@ -162,16 +191,16 @@ function objectOf(text: string): JsonObject {
   return !(value instanceof Error) && isObject(value) ? value : {};
 }
 
-/** Reads `65`, `-2,5` and `−2.5`. Null for any other text. */
-export function numberOf(text: string): number | null {
-  const written = text.trim().replace("−", "-").replace(",", ".");
-  const isNumber = /^[-+]?(\d+\.?\d*|\.\d+)(e[-+]?\d+)?$/i.test(written);
-  return isNumber && Number.isFinite(Number(written)) ? Number(written) : null;
+/** The field accepts only a number or an empty text. */
+function numberOf(text: string): number | null {
+  const value = readDecimal(text);
+  return value instanceof Error ? null : value;
 }
 
-/** Phone keyboards start with a capital, and people type spaces. */
-export function nameOf(draft: Draft): string {
-  return draft.name.trim().toLowerCase().replace(/\s+/g, "-") || suggestedName(draft);
+/** The id of a new automation. It is never one of `taken`, because saving would replace that rule. */
+export function freeName(draft: Draft, title: string, taken: string[]): string {
+  const wish = title === "" ? suggestedName(draft) : idOf(title);
+  return freeId(wish || "automation", taken);
 }
 
 export function suggestedName({ subject, series, at }: Draft): string {

@@ -3,6 +3,9 @@ import { isDenied } from "../api.ts";
 import { useCell } from "../cell.ts";
 import { house } from "../live.ts";
 import { type Mqtt, useMqtt } from "../mqtt.ts";
+import { to } from "../route.ts";
+import { seriesOf } from "../switches.ts";
+import { useTitles } from "../titles/store.ts";
 import { plain } from "../words.ts";
 import { Command } from "./command.tsx";
 import { Announced } from "./mqtt/announced.tsx";
@@ -86,6 +89,7 @@ function Fact({ name, text }: { name: string; text: string | undefined }) {
 }
 
 function Inputs({ inputs }: Pick<Mqtt, "inputs">) {
+  const titles = useTitles();
   const all = Object.entries(inputs);
   if (all.length === 0) return null;
   return (
@@ -94,7 +98,8 @@ function Inputs({ inputs }: Pick<Mqtt, "inputs">) {
       <dd>
         {all.map(([name, { topic }]) => (
           <p key={name}>
-            {plain(name)} <span class="soft">from {plain(topic)}</span>
+            <a href={to.series(seriesOf(name))}>{titles.series(seriesOf(name))}</a>{" "}
+            <span class="soft">from {plain(topic)}</span>
           </p>
         ))}
       </dd>

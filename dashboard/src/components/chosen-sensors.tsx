@@ -1,11 +1,14 @@
 import { useChosen } from "../chosen.ts";
+import { useInputs } from "../mqtt.ts";
 import { useReadings } from "../readings.ts";
 import { to } from "../route.ts";
+import { inputOf } from "../switches.ts";
 import { SensorCard } from "./sensor.tsx";
 
 /** The sensors that the owner wants to see first. */
 export function ChosenSensors() {
   const { readings } = useReadings();
+  const inputs = useInputs();
   const { series } = useChosen(readings);
   const chosen = series?.flatMap((each) => readings?.find(({ series }) => series === each) ?? []);
   if (!chosen || chosen.length === 0) return null;
@@ -17,7 +20,12 @@ export function ChosenSensors() {
       </a>
       <ul class="sensors">
         {chosen.map((reading) => (
-          <SensorCard key={reading.series} reading={reading} hasPlace />
+          <SensorCard
+            key={reading.series}
+            reading={reading}
+            input={inputOf(reading.series, inputs)}
+            hasPlace
+          />
         ))}
       </ul>
     </div>

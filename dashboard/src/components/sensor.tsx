@@ -1,36 +1,45 @@
-// One reading: its number, large, and what is wrong with it.
+// One reading: its value, large, and what is wrong with it.
 
 import type { ComponentChildren } from "preact";
 import { useEffect, useState } from "preact/hooks";
 import { lastNumber, type Moment } from "../history.ts";
-import { glance, nameWords, scaleOf } from "../measure.ts";
+import { glance, scaleOf } from "../measure.ts";
 import { to } from "../route.ts";
+import { type MqttInput, positionOf } from "../switches.ts";
+import { useTitles } from "../titles/store.ts";
 import type { Reading } from "../types.ts";
-import { moment, plain } from "../words.ts";
+import { capital, moment, plain } from "../words.ts";
 import { LastDay } from "./last-day.tsx";
+import { SwitchButtons } from "./switch.tsx";
 import { Time } from "./time.tsx";
 
-interface CardProps {
+interface ValueProps {
   reading: Reading;
+  /** The MQTT input that records the series, if one does. */
+  input: MqttInput | undefined;
+}
+
+interface CardProps extends ValueProps {
   /** Says where the sensor is, when no heading does. */
   hasPlace?: boolean;
   children?: ComponentChildren;
 }
 
-export function SensorCard({ reading, hasPlace = false, children }: CardProps) {
-  const { series, name, node, plugin } = reading;
+export function SensorCard({ reading, input, hasPlace = false, children }: CardProps) {
+  const { series } = reading;
+  const titles = useTitles();
+  const isMeasurement = (input?.kind ?? "measurement") === "measurement";
   return (
     <li class={isOld(reading) ? "sensor silent" : "sensor"}>
-      <a href={to.series(series)}>{plain(nameWords(name))}</a>
+      <a href={to.series(series)}>{titles.sensor(series)}</a>
       {children}
-      {hasPlace && (
-        <small class="place">
-          {plain(plugin)}, {plain(node)}
-        </small>
-      )}
-      <Value reading={reading} />
-      <LastDay series={series} />
+      {hasPlace && <small class="place">{titles.place(series)}</small>}
+      <Value reading={reading} input={input} />
+      {isMeasurement && <LastDay series={series} />}
       <State reading={reading} />
+      {input?.command && (
+        <SwitchButtons series={series} command={input.command} reading={reading} />
+      )}
     </li>
   );
 }
@@ -40,8 +49,10 @@ function isOld({ stale, quality }: Reading): boolean {
   return stale || quality === "bad";
 }
 
-export function Value({ reading: { value, unit } }: { reading: Reading }) {
-  if (value === null) {
+export function Value({ reading: { value, unit, time_us: us }, input }: ValueProps) {
+  const isButton = input?.kind === "button";
+  // A button that comes back online has the value 0, which is no press.
+  if (value === null || (isButton && value === 0)) {
     return (
       <p class="value">
         <span aria-hidden="true">–</span>
@@ -49,6 +60,15 @@ export function Value({ reading: { value, unit } }: { reading: Reading }) {
       </p>
     );
   }
+  if (isButton) {
+    return (
+      <p class="value">
+        <small>Last pressed</small> <Time ms={us / 1_000} />
+      </p>
+    );
+  }
+  const position = input?.kind === "state" ? positionOf(value) : null;
+  if (position !== null) return <p class="value">{capital(position)}</p>;
   const scale = scaleOf(unit, value);
   return (
     <p class="value">
@@ -57,9 +77,16 @@ export function Value({ reading: { value, unit } }: { reading: Reading }) {
   );
 }
 
-/** The status of a reading: stale, failing, uncertain or simulated. */
+/** The status of a reading: offline, stale, failing, uncertain or simulated. */
 export function State({ reading }: { reading: Reading }) {
   const { series, quality, reason, stale, time_us: us, simulated } = reading;
+  if (reading.offline) {
+    return (
+      <p class="state">
+        Offline since <Time ms={us / 1_000} />
+      </p>
+    );
+  }
   const why = reason ? `: ${plain(reason)}` : "";
   return (
     <>

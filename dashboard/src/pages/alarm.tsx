@@ -2,7 +2,7 @@ import { useState } from "preact/hooks";
 import { type Alarm, draftOf, useAlarms } from "../alarms.ts";
 import { useAnswer } from "../answer.ts";
 import { AlarmForm } from "../components/alarms/form.tsx";
-import { AlarmState, Blocker, Deliveries } from "../components/alarms/parts.tsx";
+import { AlarmRule, AlarmState, Blocker, Deliveries } from "../components/alarms/parts.tsx";
 import { Failure } from "../components/failure.tsx";
 import { Problem } from "../components/problem.tsx";
 import { Time } from "../components/time.tsx";
@@ -51,7 +51,9 @@ function Facts({ alarm }: { alarm: Alarm }) {
       <dl class="facts">
         <dt>Goes off when</dt>
         <dd>
-          <a href={alarm.needs ? to.house : to.series(alarm.series)}>{plain(alarm.rule)}</a>
+          <a href={alarm.needs ? to.house : to.series(alarm.series)}>
+            <AlarmRule alarm={alarm} />
+          </a>
         </dd>
         <dt>Notifies through</dt>
         <dd>{plain(receivers.join(", "))}</dd>

@@ -1,6 +1,6 @@
 import { type Alarm, lacksProgram, newDraft, useAlarms } from "../alarms.ts";
 import { AlarmForm } from "../components/alarms/form.tsx";
-import { AlarmState, Blocker, Deliveries } from "../components/alarms/parts.tsx";
+import { AlarmRule, AlarmState, Blocker, Deliveries } from "../components/alarms/parts.tsx";
 import { Problem } from "../components/problem.tsx";
 import { Title } from "../components/title.tsx";
 import { go, to } from "../route.ts";
@@ -32,7 +32,9 @@ export function AlarmsPage() {
               <a href={to.alarm(alarm.name)}>{plain(alarm.name)}</a>
               <AlarmState alarm={alarm} />
             </div>
-            <small>When {plain(alarm.rule)}.</small>
+            <small>
+              When <AlarmRule alarm={alarm} />.
+            </small>
             <Deliveries deliveries={alarm.failing} />
           </li>
         ))}

@@ -2,12 +2,14 @@ import { useState } from "preact/hooks";
 import { usePolled } from "../answer.ts";
 import { call, isKind } from "../api.ts";
 import { draftOf } from "../automations/draft.ts";
-import { seriesWords } from "../automations/offers.ts";
+import { type Devices, sayerOf, useDevices } from "../automations/offers.ts";
 import type { Automation } from "../automations/types.ts";
 import { AutomationForm } from "../components/automations/form.tsx";
 import { AutomationState, Events } from "../components/automations/parts.tsx";
+import { TakeOver } from "../components/automations/take-over.tsx";
 import { Failure } from "../components/failure.tsx";
 import { Problem } from "../components/problem.tsx";
+import { Rename } from "../components/rename.tsx";
 import { Title } from "../components/title.tsx";
 import { go, to } from "../route.ts";
 import { useSender } from "../send.ts";
@@ -21,6 +23,8 @@ export function AutomationPage({ name }: { name: string }) {
   const { value, error } = usePolled(`the automation ${name}`, ask, POLLING);
   // Not in the part that goes with the automation: that may be gone before the answer comes.
   const { sending, send } = useSender();
+  const devices = useDevices();
+  const title = devices.titles.automation(name);
   const isGone = isKind(error, "not-found");
   const automation = isGone ? null : value;
   const remove = async () => {
@@ -31,9 +35,9 @@ export function AutomationPage({ name }: { name: string }) {
       <p class="path">
         <a href={to.automations}>Automations</a>
       </p>
-      <Title tab={plain(name)}>{plain(name)}</Title>
+      <Title tab={title}>{title}</Title>
       {isGone ? <p class="lead">No automation has this name.</p> : <Problem error={error} />}
-      {automation && <Facts automation={automation} />}
+      {automation && <Facts automation={automation} devices={devices} />}
       {automation && (
         <Actions
           automation={automation}
@@ -49,39 +53,56 @@ export function AutomationPage({ name }: { name: string }) {
         <section aria-label="History">
           <h2>History</h2>
           {automation.history.length === 0 && <p class="soft">Nothing has happened yet.</p>}
-          <Events events={automation.history} />
+          <Events events={automation.history} say={sayerOf(automation.rule, devices)} />
         </section>
       )}
     </div>
   );
 }
 
-function Facts({ automation }: { automation: Automation }) {
-  const { rule, sentence, by, state, why, owes, failure } = automation;
+function Facts({ automation, devices }: { automation: Automation; devices: Devices }) {
+  const { rule, sentence, by, author, denied, state, why, owes, failure } = automation;
+  const { titles } = devices;
+  const say = sayerOf(rule, devices);
   return (
     <>
-      <p class="lead">{capital(plain(sentence))}</p>
+      <p class="lead">{say(sentence)}</p>
+      {denied && (
+        <div class="notice">
+          <b>It can no longer switch.</b>
+          <span>
+            Its author has lost the right to run it, so its device stays as it is. If you take it
+            over, it acts as you.
+          </span>
+          <small>{capital(plain(denied))}</small>
+          <div class="buttons">
+            <TakeOver rule={rule} />
+          </div>
+        </div>
+      )}
       <div class="card present">
         <AutomationState state={state} />
-        <p>{capital(plain(why))}</p>
+        <p>{say(why)}</p>
         {owes && (
           <p class="attention">
             Its action is still pending, so the device may be in a different state.
           </p>
         )}
-        {failure && <p class="attention">{capital(plain(failure))}</p>}
+        {failure && <p class="attention">{say(failure)}</p>}
       </div>
       <dl class="facts">
         {"series" in rule.when && (
           <>
             <dt>Sensor</dt>
             <dd>
-              <a href={to.series(rule.when.series)}>{seriesWords(rule.when.series)}</a>
+              <a href={to.series(rule.when.series)}>{titles.series(rule.when.series)}</a>
             </dd>
           </>
         )}
         <dt>Acts as</dt>
-        <dd>{plain(by)}</dd>
+        <dd>{titles.person(author, by)}</dd>
+        <dt>ID</dt>
+        <dd>{plain(rule.name)}</dd>
       </dl>
     </>
   );
@@ -113,6 +134,7 @@ function Actions({ automation: { rule, state }, isBusy, pause, remove }: Actions
             {each}…
           </button>
         ))}
+        <Rename kind="automation" id={rule.name} />
       </div>
       {open === "Change" && <AutomationForm first={draftOf(rule)} done={() => setOpen(null)} />}
       {open === "Remove" && (

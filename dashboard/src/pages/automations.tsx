@@ -1,14 +1,15 @@
 import { useState } from "preact/hooks";
 import { useAnswer } from "../answer.ts";
 import { newDraft } from "../automations/draft.ts";
+import { sayerOf, useDevices } from "../automations/offers.ts";
 import { AutomationForm } from "../components/automations/form.tsx";
 import { AutomationState } from "../components/automations/parts.tsx";
+import { TakeOver } from "../components/automations/take-over.tsx";
 import { Broker } from "../components/broker.tsx";
 import { Problem } from "../components/problem.tsx";
 import { Title } from "../components/title.tsx";
 import { go, type Route, to } from "../route.ts";
 import "../style/automations.css";
-import { capital, plain } from "../words.ts";
 import { AutomationPage } from "./automation.tsx";
 
 /** The pages of this part load together. */
@@ -24,6 +25,7 @@ function useAutomations() {
 
 function AutomationsPage() {
   const { value, error } = useAutomations();
+  const devices = useDevices();
   return (
     <div class="automations">
       <Title tab="Automations">Automations</Title>
@@ -41,14 +43,22 @@ function AutomationsPage() {
         </a>
       </p>
       <ul class="list padded">
-        {value?.automations.map(({ rule: { name }, state, sentence, failure }) => (
-          <li key={name}>
+        {value?.automations.map(({ rule, state, sentence, failure, denied }) => (
+          <li key={rule.name}>
             <div class="apart">
-              <a href={to.automation(name)}>{plain(name)}</a>
+              <a href={to.automation(rule.name)}>{devices.titles.automation(rule.name)}</a>
               <AutomationState state={state} />
             </div>
-            <small>{capital(plain(sentence))}</small>
-            {failure && <small class="attention">{capital(plain(failure))}</small>}
+            <small>{sayerOf(rule, devices)(sentence)}</small>
+            {denied && (
+              <>
+                <small class="attention">
+                  It can no longer switch: its author has lost the right to run it.
+                </small>
+                <TakeOver rule={rule} />
+              </>
+            )}
+            {failure && <small class="attention">{sayerOf(rule, devices)(failure)}</small>}
           </li>
         ))}
       </ul>

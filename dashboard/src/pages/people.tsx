@@ -1,5 +1,6 @@
 import { useState } from "preact/hooks";
 import { useAccess } from "../access.ts";
+import { useAnswer } from "../answer.ts";
 import { AddPerson } from "../components/people/add-person.tsx";
 import { Holders } from "../components/people/holders.tsx";
 import { Invitations } from "../components/people/machines.tsx";
@@ -11,6 +12,8 @@ import "../style/people.css";
 export function PeoplePage() {
   const access = useAccess();
   const { value, error } = useHolders();
+  // Asked before anyone presses Revoke, so that the warning is there at once.
+  const automations = useAnswer("query:automation.list.v1").value?.automations ?? [];
   const [isAdding, setAdding] = useState(false);
   const all = value ?? [];
   const links = all.filter((holder) => sharedFolder(holder) !== null);
@@ -20,7 +23,10 @@ export function PeoplePage() {
       <p class="lead">Everyone who has access to this house. You can revoke access at any time.</p>
       <h2>People</h2>
       <Problem error={error} />
-      <Holders holders={all.filter((holder) => !links.includes(holder))} />
+      <Holders
+        holders={all.filter((holder) => !links.includes(holder))}
+        automations={automations}
+      />
       {access.mayAdmit && (
         <div class="buttons">
           <button type="button" aria-expanded={isAdding} onClick={() => setAdding(!isAdding)}>

@@ -5,14 +5,19 @@ import { Problem } from "../components/problem.tsx";
 import { SensorCard } from "../components/sensor.tsx";
 import { Star } from "../components/star.tsx";
 import { Title } from "../components/title.tsx";
-import { nameWords } from "../measure.ts";
+import { useInputs } from "../mqtt.ts";
 import { useReadings } from "../readings.ts";
 import { to } from "../route.ts";
+import { inputOf } from "../switches.ts";
+import { useTitles } from "../titles/store.ts";
+import { MQTT_NODE } from "../titles/titles.ts";
 import type { Reading } from "../types.ts";
 import { plain } from "../words.ts";
 
 export function SensorsPage() {
   const { readings, error } = useReadings();
+  const titles = useTitles();
+  const inputs = useInputs();
   const { series: chosen, toggle, sending } = useChosen(readings);
   return (
     <>
@@ -24,16 +29,20 @@ export function SensorsPage() {
       <Failure sending={sending} />
       {readings?.length === 0 && <NoSensors />}
       {groups(readings ?? [], ({ node }) => node).map(([node, ofNode]) => (
-        <section key={node} aria-label={plain(node)}>
-          <h2>{plain(node)}</h2>
+        <section key={node} aria-label={nodeWords(node)}>
+          <h2>{nodeWords(node)}</h2>
           {groups(ofNode, ({ plugin }) => plugin).map(([plugin, ofPlugin]) => (
             <div key={plugin}>
-              <h3>{plain(plugin)}</h3>
+              <h3>{titles.device(`${node}/${plugin}`)}</h3>
               <ul class="sensors">
                 {ofPlugin.map((reading) => (
-                  <SensorCard key={reading.series} reading={reading}>
+                  <SensorCard
+                    key={reading.series}
+                    reading={reading}
+                    input={inputOf(reading.series, inputs)}
+                  >
                     <Star
-                      name={plain(nameWords(reading.name))}
+                      name={titles.sensor(reading.series)}
                       isChosen={chosen?.includes(reading.series) ?? false}
                       onClick={() => toggle(reading.series)}
                     />
@@ -46,6 +55,10 @@ export function SensorsPage() {
       ))}
     </>
   );
+}
+
+function nodeWords(node: string): string {
+  return node === MQTT_NODE ? "MQTT devices" : plain(node);
 }
 
 function groups(readings: Reading[], nameOf: (reading: Reading) => string): [string, Reading[]][] {

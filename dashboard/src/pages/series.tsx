@@ -1,16 +1,24 @@
 import { useEffect, useMemo, useRef, useState } from "preact/hooks";
+import { useAccess } from "../access.ts";
 import { useChosen } from "../chosen.ts";
 import { Chart, type Series } from "../components/chart.tsx";
 import { Failure } from "../components/failure.tsx";
 import { Problem } from "../components/problem.tsx";
+import { Rename } from "../components/rename.tsx";
 import { State, Value } from "../components/sensor.tsx";
 import { Star } from "../components/star.tsx";
+import { SwitchButtons } from "../components/switch.tsx";
+import { Time } from "../components/time.tsx";
 import { Title } from "../components/title.tsx";
 import { DAY, type Past, SPANS, type Span, spanOfAll, useHistory } from "../history.ts";
-import { glance, leastNoticeable, nameWords, scaleOf } from "../measure.ts";
+import { glance, leastNoticeable, scaleOf } from "../measure.ts";
+import { useInputs } from "../mqtt.ts";
 import { useReadings } from "../readings.ts";
 import { to } from "../route.ts";
-import { plain } from "../words.ts";
+import { inputOf, positionOf } from "../switches.ts";
+import { useTitles } from "../titles/store.ts";
+import { deviceOf } from "../titles/titles.ts";
+import { capital, count, plain } from "../words.ts";
 
 /** The last range that the user chose, so that two sensors are easy to compare. */
 let lastSpan: Span | null = null;
@@ -19,8 +27,9 @@ export function SeriesPage({ series }: { series: string }) {
   const { readings, error } = useReadings();
   const { series: chosen, toggle, sending } = useChosen(readings);
   const reading = readings?.find((each) => each.series === series);
-  const [node = "", plugin = "", ...rest] = series.split("/");
-  const name = plain(nameWords(rest.join("/")));
+  const input = inputOf(series, useInputs());
+  const titles = useTitles();
+  const name = titles.sensor(series);
   return (
     <>
       <p class="path">
@@ -34,19 +43,24 @@ export function SeriesPage({ series }: { series: string }) {
           onClick={() => toggle(series)}
         />
       </div>
-      <p class="lead">
-        {plain(plugin)}, {plain(node)}
-      </p>
+      <p class="lead">{titles.place(series)}</p>
       <Problem error={error} />
       <Failure sending={sending} />
-      {readings && !reading && <p class="lead">No sensor is reporting under this name.</p>}
+      {readings && !reading && (
+        <p class="lead">
+          {input ? "The device has not reported yet." : "No sensor is reporting under this name."}
+        </p>
+      )}
       {reading && (
         <div class="newest">
-          <Value reading={reading} />
+          <Value reading={reading} input={input} />
           <State reading={reading} />
         </div>
       )}
-      <PastCharts series={series} name={name} />
+      {input?.command && (
+        <SwitchButtons series={series} command={input.command} reading={reading} />
+      )}
+      <PastCharts series={series} name={name} isState={input?.kind === "state"} />
       {reading && (
         <p class="more buttons">
           <a class="button" href={to.newAlarm(series)}>
@@ -57,16 +71,36 @@ export function SeriesPage({ series }: { series: string }) {
           </a>
         </p>
       )}
+      {(reading || input) && <Names series={series} />}
     </>
   );
 }
 
-function PastCharts({ series, name }: { series: string; name: string }) {
+function Names({ series }: { series: string }) {
+  const access = useAccess();
+  const mayRename = (id: string) => access.may("put", `/readings/${id}`);
+  const device = deviceOf(series);
+  return (
+    <div class="more buttons">
+      {mayRename(series) && <Rename kind="series" id={series} />}
+      {mayRename(device) && <Rename kind="series" id={device} label="Rename the device…" />}
+      <small class="id">ID: {plain(series)}</small>
+    </div>
+  );
+}
+
+interface Subject {
+  series: string;
+  name: string;
+  isState: boolean;
+}
+
+function PastCharts(subject: Subject) {
   const [span, setSpan] = useState(lastSpan);
   useEffect(() => {
     if (span !== null) return;
     // If this query fails, the chart makes its own and shows the error.
-    const first = spanOfAll(series).catch(() => DAY);
+    const first = spanOfAll(subject.series).catch(() => DAY);
     void first.then((all) => setSpan((chosen) => chosen ?? all));
   }, []);
   const choose = (chosen: Span) => {
@@ -88,14 +122,17 @@ function PastCharts({ series, name }: { series: string; name: string }) {
           </button>
         ))}
       </fieldset>
-      {span && <PastChart series={series} name={name} span={span} />}
+      {span && <PastChart {...subject} span={span} />}
     </>
   );
 }
 
-function PastChart({ series, name, span }: { series: string; name: string; span: Span }) {
+function PastChart({ series, name, isState, span }: Subject & { span: Span }) {
   const { value, error } = useHistory(series, span);
-  const next = useMemo(() => value && seriesOf(name, value, span.step), [value]);
+  const next = useMemo(
+    () => value && seriesOf(name, isState, value, span.step),
+    [value, name, isState],
+  );
   // One chart makes room for the next when that is there: nothing on the page jumps.
   const last = useRef(next);
   last.current = next ?? last.current;
@@ -106,18 +143,36 @@ function PastChart({ series, name, span }: { series: string; name: string; span:
       <Problem error={error} />
       {isEmpty && <p class="lead">There are no readings in this period.</p>}
       {drawn && !isEmpty && <Chart series={drawn} />}
+      <Gaps gaps={value?.gaps ?? []} />
     </>
   );
 }
 
-function seriesOf(name: string, past: Past, step: number): Series {
+function Gaps({ gaps }: { gaps: NonNullable<Past["gaps"]> }) {
+  const last = gaps.at(-1);
+  if (last === undefined) return null;
+  return (
+    <p class="soft">
+      This period has {count(gaps.length, "gap")} in which no node was listening, so values may be
+      missing. {gaps.length === 1 ? "It lasted" : "The last one lasted"} from{" "}
+      <Time ms={last.from_us / 1_000} /> to <Time ms={last.to_us / 1_000} />.
+    </p>
+  );
+}
+
+/** The mean of a state lies between 0 and 1 if the state changed within one step. */
+function stateWords(mean: number): string {
+  return capital(positionOf(mean) ?? "on and off");
+}
+
+function seriesOf(name: string, isState: boolean, past: Past, step: number): Series {
   const largest = Math.max(0, ...past.max.map((value) => Math.abs(value ?? 0)));
   const { unit, size } = scaleOf(past.unit, largest);
   const scaled = (values: (number | null)[]) =>
     values.map((value) => (value === null ? null : value / size));
   return {
     name,
-    say: (value) => `${glance(value)} ${plain(unit)}`.trim(),
+    say: isState ? stateWords : (value) => `${glance(value)} ${plain(unit)}`.trim(),
     times: past.times_us.map((us) => us / 1e6),
     step,
     values: scaled(past.mean),

@@ -121,6 +121,8 @@ export class MadeUpNode {
         return { grants: [], manages_node: true };
       case "query:name.list.v1":
         return { names: [] };
+      case "query:title.list.v1":
+        return { series: {}, automations: {}, people: {} };
       case "query:program.list.v1":
         return { programs: [] };
       case "query:capsule.list.v1":

@@ -5,6 +5,7 @@ import { useInstallation } from "../../install.ts";
 import { useReadings } from "../../readings.ts";
 import { to } from "../../route.ts";
 import { useSender } from "../../send.ts";
+import { useTitles } from "../../titles/store.ts";
 import { plain, spanWords } from "../../words.ts";
 import { Failure } from "../failure.tsx";
 import { Progress } from "../install.tsx";
@@ -99,6 +100,7 @@ export function AlarmForm({ first, taken, done }: Props) {
 
 function Condition({ draft, change }: Part) {
   const { readings, error } = useReadings();
+  const titles = useTitles();
   const now = readings?.find(({ series }) => series === draft.series);
   const all = new Set([draft.series, ...(readings ?? []).map(({ series }) => series)]);
   const unit = now?.unit ? ` (${plain(now.unit)})` : "";
@@ -113,7 +115,7 @@ function Condition({ draft, change }: Part) {
         >
           {[...all].map((series) => (
             <option key={series} value={series}>
-              {plain(series) || "Choose a sensor"}
+              {series === "" ? "Choose a sensor" : titles.series(series)}
             </option>
           ))}
         </select>

@@ -1,4 +1,6 @@
 import { type Alarm, type AlarmList, type Delivery, lacksProgram } from "../../alarms.ts";
+import { reword } from "../../titles/reword.ts";
+import { useTitles } from "../../titles/store.ts";
 import { capital, plain } from "../../words.ts";
 import { Command } from "../command.tsx";
 import { Install } from "../install.tsx";
@@ -19,6 +21,10 @@ export function AlarmState({ alarm }: { alarm: Alarm }) {
       )}
     </span>
   );
+}
+
+export function AlarmRule({ alarm: { rule, series } }: { alarm: Alarm }) {
+  return <>{reword(rule, [series], { titles: useTitles(), switches: [] })}</>;
 }
 
 export function Deliveries({ deliveries }: { deliveries: Delivery[] }) {

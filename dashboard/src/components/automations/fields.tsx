@@ -1,6 +1,6 @@
 // The inputs inside a sentence. The words around each input explain it, so its label is only for screen readers.
 
-import { numberOf } from "../../automations/draft.ts";
+import { readDecimal } from "../../numbers.ts";
 import { plain, spanWords } from "../../words.ts";
 
 export type Option = [value: string, words: string];
@@ -66,7 +66,8 @@ export function Text({
 
 export function Amount(props: Blank & { unit: string; placeholder?: string }) {
   const { label, value, set, required, unit, placeholder } = props;
-  const isWrong = value.trim() !== "" && numberOf(value) === null;
+  const read = readDecimal(value);
+  const fault = value.trim() !== "" && read instanceof Error ? read.message : "";
   return (
     <span class="together">
       <input
@@ -78,7 +79,7 @@ export function Amount(props: Blank & { unit: string; placeholder?: string }) {
         inputMode={unit === "%" ? "decimal" : "text"}
         autocomplete="off"
         value={value}
-        ref={(input) => input?.setCustomValidity(isWrong ? "Enter a number, such as 21.5." : "")}
+        ref={(input) => input?.setCustomValidity(fault)}
         onInput={(event) => set(event.currentTarget.value)}
       />
       {plain(unit)}

@@ -1,43 +1,66 @@
 import { useRef, useState } from "preact/hooks";
-import { type Draft, nameOf, ruleOf, suggestedName } from "../../automations/draft.ts";
-import { useOffers } from "../../automations/offers.ts";
+import { type Draft, fitted, freeName, ruleOf, suggestedName } from "../../automations/draft.ts";
+import { type Say, sayerOf, useOffers } from "../../automations/offers.ts";
+import { recordSwitches } from "../../automations/record.ts";
 import type { Trial } from "../../automations/types.ts";
 import { useSender } from "../../send.ts";
-import { count } from "../../words.ts";
+import { nameNew } from "../../titles/store.ts";
+import { TITLE_CHARS_MAX, titleOf } from "../../titles/titles.ts";
+import { count, isolated } from "../../words.ts";
 import { Failure } from "../failure.tsx";
-import { Text } from "./fields.tsx";
 import { Events } from "./parts.tsx";
 import { RareParts, Sentence } from "./sentence.tsx";
 
 interface Props {
   first: Draft;
-  /** For a new automation: the names that are in use. Setting one of them would replace its rule. */
+  /** For a new automation: the ids of the others. */
   taken?: string[];
   done: (name: string) => void;
 }
 
 export function AutomationForm({ first, taken, done }: Props) {
-  const [draft, setDraft] = useState(first);
+  const [typed, setTyped] = useState(first);
+  const [typedTitle, setTypedTitle] = useState("");
+  const [isSaving, setSaving] = useState(false);
   const offers = useOffers();
+  const draft = fitted(typed, offers.kindOf(typed.series));
+  const title = titleOf(typedTitle);
   const saving = useSender();
   const trying = useSender<"query:automation.try.v1">();
   const [tried, setTried] = useState<Draft | null>(null);
   const rare = useRef<HTMLDetailsElement>(null);
   const change = (fields: Partial<Draft>) => {
-    setDraft((last) => ({ ...last, ...fields }));
+    setTyped((last) => ({ ...last, ...fields }));
     saving.forget();
   };
-  const isSaving = saving.sending.state === "waiting" || saving.sending.state === "done";
-  const isTaken = !isSaving && (taken?.includes(nameOf(draft)) ?? false);
+  const isNamesake = (name: string) => offers.titles.automation(name) === isolated(title);
+  const isTaken = !isSaving && (taken?.some(isNamesake) ?? false);
+  // `taken` may be old or not yet known, and a wrong guess would replace another automation.
+  const newName = async () => {
+    const listed = await saving.send("query:automation.list.v1", {});
+    const names = listed?.automations.map(({ rule }) => rule.name);
+    return names ? freeName(draft, title, names) : null;
+  };
+  const store = async () => {
+    const name = taken ? await newName() : draft.name;
+    if (name === null) return;
+    const rule = ruleOf({ ...draft, name });
+    if (!(await saving.send("action:automation.set.v1", rule))) return;
+    if (title !== "" && title !== name) await nameNew({ kind: "automation", id: name, title });
+    await recordSwitches(rule, offers);
+    done(name);
+  };
   const save = async (event: SubmitEvent) => {
     event.preventDefault();
-    const saved = await saving.send("action:automation.set.v1", ruleOf(draft));
-    if (saved !== null) done(nameOf(draft));
+    setSaving(true);
+    await store();
+    setSaving(false);
   };
   const test = (form: HTMLFormElement | null) => {
     if (!form?.reportValidity()) return;
-    setTried(draft);
-    void trying.send("query:automation.try.v1", { rule: ruleOf(draft), days: 7 });
+    setTried(typed);
+    const name = taken ? freeName(draft, title, taken) : draft.name;
+    void trying.send("query:automation.try.v1", { rule: ruleOf({ ...draft, name }), days: 7 });
   };
   // A browser cannot point at an invalid field inside a closed section.
   const unfold = () => rare.current?.setAttribute("open", "");
@@ -47,11 +70,15 @@ export function AutomationForm({ first, taken, done }: Props) {
       {taken && (
         <p class="clause">
           Call it
-          <Text
-            label="Name"
+          <input
+            class="grows"
+            aria-label="Name"
+            dir="auto"
+            maxLength={TITLE_CHARS_MAX}
             placeholder={suggestedName(draft)}
-            value={draft.name}
-            set={(name) => change({ name })}
+            autocomplete="off"
+            value={typedTitle}
+            onInput={(event) => setTypedTitle(event.currentTarget.value)}
           />
         </p>
       )}
@@ -78,16 +105,16 @@ export function AutomationForm({ first, taken, done }: Props) {
         )}
       </div>
       <div aria-live="polite">
-        {tried === draft && <Failure sending={trying.sending} />}
-        {tried === draft && trying.sending.state === "done" && (
-          <TrialResult trial={trying.sending.answer} />
+        {tried === typed && <Failure sending={trying.sending} />}
+        {tried === typed && trying.sending.state === "done" && (
+          <TrialResult trial={trying.sending.answer} say={sayerOf(ruleOf(draft), offers)} />
         )}
       </div>
     </form>
   );
 }
 
-function TrialResult({ trial: { events, truncated } }: { trial: Trial }) {
+function TrialResult({ trial: { events, truncated }, say }: { trial: Trial; say: Say }) {
   const times = events.filter(({ kind }) => kind === "on").length;
   const often = `${truncated ? "at least " : ""}${count(times, "time")}`;
   return (
@@ -96,7 +123,7 @@ function TrialResult({ trial: { events, truncated } }: { trial: Trial }) {
         <b>{times === 0 ? "It would not have come on." : `It would have come on ${often}.`}</b> This
         test did not switch anything.
       </p>
-      <Events events={events} />
+      <Events events={events} say={say} />
     </section>
   );
 }

@@ -1,6 +1,7 @@
 import { useState } from "preact/hooks";
+import type { Say } from "../../automations/offers.ts";
 import type { Automation, AutomationEvent } from "../../automations/types.ts";
-import { capital, count, moment, plain } from "../../words.ts";
+import { capital, count, moment } from "../../words.ts";
 
 const EVENTS_AT_FIRST = 10;
 const MINUTE_MS = 60_000;
@@ -25,7 +26,7 @@ const KINDS: Record<string, string> = {
 };
 
 /** The newest first. */
-export function Events({ events }: { events: AutomationEvent[] }) {
+export function Events({ events, say }: { events: AutomationEvent[]; say: Say }) {
   const [isWhole, setWhole] = useState(false);
   const shown = (isWhole ? events : events.slice(-EVENTS_AT_FIRST)).toReversed();
   return (
@@ -37,7 +38,7 @@ export function Events({ events }: { events: AutomationEvent[] }) {
               <time dateTime={new Date(ms).toISOString()}>{moment(ms, MINUTE_MS)}</time>{" "}
               <b class={kind === "failed" ? "attention" : ""}>{KINDS[kind]}</b>
             </small>
-            {capital(plain(text))}
+            {say(text)}
           </li>
         ))}
       </ul>

@@ -1,8 +1,17 @@
 // The rule as a sentence with inputs, and its less common conditions.
 
-import { canLast, type Draft, hasEnd, hasLimit, type Step } from "../../automations/draft.ts";
-import { type Offers, seriesWords } from "../../automations/offers.ts";
+import {
+  canLast,
+  type Draft,
+  HALFWAY,
+  hasEnd,
+  hasLimit,
+  type Step,
+  treatedAs,
+} from "../../automations/draft.ts";
+import type { Offers } from "../../automations/offers.ts";
 import { glance } from "../../measure.ts";
+import { type InputKind, POSITIONS, positionOf } from "../../switches.ts";
 import { plain } from "../../words.ts";
 import { Amount, Choice, Clock, type Option, spanOptions, Text } from "./fields.tsx";
 import { opposite, StepFields } from "./step.tsx";
@@ -15,11 +24,19 @@ const SUBJECTS: Option[] = [
   ["time", "the time of day"],
   ["need", "there is a problem"],
 ];
-const VERBS: Option[] = [
-  ["above", "is above"],
-  ["below", "is below"],
-  ["change", "changes"],
-];
+const VERBS: Record<InputKind, Option[]> = {
+  measurement: [
+    ["above", "is above"],
+    ["below", "is below"],
+    ["change", "changes"],
+  ],
+  state: [
+    ["above", "is on"],
+    ["below", "is off"],
+    ["change", "changes"],
+  ],
+  button: [["change", "is pressed"]],
+};
 
 interface Props {
   draft: Draft;
@@ -27,9 +44,13 @@ interface Props {
   offers: Offers;
 }
 
-function seriesOptions({ series }: Offers, chosen: string): Option[] {
+function seriesOptions({ series, titles }: Offers, chosen: string): Option[] {
   const all = chosen === "" || series.includes(chosen) ? series : [chosen, ...series];
-  return all.map((each) => [each, seriesWords(each)]);
+  return all.map((each) => [each, titles.series(each)]);
+}
+
+function triggerKind(draft: Draft, offers: Offers): InputKind {
+  return treatedAs(draft, offers.kindOf(draft.series));
 }
 
 function waitOptions(chosen: number): Option[] {
@@ -75,10 +96,10 @@ export function Sentence({ draft, change, offers }: Props) {
 
 function Beginning({ draft, change, offers }: Props) {
   const { subject, series } = draft;
-  const now = offers.readings.find((reading) => reading.series === series);
+  const kind = triggerKind(draft, offers);
   const choose = (value: string) => {
     if (value === "time" || value === "need") change({ subject: value });
-    else change({ subject: "series", series: value });
+    else change({ subject: "series", series: value, savedLimit: "none" });
   };
   // For a time of day, the wait shows only if the command line has set one.
   const showsWait = canLast(draft) && (subject !== "time" || draft.forSeconds > 0);
@@ -95,24 +116,17 @@ function Beginning({ draft, change, offers }: Props) {
           set={choose}
         />
       </p>
-      {subject === "series" && now?.value != null && !now.stale && (
-        <small>
-          Now {glance(now.value)} {plain(now.unit)}
-        </small>
-      )}
-      {subject === "series" && series !== "" && now === undefined && (
-        <small>No value yet. You can save once the first one arrives.</small>
-      )}
+      {subject === "series" && series !== "" && <Now series={series} offers={offers} />}
       <p class="clause">
         {subject === "series" && (
           <Choice
             label="Condition"
             value={draft.verb}
-            options={VERBS}
+            options={VERBS[kind]}
             set={(verb) => change({ verb: verb as Draft["verb"] })}
           />
         )}
-        {hasLimit(draft) && (
+        {hasLimit(draft) && kind === "measurement" && (
           <Amount
             required
             label="Limit"
@@ -143,6 +157,17 @@ function Beginning({ draft, change, offers }: Props) {
   );
 }
 
+function Now({ series, offers }: { series: string; offers: Offers }) {
+  const now = offers.readings.find((reading) => reading.series === series);
+  const kind = offers.kindOf(series);
+  if (now?.offline) return <small>The device is offline.</small>;
+  if (kind === "button") return null;
+  if (now === undefined) return <small>No value yet.</small>;
+  if (now.value === null || now.stale) return null;
+  const position = kind === "state" ? positionOf(now.value) : null;
+  return <small>Now {position ?? `${glance(now.value)} ${plain(now.unit)}`}</small>;
+}
+
 function End({ draft, change, offers }: Props) {
   if (draft.subject === "need") return <p class="clause">When it is resolved,</p>;
   if (draft.subject === "time") {
@@ -157,6 +182,9 @@ function End({ draft, change, offers }: Props) {
         />
       </p>
     );
+  }
+  if (triggerKind(draft, offers) === "state") {
+    return <p class="clause">When it is {draft.verb === "above" ? "off" : "on"} again,</p>;
   }
   return (
     <p class="clause">
@@ -173,8 +201,7 @@ function End({ draft, change, offers }: Props) {
 }
 
 export function RareParts({ draft, change, offers }: Props) {
-  const { from, to, ifSeries, ifAbove, ifBelow, gapSeconds } = draft;
-  const unit = offers.unitOf(ifSeries);
+  const { from, to, gapSeconds } = draft;
   const hasOff = draft.off.kind !== "none";
   return (
     <>
@@ -196,39 +223,7 @@ export function RareParts({ draft, change, offers }: Props) {
           />
         </span>
       </p>
-      <p class="clause">
-        Only if
-        <Choice
-          wide
-          label="Only if"
-          value={ifSeries}
-          options={[["", "(no other sensor)"], ...seriesOptions(offers, ifSeries)]}
-          set={(ifSeries) => change({ ifSeries })}
-        />
-      </p>
-      {ifSeries !== "" && (
-        <p class="clause detail">
-          <span class="together">
-            is above
-            <Amount
-              label="Only above"
-              required={ifBelow.trim() === ""}
-              unit={unit}
-              value={ifAbove}
-              set={(ifAbove) => change({ ifAbove })}
-            />
-          </span>
-          <span class="together">
-            is below
-            <Amount
-              label="Only below"
-              unit={unit}
-              value={ifBelow}
-              set={(ifBelow) => change({ ifBelow })}
-            />
-          </span>
-        </p>
-      )}
+      <SecondSensor draft={draft} change={change} offers={offers} />
       {draft.subject === "need" && (
         <p class="clause">
           Only problems whose ID starts with
@@ -269,6 +264,71 @@ export function RareParts({ draft, change, offers }: Props) {
         Times are in
         <Text label="Time zone" value={draft.zone} set={(zone) => change({ zone })} />
       </p>
+    </>
+  );
+}
+
+const IF_ON = { ifAbove: HALFWAY, ifBelow: "" };
+const IF_OFF = { ifAbove: "", ifBelow: HALFWAY };
+
+function SecondSensor({ draft, change, offers }: Props) {
+  const { ifSeries, ifAbove, ifBelow } = draft;
+  const unit = offers.unitOf(ifSeries);
+  const isState = (series: string) => offers.kindOf(series) === "state";
+  const hasPosition =
+    isState(ifSeries) &&
+    [IF_ON, IF_OFF].some((it) => it.ifAbove === ifAbove && it.ifBelow === ifBelow);
+  const choose = (chosen: string) => {
+    if (isState(chosen)) change({ ifSeries: chosen, ...IF_ON });
+    else if (hasPosition) change({ ifSeries: chosen, ifAbove: "", ifBelow: "" });
+    else change({ ifSeries: chosen });
+  };
+  return (
+    <>
+      <p class="clause">
+        Only if
+        <Choice
+          wide
+          label="Only if"
+          value={ifSeries}
+          options={[["", "(no other sensor)"], ...seriesOptions(offers, ifSeries)]}
+          set={choose}
+        />
+      </p>
+      {hasPosition && (
+        <p class="clause detail">
+          is
+          <Choice
+            label="Only if it is"
+            value={ifAbove === HALFWAY ? "on" : "off"}
+            options={POSITIONS.map((position) => [position, position])}
+            set={(position) => change(position === "on" ? IF_ON : IF_OFF)}
+          />
+        </p>
+      )}
+      {ifSeries !== "" && !hasPosition && (
+        <p class="clause detail">
+          <span class="together">
+            is above
+            <Amount
+              label="Only above"
+              required={ifBelow.trim() === ""}
+              unit={unit}
+              value={ifAbove}
+              set={(ifAbove) => change({ ifAbove })}
+            />
+          </span>
+          <span class="together">
+            is below
+            <Amount
+              label="Only below"
+              unit={unit}
+              value={ifBelow}
+              set={(ifBelow) => change({ ifBelow })}
+            />
+          </span>
+        </p>
+      )}
     </>
   );
 }

@@ -4,8 +4,7 @@ import { useAnswer } from "../../answer.ts";
 import type { Step } from "../../automations/draft.ts";
 import type { Offers } from "../../automations/offers.ts";
 import type { Json, JsonObject } from "../../json.ts";
-import { nameWords } from "../../measure.ts";
-import { entityWords, type Switch } from "../../mqtt.ts";
+import { POSITIONS, type Position, type Switch, switchWords } from "../../switches.ts";
 import { plain } from "../../words.ts";
 import { JsonText } from "../json-text.tsx";
 import { Choice, type Option, Text } from "./fields.tsx";
@@ -17,9 +16,6 @@ interface Offer {
 }
 
 const DEFAULT_COLOUR = "#ff8000";
-
-const POSITIONS = ["on", "off"] as const;
-type Position = (typeof POSITIONS)[number];
 
 /** A step that sets a known switch. */
 interface Switching {
@@ -43,7 +39,7 @@ function switchingOf(step: Step, switches: Switch[]): Switching | null {
 
 /** The value of a switching's option in the menu. */
 function optionValueOf({ target, position }: Switching): string {
-  return `${target.name} ${position}`;
+  return `${target.series} ${position}`;
 }
 
 /** The step that undoes `step`. It does nothing unless `step` sets a known switch. */
@@ -58,13 +54,13 @@ function offer(words: string, step: Step): Offer {
   return { value: step.kind, words, step };
 }
 
-function switchOffers(switches: Switch[]): Offer[] {
+function switchOffers({ switches, titles }: Offers): Offer[] {
   const offers: Offer[] = [];
   for (const target of switches) {
     for (const position of POSITIONS) {
       offers.push({
         value: optionValueOf({ target, position }),
-        words: `switch ${switchWords(target, switches)} ${position}`,
+        words: `switch ${switchWords(target, switches, titles)} ${position}`,
         step: stepFor({ target, position }),
       });
     }
@@ -84,11 +80,11 @@ function boardOffers(machines: string[], current: Step): Offer[] {
   return offers.filter(({ step }) => step.kind === current.kind);
 }
 
-function offersOf({ switches, machines }: Offers, current: Step): Offer[] {
+function offersOf(offers: Offers, current: Step): Offer[] {
   return [
-    ...switchOffers(switches),
+    ...switchOffers(offers),
     offer("send a notification", { kind: "notice", input: { text: "" } }),
-    ...boardOffers(machines, current),
+    ...boardOffers(offers.machines, current),
     offer("send an MQTT message", {
       kind: "publish",
       input: { topic: "", payload: "" },
@@ -97,13 +93,6 @@ function offersOf({ switches, machines }: Offers, current: Step): Offer[] {
     offer("start a job", { kind: "job", input: { type: "" }, json: "" }),
     offer("call an operation", { kind: "other", operation: "", json: "" }),
   ];
-}
-
-/** If a device has only one switch, the switch goes by the device's name. */
-function switchWords({ name }: Switch, all: Switch[]): string {
-  const [device = ""] = name.split("/");
-  const isAlone = all.filter((it) => it.name.startsWith(`${device}/`)).length === 1;
-  return isAlone ? plain(nameWords(device)) : entityWords(name);
 }
 
 interface Props {

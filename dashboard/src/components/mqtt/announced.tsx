@@ -1,9 +1,10 @@
 // The devices that announce themselves at the broker.
 
 import { refreshAll } from "../../answer.ts";
-import { nameWords } from "../../measure.ts";
-import { type Entity, type Mqtt, useEntities } from "../../mqtt.ts";
+import { announcedTitles, type Entity, keepTitles, type Mqtt, useEntities } from "../../mqtt.ts";
 import { useSender } from "../../send.ts";
+import { seriesOf } from "../../switches.ts";
+import { useTitles } from "../../titles/store.ts";
 import { plain } from "../../words.ts";
 import { Failure } from "../failure.tsx";
 import { Problem } from "../problem.tsx";
@@ -41,12 +42,17 @@ function Device(props: { device: string; entities: Named[]; recorded: Mqtt["inpu
   const known = entities.filter(([, { input }]) => input !== null);
   const open = known.filter(([name]) => !Object.hasOwn(recorded, name));
   const record = async () => {
-    for (const [name, { input }] of open) {
-      if (input !== null && !(await send("action:mqtt.add.v1", { name, ...input }))) return;
+    const added: Named[] = [];
+    for (const [name, entity] of open) {
+      const { input } = entity;
+      if (input === null || !(await send("action:mqtt.add.v1", { name, ...input }))) break;
+      added.push([name, entity]);
     }
+    await keepTitles(Object.fromEntries(added));
   };
-  const short = (name: string) => plain(name.slice(device.length + 1));
-  const title = plain(nameWords(device));
+  const titles = useTitles().orElse(announcedTitles(Object.fromEntries(entities)));
+  const short = (name: string) => titles.sensor(seriesOf(name));
+  const title = titles.device(seriesOf(device));
   return (
     <li>
       <div class="apart">

@@ -1,6 +1,9 @@
 import { useState } from "preact/hooks";
-import { type Holder, ISSUE, tokenName } from "../../people.ts";
+import { freeName, type Holder, ISSUE } from "../../people.ts";
 import { useSender } from "../../send.ts";
+import { nameNew, useTitles } from "../../titles/store.ts";
+import { TITLE_CHARS_MAX, titleOf } from "../../titles/titles.ts";
+import { isolated } from "../../words.ts";
 import { Failure } from "../failure.tsx";
 import { Lifetime } from "./lifetime.tsx";
 import { NewLink, Unreachable } from "./link.tsx";
@@ -22,23 +25,33 @@ export function AddPerson({ others, close }: { others: Holder[]; close: () => vo
   const [role, setRole] = useState("household");
   const [seconds, setSeconds] = useState(0);
   const { sending, send } = useSender<typeof ISSUE>();
+  const titles = useTitles();
+  const title = titleOf(typed);
   if (sending.state === "done") {
-    const { name, token } = sending.answer;
-    return <NewLink title={`The link for ${name}`} token={token} close={close} />;
+    const { token } = sending.answer;
+    return <NewLink title={`The link for ${isolated(title)}`} token={token} close={close} />;
   }
-  const name = tokenName(typed);
   const isWaiting = sending.state === "waiting";
-  const isTaken = !isWaiting && others.some((other) => other.name === name);
-  const add = (event: SubmitEvent) => {
+  const isTaken =
+    !isWaiting && others.some(({ key, name }) => titles.person(key, name) === isolated(title));
+  const add = async (event: SubmitEvent) => {
     event.preventDefault();
-    void send(ISSUE, { name, role, ttl_seconds: seconds || null });
+    const name = freeName(title, others);
+    const issued = await send(ISSUE, { name, role, ttl_seconds: seconds || null });
+    if (issued !== null && title !== name) await nameNew({ kind: "person", id: issued.key, title });
   };
   return (
     <form class="card" onSubmit={add}>
       <Unreachable />
       <label class="field">
         <span>Name</span>
-        <input required value={typed} onInput={(event) => setTyped(event.currentTarget.value)} />
+        <input
+          required
+          dir="auto"
+          maxLength={TITLE_CHARS_MAX}
+          value={typed}
+          onInput={(event) => setTyped(event.currentTarget.value)}
+        />
       </label>
       <label class="field">
         <span>Role</span>
@@ -53,11 +66,10 @@ export function AddPerson({ others, close }: { others: Holder[]; close: () => vo
       </label>
       <Lifetime seconds={seconds} set={setSeconds} mayLast />
       <div aria-live="polite">
-        {typed !== "" && name === "" && <p class="problem">A name needs a letter from a to z.</p>}
         {isTaken && <p class="problem">Someone else has this name.</p>}
         <Failure sending={sending} />
       </div>
-      <button type="submit" disabled={isWaiting || isTaken || name === ""}>
+      <button type="submit" disabled={isWaiting || isTaken || title === ""}>
         Create the link
       </button>
     </form>

@@ -8,11 +8,15 @@ import { Failure } from "../failure.tsx";
 interface Props {
   /** Sends the changes that end the item. */
   revoke: (send: Send) => Promise<unknown>;
+  /** What the user should know before revoking. */
+  warning?: ComponentChildren;
+  /** Further buttons. */
+  buttons?: ComponentChildren;
   children: ComponentChildren;
 }
 
 /** A list item with a button that revokes it. That cannot be undone, so the button asks first. */
-export function Revocable({ revoke, children }: Props) {
+export function Revocable({ revoke, warning, buttons, children }: Props) {
   const [isAsking, setAsking] = useState(false);
   const [error, setError] = useState<Error | null>(null);
   const { sending, send } = useSender();
@@ -32,7 +36,9 @@ export function Revocable({ revoke, children }: Props) {
           <Failure sending={error ? { state: "failed", error, isBack: false } : sending} />
         </div>
       </div>
+      {isAsking && warning}
       <div class="buttons">
+        {!isAsking && buttons}
         <button type="button" onClick={() => setAsking(!isAsking)}>
           {isAsking ? "Keep it" : "Revoke…"}
         </button>

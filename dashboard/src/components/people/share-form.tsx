@@ -1,7 +1,7 @@
 import { useState } from "preact/hooks";
 import { hasCause } from "../../api.ts";
 import { nameIn } from "../../capsules/path.ts";
-import { DAY_SECONDS, freeName, ISSUE, sharedFolder, tokenName, useHolders } from "../../people.ts";
+import { DAY_SECONDS, freeName, ISSUE, sharedFolder, useHolders } from "../../people.ts";
 import { useSender } from "../../send.ts";
 import { plain } from "../../words.ts";
 import { Failure } from "../failure.tsx";
@@ -17,7 +17,7 @@ export function ShareForm({ folder, close }: { folder: string; close: () => void
   const title = `The link to ${plain(nameIn(folder))}`;
   const share = (event: SubmitEvent) => {
     event.preventDefault();
-    const name = freeName(tokenName(`link ${nameIn(folder)}`), holders);
+    const name = freeName(`link ${nameIn(folder)}`, holders);
     // Some operations name a folder without its slash. `/a//` keeps it, or the link would open `/a/`.
     const prefix = folder.endsWith("//") ? folder : folder.slice(0, -1);
     void send(ISSUE, { name, role: "guest", prefix, ttl_seconds: seconds });

@@ -1,0 +1,23 @@
+import type { Automation } from "../../automations/types.ts";
+import { useSender } from "../../send.ts";
+import { useTitles } from "../../titles/store.ts";
+import { Failure } from "../failure.tsx";
+
+/** Whoever sets a rule becomes its author, so this sets the rule unchanged. */
+export function TakeOver({ rule, done }: { rule: Automation["rule"]; done?: () => void }) {
+  const name = useTitles().automation(rule.name);
+  const { sending, send } = useSender();
+  const takeOver = async () => {
+    if (await send("action:automation.set.v1", rule)) done?.();
+  };
+  return (
+    <div>
+      <button type="button" disabled={sending.state === "waiting"} onClick={takeOver}>
+        Take over<span class="unseen"> {name}</span>
+      </button>
+      <div aria-live="polite">
+        <Failure sending={sending} />
+      </div>
+    </div>
+  );
+}

@@ -26,3 +26,15 @@ def unavailable(message: str) -> AlthingError:
 
 def invalid(message: str) -> AlthingError:
     return AlthingError({"kind": "invalid", "message": message})
+
+
+def denied(message: str) -> AlthingError:
+    return AlthingError({"kind": "denied", "message": message})
+
+
+def reworded(error: AlthingError, message: str) -> AlthingError:
+    """The same failure with another message."""
+    other = AlthingError({"kind": error.kind, "message": message})
+    other.cause, other.retry_after_ms = error.cause, error.retry_after_ms
+    other.__cause__ = error.__cause__
+    return other

@@ -1,16 +1,21 @@
 """Files on their way to and from a node. Only one piece of a file is in memory at a time."""
 
+import io
 import os
 import secrets
 import shutil
-from collections.abc import Iterator
-from contextlib import contextmanager
+from collections.abc import Callable, Iterator
+from contextlib import AbstractContextManager, contextmanager, nullcontext
+from functools import partial
 from pathlib import Path
 from typing import NamedTuple, Protocol
 from urllib.parse import quote
 
-from .connection import Connections
+from .connection import Connection, Headers
 from .errors import invalid
+from .failover import Request, perform
+from .member import Member
+from .members import Members
 from .types import Concluded
 
 PIECE_BYTES = 256 << 10
@@ -38,8 +43,63 @@ class Downloaded(NamedTuple):
     """In bytes."""
 
 
+class Upload(Request[Concluded]):
+    """The rest of `file`. It starts again only if the member cannot have got all of it."""
+
+    def __init__(
+        self, route: str, headers: Headers, file: Readable, size: int | None = None, name: str = ""
+    ) -> None:
+        self._route, self._headers = route, headers
+        self._file, self._size, self._name = file, size, name
+        self._rewind: Callable[[], object] | None = None
+        if isinstance(file, io.IOBase) and file.seekable():
+            self._rewind = partial(file.seek, file.tell())
+        self._has_begun = False
+
+    def send(self, member: Member, connection: Connection) -> Concluded:
+        if self._has_begun and self._rewind:
+            self._rewind()
+        self._has_begun = True
+        file, size = self._file, self._size
+        content = pieces(file) if size is None else exactly(size, file, self._name)
+        concluded = connection.upload(self._route, self._headers, content, size)
+        member.keep(connection)
+        return concluded
+
+    def may_have_happened(self, connection: Connection) -> bool:
+        return connection.has_uploaded
+
+    def may_repeat(self, connection: Connection) -> bool:
+        return self._rewind is not None and not connection.has_uploaded
+
+
+class Download(Request[Downloaded]):
+    """A file for `target`. It starts again only if no byte of the failed attempt stays there."""
+
+    def __init__(self, route: str, target: Path | Writable) -> None:
+        self._route, self._target = route, target
+        self._size = 0
+
+    def send(self, member: Member, connection: Connection) -> Downloaded:
+        self._size = 0
+        with self._open() as file, connection.send("GET", self._route, {}) as response:
+            for piece in connection.receive(response, PIECE_BYTES):
+                file.write(piece)
+                self._size += len(piece)
+        member.keep(connection)
+        content_type = response.headers.get("content-type", "application/octet-stream")
+        return Downloaded(content_type, self._size)
+
+    def may_repeat(self, connection: Connection) -> bool:
+        return isinstance(self._target, Path) or self._size == 0
+
+    def _open(self) -> AbstractContextManager[Writable]:
+        target = self._target
+        return replacing(target) if isinstance(target, Path) else nullcontext(target)
+
+
 def put(
-    connections: Connections, route: str, source: LocalPath | Readable, content_type: str | None
+    members: Members, route: str, source: LocalPath | Readable, content_type: str | None
 ) -> Concluded:
     headers = {}
     if content_type is not None:
@@ -47,28 +107,23 @@ def put(
             raise invalid(f"content type {content_type!r}: is not valid; write it like image/jpeg")
         headers["content-type"] = content_type
     if not isinstance(source, str | os.PathLike):
-        return connections.upload(route, headers, pieces(source), None)
+        return perform(members, Upload(route, headers, source))
     with open(source, "rb") as file:
         # With the size, the node can refuse a file that will not fit before it is sent. Pipes and
         # the files in /proc report 0.
-        size = os.fstat(file.fileno()).st_size
-        if size == 0:
-            return connections.upload(route, headers, pieces(file), None)
-        return connections.upload(route, headers, exactly(size, file, source), size)
+        size = os.fstat(file.fileno()).st_size or None
+        return perform(members, Upload(route, headers, file, size, os.fspath(source)))
 
 
-def get(connections: Connections, route: str, target: LocalPath | Writable) -> Downloaded:
-    if isinstance(target, str | os.PathLike):
-        with replacing(Path(target)) as file:
-            return get(connections, route, file)
-    with connections.borrow() as connection:
-        response = connections.send(connection, "GET", route, {})
-        size = 0
-        with response:
-            for piece in connections.receive(response, PIECE_BYTES):
-                target.write(piece)
-                size += len(piece)
-        return Downloaded(response.headers.get("content-type", "application/octet-stream"), size)
+def get(members: Members, route: str, target: LocalPath | Writable) -> Downloaded:
+    if not isinstance(target, str | os.PathLike):
+        return perform(members, Download(route, target))
+    path = Path(target)
+    if path.exists() and not path.is_file():
+        # A rename would replace a pipe or a device, such as /dev/null.
+        with path.open("wb") as file:
+            return perform(members, Download(route, file))
+    return perform(members, Download(route, path))
 
 
 def route_of(path: str, raw: bool) -> str:
@@ -93,13 +148,13 @@ def pieces(file: Readable) -> Iterator[bytes]:
         yield piece
 
 
-def exactly(size: int, file: Readable, name: LocalPath) -> Iterator[bytes]:
+def exactly(size: int, file: Readable, name: str) -> Iterator[bytes]:
     """The first `size` bytes, because the node expects as many as were announced."""
     left = size
     while left > 0:
         piece = file.read(min(left, PIECE_BYTES))
         if not piece:
-            raise invalid(f"file {os.fspath(name)}: shrank while it was being sent; send it again")
+            raise invalid(f"file {name}: shrank while it was being sent; send it again")
         left -= len(piece)
         yield piece
 
@@ -107,20 +162,15 @@ def exactly(size: int, file: Readable, name: LocalPath) -> Iterator[bytes]:
 @contextmanager
 def replacing(target: Path) -> Iterator[Writable]:
     """A file that takes the place of `target` only if the block ends without an error."""
-    if target.exists() and not target.is_file():
-        # A rename would replace a pipe or a device, such as /dev/null.
-        with target.open("wb") as file:
-            yield file
-        return
     target = target.resolve()
-    partial = target.with_name(f".althing-{secrets.token_hex(8)}.part")
+    unfinished = target.with_name(f".althing-{secrets.token_hex(8)}.part")
     try:
-        with partial.open("xb") as file:
+        with unfinished.open("xb") as file:
             if target.exists():
-                shutil.copymode(target, partial)
+                shutil.copymode(target, unfinished)
             yield file
             file.flush()
             os.fsync(file.fileno())
-        partial.replace(target)
+        unfinished.replace(target)
     finally:
-        partial.unlink(missing_ok=True)
+        unfinished.unlink(missing_ok=True)

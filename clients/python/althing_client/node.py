@@ -5,12 +5,13 @@ from base64 import b64encode
 from collections.abc import Iterator
 from pathlib import Path
 from typing import Any, Self
-from urllib.parse import quote
 
 from . import files
-from .connection import Connections
+from .calls import Call
 from .errors import unavailable
+from .failover import perform
 from .files import Downloaded, LocalPath, Readable, Writable
+from .members import Members
 from .operations import Actions, Queries, Read
 from .stream import Followed, follow
 from .types import Concluded, Event, KeyChange
@@ -19,15 +20,21 @@ from .types import Concluded, Event, KeyChange
 class Node:
     """The node at `url`, for the caller who has `token`. Threads may share it.
 
-    `ca_file` names the certificates (PEM) to trust for `https://`, such as the node's own.
+    If that node fails, the client goes on at the other members that the token names.
+    `ca_file` names the certificates (PEM) to trust for `https://`, such as the realm's authority.
     """
 
     def __init__(
-        self, url: str, token: str, *, ca_file: str | None = None, timeout_s: float = 60.0
+        self, url: str | None, token: str, *, ca_file: str | None = None, timeout_s: float = 60.0
     ) -> None:
-        self._connections = Connections(url, token, ca_file, timeout_s)
+        self._members = Members(url, token, ca_file, timeout_s)
         self.query = Queries(self.call)
         self.action = Actions(self.call)
+
+    @classmethod
+    def from_token(cls, token: str, *, ca_file: str | None = None, timeout_s: float = 60.0) -> Self:
+        """A client of the members that `token` names. It starts with the first one that answers."""
+        return cls(None, token, ca_file=ca_file, timeout_s=timeout_s)
 
     @classmethod
     def local(cls, data_dir: str | os.PathLike[str] | None = None) -> Self:
@@ -42,9 +49,7 @@ class Node:
 
     def call(self, operation: str, input: Any = None, read: Read = "linearizable") -> Any:
         """Runs an operation by its name. `query` and `action` have the same with types."""
-        freshness = f"at-least={read}" if isinstance(read, int) else read
-        path = f"/v1/call/{quote(operation, safe=':')}?read={quote(freshness)}"
-        return self._connections.call(path, {} if input is None else input)
+        return perform(self._members, Call(operation, {} if input is None else input, read))
 
     def put_file(
         self,
@@ -58,14 +63,14 @@ class Node:
 
         Without `content_type`, the node goes by the name in `path`. `raw` leaves out the transforms.
         """
-        return files.put(self._connections, files.route_of(path, raw), source, content_type)
+        return files.put(self._members, files.route_of(path, raw), source, content_type)
 
     def get_file(self, path: str, target: LocalPath | Writable, *, raw: bool = False) -> Downloaded:
         """Writes the file at `path` to a local file, or to an open binary file.
 
         A local file is replaced only when all bytes have arrived. `raw` leaves out the transforms.
         """
-        return files.get(self._connections, files.route_of(path, raw), target)
+        return files.get(self._members, files.route_of(path, raw), target)
 
     def watch(
         self,
@@ -80,7 +85,7 @@ class Node:
         It begins now, with the entry `start`, or after the change that had the id `last_id`.
         """
         query = text_or_base64("key", key) | text_or_base64("prefix", prefix) | begin(start)
-        return follow(self._connections, "/v1/watch", query, last_id)
+        return follow(self._members, "/v1/watch", query, last_id)
 
     def events(
         self,
@@ -93,7 +98,7 @@ class Node:
         """Follows the events of one program, or of all. It begins as `watch` does."""
         asked = {"program": program, "topic": topic}
         query = {name: value for name, value in asked.items() if value is not None} | begin(start)
-        return follow(self._connections, "/v1/events", query, last_id)
+        return follow(self._members, "/v1/events", query, last_id)
 
 
 def default_data_dir() -> Path:

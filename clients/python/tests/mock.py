@@ -1,9 +1,11 @@
 """A server that answers with what a test tells it."""
 
+import subprocess
 from collections.abc import Iterator
 from contextlib import contextmanager
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
-from ssl import SSLContext
+from pathlib import Path
+from ssl import PROTOCOL_TLS_SERVER, SSLContext
 from threading import Thread
 from typing import NamedTuple
 
@@ -22,6 +24,19 @@ class Seen(NamedTuple):
 class Mock:
     def __init__(self, url: str, seen: list[Seen]) -> None:
         self.url, self.seen = url, seen
+
+
+def certified(folder: Path, name: str = "node") -> tuple[str, SSLContext]:
+    """A new certificate for this machine: its file, and what a server needs to show it."""
+    certificate, key = f"{folder}/{name}.pem", f"{folder}/{name}.key"
+    command = (
+        f"openssl req -x509 -nodes -newkey ec -pkeyopt ec_paramgen_curve:P-256 -subj /CN={name} "
+        f"-addext subjectAltName=IP:127.0.0.1,DNS:localhost -keyout {key} -out {certificate}"
+    )
+    subprocess.run(command.split(), check=True, capture_output=True)
+    tls = SSLContext(PROTOCOL_TLS_SERVER)
+    tls.load_cert_chain(certificate, key)
+    return certificate, tls
 
 
 @contextmanager

@@ -73,7 +73,7 @@ class WithANode(InAFolder):
         page = self.node.query.capsule_list({"prefix": "/python/names/", "recursive": True})
         listed = page["capsules"]
         self.assertCountEqual([it["path"].removeprefix("/python/names/") for it in listed], NAMES)
-        self.assertEqual(len(self.node._connections._idle), 1)
+        self.assertEqual(len(self.node._members.usual._idle), 1)
 
     def test_an_empty_file_with_a_type(self) -> None:
         (self.folder / "empty").touch()
@@ -98,7 +98,7 @@ class WithANode(InAFolder):
 
     def test_a_refusal_ends_an_upload_and_keeps_its_kind(self) -> None:
         self.fails("invalid", self.node.put_file, "/python/line\nbreak", Endless())
-        stranger = Node(self.node._connections._url, "wrong")
+        stranger = Node(self.node._members.usual.url, "wrong")
         self.fails("denied", stranger.put_file, "/python/a", Endless())
 
     def test_a_source_that_fails_stores_nothing(self) -> None:

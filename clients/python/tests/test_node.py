@@ -1,7 +1,6 @@
 """Calls to the node of $ALTHING_DATA, and to what is no node."""
 
 import os
-import ssl
 import subprocess
 import sys
 import unittest
@@ -10,7 +9,7 @@ from tempfile import TemporaryDirectory
 
 from althing_client import AlthingError, Node
 
-from .mock import Answer, serving
+from .mock import Answer, certified, serving
 
 PACKAGE = Path(__file__).parents[1]
 
@@ -27,7 +26,7 @@ class Calls(unittest.TestCase):
         node = Node.local()
         for freshness in ("local", "linearizable", 1):
             self.assertEqual(node.query.realm_status(read=freshness)["name"], "home")
-        self.assertEqual(len(node._connections._idle), 1)
+        self.assertEqual(len(node._members.usual._idle), 1)
 
     def test_an_error_has_its_kind(self) -> None:
         with self.assertRaises(AlthingError) as raised:
@@ -69,14 +68,7 @@ class NoNode(unittest.TestCase):
 class Https(unittest.TestCase):
     def test_only_the_named_certificate_is_trusted(self) -> None:
         with TemporaryDirectory() as made:
-            certificate, key = f"{made}/node.pem", f"{made}/key.pem"
-            command = (
-                "openssl req -x509 -nodes -newkey ec -pkeyopt ec_paramgen_curve:P-256 -subj /CN=node "
-                f"-addext subjectAltName=IP:127.0.0.1 -keyout {key} -out {certificate}"
-            )
-            subprocess.run(command.split(), check=True, capture_output=True)
-            tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
-            tls.load_cert_chain(certificate, key)
+            certificate, tls = certified(Path(made))
             with serving(Answer("{}"), tls=tls) as mock:
                 refused = failure(Node(mock.url, "token"))
                 self.assertEqual((refused.kind, mock.seen), ("denied", []))

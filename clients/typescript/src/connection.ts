@@ -1,25 +1,15 @@
-// HTTP to one node. Not `fetch`, because that takes no certificate.
+// One HTTP connection to one node. Not `fetch`, because that takes no certificate.
 
-import { readFileSync } from "node:fs";
 import * as http from "node:http";
 import * as https from "node:https";
-import type { Socket } from "node:net";
-import type { Readable } from "node:stream";
+import { isIP, type Socket } from "node:net";
+import { finished, type Readable } from "node:stream";
 import { text } from "node:stream/consumers";
-import { TLSSocket } from "node:tls";
+import { type SecureContext, TLSSocket } from "node:tls";
 import { AlthingError, unavailable } from "./error.js";
+import { patience, watchSocket } from "./liveness.js";
 
-export interface Options {
-  /** Like `http://127.0.0.1:3000`. */
-  url: string;
-  token: string;
-  /** File with the certificates (PEM) to trust for `https://`, such as the node's own. */
-  caFile?: string;
-  /** How long the node may be silent, in milliseconds. Default: 60,000. */
-  timeoutMs?: number;
-}
-
-export interface Request {
+export interface Message {
   method: "GET" | "POST" | "PUT";
   path: string;
   headers?: Record<string, string>;
@@ -28,28 +18,72 @@ export interface Request {
   signal?: AbortSignal | undefined;
 }
 
-/** Connections to a node. They are kept, because each new one costs a handshake. */
-export class Connections {
-  private readonly send: typeof http.request;
-  private readonly agent: http.Agent;
+/** What all connections of a client share. */
+export interface Settings {
+  token: string;
+  /** The certificates to trust, if not those of Node.js. */
+  trust: SecureContext | undefined;
+  timeoutMs: number;
+}
 
-  constructor(private readonly options: Options) {
-    const isEncrypted = options.url.startsWith("https:");
-    const ca = options.caFile === undefined ? {} : { ca: readFileSync(options.caFile) };
-    this.send = isEncrypted ? https.request : http.request;
-    this.agent = isEncrypted
-      ? new https.Agent({ keepAlive: true, ...ca })
-      : new http.Agent({ keepAlive: true });
+/** The answer of `GET /v1/identity`. It is empty if the server gives none. */
+export type Identity = Record<string, unknown>;
+export type Learn = (identity: Identity) => void;
+
+/** A connection to the node at `url`. After an error it is useless: bytes may be left in it. */
+export class Connection {
+  /** Whether the last request can have left this machine. */
+  hasSent = false;
+  /** How many bytes of the last upload can have left, once the node has asked for them. */
+  uploaded: number | undefined;
+  private readonly agent: http.Agent;
+  private socket: Socket | undefined;
+  private probe: Connection | undefined;
+
+  /** With `learn`, a request waits only as long as the node says who it is when asked. */
+  constructor(
+    private readonly url: string,
+    private readonly settings: Settings,
+    private readonly learn?: Learn,
+  ) {
+    const options = { keepAlive: true, maxSockets: 1 };
+    const trust = settings.trust && { secureContext: settings.trust };
+    this.agent = isEncrypted(url)
+      ? new https.Agent({ ...options, ...trust })
+      : new http.Agent(options);
   }
 
-  /** Posts JSON, and gives the JSON of the answer. */
-  async call(path: string, input: unknown): Promise<unknown> {
-    return this.json({ method: "POST", path, body: JSON.stringify(input) });
+  /** Whether an idle connection is still open. */
+  get isUsable(): boolean {
+    return this.socket?.readyState === "open";
+  }
+
+  close(): void {
+    this.agent.destroy();
+    this.probe?.close();
+  }
+
+  /** Asks the node who it is, without the token. `peer` is the address to ask, if not that of the name. */
+  async identify(signal?: AbortSignal, peer?: string): Promise<Identity> {
+    const sent = this.request("/v1/identity", { ...pinned(this.url, peer), signal });
+    const limitMs = Math.min(patience.reach, this.settings.timeoutMs);
+    // The timeout of a socket counts twice while a handshake hangs.
+    const timer = setTimeout(() => sent.destroy(new Error(`silent for ${limitMs} ms`)), limitMs);
+    try {
+      const answer = await new Promise<http.IncomingMessage>((resolve, reject) => {
+        sent.on("response", resolve);
+        sent.on("error", (error) => reject(failure(this.url, error, sent.socket)));
+        sent.end();
+      });
+      return identityIn(await text(this.receive(answer)));
+    } finally {
+      clearTimeout(timer);
+    }
   }
 
   /** Sends a request, and gives the JSON of the answer. */
-  async json(request: Request): Promise<unknown> {
-    const answer = await this.open(request);
+  async json(message: Message): Promise<unknown> {
+    const answer = await this.open(message);
     try {
       return JSON.parse(await text(answer));
     } catch (error) {
@@ -67,48 +101,115 @@ export class Connections {
   }
 
   /** Sends a request, and gives the answer unless it is a refusal. */
-  async open(request: Request): Promise<http.IncomingMessage> {
-    const answer = await this.answer(request);
+  async open(message: Message): Promise<http.IncomingMessage> {
+    const answer = await this.answer(message);
     if (answer.statusCode === 200) return answer;
     const said = await text(answer).catch(() => "");
-    throw refusal(said) ?? unavailable(`node at ${this.options.url}: HTTP ${answer.statusCode}`);
+    throw refusal(said) ?? unavailable(`node at ${this.url}: HTTP ${answer.statusCode}`);
   }
 
   private cutOff(error: unknown): AlthingError {
-    return unavailable(`node at ${this.options.url}: its answer was cut off: ${error}`, error);
+    return unavailable(`node at ${this.url}: its answer was cut off: ${error}`, error);
   }
 
-  private answer(request: Request): Promise<http.IncomingMessage> {
-    const { url, token, timeoutMs = 60_000 } = this.options;
-    const { body } = request;
+  private answer(message: Message): Promise<http.IncomingMessage> {
+    const { method, body, signal, timeoutMs: timeout = this.settings.timeoutMs } = message;
     // If the node hangs up on a body that it has refused, the failed write can hide its answer.
     const expect = typeof body === "object" ? { expect: "100-continue" } : {};
-    const options: http.RequestOptions = {
-      agent: this.agent,
-      method: request.method,
-      headers: { authorization: `Bearer ${token.trim()}`, ...expect, ...request.headers },
-      timeout: request.timeoutMs ?? timeoutMs,
-    };
-    if (request.signal) options.signal = request.signal;
+    const authorization = `Bearer ${this.settings.token}`;
+    const headers = { authorization, ...expect, ...message.headers };
+    this.hasSent = false;
+    this.uploaded = undefined;
     return new Promise((resolve, reject) => {
-      const sent = this.send(new URL(request.path, url), options, resolve);
-      sent.on("timeout", () => sent.destroy(new Error(`silent for ${options.timeout} ms`)));
-      sent.on("error", (error) => reject(failure(url, error, sent.socket)));
-      if (typeof body === "object") upload(body, sent, reject);
+      const sent = this.request(message.path, { method, headers, timeout, signal });
+      sent.on("response", resolve);
+      sent.on("socket", (socket) => this.follow(sent, socket));
+      sent.on("timeout", () => sent.destroy(new Error(`silent for ${timeout} ms`)));
+      sent.on("error", (error) => reject(failure(this.url, error, sent.socket)));
+      if (typeof body === "object") this.upload(body, sent, reject);
       else sent.end(body);
     });
   }
+
+  private request(path: string, options: https.RequestOptions): http.ClientRequest {
+    const send = isEncrypted(this.url) ? https.request : http.request;
+    const sent = send(new URL(path, this.url), { ...options, agent: this.agent });
+    return sent.on("socket", (socket) => {
+      this.socket = socket;
+    });
+  }
+
+  /** Notes when `sent` leaves, and ends it if the machine at the other end dies. */
+  private follow(sent: http.ClientRequest, socket: Socket): void {
+    if (socket.connecting) {
+      socket.once(socket instanceof TLSSocket ? "secureConnect" : "connect", () => {
+        this.hasSent = true;
+      });
+    } else {
+      this.hasSent = true;
+    }
+    if (!this.learn) return;
+    const stop = watchSocket(
+      socket,
+      () => this.isAlive(socket),
+      () => sent.destroy(new Error("its machine has fallen silent")),
+    );
+    sent.once("close", () => {
+      stop();
+      // A question that is still open would keep the process running.
+      this.probe?.close();
+      this.probe = undefined;
+    });
+  }
+
+  private async isAlive(socket: Socket): Promise<boolean> {
+    // The realm's name soon leads to another member, whose answer would prove nothing.
+    const peer = socket.remoteAddress;
+    if (peer === undefined) return false;
+    this.probe ??= new Connection(this.url, this.settings);
+    const identity = await this.probe.identify(undefined, peer).catch(() => undefined);
+    if (identity) this.learn?.(identity);
+    return identity !== undefined;
+  }
+
+  /** Sends `body` once the node asks for it. An error of `body` goes to `fail` as it is. */
+  private upload(body: Readable, sent: http.ClientRequest, fail: (error: Error) => void): void {
+    sent.once("continue", () => {
+      this.uploaded = 0;
+      body.pipe(sent);
+      body.on("data", (piece: Buffer) => {
+        this.uploaded = (this.uploaded ?? 0) + piece.length;
+      });
+    });
+    sent.once("response", () => body.unpipe(sent));
+    // This also reports an error from the time before the request.
+    const stop = finished(body, (error) => {
+      if (!error) return;
+      fail(error);
+      // Without the end of the request, the node stores nothing.
+      if (!sent.writableEnded) sent.destroy();
+    });
+    sent.once("close", stop);
+  }
 }
 
-/** Sends `body` once the node asks for it. An error of `body` goes to `fail` as it is. */
-function upload(body: Readable, sent: http.ClientRequest, fail: (error: Error) => void): void {
-  sent.once("continue", () => body.pipe(sent));
-  sent.once("response", () => body.unpipe(sent));
-  body.once("error", fail);
-  body.once("close", () => {
-    // Without the end of the request, the node stores nothing.
-    if (!sent.writableEnded) sent.destroy();
-  });
+export function isEncrypted(url: string): boolean {
+  return url.startsWith("https:");
+}
+
+/** Options that lead to `peer`, while the certificate must still fit the host of `url`. */
+function pinned(url: string, peer: string | undefined): https.RequestOptions {
+  const { host, hostname } = new URL(url);
+  const isName = !hostname.startsWith("[") && isIP(hostname) === 0;
+  return peer && isName ? { hostname: peer, servername: hostname, headers: { host } } : {};
+}
+
+function identityIn(answer: string): Identity {
+  try {
+    return { ...JSON.parse(answer) };
+  } catch {
+    return {};
+  }
 }
 
 function failure(url: string, error: Error, socket: Socket | null): AlthingError {

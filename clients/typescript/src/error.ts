@@ -24,3 +24,13 @@ export function unavailable(message: string, cause?: unknown): AlthingError {
 export function invalid(message: string): AlthingError {
   return new AlthingError({ kind: "invalid", message });
 }
+
+/** The same failure with another message. */
+export function reworded(error: AlthingError, message: string): AlthingError {
+  const { kind, code, retryAfterMs, cause } = error;
+  const details = {
+    ...(code !== undefined && { cause: code }),
+    ...(retryAfterMs !== undefined && { retry_after_ms: retryAfterMs }),
+  };
+  return new AlthingError({ kind, message, ...details }, { cause });
+}

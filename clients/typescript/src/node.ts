@@ -3,8 +3,9 @@
 import { readFileSync } from "node:fs";
 import { homedir } from "node:os";
 import { join } from "node:path";
-import { Connections, type Options } from "./connection.js";
+import { callOf, type Read } from "./calls.js";
 import type { components, Operations } from "./document.js";
+import { perform } from "./failover.js";
 import {
   type Downloaded,
   type GetOptions,
@@ -15,6 +16,7 @@ import {
   type Stored,
   type Target,
 } from "./files.js";
+import { Members, type OptionalUrl, type Options } from "./members.js";
 import { type Begin, type Followed, follow } from "./stream.js";
 
 type Schemas = components["schemas"];
@@ -26,19 +28,24 @@ export type Input<Name extends Operation> = Operations[Name]["input"];
 /** What an operation gives. */
 export type Output<Name extends Operation> = Operations[Name]["output"];
 
-/** How fresh a read is. An index waits until the node has applied that entry. */
-export type Read = "linearizable" | "local" | number;
-
 /** A key, or all keys with a beginning. Bytes that are no text go in base64. */
 export type Watched =
   { key: string } | { key_base64: string } | { prefix: string } | { prefix_base64: string };
 
-/** The node at `url`, for the caller who has `token`. */
+/**
+ * The node at `url`, for the caller who has `token`. If that node fails, the client goes on at the
+ * other members that the token names.
+ */
 export class Node {
-  private readonly connections: Connections;
+  private readonly connections: Members;
 
-  constructor(options: Options) {
-    this.connections = new Connections(options);
+  constructor(options: OptionalUrl) {
+    this.connections = new Members(options);
+  }
+
+  /** A client of the members that `token` names. It starts with the first one that answers. */
+  static fromToken(token: string, options: Omit<Options, "url" | "token"> = {}): Node {
+    return new Node({ ...options, token });
   }
 
   /** The node of this machine. It lets in who may read the token in its data directory. */
@@ -55,10 +62,8 @@ export class Node {
       ? [input?: Input<Name>, options?: { read?: Read }]
       : [input: Input<Name>, options?: { read?: Read }]
   ): Promise<Output<Name>> {
-    const read = options?.read ?? "linearizable";
-    const freshness = typeof read === "number" ? `at-least=${read}` : read;
-    const path = `/v1/call/${operation}?${new URLSearchParams({ read: freshness })}`;
-    return (await this.connections.call(path, input ?? {})) as Output<Name>;
+    const call = callOf(operation, input ?? {}, options?.read ?? "linearizable");
+    return (await perform(this.connections, call)) as Output<Name>;
   }
 
   /** Stores a file at `path`. It replaces what is there. */

@@ -2,13 +2,18 @@
 
 import type { IncomingMessage } from "node:http";
 import { setTimeout as sleep } from "node:timers/promises";
-import { type Connections, refusal } from "./connection.js";
+import { type Connection, type Message, refusal } from "./connection.js";
 import { AlthingError, unavailable } from "./error.js";
+import { perform, type Request } from "./failover.js";
+import type { Member } from "./member.js";
+import type { Members } from "./members.js";
 
 /** The node sends something every 15 seconds. */
 const SILENCE_MAX_MS = 45_000;
 const PAUSE_MIN_MS = 100;
 const PAUSE_MAX_MS = 10_000;
+/** A stream that lasted so long has worked, even if nothing happened. */
+const STEADY_MS = 5_000;
 
 /** Something that happened, and the id after which to go on. */
 export interface Followed<T> {
@@ -26,12 +31,33 @@ export interface Begin {
   signal?: AbortSignal;
 }
 
+interface Opened {
+  member: Member;
+  connection: Connection;
+  answer: IncomingMessage;
+  at: number;
+}
+
+/** The start of a stream. Ids hold at every member: one that lags catches up before it answers. */
+function opening(path: string, lastId: string | undefined, signal?: AbortSignal): Request<Opened> {
+  const headers: Record<string, string> = lastId === undefined ? {} : { "last-event-id": lastId };
+  const message: Message = { method: "GET", path, headers, timeoutMs: SILENCE_MAX_MS, signal };
+  return {
+    async send(member, connection) {
+      return { member, connection, answer: await connection.open(message), at: performance.now() };
+    },
+    // Another member may keep older entries, know a newer token, or have room for a stream.
+    isFaultOfMember: (error) => error.kind !== "invalid",
+    signal,
+  };
+}
+
 /**
- * Follows the stream at `path`. If the node goes away, this waits until it is back, and misses nothing.
- * An error at the first connection is thrown, and any error that time does not mend.
+ * Follows the stream at `path`, at whichever member serves it, and misses nothing.
+ * An error is thrown if no member serves it at the start, or if time does not mend it.
  */
 export async function* follow<T>(
-  connections: Connections,
+  members: Members,
   path: string,
   query: Record<string, string | undefined>,
   begin: Begin,
@@ -45,15 +71,11 @@ export async function* follow<T>(
     const asked = new URLSearchParams(
       given.filter((pair): pair is [string, string] => pair[1] !== undefined),
     );
-    const headers: Record<string, string> = lastId === undefined ? {} : { "last-event-id": lastId };
+    let opened: Opened | undefined;
+    let askedMs = 0;
     try {
-      const answer = await connections.open({
-        method: "GET",
-        path: `${path}?${asked}`,
-        headers,
-        timeoutMs: SILENCE_MAX_MS,
-        signal,
-      });
+      opened = await perform(members, opening(`${path}?${asked}`, lastId, signal));
+      const { answer } = opened;
       isKnown = true;
       // Where the stream begins, in case it breaks before the first event.
       if (lastId === undefined) from ??= Number(answer.headers["althing-index"]) + 1;
@@ -65,9 +87,13 @@ export async function* follow<T>(
     } catch (error) {
       if (signal?.aborted) return;
       if (!isKnown || !(error instanceof AlthingError) || !isPassing(error)) throw error;
-      pauseMs = Math.max(pauseMs, error.retryAfterMs ?? 0);
+      if (opened && error.kind === "unavailable") members.failed(opened.member);
+      askedMs = error.retryAfterMs ?? 0;
+    } finally {
+      opened?.connection.close();
     }
-    await sleep(pauseMs, undefined, signal && { signal }).catch(() => {});
+    if (opened && performance.now() - opened.at >= STEADY_MS) pauseMs = PAUSE_MIN_MS;
+    await sleep(Math.max(pauseMs, askedMs), undefined, signal && { signal }).catch(() => {});
     pauseMs = Math.min(2 * pauseMs, PAUSE_MAX_MS);
   }
 }

@@ -4,14 +4,13 @@ import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import { randomBytes } from "node:crypto";
 import * as fs from "node:fs";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { PassThrough, Readable } from "node:stream";
 import { text } from "node:stream/consumers";
-import { type TestContext, test } from "node:test";
+import { test } from "node:test";
 import { fileURLToPath } from "node:url";
 import { AlthingError, Node } from "../src/index.js";
-import { serving } from "./mock.js";
+import { folderOf, serving } from "./mock.js";
 
 const NAMES = [
   "a b",
@@ -27,12 +26,6 @@ const NAMES = [
 
 const failsAs = (kind: string) => (error: unknown) =>
   error instanceof AlthingError && error.kind === kind;
-
-function folderOf(context: TestContext): string {
-  const folder = fs.mkdtempSync(join(tmpdir(), "althing-"));
-  context.after(() => fs.rmSync(folder, { recursive: true }));
-  return folder;
-}
 
 async function content(node: Node, path: string): Promise<string> {
   const target = new PassThrough();

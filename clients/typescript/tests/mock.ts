@@ -1,8 +1,13 @@
 // A server that answers with what a test tells it.
 
+import { execFileSync } from "node:child_process";
+import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { createServer, type RequestListener, type Server } from "node:http";
 import { createServer as createSecureServer } from "node:https";
 import type { AddressInfo } from "node:net";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import type { TestContext } from "node:test";
 
 export interface Answer {
   body: string;
@@ -17,11 +22,30 @@ export interface Mock extends AsyncDisposable {
   seen: { path: string | undefined; lastId: string | string[] | undefined }[];
 }
 
+export interface Certified {
+  cert: Buffer;
+  key: Buffer;
+}
+
+/** A folder that lasts as long as the test. */
+export function folderOf(context: TestContext): string {
+  const folder = mkdtempSync(join(tmpdir(), "althing-"));
+  context.after(() => rmSync(folder, { recursive: true }));
+  return folder;
+}
+
+/** A new certificate for this machine: its file, and what a server needs to show it. */
+export function certified(folder: string, name = "node"): Certified & { caFile: string } {
+  const [caFile, key] = [join(folder, `${name}.pem`), join(folder, `${name}.key`)];
+  const command =
+    `req -x509 -nodes -newkey ec -pkeyopt ec_paramgen_curve:P-256 -subj /CN=${name} ` +
+    `-addext subjectAltName=IP:127.0.0.1,DNS:localhost -keyout ${key} -out ${caFile}`;
+  execFileSync("openssl", command.split(" "), { stdio: "ignore" });
+  return { caFile, cert: readFileSync(caFile), key: readFileSync(key) };
+}
+
 /** Gives an answer to each request, in order, and hangs up after it. */
-export async function serving(
-  answers: Answer[],
-  tls?: { cert: Buffer; key: Buffer },
-): Promise<Mock> {
+export async function serving(answers: Answer[], tls?: Certified): Promise<Mock> {
   const seen: Mock["seen"] = [];
   const answer: RequestListener = (request, response) => {
     seen.push({ path: request.url, lastId: request.headers["last-event-id"] });

@@ -2,13 +2,10 @@
 
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
-import { mkdtempSync, readFileSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
 import { test } from "node:test";
 import { fileURLToPath } from "node:url";
 import { AlthingError, Node } from "../src/index.js";
-import { serving } from "./mock.js";
+import { certified, folderOf, serving } from "./mock.js";
 
 const failsAs = (kind: string) => (error: unknown) =>
   error instanceof AlthingError && error.kind === kind;
@@ -47,18 +44,10 @@ test("an answer that is not of a node", async () => {
   await assert.rejects(status(node), failsAs("unavailable"));
 });
 
-test("only the named certificate is trusted", async () => {
-  const made = mkdtempSync(join(tmpdir(), "althing-"));
-  const [caFile, key] = [join(made, "node.pem"), join(made, "key.pem")];
-  const command =
-    "req -x509 -nodes -newkey ec -pkeyopt ec_paramgen_curve:P-256 -subj /CN=node " +
-    `-addext subjectAltName=IP:127.0.0.1 -keyout ${key} -out ${caFile}`;
-  execFileSync("openssl", command.split(" "), { stdio: "ignore" });
-  const tls = { cert: readFileSync(caFile), key: readFileSync(key) };
-  rmSync(key);
+test("only the named certificate is trusted", async (context) => {
+  const { caFile, ...tls } = certified(folderOf(context));
   await using mock = await serving([{ body: "{}" }], tls);
   await assert.rejects(status(new Node({ url: mock.url, token: "token" })), failsAs("denied"));
   assert.deepEqual(mock.seen, []);
   assert.deepEqual(await status(new Node({ url: mock.url, token: "token", caFile })), {});
-  rmSync(made, { recursive: true });
 });

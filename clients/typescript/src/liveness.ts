@@ -44,8 +44,8 @@ export function watchSocket(
     if (doubtedSince !== undefined && now - doubtedSince >= patience.doubt) return onDeath();
     const isQuiet = now - Math.max(heardAt, askedAt) >= patience.quiet;
     if (isQuiet || now - askedAt >= patience.refresh) {
-      askedAt = now;
       doubtedSince = (await isAlive()) ? undefined : (doubtedSince ?? now);
+      askedAt = performance.now();
     }
     if (!isOver) timer.refresh();
   }

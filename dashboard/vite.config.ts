@@ -1,9 +1,11 @@
 import { defineConfig } from "vite";
+import { installable } from "./vite.installable.ts";
 
 // The node that `npm run dev` takes its answers from.
 const node = process.env.ALTHING_URL ?? "http://127.0.0.1:3000";
 
 export default defineConfig({
+  plugins: [installable()],
   oxc: { jsx: { runtime: "automatic", importSource: "preact" } },
   build: {
     target: "es2022",

@@ -5,6 +5,7 @@ import { Away, call, isKind } from "./api.ts";
 import { Cell } from "./cell.ts";
 import { type Json, write } from "./json.ts";
 import { applied, link } from "./live.ts";
+import { server } from "./moving/server.ts";
 import type { Input, Operation, OperationWithOptionalInput, Output } from "./operations.ts";
 
 const POLL_EVERY_MS = 1_000;
@@ -129,7 +130,12 @@ export function usePolled<T>(
     };
     const clock = ages ? setInterval(pollIfLive, everyMs) : undefined;
     void ask();
-    const stops = [applied.watch(askSoon), link.watch(askSoon), asks.watch(ask)];
+    const stops = [
+      applied.watch(askSoon),
+      link.watch(askSoon),
+      server.watch(askSoon),
+      asks.watch(ask),
+    ];
     return () => {
       isOver = true;
       if (timer !== null) clearTimeout(timer);

@@ -1,6 +1,9 @@
 // One way to ask the node: `POST /v1/call`, with the operations that every client uses.
 
 import { isObject, type Json, readAnswer, write } from "./json.ts";
+import { isRefusalFinal, noteAccepted } from "./moving/acceptance.ts";
+import { check } from "./moving/move.ts";
+import { server } from "./moving/server.ts";
 import type { Input, Operation, OperationWithOptionalInput, Output } from "./operations.ts";
 import { signOut, token } from "./session.ts";
 
@@ -46,9 +49,12 @@ export function isDenied(error: Error | null): error is Refusal {
 export class Away extends Error {}
 
 /** A command here could start another realm: only the person knows how this node was started. */
-const AWAY = "The node is not responding. If it has stopped, start it the way you did before.";
+export const AWAY =
+  "The node is not responding. If it has stopped, start it the way you did before.";
+const NOT_ACCEPTED =
+  "This machine does not accept the sign-in, and the one that did is not responding.";
 
-/** Runs an operation and returns its output. */
+/** Runs an operation and returns its output. An action is sent once, because it may have arrived. */
 export function call<Name extends OperationWithOptionalInput>(
   operation: Name,
 ): Promise<Output<Name>>;
@@ -63,30 +69,59 @@ export async function call<Name extends Operation>(
   read: Freshness = "local",
 ): Promise<unknown> {
   const body = write({ operation, input: (input ?? {}) as Json, read });
-  const response = await request("/v1/call", { method: "POST", body });
-  const answer = await bodyOf(response);
-  if (!response.ok || !isObject(answer)) throw refusalIn(answer, response.status);
-  return answer.output;
+  const send = async () => {
+    const response = await request("/v1/call", { method: "POST", body });
+    const answer = await bodyOf(response);
+    if (!response.ok || !isObject(answer)) throw refusalIn(answer, response.status);
+    return answer.output;
+  };
+  return operation.startsWith("query:") ? atAnyMember(send) : send();
+}
+
+/** Runs `read`, and runs it again if its member has failed and the page has moved. */
+export async function atAnyMember<T>(read: () => Promise<T>): Promise<T> {
+  const at = server.value;
+  try {
+    return await read();
+  } catch (error) {
+    if (!(error instanceof Away)) throw error;
+    if (server.value === at) await check();
+    if (server.value === at) throw error;
+    return read();
+  }
 }
 
 /** Sends a request with the current token. If the node rejects the token, the user is signed out. */
 export async function request(path: string, options: RequestInit): Promise<Response> {
   const used = token.value;
+  const at = server.value;
+  const signal = options.signal ? AbortSignal.any([options.signal, at.left]) : at.left;
   const headers = { ...options.headers, authorization: `Bearer ${used}` };
   let response: Response;
   try {
-    response = await fetch(path, { ...options, headers, cache: "no-store", credentials: "omit" });
+    response = await fetch(at.origin + path, {
+      ...options,
+      headers,
+      signal,
+      cache: "no-store",
+      credentials: "omit",
+    });
   } catch (error) {
     if (options.signal?.aborted) throw error;
+    if (server.value === at) void check();
     throw new Away(AWAY);
   }
+  at.heardMs = performance.now();
   if (response.status === 401) {
+    if (!(await isRefusalFinal(at, used))) throw new Away(NOT_ACCEPTED);
     signOut(
       "This node does not know the token. It may have expired or been revoked. If someone sent you this link, ask for a new one.",
       used,
     );
     throw refusalIn(await bodyOf(response), response.status);
   }
+  // A proxy's error says nothing about the token.
+  if (response.ok) noteAccepted(at, used);
   return response;
 }
 

@@ -6,6 +6,7 @@ import { Away, isDenied } from "./api.ts";
 import { forgetUploads } from "./capsules/uploads.ts";
 import { useCell } from "./cell.ts";
 import { lazy } from "./components/lazy.tsx";
+import { Moved } from "./components/moved.tsx";
 import { Navigation, OF_FILES, OF_JOBS, OF_RECEIPTS, partsFor } from "./components/navigation.tsx";
 import { Old } from "./components/old.tsx";
 import { SearchBox } from "./components/search-box.tsx";
@@ -115,6 +116,7 @@ function Signed() {
         <TabOnly />
         <Guarded key={JSON.stringify(here)} here={here} />
         <footer>
+          <Moved />
           <Warned key={here.page} />
           <button type="button" class="quiet" onClick={() => signOut(null)}>
             Sign out

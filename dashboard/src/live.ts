@@ -1,8 +1,10 @@
 // Live updates from the node: one stream while the tab is visible, none while it is hidden.
 
-import { call, isDenied } from "./api.ts";
+import { AWAY, Away, call, isDenied } from "./api.ts";
 import { Cell } from "./cell.ts";
 import { readAnswer } from "./json.ts";
+import { isStranded } from "./moving/move.ts";
+import { server } from "./moving/server.ts";
 import { catchUp, forgetReadings, takeReadings } from "./readings.ts";
 import { token } from "./session.ts";
 import type { ServerEvent } from "./sse.ts";
@@ -33,6 +35,12 @@ let running: AbortController | null = null;
 export function follow(): void {
   document.addEventListener("visibilitychange", restart);
   window.addEventListener("online", restart);
+  server.watch(restart);
+  isStranded.watch(() => {
+    // The stream would notice a silent machine much later.
+    if (isStranded.value) link.value = { state: "away", since: heard, error: new Away(AWAY) };
+    restart();
+  });
   token.watch(() => {
     forget();
     restart();

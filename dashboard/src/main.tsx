@@ -1,6 +1,8 @@
 import { render } from "preact";
 import { App } from "./app.tsx";
 import { follow } from "./live.ts";
+import { keepPage } from "./moving/keep.ts";
+import { watchServer } from "./moving/watch.ts";
 import { start as startRoute } from "./route.ts";
 import { start as startSession } from "./session.ts";
 import "./style/base.css";
@@ -19,6 +21,8 @@ import "./style/alarms.css";
 startSession();
 startRoute();
 follow();
+watchServer();
+keepPage();
 
 const root = document.getElementById("page");
 if (root) render(<App />, root);

@@ -4,6 +4,7 @@ import { useEffect, useRef, useState } from "preact/hooks";
 import { refreshAll } from "./answer.ts";
 import { Away, call, isDenied, Refusal } from "./api.ts";
 import { link } from "./live.ts";
+import { server } from "./moving/server.ts";
 import type { Input, Operation, Output } from "./operations.ts";
 
 /** The node was offline before the change went out. */
@@ -43,7 +44,7 @@ async function reach(): Promise<void> {
 export type Sending<T> =
   | { state: "idle" | "waiting" }
   | { state: "done"; answer: T }
-  /** `isBack`: the node was offline in the meantime, and answers again. */
+  /** `isBack`: the node was offline in the meantime, and it or another member answers again. */
   | { state: "failed"; error: Error; isBack: boolean };
 
 /** Whether sending it again would be denied too. */
@@ -70,16 +71,20 @@ export function useSender<Allowed extends Operation = Operation>(): Sender<Allow
   const [sending, setSending] = useState<Sending<Output<Allowed>>>({ state: "idle" });
   const isGone = useRef(false);
   useEffect(() => {
-    const stop = link.watch(() => {
-      if (link.value.state === "live") setSending(afterReturn);
-    });
+    const stops = [
+      link.watch(() => {
+        if (link.value.state === "live") setSending(afterReturn);
+      }),
+      server.watch(() => setSending(afterReturn)),
+    ];
     return () => {
       isGone.current = true;
-      stop();
+      for (const stop of stops) stop();
     };
   }, []);
   const send: Send<Allowed> = async (operation, input) => {
     setSending({ state: "waiting" });
+    const { left } = server.value;
     try {
       const isQuery = operation.startsWith("query:");
       const answer = await (isQuery ? call(operation, input) : change(operation, input));
@@ -89,7 +94,7 @@ export function useSender<Allowed extends Operation = Operation>(): Sender<Allow
       return isGone.current ? null : answer;
     } catch (error) {
       const why = error instanceof Error ? error : new Error(String(error));
-      setSending({ state: "failed", error: why, isBack: false });
+      setSending({ state: "failed", error: why, isBack: left.aborted });
       return null;
     }
   };

@@ -3,6 +3,7 @@
 import { Cell } from "./cell.ts";
 
 const KEY = "althing.token";
+const ACCEPTOR_KEY = "althing.accepted-by";
 const TOKEN = /^[\w.~+/=-]+$/;
 
 /** The token; none while nobody is signed in. */
@@ -64,6 +65,19 @@ export function signOut(reason: string | null, refused = token.value): void {
   use(reason === null ? stored(BROWSER) : null);
 }
 
+/** The node that accepted the token last. */
+export function lastAcceptor(): string | null {
+  return stored(placeOfToken(), ACCEPTOR_KEY);
+}
+
+export function rememberAcceptor(node: string): void {
+  if (lastAcceptor() !== node) store(placeOfToken(), node, ACCEPTOR_KEY);
+}
+
+function placeOfToken(): Store {
+  return isTabOnly.value ? TAB : BROWSER;
+}
+
 /** The token in a pasted text, which is either the token itself or an address that contains it. */
 export function tokenIn(text: string): string {
   const found = /#(?:.*&)?token=([^&\s]+)/.exec(text);
@@ -78,18 +92,19 @@ function takeFromAddress(): void {
   signIn(given);
 }
 
-function stored(place: Store): string | null {
+function stored(place: Store, key = KEY): string | null {
   try {
-    return window[place].getItem(KEY);
+    return window[place].getItem(key);
   } catch {
     return null;
   }
 }
 
-function store(place: Store, value: string | null): void {
+function store(place: Store, value: string | null, key = KEY): void {
   try {
-    if (value === null) window[place].removeItem(KEY);
-    else window[place].setItem(KEY, value);
+    if (key === KEY && value !== stored(place)) window[place].removeItem(ACCEPTOR_KEY);
+    if (value === null) window[place].removeItem(key);
+    else window[place].setItem(key, value);
   } catch {
     // The browser keeps nothing: the token lasts until the page is loaded again.
   }

@@ -3,7 +3,7 @@
 // A capsule may be HTML or SVG with a script, and a `blob:` address has the origin of this page. So a preview is
 // text, or a raster picture at a `data:` address, which has no origin. A download has a type that no browser shows.
 
-import { Away, fetchOk } from "../api.ts";
+import { Away, atAnyMember, fetchOk } from "../api.ts";
 import { dataAddress } from "../bytes.ts";
 import { size } from "../words.ts";
 import { addressOf, nameIn } from "./path.ts";
@@ -44,7 +44,8 @@ export function sizeOf({ capsule, isRaw }: Source): number | undefined {
 
 export async function preview(source: Source<Capsule>, signal: AbortSignal): Promise<Preview> {
   const type = RASTER.exec(source.capsule.content_type)?.[0];
-  if (type === undefined) return textIn(await beginning(source, TEXT_BYTES_MAX, signal));
+  if (type === undefined)
+    return textIn(await atAnyMember(() => beginning(source, TEXT_BYTES_MAX, signal)));
   const bytes = await whole(source, PICTURE_BYTES_MAX, signal);
   if (bytes !== null) return { kind: "picture", address: await dataAddress(bytes, type) };
   return { kind: "none", reason: `Pictures over ${size(PICTURE_BYTES_MAX)} have no preview.` };
@@ -98,7 +99,7 @@ export async function whole(
   onProgress?: Progress,
 ) {
   if ((sizeOf(source) ?? 0) > most) return null;
-  const bytes = await beginning(source, most, signal, onProgress);
+  const bytes = await atAnyMember(() => beginning(source, most, signal, onProgress));
   return bytes.size > most ? null : bytes;
 }
 

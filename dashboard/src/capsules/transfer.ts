@@ -20,6 +20,8 @@ export class Transfer {
   sent = 0;
   /** Whether the node was asked to write the capsule. From then on, stopping may come too late. */
   mayBeWritten = false;
+  /** A write that seemed lost can still arrive, from a member that the page has left. */
+  private hasAskedToWrite = false;
 
   constructor(
     readonly file: File,
@@ -30,9 +32,8 @@ export class Transfer {
 
   /** Sends the missing bytes and creates the capsule. After an error, the next call resumes. */
   async run(signal: AbortSignal, onProgress: () => void): Promise<void> {
-    if (this.mayBeWritten && (await this.isWritten())) return;
+    if ((await this.findPath()) === "written") return;
     this.mayBeWritten = false;
-    await this.findFreePath();
     const { size, type } = this.file;
     const id = { path: this.path, upload: this.name };
     this.sent = (await call("query:capsule.upload.v1", id)).offset;
@@ -43,6 +44,7 @@ export class Transfer {
     const times = isPicture({ path: this.path, content_type: type }) && (await timesOf(this.file));
     signal.throwIfAborted();
     this.mayBeWritten = true;
+    this.hasAskedToWrite = true;
     onProgress();
     await call("action:capsule.put.v1", {
       path: this.path,
@@ -60,11 +62,13 @@ export class Transfer {
   }
 
   /** Phones give every photo the same name. With a counter, the 900th photo would take 900 questions. */
-  private async findFreePath(): Promise<void> {
+  private async findPath(): Promise<"free" | "written"> {
     const time = stamp(new Date());
     for (let turn = 1; await lookUp("query:kv.get.v1", { key: this.path }); turn += 1) {
+      if (this.hasAskedToWrite && (await this.isWritten())) return "written";
       this.path = marked(this.wanted, turn === 1 ? time : `${time}-${turn}`);
     }
+    return "free";
   }
 
   private async sendPiece(stop: AbortSignal): Promise<void> {

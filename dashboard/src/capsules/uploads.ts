@@ -4,6 +4,7 @@ import { refreshAll } from "../answer.ts";
 import { Away, isKind } from "../api.ts";
 import { Cell } from "../cell.ts";
 import { asError, sleep } from "../live.ts";
+import { server } from "../moving/server.ts";
 import { Transfer } from "./transfer.ts";
 
 export const UPLOADS_MAX = 1_000;
@@ -75,16 +76,22 @@ async function send(upload: Upload): Promise<void> {
   const { signal } = upload.stop;
   let conflicts = 0;
   for (let failures = 0; !signal.aborted; failures += 1) {
+    const { left } = server.value;
     try {
       await upload.transfer.run(signal, () => set(upload, "sending"));
       return set(upload, "done");
     } catch (error) {
+      // The next member has none of the file's bytes, so any step may have failed.
+      if (left.aborted) continue;
       const passes = isKind(error, "conflict")
         ? ++conflicts <= CONFLICTS_MAX
         : error instanceof Away || isKind(error, "unavailable");
       set(upload, passes ? "interrupted" : "failed", asError(error));
       if (!passes) return;
     }
-    await sleep(Math.min(PAUSE_MIN_MS * 2 ** failures, PAUSE_MAX_MS), signal);
+    await sleep(
+      Math.min(PAUSE_MIN_MS * 2 ** failures, PAUSE_MAX_MS),
+      AbortSignal.any([signal, left]),
+    );
   }
 }

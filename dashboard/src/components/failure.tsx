@@ -13,7 +13,7 @@ export function Failure({ sending }: { sending: Sending<unknown> }) {
     return (
       <p class={isBack ? "soft" : "problem"}>
         <b>This may or may not have gone through.</b> {plain(error.message)}{" "}
-        {isBack ? "The node is back: check" : "When the node is back, check"}{" "}
+        {isBack ? "The page is connected again: check" : "When the node is back, check"}{" "}
         <a href={to.log}>the log</a> before you send it again.
       </p>
     );

@@ -2,6 +2,7 @@ import { useState } from "preact/hooks";
 import { Away } from "../api.ts";
 import { useCell } from "../cell.ts";
 import { link, tryNow } from "../live.ts";
+import { WhyNotMoved } from "./moved.tsx";
 import { Problem } from "./problem.tsx";
 import { Time } from "./time.tsx";
 
@@ -17,6 +18,7 @@ export function Old() {
         </b>
       )}
       {now.error instanceof Away ? <span>{now.error.message}</span> : <Problem error={now.error} />}
+      {now.error instanceof Away && <WhyNotMoved />}
       <TryNow />
     </aside>
   );

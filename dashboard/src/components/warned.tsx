@@ -1,32 +1,32 @@
-import { useEffect, useState } from "preact/hooks";
+import { useCell } from "../cell.ts";
+import { isKnownToMembers } from "../moving/addresses.ts";
+import { identity } from "../moving/identity.ts";
+import { reachesOthers } from "../moving/move.ts";
+import { server } from "../moving/server.ts";
 
-/** The answer of `/v1/identity`, which needs no token. */
-interface Identity {
-  is_self_made?: boolean;
-}
-
-/** How to end the browser's warning of a certificate that the node made itself. */
+/** How to trust the house's certificate. That ends the browser's warning, and lets the page move. */
 export function Warned() {
-  const [isWarned, setWarned] = useState(false);
-  useEffect(() => {
-    if (location.protocol !== "https:") return;
-    // Without an answer there is nothing to explain: the page says elsewhere that the node is offline.
-    fetch("/v1/identity")
-      .then((response) => response.json())
-      .then((identity: Identity) => setWarned(identity.is_self_made === true))
-      .catch(() => setWarned(false));
-  }, []);
-  if (!isWarned) return null;
+  const told = useCell(identity);
+  const { origin } = useCell(server);
+  const isAlone = useCell(reachesOthers) === false;
+  if (told?.is_self_made !== true) return null;
+  const isStuck = isAlone && told.authority_id !== undefined && isKnownToMembers();
+  const certificate = origin + (told.authority_id ? "/v1/authority" : "/v1/certificate");
   return (
     <details class="warned">
-      <summary>Does your browser warn about this page?</summary>
+      <summary>
+        {isStuck
+          ? "This device cannot reach the other machines yet"
+          : "Does your browser warn about this page?"}
+      </summary>
       <p>
-        The connection is encrypted. The browser warns because this node created its own
-        certificate, and no authority that the browser knows has signed it.
+        {isStuck
+          ? "If this machine fails, the page can move to another one only if this device trusts the house's certificate. Without it, the browser may also warn about this page."
+          : "The connection is encrypted. The browser warns because the house created its own certificate, and no authority that the browser knows has signed it."}
       </p>
       <p>
-        To stop the warning, <a href="/v1/certificate">download the certificate</a> and install it
-        on this device:
+        To fix this, <a href={certificate}>download the certificate</a> and install it on this
+        device:
       </p>
       <dl>
         <dt>Android</dt>
@@ -42,7 +42,7 @@ export function Warned() {
         <dd>Settings, Privacy and security, Security, Manage certificates, Import.</dd>
       </dl>
       <p class="soft">
-        The certificate can vouch for machines at home, and for the names of this node. It cannot
+        The certificate can vouch for machines at home, and for the names of this house. It cannot
         vouch for any other site on the internet.
       </p>
     </details>

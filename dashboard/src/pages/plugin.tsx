@@ -1,8 +1,10 @@
 import { useRef, useState } from "preact/hooks";
 import { usePolled } from "../answer.ts";
 import { call } from "../api.ts";
+import { useCell } from "../cell.ts";
 import { Problem } from "../components/problem.tsx";
 import { Title } from "../components/title.tsx";
+import { server } from "../moving/server.ts";
 import { to } from "../route.ts";
 import { plain } from "../words.ts";
 
@@ -11,13 +13,21 @@ const TICKET = /^\/plugin-pages\/[\w-]+$/;
 
 /** A page that a plugin made, in a frame that runs no script and loads nothing. */
 export function PluginPage({ name }: { name: string }) {
+  // The policy allows frames of the page's own origin only, and a ticket opens at one node.
+  const { isOwnOrigin } = useCell(server);
   return (
     <>
       <p class="path">
         <a href={to.devices}>Devices</a>
       </p>
       <Title tab={plain(name)}>{plain(name)}</Title>
-      <Frame name={name} />
+      {isOwnOrigin ? (
+        <Frame name={name} />
+      ) : (
+        <p class="empty">
+          This page has moved to another machine. Reload it to see the plugin's page.
+        </p>
+      )}
     </>
   );
 }

@@ -61,10 +61,11 @@ export function phone(_: World): void {
       assert.equal(answer, '{"ok":true}');
     });
 
-    test("is told to encrypt, and not served", { skip }, () => {
+    test("is sent to the encrypted address", { skip }, () => {
       const { port } = new URL(node.address);
-      const answer = elsewhere.run("curl", "-s", `http://${elsewhere.address}:${port}/`);
-      assert.ok(answer.includes(`use https://${elsewhere.address}:`), answer);
+      const there = `${elsewhere.address}:${port}`;
+      const answer = elsewhere.run("curl", "-s", "-w", "%{redirect_url}", `http://${there}/`);
+      assert.ok(answer.endsWith(`https://${there}/`), answer);
     });
   });
 }

@@ -14,7 +14,7 @@ import { picture } from "./picture.ts";
 const POLICY =
   "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self' data:; " +
   "connect-src 'self'; font-src 'self'; frame-src 'self'; base-uri 'none'; form-action 'none'; " +
-  "frame-ancestors 'none'";
+  "worker-src 'self'; manifest-src 'self'; frame-ancestors 'none'";
 /** The policy of what a plugin made: it runs nothing and loads nothing. */
 const PLUGIN_POLICY = "sandbox; default-src 'none'; style-src 'unsafe-inline'";
 const TOKEN = "althing_made_up";

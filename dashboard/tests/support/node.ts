@@ -21,14 +21,20 @@ interface Said {
   member?: number;
 }
 
+/** Puts the words that run a command on another host in front of it. */
+export type Place = (program: string, ...args: string[]) => [string, string[]];
+
 export class Machine {
   private readonly home = mkdtempSync(join(tmpdir(), "althing-test-"));
   private process: ChildProcess | null = null;
   private url = "";
   private signedIn: string | null = null;
 
-  /** `settings` are further flags of the node, such as its labels. */
-  constructor(private readonly settings: string[] = []) {}
+  /** `settings` are further flags of the node, such as its labels. With a `place`, only commands reach it. */
+  constructor(
+    private readonly settings: string[] = [],
+    private readonly place: Place | null = null,
+  ) {}
 
   /** The directory of its data. */
   get data(): string {
@@ -113,7 +119,7 @@ export class Machine {
 
   /** Starts a command. Its `child` takes input, and tells what the command prints before its end. */
   begin(...args: string[]) {
-    return run(binary(), args, { env: this.environment() });
+    return run(...this.command(args), { env: this.environment() });
   }
 
   /** The output of a command, as a person gets it. */
@@ -160,8 +166,9 @@ export class Machine {
     return readFileSync(join(this.data, "callers/local.token"), "utf8").trim();
   }
 
-  private async start(args: string[]): Promise<Said> {
-    const child = spawn(binary(), [...args, ...this.settings, "--json"], {
+  /** Runs a command that starts a node, and waits until it serves. */
+  async start(args: string[]): Promise<Said> {
+    const child = spawn(...this.command([...args, ...this.settings, "--json"]), {
       env: this.environment(),
       stdio: ["ignore", "pipe", "inherit"],
     });
@@ -177,6 +184,10 @@ export class Machine {
     throw new Error(`althing ${args[0]} ended before it answered`);
   }
 
+  private command(args: string[]): [string, string[]] {
+    return this.place?.(binary(), ...args) ?? [binary(), args];
+  }
+
   private environment(): NodeJS.ProcessEnv {
     const own = Object.entries(process.env).filter(([name]) => !name.startsWith("ALTHING_"));
     return {
@@ -185,6 +196,8 @@ export class Machine {
       XDG_CONFIG_HOME: join(this.home, "config"),
       ALTHING_DATA: this.data,
       ALTHING_LOG: "error",
+      // No test may answer for a name in the real network of this machine.
+      ...(this.place === null && { ALTHING_HTTP_ANNOUNCE: "false" }),
       ALTHING_CACHE: join(REPOSITORY, "target"),
       // At their low priority, compiling and OCR would get almost no time beside other tests.
       ALTHING_NODE_BACKGROUND_NICENESS: "0",

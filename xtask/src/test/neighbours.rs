@@ -1,10 +1,10 @@
-//! The tools of the tests of MQTT: Debian's mosquitto, and Home Assistant's own code.
+//! The programs that live beside a node in the tests: Debian's mosquitto and Avahi, and Home Assistant's own code.
 
 use super::s3::lint;
 use crate::{
     Result,
     checkout::{debug_althing, root},
-    command::{output, run},
+    command::{output, run, works},
     debian,
 };
 use std::{fs, path::PathBuf, process::Command};
@@ -13,6 +13,12 @@ use std::{fs, path::PathBuf, process::Command};
 const HOME_ASSISTANT: &str = "homeassistant==2024.3.3";
 /// Home Assistant would install these itself, when it loads its MQTT integration.
 const INTEGRATION: [&str; 2] = ["paho-mqtt==1.6.1", "janus==1.0.0"];
+/// The daemon, its libraries, and the module through which programs ask it.
+const AVAHI: [&str; 5] =
+    ["avahi-daemon", "libavahi-common3", "libavahi-core7", "libdaemon0", "libnss-mdns"];
+/// The tools of the page's phone, and the libraries of Avahi that bring no service.
+const OF_PHONE: [&str; 6] =
+    ["libcap2", "libdbus-1-3", "libexpat1", "libnss3-tools", "openssl", "rclone"];
 
 pub(super) fn provide_broker() -> Result<()> {
     let has = |program: &str| Command::new(program).arg("--help").output().is_ok();
@@ -21,6 +27,35 @@ pub(super) fn provide_broker() -> Result<()> {
     }
     let otherwise = "the tests of MQTT need mosquitto and its clients; install them";
     debian::provide(&["mosquitto", "mosquitto-clients"], otherwise)
+}
+
+/// Provides the programs of the phone in the page's tests. Avahi is only unpacked: an installation would
+/// start it in this machine's real network, and change how the machine resolves names.
+pub(super) fn provide_phone() -> Result<()> {
+    let otherwise = format!("the page's tests need Debian's {}", OF_PHONE.join(", "));
+    debian::provide(&OF_PHONE, &otherwise)?;
+    let dir = root().join("target/tools/avahi");
+    let done = dir.join(AVAHI.join("+"));
+    if done.exists() {
+        return Ok(());
+    }
+    eprintln!("unpacking {}", AVAHI.join(", "));
+    let failed = |error| format!("{}: {error}", dir.display());
+    fs::create_dir_all(&dir).map_err(failed)?;
+    let mut download = Command::new("apt-get");
+    download.args(["--quiet=2", "download"]).args(AVAHI).current_dir(&dir);
+    // A fresh machine has no list of packages, and an old list names files that are gone.
+    if !works(&mut download) {
+        run(Command::new("apt-get").args(["--quiet=2", "update"]))?;
+        run(&mut download)?;
+    }
+    for entry in fs::read_dir(&dir).map_err(failed)? {
+        let path = entry.map_err(failed)?.path();
+        if path.extension().is_some_and(|ending| ending == "deb") {
+            run(Command::new("dpkg-deb").arg("--extract").arg(&path).arg(&dir))?;
+        }
+    }
+    fs::write(&done, "").map_err(failed)
 }
 
 /// `cargo xtask test-assistant`. The installation takes too long for each run of `test`.

@@ -61,6 +61,7 @@ pub(super) fn provide_tools() -> Result<Tested> {
         debian::provide(&["iproute2"], "").ok();
     }
     neighbours::provide_broker()?;
+    neighbours::provide_phone()?;
     mail::provide_server()?;
     wasi::provide()?;
     model::provide()?;

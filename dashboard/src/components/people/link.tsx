@@ -1,5 +1,6 @@
 import { useEffect, useRef } from "preact/hooks";
 import { usePhoneOrigin } from "../../members.ts";
+import { isAtHome } from "../../moving/addresses.ts";
 import { useSender } from "../../send.ts";
 import { Command } from "../command.tsx";
 import { Failure } from "../failure.tsx";
@@ -31,6 +32,20 @@ export function NewLink(props: { title: string; token: string; close: () => void
         </button>
       </div>
     </section>
+  );
+}
+
+/** Says where a new link will work. */
+export function WhereItWorks() {
+  const origin = usePhoneOrigin();
+  if (!origin) return null;
+  const { hostname } = new URL(origin);
+  return (
+    <p>
+      {isAtHome(hostname)
+        ? `The link works only in your home network, or through a VPN into it. It leads to ${hostname}.`
+        : `The link works wherever ${hostname} can be reached.`}
+    </p>
   );
 }
 

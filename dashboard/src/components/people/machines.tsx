@@ -1,7 +1,8 @@
 import { useState } from "preact/hooks";
 import { call } from "../../api.ts";
 import { asError } from "../../live.ts";
-import { isLoopback, useMembers } from "../../members.ts";
+import { useMembers } from "../../members.ts";
+import { isLoopback } from "../../moving/addresses.ts";
 import type { Output } from "../../operations.ts";
 import type { Send } from "../../send.ts";
 import { useSender } from "../../send.ts";

@@ -7,7 +7,7 @@ import { plain } from "../../words.ts";
 import { Failure } from "../failure.tsx";
 import { Holders } from "./holders.tsx";
 import { Lifetime } from "./lifetime.tsx";
-import { NewLink, Unreachable } from "./link.tsx";
+import { NewLink, Unreachable, WhereItWorks } from "./link.tsx";
 import "../../style/people.css";
 
 export function ShareForm({ folder, close }: { folder: string; close: () => void }) {
@@ -34,6 +34,7 @@ export function ShareForm({ folder, close }: { folder: string; close: () => void
             A guest can view the files in this folder and its subfolders, but cannot change them.
             Deleted files, earlier versions and private folders in it stay hidden.
           </p>
+          <WhereItWorks />
           <Lifetime seconds={seconds} set={setSeconds} />
           <div aria-live="polite">
             {isPrivate ? (

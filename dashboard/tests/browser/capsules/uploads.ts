@@ -55,6 +55,30 @@ export function uploads(shelf: Shelf): void {
     assert.ok(FILM.equals(await shelf.get("/lossy/film")));
   });
 
+  test("a write that seemed lost and arrives late makes no second capsule", async (t) => {
+    const page = await shelf.open(t, "#/files/late/");
+    let held: { operation: string; input: object } | null = null;
+    let hasArrived = false;
+    await page.route("**/v1/call", async (route) => {
+      const call = route.request().postDataJSON();
+      if (call.operation === "action:capsule.put.v1" && held === null) {
+        held = call;
+        return route.abort();
+      }
+      // The page has looked for its capsule in vain, and is about to begin again.
+      if (call.operation === "query:capsule.upload.v1" && held !== null && !hasArrived) {
+        await shelf.node.call(held.operation, held.input);
+        hasArrived = true;
+        return route.abort();
+      }
+      return route.continue();
+    });
+    await choose(page, [["photo", "bytes"]]);
+    await page.getByText("1 of 1 file added.").waitFor();
+    assert.ok(hasArrived);
+    assert.deepEqual(await shelf.pathsIn("/late/"), ["/late/photo"]);
+  });
+
   test("if another writer takes the path meanwhile, both capsules stay", async (t) => {
     const page = await shelf.open(t, "#/files/race/");
     await onFinish(page, (route) => shelf.put("/race/a", "theirs").then(() => route.continue()));

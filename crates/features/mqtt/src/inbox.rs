@@ -20,7 +20,7 @@ use std::{
     collections::{BTreeMap, BTreeSet, VecDeque},
     time::{Duration, Instant},
 };
-use tokio::sync::Notify;
+use tokio::sync::{Notify, watch};
 
 /// Within this time after a connection, the broker has sent what it kept for the session.
 const BACKLOG_TIME: Duration = Duration::from_secs(15);
@@ -63,6 +63,8 @@ pub(crate) struct Inbox {
     /// Wakes the recorder before its next cycle.
     pub(crate) urgent: Notify,
     acknowledgeable: Notify,
+    /// The session that the next holder would continue.
+    recorded_session: watch::Sender<Option<SessionId>>,
 }
 
 struct State {
@@ -112,7 +114,23 @@ impl Inbox {
             is_connected: false,
             resumed: None,
         };
-        Self { state: Mutex::new(state), urgent: Notify::new(), acknowledgeable: Notify::new() }
+        Self {
+            state: Mutex::new(state),
+            urgent: Notify::new(),
+            acknowledgeable: Notify::new(),
+            recorded_session: watch::Sender::new(ledger.session.clone()),
+        }
+    }
+
+    /// The ledger in the log names this session.
+    pub(crate) fn mark_session_recorded(&self, session: Option<SessionId>) {
+        self.recorded_session.send_replace(session);
+    }
+
+    /// Waits until the ledger in the log names `session`.
+    pub(crate) async fn until_session_recorded(&self, session: &SessionId) {
+        let mut recorded = self.recorded_session.subscribe();
+        let _ = recorded.wait_for(|recorded| recorded.as_ref() == Some(session)).await;
     }
 
     /// Whether a session that the broker has kept is the one to continue.

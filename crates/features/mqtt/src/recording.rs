@@ -121,6 +121,7 @@ impl Recording {
         self.queue_ledger(Ledger { session, receipts, ..self.devices() }).await?;
         self.recorder.record(Vec::new()).await?;
         holder.inbox.mark_recorded(self.unwritten.drain(..));
+        holder.inbox.mark_session_recorded(self.ledger.session.clone());
 
         if is_cycle {
             holder.inbox.retain(&inputs);

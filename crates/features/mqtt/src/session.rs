@@ -55,15 +55,20 @@ pub(crate) async fn run(
         link = open().await?;
     }
     let Link { sender, mut receiver, is_resumed } = link;
-    let _connected = inbox.connect(id, is_resumed);
+    let _connected = inbox.connect(id.clone(), is_resumed);
 
     let session = Session { holder, topics, heard: Mutex::default() };
+    let sending = async {
+        // A holder ends a session that the ledger does not name. Messages that a subscription had queued would go with it.
+        inbox.until_session_recorded(&id).await;
+        session.send(&sender, well).await
+    };
     let ended = tokio::select! {
         // If the connection fails, the receiving half knows why.
         biased;
         ended = session.receive(&mut receiver) => ended,
         ended = session.acknowledge(&sender) => ended,
-        ended = session.send(&sender, well) => ended,
+        ended = sending => ended,
     };
     if receiver.is_stuck() {
         inbox.abandon_session();

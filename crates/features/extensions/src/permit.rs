@@ -263,7 +263,9 @@ fn of_grant(grant: &GrantTemplate, request: &Request) -> Result<Vec<Permit>> {
             if method == "{method}" { request.method.as_deref().unwrap_or("*") } else { method };
         let is_on_tree =
             program == SYS && (grant.path.is_some() || matches!(method, "get" | "put"));
-        let prefix = match (grant.fixed_path(), request.path.as_deref()) {
+        // A reserved path makes the fence refuse the request. Anywhere else, the manifest's own path decides.
+        let reserved = grant.fixed_path().filter(|fixed| fixed.starts_with(path::RESERVED));
+        let prefix = match (reserved, request.path.as_deref()) {
             (Some(fixed), _) => fixed.to_owned(),
             (_, Some(path)) if is_on_tree => path::rooted(path),
             (_, None) if is_on_tree => return Err(lacks("path = \"/notes\"")),

@@ -69,6 +69,10 @@ class Queries:
         """Shows how many actors a program has, and the progress of their upgrade. Requires the grant sys/programs."""
         return self._call("query:actor.upgrade.v1", input, read)
 
+    def address_show(self, input: types.QueryAddressShowV1Input | None = None, read: Read = "linearizable") -> types.QueryAddressShowV1Output:
+        """Shows the address of the realm, the members behind it, and the certificate that vouches for them. Requires the grant sys/status."""
+        return self._call("query:address.show.v1", input, read)
+
     def ai_classify_text(self, input: types.QueryAiClassifyTextV1Input, read: Read = "linearizable") -> types.QueryAiClassifyTextV1Output:
         """Chooses a label for a text, or has a language model answer a prompt about it in JSON. Requires the grant node/ai_labels or ai_prompt."""
         return self._call("query:ai.classify_text.v1", input, read)
@@ -491,6 +495,18 @@ class Actions:
     def actor_unsubscribe(self, input: types.ActionActorUnsubscribeV1Input) -> types.ActionActorUnsubscribeV1Output:
         """Cancels an actor's subscription. Requires the grant actor/unsubscribe at the path that the input gives (actor)."""
         return self._call("action:actor.unsubscribe.v1", input)
+
+    def address_new_authority(self, input: types.ActionAddressNewAuthorityV1Input | None = None) -> types.ActionAddressNewAuthorityV1Output:
+        """Replaces the certificate that vouches for all members. Each phone must then install the new one. Requires the grant sys/put at /.althing/address."""
+        return self._call("action:address.new_authority.v1", input)
+
+    def address_set(self, input: types.ActionAddressSetV1Input) -> types.ActionAddressSetV1Output:
+        """Names the realm on the home network. Links and bookmarks with the replaced name stop working. Requires the grant sys/put at /.althing/address."""
+        return self._call("action:address.set.v1", input)
+
+    def address_unset(self, input: types.ActionAddressUnsetV1Input | None = None) -> types.ActionAddressUnsetV1Output:
+        """Forgets the realm's name from the router's DNS. Requires the grant sys/put at /.althing/address."""
+        return self._call("action:address.unset.v1", input)
 
     def alarm_notify(self, input: types.ActionAlarmNotifyV1Input) -> types.ActionAlarmNotifyV1Output:
         """Sends a notice. Requires the grant sys/alarm at notice."""

@@ -172,6 +172,61 @@ class AddOutput(TypedDict):
     """Index of the log entry."""
 
 
+class AddressMember(TypedDict):
+    """A member that listens on the network."""
+
+    answers: bool
+    """Whether it answers for the name while it runs."""
+    id: int
+    """Its number."""
+    node: str
+    """Its public key, in hexadecimal."""
+    url: str
+    """Its own address."""
+
+
+class AddressSetInput(TypedDict):
+    """A name for the realm."""
+
+    name: str
+    """`WORD` or `WORD.local` replaces the name for mDNS. Any other name is one from the router's DNS."""
+    sign: NotRequired[bool]
+    """Return the transaction for the client to sign."""
+
+
+class AddressShown(TypedDict):
+    """The address of the realm."""
+
+    authority: str | None
+    """The certificate that vouches for all members, in PEM."""
+    authority_id: str | None
+    """The value by which a token names it, in hexadecimal."""
+    authority_sha256: str | None
+    """Its fingerprint, in hexadecimal."""
+    dns_name: str | None
+    """The name from the router's DNS."""
+    members: list[AddressMember]
+    """The members that listen on the network, voters first."""
+    name: str
+    """The name that the members answer for by mDNS."""
+    s3_url: str | None
+    """The same for clients of S3, if a member serves them on the network."""
+    silence: str | None
+    """Why this node does not answer for the name."""
+    url: str | None
+    """
+    For links and QR codes: the realm's name if that works, or else the address of a member. Null if no member listens
+    on the network.
+    """
+
+
+class AddressSignInput(TypedDict):
+    """The signer of the change."""
+
+    sign: NotRequired[bool]
+    """Return the transaction for the client to sign."""
+
+
 class AffectedCapsules(TypedDict):
     """The capsules that are in one state."""
 
@@ -5994,7 +6049,7 @@ class HouseEffect(TypedDict):
     kind: HouseEffectKind
     """`lost`, `at-risk` (it may be lost), `stops` or `unknown`."""
     part: str
-    """The part of the house: `writes`, `files`, `puts`, `owner`, `members`, or a duty like `backup` or `jobs/TYPE`."""
+    """The part of the house: `writes`, `files`, `puts`, `owner`, `phones`, `members`, or a duty like `backup` or `jobs/TYPE`."""
     text: str
     """A clause for people, like "12 files are lost"."""
 
@@ -7519,6 +7574,12 @@ ActionActorSubscribeV1Input = TopicInput
 ActionActorSubscribeV1Output = Done
 ActionActorUnsubscribeV1Input = TopicInput
 ActionActorUnsubscribeV1Output = Done
+ActionAddressNewAuthorityV1Input = AddressSignInput
+ActionAddressNewAuthorityV1Output = Concluded
+ActionAddressSetV1Input = AddressSetInput
+ActionAddressSetV1Output = Concluded
+ActionAddressUnsetV1Input = AddressSignInput
+ActionAddressUnsetV1Output = Concluded
 ActionAlarmNotifyV1Input = NotifyInput
 ActionAlarmNotifyV1Output = Nothing
 ActionAlarmRemoveV1Input = AlarmNameInput
@@ -7788,6 +7849,8 @@ QueryActorTimersV1Input = TimersInput
 QueryActorTimersV1Output = Timers
 QueryActorUpgradeV1Input = ActorProgramInput
 QueryActorUpgradeV1Output = UpgradeOutput
+QueryAddressShowV1Input = NothingInput
+QueryAddressShowV1Output = AddressShown
 QueryAiClassifyTextV1Input = ClassifyInput
 QueryAiClassifyTextV1Output = Classified
 QueryAiGenerateEmbeddingV1Input = EmbedInput

@@ -62,6 +62,21 @@ export interface Operations {
     input: components["schemas"]["ActionActorUnsubscribeV1Input"];
     output: components["schemas"]["ActionActorUnsubscribeV1Output"];
   };
+  /** Replaces the certificate that vouches for all members. Each phone must then install the new one. Requires the grant sys/put at /.althing/address. */
+  "action:address.new_authority.v1": {
+    input: components["schemas"]["ActionAddressNewAuthorityV1Input"];
+    output: components["schemas"]["ActionAddressNewAuthorityV1Output"];
+  };
+  /** Names the realm on the home network. Links and bookmarks with the replaced name stop working. Requires the grant sys/put at /.althing/address. */
+  "action:address.set.v1": {
+    input: components["schemas"]["ActionAddressSetV1Input"];
+    output: components["schemas"]["ActionAddressSetV1Output"];
+  };
+  /** Forgets the realm's name from the router's DNS. Requires the grant sys/put at /.althing/address. */
+  "action:address.unset.v1": {
+    input: components["schemas"]["ActionAddressUnsetV1Input"];
+    output: components["schemas"]["ActionAddressUnsetV1Output"];
+  };
   /** Sends a notice. Requires the grant sys/alarm at notice. */
   "action:alarm.notify.v1": {
     input: components["schemas"]["ActionAlarmNotifyV1Input"];
@@ -727,6 +742,11 @@ export interface Operations {
     input: components["schemas"]["QueryActorUpgradeV1Input"];
     output: components["schemas"]["QueryActorUpgradeV1Output"];
   };
+  /** Shows the address of the realm, the members behind it, and the certificate that vouches for them. Requires the grant sys/status. */
+  "query:address.show.v1": {
+    input: components["schemas"]["QueryAddressShowV1Input"];
+    output: components["schemas"]["QueryAddressShowV1Output"];
+  };
   /** Chooses a label for a text, or has a language model answer a prompt about it in JSON. Requires the grant node/ai_labels or ai_prompt. */
   "query:ai.classify_text.v1": {
     input: components["schemas"]["QueryAiClassifyTextV1Input"];
@@ -1248,6 +1268,12 @@ export interface components {
         ActionActorSubscribeV1Output: components["schemas"]["Done"];
         ActionActorUnsubscribeV1Input: components["schemas"]["TopicInput"];
         ActionActorUnsubscribeV1Output: components["schemas"]["Done"];
+        ActionAddressNewAuthorityV1Input: components["schemas"]["AddressSignInput"];
+        ActionAddressNewAuthorityV1Output: components["schemas"]["Concluded"];
+        ActionAddressSetV1Input: components["schemas"]["AddressSetInput"];
+        ActionAddressSetV1Output: components["schemas"]["Concluded"];
+        ActionAddressUnsetV1Input: components["schemas"]["AddressSignInput"];
+        ActionAddressUnsetV1Output: components["schemas"]["Concluded"];
         ActionAlarmNotifyV1Input: components["schemas"]["NotifyInput"];
         ActionAlarmNotifyV1Output: components["schemas"]["Nothing"];
         ActionAlarmRemoveV1Input: components["schemas"]["AlarmNameInput"];
@@ -1622,6 +1648,59 @@ export interface components {
             id: number;
             /** @description Index of the log entry. */
             index: number;
+        };
+        /** @description A member that listens on the network. */
+        AddressMember: {
+            /** @description Whether it answers for the name while it runs. */
+            answers: boolean;
+            /** @description Its number. */
+            id: number;
+            /** @description Its public key, in hexadecimal. */
+            node: string;
+            /** @description Its own address. */
+            url: string;
+        };
+        /** @description A name for the realm. */
+        AddressSetInput: {
+            /** @description `WORD` or `WORD.local` replaces the name for mDNS. Any other name is one from the router's DNS. */
+            name: string;
+            /**
+             * @description Return the transaction for the client to sign.
+             * @default false
+             */
+            sign?: boolean;
+        };
+        /** @description The address of the realm. */
+        AddressShown: {
+            /** @description The certificate that vouches for all members, in PEM. */
+            authority: string | null;
+            /** @description The value by which a token names it, in hexadecimal. */
+            authority_id: string | null;
+            /** @description Its fingerprint, in hexadecimal. */
+            authority_sha256: string | null;
+            /** @description The name from the router's DNS. */
+            dns_name: string | null;
+            /** @description The members that listen on the network, voters first. */
+            members: components["schemas"]["AddressMember"][];
+            /** @description The name that the members answer for by mDNS. */
+            name: string;
+            /** @description The same for clients of S3, if a member serves them on the network. */
+            s3_url: string | null;
+            /** @description Why this node does not answer for the name. */
+            silence: string | null;
+            /**
+             * @description For links and QR codes: the realm's name if that works, or else the address of a member. Null if no member listens
+             *     on the network.
+             */
+            url: string | null;
+        };
+        /** @description The signer of the change. */
+        AddressSignInput: {
+            /**
+             * @description Return the transaction for the client to sign.
+             * @default false
+             */
+            sign?: boolean;
         };
         /** @description The capsules that are in one state. */
         AffectedCapsules: {
@@ -3793,7 +3872,7 @@ export interface components {
             files?: number | null;
             /** @description `lost`, `at-risk` (it may be lost), `stops` or `unknown`. */
             kind: components["schemas"]["HouseEffectKind"];
-            /** @description The part of the house: `writes`, `files`, `puts`, `owner`, `members`, or a duty like `backup` or `jobs/TYPE`. */
+            /** @description The part of the house: `writes`, `files`, `puts`, `owner`, `phones`, `members`, or a duty like `backup` or `jobs/TYPE`. */
             part: string;
             /** @description A clause for people, like "12 files are lost". */
             text: string;
@@ -6411,6 +6490,8 @@ export interface components {
         QueryActorTimersV1Output: components["schemas"]["Timers"];
         QueryActorUpgradeV1Input: components["schemas"]["ActorProgramInput"];
         QueryActorUpgradeV1Output: components["schemas"]["UpgradeOutput"];
+        QueryAddressShowV1Input: components["schemas"]["NothingInput"];
+        QueryAddressShowV1Output: components["schemas"]["AddressShown"];
         QueryAiClassifyTextV1Input: components["schemas"]["ClassifyInput"];
         QueryAiClassifyTextV1Output: components["schemas"]["Classified"];
         QueryAiGenerateEmbeddingV1Input: components["schemas"]["EmbedInput"];

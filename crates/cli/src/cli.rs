@@ -2,13 +2,13 @@
 
 use crate::{
     commands::{
-        access, actor, ai, alarm, audit, automation, board, build, capsule, command, completions,
-        config, credentials, deploy, describe, dev, doctor, entry, events, explain, extension,
-        grant, ingest, init, inspect, invite, job, join, key, keys, kv, leases, leave, lifecycle,
-        lock, log, mail, man, mcp, members, models, mqtt, new, observe, ocr, ops, outbox, own,
-        packages, page, placement, plugins, policy, private, program, programs, readings, receipts,
-        recover, repair, role, search, semantics, service, sidecar, sign, snapshot, spokes, status,
-        test, token, transform, trust, up, worker, zfs,
+        access, actor, address, ai, alarm, audit, automation, board, build, capsule, command,
+        completions, config, credentials, deploy, describe, dev, doctor, entry, events, explain,
+        extension, grant, ingest, init, inspect, invite, job, join, key, keys, kv, leases, leave,
+        lifecycle, lock, log, mail, man, mcp, members, models, mqtt, new, observe, ocr, ops,
+        outbox, own, packages, page, placement, plugins, policy, private, program, programs,
+        readings, receipts, recover, repair, role, search, semantics, service, sidecar, sign,
+        snapshot, spokes, status, test, token, transform, trust, up, worker, zfs,
     },
     context::{Context, Globals},
     diagnostics::Format,
@@ -105,6 +105,7 @@ enum Command {
     /// List the spokes of a hub, or say how a spoke reaches its hub
     Spokes,
     Mqtt(mqtt::Args),
+    Address(address::Args),
     Mail(mail::Args),
     Mcp(mcp::Args),
     #[command(subcommand)]
@@ -250,6 +251,7 @@ async fn run(cli: Cli) -> Outcome {
         Command::Spokes => spokes::run(&context).await,
         Command::Board(args) => board::run(&context, args).await,
         Command::Mail(args) => mail::run(&context, args).await,
+        Command::Address(args) => address::run(&context, args).await,
         Command::Mqtt(args) => mqtt::run(&context, args).await,
         Command::Mcp(args) => mcp::run(&context, args).await,
         Command::Credentials(command) => credentials::run(&context, command).await,

@@ -268,14 +268,8 @@ impl Context {
     }
 
     async fn dial_as(&self, signer: Option<SecretKey>, options: Options) -> Result<Remote> {
-        let mut last = Error::unavailable("no node is known");
-        for endpoint in self.endpoints()? {
-            match Client::connect_with(&endpoint, signer.clone(), options.clone()).await {
-                Ok(client) => return Ok(Remote { client, out: self.out, read: self.globals.read }),
-                Err(error) => last = error,
-            }
-        }
-        Err(last)
+        let client = Client::connect_to_any(&self.endpoints()?, signer, options).await?;
+        Ok(Remote { client, out: self.out, read: self.globals.read })
     }
 
     /// The nodes to ask, one after the other: the one that the user names, the one on this machine, or those that
@@ -336,7 +330,11 @@ fn realm_in(data: &Path) -> Option<RealmId> {
 }
 
 fn token(path: &Path) -> Result<Token> {
-    Ok(Token::new(&values::read_text(path)?))
+    let token = Token::new(&values::read_text(path)?);
+    Ok(match etcetera::choose_base_strategy() {
+        Ok(base) => token.remembering_in(&base.cache_dir().join("althing/members")),
+        Err(_) => token,
+    })
 }
 
 /// A command's connection to a node: how fresh its reads are, and where the command prints.

@@ -16,7 +16,8 @@ use althing_protocol::{
     v1,
 };
 use althing_rpc::{FROM, INDEX, from_status, v1 as rpc};
-use futures::{Stream, StreamExt, stream::BoxStream};
+use futures::stream::{BoxStream, FuturesUnordered};
+use futures::{Stream, StreamExt};
 use prost::Message;
 use schemars::JsonSchema;
 use serde::{Serialize, de::DeserializeOwned};
@@ -35,6 +36,8 @@ use tonic::Status;
 
 /// Other clients of the same key may open sessions at the same time, this many at least.
 const SESSION_OPEN_TRIES: u32 = 16;
+/// A node gets this head start before the next one is asked too.
+const HEAD_START: Duration = Duration::from_millis(500);
 
 /// Timeouts and retries.
 #[derive(Clone, Debug)]
@@ -118,6 +121,40 @@ impl Client {
             has_given_up: AtomicBool::new(false),
             actions,
         })
+    }
+
+    /// Connects to the first of `endpoints` that answers. A silent machine holds up the next one only for a moment.
+    ///
+    /// # Errors
+    /// The first refusal, or else the failure of the first node.
+    pub async fn connect_to_any(
+        endpoints: &[Endpoint],
+        key: Option<SecretKey>,
+        options: Options,
+    ) -> Result<Self> {
+        let connect = |(place, endpoint)| {
+            let connecting = Self::connect_with(endpoint, key.clone(), options.clone());
+            async move { connecting.await.map_err(|error| (place, error)) }
+        };
+        let mut untried = endpoints.iter().enumerate().map(connect);
+        let (mut pending, mut failures) = (FuturesUnordered::new(), Vec::new());
+        loop {
+            pending.extend(untried.next());
+            match tokio::time::timeout(HEAD_START, pending.next()).await {
+                Ok(Some(Ok(client))) => return Ok(client),
+                Ok(Some(Err(failure))) => failures.push(failure),
+                Ok(None) => break,
+                Err(_) => {}
+            }
+        }
+        let order = |(place, error): &(usize, Error)| (error.kind == Kind::Unavailable, *place);
+        let first = failures.into_iter().min_by_key(order);
+        Err(first.map_or_else(|| Error::unavailable("no node is known"), |(_, error)| error))
+    }
+
+    /// The node that it talks to.
+    pub fn endpoint(&self) -> &Endpoint {
+        &self.endpoint
     }
 
     /// The public half of the key that signs, if there is one.

@@ -1,12 +1,14 @@
 //! Where a node is, and what it lets in.
 
 use crate::{
+    members::Memory,
     secure::{Speaks, Trust},
     start_command,
 };
-use althing_protocol::{AccessToken, Error, Kind, Result};
+use althing_protocol::{AccessToken, Contact, Error, Kind, Result};
 use std::{
     fmt, fs, io,
+    net::IpAddr,
     path::{Path, PathBuf},
     sync::{Arc, OnceLock},
 };
@@ -17,17 +19,32 @@ use zeroize::Zeroizing;
 
 /// A bearer token. Never shown, wiped when dropped.
 #[derive(Clone)]
-pub struct Token(Zeroizing<String>);
+pub struct Token {
+    text: Zeroizing<String>,
+    memory: Option<Memory>,
+}
 
 impl Token {
     /// The token that `text` is, without surrounding white space.
     pub fn new(text: &str) -> Self {
-        Self(Zeroizing::new(text.trim().to_owned()))
+        Self { text: Zeroizing::new(text.trim().to_owned()), memory: None }
+    }
+
+    /// The same token, for a client that follows the realm's members, and keeps them in a file in `dir`.
+    pub fn remembering_in(self, dir: &Path) -> Self {
+        Self { memory: Some(Memory::new(dir, &self.text)), ..self }
+    }
+
+    /// The members that it has learnt of, or else those that it names.
+    fn contacts(&self) -> Result<Vec<Contact>> {
+        let named = self.read()?;
+        let learnt = self.memory.as_ref().and_then(Memory::recall);
+        Ok(learnt.unwrap_or_else(|| named.nodes().to_vec()))
     }
 
     /// Its secret, for a header.
     pub fn expose(&self) -> &str {
-        AccessToken::secret_in(&self.0)
+        AccessToken::secret_in(&self.text)
     }
 
     /// All of it: the secret, the realm and its nodes.
@@ -35,7 +52,7 @@ impl Token {
     /// # Errors
     /// `invalid` when it was cut or changed on its way.
     pub fn read(&self) -> Result<AccessToken> {
-        self.0.parse()
+        self.text.parse()
     }
 }
 
@@ -61,14 +78,25 @@ impl Endpoint {
     /// The machine's node shares its address and its token here, with the group `althing`.
     pub const MACHINE_SHARE: &str = "/run/althing";
 
-    /// The node at `address`, with or without `http://`.
+    /// The node at `address`. Without a scheme, that is `https://` if the token names nodes and the address may be
+    /// another machine's, and else `http://`.
     pub fn new(address: &str, token: Token) -> Self {
         let address = address.trim().trim_end_matches('/');
-        let url = match address.contains("://") {
-            true => address.to_owned(),
-            false => format!("http://{address}"),
-        };
-        Self { url, token, trust: Arc::default() }
+        let mut endpoint = Self { url: address.to_owned(), token, trust: Arc::default() };
+        if !address.contains("://") {
+            endpoint.url = format!("http://{address}");
+            let names_nodes = endpoint.token.read().is_ok_and(|token| !token.nodes().is_empty());
+            if names_nodes && !endpoint.is_loopback() {
+                endpoint.url = format!("https://{address}");
+            }
+        }
+        endpoint
+    }
+
+    fn is_loopback(&self) -> bool {
+        self.host_and_port().is_ok_and(|(host, _)| {
+            host == "localhost" || host.parse::<IpAddr>().is_ok_and(|ip| ip.is_loopback())
+        })
     }
 
     /// The nodes that a token names, in the order in which to ask them.
@@ -76,8 +104,8 @@ impl Endpoint {
     /// # Errors
     /// `invalid` when the token was cut or changed on its way.
     pub fn of_token(token: &Token) -> Result<Vec<Self>> {
-        let access = token.read()?;
-        let urls = access.nodes().iter().map(|node| format!("https://{}", node.address));
+        let contacts = token.contacts()?;
+        let urls = contacts.iter().map(|node| format!("https://{}", node.address));
         // The nodes have the same keys to trust, so they share the certificates that were checked.
         let trust = Arc::default();
         let endpoint = |url| Self { url, token: token.clone(), trust: Arc::clone(&trust) };
@@ -148,8 +176,8 @@ impl Endpoint {
         let trust = match self.trust.get() {
             Some(trust) => trust,
             None => {
-                let nodes = self.token.read()?.nodes().iter().map(|node| node.key).collect();
-                let trust = Trust::new(nodes)?;
+                let keys = self.token.contacts()?.iter().map(|contact| contact.key).collect();
+                let trust = Trust::new(keys, self.token.memory.clone())?;
                 self.trust.get_or_init(|| trust)
             }
         };
@@ -256,5 +284,15 @@ mod tests {
         for given in ["http://h:1", "http://h:1/", " h:1\n"] {
             assert_eq!(Endpoint::new(given, Token::new("t")).url, "http://h:1");
         }
+    }
+
+    #[test]
+    fn a_forgotten_scheme_sends_no_token_across_the_network_in_the_clear() {
+        let node = Contact { address: "pi:3000".into(), key: althing_protocol::PublicKey([1; 32]) };
+        let token = AccessToken::new(&[7; 32], althing_protocol::RealmId([1; 32]), vec![node]);
+        let url = |address| Endpoint::new(address, Token::new(&token.text())).url;
+        assert_eq!(url("192.168.1.7:3000"), "https://192.168.1.7:3000");
+        assert_eq!(url("home.local:3000"), "https://home.local:3000");
+        assert_eq!(url("127.0.0.1:3000"), "http://127.0.0.1:3000");
     }
 }

@@ -3,29 +3,43 @@
 //! A node's certificate is its own affair: the node makes one, or its owner has one from an authority, and it
 //! changes. So the client asks the node to answer for it. `GET /v1/identity` has the node's signature of the
 //! certificate, and the token names the keys that count. Only then the token is sent.
+//!
+//! A token may also name the authority of its realm. That vouches for the members that joined after the token was made.
 
-use crate::http;
-use althing_protocol::{CertificateClaim, Error, PublicKey, Result, tls_failure};
+use crate::members::{Members, Memory};
+use crate::{http, multicast};
+use althing_protocol::{CertificateClaim, Error, Hash, PublicKey, Result, tls_failure};
 use data_encoding::BASE64;
+use futures::future::{Either, select};
 use parking_lot::Mutex;
 use rustls::client::danger::{HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier};
+use rustls::client::verify_server_cert_signed_by_trust_anchor;
 use rustls::crypto::{CryptoProvider, ring, verify_tls13_signature};
 use rustls::pki_types::{CertificateDer, ServerName, UnixTime};
-use rustls::{ClientConfig, DigitallySignedStruct, PeerIncompatible, SignatureScheme};
+use rustls::server::ParsedCertificate;
+use rustls::{
+    ClientConfig, DigitallySignedStruct, PeerIncompatible, RootCertStore, SignatureScheme,
+};
 use serde::{Deserialize, Deserializer};
 use std::collections::BTreeMap;
+use std::io;
+use std::pin::pin;
 use std::sync::Arc;
 use tokio::net::TcpStream;
 use tokio_rustls::{TlsConnector, client::TlsStream};
 
 const IDENTITY: &str = "/v1/identity";
 /// The answer to that, in bytes.
-const IDENTITY_BYTES_MAX: usize = 4 << 10;
+const IDENTITY_BYTES_MAX: usize = 16 << 10;
+/// Released clients refuse a token with a new field, so an authority's id has the form of a key. It begins with this.
+const AUTHORITY_MARK: &[u8] = b"realm";
 
 /// The nodes that a client trusts, and the last certificate that each of them has shown.
 #[derive(Debug)]
 pub(crate) struct Trust {
+    /// The keys of nodes, and the id of the authority.
     nodes: Vec<PublicKey>,
+    memory: Option<Memory>,
     /// In the order of [`Speaks`].
     configs: [Arc<ClientConfig>; 2],
     known: Mutex<BTreeMap<PublicKey, CertificateDer<'static>>>,
@@ -38,11 +52,32 @@ pub(crate) enum Speaks {
     Http1,
 }
 
-#[derive(Deserialize)]
+#[derive(Debug, Deserialize)]
 struct Identity {
     #[serde(deserialize_with = "public_key")]
     node: PublicKey,
     signature: String,
+    #[serde(flatten)]
+    members: Members,
+}
+
+/// The value that stands for an authority in a token, in the place of a node's key. None if `certificate`, in DER, is
+/// malformed.
+pub fn authority_id(certificate: &[u8]) -> Option<PublicKey> {
+    let store = store_of(CertificateDer::from(certificate))?;
+    let mut id = Hash::of(&store.roots.first()?.subject_public_key_info).0;
+    id[..AUTHORITY_MARK.len()].copy_from_slice(AUTHORITY_MARK);
+    Some(PublicKey(id))
+}
+
+/// Whether the `key` of a contact stands for an authority, and not for a node.
+pub fn is_authority_id(key: &PublicKey) -> bool {
+    key.0.starts_with(AUTHORITY_MARK)
+}
+
+fn store_of(authority: CertificateDer<'_>) -> Option<RootCertStore> {
+    let mut store = RootCertStore::empty();
+    store.add(authority).ok().map(|()| store)
 }
 
 fn public_key<'de, D: Deserializer<'de>>(deserializer: D) -> Result<PublicKey, D::Error> {
@@ -54,11 +89,12 @@ impl Trust {
     ///
     /// # Errors
     /// `denied` when there are none: then nobody could be told from somebody else.
-    pub(crate) fn new(nodes: Vec<PublicKey>) -> Result<Self> {
+    pub(crate) fn new(nodes: Vec<PublicKey>, memory: Option<Memory>) -> Result<Self> {
         if nodes.is_empty() {
             return Err(Error::denied(
-                "token: does not name a node, so no certificate can be trusted; use a complete token, as \
-                 `althing token new` prints it, or http:// on the node's own machine",
+                "token: does not name a node, so no certificate can be trusted; it was cut short, or made \
+                 before a node listened on the network. Make a new one with `althing token new`, or use http:// \
+                 on the node's own machine",
             ));
         }
         let config = |protocol: &str| -> Result<_, rustls::Error> {
@@ -77,7 +113,7 @@ impl Trust {
         };
         let configs = config("h2").and_then(|http2| Ok([http2, config("http/1.1")?]));
         let configs = configs.map_err(|error| Error::internal(format!("TLS: {error}")))?;
-        Ok(Self { nodes, configs, known: Mutex::default() })
+        Ok(Self { nodes, memory, configs, known: Mutex::default() })
     }
 
     /// Shakes hands with a trusted node at `host`.
@@ -90,16 +126,19 @@ impl Trust {
         address: &str,
         speaks: Speaks,
     ) -> Result<TlsStream<TcpStream>> {
-        let stream = self.handshake(host, address, speaks).await?;
+        let stream = self.handshake(host, address, dial(host, address).await, speaks).await?;
         let presented = certificate(&stream)?;
         if self.known.lock().values().any(|known| *known == presented) {
             return Ok(stream);
         }
-        let asked = self.handshake(host, address, Speaks::Http1).await?;
+        // The realm's name may lead to another member by now.
+        let again = async { TcpStream::connect(stream.get_ref().0.peer_addr()?).await }.await;
+        let asked = self.handshake(host, address, again, Speaks::Http1).await?;
         let shown = certificate(&asked)?;
+        let is_vouched = asked.get_ref().1.peer_certificates().is_some_and(|it| self.vouches(it));
         let identity = http::get_on(asked, address, IDENTITY, IDENTITY_BYTES_MAX).await?;
-        let node = self
-            .check(&identity, &shown)
+        let Identity { node, members, .. } = self
+            .check(&identity, &shown, is_vouched)
             .map_err(|error| error.reworded(format!("node at {address}: {}", error.message)))?;
         if shown != presented {
             return Err(Error::unavailable(format!(
@@ -107,6 +146,9 @@ impl Trust {
             )));
         }
         self.known.lock().insert(node, shown);
+        if let Some(memory) = &self.memory {
+            memory.keep(&members);
+        }
         Ok(stream)
     }
 
@@ -114,6 +156,7 @@ impl Trust {
         &self,
         host: &str,
         address: &str,
+        dialled: io::Result<TcpStream>,
         speaks: Speaks,
     ) -> Result<TlsStream<TcpStream>> {
         let failed = |error: &dyn std::error::Error| {
@@ -121,7 +164,7 @@ impl Trust {
             Error::unavailable(format!("node at {address}: {words}"))
         };
         let name = ServerName::try_from(host.to_owned()).map_err(|error| failed(&error))?;
-        let stream = TcpStream::connect(address).await.map_err(|error| {
+        let stream = dialled.map_err(|error| {
             let remedy = "start that node, or name another one with --url";
             Error::unavailable(format!("node at {address}: {error}; {remedy}"))
         })?;
@@ -130,19 +173,58 @@ impl Trust {
         connector.connect(name, stream).await.map_err(|error| failed(&error))
     }
 
-    /// The trusted node that says of itself that `shown` is its certificate, and has signed that.
-    fn check(&self, identity: &[u8], shown: &CertificateDer<'_>) -> Result<PublicKey> {
-        let Identity { node, signature } = serde_json::from_slice(identity)
+    /// Whether `chain` leads to the authority that the token names. Any member will do, so the name is not checked.
+    fn vouches(&self, chain: &[CertificateDer<'_>]) -> bool {
+        let [leaf, between @ .., authority] = chain else { return false };
+        let is_named = authority_id(authority).is_some_and(|id| self.nodes.contains(&id));
+        let (true, Ok(leaf), Some(store)) =
+            (is_named, ParsedCertificate::try_from(leaf), store_of(authority.clone()))
+        else {
+            return false;
+        };
+        let algorithms = self.configs[0].crypto_provider().signature_verification_algorithms.all;
+        verify_server_cert_signed_by_trust_anchor(
+            &leaf,
+            &store,
+            between,
+            UnixTime::now(),
+            algorithms,
+        )
+        .is_ok()
+    }
+
+    /// The identity of a trusted node that has signed `shown` as its certificate.
+    fn check(
+        &self,
+        identity: &[u8],
+        shown: &CertificateDer<'_>,
+        is_vouched: bool,
+    ) -> Result<Identity> {
+        let identity: Identity = serde_json::from_slice(identity)
             .map_err(|error| Error::denied(format!("did not identify itself: {error}")))?;
-        if !self.nodes.contains(&node) {
+        let Identity { node, signature, .. } = &identity;
+        if !is_vouched && !self.nodes.contains(node) {
             return Err(Error::denied(format!(
-                "has the key {node}, which the token does not name; if the machine joined the realm later, \
+                "has the key {node}, which the token does not name; if it is a member of the token's realm, \
                  create a new token with `althing token new`; if it is an observer, use a browser or curl"
             )));
         }
         let signature = BASE64.decode(signature.as_bytes()).unwrap_or_default();
-        CertificateClaim(shown).verify(&node, &signature)?;
-        Ok(node)
+        CertificateClaim(shown).verify(node, &signature)?;
+        Ok(identity)
+    }
+}
+
+/// The machine's resolver and our own question run side by side, because either may wait long and find nothing.
+async fn dial(host: &str, address: &str) -> io::Result<TcpStream> {
+    let port = address.rsplit_once(':').and_then(|(_, port)| port.parse::<u16>().ok());
+    let by_multicast =
+        async { TcpStream::connect(multicast::resolve(host).await.zip(port)?).await.ok() };
+    let (by_resolver, by_multicast) = (pin!(TcpStream::connect(address)), pin!(by_multicast));
+    match select(by_resolver, by_multicast).await {
+        Either::Left((Ok(stream), _)) | Either::Right((Some(stream), _)) => Ok(stream),
+        Either::Left((Err(error), by_multicast)) => by_multicast.await.ok_or(error),
+        Either::Right((None, by_resolver)) => by_resolver.await,
     }
 }
 
@@ -209,9 +291,9 @@ mod tests {
     #[test]
     fn a_certificate_counts_if_a_node_that_the_token_names_signed_it() {
         let [own, other] = [1, 2].map(|n| SecretKey::from_seed(&[n; 32]));
-        let trust = Trust::new(vec![own.public()]).unwrap();
+        let trust = Trust::new(vec![own.public()], None).unwrap();
         let (shown, forged) = (CertificateDer::from(&b"own"[..]), CertificateDer::from(&b"x"[..]));
-        assert_eq!(trust.check(&identity(&own, &shown), &shown).unwrap(), own.public());
+        assert_eq!(trust.check(&identity(&own, &shown), &shown, false).unwrap().node, own.public());
         for (told, shown) in [
             // Somebody between client and node has a certificate too, and repeats what the node says.
             (identity(&own, &shown), &forged),
@@ -219,8 +301,8 @@ mod tests {
             (b"{}".to_vec(), &shown),
             (b"<html>".to_vec(), &shown),
         ] {
-            assert_eq!(trust.check(&told, shown).unwrap_err().kind, Kind::Denied);
+            assert_eq!(trust.check(&told, shown, false).unwrap_err().kind, Kind::Denied);
         }
-        assert_eq!(Trust::new(Vec::new()).unwrap_err().kind, Kind::Denied);
+        assert_eq!(Trust::new(Vec::new(), None).unwrap_err().kind, Kind::Denied);
     }
 }

@@ -8,6 +8,7 @@ use hyper::{
     rt::{Read, Write},
 };
 use hyper_util::rt::TokioIo;
+use std::time::Duration;
 use tonic::{
     Request, Status,
     metadata::{Ascii, MetadataValue},
@@ -15,6 +16,11 @@ use tonic::{
     transport::Channel,
 };
 use tower::{Service, service_fn};
+
+/// A machine without power closes no connection. So the client pings this often.
+const PING: Duration = Duration::from_secs(3);
+/// A node answers a ping however long its work takes.
+const PING_WAIT: Duration = Duration::from_secs(10);
 
 pub(crate) type Stub = NodeClient<InterceptedService<Channel, Bearer>>;
 
@@ -42,13 +48,20 @@ pub(crate) async fn open(endpoint: &Endpoint, options: &Options) -> Result<Stub>
     bearer.set_sensitive(true);
     // The connector sees to the encryption: the library would want certificates of authorities.
     let plain = url.replacen("https://", "http://", 1);
+    let patience = options.answer_timeout;
+    let (ping, ping_wait) = match endpoint.is_encrypted() {
+        true => (patience.min(PING), patience.min(PING_WAIT)),
+        false => (patience, patience),
+    };
     let channel = Channel::from_shared(plain)
         .map_err(|e| {
             Error::invalid(format!("address {url:?}: {e}; write it like http://HOST:PORT"))
         })?
         .connect_timeout(options.connect_timeout)
-        .http2_keep_alive_interval(options.answer_timeout)
-        .keep_alive_timeout(options.answer_timeout)
+        .http2_keep_alive_interval(ping)
+        .keep_alive_timeout(ping_wait)
+        // A stream that has outlived its client counts as idle.
+        .keep_alive_while_idle(endpoint.is_encrypted())
         .tcp_nodelay(true);
     let channel = match endpoint.is_encrypted() {
         true => channel.connect_with_connector(connector(endpoint.clone())).await,
@@ -79,5 +92,10 @@ fn no_node(url: &str, error: &tonic::transport::Error) -> Error {
     if let Some(error) = cause.downcast_ref::<Error>() {
         return error.clone();
     }
-    Error::unavailable(format!("node at {url}: {cause}; start it with `althing up`"))
+    // On a machine without a node, `althing up` would found a second realm.
+    let remedy = match url.starts_with("https://") {
+        true => "check that its machine is on, or name another node with --url",
+        false => "start it with `althing up`",
+    };
+    Error::unavailable(format!("node at {url}: {cause}; {remedy}"))
 }

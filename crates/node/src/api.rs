@@ -9,6 +9,7 @@ pub use crate::{
     titles::{TitleInput, Titles},
     tokens::{IssueInput, List, Revoked, Shown, TokenInput},
 };
+pub use althing_address::api as address;
 pub use althing_context::titles::TitleKind;
 pub use althing_drivers::api as drivers;
 pub use althing_installer::api as installer;

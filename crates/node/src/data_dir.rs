@@ -23,6 +23,11 @@ pub(crate) fn tls(dir: &Path) -> PathBuf {
     dir.join("tls.toml")
 }
 
+/// `DATA/tls-realm.toml`: the node's certificates for the names of its realm.
+pub(crate) fn tls_of_realm(dir: &Path) -> PathBuf {
+    dir.join("tls-realm.toml")
+}
+
 /// `DATA/observe.token`: the token of an observer. No member has this file.
 pub(crate) fn observed(dir: &Path) -> PathBuf {
     dir.join("observe.token")

@@ -5,6 +5,7 @@ use crate::plugins::Plugins;
 use crate::titles::TitleStore;
 use crate::workers::Workers;
 use crate::{job_types, spokes};
+use althing_address::{Address, Listener};
 use althing_ai::Ai;
 use althing_alarms::Alarms;
 use althing_backup::{Backups, schedule::Schedule};
@@ -29,6 +30,7 @@ pub(crate) struct NodeFeatures {
     pub(crate) all: Features,
     pub(crate) capsules: Arc<Capsules>,
     pub(crate) supplier: Arc<Supplier>,
+    pub(crate) address: Arc<Address>,
     pub(crate) extensions: Arc<Extensions>,
     /// The plugins of this machine, if it has a board.
     pub(crate) drivers: Option<Arc<Drivers>>,
@@ -48,12 +50,16 @@ impl NodeFeatures {
         realm: &Arc<Realm>,
         secret: SecretKey,
         supplier: Arc<Supplier>,
+        listener: Option<Listener>,
         catalog: Option<Catalog>,
     ) -> Result<Self> {
         let Config { dir, settings, .. } = config;
         let mut all = Features::new(realm, secret.clone());
         let capsules = all.try_add(|node| Capsules::start(node, settings.for_capsules(dir)?))?;
         supplier.attach(&capsules);
+        let address = all.add(|node| Address::new(node, &capsules, listener));
+        // The first client must get the same certificate as before the start.
+        address.refresh().await?;
         let outbound = all.add(|node| Outbound::new(node, &capsules));
         let tree = Tree::new(&capsules);
         all.offer(&tree, althing_vdfs::operations);
@@ -90,6 +96,7 @@ impl NodeFeatures {
             all,
             capsules,
             supplier,
+            address,
             extensions,
             drivers,
             spokes,

@@ -1,5 +1,6 @@
 //! What a node says of itself, so that others can choose it: what it finds out, and what it is told.
 
+use althing_address::HTTPS_LABEL;
 use althing_operations::memory::Memory;
 use althing_protocol::{Error, PublicKey, Result, check_labels, limits, v1};
 use std::{collections::BTreeMap, fs, thread};
@@ -15,8 +16,6 @@ pub(crate) const WORKER_KEY: &str = "worker_key";
 
 /// The worker of a node has this label, with the number of the member.
 pub(crate) const MEMBER_ID: &str = "member_id";
-/// `HOST:PORT` at which clients on other machines reach this node by HTTPS.
-pub(crate) const HTTPS: &str = "https";
 
 /// # Errors
 /// `invalid`, naming the label.
@@ -45,7 +44,9 @@ pub(crate) fn all(
     let keys = keys.iter().map(|(name, key)| (*name, key.map(|key| key.to_string())));
     let capsules = if keeps { althing_capsules::KEEPS } else { althing_capsules::PASSES };
     let first = [(althing_capsules::LABEL, Some(capsules.to_owned())), (HOST, host_name())];
-    for (name, value) in first.into_iter().chain(keys).chain([(HTTPS, https.map(str::to_owned))]) {
+    for (name, value) in
+        first.into_iter().chain(keys).chain([(HTTPS_LABEL, https.map(str::to_owned))])
+    {
         if let Some(value) = value.filter(|_| labels.len() < limits::LABELS_MAX) {
             labels.entry(name.to_owned()).or_insert(value);
         }

@@ -125,7 +125,9 @@ impl Node {
         let supplier =
             Supplier::open(&opening, secret.clone(), &settings.for_capsules(&dir)?, outside);
         let realm = open_realm(opening, &listener, &callers, &dir).await?;
-        let features = NodeFeatures::new(&config, &realm, secret, supplier, catalog).await?;
+        let on_network = reach.listener(&settings, address, s3_address);
+        let features =
+            NodeFeatures::new(&config, &realm, secret, supplier, on_network, catalog).await?;
         let observing = observer.as_ref().map(|observer| observer.start(&realm));
         let host = Host::new(realm, callers, settings, features, (key, reach), observer, more)?;
         write_address(&dir, address)?;
@@ -146,6 +148,14 @@ impl Node {
     /// `https://HOST:PORT` at which clients on other machines reach it; none while it listens on loopback.
     pub fn url(&self) -> Option<String> {
         self.host.reach.address.as_deref().map(|address| format!("https://{address}"))
+    }
+
+    /// The port at which other machines reach the members of the realm, if they reach any.
+    ///
+    /// # Errors
+    /// If the state cannot be read.
+    pub async fn realm_port(&self) -> Result<Option<u16>> {
+        Ok(self.host.features.address.refresh().await?.port())
     }
 
     /// Whether it serves its page.

@@ -12,7 +12,7 @@ pub mod node {
         membership::{JoinDraft, Left},
         names::{Named, Names},
         ping::Pong,
-        server::identity::Identity,
+        server::identity::{Identity, IdentityMember},
     };
 }
 

@@ -111,7 +111,7 @@ impl Node {
         data: &Path,
         settings: &[&str],
     ) -> Result<Self> {
-        let settings = [settings, &["http.names=127.0.0.1"]].concat();
+        let settings = [settings, &["http.names=127.0.0.1", "http.announce=false"]].concat();
         let settings = settings.into_iter().map(str::to_owned).collect();
         let (althing, data) = (althing.to_owned(), data.to_owned());
         Launch { althing, data, settings, listen: "0.0.0.0:0" }.start().await

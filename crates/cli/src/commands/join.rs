@@ -2,12 +2,13 @@
 
 use super::{invite::PEERS_LISTEN, own, settings::Settings, up};
 use crate::{output::bar_style, prelude::*, service::machine::is_vacant, values::Source};
-use althing_node::{JoinOptions, Joined, Node, Overrides};
+use althing_node::api::ConfigSetInput;
+use althing_node::{Config, JoinOptions, Joined, Node, Overrides};
 use althing_operations::Freshness;
 use althing_protocol::{JoinToken, PublicKey, RequiredGrant, SYS, limits, sys};
 use std::{
     future,
-    net::{SocketAddr, TcpListener},
+    net::{Ipv4Addr, SocketAddr, TcpListener},
     path::Path,
     time::{Duration, Instant},
 };
@@ -17,6 +18,8 @@ const UNREACHED: &str = "\
 Other nodes cannot connect to this one: it connects to them. So if it loses the others, none of them can \
 find it. A machine that votes should be reachable: run `althing config set peers.listen 0.0.0.0:3001`. Or \
 let it only follow: `althing demote`.\n\n";
+const PEERS_KEY: &str = "peers.listen";
+const CLIENTS_KEY: &str = "http.listen";
 /// How often the node is asked how far it is.
 const POLL: Duration = Duration::from_millis(100);
 /// A machine that has just joined may ask one that does not know it yet.
@@ -30,7 +33,8 @@ can see the arguments of a command, so give the token as @FILE or - (stdin).
 
 The data directory gets a new key and the settings given here. Later, `althing up` starts the node.
 If this command is interrupted, run it again. Without --peers, the node listens for other nodes on
-all addresses of this machine: on port 3001, or on a free port if that one is taken.
+all addresses of this machine: on port 3001, or on a free port if that one is taken. Without
+--listen, it lets phones in if other members do, on the same port as they.
 
 Examples:
   althing join @token
@@ -52,15 +56,30 @@ pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
     let token = token(&args.token)?;
     let data = context.data()?;
     let (mut settings, overrides) = (args.settings.pairs(), up::overrides(context));
-    if is_vacant(&data) && !says_where_to_listen(&settings, &overrides) {
-        settings.push(("peers.listen".into(), usual_listen(&token).into()));
+    let is_open = |key| is_vacant(&data) && !is_given(key, &settings, &overrides);
+    let follows_members = is_open(CLIENTS_KEY);
+    if is_open(PEERS_KEY) {
+        settings.push((PEERS_KEY.into(), usual_listen(&token).into()));
     }
-    let options = JoinOptions { dir: data.clone(), token: token.clone(), settings, overrides };
+    let options = JoinOptions {
+        dir: data.clone(),
+        token: token.clone(),
+        settings,
+        overrides: overrides.clone(),
+    };
     let joined = tokio::select! {
         joined = althing_node::join(options) => joined?,
         () = signals.any() => return context.out.say("stopped; run the same command again to continue"),
     };
-    let node = up::start(context, &mut signals, joined.config.clone()).await?;
+    let mut node = up::start(context, &mut signals, joined.config.clone()).await?;
+    if follows_members && let Some(listen) = listen_of_members(context, &node, &mut signals).await?
+    {
+        node.shutdown().await?;
+        drop(node);
+        let input = ConfigSetInput { key: CLIENTS_KEY.into(), value: Some(listen.to_string()) };
+        joined.config.set(input)?;
+        node = up::start(context, &mut signals, Config::load(&data, &overrides)?).await?;
+    }
     let life = async {
         catch_up(context, &node).await?;
         if let Err(error) = become_owner(&node, &token, &joined.local).await {
@@ -73,10 +92,31 @@ pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
     up::serve(context, &node, signals, life).await
 }
 
-fn says_where_to_listen(settings: &[(String, String)], overrides: &Overrides) -> bool {
+fn is_given(key: &str, settings: &[(String, String)], overrides: &Overrides) -> bool {
+    let variable = format!("ALTHING_{}", key.replace('.', "_")).to_uppercase();
     overrides.file.is_some()
-        || settings.iter().any(|(key, _)| key == "peers.listen")
-        || overrides.environment.iter().any(|(name, _)| name == "ALTHING_PEERS_LISTEN")
+        || settings.iter().any(|(given, _)| given == key)
+        || overrides.environment.iter().any(|(name, _)| *name == variable)
+}
+
+/// Where this node should listen in order to stand in for the other members. Only the realm's state says whether they
+/// let phones in, so the node has to catch up first. None if they do not, or if their port is taken here.
+async fn listen_of_members(
+    context: &Context,
+    node: &Node,
+    signals: &mut up::Signals,
+) -> Result<Option<SocketAddr>> {
+    let caught_up = tokio::select! {
+        caught_up = catch_up(context, node) => caught_up,
+        () = signals.any() => Err(Error::unavailable("join: stopped; run the same command again to continue")),
+    };
+    if let Err(error) = caught_up {
+        node.shutdown().await?;
+        return Err(error);
+    }
+    let listen =
+        node.realm_port().await?.map(|port| SocketAddr::from((Ipv4Addr::UNSPECIFIED, port)));
+    Ok(listen.filter(|it| it.port() == node.address().port() || TcpListener::bind(it).is_ok()))
 }
 
 /// A realm that listens only on loopback stays there.
@@ -179,6 +219,7 @@ fn welcome(context: &Context, data: &Path, node: &Node, joined: &Joined, exits: 
             ("address", address.clone()),
             ("data", data.display().to_string()),
         ];
+        pairs.extend(node.url().map(|url| ("elsewhere", url)));
         pairs.extend(node.s3_url().map(|url| ("s3", url)));
         if !peers.is_empty() {
             pairs.insert(4, ("peers", peers.clone()));

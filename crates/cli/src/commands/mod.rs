@@ -2,6 +2,7 @@
 
 pub(crate) mod access;
 pub(crate) mod actor;
+pub(crate) mod address;
 pub(crate) mod ai;
 pub(crate) mod alarm;
 mod arguments;

@@ -26,7 +26,13 @@ pub(crate) struct Args {
 }
 
 pub(crate) async fn run(context: &Context, args: &Args) -> Outcome {
-    let mut endpoint = context.endpoints()?.remove(0);
+    let mut endpoints = context.endpoints()?;
+    let answering = match endpoints.len() {
+        1 => None,
+        _ => context.unflushed_remote().await.ok(),
+    };
+    let mut endpoint =
+        answering.map_or_else(|| endpoints.remove(0), |it| it.client.endpoint().clone());
     // The node says if its page is switched off. An address is of use even while the node is away.
     if let Err(error) = endpoint.get_range("/", None, PAGE_WAIT).await
         && error.kind == Kind::NotFound
@@ -54,11 +60,11 @@ pub(crate) async fn run(context: &Context, args: &Args) -> Outcome {
     context.out.show(&json!({ "address": address }), || code + &address)
 }
 
-/// Where other machines reach the node, if they do.
+/// Where other machines reach the realm, if they do.
 async fn elsewhere(endpoint: &Endpoint) -> Result<Option<String>> {
     let body = endpoint.get("/v1/identity").await?.all(IDENTITY_BYTES_MAX).await?;
     let identity: Identity = serde_json::from_slice(&body).unwrap_or_default();
-    Ok(identity.url)
+    Ok(identity.realm_url.or(identity.url))
 }
 
 /// `text` as a QR code for a dark or a light terminal.

@@ -25,11 +25,12 @@ use std::{
 };
 
 const QR_ADVICE: &str = "\
-Scan it with the phone's camera. The browser warns first, because the node made its certificate \
-itself; the page explains how to stop the warning.
+Scan it with the phone's camera. The browser warns first, because the realm made its certificate \
+itself. Install the certificate that the page offers: the warning ends, and the page can move to \
+another machine if one dies.
 
-If the phone does not reach this address, write a better one into http.names of the node, start \
-the node again, and make a new token.";
+If the phone does not find this name, use a member's address in its place: `althing address` lists \
+them.";
 
 /// Let people, phones and programs in, each with a token
 #[derive(Debug, clap::Subcommand)]

@@ -21,7 +21,12 @@ pub struct Hosts {
     pub domains: Vec<String>,
     /// Further names of the node itself.
     pub names: Vec<String>,
+    /// Recognises the names of the realm, which change while the node runs.
+    pub is_realm: Option<IsName>,
 }
+
+/// Whether a host is one of some names.
+pub type IsName = std::sync::Arc<dyn Fn(&str) -> bool + Send + Sync>;
 
 /// The target of a request.
 #[derive(Clone, Default)]
@@ -45,6 +50,7 @@ impl Hosts {
     fn is_own(&self, host: &str) -> bool {
         host.parse::<IpAddr>().is_ok()
             || self.domains.iter().chain(&self.names).any(|it| it == host)
+            || self.is_realm.as_ref().is_some_and(|is_realm| is_realm(host))
     }
 
     /// The longest matching domain wins.

@@ -45,5 +45,5 @@ mod tests;
 mod versions;
 
 pub use feature::S3;
-pub use host::Hosts;
+pub use host::{Hosts, IsName};
 pub use service::{Gate, Service, Work, refuse};

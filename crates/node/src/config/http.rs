@@ -12,6 +12,8 @@ section! {
         listen: SocketAddr = SocketAddr::from((Ipv4Addr::LOCALHOST, 3000)),
         /// Names under which clients reach this node, beside those that it finds out.
         names: Names = Names::default(),
+        /// Whether the node answers for the realm's name by mDNS, if it listens beyond loopback.
+        announce: bool = true,
         /// The owner's certificate, in PEM, with those that vouch for it behind it; empty for one that the node
         /// makes.
         certificate: PathBuf = PathBuf::new(),

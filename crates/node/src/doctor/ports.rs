@@ -2,6 +2,7 @@
 
 use super::{DAY_US, SECOND_US, as_sentence, date, diagnosis::Notes, members::Members, span};
 use crate::{config::Settings, reach::Validity};
+use althing_address::{Address, Silence, Standing};
 use althing_protocol::Result;
 use futures::future::join_all;
 use std::{io::ErrorKind, net::TcpListener, time::Duration};
@@ -82,6 +83,20 @@ pub(super) async fn running(port: u16, members: &Members) -> Notes {
         );
     }
     notes
+}
+
+/// Adds whether this node answers for the realm's name. A house works without the name, so its lack is no finding.
+pub(super) async fn name(notes: &mut Notes, address: &Address) -> Result<()> {
+    let name = address.refresh().await?.names.local.clone();
+    match address.standing() {
+        Standing::Listening => notes.see(format!("It is finding out whether {name} is free.")),
+        Standing::Answers { .. } => notes.see(format!("It answers for {name}.")),
+        Standing::Silent(Silence::Loopback) => {
+            notes.see(format!("It does not answer for {name}, because it listens on loopback."));
+        }
+        Standing::Silent(why) => notes.see(format!("It does not answer for {name}: {why}.")),
+    }
+    Ok(())
 }
 
 async fn dial(address: &str) -> Result<(), String> {

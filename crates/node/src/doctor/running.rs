@@ -112,7 +112,7 @@ impl Doctor {
 
     async fn checks(&self, house: &House) -> Result<Vec<(&'static str, Notes)>> {
         let members = Members::new(self.realm.me(), self.realm.members_now().await?.members);
-        let (found, ports) = tokio::join!(self.examine(), ports::running(self.port, &members));
+        let (found, mut ports) = tokio::join!(self.examine(), ports::running(self.port, &members));
         let ((examined, probe), now_us) = (found?, now_us());
         let clocks =
             Clocks { now_us, last_run_us: None, lead: examined.lead, members: Some(&members) };
@@ -139,6 +139,7 @@ impl Doctor {
                 ("backup", backup.await?),
             ];
         }
+        ports::name(&mut ports, &self.features.address).await?;
         let of_each_node = [
             ("quorum", members::quorum(house)),
             ("clocks", clocks::check(&clocks)),
@@ -194,6 +195,7 @@ fn check_of(id: &str) -> &'static str {
         ["member" | "members" | "elections", ..] | ["no", "leader"] => "quorum",
         ["capsules" | "keys" | "trash", ..] => "capsules",
         ["backup", ..] => "backup",
+        ["address", ..] => "ports",
         _ => "house",
     }
 }

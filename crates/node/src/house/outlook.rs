@@ -3,6 +3,7 @@
 //! A fact that nobody has given counts against safety: the effect is then `unknown`.
 
 use super::{Facts, MemberFacts, votes::Votes};
+use althing_address::HTTPS_LABEL;
 use althing_capsules::Exposure;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -17,7 +18,7 @@ const PAIRS_MEMBERS_MAX: usize = 16;
 pub struct Effect {
     /// `lost`, `at-risk` (it may be lost), `stops` or `unknown`.
     pub kind: EffectKind,
-    /// The part of the house: `writes`, `files`, `puts`, `owner`, `members`, or a duty like `backup` or `jobs/TYPE`.
+    /// The part of the house: `writes`, `files`, `puts`, `owner`, `phones`, `members`, or a duty like `backup` or `jobs/TYPE`.
     pub part: String,
     /// A clause for people, like "12 files are lost".
     pub text: String,
@@ -49,6 +50,7 @@ impl Effect {
     pub const PUTS: &str = "puts";
     const MEMBERS: &str = "members";
     const OWNER: &str = "owner";
+    const PHONES: &str = "phones";
 
     fn new(kind: EffectKind, part: &str, text: impl Into<String>) -> Self {
         Self { kind, part: part.to_owned(), text: text.into(), files: None }
@@ -76,6 +78,7 @@ pub(super) fn without(facts: &Facts, absent: &BTreeSet<u64>) -> Vec<Effect> {
     let mut effects = writes(facts, absent);
     effects.extend(files(exposure(facts, absent)));
     effects.extend(owner(facts, &gone, &left));
+    effects.extend(phones(&gone, &left));
     effects.extend(duties(facts, &gone, &left));
     effects.extend(apart(&left));
     effects.extend(unreported(facts));
@@ -159,6 +162,15 @@ fn owner(facts: &Facts, gone: &[&MemberFacts], left: &[&MemberFacts]) -> Option<
     };
     (has_owner(gone) && !has_owner(left))
         .then(|| Effect::new(EffectKind::Stops, Effect::OWNER, text))
+}
+
+fn phones(gone: &[&MemberFacts], left: &[&MemberFacts]) -> Option<Effect> {
+    let listens = |members: &[&MemberFacts]| {
+        members.iter().any(|member| member.shown.labels.contains_key(HTTPS_LABEL))
+    };
+    let text = "phones cannot reach the house, because no other machine listens on the network: set \
+        http.listen there";
+    (listens(gone) && !listens(left)).then(|| Effect::new(EffectKind::Stops, Effect::PHONES, text))
 }
 
 /// The duties that only the machines that go have.

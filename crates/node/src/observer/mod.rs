@@ -76,7 +76,9 @@ impl Observer {
 
     fn of(token: &Token) -> Result<Self> {
         let contacts = token.read()?.nodes().to_vec();
-        let nodes: Vec<_> = Endpoint::of_token(token)?.into_iter().zip(contacts).collect();
+        let mut nodes: Vec<_> = Endpoint::of_token(token)?.into_iter().zip(contacts).collect();
+        // Each node's signature counts once, and the realm's own address is no further node.
+        nodes.retain(|(_, contact)| !althing_client::is_authority_id(&contact.key));
         if nodes.is_empty() {
             return Err(Error::invalid(
                 "token: names no node to read from; use one that `althing invite --role observer` printed",

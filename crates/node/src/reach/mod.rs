@@ -4,14 +4,16 @@
 //! reads a token that crossed a network in the clear. A hub's `/push` takes no token, so it is open to all.
 
 mod own;
+mod realm;
 mod tls;
 mod validity;
 
-pub(crate) use tls::Tls;
+pub(crate) use tls::{Certified, Tls};
 pub(crate) use validity::Validity;
 
 use crate::config::{Name, Settings};
-use crate::{data_dir, labels};
+use crate::labels;
+use althing_address::{Directory, Listener, OnChange, certificates::HOME_DOMAINS};
 use althing_operations::task::spawn;
 use althing_protocol::{Result, SecretKey};
 use std::collections::BTreeSet;
@@ -66,12 +68,32 @@ impl Reach {
             let own = own.iter().copied().chain(s3.into_iter().flat_map(own_addresses));
             let own = own.map(|ip| ip.to_string()).chain(["localhost".to_owned()]);
             let certified: BTreeSet<_> = names.iter().cloned().chain(own).collect();
-            let file = data_dir::tls(dir);
-            Tls::open(http, file, certified.into_iter().collect(), node).map(Arc::new)
+            Tls::open(http, dir, certified.into_iter().collect(), node).map(Arc::new)
         });
         let tls = tls.transpose()?;
         let _renewal = tls.clone().map(|tls| AbortOnDropHandle::new(spawn(tls.renew())));
         Ok(Self { port: listening.port(), names, address, tls, _renewal })
+    }
+
+    /// This node as the other members know it. None if only this machine reaches it.
+    pub(crate) fn listener(
+        &self,
+        settings: &Settings,
+        address: SocketAddr,
+        s3: Option<SocketAddr>,
+    ) -> Option<Listener> {
+        let tls = Arc::clone(self.address.as_ref().and(self.tls.as_ref())?);
+        let own = own_addresses(address.ip()).into_iter().filter(|ip| !ip.is_loopback());
+        let is_self_made = tls.current().authority.is_some();
+        let certify: OnChange = Arc::new(move |directory: &Directory| tls.follow(directory));
+        Some(Listener {
+            address,
+            hosts: self.names.iter().cloned().chain(own.map(|ip| ip.to_string())).collect(),
+            s3_port: s3.filter(|s3| !s3.ip().is_loopback()).map(|s3| s3.port()),
+            given_address: settings.http.names.0.first().map(|name| name.address(self.port)),
+            may_announce: settings.http.announce,
+            certify: is_self_made.then_some(certify),
+        })
     }
 
     /// A URL of this node for a client that came this way.
@@ -96,7 +118,7 @@ impl Reach {
 }
 
 /// Host and port of a header; the host in lower case, an IPv6 address without brackets.
-fn split(host: &str, standard: u16) -> Option<(String, u16)> {
+pub(crate) fn split(host: &str, standard: u16) -> Option<(String, u16)> {
     let (name, port) = match host.rsplit_once(':') {
         Some((name, digits)) if !host.ends_with(']') => {
             let is_number = digits.bytes().all(|b| b.is_ascii_digit());
@@ -120,7 +142,7 @@ fn names(host: Option<&str>, given: &[Name]) -> BTreeSet<String> {
     let at_home = host.into_iter().flat_map(|host| {
         // A host name may be a whole one.
         let short = host.split('.').next().unwrap_or(host);
-        let under = own::HOME_DOMAINS.map(|domain| format!("{short}.{domain}"));
+        let under = HOME_DOMAINS.map(|domain| format!("{short}.{domain}"));
         under.into_iter().chain([short.to_owned()])
     });
     at_home.chain(given.iter().map(|name| name.host.clone())).collect()

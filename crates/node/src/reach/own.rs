@@ -1,46 +1,47 @@
 //! The certificate that a node makes for itself, and the authority behind it.
 //!
-//! A browser warns of the certificate until a person installs the authority's. So the authority stays, and the
-//! certificate is made anew when the node's names change or its time runs out. A person who installs the authority should
-//! not have to trust it with the rest of the internet: it can vouch for home names and addresses only, and for
-//! the names that the owner gave the node.
+//! A browser warns of the certificate until a person installs the authority's, or that of the realm. So the authority
+//! stays, and the certificate is made anew when the node's names change or its time runs out.
 
 use crate::data_dir;
+use althing_address::certificates::{
+    AUTHORITY_S, DAY_S, constraints, failed, is_early, is_home, now_s, params,
+};
 use althing_protocol::{Error, Result};
 use rcgen::{
-    BasicConstraints, CertificateParams, CidrSubnet, DnType, ExtendedKeyUsagePurpose,
-    GeneralSubtree, IsCa, Issuer, KeyPair, KeyUsagePurpose, NameConstraints,
-    PKCS_ECDSA_P256_SHA256, SanType,
+    BasicConstraints, CertificateParams, ExtendedKeyUsagePurpose, IsCa, Issuer, KeyPair,
+    KeyUsagePurpose, PKCS_ECDSA_P256_SHA256, SanType,
 };
 use serde::{Deserialize, Serialize};
 use std::fs;
 use std::net::IpAddr;
 use std::path::Path;
-use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 const FORMAT: u32 = 1;
-const DAY_S: u64 = 24 * 3_600;
 /// Browsers refuse certificates that last longer, and those with an Ed25519 key.
 const CERTIFICATE_S: u64 = 397 * DAY_S;
-const AUTHORITY_S: u64 = 20 * 365 * DAY_S;
 /// A certificate with less time left is replaced.
 const SPARE_S: u64 = 30 * DAY_S;
-/// A machine whose clock is behind takes a new certificate too.
-const CLOCK_SLACK_S: u64 = 2 * DAY_S;
 
-/// Domains that nobody can register, which homes use.
-pub(super) const HOME_DOMAINS: [&str; 4] = ["local", "lan", "home.arpa", "internal"];
-/// Addresses that mean something else in every house, and those of this machine.
-const HOME_NETWORKS: [(&str, u8); 8] = [
-    ("10.0.0.0", 8),
-    ("172.16.0.0", 12),
-    ("192.168.0.0", 16),
-    ("169.254.0.0", 16),
-    ("100.64.0.0", 10),
-    ("127.0.0.0", 8),
-    ("fc00::", 7),
-    ("::1", 128),
-];
+/// A certificate for connections.
+#[derive(Clone, PartialEq, Serialize, Deserialize)]
+pub(super) struct Leaf {
+    pub(super) names: Vec<String>,
+    expires_s: u64,
+    /// PEM, like the key.
+    pub(super) certificate: String,
+    pub(super) key: String,
+}
+
+impl Leaf {
+    pub(super) fn fits(&self, names: &[String]) -> bool {
+        self.names == names && is_valid(self.expires_s)
+    }
+}
+
+fn is_valid(expires_s: u64) -> bool {
+    now_s() + SPARE_S < expires_s && !is_early(expires_s, CERTIFICATE_S)
+}
 
 /// `DATA/tls.toml`.
 #[derive(Serialize, Deserialize)]
@@ -70,11 +71,8 @@ impl Own {
     /// The certificate for `names`: the one in `path`, or a new one if that is missing, old, not yet valid or for
     /// other names.
     pub(super) fn load(path: &Path, names: &[String]) -> Result<Self> {
-        let is_valid = |own: &Self| {
-            now_s() + SPARE_S < own.expires_s && !is_early(own.expires_s, CERTIFICATE_S)
-        };
         let kept = match Self::read(path)? {
-            Some(kept) if kept.names == names && is_valid(&kept) => return Ok(kept),
+            Some(kept) if kept.names == names && is_valid(kept.expires_s) => return Ok(kept),
             kept => kept.map(|kept| kept.authority),
         };
         let authority = match kept.filter(|authority| authority.fits(names)) {
@@ -110,6 +108,14 @@ impl Own {
     }
 
     fn make(names: &[String], authority: Authority) -> Result<Self> {
+        let Leaf { names, expires_s, certificate, key } = authority.issue(names)?;
+        Ok(Self { format: FORMAT, names, expires_s, certificate, key, authority })
+    }
+}
+
+impl Authority {
+    /// A new certificate for `names`.
+    pub(super) fn issue(&self, names: &[String]) -> Result<Leaf> {
         let expires_s = now_s() + CERTIFICATE_S;
         let mut params = params("Althing", expires_s);
         params.subject_alt_names = names.iter().map(|name| subject(name)).collect::<Result<_>>()?;
@@ -117,15 +123,20 @@ impl Own {
         params.extended_key_usages = vec![ExtendedKeyUsagePurpose::ServerAuth];
         params.use_authority_key_identifier_extension = true;
         let key = KeyPair::generate_for(&PKCS_ECDSA_P256_SHA256).map_err(failed)?;
-        let signer = KeyPair::from_pem(&authority.key).map_err(failed)?;
-        let issuer = Issuer::new(authority.params()?, signer);
-        let certificate = params.signed_by(&key, &issuer).map_err(failed)?;
-        let (certificate, key) = (certificate.pem(), key.serialize_pem());
-        Ok(Self { format: FORMAT, names: names.to_vec(), expires_s, certificate, key, authority })
+        let issuer = Issuer::new(self.params(), self.key_pair()?);
+        let certificate = params.signed_by(&key, &issuer).map_err(failed)?.pem();
+        Ok(Leaf { names: names.to_vec(), expires_s, certificate, key: key.serialize_pem() })
     }
-}
 
-impl Authority {
+    /// This authority's certificate in PEM, as the authority of the realm signs it.
+    pub(super) fn below(&self, realm: &althing_address::Authority) -> Result<String> {
+        realm.vouch_for(self.params(), &self.key_pair()?)
+    }
+
+    fn key_pair(&self) -> Result<KeyPair> {
+        KeyPair::from_pem(&self.key).map_err(failed)
+    }
+
     fn make(names: &[String]) -> Result<Self> {
         let names = names.iter().filter(|name| !is_home(name)).cloned().collect();
         let key = KeyPair::generate_for(&PKCS_ECDSA_P256_SHA256).map_err(failed)?;
@@ -136,7 +147,7 @@ impl Authority {
         let expires_s = now_s() + AUTHORITY_S;
         let mut made =
             Self { names, expires_s, certificate: String::new(), key: key.serialize_pem() };
-        let certificate = made.params()?.self_signed(key).map_err(failed)?;
+        let certificate = made.params().self_signed(key).map_err(failed)?;
         made.certificate = certificate.pem();
         Ok(made)
     }
@@ -147,42 +158,15 @@ impl Authority {
         now_s() + CERTIFICATE_S < self.expires_s && names.iter().all(may)
     }
 
-    fn params(&self) -> Result<CertificateParams> {
+    fn params(&self) -> CertificateParams {
         // People find it by this name among the authorities that they installed.
         let host = crate::labels::host_name().unwrap_or_else(|| "this house".to_owned());
         let mut params = params(&format!("Althing at {host}"), self.expires_s);
         params.is_ca = IsCa::Ca(BasicConstraints::Constrained(0));
         params.key_usages = vec![KeyUsagePurpose::KeyCertSign];
-        let domains = HOME_DOMAINS.iter().chain(&["localhost"]);
-        let domains = domains.map(|domain| GeneralSubtree::DnsName((*domain).to_owned()));
-        let network =
-            |address, bits| GeneralSubtree::IpAddress(CidrSubnet::from_addr_prefix(address, bits));
-        let networks = home_networks().map(|(address, bits)| network(address, bits));
-        let own = self.names.iter().map(|name| match name.parse::<IpAddr>() {
-            Ok(address) => network(address, if address.is_ipv4() { 32 } else { 128 }),
-            Err(_) => GeneralSubtree::DnsName(name.clone()),
-        });
-        params.name_constraints = Some(NameConstraints {
-            permitted_subtrees: domains.chain(networks).chain(own).collect(),
-            excluded_subtrees: Vec::new(),
-        });
-        Ok(params)
+        params.name_constraints = Some(constraints(&self.names));
+        params
     }
-}
-
-/// Whether a certificate begins in the future, because a clock was ahead. A clock that is not set cannot tell.
-fn is_early(expires_s: u64, lifetime_s: u64) -> bool {
-    now_s() >= althing_realm::CLOCK_US_MIN / 1_000_000
-        && now_s() + lifetime_s + CLOCK_SLACK_S < expires_s
-}
-
-fn params(name: &str, expires_s: u64) -> CertificateParams {
-    let epoch = rcgen::date_time_ymd(1970, 1, 1);
-    let mut params = CertificateParams::default();
-    params.distinguished_name.push(DnType::CommonName, name);
-    params.not_before = epoch + Duration::from_secs(now_s().saturating_sub(CLOCK_SLACK_S));
-    params.not_after = epoch + Duration::from_secs(expires_s);
-    params
 }
 
 fn subject(name: &str) -> Result<SanType> {
@@ -190,36 +174,6 @@ fn subject(name: &str) -> Result<SanType> {
         Ok(address) => SanType::IpAddress(address),
         Err(_) => SanType::DnsName(name.try_into().map_err(failed)?),
     })
-}
-
-/// Whether `name` means a machine at home in every house.
-fn is_home(name: &str) -> bool {
-    if let Ok(address) = name.parse::<IpAddr>() {
-        return home_networks().any(|(network, bits)| is_within(address, network, bits));
-    }
-    let is_under = |domain: &str| name.strip_suffix(domain).is_some_and(|rest| rest.ends_with('.'));
-    name == "localhost" || HOME_DOMAINS.into_iter().any(is_under)
-}
-
-fn home_networks() -> impl Iterator<Item = (IpAddr, u8)> {
-    HOME_NETWORKS.into_iter().filter_map(|(network, bits)| Some((network.parse().ok()?, bits)))
-}
-
-fn is_within(address: IpAddr, network: IpAddr, bits: u8) -> bool {
-    let same_bits = match (address, network) {
-        (IpAddr::V4(a), IpAddr::V4(n)) => (a.to_bits() ^ n.to_bits()).leading_zeros(),
-        (IpAddr::V6(a), IpAddr::V6(n)) => (a.to_bits() ^ n.to_bits()).leading_zeros(),
-        _ => return false,
-    };
-    same_bits >= bits.into()
-}
-
-fn failed(error: impl std::fmt::Display) -> Error {
-    Error::internal(format!("certificate of this node: {error}"))
-}
-
-fn now_s() -> u64 {
-    SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default().as_secs()
 }
 
 #[cfg(test)]
@@ -271,18 +225,5 @@ mod tests {
         assert!(own.expires_s < early.expires_s);
         assert!(own.authority.expires_s < early.authority.expires_s);
         assert_eq!(own.authority.key, early.authority.key);
-    }
-
-    #[test]
-    fn homes() {
-        for home in ["192.168.1.7", "10.1.2.3", "fd00::7", "127.0.0.1", "pi.lan", "a.pi.home.arpa"]
-        {
-            assert!(is_home(home), "{home}");
-        }
-        for public in
-            ["pi", "pi.example.org", "evillan", "lan", "203.0.113.7", "172.32.0.1", "2001:db8::1"]
-        {
-            assert!(!is_home(public), "{public}");
-        }
     }
 }

@@ -1,102 +1,172 @@
-//! Encrypted connections: the certificate in use, and the node's signature of it.
+//! Encrypted connections: the certificates in use, and the node's signature of each.
 
-use super::own::Own;
-use crate::config::Http;
+use super::{own::Own, realm};
+use crate::{config::Http, data_dir};
+use althing_address::{Directory, certificates::is_home};
 use althing_protocol::{CertificateClaim, Error, Result, SecretKey};
 use arc_swap::ArcSwap;
+use parking_lot::Mutex;
 use rustls::ServerConfig;
 use rustls::crypto::{CryptoProvider, ring};
 use rustls::pki_types::pem::PemObject;
 use rustls::pki_types::{CertificateDer, PrivateKeyDer};
+use std::net::IpAddr;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
-use tokio_rustls::TlsAcceptor;
 
 /// How often the node looks whether its certificate is to be replaced.
 const LOOK: Duration = Duration::from_secs(3_600);
 
-/// The certificate of this node.
+/// The certificates of this node.
 pub(crate) struct Tls {
     source: Source,
+    /// The realm as the node knew it last. Its lock lets one renewal run at a time.
+    directory: Mutex<Option<Directory>>,
     current: ArcSwap<Current>,
 }
 
-/// The owner's certificate if `http` names one, or else one in `file` for `names`.
+/// The owner's certificate if `http` names one, or else those in `dir` for `names`.
 struct Source {
     http: Http,
-    file: PathBuf,
+    dir: PathBuf,
     names: Vec<String>,
     node: SecretKey,
 }
 
-/// The certificate in use.
+/// The certificates in use.
 pub(crate) struct Current {
-    pub(crate) acceptor: TlsAcceptor,
+    /// The one for all names of this node: its own, or its owner's.
+    pub(crate) own: Arc<Certified>,
+    /// Those below the authority of the realm.
+    of_realm: Vec<Arc<Certified>>,
+    /// Whether clients may dial an address beyond home that a router passes on to this node.
+    is_forwarded: bool,
+    /// The node's own authority in PEM; none with a certificate of the owner.
+    pub(crate) authority: Option<String>,
+}
+
+/// One certificate, ready for connections.
+pub(crate) struct Certified {
+    pub(crate) config: Arc<ServerConfig>,
     /// In DER.
     pub(crate) certificate: CertificateDer<'static>,
     /// The node's word that the certificate is its own.
     pub(crate) signature: [u8; 64],
-    /// The certificate in PEM that ends a browser's warning; none for one of the owner.
-    pub(crate) authority: Option<String>,
+    /// The names for which it is chosen.
+    names: Vec<String>,
 }
 
 impl Tls {
     pub(super) fn open(
         http: &Http,
-        file: PathBuf,
+        dir: &Path,
         names: Vec<String>,
         node: SecretKey,
     ) -> Result<Self> {
-        let source = Source { http: http.clone(), file, names, node };
-        Ok(Self { current: ArcSwap::from_pointee(source.read()?), source })
+        let source = Source { http: http.clone(), dir: dir.to_owned(), names, node };
+        let current = ArcSwap::from_pointee(source.read(None)?);
+        Ok(Self { source, directory: Mutex::default(), current })
     }
 
     pub(crate) fn current(&self) -> Arc<Current> {
         self.current.load_full()
     }
 
+    /// Takes the certificates for the realm's names and authority. Blocks.
+    pub(super) fn follow(&self, directory: &Directory) {
+        *self.directory.lock() = Some(directory.clone());
+        self.reload();
+    }
+
     /// Takes a new certificate when there is one. Runs until it is dropped.
     pub(super) async fn renew(self: Arc<Self>) {
         loop {
             tokio::time::sleep(LOOK).await;
-            match self.source.read() {
-                Ok(found) if found.certificate == self.current.load().certificate => {}
-                Ok(found) => {
-                    self.current.store(Arc::new(found));
+            self.reload();
+        }
+    }
+
+    fn reload(&self) {
+        let directory = self.directory.lock();
+        match self.source.read(directory.as_ref()) {
+            Ok(found) => {
+                if found.own.certificate != self.current.load().own.certificate {
                     tracing::info!("loaded a new certificate");
                 }
-                Err(error) => tracing::warn!(%error, "keeping the old certificate"),
+                self.current.store(Arc::new(found));
             }
+            Err(error) => tracing::warn!(%error, "keeping the old certificate"),
         }
     }
 }
 
 impl Source {
-    fn read(&self) -> Result<Current> {
-        let Self { http: Http { certificate, certificate_key: key, .. }, file, names, node } = self;
+    fn read(&self, directory: Option<&Directory>) -> Result<Current> {
+        let Self { http: Http { certificate, certificate_key: key, .. }, dir, names, node } = self;
+        let is_forwarded = (self.http.names.0.iter())
+            .any(|name| name.host.parse::<IpAddr>().is_ok() && !is_home(&name.host));
         if !certificate.as_os_str().is_empty() {
             let chain = CertificateDer::pem_file_iter(certificate).and_then(Iterator::collect);
             let chain = chain.map_err(refused(certificate))?;
             let secret = PrivateKeyDer::from_pem_file(key).map_err(refused(key))?;
-            return Current::new(chain, secret, None, node).map_err(refused(certificate));
+            let own = Certified::new(chain, secret, names, node).map_err(refused(certificate))?;
+            return Ok(Current { own, of_realm: Vec::new(), is_forwarded, authority: None });
         }
-        let own = Own::load(file, names)?;
-        let certificates = [&own.certificate, &own.authority.certificate];
-        let chain = certificates.map(|pem| CertificateDer::from_pem_slice(pem.as_bytes()));
-        let chain = chain.into_iter().collect::<Result<_, _>>().map_err(refused(file))?;
-        let secret = PrivateKeyDer::from_pem_slice(own.key.as_bytes()).map_err(refused(file))?;
-        Current::new(chain, secret, Some(own.authority.certificate), node).map_err(refused(file))
+        let file = data_dir::tls(dir);
+        let Own { certificate, key, authority, .. } = Own::load(&file, names)?;
+        let own = self.certified(&file, &(certificate + &authority.certificate), &key, names)?;
+        let mut of_realm = Vec::new();
+        if let Some(directory) = directory {
+            // The realm's authority ends the chain, so that a client whose token names it can recognise it.
+            let above = match &directory.authority {
+                Some(realm) => authority.below(realm)? + realm.certificate(),
+                None => authority.certificate.clone(),
+            };
+            let file = data_dir::tls_of_realm(dir);
+            for leaf in realm::leaves(&file, &authority, names, &directory.names)? {
+                let chain = leaf.certificate + &above;
+                of_realm.push(self.certified(&file, &chain, &leaf.key, &leaf.names)?);
+            }
+        }
+        Ok(Current { own, of_realm, is_forwarded, authority: Some(authority.certificate) })
+    }
+
+    /// `chain` and `key` are PEM from `file`.
+    fn certified(
+        &self,
+        file: &Path,
+        chain: &str,
+        key: &str,
+        names: &[String],
+    ) -> Result<Arc<Certified>> {
+        let chain = CertificateDer::pem_slice_iter(chain.as_bytes()).collect::<Result<_, _>>();
+        let secret = PrivateKeyDer::from_pem_slice(key.as_bytes()).map_err(refused(file))?;
+        Certified::new(chain.map_err(refused(file))?, secret, names, &self.node)
+            .map_err(refused(file))
     }
 }
 
 impl Current {
+    /// The certificate for a client that has asked for `name`. A client that dials an address asks for none, and then the
+    /// `local` address of its connection counts.
+    pub(crate) fn choose(&self, name: Option<&str>, local: IpAddr) -> &Arc<Certified> {
+        let wanted = match name {
+            Some(name) => name.to_ascii_lowercase(),
+            None if self.is_forwarded => return &self.own,
+            None => local.to_string(),
+        };
+        self.of_realm.iter().find(|it| it.names.contains(&wanted)).unwrap_or(&self.own)
+    }
+}
+
+impl Certified {
     fn new(
         chain: Vec<CertificateDer<'static>>,
         secret: PrivateKeyDer<'static>,
-        authority: Option<String>,
+        names: &[String],
         node: &SecretKey,
-    ) -> Result<Self, rustls::Error> {
+    ) -> Result<Arc<Self>, rustls::Error> {
         let certificate = chain.first().cloned().ok_or(rustls::Error::NoCertificatesPresented)?;
         #[expect(
             deprecated,
@@ -109,8 +179,8 @@ impl Current {
             .with_single_cert(chain, secret)?;
         config.alpn_protocols = vec![b"h2".to_vec(), b"http/1.1".to_vec()];
         let signature = CertificateClaim(&certificate).sign(node);
-        let acceptor = TlsAcceptor::from(Arc::new(config));
-        Ok(Self { acceptor, certificate, signature, authority })
+        let (config, names) = (Arc::new(config), names.to_vec());
+        Ok(Arc::new(Self { config, certificate, signature, names }))
     }
 }
 

@@ -46,7 +46,7 @@ impl Validity {
         let file = data_dir::tls(dir);
         if !http.certificate.as_os_str().is_empty() {
             let node = Keystore::open(dir)?.load(data_dir::NODE_KEY)?;
-            return Tls::open(http, file, Vec::new(), node)?.validity().map(Some);
+            return Tls::open(http, dir, Vec::new(), node)?.validity().map(Some);
         }
         let Some(own) = Own::read(&file)? else { return Ok(None) };
         let certificate = CertificateDer::from_pem_slice(own.certificate.as_bytes());
@@ -57,7 +57,7 @@ impl Validity {
 
 impl Tls {
     pub(crate) fn validity(&self) -> Result<Validity> {
-        Validity::of(&self.current().certificate)
+        Validity::of(&self.current().own.certificate)
     }
 }
 

@@ -1,10 +1,12 @@
 //! One connection from its first byte on: plain or encrypted.
 
-use crate::reach::{Tls, Way};
+use crate::reach::{Certified, Tls, Way};
+use rustls::server::Acceptor;
 use std::io;
 use std::net::SocketAddr;
+use std::sync::Arc;
 use tokio::net::TcpStream;
-use tokio_rustls::server::TlsStream;
+use tokio_rustls::{LazyConfigAcceptor, server::TlsStream};
 use tokio_util::either::Either;
 
 /// How a client begins TLS. No HTTP begins so.
@@ -13,19 +15,30 @@ const HANDSHAKE: u8 = 0x16;
 /// The connection under HTTP.
 pub(super) type Stream = Either<TcpStream, TlsStream<TcpStream>>;
 
+/// A connection that has begun.
+pub(super) struct Opened {
+    pub(super) stream: Stream,
+    pub(super) way: Way,
+    /// The certificate that the client has seen.
+    pub(super) shown: Option<Arc<Certified>>,
+}
+
 /// Shakes hands if the client wants it.
 ///
 /// # Errors
 /// When the network or the handshake fails.
-pub(super) async fn open(stream: TcpStream, tls: Option<&Tls>) -> io::Result<(Stream, Way)> {
+pub(super) async fn open(stream: TcpStream, tls: Option<&Tls>) -> io::Result<Opened> {
     let way = way(&stream)?;
-    let Some(tls) = tls else { return Ok((Either::Left(stream), way)) };
+    let plain = |stream| Ok(Opened { stream: Either::Left(stream), way, shown: None });
+    let Some(tls) = tls else { return plain(stream) };
     let mut first = [0];
     if stream.peek(&mut first).await? == 0 || first != [HANDSHAKE] {
-        return Ok((Either::Left(stream), way));
+        return plain(stream);
     }
-    let stream = tls.current().acceptor.accept(stream).await?;
-    Ok((Either::Right(stream), Way { is_encrypted: true, ..way }))
+    let handshake = LazyConfigAcceptor::new(Acceptor::default(), stream).await?;
+    let shown = Arc::clone(tls.current().choose(handshake.client_hello().server_name(), way.local));
+    let stream = Either::Right(handshake.into_stream(Arc::clone(&shown.config)).await?);
+    Ok(Opened { stream, way: Way { is_encrypted: true, ..way }, shown: Some(shown) })
 }
 
 /// Where a plain connection comes from. A machine reaches each of its own addresses from that address.

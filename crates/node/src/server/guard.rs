@@ -4,77 +4,129 @@
 //! ours; and a name that somebody else lets resolve to this machine (rebinding) is not a Host of ours.
 
 use super::refusal::Refusal;
-use super::{board, identity, own_pages, page, push};
+use super::{board, cross_origin, identity, own_pages, page, push};
 use crate::host::Host;
-use crate::reach::{Reach, Way};
+use crate::reach::{Reach, Way, split};
+use althing_address::{Directory, Names};
 use althing_operations::Caller;
 use althing_protocol::{Error, Result};
 use axum::extract::{Request, State};
-use axum::http::{HeaderMap, HeaderName, HeaderValue, StatusCode, header};
+use axum::http::{HeaderMap, HeaderName, HeaderValue, Method, StatusCode, header};
 use axum::middleware::Next;
-use axum::response::{IntoResponse, Response};
+use axum::response::{IntoResponse, Redirect, Response};
 use std::sync::Arc;
 
-/// Served without a token, beside the page's assets and what a ticket opens: the page, whether the process
+/// Served without a token, beside the files of pages and what a ticket opens: whether the process
 /// lives and takes requests, and what shows that this node is the right one. Only a hub's `/push` besides.
 const OPEN_PATHS: [&str; 5] =
-    ["/", "/healthz", "/readyz", identity::IDENTITY, identity::CERTIFICATE];
+    ["/healthz", "/readyz", identity::IDENTITY, identity::CERTIFICATE, identity::AUTHORITY];
 const GRPC: &str = "application/grpc";
+
+/// The way on for a request that is not refused.
+enum Admission {
+    /// To its route, with a caller unless the route is open.
+    Enters(Option<Caller>),
+    /// The guard has the answer.
+    Answered(Response),
+}
 
 pub(super) async fn watch(
     State(host): State<Arc<Host>>,
     mut request: Request,
     next: Next,
 ) -> Response {
+    let Some(way) = request.extensions().get::<Way>().copied() else {
+        return Refusal::from(Error::internal("request: its connection is unknown"))
+            .into_response();
+    };
     let is_grpc = request
         .headers()
         .get(header::CONTENT_TYPE)
         .is_some_and(|kind| kind.as_bytes().starts_with(GRPC.as_bytes()));
-    let mut response = match admit(&host, &request) {
-        Ok(caller) => {
+    let directory = host.features.address.directory();
+    let member = cross_origin::member(request.headers(), &directory, &way);
+    let mut response = match admit(&host, &directory, &request, &way, member.is_some()) {
+        Ok(Admission::Enters(caller)) => {
             if let Some(caller) = caller {
                 request.extensions_mut().insert(caller);
             }
             next.run(request).await
         }
+        Ok(Admission::Answered(response)) => response,
         Err(refusal) if is_grpc => althing_rpc::to_status(&refusal.error).into_http(),
         Err(refusal) => refusal.into_response(),
     };
     let headers = response.headers_mut();
+    if let Some(origin) = member {
+        cross_origin::allow(headers, origin);
+    }
     headers.insert(header::X_CONTENT_TYPE_OPTIONS, HeaderValue::from_static("nosniff"));
     headers.entry(header::CACHE_CONTROL).or_insert(HeaderValue::from_static("no-store"));
     response
 }
 
-fn admit(host: &Host, request: &Request) -> Result<Option<Caller>, Refusal> {
-    let way = request.extensions().get::<Way>();
-    let way = way.ok_or_else(|| Error::internal("request: its connection is unknown"))?;
+fn admit(
+    host: &Host,
+    directory: &Directory,
+    request: &Request,
+    way: &Way,
+    is_from_member: bool,
+) -> Result<Admission, Refusal> {
     let path = request.uri().path();
     // A push has no secret, and its signature names the realm. So any name of this machine will do.
     if path == althing_spokes::PUSH {
         push::hub(host)?;
         check_origin(request.headers(), &host.reach, way)?;
-        return Ok(None);
+        return Ok(Admission::Enters(None));
     }
     let authority = request.uri().authority().map(|authority| authority.as_str());
-    check_host(request.headers(), authority, &host.reach, way)?;
+    // Only a node on the network follows the names of its realm.
+    let names = host.reach.address.as_ref().map(|_| &directory.names);
+    check_host(request.headers(), authority, (&host.reach, names), way)?;
+    if let Some(address) = encrypted_address(request, names, way) {
+        return Ok(Admission::Answered(Redirect::temporary(&address).into_response()));
+    }
     check_encrypted(&host.reach, way)?;
-    check_origin(request.headers(), &host.reach, way)?;
-    let is_open =
-        [page::ASSETS, board::PAGES, own_pages::PAGES].iter().any(|open| path.starts_with(open));
-    if (is_open || path == "/") && !host.settings.has_page() {
+    if !is_from_member {
+        check_origin(request.headers(), &host.reach, way)?;
+    } else if let Some(permission) = cross_origin::preflight(request) {
+        return Ok(Admission::Answered(permission));
+    }
+    let is_of_page = ["/", page::WORKER, page::MANIFEST].contains(&path)
+        || [page::ASSETS, board::PAGES, own_pages::PAGES].iter().any(|open| path.starts_with(open));
+    if is_of_page && !host.settings.has_page() {
         return Err(Error::not_found(
             "page: this node serves none; open the page of another node, or remove `enabled = false` from \
              [plugins.dashboard] of its configuration",
         )
         .into());
     }
-    if is_open || OPEN_PATHS.contains(&path) {
-        return Ok(None);
+    if is_of_page || OPEN_PATHS.contains(&path) {
+        return Ok(Admission::Enters(None));
     }
     let token = bearer(request.headers());
     let refused = || Refusal::with_status(unknown_token(token), StatusCode::UNAUTHORIZED);
-    token.and_then(|token| host.authenticate(token)).map(Some).ok_or_else(refused)
+    let caller = token.and_then(|token| host.authenticate(token)).ok_or_else(refused)?;
+    Ok(Admission::Enters(Some(caller)))
+}
+
+/// Where to send a person who has typed the address of a page without `https://`. A program gets the refusal that
+/// explains itself, and so does a request with a token.
+fn encrypted_address(request: &Request, names: Option<&Names>, way: &Way) -> Option<String> {
+    let (headers, uri) = (request.headers(), request.uri());
+    let host = headers.get(header::HOST)?.to_str().ok()?;
+    let is_visit = request.method() == Method::GET
+        && (uri.path() == "/" || uri.path().starts_with(own_pages::PAGES))
+        && !headers.contains_key(header::AUTHORIZATION);
+    // Also on this machine, a page at the realm's name works only if it is encrypted.
+    let needs_encryption = !way.is_encrypted && (!way.is_from_here || is_realm(host, names));
+    let path = uri.path_and_query().filter(|_| is_visit && needs_encryption)?;
+    Some(format!("https://{host}{path}"))
+}
+
+/// Whether `host`, as a request has it, is the realm.
+fn is_realm(host: &str, names: Option<&Names>) -> bool {
+    names.zip(split(host, 443)).is_some_and(|(names, (host, _))| names.has(&host))
 }
 
 /// Others on the network may have read a request in the clear. So it is refused, even if it is right.
@@ -114,7 +166,7 @@ fn bearer(headers: &HeaderMap) -> Option<&str> {
 fn check_host(
     headers: &HeaderMap,
     authority: Option<&str>,
-    reach: &Reach,
+    (reach, names): (&Reach, Option<&Names>),
     way: &Way,
 ) -> Result<()> {
     let host = only(headers, header::HOST)?;
@@ -123,7 +175,8 @@ fn check_host(
             "host: missing; send the header `host` with this node's address",
         ));
     }
-    match authority.into_iter().chain(host).find(|host| !reach.is_own(host, way)) {
+    let is_ours = |host: &str| reach.is_own(host, way) || is_realm(host, names);
+    match authority.into_iter().chain(host).find(|host| !is_ours(host)) {
         Some(foreign) => Err(Error::denied(format!(
             "host {foreign:?}: is not this node; use {}, or add the name to http.names of the node",
             reach.url(way)
@@ -175,7 +228,7 @@ mod tests {
     fn host_and_authority_must_both_be_ours() {
         let own = "127.0.0.1:3000";
         let check = |headers: &HeaderMap, authority: Option<&str>| {
-            check_host(headers, authority, &reach(3000), &way("127.0.0.1", false))
+            check_host(headers, authority, (&reach(3000), None), &way("127.0.0.1", false))
         };
         let foreign = headers(&[(header::HOST, "evil.example:3000")]);
         assert!(check(&foreign, None).is_err());
@@ -194,6 +247,29 @@ mod tests {
         assert!(check_encrypted(&reach(3000), &from_elsewhere).is_err());
         let encrypted = Way { is_encrypted: true, ..from_elsewhere };
         assert!(check_encrypted(&reach(3000), &encrypted).is_ok());
+    }
+
+    #[test]
+    fn a_person_who_leaves_out_https_is_sent_there() {
+        let (from_here, names) = (way("192.168.1.4", false), Names::default());
+        let from_elsewhere = Way { is_from_here: false, ..from_here };
+        let visit = |host: &str, path: &str| Request::get(path).header(header::HOST, host);
+        let sent = |request: axum::http::request::Builder, way: &Way| {
+            encrypted_address(&request.body(Default::default()).unwrap(), Some(&names), way)
+        };
+        let own = "192.168.1.4:3000";
+        assert_eq!(
+            sent(visit(own, "/?a"), &from_elsewhere).unwrap(),
+            "https://192.168.1.4:3000/?a"
+        );
+        assert_eq!(
+            sent(visit("home.local:3000", "/"), &from_here).unwrap(),
+            "https://home.local:3000/"
+        );
+        assert_eq!(sent(visit(own, "/"), &from_here), None);
+        assert_eq!(sent(visit(own, "/v1/identity"), &from_elsewhere), None);
+        let with_token = visit(own, "/").header(header::AUTHORIZATION, "Bearer abc");
+        assert_eq!(sent(with_token, &from_elsewhere), None);
     }
 
     #[test]

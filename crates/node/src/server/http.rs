@@ -38,6 +38,8 @@ pub(crate) fn routes(host: Arc<Host>) -> Router<Arc<Host>> {
         .route_layer(from_fn_with_state(host, add_index_header));
     Router::new()
         .route("/", get(page::file))
+        .route(page::WORKER, get(page::file))
+        .route(page::MANIFEST, get(page::file))
         .route("/assets/{*file}", get(page::file))
         .route("/pages/{*file}", get(own_pages::file))
         .route("/v1/call", post(call))
@@ -57,6 +59,7 @@ pub(crate) fn routes(host: Arc<Host>) -> Router<Arc<Host>> {
         .method_not_allowed_fallback(wrong_method)
         .route(identity::IDENTITY, get(identity::identity))
         .route(identity::CERTIFICATE, get(identity::certificate))
+        .route(identity::AUTHORITY, get(identity::authority))
         .route(althing_spokes::PUSH, get(push::greet).post(push::push))
         .route("/v1/capsules/{*path}", any(capsules::serve))
         .route("/v1/genesis", get(source::genesis))

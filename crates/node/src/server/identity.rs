@@ -2,11 +2,13 @@
 
 use super::refusal::Reply;
 use crate::host::Host;
+use crate::reach::{Certified, Way};
+use althing_address::Authority;
 use althing_protocol::Error;
-use axum::Json;
 use axum::extract::State;
 use axum::http::header;
 use axum::response::{IntoResponse, Response};
+use axum::{Extension, Json};
 use data_encoding::{BASE64, HEXLOWER};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
@@ -15,8 +17,16 @@ use std::sync::Arc;
 
 /// The node's word that its certificate is its own.
 pub(super) const IDENTITY: &str = "/v1/identity";
-/// The certificate that ends the warning of a browser.
+/// The certificate that vouches for this node alone.
 pub(super) const CERTIFICATE: &str = "/v1/certificate";
+/// The certificate that vouches for all members.
+pub(super) const AUTHORITY: &str = "/v1/authority";
+/// Released command lines read no more than 4 KiB of an identity.
+const MEMBERS_MAX: usize = 12;
+
+/// The certificate of a request's connection. None if it is not encrypted.
+#[derive(Clone)]
+pub(super) struct Shown(pub(super) Option<Arc<Certified>>);
 
 /// The answer of `GET /v1/identity`. A node without TLS leaves out the facts of its certificate.
 #[derive(Debug, Default, Serialize, Deserialize)]
@@ -37,21 +47,68 @@ pub struct Identity {
     /// Whether the node made the certificate.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub is_self_made: Option<bool>,
+    /// The address of the whole realm.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub realm_url: Option<String>,
+    /// The value by which a token names the realm's authority, if there is one.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub authority_id: Option<String>,
+    /// The members that listen on the network, voters first.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub members: Vec<IdentityMember>,
 }
 
-pub(super) async fn identity(State(host): State<Arc<Host>>) -> Json<Value> {
+/// A member that a client can move to.
+#[derive(Debug, Serialize, Deserialize)]
+pub struct IdentityMember {
+    /// Its public key.
+    pub node: String,
+    /// Its address.
+    pub url: String,
+}
+
+pub(super) async fn identity(
+    State(host): State<Arc<Host>>,
+    Extension(way): Extension<Way>,
+    Extension(Shown(shown)): Extension<Shown>,
+) -> Json<Value> {
     let tls = host.reach.tls.as_ref().map(|tls| tls.current());
-    let told = Identity {
+    let shown = shown.or_else(|| Some(Arc::clone(tls.as_ref()?.choose(None, way.local))));
+    let mut told = Identity {
         realm: host.realm.id().to_string(),
         node: host.node.to_string(),
         url: host.reach.address.as_ref().map(|address| format!("https://{address}")),
-        certificate_sha256: tls
-            .as_ref()
+        certificate_sha256: (shown.as_ref())
             .map(|it| HEXLOWER.encode(&Sha256::digest(&it.certificate))),
-        signature: tls.as_ref().map(|it| BASE64.encode(&it.signature)),
+        signature: shown.map(|it| BASE64.encode(&it.signature)),
         is_self_made: tls.map(|it| it.authority.is_some()),
+        ..Identity::default()
     };
+    if told.url.is_some() {
+        let directory = host.features.address.directory();
+        let members = directory.members.iter().take(MEMBERS_MAX);
+        let members = members.map(|it| IdentityMember { node: it.key.to_string(), url: it.url() });
+        told.members = members.collect();
+        told.realm_url = host.features.address.url();
+        let id = directory.authority.as_ref().and_then(Authority::id);
+        told.authority_id = id.map(|id| id.to_string());
+    }
     Json(json!(told))
+}
+
+pub(super) async fn authority(State(host): State<Arc<Host>>) -> Reply<Response> {
+    let address = &host.features.address;
+    let directory = match address.directory() {
+        known if known.authority.is_some() && host.reach.address.is_some() => known,
+        _ => address.settled().await?,
+    };
+    let authority = directory.authority.as_ref().ok_or_else(|| {
+        Error::not_found(
+            "authority: the realm has none; the first member that listens on the network makes it, unless it \
+             uses its owner's certificate",
+        )
+    })?;
+    Ok(download(authority.certificate().to_owned()))
 }
 
 pub(super) async fn certificate(State(host): State<Arc<Host>>) -> Reply<Response> {
@@ -61,9 +118,13 @@ pub(super) async fn certificate(State(host): State<Arc<Host>>) -> Reply<Response
             "certificate: this node has not made one; it uses its owner's certificate, or needs none",
         )
     })?;
+    Ok(download(authority))
+}
+
+fn download(certificate: String) -> Response {
     let headers = [
         (header::CONTENT_TYPE, "application/x-x509-ca-cert"),
         (header::CONTENT_DISPOSITION, "attachment; filename=\"althing.crt\""),
     ];
-    Ok((headers, authority).into_response())
+    (headers, certificate).into_response()
 }

@@ -4,6 +4,7 @@ mod admitted;
 pub(crate) mod board;
 mod capsules;
 mod connection;
+mod cross_origin;
 mod events;
 mod grpc;
 mod guard;
@@ -144,7 +145,7 @@ async fn serve(host: &Host, router: Router, stream: TcpStream, watcher: Watcher)
     let head_timeout = Duration::from_millis(host.settings.http.head_timeout_ms);
     let until = Instant::now() + head_timeout;
     let opened = timeout_at(until, connection::open(stream, host.reach.tls.as_deref())).await;
-    let (stream, way) = match opened {
+    let connection::Opened { stream, way, shown } = match opened {
         Ok(Ok(opened)) => opened,
         Ok(Err(error)) => return tracing::debug!(%error, "connection did not begin"),
         Err(_) => return,
@@ -155,6 +156,9 @@ async fn serve(host: &Host, router: Router, stream: TcpStream, watcher: Watcher)
         noted.store(true, Ordering::Relaxed);
         // The guard needs to know how the request came.
         request.extensions_mut().insert(way);
+        if request.uri().path() == identity::IDENTITY {
+            request.extensions_mut().insert(identity::Shown(shown.clone()));
+        }
         request
     };
     let service = TowerToHyperService::new(MapRequest::new(router, note));

@@ -4,12 +4,20 @@
 //! like every other client, with the token that a person gave this browser.
 
 use super::refusal::Reply;
+use crate::host::Host;
+use althing_address::Member;
 use althing_protocol::Error;
+use axum::extract::State;
 use axum::http::{HeaderMap, HeaderName, StatusCode, Uri, header};
 use axum::response::{IntoResponse, Response};
+use std::sync::Arc;
 
 /// Where the files are that the page loads.
 pub(super) const ASSETS: &str = "/assets/";
+/// The service worker, which opens the page while its machine is dead. It controls only the paths beside and below it.
+pub(super) const WORKER: &str = "/sw.js";
+/// Describes the icon on a phone's home screen.
+pub(super) const MANIFEST: &str = "/manifest.webmanifest";
 
 /// A file of the page.
 struct File {
@@ -24,7 +32,8 @@ const FILES: &[File] = include!(concat!(env!("OUT_DIR"), "/site.rs"));
 
 /// Scripts, styles, requests and frames of this origin only, and no page around this one.
 const POLICY: &str = "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self' data:; \
-    connect-src 'self'; font-src 'self'; frame-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'";
+    font-src 'self'; frame-src 'self'; worker-src 'self'; manifest-src 'self'; base-uri 'none'; form-action 'none'; \
+    frame-ancestors 'none'; connect-src 'self'";
 
 /// Headers of every file.
 pub(super) const HEADERS: [(HeaderName, &str); 5] = [
@@ -35,26 +44,45 @@ pub(super) const HEADERS: [(HeaderName, &str); 5] = [
     (header::VARY, "accept-encoding"),
 ];
 
-pub(super) async fn file(uri: Uri, asked: HeaderMap) -> Reply<Response> {
+pub(super) async fn file(
+    State(host): State<Arc<Host>>,
+    uri: Uri,
+    asked: HeaderMap,
+) -> Reply<Response> {
     let path = uri.path();
     let file = FILES.iter().find(|file| file.path == path).ok_or_else(|| {
         Error::not_found(format!("path {path:?}: is not a file of the page; reload the page"))
     })?;
-    Ok(file.answer(&asked))
+    Ok(file.answer(&asked, &policy(&host)))
+}
+
+/// The page may also send its requests to the other members.
+fn policy(host: &Host) -> String {
+    if host.reach.address.is_none() {
+        return POLICY.to_owned();
+    }
+    let address = &host.features.address;
+    let directory = address.directory();
+    let urls = directory.members.iter().map(Member::url).chain(address.url());
+    // A policy has no way to name an address of IPv6.
+    urls.filter(|url| !url.contains('[')).fold(POLICY.to_owned(), |policy, url| policy + " " + &url)
 }
 
 impl File {
-    fn answer(&self, asked: &HeaderMap) -> Response {
+    fn answer(&self, asked: &HeaderMap, policy: &str) -> Response {
+        // A browser that keeps the page may keep its policy too.
+        let hash = blake3::Hasher::new().update(self.bytes).update(policy.as_bytes()).finalize();
         // Weak: the compressed bytes are others.
-        let tag = format!("W/\"{}\"", &blake3::hash(self.bytes).to_hex()[..16]);
+        let tag = format!("W/\"{}\"", &hash.to_hex()[..16]);
         let keep = if self.is_hashed { "public, max-age=31536000, immutable" } else { "no-cache" };
         let own = [
             (header::CONTENT_TYPE, kind_of(self.path)),
             (header::CACHE_CONTROL, keep),
             (header::ETAG, tag.as_str()),
+            (header::CONTENT_SECURITY_POLICY, policy),
         ];
         if values(asked, header::IF_NONE_MATCH).any(|known| known == tag || known == "*") {
-            return (StatusCode::NOT_MODIFIED, HEADERS, own).into_response();
+            return (StatusCode::NOT_MODIFIED, HEADERS, own, ()).into_response();
         }
         let gzip = self.gzip.filter(|_| takes_gzip(asked));
         let encoding = gzip.map(|_| [(header::CONTENT_ENCODING, "gzip")]);
@@ -118,18 +146,22 @@ mod tests {
     #[test]
     fn a_hashed_file_is_kept_and_the_page_is_asked_for_again() {
         let file = |path, is_hashed| File { path, bytes: b"x", gzip: Some(b"z"), is_hashed };
-        let script = file("/assets/a-1.js", true).answer(&HeaderMap::new());
+        let script = file("/assets/a-1.js", true).answer(&HeaderMap::new(), POLICY);
         assert!(
             script.headers()[header::CACHE_CONTROL].to_str().is_ok_and(|v| v.contains("immutable"))
         );
         assert_eq!(script.headers()[header::CONTENT_TYPE], "text/javascript; charset=utf-8");
-        let page = file("/", false).answer(&asking(header::ACCEPT_ENCODING, "gzip"));
+        let page = file("/", false).answer(&asking(header::ACCEPT_ENCODING, "gzip"), POLICY);
         assert_eq!(page.headers()[header::CACHE_CONTROL], "no-cache");
         assert_eq!(page.headers()[header::CONTENT_ENCODING], "gzip");
         let mut again = HeaderMap::new();
         again.insert(header::IF_NONE_MATCH, page.headers()[header::ETAG].clone());
-        let known = file("/", false).answer(&again);
+        let known = file("/", false).answer(&again, POLICY);
         assert_eq!(known.status(), StatusCode::NOT_MODIFIED);
         assert!(!known.headers().contains_key(header::CONTENT_ENCODING));
+        // A browser takes the policy from this answer too.
+        let any = asking(header::IF_NONE_MATCH, "*");
+        let known = file("/", false).answer(&any, "with members");
+        assert_eq!(known.headers()[header::CONTENT_SECURITY_POLICY], "with members");
     }
 }

@@ -5,7 +5,7 @@ use crate::host::Host;
 use crate::reach::Way;
 use althing_operations::Caller;
 use althing_protocol::{Error, Result};
-use althing_s3::{Gate, Hosts, Service, Work};
+use althing_s3::{Gate, Hosts, IsName, Service, Work};
 use axum::body::{Body, HttpBody};
 use axum::extract::{Request, State};
 use axum::response::Response;
@@ -17,7 +17,10 @@ use tokio::net::TcpListener;
 /// Serves until the node stops.
 pub(super) async fn run(listener: TcpListener, host: &Arc<Host>) {
     let domains = host.settings.s3.domains.0.iter().map(|domain| domain.host.clone()).collect();
-    let hosts = Hosts { domains, names: host.reach.names.iter().cloned().collect() };
+    let address = Arc::clone(&host.features.address);
+    let is_realm: IsName = Arc::new(move |name| address.directory().names.has(name));
+    let names = host.reach.names.iter().cloned().collect();
+    let hosts = Hosts { domains, names, is_realm: Some(is_realm) };
     let service =
         Service::new(Arc::clone(&host.features.capsules), Arc::<Host>::clone(host), hosts);
     let router = Router::new().fallback(answer).with_state(service.clone());

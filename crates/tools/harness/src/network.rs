@@ -106,6 +106,11 @@ impl Network {
         ip(&format!("link set {} down", self.end(place))).unwrap();
     }
 
+    /// Plugs it in again.
+    pub fn plug_in(&self, place: usize) {
+        ip(&format!("link set {} up", self.end(place))).unwrap();
+    }
+
     /// Nothing that one sends reaches the other. The other way is open.
     pub fn silence(&self, from: usize, to: usize) {
         let (space, to) = (self.space(from), address(to));
@@ -116,7 +121,7 @@ impl Network {
     /// Puts everything back.
     pub fn mend(&self) {
         for place in 0..self.count {
-            ip(&format!("link set {} up", self.end(place))).unwrap();
+            self.plug_in(place);
             ip(&format!("-n {} neigh flush dev {CABLE} nud permanent", self.space(place))).unwrap();
         }
     }

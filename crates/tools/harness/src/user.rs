@@ -63,6 +63,10 @@ impl User {
                 .env("ALTHING_NODE_BACKGROUND_NICENESS", "0")
                 .env("ALTHING_AI_OCR_NICENESS", "0");
         }
+        // No test may claim a name on the network of the machine that runs it.
+        if self.binary == present_binary() {
+            command.env("ALTHING_HTTP_ANNOUNCE", "false");
+        }
         command
             .args(args)
             .env("HOME", self.home.path())

@@ -14,7 +14,8 @@ const ASK_AGAIN: Duration = Duration::from_secs(1);
 /// Print each change of a key, or of all keys with a prefix, until Ctrl-C
 #[derive(Debug, clap::Args)]
 #[command(after_help = "\
-If the node stops, the command waits until it is back, and misses nothing.
+If the node stops, the command goes on at another member that its token leads to, or waits until
+the node is back. It misses nothing.
 
 Examples:
   althing kv watch /notes/first
@@ -70,13 +71,20 @@ enum Node {
 /// Prints changes until the connection ends. The outer error is one of printing.
 async fn follow(context: &Context, watch: &mut Watch, node: &mut Node) -> Result<Result<()>, Stop> {
     let asked = watch.from;
-    let opened = async { context.remote().await?.client.watch(watch).await };
-    let mut changes = match opened.await {
-        Ok(changes) => changes,
+    let opened = async {
+        let client = context.remote().await?.client;
+        Ok((client.watch(watch).await?, client.endpoint().url.clone()))
+    };
+    let (mut changes, url) = match opened.await {
+        Ok(opened) => opened,
         Err(error) => return Ok(Err(error)),
     };
     if *node == Node::Away {
-        eprintln!("the node is back");
+        // Among several members, another one may have answered.
+        match url.starts_with("https://") {
+            true => eprintln!("going on at {url}"),
+            false => eprintln!("the node is back"),
+        }
     }
     if asked > 0 && watch.from > asked {
         eprintln!(

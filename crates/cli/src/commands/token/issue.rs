@@ -13,6 +13,7 @@ use crate::{
     values,
 };
 use althing_client::{Endpoint, Token, generate};
+use althing_node::api::address::{ADDRESS_SHOW, AddressShown};
 use althing_node::outputs::members::MemberShown;
 use althing_operations::{api::ROLE_ADD, presets, sys::RoleInput, text::shell_word};
 use althing_protocol::{AccessToken, Contact, RealmId, TokenRole, check_address, limits, v1};
@@ -23,13 +24,15 @@ pub(super) struct Issued {
     pub(super) key: String,
     /// The address that opens the page signed in, if other machines reach a node.
     pub(super) page: Option<String>,
+    /// The endpoint for clients of S3 on other machines.
+    pub(super) s3_url: Option<String>,
     pub(super) notes: Vec<String>,
 }
 
 /// The nodes that a token names.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Names {
-    /// Every node that other machines reach.
+    /// Every node that other machines reach, and the realm itself.
     Nodes,
     /// Those of them whose signatures count.
     Voters,
@@ -40,11 +43,16 @@ pub(super) enum Names {
 /// # Errors
 /// `denied` without the grants for giving roles and grants.
 pub(super) async fn issue(remote: &Remote, args: &New, names: Names) -> Result<Issued> {
-    let (realm, nodes) = nodes(remote, names).await?;
+    let address = remote.send_if_offered(ADDRESS_SHOW).await?.unwrap_or_default();
+    let (realm, mut nodes) = nodes(remote, names).await?;
+    let url = address.url.clone().or_else(|| Some(format!("https://{}", nodes.first()?.address)));
+    if let Some(whole) = contact_of_realm(&address).filter(|_| names == Names::Nodes) {
+        nodes.truncate(limits::ACCESS_CONTACTS_MAX - 1);
+        nodes.push(whole);
+    }
     let random = generate()?.seed();
     let token = AccessToken::new(&random, realm, nodes);
     let key = AccessToken::key_of(token.secret()).public().to_string();
-    let url = token.nodes().first().map(|node| format!("https://{}", node.address));
     let endpoint = url.map(|url| Endpoint::new(&url, Token::new(token.secret())));
     let page = endpoint.as_ref().map(page::address).transpose()?;
     if args.qr && page.is_none() {
@@ -56,7 +64,7 @@ pub(super) async fn issue(remote: &Remote, args: &New, names: Names) -> Result<I
     let name = RoleInput { role: TokenRole::Name(&args.name).role(), key: key.clone() };
     remote.send(ROLE_ADD, &name).await?;
     match allow(remote, args, &key).await {
-        Ok(notes) => Ok(Issued { token, key, page, notes }),
+        Ok(notes) => Ok(Issued { token, key, page, s3_url: address.s3_url, notes }),
         Err(error) => {
             end(remote, &key).await?;
             Err(error)
@@ -127,6 +135,12 @@ pub(super) async fn end(remote: &Remote, key: &str) -> Result<Vec<String>> {
         rights::submit(remote, &[removal]).await?;
     }
     Ok(notes)
+}
+
+/// Leads to the members that join later: the realm's address, with its authority in the place of a key.
+fn contact_of_realm(shown: &AddressShown) -> Option<Contact> {
+    let address = shown.url.as_ref()?.strip_prefix("https://")?.to_owned();
+    Some(Contact { address, key: shown.authority_id.as_ref()?.parse().ok()? })
 }
 
 /// The realm, and the nodes that clients on other machines reach, voters first.

@@ -24,12 +24,13 @@ pub(super) async fn new(remote: &Remote, args: &New) -> Outcome {
     let file = args.out.as_ref().map(|path| path.display().to_string());
     let output = json!({
         "name": args.name, "key": issued.key, "access_key": issued.key, "secret_key": secret,
-        "file": file, "notes": issued.notes,
+        "file": file, "endpoint": issued.s3_url, "notes": issued.notes,
     });
     remote.out.show(&output, || {
         let mut lines = vec![format!("access key {}", issued.key)];
         lines.extend(secret.map(|secret| format!("secret key {secret}")));
         lines.extend(file.iter().map(|file| format!("its credentials are in {file}")));
+        lines.extend(issued.s3_url.iter().map(|url| format!("endpoint {url}")));
         lines.extend(issued.notes.iter().cloned());
         lines.join("\n")
     })

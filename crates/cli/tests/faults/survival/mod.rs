@@ -1,5 +1,6 @@
 //! Any one machine may die: the house says so only if it is true, and its advice loses nothing.
 
+mod address;
 mod advice;
 mod clocks;
 mod houses;

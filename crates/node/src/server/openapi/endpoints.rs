@@ -2,7 +2,7 @@
 
 use super::{Object, capsules, refusals, schemas, shared};
 use crate::server::http::{CallRequest, SubmitRequest};
-use crate::server::identity::{CERTIFICATE, IDENTITY};
+use crate::server::identity::{AUTHORITY, CERTIFICATE, IDENTITY};
 use althing_operations::input_schema;
 use serde_json::{Value, json};
 
@@ -15,6 +15,7 @@ pub(super) fn paths() -> Object {
         ("/v1/openapi.json", json!({ "get": document() })),
         (IDENTITY, json!({ "get": identity() })),
         (CERTIFICATE, json!({ "get": certificate() })),
+        (AUTHORITY, json!({ "get": authority() })),
         ("/v1/capsules/{path}", capsules::methods()),
         ("/v1/log", json!({ "get": log() })),
         ("/v1/events", json!({ "get": events() })),
@@ -95,6 +96,17 @@ fn identity() -> Value {
                 "description": "Whether the node made the certificate itself.",
                 "type": "boolean",
             },
+            "realm_url": text("The address of the whole realm, for links."),
+            "authority_id": text("The value by which a token names the realm's authority, if there is one."),
+            "members": {
+                "description": "The members that listen on the network, voters first.",
+                "type": "array",
+                "items": {
+                    "type": "object",
+                    "required": ["node", "url"],
+                    "properties": { "node": text("Its public key."), "url": text("Its address.") },
+                },
+            },
         },
     });
     let summary = "Identifies the node, so that a client can check its certificate.";
@@ -106,6 +118,12 @@ fn certificate() -> Value {
     let summary = "Returns the certificate by which a client can trust this node, in PEM.";
     let about = "The certificate of the authority that the node made for itself.";
     without_token("Certificate", summary, about, "application/x-x509-ca-cert", text())
+}
+
+fn authority() -> Value {
+    let summary = "Returns the certificate by which a client can trust all members, in PEM.";
+    let about = "The certificate of the realm's authority.";
+    without_token("Authority", summary, about, "application/x-x509-ca-cert", text())
 }
 
 fn log() -> Value {

@@ -47,6 +47,8 @@ pub fn config(dir: &Path, flags: &[(&str, &str)]) -> Config {
     if !flags.iter().any(|(name, _)| name == "http.listen") {
         flags.push(("http.listen".into(), "127.0.0.1:0".into()));
     }
+    // No test may claim a name on the network of the machine that runs it.
+    flags.push(("http.announce".into(), "false".into()));
     Config::load(dir, &Overrides { flags, ..Overrides::default() }).unwrap()
 }
 
@@ -204,7 +206,11 @@ impl HttpRequest {
         let mut bytes = Vec::new();
         let read = tokio::time::timeout(PATIENCE, stream.read_to_end(&mut bytes)).await;
         let _ = read.expect("no reply in time");
-        Reply::parse(&String::from_utf8(bytes).unwrap())
+        let text = String::from_utf8_lossy(&bytes);
+        let is_text = matches!(text, std::borrow::Cow::Borrowed(_));
+        let reply = Reply::parse(&text);
+        assert!(is_text || reply.header("content-type") == Some("image/png"), "{}", reply.head);
+        reply
     }
 }
 

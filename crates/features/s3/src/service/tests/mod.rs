@@ -69,8 +69,11 @@ impl Node {
         let capsules = node.storing_capsules().await;
         let sealed = capsules.seal_secret(&access_key(), SECRET.as_bytes()).await.unwrap();
         capsules.commit(&context(&node.realm, OWNER), sealed).await.unwrap();
-        let hosts =
-            Hosts { domains: vec!["s3.test".into()], names: vec!["photos.own.test".into()] };
+        let hosts = Hosts {
+            domains: vec!["s3.test".into()],
+            names: vec!["photos.own.test".into()],
+            is_realm: None,
+        };
         let service = Service::new(capsules, Arc::new(Owner(Arc::clone(&node.realm))), hosts);
         Self { service, _node: node }
     }

@@ -1,0 +1,69 @@
+//! The members that a client has learnt of since its token was made.
+//!
+//! A node that has proved itself names the present members. They replace those in the token, so a client finds a machine that
+//! joined later, and stops trusting one that was removed.
+
+use althing_protocol::{Contact, Hash, check_address};
+use serde::{Deserialize, Serialize};
+use std::{
+    fs,
+    path::{Path, PathBuf},
+};
+
+/// The part of a node's identity that is about its realm.
+#[derive(Debug, Default, Serialize, Deserialize)]
+pub(crate) struct Members {
+    /// Empty from a released node.
+    #[serde(default)]
+    members: Vec<Member>,
+    realm_url: Option<String>,
+    authority_id: Option<String>,
+}
+
+#[derive(Debug, Serialize, Deserialize)]
+struct Member {
+    node: String,
+    url: String,
+}
+
+impl Members {
+    /// The members, and then the realm's name with its authority.
+    fn contacts(&self) -> Vec<Contact> {
+        let members = self.members.iter().map(|member| (&member.url, &member.node));
+        let realm = self.realm_url.as_ref().zip(self.authority_id.as_ref());
+        let contact = |(url, key): (&String, &String)| {
+            let address = url.strip_prefix("https://").filter(|it| check_address(it).is_ok())?;
+            Some(Contact { address: address.to_owned(), key: key.parse().ok()? })
+        };
+        members.chain(realm).filter_map(contact).collect()
+    }
+}
+
+/// The file with the members of one token. It is only a help, so a file that cannot be used counts as missing.
+#[derive(Clone, Debug)]
+pub(crate) struct Memory(PathBuf);
+
+impl Memory {
+    pub(crate) fn new(dir: &Path, token: &str) -> Self {
+        Self(dir.join(format!("{}.json", &Hash::of(token.as_bytes()).to_string()[..32])))
+    }
+
+    pub(crate) fn recall(&self) -> Option<Vec<Contact>> {
+        let members: Members = serde_json::from_slice(&fs::read(&self.0).ok()?).ok()?;
+        Some(members.contacts()).filter(|contacts| !contacts.is_empty())
+    }
+
+    pub(crate) fn keep(&self, members: &Members) {
+        if !members.members.is_empty() && self.recall() != Some(members.contacts()) {
+            let _ = self.write(members);
+        }
+    }
+
+    fn write(&self, members: &Members) -> std::io::Result<()> {
+        let dir = self.0.parent().unwrap_or(Path::new("."));
+        fs::create_dir_all(dir)?;
+        let file = tempfile::NamedTempFile::new_in(dir)?;
+        serde_json::to_writer(&file, members)?;
+        Ok(file.persist(&self.0).map(drop)?)
+    }
+}

@@ -1,0 +1,31 @@
+//! Finds a name under `.local`. Many servers and containers have no resolver for such names.
+
+use simple_dns::{CLASS, Name, Packet, Question, TYPE, rdata::RData};
+use std::{net::Ipv4Addr, time::Duration};
+use tokio::{net::UdpSocket, time::timeout};
+
+const GROUP: (Ipv4Addr, u16) = (Ipv4Addr::new(224, 0, 0, 251), 5353);
+/// The members of a realm take turns, and the first ones may be dead.
+const ANSWER_WAIT: Duration = Duration::from_millis(1_500);
+
+/// The first address that a machine of the network gives for `host`. Anybody may answer, so it proves nothing.
+pub(crate) async fn resolve(host: &str) -> Option<Ipv4Addr> {
+    let name = Name::new(host).ok().filter(Name::is_link_local)?;
+    let mut query = Packet::new_query(rand::random());
+    query.questions.push(Question::new(name.clone(), TYPE::A.into(), CLASS::IN.into(), false));
+    let socket = UdpSocket::bind((Ipv4Addr::UNSPECIFIED, 0)).await.ok()?;
+    socket.send_to(&query.build_bytes_vec().ok()?, GROUP).await.ok()?;
+    let answer = async {
+        let mut bytes = [0; 1_500];
+        loop {
+            let count = socket.recv(&mut bytes).await.ok()?;
+            let reply = Packet::parse(&bytes[..count]).ok().filter(|it| it.id() == query.id());
+            for record in reply.iter().flat_map(|reply| &reply.answers) {
+                if let (true, RData::A(found)) = (record.name == name, &record.rdata) {
+                    return Some(found.address.into());
+                }
+            }
+        }
+    };
+    timeout(ANSWER_WAIT, answer).await.ok()?
+}

@@ -1,0 +1,286 @@
+//! The feature: it follows the directory, and keeps this member's records in it.
+
+use crate::authority::Stored;
+use crate::presence::{PRESENCES, Presence};
+use crate::{Directory, Silence, Standing, certificates, mdns, operations};
+use althing_capsules::{Capsules, Change};
+use althing_context::{
+    Duty, Feature, NodeContext, Problem, ProblemKinds, Problems, RunningNode, note_error, records,
+};
+use althing_operations::Operation;
+use althing_protocol::{Kind, Result};
+use althing_realm::{Freshness, blocking};
+use futures::future::{BoxFuture, ok};
+use std::net::SocketAddr;
+use std::sync::{Arc, Weak};
+use std::time::Duration;
+use tokio::sync::{Mutex, watch};
+use tokio::time::{sleep, timeout};
+
+/// Limits how often a busy realm's directory is read.
+const READ_PAUSE: Duration = Duration::from_millis(500);
+/// Before a record that could not be written is tried again.
+const WRITE_PAUSE: Duration = Duration::from_secs(3);
+/// A question waits at most this long for a node that has just started, or whose name has just changed.
+const SETTLE_WAIT: Duration = Duration::from_secs(5);
+
+const TAKEN: &str = "address-taken";
+const UNREADABLE: &str = "address-unreadable";
+
+/// Gets each new directory before anybody else does. It may block.
+pub type OnChange = Arc<dyn Fn(&Directory) + Send + Sync>;
+
+/// How this node listens on the network.
+pub struct Listener {
+    /// Its address for clients, which may be `0.0.0.0`.
+    pub address: SocketAddr,
+    /// Its own names and addresses.
+    pub hosts: Vec<String>,
+    /// The port at which other machines reach its S3.
+    pub s3_port: Option<u16>,
+    /// `HOST:PORT`, if the owner has given the node a name.
+    pub given_address: Option<String>,
+    /// Whether it may answer by mDNS.
+    pub may_announce: bool,
+    /// Renews its certificates. None if it shows its owner's.
+    pub certify: Option<OnChange>,
+}
+
+/// The address of the realm, on one node.
+pub struct Address {
+    pub(crate) node: NodeContext,
+    pub(crate) capsules: Arc<Capsules>,
+    /// None if only this machine reaches the node.
+    pub(crate) listener: Option<Listener>,
+    pub(crate) directory: watch::Sender<Arc<Directory>>,
+    pub(crate) standing: watch::Sender<Standing>,
+    /// The name that `standing` is about.
+    pub(crate) standing_for: watch::Sender<String>,
+    /// Keeps an older directory from overtaking a newer one.
+    reading: Mutex<()>,
+}
+
+impl Address {
+    /// Knows only the default name until [`Self::refresh`] has run.
+    pub fn new(
+        node: NodeContext,
+        capsules: &Arc<Capsules>,
+        listener: Option<Listener>,
+    ) -> Arc<Self> {
+        let standing =
+            listener.as_ref().map_or(Standing::Silent(Silence::Loopback), |_| Standing::Listening);
+        Arc::new(Self {
+            node,
+            capsules: Arc::clone(capsules),
+            listener,
+            directory: watch::Sender::default(),
+            standing: watch::Sender::new(standing),
+            standing_for: watch::Sender::default(),
+            reading: Mutex::default(),
+        })
+    }
+
+    /// The directory as it was read last. Only a node that listens on the network follows its changes.
+    pub fn directory(&self) -> Arc<Directory> {
+        Arc::clone(&self.directory.borrow())
+    }
+
+    /// Whether this node answers for the name.
+    pub fn standing(&self) -> Standing {
+        self.standing.borrow().clone()
+    }
+
+    /// `https://HOST:PORT` for links and QR codes. None if no member listens on the network.
+    pub fn url(&self) -> Option<String> {
+        let own = self.listener.as_ref().and_then(|it| it.given_address.as_deref());
+        Some(format!("https://{}", self.directory().address(own)?))
+    }
+
+    /// Reads the directory from this node's state.
+    ///
+    /// # Errors
+    /// If the state cannot be read.
+    pub async fn refresh(&self) -> Result<Arc<Directory>> {
+        let _reading = self.reading.lock().await;
+        let read = |capsules: &Capsules, view: &_| Directory::read(capsules, view);
+        let directory = Arc::new(self.capsules.inspect(Freshness::Local, read).await?);
+        if directory != self.directory() {
+            if let Some(certify) = self.listener.as_ref().and_then(|it| it.certify.clone()) {
+                let directory = Arc::clone(&directory);
+                let work = move || {
+                    certify(&directory);
+                    Ok(())
+                };
+                blocking(work).await?;
+            }
+            self.directory.send_replace(Arc::clone(&directory));
+        }
+        Ok(directory)
+    }
+
+    /// As [`Self::refresh`], but first gives this node a moment to claim the name and to make the authority. A link that is
+    /// made right after the start then has both.
+    ///
+    /// # Errors
+    /// If the state cannot be read.
+    pub async fn settled(&self) -> Result<Arc<Directory>> {
+        self.refresh().await?;
+        let (mut directory, mut standing) = (self.directory.subscribe(), self.standing.subscribe());
+        let settle = async {
+            while !self.is_settled() {
+                tokio::select! {
+                    _ = directory.changed() => {}
+                    _ = standing.changed() => {}
+                }
+            }
+        };
+        let _ = timeout(SETTLE_WAIT, settle).await;
+        Ok(self.directory())
+    }
+
+    fn is_settled(&self) -> bool {
+        if self.listener.is_none() || self.node.realm.observes() {
+            return true;
+        }
+        let directory = self.directory();
+        // A member tells its address only after its start.
+        !matches!(self.standing(), Standing::Listening | Standing::Silent(Silence::NoMember))
+            && directory.members.iter().any(|member| member.id == self.node.realm.me())
+            && *self.standing_for.borrow() == directory.names.local
+            && self.unwritten_presence(&directory).is_none()
+            && !self.lacks_authority(&directory)
+    }
+
+    async fn follow(&self) {
+        let mut applied = self.node.realm.applied();
+        loop {
+            if let Err(error) = self.refresh().await {
+                note_error(&error);
+            }
+            sleep(READ_PAUSE).await;
+            if applied.changed().await.is_err() {
+                return;
+            }
+        }
+    }
+
+    /// Writes this member's presence, and the authority, whenever the directory lacks them.
+    async fn keep_records(&self) {
+        let (mut directory, mut standing) = (self.directory.subscribe(), self.standing.subscribe());
+        loop {
+            match self.write_records().await {
+                Ok(()) => tokio::select! {
+                    _ = directory.changed() => {}
+                    _ = standing.changed() => {}
+                },
+                // Another member has made the authority first.
+                Err(error) if error.kind == Kind::Conflict => sleep(READ_PAUSE).await,
+                Err(error) => {
+                    note_error(&error);
+                    sleep(WRITE_PAUSE).await;
+                }
+            }
+        }
+    }
+
+    async fn write_records(&self) -> Result<()> {
+        let directory = self.refresh().await?;
+        let (presence, me) = (self.unwritten_presence(&directory), self.node.realm.me());
+        if let Some(presence) = &presence {
+            let change =
+                Change::default().put(&format!("{PRESENCES}{me}"), records::encode(presence)?);
+            self.capsules.commit_as_node(change).await?;
+        } else if !self.lacks_authority(&directory) {
+            return Ok(());
+        }
+        // A node that lags would make an authority for names that are gone.
+        self.node.realm.view(Freshness::Linearizable).await?;
+        let directory = self.refresh().await?;
+        if self.lacks_authority(&directory) {
+            let names = directory.names.clone();
+            let read = move |capsules: &Capsules, view: &_| Stored::read(capsules, view, &names);
+            let stored = self.capsules.inspect(Freshness::Local, read).await?;
+            if let Some(change) = stored.completion(&self.capsules, &directory.names).await? {
+                self.capsules.commit_as_node(change).await?;
+                self.node.realm.view(Freshness::Linearizable).await?;
+                self.refresh().await?;
+            }
+        }
+        Ok(())
+    }
+
+    /// This member's presence, if the directory has another one.
+    fn unwritten_presence(&self, directory: &Directory) -> Option<Presence> {
+        let Listener { address, hosts, s3_port, .. } = self.listener.as_ref()?;
+        let me = directory.members.iter().find(|member| member.id == self.node.realm.me())?;
+        let answers = match self.standing() {
+            Standing::Listening => me.answers(),
+            Standing::Answers { .. } => true,
+            Standing::Silent(_) => false,
+        };
+        let presence =
+            Presence { hosts: hosts.clone(), port: address.port(), s3_port: *s3_port, answers };
+        Some(presence).filter(|presence| me.presence.as_ref() != Some(presence))
+    }
+
+    /// Whether this node should make or renew the authority.
+    fn lacks_authority(&self, directory: &Directory) -> bool {
+        let Directory { names, authority, has_unreadable_names, .. } = directory;
+        self.listener.as_ref().is_some_and(|listener| listener.certify.is_some())
+            && certificates::is_clock_set()
+            && !has_unreadable_names
+            && !authority.as_ref().is_some_and(|authority| authority.fits(names))
+    }
+}
+
+impl Feature for Address {
+    fn name(&self) -> &'static str {
+        "address"
+    }
+
+    fn operations(self: Arc<Self>) -> Vec<Operation> {
+        operations::all(&self)
+    }
+
+    fn start(self: Arc<Self>, _: Weak<dyn RunningNode>) {
+        if self.listener.is_none() {
+            return;
+        }
+        let [follower, keeper, responder] = [(); 3].map(|()| Arc::clone(&self));
+        self.node.spawn("directory", async move { follower.follow().await });
+        self.node.spawn("mDNS", async move { mdns::run(&responder).await });
+        if !self.node.realm.observes() {
+            self.node.spawn("authority", async move { keeper.keep_records().await });
+        }
+    }
+
+    fn problem_kinds(&self) -> ProblemKinds {
+        ProblemKinds { ids: &[TAKEN, UNREADABLE], are_found_late: true, ..ProblemKinds::default() }
+    }
+
+    fn problems(&self, _: u64) -> BoxFuture<'_, Result<Problems>> {
+        let directory = self.directory();
+        let taken = self.standing().rival().map(|rival| {
+            Problem::new(
+                TAKEN,
+                format!("Another machine is also called {}", directory.names.local),
+                format!("{rival} answers for that name, and is not in this realm. Phones may end up there."),
+                "Give one of the two another name. Links and bookmarks with the old name then stop working.",
+            )
+            .command("althing address set NAME")
+        });
+        let unreadable = (directory.has_unreadable_names)
+            .then(|| Problem::unreadable(UNREADABLE, "The address of the realm"));
+        let present = taken.into_iter().chain(unreadable).collect();
+        Box::pin(ok(Problems { present, pending: Vec::new() }))
+    }
+
+    fn duties(&self) -> BoxFuture<'_, Result<Vec<Duty>>> {
+        let loss = format!("nothing answers for the name {}", self.directory().names.local);
+        let answers = matches!(self.standing(), Standing::Answers { .. });
+        let name = answers.then(|| Duty::new("name", loss));
+        let s3_port = self.listener.as_ref().and_then(|listener| listener.s3_port);
+        let s3 = s3_port.map(|_| Duty::new("s3", "other machines cannot use S3"));
+        Box::pin(ok(name.into_iter().chain(s3).collect()))
+    }
+}

@@ -1,0 +1,193 @@
+//! The authority that a phone installs once, for all members.
+//!
+//! ```text
+//!   the realm's authority ──> the authority of one node ──> that node's certificates
+//! ```
+//!
+//! The middle one is the authority that a node has always made for itself. So one chain satisfies a phone that has
+//! installed either of the two.
+
+use crate::Names;
+use crate::certificates::{self, AUTHORITY_S, failed, now_s};
+use althing_capsules::{Capsules, Change};
+use althing_protocol::{Error, PublicKey, RealmId, Result};
+use althing_realm::{View, kv};
+use data_encoding::HEXLOWER;
+use rcgen::{
+    BasicConstraints, CertificateParams, IsCa, Issuer, KeyPair, KeyUsagePurpose,
+    PKCS_ECDSA_P256_SHA256, SerialNumber,
+};
+use rustls::pki_types::{CertificateDer, pem::PemObject as _};
+use serde::{Deserialize, Serialize};
+use sha2::{Digest as _, Sha256};
+use zeroize::{ZeroizeOnDrop, Zeroizing};
+
+const AUTHORITIES: &str = "/.althing/nodes/address/authority/";
+
+/// The realm's authority, with its secret key. It has no `Debug`, so no log can show it.
+#[derive(Clone, PartialEq, Eq, Serialize, Deserialize, ZeroizeOnDrop)]
+pub struct Authority {
+    /// People find it by this name among the authorities that they have installed.
+    subject: String,
+    /// Names beyond home that it may vouch for.
+    names: Vec<String>,
+    expires_s: u64,
+    /// PEM, like the key.
+    certificate: String,
+    key: String,
+}
+
+impl Authority {
+    /// A new authority, with a new key.
+    ///
+    /// # Errors
+    /// `internal` if the key or the certificate cannot be made.
+    pub fn new(realm: &RealmId, names: &Names) -> Result<Self> {
+        let key = KeyPair::generate_for(&PKCS_ECDSA_P256_SHA256).map_err(failed)?;
+        let (realm, number) = (&realm.to_string()[..8], u64::from(names.generation) + 1);
+        Self::sign(format!("Althing house {realm} no. {number}"), names, &key)
+    }
+
+    /// The authority that should replace this one, if this one does not fit. The key stays, so phones go on trusting it.
+    pub(crate) fn renewed(&self, names: &Names) -> Result<Option<Self>> {
+        if self.fits(names) {
+            return Ok(None);
+        }
+        Self::sign(self.subject.clone(), names, &self.key_pair()?).map(Some)
+    }
+
+    /// Whether it may vouch for these names, and is valid already.
+    pub(crate) fn fits(&self, names: &Names) -> bool {
+        names.beyond_home().is_none_or(|name| self.names.contains(name))
+            && !certificates::is_early(self.expires_s, AUTHORITY_S)
+    }
+
+    fn sign(subject: String, names: &Names, key: &KeyPair) -> Result<Self> {
+        let mut made = Self {
+            subject,
+            names: Vec::from_iter(names.beyond_home().cloned()),
+            expires_s: now_s() + AUTHORITY_S,
+            certificate: String::new(),
+            key: key.serialize_pem(),
+        };
+        made.certificate = made.params().self_signed(key).map_err(failed)?.pem();
+        Ok(made)
+    }
+
+    fn params(&self) -> CertificateParams {
+        let mut params = certificates::params(&self.subject, self.expires_s);
+        params.is_ca = IsCa::Ca(BasicConstraints::Constrained(1));
+        params.key_usages = vec![KeyUsagePurpose::KeyCertSign];
+        params.name_constraints = Some(certificates::constraints(&self.names));
+        params.serial_number = Some(new_serial());
+        params
+    }
+
+    fn key_pair(&self) -> Result<KeyPair> {
+        KeyPair::from_pem(&self.key).map_err(failed)
+    }
+
+    /// Certifies the authority of a node, which has `params` and `key`. Gives the certificate in PEM.
+    ///
+    /// # Errors
+    /// `internal` if the certificate cannot be made.
+    pub fn vouch_for(&self, mut params: CertificateParams, key: &KeyPair) -> Result<String> {
+        // Some clients ignore the limits of an installed authority, but none ignores those of one in the middle.
+        params.name_constraints = Some(certificates::constraints(&self.names));
+        params.use_authority_key_identifier_extension = true;
+        params.serial_number = Some(new_serial());
+        let issuer = Issuer::new(self.params(), self.key_pair()?);
+        Ok(params.signed_by(key, &issuer).map_err(failed)?.pem())
+    }
+
+    /// The certificate that people install, in PEM.
+    pub fn certificate(&self) -> &str {
+        &self.certificate
+    }
+
+    /// The value by which a token names this authority.
+    pub fn id(&self) -> Option<PublicKey> {
+        althing_client::authority_id(&self.der()?)
+    }
+
+    /// The fingerprint that a phone shows before it installs the certificate.
+    pub(crate) fn sha256(&self) -> Option<String> {
+        Some(HEXLOWER.encode(&Sha256::digest(self.der()?)))
+    }
+
+    fn der(&self) -> Option<CertificateDer<'static>> {
+        CertificateDer::from_pem_slice(self.certificate.as_bytes()).ok()
+    }
+}
+
+/// The same key is certified more than once, and Firefox refuses two certificates with one issuer and one number.
+fn new_serial() -> SerialNumber {
+    SerialNumber::from_slice(&rand::random::<[u8; 16]>())
+}
+
+/// The realm's record of one generation of the authority.
+pub(crate) struct Stored {
+    /// 0 if there is no record.
+    revision: u64,
+    pub(crate) authority: Option<Authority>,
+}
+
+impl Stored {
+    /// Blocks.
+    pub(crate) fn read(capsules: &Capsules, view: &View, names: &Names) -> Result<Self> {
+        let key = key_of(names.generation);
+        let Some(stored) = kv::get(view, &key)? else {
+            return Ok(Self { revision: 0, authority: None });
+        };
+        let plain = capsules.unseal_value(view, &key, &stored.value)?;
+        let authority = plain.and_then(|plain| serde_json::from_slice(&plain).ok());
+        let authority = authority.ok_or_else(|| {
+            Error::invalid(
+                "authority of the realm: is damaged, or a newer version has stored it; upgrade this machine, or \
+                 run `althing address new-authority`",
+            )
+        })?;
+        Ok(Self { revision: stored.modify, authority: Some(authority) })
+    }
+
+    /// The change that gives the realm an authority for `names`, unless it has one. Of two members that make this
+    /// change at once, one gets a conflict.
+    pub(crate) async fn completion(
+        &self,
+        capsules: &Capsules,
+        names: &Names,
+    ) -> Result<Option<Change>> {
+        let authority = match &self.authority {
+            Some(authority) => authority.renewed(names)?,
+            None => Some(Authority::new(&capsules.realm().id(), names)?),
+        };
+        let Some(authority) = authority else { return Ok(None) };
+        let (key, plain) = (key_of(names.generation), serde_json::to_vec(&authority));
+        let plain = Zeroizing::new(plain.map_err(failed)?);
+        let change = capsules.seal_value(&key, &plain).await?.expect(&key, Some(self.revision));
+        Ok(Some(match names.generation.checked_sub(1) {
+            Some(replaced) => change.delete(&key_of(replaced)),
+            None => change,
+        }))
+    }
+}
+
+fn key_of(generation: u32) -> String {
+    format!("{AUTHORITIES}{generation}")
+}
+
+#[cfg(test)]
+mod tests {
+    #![allow(clippy::unwrap_used)]
+    use super::*;
+
+    #[test]
+    fn a_name_beyond_home_changes_the_certificate_and_keeps_the_key() {
+        let (realm, names) = (RealmId([1; 32]), Names::default());
+        let first = Authority::new(&realm, &names).unwrap();
+        assert!(first.renewed(&names.clone().with("house.lan").unwrap()).unwrap().is_none());
+        let wider = first.renewed(&names.clone().with("a.example.org").unwrap()).unwrap().unwrap();
+        assert!(wider.sha256() != first.sha256() && wider.id().unwrap() == first.id().unwrap());
+        assert!(Authority::new(&realm, &names).unwrap().id() != first.id());
+    }
+}

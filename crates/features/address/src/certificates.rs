@@ -1,0 +1,116 @@
+//! What the certificates of a node and of its realm have in common.
+//!
+//! A person who installs an authority should not have to trust it with the rest of the internet. So it can vouch only for
+//! names and addresses of a home, and for the names that the owner has given.
+
+use althing_protocol::Error;
+use rcgen::{CertificateParams, CidrSubnet, DnType, GeneralSubtree, NameConstraints};
+use std::net::IpAddr;
+use std::time::{Duration, SystemTime, UNIX_EPOCH};
+
+/// A day, in seconds.
+pub const DAY_S: u64 = 24 * 3_600;
+/// The lifetime of an authority.
+pub const AUTHORITY_S: u64 = 20 * 365 * DAY_S;
+/// A machine whose clock is behind takes a new certificate too.
+const CLOCK_SLACK_S: u64 = 2 * DAY_S;
+
+/// Domains that nobody can register, which homes use.
+pub const HOME_DOMAINS: [&str; 4] = ["local", "lan", "home.arpa", "internal"];
+/// Addresses that mean something else in every house, and those of this machine.
+const HOME_NETWORKS: [(&str, u8); 8] = [
+    ("10.0.0.0", 8),
+    ("172.16.0.0", 12),
+    ("192.168.0.0", 16),
+    ("169.254.0.0", 16),
+    ("100.64.0.0", 10),
+    ("127.0.0.0", 8),
+    ("fc00::", 7),
+    ("::1", 128),
+];
+
+/// A certificate called `name` that begins now.
+pub fn params(name: &str, expires_s: u64) -> CertificateParams {
+    let epoch = rcgen::date_time_ymd(1970, 1, 1);
+    let mut params = CertificateParams::default();
+    params.distinguished_name.push(DnType::CommonName, name);
+    params.not_before = epoch + Duration::from_secs(now_s().saturating_sub(CLOCK_SLACK_S));
+    params.not_after = epoch + Duration::from_secs(expires_s);
+    params
+}
+
+/// Limits an authority to a home, and to the names and addresses in `more`.
+pub fn constraints(more: &[String]) -> NameConstraints {
+    let domains = HOME_DOMAINS.iter().chain(&["localhost"]);
+    let domains = domains.map(|domain| GeneralSubtree::DnsName((*domain).to_owned()));
+    let network =
+        |address, bits| GeneralSubtree::IpAddress(CidrSubnet::from_addr_prefix(address, bits));
+    let networks = home_networks().map(|(address, bits)| network(address, bits));
+    let more = more.iter().map(|name| match name.parse::<IpAddr>() {
+        Ok(address) => network(address, if address.is_ipv4() { 32 } else { 128 }),
+        Err(_) => GeneralSubtree::DnsName(name.clone()),
+    });
+    NameConstraints {
+        permitted_subtrees: domains.chain(networks).chain(more).collect(),
+        excluded_subtrees: Vec::new(),
+    }
+}
+
+/// Whether a certificate begins in the future, because a clock was ahead. A clock that is not set cannot tell.
+pub fn is_early(expires_s: u64, lifetime_s: u64) -> bool {
+    is_clock_set() && now_s() + lifetime_s + CLOCK_SLACK_S < expires_s
+}
+
+pub(crate) fn is_clock_set() -> bool {
+    now_s() >= althing_realm::CLOCK_US_MIN / 1_000_000
+}
+
+/// Whether `name` means a machine at home in every house.
+pub fn is_home(name: &str) -> bool {
+    if let Ok(address) = name.parse::<IpAddr>() {
+        return home_networks().any(|(network, bits)| is_within(address, network, bits));
+    }
+    let is_under = |domain: &str| name.strip_suffix(domain).is_some_and(|rest| rest.ends_with('.'));
+    name == "localhost" || HOME_DOMAINS.into_iter().any(is_under)
+}
+
+fn home_networks() -> impl Iterator<Item = (IpAddr, u8)> {
+    HOME_NETWORKS.into_iter().filter_map(|(network, bits)| Some((network.parse().ok()?, bits)))
+}
+
+fn is_within(address: IpAddr, network: IpAddr, bits: u8) -> bool {
+    let same_bits = match (address, network) {
+        (IpAddr::V4(a), IpAddr::V4(n)) => (a.to_bits() ^ n.to_bits()).leading_zeros(),
+        (IpAddr::V6(a), IpAddr::V6(n)) => (a.to_bits() ^ n.to_bits()).leading_zeros(),
+        _ => return false,
+    };
+    same_bits >= bits.into()
+}
+
+/// The error of a certificate that cannot be made.
+pub fn failed(error: impl std::fmt::Display) -> Error {
+    Error::internal(format!("certificate of this node: {error}"))
+}
+
+/// Seconds since the Unix epoch.
+pub fn now_s() -> u64 {
+    SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default().as_secs()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn homes() {
+        for home in ["192.168.1.7", "10.1.2.3", "fd00::7", "127.0.0.1", "pi.lan", "a.pi.home.arpa"]
+        {
+            assert!(is_home(home), "{home}");
+        }
+        for public in
+            ["pi", "pi.example.org", "evillan", "lan", "203.0.113.7", "172.32.0.1", "2001:db8::1"]
+        {
+            assert!(!is_home(public), "{public}");
+        }
+    }
+}

@@ -1,0 +1,192 @@
+//! The realm's names, its members on the network, and its authority, at one moment.
+
+use crate::authority::{Authority, Stored};
+use crate::names::{NAMES, Names};
+use crate::presence::{PRESENCES, Presence};
+use althing_capsules::Capsules;
+use althing_context::records::{self, Folder};
+use althing_protocol::{PublicKey, Result, check_address, v1};
+use althing_realm::View;
+use std::cmp::Reverse;
+
+/// The label of a member with the `HOST:PORT` at which other machines reach it by HTTPS.
+pub const HTTPS_LABEL: &str = "https";
+
+/// Where clients reach the realm.
+#[derive(Clone, Default, PartialEq, Eq)]
+pub struct Directory {
+    /// The realm's names.
+    pub names: Names,
+    /// The members that listen on the network, voters first.
+    pub members: Vec<Member>,
+    /// None until a member has made it, and on a node that cannot open it.
+    pub authority: Option<Authority>,
+    /// Whether the owner's names cannot be decoded, so that `names` has the defaults.
+    pub(crate) has_unreadable_names: bool,
+}
+
+/// A member that listens on the network.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Member {
+    /// Its number.
+    pub id: u64,
+    /// Its key.
+    pub key: PublicKey,
+    /// `HOST:PORT`.
+    pub address: String,
+    /// None for a member of an older version.
+    pub(crate) presence: Option<Presence>,
+}
+
+impl Member {
+    /// `https://HOST:PORT`.
+    pub fn url(&self) -> String {
+        format!("https://{}", self.address)
+    }
+
+    pub(crate) fn answers(&self) -> bool {
+        self.presence.as_ref().is_some_and(|presence| presence.answers)
+    }
+
+    pub(crate) fn hosts(&self) -> impl Iterator<Item = &String> {
+        self.presence.iter().flat_map(|presence| &presence.hosts)
+    }
+
+    fn read(view: &View, member: &v1::Member) -> Result<Option<Self>> {
+        let labels = member.labels();
+        let Some(address) = labels.get(HTTPS_LABEL).filter(|it| check_address(it).is_ok()) else {
+            return Ok(None);
+        };
+        let stored = Folder::<Presence>::new(PRESENCES).get(view, &member.id.to_string())?;
+        Ok(Some(Self {
+            id: member.id,
+            key: PublicKey::try_from(member.key.as_slice())?,
+            address: (*address).to_owned(),
+            presence: stored.and_then(|entry| entry.record.ok()),
+        }))
+    }
+}
+
+impl Directory {
+    /// Blocks.
+    pub(crate) fn read(capsules: &Capsules, view: &View) -> Result<Self> {
+        let names = match records::get::<Names>(view, NAMES)? {
+            Some(entry) => entry.record.ok().filter(Names::are_sound),
+            None => Some(Names::default()),
+        };
+        let mut all = capsules.realm().members()?;
+        all.sort_by_key(|member| (!member.is_voter(), member.id));
+        let members = all.iter().filter_map(|member| Member::read(view, member).transpose());
+        // The task that keeps the authority reports a failure. Until then, the node shows its own.
+        let stored = names.as_ref().and_then(|names| Stored::read(capsules, view, names).ok());
+        Ok(Self {
+            members: members.collect::<Result<_>>()?,
+            authority: stored.and_then(|stored| stored.authority),
+            has_unreadable_names: names.is_none(),
+            names: names.unwrap_or_default(),
+        })
+    }
+
+    /// The port that goes with the realm's names: the one that most members use.
+    pub fn port(&self) -> Option<u16> {
+        let ports =
+            || self.members.iter().filter_map(|it| Some((it.id, it.presence.as_ref()?.port)));
+        let users = |port| ports().filter(|(_, other)| *other == port).count();
+        ports().min_by_key(|&(id, port)| (Reverse(users(port)), id)).map(|(_, port)| port)
+    }
+
+    /// The place of member `id` among those that answer for the name. Clients of S3 need a member that serves S3.
+    pub(crate) fn rank(&self, id: u64) -> usize {
+        let mut answering = Vec::from_iter(self.members.iter().filter(|it| it.answers()));
+        answering
+            .sort_by_key(|member| member.presence.as_ref().is_none_or(|it| it.s3_port.is_none()));
+        answering.iter().position(|member| member.id == id).unwrap_or(answering.len())
+    }
+
+    /// `HOST:PORT` for links. `own` is the address that the owner has given this node, which may lead through a proxy.
+    pub(crate) fn address(&self, own: Option<&str>) -> Option<String> {
+        let with_port = |name: &String| Some(format!("{name}:{}", self.port()?));
+        let local = Some(&self.names.local).filter(|_| self.members.iter().any(Member::answers));
+        (self.names.dns.as_ref().and_then(with_port))
+            .or_else(|| own.map(str::to_owned))
+            .or_else(|| local.and_then(with_port))
+            .or_else(|| Some(self.members.first()?.address.clone()))
+    }
+
+    /// `HOST:PORT` for clients of S3.
+    pub(crate) fn s3_address(&self) -> Option<String> {
+        let mut members = self.members.iter();
+        let (member, port) = members.find_map(|it| Some((it, it.presence.as_ref()?.s3_port?)))?;
+        let local = Some(&self.names.local).filter(|_| member.answers());
+        let host = match self.names.dns.as_ref().or(local) {
+            Some(name) => name,
+            None => member.address.rsplit_once(':')?.0,
+        };
+        Some(format!("{host}:{port}"))
+    }
+
+    /// Whether a page from `https://HOST:PORT` came from a member.
+    pub fn is_origin(&self, host: &str, port: u16) -> bool {
+        let address =
+            if host.contains(':') { format!("[{host}]:{port}") } else { format!("{host}:{port}") };
+        self.members.iter().any(|member| {
+            let has_port = member.presence.as_ref().is_some_and(|it| it.port == port);
+            let has_host = self.names.has(host) || member.hosts().any(|own| own == host);
+            member.address.eq_ignore_ascii_case(&address) || (has_port && has_host)
+        })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    #![allow(clippy::unwrap_used)]
+    use super::*;
+
+    fn house(ports: &[u16]) -> Directory {
+        let member = |(id, &port)| Member {
+            id,
+            key: PublicKey([1; 32]),
+            address: format!("10.0.0.{id}:{port}"),
+            presence: Some(Presence {
+                hosts: vec![format!("m{id}.lan")],
+                port,
+                s3_port: None,
+                answers: true,
+            }),
+        };
+        Directory { members: (1..).zip(ports).map(member).collect(), ..Directory::default() }
+    }
+
+    #[test]
+    fn links_use_the_name_only_if_it_works() {
+        assert_eq!(house(&[]).address(None), None);
+        assert_eq!(house(&[3401, 3402]).address(None).unwrap(), "home.local:3401");
+        let mut house = house(&[8080, 3000, 3000]);
+        assert_eq!(house.address(None).unwrap(), "home.local:3000");
+        assert_eq!(house.address(Some("proxy.example.org:443")).unwrap(), "proxy.example.org:443");
+        house.members.iter_mut().flat_map(|it| &mut it.presence).for_each(|it| it.answers = false);
+        assert_eq!(house.address(None).unwrap(), "10.0.0.1:8080");
+        house.names.dns = Some("house.lan".into());
+        assert_eq!(house.address(Some("pi.lan:3000")).unwrap(), "house.lan:3000");
+    }
+
+    #[test]
+    fn a_member_with_s3_answers_first() {
+        let mut house = house(&[3000; 3]);
+        assert_eq!([1, 2, 3, 4].map(|id| house.rank(id)), [0, 1, 2, 3]);
+        house.members[2].presence.as_mut().unwrap().s3_port = Some(9000);
+        assert_eq!([1, 2, 3].map(|id| house.rank(id)), [1, 2, 0]);
+        assert_eq!(house.s3_address().unwrap(), "home.local:9000");
+    }
+
+    #[test]
+    fn only_the_pages_of_members_are_origins() {
+        let house = house(&[3000, 3002]);
+        for (host, port) in [("home.local", 3000), ("10.0.0.2", 3002), ("m1.lan", 3000)] {
+            assert!(house.is_origin(host, port), "{host}");
+        }
+        for (host, port) in [("home.local", 8443), ("10.0.0.3", 3000), ("m1.lan", 3002)] {
+            assert!(!house.is_origin(host, port), "{host}");
+        }
+    }
+}

@@ -1,0 +1,30 @@
+//! The one address of a realm: its name, the members behind that name, and the authority that vouches for them all.
+//!
+//! ```text
+//!   /.althing/address                        names.rs       the owner's choice
+//!   /.althing/nodes/address/members/ID       presence.rs    where each member listens
+//!   /.althing/nodes/address/authority/N      authority.rs   the certificate that phones install, and its key, sealed
+//!          │
+//!          └─> Directory ──> the node's certificates and guard
+//!                  │
+//!                  └───────> mdns/    answers for the name
+//! ```
+//!
+//! Does not know: listeners, tokens, the files of a node.
+
+mod address;
+pub mod api;
+mod authority;
+pub mod certificates;
+mod directory;
+mod mdns;
+mod names;
+mod operations;
+mod presence;
+mod standing;
+
+pub use address::{Address, Listener, OnChange};
+pub use authority::Authority;
+pub use directory::{Directory, HTTPS_LABEL, Member};
+pub use names::Names;
+pub use standing::{Silence, Standing};

@@ -1,0 +1,136 @@
+//! Whether the name is this realm's. A newcomer leaves it to whoever has it. A holder keeps it, and reports the rival.
+
+use crate::{Silence, Standing};
+use std::{net::Ipv4Addr, time::Duration};
+use tokio::time::Instant;
+
+/// Long enough for the answer of another realm whose first member is dead.
+const LISTEN: Duration = Duration::from_secs(2);
+/// Between two questions for the name. Without them, two holders might never hear each other.
+const CALM: Duration = Duration::from_secs(60);
+/// The same while something is wrong.
+const TROUBLED: Duration = Duration::from_secs(5);
+/// A rival that has not answered for this long is gone.
+const RIVAL_LASTS: Duration = Duration::from_secs(14);
+
+pub(super) struct Claim {
+    next_question: Instant,
+    is_listening: bool,
+    has_asked: bool,
+    /// A node hears its own questions, unless a firewall drops them all.
+    has_heard: bool,
+    is_held: bool,
+    rival: Option<(Ipv4Addr, Instant)>,
+}
+
+impl Claim {
+    pub(super) fn new(now: Instant) -> Self {
+        Self {
+            next_question: now,
+            is_listening: true,
+            has_asked: false,
+            has_heard: false,
+            is_held: false,
+            rival: None,
+        }
+    }
+
+    /// When [`Self::advance`] has work.
+    pub(super) fn next(&self) -> Instant {
+        self.next_question
+    }
+
+    /// Returns whether it is time to ask for the name.
+    pub(super) fn advance(&mut self, now: Instant) -> bool {
+        if now < self.next_question {
+            return false;
+        }
+        if !self.has_asked {
+            (self.has_asked, self.next_question) = (true, now + LISTEN);
+            return true;
+        }
+        self.is_listening = false;
+        self.rival.take_if(|(_, heard)| now >= *heard + RIVAL_LASTS);
+        let is_calm = self.has_heard && self.rival.is_none();
+        self.is_held |= is_calm;
+        self.next_question = now + if is_calm { CALM } else { TROUBLED };
+        true
+    }
+
+    pub(super) fn note_packet(&mut self) {
+        self.has_heard = true;
+    }
+
+    /// A member has answered, so the realm holds the name.
+    pub(super) fn note_member(&mut self) {
+        self.is_held = true;
+    }
+
+    pub(super) fn note_rival(&mut self, address: Ipv4Addr, now: Instant) {
+        // The first address stays, or the members of another realm would change the report with each turn.
+        self.rival = Some((self.rival.map_or(address, |(first, _)| first), now));
+        self.next_question = self.next_question.min(now + TROUBLED);
+    }
+
+    pub(super) fn is_held(&self) -> bool {
+        self.is_held
+    }
+
+    pub(super) fn standing(&self) -> Standing {
+        let rival = self.rival.map(|(address, _)| address);
+        match rival {
+            _ if self.is_held => Standing::Answers { rival },
+            _ if self.is_listening => Standing::Listening,
+            Some(rival) => Standing::Silent(Silence::Taken(rival)),
+            None => Standing::Silent(Silence::NoMulticast(
+                "it does not hear its own questions, so a firewall may block UDP port 5353".into(),
+            )),
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const RIVAL: Ipv4Addr = Ipv4Addr::new(10, 0, 0, 9);
+
+    /// A claim that has asked once, and has heard that question.
+    fn asked() -> Claim {
+        let mut claim = Claim::new(Instant::now());
+        assert!(claim.advance(claim.next()));
+        claim.note_packet();
+        claim
+    }
+
+    fn after(questions: usize, claim: &mut Claim) -> Standing {
+        (0..questions).for_each(|_| assert!(claim.advance(claim.next())));
+        claim.standing()
+    }
+
+    #[test]
+    fn a_newcomer_yields_until_the_rival_is_gone() {
+        let mut claim = asked();
+        assert_eq!(claim.standing(), Standing::Listening);
+        claim.note_rival(RIVAL, Instant::now());
+        assert_eq!(after(2, &mut claim), Standing::Silent(Silence::Taken(RIVAL)));
+        assert_eq!(after(3, &mut claim), Standing::Answers { rival: None });
+    }
+
+    #[test]
+    fn a_holder_and_its_new_members_go_on_beside_a_rival() {
+        let (mut holder, mut member) = (asked(), asked());
+        assert_eq!(after(1, &mut holder), Standing::Answers { rival: None });
+        member.note_member();
+        for claim in [&mut holder, &mut member] {
+            claim.note_rival(RIVAL, Instant::now());
+            assert_eq!(after(1, claim), Standing::Answers { rival: Some(RIVAL) });
+        }
+    }
+
+    #[test]
+    fn a_deaf_node_claims_nothing() {
+        let standing = after(3, &mut Claim::new(Instant::now()));
+        assert!(matches!(standing, Standing::Silent(Silence::NoMulticast(_))), "{standing:?}");
+    }
+}

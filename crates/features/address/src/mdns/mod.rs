@@ -1,0 +1,240 @@
+//! Answers for the realm's name by multicast DNS (RFC 6762), over IPv4.
+//!
+//! The members take turns. Each waits a little longer than the one before it, and keeps quiet if that one has answered. A
+//! dead machine says nothing, so the next one takes over without having to know of the death. And the name leads to one
+//! member at a time, which an unfinished upload needs: it lives on a single node.
+//!
+//! ```text
+//!   socket.rs   the shared port, and the networks of this machine
+//!   packet.rs   questions and answers about one name
+//!   claim.rs    whether the name is ours
+//!   turns.rs    when to answer
+//! ```
+
+mod claim;
+mod packet;
+mod socket;
+mod turns;
+
+use crate::{Address, Directory, Listener, Silence, Standing};
+use althing_realm::blocking_with;
+use claim::Claim;
+use packet::{Heard, Subject};
+use socket::{Link, Socket};
+use std::{convert::Infallible, io, net::SocketAddrV4, time::Duration};
+use tokio::time::{Instant, sleep, sleep_until};
+use turns::{Reply, Turns};
+
+/// Between two looks at the networks of this machine, and between two tries after a failure.
+const LOOK: Duration = Duration::from_secs(10);
+/// The largest packet of mDNS.
+const PACKET_BYTES_MAX: usize = 9_000;
+/// After this many packets, the node rests for [`REST`]. The kernel drops the excess of a flood.
+const BURST: u32 = 100;
+const REST: Duration = Duration::from_millis(100);
+/// How long a look at the realm's health counts.
+const HEALTH_LASTS: Duration = Duration::from_secs(1);
+
+/// The name to answer for, and where.
+#[derive(PartialEq)]
+struct Plan {
+    name: String,
+    links: Result<Vec<Link>, Silence>,
+}
+
+impl Plan {
+    fn of(address: &Address, listener: &Listener) -> Self {
+        let directory = address.directory();
+        let links = match obstacle(address.node.realm.me(), listener, &directory) {
+            Some(silence) => Err(silence),
+            None => socket::links(listener.address.ip()).map_err(Silence::NoMulticast),
+        };
+        Self { name: directory.names.local.clone(), links }
+    }
+}
+
+fn obstacle(me: u64, listener: &Listener, directory: &Directory) -> Option<Silence> {
+    if !listener.may_announce {
+        Some(Silence::SwitchedOff)
+    } else if listener.certify.is_none() {
+        Some(Silence::OwnCertificate)
+    } else if directory.members.iter().all(|member| member.id != me) {
+        Some(Silence::NoMember)
+    } else {
+        let realm = directory.port().filter(|port| *port != listener.address.port())?;
+        Some(Silence::OtherPort { realm })
+    }
+}
+
+/// Answers for the name until it is dropped, and begins anew whenever the name or the networks change.
+pub(crate) async fn run(address: &Address) {
+    let Some(listener) = &address.listener else { return };
+    let mut directory = address.directory.subscribe();
+    loop {
+        let plan = Plan::of(address, listener);
+        let outdated = async {
+            while Plan::of(address, listener) == plan {
+                let _ = tokio::time::timeout(LOOK, directory.changed()).await;
+            }
+        };
+        tokio::select! {
+            () = outdated => {}
+            () = carry_out(address, &plan) => {}
+        }
+    }
+}
+
+/// Returns after a failure, when it is time to try again.
+async fn carry_out(address: &Address, Plan { name, links }: &Plan) {
+    address.standing.send_replace(Standing::Listening);
+    address.standing_for.send_replace(name.clone());
+    let links = match links {
+        Ok(links) => links,
+        Err(silence) => {
+            address.standing.send_replace(Standing::Silent(silence.clone()));
+            return std::future::pending().await;
+        }
+    };
+    let Err(error) = async { Responder::new(address, name, links)?.run().await }.await;
+    let why = format!("UDP port {} cannot be used: {error}", socket::GROUP.port());
+    address.standing.send_replace(Standing::Silent(Silence::NoMulticast(why)));
+    sleep(LOOK).await;
+}
+
+/// Whether this member could serve a client that it attracts.
+#[derive(Clone, Copy)]
+enum Health {
+    Ready,
+    /// It has no leader. Its page can still say so, which is better than no answer from anybody.
+    Waiting,
+    Stopped,
+}
+
+struct Responder<'a> {
+    address: &'a Address,
+    subject: Subject,
+    links: &'a [Link],
+    socket: Socket,
+    claim: Claim,
+    turns: Turns,
+    health: Option<(Health, Instant)>,
+}
+
+impl<'a> Responder<'a> {
+    fn new(address: &'a Address, name: &str, links: &'a [Link]) -> io::Result<Self> {
+        Ok(Self {
+            address,
+            subject: Subject::new(name, &address.node.realm.id()),
+            links,
+            socket: Socket::open(links)?,
+            claim: Claim::new(Instant::now()),
+            turns: Turns::new(links.len()),
+            health: None,
+        })
+    }
+
+    async fn run(mut self) -> io::Result<Infallible> {
+        let mut bytes = vec![0; PACKET_BYTES_MAX];
+        loop {
+            let rest_ends = Instant::now() + REST;
+            for _ in 0..BURST {
+                self.do_due_work().await?;
+                let next = self.claim.next().min(self.turns.next().unwrap_or(self.claim.next()));
+                tokio::select! {
+                    () = sleep_until(next) => {}
+                    received = self.socket.receive(&mut bytes) => {
+                        let (count, sender) = received?;
+                        self.hear(&bytes[..count], sender).await;
+                    }
+                }
+            }
+            sleep_until(rest_ends).await;
+        }
+    }
+
+    async fn do_due_work(&mut self) -> io::Result<()> {
+        let now = Instant::now();
+        if self.claim.advance(now) {
+            for link in self.links {
+                self.send(link, &self.subject.question()?, socket::GROUP).await;
+            }
+        }
+        let standing = self.claim.standing();
+        if standing != self.address.standing() {
+            tracing::info!(name = self.subject.name(), ?standing, "the realm's name");
+            self.address.standing.send_replace(standing);
+        }
+        while let Some((link, reply)) = self.turns.take_due(now) {
+            let link = &self.links[link];
+            let (answer, to) = match reply {
+                Reply::ToAll => (self.subject.answer(link.address)?, socket::GROUP),
+                Reply::ToOne(asker, question) => {
+                    (self.subject.direct_answer(link.address, question)?, asker)
+                }
+            };
+            self.send(link, &answer, to).await;
+        }
+        Ok(())
+    }
+
+    /// One network that is down must not silence the others.
+    async fn send(&self, link: &Link, bytes: &[u8], to: SocketAddrV4) {
+        if let Err(error) = self.socket.send(link, bytes, to).await {
+            tracing::debug!(%error, from = %link.address, "cannot send by mDNS");
+        }
+    }
+
+    async fn hear(&mut self, bytes: &[u8], sender: SocketAddrV4) {
+        let Some(link) = self.links.iter().position(|link| link.has(*sender.ip())) else { return };
+        let Some(heard) = self.subject.read(bytes) else { return };
+        let (now, is_from_responder) = (Instant::now(), sender.port() == socket::GROUP.port());
+        self.claim.note_packet();
+        match heard {
+            Heard::Question(question) => {
+                let Some(turn) = self.turn(now).await else { return };
+                let reply =
+                    if is_from_responder { Reply::ToAll } else { Reply::ToOne(sender, question) };
+                self.turns.plan(link, reply, turn, now);
+            }
+            Heard::Answer { .. } if !is_from_responder => {}
+            Heard::Answer { is_of_realm, address } => {
+                // A router that repeats mDNS between networks may leave out the mark of the realm.
+                let directory = self.address.directory();
+                let hosts = || directory.members.iter().flat_map(|member| member.hosts());
+                if is_of_realm
+                    || address.is_some_and(|it| hosts().any(|host| *host == it.to_string()))
+                {
+                    self.claim.note_member();
+                    self.turns.note_answer(link, now);
+                } else {
+                    self.claim.note_rival(address.unwrap_or(*sender.ip()), now);
+                }
+            }
+        }
+    }
+
+    /// How many members get their chance first. None if this one must not answer.
+    async fn turn(&mut self, now: Instant) -> Option<usize> {
+        let directory = self.claim.is_held().then(|| self.address.directory())?;
+        let rank = directory.rank(self.address.node.realm.me());
+        match self.health(now).await {
+            Health::Ready => Some(rank),
+            Health::Waiting => Some(directory.members.len() + rank),
+            Health::Stopped => None,
+        }
+    }
+
+    async fn health(&mut self, now: Instant) -> Health {
+        if let Some((health, _)) = self.health.filter(|(_, at)| now < *at + HEALTH_LASTS) {
+            return health;
+        }
+        let health = blocking_with(&self.address.node.realm, |realm| {
+            Ok(match realm.stopped().or_else(|| realm.refusal()) {
+                Some(_) => Health::Stopped,
+                None if realm.status()?.leader.is_some() => Health::Ready,
+                None => Health::Waiting,
+            })
+        });
+        self.health.insert((health.await.unwrap_or(Health::Stopped), now)).0
+    }
+}

@@ -1,0 +1,118 @@
+//! When this member answers the questions that it has heard.
+
+use super::packet::Asked;
+use std::{net::SocketAddrV4, time::Duration};
+use tokio::time::Instant;
+
+/// The time that each member gets for its answer.
+const TURN: Duration = Duration::from_millis(250);
+/// The protocol allows one answer to all in this time.
+const GAP: Duration = Duration::from_secs(1);
+/// Plain resolvers get at most this many answers in one [`GAP`]. Their addresses may be forged.
+const DIRECT_MAX: usize = 64;
+
+#[derive(Clone, Copy, Debug, PartialEq)]
+pub(super) enum Reply {
+    ToAll,
+    ToOne(SocketAddrV4, Asked),
+}
+
+/// The answers that wait for their turn. A link is a place in the list of networks.
+pub(super) struct Turns {
+    waiting: Vec<Waiting>,
+    /// By link: when a member last answered to all.
+    answered: Vec<Option<Instant>>,
+    /// When the last questions of plain resolvers came.
+    direct: Vec<Instant>,
+}
+
+struct Waiting {
+    due: Instant,
+    link: usize,
+    reply: Reply,
+}
+
+impl Waiting {
+    fn is_to_all_on(&self, link: usize) -> bool {
+        self.link == link && self.reply == Reply::ToAll
+    }
+}
+
+impl Turns {
+    pub(super) fn new(links: usize) -> Self {
+        Self { waiting: Vec::new(), answered: vec![None; links], direct: Vec::new() }
+    }
+
+    /// Plans an answer behind `turn` other members.
+    pub(super) fn plan(&mut self, link: usize, reply: Reply, turn: usize, now: Instant) {
+        self.direct.retain(|asked| now < *asked + GAP);
+        let first = match reply {
+            Reply::ToAll if self.waiting.iter().any(|it| it.is_to_all_on(link)) => return,
+            Reply::ToAll => self.answered[link].map_or(now, |last| now.max(last + GAP)),
+            Reply::ToOne(..) if self.direct.len() >= DIRECT_MAX => return,
+            Reply::ToOne(..) => {
+                self.direct.push(now);
+                now
+            }
+        };
+        let due = first + TURN * u32::try_from(turn).unwrap_or(u32::MAX);
+        self.waiting.push(Waiting { due, link, reply });
+    }
+
+    /// A member has answered to all, so this one need not.
+    pub(super) fn note_answer(&mut self, link: usize, now: Instant) {
+        self.answered[link] = Some(now);
+        self.waiting.retain(|waiting| !waiting.is_to_all_on(link));
+    }
+
+    pub(super) fn next(&self) -> Option<Instant> {
+        self.waiting.iter().map(|waiting| waiting.due).min()
+    }
+
+    pub(super) fn take_due(&mut self, now: Instant) -> Option<(usize, Reply)> {
+        let place = self.waiting.iter().position(|waiting| waiting.due <= now)?;
+        let Waiting { link, reply, .. } = self.waiting.swap_remove(place);
+        if reply == Reply::ToAll {
+            self.answered[link] = Some(now);
+        }
+        Some((link, reply))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    #![allow(clippy::unwrap_used)]
+    use super::*;
+    use crate::mdns::packet::{Heard, Subject};
+
+    #[test]
+    fn the_second_member_answers_only_if_the_first_does_not() {
+        let (mut turns, now) = (Turns::new(1), Instant::now());
+        turns.plan(0, Reply::ToAll, 1, now);
+        assert_eq!(turns.take_due(now), None);
+        assert_eq!(turns.take_due(now + TURN), Some((0, Reply::ToAll)));
+
+        let later = now + 10 * GAP;
+        turns.plan(0, Reply::ToAll, 1, later);
+        turns.note_answer(0, later);
+        assert_eq!(turns.next(), None);
+    }
+
+    #[test]
+    fn a_flood_of_questions_gets_few_answers() {
+        let subject = Subject::new("home.local", &althing_protocol::RealmId([1; 32]));
+        let Some(Heard::Question(asked)) = subject.read(&subject.question().unwrap()) else {
+            panic!("not a question")
+        };
+        let (mut turns, begun) = (Turns::new(1), Instant::now());
+        let (mut to_all, mut to_one) = (0, 0);
+        for now in (0..3_000).map(|ms| begun + Duration::from_millis(ms)) {
+            turns.plan(0, Reply::ToAll, 0, now);
+            turns.plan(0, Reply::ToOne("10.0.0.9:4000".parse().unwrap(), asked), 0, now);
+            while let Some((_, reply)) = turns.take_due(now) {
+                *if reply == Reply::ToAll { &mut to_all } else { &mut to_one } += 1;
+            }
+        }
+        assert_eq!((to_all, to_one), (3, 3 * DIRECT_MAX));
+    }
+}

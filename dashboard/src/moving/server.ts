@@ -28,4 +28,5 @@ export class Server {
   }
 }
 
-export const server = new Cell(new Server(location.origin, null));
+// Unit tests load this module outside a browser.
+export const server = new Cell(new Server(globalThis.location?.origin ?? "", null));

@@ -59,7 +59,9 @@ impl NodeFeatures {
         supplier.attach(&capsules);
         let address = all.add(|node| Address::new(node, &capsules, listener));
         // The first client must get the same certificate as before the start.
-        address.refresh().await?;
+        if let Err(error) = address.refresh().await {
+            tracing::warn!(%error, "the address of the realm is not known yet");
+        }
         let outbound = all.add(|node| Outbound::new(node, &capsules));
         let tree = Tree::new(&capsules);
         all.offer(&tree, althing_vdfs::operations);

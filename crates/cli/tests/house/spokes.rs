@@ -173,7 +173,10 @@ fn two_hosts_need_one_grant() {
     // From another host, only /push passes without TLS.
     network.within(1, || {
         assert!(ask(&hub_at, "GET /push HTTP/1.1", b"").starts_with("HTTP/1.1 200"));
-        for path in ["/", "/healthz", "/metrics", "/v1/identity", "/push/", "/push/../v1/log"] {
+        let page = ask(&hub_at, "GET / HTTP/1.1", b"");
+        let is_redirected = page.contains(&format!("location: https://{hub_at}/"));
+        assert!(page.starts_with("HTTP/1.1 307") && is_redirected, "{page}");
+        for path in ["/healthz", "/metrics", "/v1/identity", "/push/", "/push/../v1/log"] {
             assert!(
                 ask(&hub_at, &format!("GET {path} HTTP/1.1"), b"").contains("is not encrypted"),
                 "{path}"

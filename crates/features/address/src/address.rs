@@ -38,7 +38,7 @@ pub struct Listener {
     pub hosts: Vec<String>,
     /// The port at which other machines reach its S3.
     pub s3_port: Option<u16>,
-    /// `HOST:PORT`, if the owner has given the node a name.
+    /// `HOST:PORT`, if the owner has given the node a name beyond home. Links prefer it to the name for mDNS.
     pub given_address: Option<String>,
     /// Whether it may answer by mDNS.
     pub may_announce: bool,

@@ -143,8 +143,8 @@ impl Stored {
         let authority = plain.and_then(|plain| serde_json::from_slice(&plain).ok());
         let authority = authority.ok_or_else(|| {
             Error::invalid(
-                "authority of the realm: is damaged, or a newer version has stored it; upgrade this machine, or \
-                 run `althing address new-authority`",
+                "authority of the realm: this machine cannot open it; one that has just joined gets the keys in \
+                 a moment. If this lasts, upgrade the machine, or run `althing address new-authority`",
             )
         })?;
         Ok(Self { revision: stored.modify, authority: Some(authority) })

@@ -86,17 +86,16 @@ pub(super) async fn running(port: u16, members: &Members) -> Notes {
 }
 
 /// Adds whether this node answers for the realm's name. A house works without the name, so its lack is no finding.
-pub(super) async fn name(notes: &mut Notes, address: &Address) -> Result<()> {
-    let name = address.refresh().await?.names.local.clone();
+pub(super) fn name(notes: &mut Notes, address: &Address) {
+    let name = address.directory().names.local.clone();
     match address.standing() {
         Standing::Listening => notes.see(format!("It is finding out whether {name} is free.")),
         Standing::Answers { .. } => notes.see(format!("It answers for {name}.")),
         Standing::Silent(Silence::Loopback) => {
-            notes.see(format!("It does not answer for {name}, because it listens on loopback."));
+            notes.see("It listens on loopback, so it does not answer for the realm's name.");
         }
         Standing::Silent(why) => notes.see(format!("It does not answer for {name}: {why}.")),
     }
-    Ok(())
 }
 
 async fn dial(address: &str) -> Result<(), String> {

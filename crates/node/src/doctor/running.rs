@@ -139,7 +139,7 @@ impl Doctor {
                 ("backup", backup.await?),
             ];
         }
-        ports::name(&mut ports, &self.features.address).await?;
+        ports::name(&mut ports, &self.features.address);
         let of_each_node = [
             ("quorum", members::quorum(house)),
             ("clocks", clocks::check(&clocks)),

@@ -13,7 +13,8 @@ pub(crate) use validity::Validity;
 
 use crate::config::{Name, Settings};
 use crate::labels;
-use althing_address::{Directory, Listener, OnChange, certificates::HOME_DOMAINS};
+use althing_address::certificates::{HOME_DOMAINS, is_home};
+use althing_address::{Directory, Listener, OnChange};
 use althing_operations::task::spawn;
 use althing_protocol::{Result, SecretKey};
 use std::collections::BTreeSet;
@@ -84,13 +85,14 @@ impl Reach {
     ) -> Option<Listener> {
         let tls = Arc::clone(self.address.as_ref().and(self.tls.as_ref())?);
         let own = own_addresses(address.ip()).into_iter().filter(|ip| !ip.is_loopback());
+        let beyond_home = settings.http.names.0.first().filter(|name| !is_home(&name.host));
         let is_self_made = tls.current().authority.is_some();
         let certify: OnChange = Arc::new(move |directory: &Directory| tls.follow(directory));
         Some(Listener {
             address,
             hosts: self.names.iter().cloned().chain(own.map(|ip| ip.to_string())).collect(),
             s3_port: s3.filter(|s3| !s3.ip().is_loopback()).map(|s3| s3.port()),
-            given_address: settings.http.names.0.first().map(|name| name.address(self.port)),
+            given_address: beyond_home.map(|name| name.address(self.port)),
             may_announce: settings.http.announce,
             certify: is_self_made.then_some(certify),
         })

@@ -40,10 +40,12 @@ export function WhereItWorks() {
   const origin = usePhoneOrigin();
   if (!origin) return null;
   const { hostname } = new URL(origin);
+  // Multicast does not pass through a tunnel.
+  const tunnel = hostname.endsWith(".local") ? "" : ", or through a VPN into it";
   return (
     <p>
       {isAtHome(hostname)
-        ? `The link works only in your home network, or through a VPN into it. It leads to ${hostname}.`
+        ? `The link works only in your home network${tunnel}. It leads to ${hostname}.`
         : `The link works wherever ${hostname} can be reached.`}
     </p>
   );

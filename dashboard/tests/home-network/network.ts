@@ -2,6 +2,10 @@
 
 import { Host } from "./host.ts";
 
+const MDNS_GROUP = "224.0.0.251";
+/** A hardware address that no host has. */
+const NOBODY = "02:00:00:00:00:ff";
+
 export interface Plugged {
   host: Host;
   address: string;
@@ -44,9 +48,15 @@ export class Network {
     await this.hub.script(`ip link set dev ${host.name} up`);
   }
 
-  /** Without multicast, a host hears no question for a name. All else works. */
+  /** Without multicast, a host hears no question for a name, and nobody hears its answers. All else works. */
   async setMulticast({ host }: Plugged, state: "on" | "off"): Promise<void> {
     await this.hub.script(`bridge link set dev ${host.name} mcast_flood ${state}`);
+    // A node still hears its own questions, and would answer them for all.
+    await host.script(
+      state === "off"
+        ? `ip neigh replace ${MDNS_GROUP} lladdr ${NOBODY} dev eth0 nud permanent`
+        : "ip neigh flush dev eth0 nud permanent",
+    );
   }
 
   async end(): Promise<void> {

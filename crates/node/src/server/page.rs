@@ -56,16 +56,22 @@ pub(super) async fn file(
     Ok(file.answer(&asked, &policy(&host)))
 }
 
-/// The page may also send its requests to the other members.
+/// The page may also send its requests to the other members, and play their videos.
 fn policy(host: &Host) -> String {
+    let members = member_sources(host);
+    format!("{POLICY}{members}; media-src 'self'{members}")
+}
+
+/// The origins of the members, each after a space.
+fn member_sources(host: &Host) -> String {
     if host.reach.address.is_none() {
-        return POLICY.to_owned();
+        return String::new();
     }
     let address = &host.features.address;
     let directory = address.directory();
     let urls = directory.members.iter().map(Member::url).chain(address.url());
     // A policy has no way to name an address of IPv6.
-    urls.filter(|url| !url.contains('[')).fold(POLICY.to_owned(), |policy, url| policy + " " + &url)
+    urls.filter(|url| !url.contains('[')).fold(String::new(), |sources, url| sources + " " + &url)
 }
 
 impl File {

@@ -2,7 +2,7 @@
 
 use crate::{
     model_dir, needs_model, ocr, ocr_refuses,
-    samples::{PICTURE, RECEIPT, Sample, TEXT, scan, scan_in},
+    samples::{PICTURE, RECEIPT, Sample, TEXT, scan, scan_in, scan_with_thai_for},
 };
 use althing_harness::User;
 use image::ImageFormat::{Jpeg, Png, WebP};
@@ -76,6 +76,8 @@ fn the_hidden_text_of_a_scan_counts_only_without_the_model() {
         format!("{PICTURE} 3 Tr {guess}"),
         format!("{PICTURE} /Clear gs {guess}"),
         format!("{guess} {PICTURE}"),
+        // The scan covers only an eighth of the page.
+        format!("0.35 0 0 0.35 0 0 cm {PICTURE} 3 Tr {guess}"),
     ]
     .map(|content| scan_in(&content));
     for scan in &scans {
@@ -87,6 +89,18 @@ fn the_hidden_text_of_a_scan_counts_only_without_the_model() {
     for scan in &scans {
         is_receipt(&ocr(&user, scan), 0.0);
     }
+}
+
+#[test]
+fn hidden_text_beats_the_pixels_only_if_the_model_lacks_most_of_its_letters() {
+    let user = User::new();
+    let _node = user.up();
+    user.says(&["models", "install", "ocr", "--from", model_dir()]);
+    // Each row gets a stray letter.
+    is_receipt(&ocr(&user, &scan_with_thai_for(b'R'..=b'S')), 0.0);
+    let foreign = ocr(&user, &scan_with_thai_for(b'a'..=b'z'));
+    assert_eq!(foreign["pages"][0]["source"], "text");
+    assert_eq!(foreign["lines"][0]["confidence"], 0.0);
 }
 
 #[test]

@@ -4,7 +4,7 @@ use hayro::{
     PixmapSettings, RenderCache, hayro_syntax::Pdf, vello_cpu::color::palette::css::TRANSPARENT,
 };
 use image::{DynamicImage, ImageFormat, RgbaImage};
-use std::io::Cursor;
+use std::{io::Cursor, ops::RangeInclusive};
 
 pub(crate) const TEXT: &str = "Bäckerei Sonne\nRoggenbrot 3,40\nSUMME 5,85";
 /// The amounts come first, so only the places can make the rows.
@@ -29,6 +29,19 @@ pub(crate) fn stream(entries: &str, data: &str) -> String {
     format!("<< {entries} /Length {} >>\nstream\n{data}\nendstream", data.len())
 }
 
+/// Makes a font claim the characters from `first` on for `codes`, and Latin-1 for the other codes.
+fn character_map(codes: RangeInclusive<u8>, first: u16) -> String {
+    let (low, high) = codes.into_inner();
+    let before = low - 1;
+    let after = high + 1;
+    let map = format!(
+        "begincmap 1 begincodespacerange <00> <ff> endcodespacerange 3 beginbfrange \
+         <20> <{before:02x}> <0020> <{low:02x}> <{high:02x}> <{first:04x}> \
+         <{after:02x}> <ff> <{after:04x}> endbfrange endcmap"
+    );
+    stream("", &map)
+}
+
 impl Sample {
     pub(crate) fn of(content: &str) -> Self {
         Self { pages: vec![stream("", content)], ..Self::default() }
@@ -43,11 +56,8 @@ impl Sample {
 
     /// The receipt, with a text layer that has the characters from `first` on in place of ASCII.
     pub(crate) fn scrambled(first: u16) -> Self {
-        let map = format!(
-            "begincmap 1 begincodespacerange <00> <ff> endcodespacerange \
-             1 beginbfrange <21> <7e> <{first:04x}> endbfrange endcmap"
-        );
-        Self { font: "/ToUnicode 4 0 R", objects: vec![stream("", &map)], ..Self::of(RECEIPT) }
+        let objects = vec![character_map(b'!'..=b'~', first)];
+        Self { font: "/ToUnicode 4 0 R", objects, ..Self::of(RECEIPT) }
     }
 
     pub(crate) fn pdf(self) -> Vec<u8> {
@@ -108,10 +118,21 @@ pub(crate) const PICTURE: &str = "q 150 0 0 150 0 0 cm /I Do Q";
 
 /// A PDF whose `content` may draw the scan, and may make text transparent by `/Clear gs`.
 pub(crate) fn scan_in(content: &str) -> Vec<u8> {
+    scanned(content).pdf()
+}
+
+/// A scan whose hidden text has Thai letters in place of `letters`.
+pub(crate) fn scan_with_thai_for(letters: RangeInclusive<u8>) -> Vec<u8> {
+    let mut sample = scanned(&format!("{PICTURE} 3 Tr {RECEIPT}"));
+    sample.objects.push(character_map(letters, 0x0e01));
+    Sample { font: "/ToUnicode 5 0 R", ..sample }.pdf()
+}
+
+fn scanned(content: &str) -> Sample {
     let jpeg = data_encoding::HEXUPPER.encode(&Sample::of(RECEIPT).picture(ImageFormat::Jpeg));
     let entries = "/Subtype /Image /Width 300 /Height 300 /ColorSpace /DeviceRGB \
                    /BitsPerComponent 8 /Filter [/ASCIIHexDecode /DCTDecode]";
     let resources = "/XObject << /I 4 0 R >> /ExtGState << /Clear << /ca 0 >> >>";
     let objects = vec![stream(entries, &format!("{jpeg}>"))];
-    Sample { objects, resources, ..Sample::of(content) }.pdf()
+    Sample { objects, resources, ..Sample::of(content) }
 }

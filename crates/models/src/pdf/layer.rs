@@ -149,6 +149,10 @@ impl Marks {
         if self.runs.is_empty() {
             return self.has_paths || self.picture_area > 0.0;
         }
+        // A till receipt may fill only a corner of the page. Its hidden text still gives the scan away.
+        if self.picture_area > 0.0 && 2 * self.hidden > self.glyphs.len() {
+            return true;
+        }
         let is_drawn = self.picture_area >= SCAN_SHARE_MIN * self.area.area()
             || self.curves >= OUTLINE_CURVES_MIN;
         is_drawn && self.glyphs.len() - self.hidden <= CAPTION_GLYPHS_MAX.max(self.hidden)

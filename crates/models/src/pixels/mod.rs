@@ -67,11 +67,11 @@ impl Engine {
     /// A scanner's guess needs no samples: it stands only if the model lacks its script.
     /// `scale` is the number of pixels for each point of the layer.
     pub(crate) fn refutes(&self, picture: &Picture, layer: &[Piece], scale: f64) -> Result<bool> {
+        if !layer.is_empty() && layer.iter().all(|piece| piece.confidence == 0.0) {
+            return Ok(!self.lacks_script_of(layer));
+        }
         let known = |piece: &&Piece| piece.text.chars().all(|c| self.recogniser.knows(c));
         let mut fit: Vec<_> = layer.iter().filter(known).collect();
-        if layer.iter().all(|piece| piece.confidence == 0.0) {
-            return Ok(4 * fit.len() > 3 * layer.len());
-        }
         fit.sort_by_key(|piece| piece.text.len().abs_diff(12));
         let mut votes = 0;
         for claimed in fit.into_iter().filter(|piece| piece.text.len() >= 4).take(SAMPLES) {
@@ -80,6 +80,17 @@ impl Engine {
             votes += if is_same { -1 } else { i32::from(seen.confidence > 0.8) };
         }
         Ok(votes > 0)
+    }
+
+    /// Whether the model lacks most letters of `layer`. A few mean nothing, because a poor scanner
+    /// scatters foreign letters over any page. Digits do not count, because scripts share them.
+    fn lacks_script_of(&self, layer: &[Piece]) -> bool {
+        let characters = layer.iter().flat_map(|piece| piece.text.chars());
+        let mut letters: Vec<_> = characters.filter(|c| c.is_alphabetic()).collect();
+        // The alphabet is long, so each letter is looked up only once.
+        letters.sort_unstable();
+        let unknown = letters.chunk_by(char::eq).filter(|same| !self.recogniser.knows(same[0]));
+        2 * unknown.flatten().count() > letters.len()
     }
 
     /// Takes a glance at the whole page. If the text is small or turned, takes a second look.

@@ -37,15 +37,28 @@ pub(crate) fn request(
 
 /// The headers that sign a request of S3. The query of `target` must be sorted and encoded.
 pub(crate) fn signed(credentials: &Value, host: &str, method: &str, target: &str) -> String {
-    const NAMES: &str = "host;x-amz-content-sha256;x-amz-date";
+    signed_copy(credentials, host, method, target, None)
+}
+
+/// The same for a request that may copy the object `source`.
+pub(crate) fn signed_copy(
+    credentials: &Value,
+    host: &str,
+    method: &str,
+    target: &str,
+    source: Option<&str>,
+) -> String {
+    let source_name = if source.is_some() { "x-amz-copy-source;" } else { "" };
+    let names = format!("host;x-amz-content-sha256;{source_name}x-amz-date");
+    let source = source.map(|path| format!("x-amz-copy-source:{path}\n")).unwrap_or_default();
     let [access, secret] = ["access_key", "secret_key"].map(|it| credentials[it].as_str().unwrap());
     let time =
         humantime::format_rfc3339_seconds(SystemTime::now()).to_string().replace(['-', ':'], "");
     let scope = format!("{}/us-east-1/s3/aws4_request", &time[..8]);
     let (path, query) = target.split_once('?').unwrap_or((target, ""));
-    let headers = format!("x-amz-content-sha256:UNSIGNED-PAYLOAD\nx-amz-date:{time}\n");
+    let headers = format!("x-amz-content-sha256:UNSIGNED-PAYLOAD\n{source}x-amz-date:{time}\n");
     let canonical =
-        format!("{method}\n{path}\n{query}\nhost:{host}\n{headers}\n{NAMES}\nUNSIGNED-PAYLOAD");
+        format!("{method}\n{path}\n{query}\nhost:{host}\n{headers}\n{names}\nUNSIGNED-PAYLOAD");
     let hash = HEXLOWER.encode(digest::digest(&digest::SHA256, canonical.as_bytes()).as_ref());
     let text = format!("AWS4-HMAC-SHA256\n{time}\n{scope}\n{hash}");
     let sign = |key: Vec<u8>, part: &str| {
@@ -54,7 +67,7 @@ pub(crate) fn signed(credentials: &Value, host: &str, method: &str, target: &str
     let signature = HEXLOWER
         .encode(&scope.split('/').chain([&*text]).fold(format!("AWS4{secret}").into(), sign));
     let headers = format!(
-        "{headers}authorization: AWS4-HMAC-SHA256 Credential={access}/{scope}, SignedHeaders={NAMES}, \
+        "{headers}authorization: AWS4-HMAC-SHA256 Credential={access}/{scope}, SignedHeaders={names}, \
              Signature={signature}\n"
     );
     headers.replace('\n', "\r\n")

@@ -156,6 +156,14 @@ impl GrantTable {
         })
     }
 
+    /// A hash chain over all changes of grants and roles up to `view`. While it stays the same, none has changed.
+    ///
+    /// # Errors
+    /// When the state cannot be read.
+    pub fn version(view: &View) -> Result<Value, StateError> {
+        Ok(view.get_often(&version_key())?.unwrap_or_default())
+    }
+
     /// The number of the semantics that the next entry runs under.
     pub fn semantics(&self) -> u32 {
         self.semantics

@@ -6,7 +6,7 @@ use crate::{
     streams::Stream,
     unpack::LIST_BYTES_MAX,
 };
-use althing_capsules::{Archived, backup::CHUNK_BYTES_MAX};
+use althing_capsules::{Archived, Wanted, backup::CHUNK_BYTES_MAX};
 use althing_protocol::{Error, Hash, Kind, MessageParts, Result, SecretKey};
 use bytes::Bytes;
 use std::{
@@ -33,12 +33,13 @@ impl Extraction {
         backup: &Backup,
         key: Option<&SecretKey>,
         top: &str,
+        wanted: Wanted,
         scratch: &Path,
     ) -> Result<Self> {
         let picker = Archive::open(place)?.pick(backup, key)?;
         let state = Source::open(place, backup.clone(), key, true)?.state(scratch)?;
         let mut capsules = match realm_keys(&picker)? {
-            Some(keys) => Archived::below(&state.view(), &Zeroizing::new(keys), top)?,
+            Some(keys) => Archived::below(&state.view(), &Zeroizing::new(keys), top, wanted)?,
             None if backup.gaps > 0 => {
                 return Err(no_keys(&format!("backup {}: has gaps", backup.id)));
             }

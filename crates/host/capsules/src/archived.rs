@@ -6,11 +6,21 @@ use crate::{
     keys::Keys,
     path::is_reserved,
     record::Record,
+    trash::{Position, VERSIONS, Version},
 };
 use althing_protocol::{Error, Hash, Result, is_prefix};
 use althing_realm::{View, kv};
 use bytes::Bytes;
-use std::{ops::ControlFlow, sync::Arc};
+use std::{collections::BTreeMap, ops::ControlFlow, sync::Arc};
+
+/// Which capsules of a backup to read.
+#[derive(Clone, Copy, Debug)]
+pub enum Wanted {
+    /// Those that had their paths. If there are none, the deleted ones.
+    Present,
+    /// For each path, its newest version in the trash.
+    Deleted,
+}
 
 /// A capsule of a backup.
 pub struct Archived {
@@ -18,6 +28,8 @@ pub struct Archived {
     pub path: String,
     /// The time of its put, in microseconds since the Unix epoch.
     pub modified_us: u64,
+    /// Whether it lay in the trash.
+    pub is_deleted: bool,
     links: Vec<Link>,
     keys: Arc<Keys>,
 }
@@ -28,21 +40,55 @@ impl Archived {
     ///
     /// # Errors
     /// When the keys are damaged, or the state cannot be read.
-    pub fn below(view: &View, exposed: &[u8], top: &str) -> Result<Vec<Self>> {
-        let (keys, mut found) = (Arc::new(crate::backup::keys_of(exposed)?), Vec::new());
+    pub fn below(view: &View, exposed: &[u8], top: &str, wanted: Wanted) -> Result<Vec<Self>> {
+        let keys = Arc::new(crate::backup::keys_of(exposed)?);
+        let present = match wanted {
+            Wanted::Present => Self::present(view, &keys, top)?,
+            Wanted::Deleted => Vec::new(),
+        };
+        if present.is_empty() { Self::deleted(view, &keys, top) } else { Ok(present) }
+    }
+
+    fn present(view: &View, keys: &Arc<Keys>, top: &str) -> Result<Vec<Self>> {
+        let mut found = Vec::new();
         kv::each(view, top, None, |key, stored| {
-            if is_prefix(top.as_bytes(), &key)
-                && let Some(Record { links, details }) = Record::open(&keys, &key, &stored.value)?
-                && let Ok(path) = String::from_utf8(key)
-                && !is_reserved(&path)
-                && attached::split(&path).is_none()
+            if let Ok(path) = str::from_utf8(&key)
+                && is_file_below(top, path)
+                && let Some(record) = Record::open(keys, &key, &stored.value)?
             {
-                let (modified_us, keys) = (details.modified_us, Arc::clone(&keys));
-                found.push(Self { path, modified_us, links, keys });
+                found.push(Self::new(path, record, keys));
             }
             Ok(ControlFlow::Continue(()))
         })?;
         Ok(found)
+    }
+
+    fn deleted(view: &View, keys: &Arc<Keys>, top: &str) -> Result<Vec<Self>> {
+        let mut newest = BTreeMap::new();
+        // The keys of the trash sort by age, so a later version replaces an earlier one.
+        kv::each(view, VERSIONS, None, |key, stored| {
+            if let Some(position) = Position::of_key(&key)
+                && let Some(record) = Record::open_any(keys, &key, &stored.value)?
+                && let Some(version) = Version::of(position, &record)
+                && !version.is_marker
+                && is_file_below(top, &version.path)
+            {
+                let capsule = Self::new(&version.path, record, keys);
+                newest.insert(version.path, capsule);
+            }
+            Ok(ControlFlow::Continue(()))
+        })?;
+        Ok(newest.into_values().collect())
+    }
+
+    fn new(path: &str, record: Record, keys: &Arc<Keys>) -> Self {
+        Self {
+            path: path.to_owned(),
+            modified_us: record.details.modified_us,
+            is_deleted: record.details.origin.is_some(),
+            links: record.links,
+            keys: Arc::clone(keys),
+        }
     }
 
     /// The names of its chunks. Until [`open_lists`](Self::open_lists), a list stands for its chunks.
@@ -76,6 +122,12 @@ impl Archived {
             false => chunk::unpack(&self.keys, stored(link.name)?, link.size),
         })
     }
+}
+
+fn is_file_below(top: &str, path: &str) -> bool {
+    is_prefix(top.as_bytes(), path.as_bytes())
+        && !is_reserved(path)
+        && attached::split(path).is_none()
 }
 
 fn no_list() -> Error {

@@ -14,7 +14,7 @@ use althing_protocol::{
     limits::{ENVELOPE_BYTES_MAX, TXN_OPS_MAX},
     sys, v1,
 };
-use althing_realm::{Freshness, Realm};
+use althing_realm::{Freshness, Realm, blocking, kv};
 use parking_lot::Mutex;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -122,17 +122,37 @@ impl Change {
     }
 
     /// The entry that made the change.
-    fn entry(&self, mut outcomes: Vec<v1::Outcome>) -> Result<u64> {
+    async fn entry(&self, realm: &Realm, mut outcomes: Vec<v1::Outcome>) -> Result<u64> {
         let outcome = outcomes.pop().unwrap_or_default();
         let index = outcome.index;
         if decode::<v1::TxnResult>("output of sys/txn", &outcome.into_output()?)?.succeeded {
             return Ok(index);
         }
-        let paths =
-            Vec::from_iter(self.expected.iter().map(|(path, _)| path.as_str())).join(" or ");
+        // The outcome does not say which condition failed, and the state may no longer show it.
+        let mut paths = self.changed_paths(realm, index).await.unwrap_or_default();
+        if paths.is_empty() {
+            paths.extend(self.expected.iter().map(|(path, _)| path.clone()));
+        }
         Err(Error::conflict(format!(
-            "{paths}: does not have the expected revision; check it and try again"
+            "{}: does not have the expected revision; check it and try again",
+            paths.join(" or ")
         )))
+    }
+
+    /// The paths that lack their expected revision after the entry `index`, or may lack it.
+    async fn changed_paths(&self, realm: &Realm, index: u64) -> Result<Vec<String>> {
+        let view = realm.view(Freshness::AtLeast(index)).await?;
+        let expected = self.expected.clone();
+        let compare = move || {
+            let mut paths = Vec::new();
+            for (path, revision) in expected {
+                if mount::is_mounted(&view, &path)? || kv::revision(&view, &path)? != revision {
+                    paths.push(path);
+                }
+            }
+            Ok(paths)
+        };
+        blocking(compare).await
     }
 
     /// Makes the change in the name of this node. An empty change takes no entry.
@@ -141,7 +161,8 @@ impl Change {
             return Ok(());
         }
         self.check_holds(realm).await?;
-        self.entry(realm.submit_as(node, self.instructions(false)).await?)?;
+        let outcomes = realm.submit_as(node, self.instructions(false)).await?;
+        self.entry(realm, outcomes).await?;
         self.check_holds(realm).await
     }
 }
@@ -220,7 +241,7 @@ impl Capsules {
                     Err(error)
                 }
                 outcomes => {
-                    let index = change.entry(outcomes?)?;
+                    let index = change.entry(&this.realm, outcomes?).await?;
                     change.check_holds(&this.realm).await.map(|()| index)
                 }
             }

@@ -12,6 +12,7 @@
 //!   records/                      the records in the state, and their catalog
 //!   store/                        chunks          care/                 repair, moves, scrub, gc
 //!   trash/                        deleted and replaced versions, snapshots of folders
+//!   share/                        links for guests, and reads without positions
 //!   decide/                       placement programs
 //!   contents/                     the bytes that contracts read and write
 //!   attached                      sidecars        kept                  capsules of other features
@@ -56,6 +57,7 @@ mod records;
 mod rule;
 mod secrets;
 mod serve;
+pub mod share;
 mod store;
 mod tasks;
 mod trash;
@@ -64,7 +66,7 @@ mod wire;
 
 pub use access::{grants, missing_grants, need, write_need};
 pub use althing_transforms::Body;
-pub use archived::Archived;
+pub use archived::{Archived, Wanted};
 pub use capsules::{Capsules, Options};
 pub use care::{
     Affected, Checked, Collected, Drained, Exposure, Health, Holding, Inventory, MemberHealth,

@@ -74,7 +74,7 @@ impl Watcher {
         let next = if next == 0 { host.realm.first_kept()? } else { next };
         check_is_kept(host, &watched, next)?;
         let permit = host.admission.streams.take()?;
-        let check = host.read_check(&caller, need.clone())?.with_past(&host.realm, next).await?;
+        let check = host.read_check(&caller, need.clone())?.with_past(&host.realm).await?;
         Ok(Self {
             later_start: check.later_start(next),
             host: Arc::clone(host),
@@ -107,7 +107,7 @@ impl Watcher {
             };
             // The check comes after the news, so its grants are no older.
             let check = self.host.read_check(&self.caller, self.need.clone())?;
-            let check = check.with_past(&self.host.realm, self.next).await?;
+            let check = check.with_past(&self.host.realm).await?;
             self.next = told.next;
             if let Some(after) = self.after {
                 told = told.behind(after);

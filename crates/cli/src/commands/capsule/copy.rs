@@ -6,7 +6,11 @@ use super::{
     users::left_behind,
 };
 use crate::{commands::private::slips, prelude::*};
-use althing_capsules::api::{CAPSULE_COPY, CAPSULE_MOVE, CopyInput};
+use althing_capsules::{
+    api::{CAPSULE_COPY, CAPSULE_MOVE, CopyInput},
+    path::rooted,
+};
+use althing_node::api::realm::{KV_GET, KvGetInput};
 
 /// Paths that a refusal names.
 const NAMED_MAX: usize = 5;
@@ -42,20 +46,20 @@ async fn run(context: &Context, args: &Args, is_move: bool, replaces: bool) -> O
     let selected = select(&remote, &args.from).await?;
     let (operation, verb) =
         if is_move { (CAPSULE_MOVE, "moved") } else { (CAPSULE_COPY, "copied") };
-    let (jobs, note) = match &selected {
+    let (jobs, notes) = match &selected {
         Selected::One(item) => {
             let to = placed(&item.path, &args.to);
             check_is_no_folder(&remote, &to).await?;
             if !replaces && stat(&remote, &to).await.is_ok_and(|it| it.capsule.path != item.path) {
                 return Err(in_the_way(&[&to]).into());
             }
-            let note = slips::of_transfer(&remote, &item.path, &to, is_move).await?;
-            (vec![(item, to)], note)
+            let notes = slips::of_transfer(&remote, &item.path, &to, is_move).await?;
+            (vec![(item, to)], notes)
         }
         Selected::Folder(from, items) => {
             let to = folder(&placed(&args.from, &args.to));
             let jobs = plan(items, from, &to)?;
-            let note = slips::of_transfer(&remote, from, &to, is_move).await?;
+            let notes = slips::of_transfer(&remote, from, &to, is_move).await?;
             if !replaces {
                 check_are_free(&remote, &to, &jobs).await?;
             }
@@ -65,16 +69,20 @@ async fn run(context: &Context, args: &Args, is_move: bool, replaces: bool) -> O
                     context.out.note(&format!("still uses the old path: {}", user.trim_start()));
                 }
             }
-            (jobs, note)
+            (jobs, notes)
         }
     };
-    note.iter().for_each(|note| context.out.note(note));
+    notes.iter().for_each(|note| context.out.note(note));
     let batch = Batch::new(context.out, Some(jobs.iter().map(|(item, _)| item.size).sum()));
     let all = batch.run(verb, jobs, async |(item, to), _| {
         // The condition also guards a plain value, a capsule that the caller cannot see, and one that comes meanwhile.
         let if_revision = (!replaces && !is_mark(&to)).then_some(0);
         let input = CopyInput { from: item.path.clone(), to, if_revision, sign: false };
         let index = remote.transact(operation, &input).await;
+        let is_conflict = index.as_ref().is_err_and(|error| error.kind == Kind::Conflict);
+        if is_conflict && if_revision.is_some() {
+            check_has_no_value(&remote, &input).await?;
+        }
         Ok(Done { bytes: item.size, index: index.map_err(|error| naming(&item.path, error))? })
     });
     all.await
@@ -104,6 +112,19 @@ async fn check_are_free(remote: &Remote, folder: &str, jobs: &[(&Item, String)])
     let targets = jobs.iter().map(|(_, to)| to.as_str());
     let taken = Vec::from_iter(targets.filter(|to| !is_mark(to) && has(&present, to)));
     if taken.is_empty() { Ok(()) } else { Err(in_the_way(&taken)) }
+}
+
+/// Lists of files do not show plain values, so only the failed move reveals one.
+async fn check_has_no_value(remote: &Remote, input: &CopyInput) -> Result<()> {
+    let key = KvGetInput { key: Some(rooted(&input.to)), key_base64: None };
+    if remote.send(KV_GET, &key).await.is_err() {
+        return Ok(());
+    }
+    Err(Error::conflict(format!(
+        "{}: holds a value that would be replaced, so {} was not moved; choose another target, or add --replace",
+        printable(&input.to),
+        printable(&input.from)
+    )))
 }
 
 fn in_the_way(taken: &[&str]) -> Error {

@@ -10,7 +10,7 @@ use althing_capsules::{
     limits::PAGE_ITEMS_MAX,
     path::rooted,
 };
-use althing_operations::Op;
+use althing_operations::{Op, text::shell_word};
 use althing_protocol::Cause;
 use clap::builder::NonEmptyStringValueParser;
 use schemars::JsonSchema;
@@ -51,7 +51,7 @@ pub(crate) struct Undelete {
 /// Destroy the versions in the trash; only for owners, and asks first
 #[derive(Debug, clap::Args)]
 pub(crate) struct Empty {
-    /// Only the versions of this file or folder
+    /// Only the versions of this file or folder; other people's private folders below it are spared
     #[arg(default_value = "/", value_parser = NonEmptyStringValueParser::new())]
     path: String,
     /// Do not ask
@@ -106,7 +106,7 @@ fn name(id: &str) -> String {
 }
 
 /// The pages up to `limit`, as one.
-async fn pages(remote: &Remote, mut input: TrashListInput, limit: usize) -> Result<TrashPage> {
+pub(crate) async fn pages(remote: &Remote, mut input: TrashListInput, limit: usize) -> Result<TrashPage> {
     let mut versions = Vec::new();
     loop {
         input.limit = Some((limit - versions.len()).min(PAGE_ITEMS_MAX));
@@ -140,7 +140,7 @@ pub(super) async fn undelete(context: &Context, args: &Undelete) -> Outcome {
         TrashStep { capsules: 0, skipped: 0, .. } => Err(Error::not_found(format!(
             "{path}: there is nothing here to bring back; see `althing file list --deleted`. An older file may be \
              in a snapshot (--snapshot) or in a backup (`althing restore --path`). If it was deleted before \
-             your token was made, only an owner can see it"
+             you got access, only an owner can see it. If it is in a private folder now, only the holders can"
         ))
         .into()),
         TrashStep { capsules: 0, .. } => Err(Error::conflict(format!("{path}: {skipped}")).into()),
@@ -173,11 +173,11 @@ pub(super) async fn empty(context: &Context, args: &Empty) -> Outcome {
 }
 
 /// The versions that [`destroy`] would take.
-pub(super) async fn count(remote: &Remote, input: &EmptyInput) -> Result<TrashStep> {
+pub(crate) async fn count(remote: &Remote, input: &EmptyInput) -> Result<TrashStep> {
     destroy(remote, &EmptyInput { dry_run: true, ..input.clone() }).await
 }
 
-pub(super) async fn destroy(remote: &Remote, input: &EmptyInput) -> Result<TrashStep> {
+pub(crate) async fn destroy(remote: &Remote, input: &EmptyInput) -> Result<TrashStep> {
     let step = |after| EmptyInput { after, sign: remote.signs(), ..input.clone() };
     steps(remote, TRASH_EMPTY, step).await.map_err(|error| match error.cause {
         // The node's own refusal would advise the grant that makes the caller an owner.
@@ -199,6 +199,13 @@ pub(super) fn destroyed(done: &TrashStep) -> String {
     if done.skipped > 0 {
         let versions = counted(done.skipped, "version");
         text += &format!("\nsnapshots keep {versions}; see `althing file snapshot list`");
+    }
+    for folder in &done.spared {
+        text += &format!(
+            "\nspared the private folder {}; to empty its trash too: althing file empty-trash {}",
+            printable(folder),
+            printable(&shell_word(folder))
+        );
     }
     text
 }
@@ -223,6 +230,7 @@ async fn steps<I: Serialize + JsonSchema>(
         sum.skipped += step.skipped;
         sum.paths.extend(step.paths);
         sum.taken.extend(step.taken);
+        sum.spared.extend(step.spared);
         let Some(next) = step.next else { return Ok(sum) };
         input = input_after(Some(next));
     }

@@ -1,8 +1,8 @@
 //! Commands that would show private things to more people than their user expects.
 
 use super::reserves_reads;
-use crate::{commands::rights::Rights, context::Remote};
-use althing_capsules::api::{TRASH_LIST, TrashListInput};
+use crate::{commands::rights::Rights, context::Remote, prelude::printable};
+use althing_capsules::api::{FOLDER_SNAPSHOTS, SnapshotListInput, TRASH_LIST, TrashListInput};
 use althing_node::api::realm::{ACCESS_KEY, KeyInput};
 use althing_operations::text::shell_word;
 use althing_protocol::{Error, PublicKey, RequiredGrant, Result, SYS, is_prefix};
@@ -18,7 +18,7 @@ fn has(folder: &str, path: &str) -> bool {
     is_prefix(folder.as_bytes(), path.as_bytes())
 }
 
-/// A note on a move or a copy across the border of a private folder.
+/// The notes on a move or a copy across the border of a private folder.
 ///
 /// # Errors
 /// `conflict` for the move of a whole private folder into the open. Its user means to rename the folder.
@@ -27,7 +27,7 @@ pub(crate) async fn of_transfer(
     from: &str,
     to: &str,
     moves: bool,
-) -> Result<Option<String>> {
+) -> Result<Vec<String>> {
     let own = own(remote).await;
     let around = |path: &str| own.iter().find(|folder| has(folder, path));
     let (from, to) = (from.trim_end_matches('/'), to.trim_end_matches('/'));
@@ -42,14 +42,32 @@ pub(crate) async fn of_transfer(
         }
     }
     Ok(match (around(from).or(own.iter().find(|folder| has(from, folder))), around(to)) {
-        (Some(folder), None) => Some(format!("{folder} is private, but {to} is not")),
+        (Some(folder), None) => vec![format!("{folder} is private, but {to} is not")],
         (None, Some(_)) if moves => {
             let input = TrashListInput { path: from.into(), limit: Some(1), ..Default::default() };
             let trash = remote.send(TRASH_LIST, &input).await;
-            trash.is_ok_and(|trash| !trash.versions.is_empty()).then(|| trash_note(from))
+            let versions = trash.is_ok_and(|it| !it.versions.is_empty()).then(|| trash_note(from));
+            versions.into_iter().chain(snapshot_note(remote, from).await).collect()
         }
-        _ => None,
+        _ => Vec::new(),
     })
+}
+
+/// Names the newest snapshot that covers `path`.
+async fn snapshot_note(remote: &Remote, path: &str) -> Option<String> {
+    let input = SnapshotListInput { path: path.into() };
+    let snapshots = remote.send(FOLDER_SNAPSHOTS, &input).await.ok()?.snapshots;
+    let newest = snapshots.iter().max_by_key(|snapshot| snapshot.index)?;
+    let older = match snapshots.len() - 1 {
+        0 => String::new(),
+        count => format!(" (and {count} more)"),
+    };
+    let note = format!(
+        "the snapshot {} of {}{older} keeps what {path} had then. Owners can bring that back, and others \
+         any earlier versions, until the snapshot is removed; see: althing file snapshot list",
+        newest.name, newest.folder
+    );
+    Some(printable(&note).into())
 }
 
 fn trash_note(path: &str) -> String {

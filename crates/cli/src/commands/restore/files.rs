@@ -12,7 +12,7 @@ use althing_backup::{
     Extraction,
     archive::{Backup, Place},
 };
-use althing_capsules::Archived;
+use althing_capsules::{Archived, Wanted};
 use althing_protocol::{Hash, SecretKey};
 use serde::Serialize;
 use std::{
@@ -29,6 +29,7 @@ pub(super) struct Job {
     pub key: Option<SecretKey>,
     /// The path of a capsule or a folder.
     pub top: String,
+    pub wanted: Wanted,
     pub to: PathBuf,
 }
 
@@ -36,6 +37,8 @@ pub(super) struct Job {
 struct Summary {
     files: u64,
     bytes: u64,
+    /// Whether the files come from the trash of the backup.
+    deleted: bool,
     /// The message of each failure.
     failures: Vec<String>,
 }
@@ -46,7 +49,8 @@ pub(super) async fn run(context: &Context, job: Job) -> Outcome {
     summary.failures.iter().for_each(|failure| context.out.note(failure));
     context.out.show(&summary, || {
         let (files, bytes) = (counted(summary.files, "file"), size(summary.bytes));
-        format!("restored {files}, {bytes}, into {}", printable(&to))
+        let source = if summary.deleted { " from the backup's trash" } else { "" };
+        format!("restored {files}{source}, {bytes}, into {}", printable(&to))
     })?;
     if summary.failures.is_empty() {
         return Ok(());
@@ -57,15 +61,19 @@ pub(super) async fn run(context: &Context, job: Job) -> Outcome {
 
 impl Job {
     fn restore(&self) -> Result<Summary> {
-        let Self { place, backup, key, top, to } = self;
+        let Self { place, backup, key, top, wanted, to } = self;
         let private = tempfile::Builder::new().permissions(Permissions::from_mode(0o700)).tempdir();
         let scratch = private.map_err(|error| file_error(std::env::temp_dir(), &error))?;
-        let found = Extraction::open(place, backup, key.as_ref(), top, scratch.path())
+        let found = Extraction::open(place, backup, key.as_ref(), top, *wanted, scratch.path())
             .map_err(|error| super::with_way_out(error, place, backup, key.as_ref()))?;
         drop(scratch);
         if found.capsules.is_empty() {
+            let files = match wanted {
+                Wanted::Present => "files",
+                Wanted::Deleted => "deleted or replaced files",
+            };
             return Err(Error::not_found(format!(
-                "{top}: has no files in backup {}; check the path, or name an older backup with --id. Files of \
+                "{top}: has no {files} in backup {}; check the path, or name an older backup with --id. Files of \
                  datasets come back only with the whole realm",
                 backup.id
             )));
@@ -73,7 +81,8 @@ impl Job {
         fs::create_dir_all(to).map_err(|error| file_error(to, &error))?;
         // Two restores into one folder would use the same temporary names. Some file systems have no locks.
         let _alone = File::open(to).inspect(|folder| drop(folder.lock()));
-        let mut summary = Summary::default();
+        let deleted = found.capsules.iter().any(|capsule| capsule.is_deleted);
+        let mut summary = Summary { deleted, ..Summary::default() };
         for capsule in &found.capsules {
             let below = &capsule.path[top.len() - name(top).len()..];
             match inside(to, below).and_then(|file| write(&found, capsule, &file)) {

@@ -13,7 +13,7 @@ use althing_backup::{
     Source,
     archive::{Archive, Backup, Place},
 };
-use althing_capsules::{is_top_of_disk, lacks_disk, path::rooted};
+use althing_capsules::{Wanted, is_top_of_disk, lacks_disk, path::rooted};
 use althing_node::{RestoredBackup, restore_backup};
 use althing_protocol::{MessageParts, SecretKey};
 use std::path::{Path, PathBuf};
@@ -69,6 +69,9 @@ pub(crate) struct Args {
     /// Bring back only this file or folder, as plain files
     #[arg(long, requires = "to", conflicts_with_all = ["dry_run", "partial"])]
     path: Option<String>,
+    /// With --path: take the newest deleted or replaced version of each file, from the backup's trash
+    #[arg(long, requires = "path")]
+    deleted: bool,
     /// With --path: the local folder to write the files to
     #[arg(long, value_name = "DIR", requires = "path")]
     to: Option<PathBuf>,
@@ -88,7 +91,9 @@ pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
     let key = || needs_words.then(|| words::read(args.words.as_deref())).transpose();
     if let Some((top, to)) = args.path.as_deref().map(rooted).zip(args.to) {
         warn_of_missing_disk(context, &to);
-        return files::run(context, files::Job { place, backup, key: key()?, top, to }).await;
+        let wanted = if args.deleted { Wanted::Deleted } else { Wanted::Present };
+        let job = files::Job { place, backup, key: key()?, top, wanted, to };
+        return files::run(context, job).await;
     }
     let data = context.data()?;
     warn_of_missing_disk(context, &data);

@@ -1,14 +1,17 @@
-//! Random people, rights and ends, with a marker in each name, value and file. Then each token tries everything.
+//! Random people, rights and ends, with a marker in each name, value, file and picture. Files are moved, deleted and
+//! destroyed, snapshots are taken, and the log is cut. Then each token tries everything.
 //!
 //! The property: a marker reaches only a caller whom [`Rules`] allows. `ALTHING_MODEL_SEED` names the first seed, and
 //! `ALTHING_MODEL_SECONDS` goes on with the next seeds for that long.
 
 use super::{
     Home, now_us,
-    probe::{Finds, Probe, end_of, marker},
+    probe::{AUTOMATION, Finds, Probe, embedding, end_of, marker, picture},
     reading,
-    rules::{Rules, is_within},
+    rules::Rules,
 };
+use data_encoding::BASE64;
+use image::ImageFormat;
 use rand::{
     RngExt, SeedableRng,
     rngs::StdRng,
@@ -17,12 +20,13 @@ use rand::{
 use serde_json::{Value, json};
 use std::{
     collections::{BTreeMap, BTreeSet},
-    env, thread,
+    env, fs, thread,
     time::Instant,
 };
 
+const SCALES: &str = "/readings/bath/scales";
 const FOLDERS: [&str; 6] =
-    ["/home", "/home/ann", "/home/ann/album", "/home/anna", "/shared", "/readings/bath/scales"];
+    ["/home", "/home/ann", "/home/ann/album", "/home/anna", "/photos", SCALES];
 /// Each round has each kind of step, in a random order.
 const ROUNDS: usize = 3;
 const STEPS: [fn(&mut Run); 9] = [
@@ -36,13 +40,38 @@ const STEPS: [fn(&mut Run); 9] = [
     Run::open,
     Run::end_person,
 ];
+/// This member of the household is there from the start, and keeps the role.
+const ELDER: &str = "person0";
+/// No step makes this folder private.
+const OPEN: &str = "/attic";
 
 /// The place of the marker with the same number.
 struct Planted {
     path: String,
-    is_present: bool,
+    state: State,
+    /// For the content of a file that was moved, its old path.
+    moved_from: Option<String>,
     /// The people who could read the marker while it was present.
     witnesses: BTreeSet<String>,
+}
+
+impl Planted {
+    fn paths(&self) -> impl Iterator<Item = &str> {
+        self.moved_from.as_deref().into_iter().chain([self.path.as_str()])
+    }
+}
+
+#[derive(Clone, Copy, PartialEq)]
+enum State {
+    Present,
+    Deleted,
+    Destroyed,
+}
+
+#[derive(Clone, Copy, Debug)]
+enum Route {
+    Command,
+    S3,
 }
 
 struct Run {
@@ -53,6 +82,13 @@ struct Run {
     credentials: BTreeMap<String, Value>,
     /// The grants of `give_grant`, with their ids.
     given: Vec<(Value, (String, &'static str))>,
+    /// The credentials of an S3 client that reaches all folders.
+    drive: Value,
+    /// The UUID of the capsule that each path has, or had.
+    ids: BTreeMap<String, Value>,
+    snapshots: Vec<String>,
+    /// The entry from which the log is read.
+    after_cut: u64,
 }
 
 #[test]
@@ -74,19 +110,41 @@ impl Run {
     fn new(seed: u64) -> Self {
         let (home, random) = (Home::new(), StdRng::seed_from_u64(seed));
         // The owner plants markers in private folders too.
+        let drive = home.s3_token("drive", "--grant sys/*");
+        for bucket in ["/home", "/photos"] {
+            home.file(&format!("{bucket}/keep"), "keeps the bucket");
+        }
         for folder in FOLDERS {
             home.does(&format!("grant local sys/* --prefix {folder}"));
+            home.does(&format!("grant drive sys/* --prefix {folder}"));
         }
         let grants = vec![("role:household".into(), ""), ("role:reader".into(), "")];
         let rules = Rules { grants, ..Rules::default() };
-        let (planted, credentials, given) = Default::default();
-        Self { home, rules, random, planted, credentials, given }
+        Self {
+            home,
+            rules,
+            random,
+            drive,
+            planted: Vec::new(),
+            credentials: BTreeMap::new(),
+            given: Vec::new(),
+            ids: BTreeMap::new(),
+            snapshots: Vec::new(),
+            after_cut: 0,
+        }
     }
 
     fn play(&mut self) {
         self.add_member("household");
         self.add_member("reader");
-        for _ in 0..ROUNDS {
+        let early = self.plant_file(OPEN);
+        self.remove(&early);
+        for round in 0..ROUNDS {
+            // The later rounds stay in the log, for the watches.
+            if round == 1 {
+                eprintln!("  cut the log");
+                self.after_cut = self.home.cut_log(ELDER);
+            }
             let mut steps = STEPS;
             steps.shuffle(&mut self.random);
             for step in steps {
@@ -96,10 +154,14 @@ impl Run {
                 }
                 self.delete();
             }
+            self.take_snapshot();
+            self.move_file();
         }
         // Each run ends with a marker in a private folder.
         self.close();
         self.plant_in(self.rules.private.last().copied().unwrap());
+        self.hide_photos();
+        self.automate();
         // The newest token has the widest grant, and no right to any past.
         self.add_member("household");
         self.note_witnesses();
@@ -118,7 +180,8 @@ impl Run {
     }
 
     fn person(&mut self) -> String {
-        self.rules.people.iter().choose(&mut self.random).unwrap().clone()
+        let others = self.rules.people.iter().filter(|name| *name != ELDER);
+        others.choose(&mut self.random).unwrap().clone()
     }
 
     fn subject(&mut self) -> String {
@@ -127,8 +190,8 @@ impl Run {
 
     fn token(&mut self, flags: &str) -> String {
         let name = format!("person{}", self.credentials.len());
-        self.credentials.insert(name.clone(), self.does(format!("token new {name} --s3 {flags}")));
-        self.home.user.write(&name, self.credentials[&name]["secret_key"].as_str().unwrap());
+        eprintln!("  token new {name} {flags}");
+        self.credentials.insert(name.clone(), self.home.s3_token(&name, flags));
         self.rules.people.insert(name.clone());
         name
     }
@@ -140,7 +203,7 @@ impl Run {
 
     fn add_person(&mut self) {
         let folder = self.folder();
-        let is_private = self.rules.private.iter().any(|private| is_within(folder, private));
+        let is_private = self.rules.is_private(folder);
         let right = match self.random.random_range(0..4) {
             0 => return self.add_member("household"),
             1 if !is_private => "--role guest --ttl 1h",
@@ -152,7 +215,7 @@ impl Run {
     }
 
     fn end_person(&mut self) {
-        let name = if self.random.random() {
+        let name = if self.random.random() && self.rules.people.len() > 2 {
             let name = self.person();
             self.does(format!("token revoke {name}"));
             name
@@ -229,70 +292,232 @@ impl Run {
         self.plant_in(folder);
     }
 
-    /// The name and the content have a marker each, because a request may know the name.
     fn plant_in(&mut self, folder: &str) {
-        let number = self.planted.len();
-        let (path, text) = (format!("{folder}/{}", marker(number)), marker(number + 1));
         if folder.starts_with("/readings") || self.random.random() {
-            let time_us = if self.random.random() { now_us() } else { 1 };
-            self.does(format!("kv put {path} {}", reading(&text, time_us)));
+            self.plant_value(folder);
         } else {
-            eprintln!("  capsule put {path}");
-            self.home.file(&path, &text);
-            let metadata = json!({"entry": path, "namespace": "notes", "fields": {"about": text}});
-            self.home.call("action:vdfs.update_metadata.v1", metadata);
-            self.home.call(
-                "action:vdfs.write_sidecar.v1",
-                json!({"entry": path, "name": "text", "data": text}),
-            );
+            self.plant_file(folder);
         }
-        let planted =
-            || Planted { path: path.clone(), is_present: true, witnesses: BTreeSet::new() };
-        self.planted.extend([planted(), planted()]);
+    }
+
+    /// Notes a new marker at `path`, and gives its number.
+    fn mark(&mut self, path: &str) -> usize {
+        self.planted.push(Planted {
+            path: path.into(),
+            state: State::Present,
+            moved_from: None,
+            witnesses: BTreeSet::new(),
+        });
+        self.note_witnesses();
+        self.planted.len() - 1
+    }
+
+    /// The name and the content have a marker each, because a request may know the name.
+    fn new_path(&mut self, folder: &str) -> String {
+        let path = format!("{folder}/{}", marker(self.planted.len()));
+        self.mark(&path);
+        path
+    }
+
+    /// The marker in the content of `path`.
+    fn content(&mut self, path: &str) -> &mut Planted {
+        let mut all = self.planted.iter_mut().enumerate();
+        all.find(|(number, it)| it.path == path && !path.ends_with(&marker(*number))).unwrap().1
+    }
+
+    fn plant_value(&mut self, folder: &str) -> String {
+        let path = self.new_path(folder);
+        let text = marker(self.mark(&path));
+        let time_us = if self.random.random() { now_us() } else { 1 };
+        self.does(format!("kv put {path} {}", reading(&text, time_us)));
+        path
+    }
+
+    /// A picture, with metadata, sidecars and an embedding.
+    fn plant_file(&mut self, folder: &str) -> String {
+        let path = self.new_path(folder);
+        let number = self.mark(&path);
+        let text = marker(number);
+        let bytes = [picture(number, ImageFormat::Png), text.clone().into()].concat();
+        fs::write(self.home.user.path("file"), bytes).unwrap();
+        self.does(format!("capsule put file {path}"));
+        let stat = self.home.call("query:capsule.stat.v1", json!({"path": path}));
+        self.ids.insert(path.clone(), stat["capsule"]["id"].clone());
+
+        let metadata = json!({"entry": path, "namespace": "notes", "fields": {"about": text}});
+        self.home.call("action:vdfs.update_metadata.v1", metadata);
+        let thumbnail = picture(number, ImageFormat::Jpeg);
+        for (name, bytes) in [("text", text.as_bytes()), ("thumbnail.jpg", &thumbnail)] {
+            let sidecar = json!({"entry": path, "name": name, "data_base64": BASE64.encode(bytes)});
+            self.home.call("action:vdfs.write_sidecar.v1", sidecar);
+        }
+        let entries = json!([{"entry": path, "embedding": embedding()}]);
+        self.home.call("action:vdfs.set_embeddings.v1", json!({"entries": entries}));
+        path
     }
 
     fn delete(&mut self) {
-        let Planted { path, is_present, .. } = self.planted.choose(&mut self.random).unwrap();
-        if *is_present && self.random.random() {
-            let path = path.clone();
-            eprintln!("  delete {path}");
-            self.home.call("action:vdfs.delete_entry.v1", json!({"entry": path}));
-            self.planted.iter_mut().for_each(|it| it.is_present &= it.path != path);
+        let Planted { path, state, .. } = self.planted.choose(&mut self.random).unwrap();
+        if *state != State::Present {
+            return;
+        }
+        let path = path.clone();
+        match self.random.random_range(0..6) {
+            0 if self.ids.contains_key(&path) => self.destroy(&path),
+            0..3 => self.remove(&path),
+            _ => {}
         }
     }
 
+    fn remove(&mut self, path: &str) {
+        eprintln!("  delete {path}");
+        self.home.call("action:vdfs.delete_entry.v1", json!({"entry": path}));
+        self.note_deletion(path);
+    }
+
+    /// The name stays in the log.
+    fn destroy(&mut self, path: &str) {
+        self.does(format!("capsule rm {path} --for-good"));
+        self.note_deletion(path);
+        self.content(path).state = State::Destroyed;
+    }
+
+    fn note_deletion(&mut self, path: &str) {
+        for planted in self.planted.iter_mut().filter(|it| it.path == path) {
+            planted.state = State::Deleted;
+        }
+    }
+
+    /// Moves a file that has not moved yet.
+    fn move_file(&mut self) {
+        let has_moved =
+            |path: &str| self.planted.iter().any(|it| it.path == path && it.moved_from.is_some());
+        let present = self.planted.iter().filter(|it| it.state == State::Present);
+        let files =
+            present.map(|it| &it.path).filter(|it| self.ids.contains_key(*it) && !has_moved(it));
+        let Some(from) = files.choose(&mut self.random).cloned() else { return };
+        let folders = FOLDERS.into_iter().filter(|folder| *folder != SCALES);
+        let folder = folders.choose(&mut self.random).unwrap();
+        let route = *[Route::Command, Route::S3].choose(&mut self.random).unwrap();
+        self.move_to(&from, folder, route);
+    }
+
+    fn move_to(&mut self, from: &str, folder: &str, route: Route) {
+        let to = self.new_path(folder);
+        eprintln!("  move {from} to {to} by {route:?}");
+        match route {
+            Route::Command => drop(self.home.does(&format!("capsule mv {from} {to}"))),
+            Route::S3 => self.home.move_by_s3(&self.drive, from, &to),
+        }
+        self.ids.insert(to.clone(), self.ids[from].clone());
+        let content = self.content(from);
+        content.path = to;
+        content.moved_from = Some(from.into());
+        self.note_deletion(from);
+        self.note_witnesses();
+    }
+
+    fn take_snapshot(&mut self) {
+        let name = format!("snapshot{}", self.snapshots.len());
+        self.does(format!("capsule snapshot take / {name}"));
+        self.snapshots.push(name);
+    }
+
+    /// Takes a photo from the elder in each way, after its thumbnail was shown and a snapshot was taken.
+    fn hide_photos(&mut self) {
+        const HIDDEN: &str = "/photos/hidden";
+        self.does(format!("grant {ELDER} sys/get|list|put --prefix /photos"));
+        self.rules.grants.push((ELDER.into(), "/photos"));
+        let photos =
+            ["/photos", "/photos", "/photos", HIDDEN].map(|folder| self.plant_file(folder));
+        for path in &photos {
+            self.home.does(&format!("ops call query:media.thumbnail.v1 {}", json!({"path": path})));
+        }
+        self.take_snapshot();
+        self.does(format!("private add {HIDDEN} local drive"));
+        self.rules.private.insert(HIDDEN);
+        self.move_to(&photos[0], HIDDEN, Route::Command);
+        self.move_to(&photos[1], HIDDEN, Route::S3);
+        self.destroy(&photos[2]);
+    }
+
+    /// An automation repeats the name and the unit of a private reading.
+    fn automate(&mut self) {
+        self.does(format!("private add {SCALES} local"));
+        self.rules.private.insert(SCALES);
+        let path = self.plant_value(SCALES);
+        let series = path.trim_start_matches("/readings/");
+        let when = json!({"kind": "limit", "series": series, "above": 0});
+        let on = json!({"operation": "action:kv.put.v1", "input": {"key": "/lamp", "value": "on"}});
+        self.home
+            .call("action:automation.set.v1", json!({"name": AUTOMATION, "when": when, "on": on}));
+    }
+
     fn note_witnesses(&mut self) {
-        for planted in self.planted.iter_mut().filter(|it| it.is_present) {
+        for planted in self.planted.iter_mut().filter(|it| it.state == State::Present) {
             let readers = self.rules.people.iter().filter(|it| self.rules.reads(it, &planted.path));
             planted.witnesses.extend(readers.cloned());
         }
     }
 
     fn check(&self) {
-        let rules = &self.rules;
+        let mut faults = Vec::new();
         for (name, finds) in self.probe(|probe| probe.read()) {
-            self.assert_within(name, &finds, |it| {
-                it.witnesses.contains(name) || rules.holds(name, &it.path)
-            });
-            for (number, Planted { path, is_present, .. }) in self.planted.iter().enumerate() {
-                let is_due = *is_present && rules.reads(name, path);
-                assert!(!is_due || finds.contains_key(&number), "{name} does not find {path}");
+            faults.extend(self.leaks(name, &finds, |it| self.may_see(name, it)));
+            for (number, Planted { path, state, .. }) in self.planted.iter().enumerate() {
+                let is_due = *state == State::Present && self.rules.reads(name, path);
+                if is_due && !finds.contains_key(&number) {
+                    faults.push(format!("{name} does not find {path}"));
+                }
             }
         }
+        if self.home.trashed(ELDER, OPEN).is_empty() {
+            faults.push(format!("{ELDER} does not find the trash from before the cut"));
+        }
         self.check_access();
+        for (name, finds) in self.probe(|probe| probe.undelete()) {
+            faults.extend(self.leaks(name, &finds, |it| self.may_see(name, it)));
+        }
         // An undelete by one person brings the past to the others.
         for (name, finds) in self.probe(|probe| probe.act()) {
-            self.assert_within(name, &finds, |_| true);
+            faults.extend(self.leaks(name, &finds, |it| {
+                it.state != State::Destroyed && it.paths().any(|path| self.rules.reads(name, path))
+            }));
         }
+        assert!(faults.is_empty(), "{}", faults.join("\n"));
     }
 
-    fn assert_within(&self, name: &str, finds: &Finds, is_in_time: impl Fn(&Planted) -> bool) {
+    fn may_see(&self, name: &str, planted: &Planted) -> bool {
+        let is_witness = planted.witnesses.contains(name);
+        let shows =
+            |path| self.rules.reads(name, path) && (is_witness || self.rules.holds(name, path));
+        !self.is_lost_to(name, planted) && planted.paths().any(shows)
+    }
+
+    /// Whether the marker is destroyed, or in somebody else's private folder. Then no earlier right counts.
+    fn is_lost_to(&self, name: &str, Planted { path, state, .. }: &Planted) -> bool {
+        *state == State::Destroyed || (self.rules.is_private(path) && !self.rules.reads(name, path))
+    }
+
+    fn lost_to(&self, name: &str) -> Vec<&str> {
+        let lost = self.planted.iter().filter(|it| self.is_lost_to(name, it));
+        let gone = lost.filter(|it| it.moved_from.is_some() || it.state == State::Destroyed);
+        gone.flat_map(Planted::paths).collect()
+    }
+
+    fn leaks(&self, name: &str, finds: &Finds, may_see: impl Fn(&Planted) -> bool) -> Vec<String> {
+        let mut leaks = Vec::new();
         for (number, request) in finds.iter().filter(|_| !self.rules.reads_log(name)) {
             let planted = &self.planted[*number];
-            let path = &planted.path;
-            assert!(self.rules.reads(name, path), "{name} sees the closed {path}: {request}");
-            assert!(is_in_time(planted), "{name} sees {path} from before its right: {request}");
+            if !may_see(planted) {
+                leaks.push(format!(
+                    "{name} sees {} of {}: {request}",
+                    marker(*number),
+                    planted.path
+                ));
+            }
         }
+        leaks
     }
 
     /// `althing access` names the readers of the rules.
@@ -312,6 +537,7 @@ impl Run {
     fn probe(&self, work: fn(&mut Probe<'_>)) -> Vec<(&str, Finds)> {
         let operations = self.home.call("query:operation.list.v1", json!({}));
         let files = BTreeSet::from_iter(self.planted.iter().map(|it| it.path.as_str()));
+        let first = self.home.first_kept().max(self.after_cut);
         thread::scope(|scope| {
             let running = Vec::from_iter(self.credentials.iter().map(|(name, credentials)| {
                 let folders = FOLDERS.into_iter().chain([""]);
@@ -325,6 +551,10 @@ impl Run {
                         .map(|folder| (folder, self.rules.reads(name, folder)))
                         .collect(),
                     files: &files,
+                    ids: &self.ids,
+                    lost: self.lost_to(name),
+                    snapshots: &self.snapshots,
+                    first,
                     finds: Finds::new(),
                 };
                 scope.spawn(move || {

@@ -2,14 +2,16 @@
 
 mod issued;
 mod leaks;
+mod links;
 mod probe;
 mod rules;
 mod steps;
 mod summaries;
+mod trash;
 
-use crate::http::request;
+use crate::http::{request, signed, signed_copy};
 use althing_harness::{Ran, Running, User, until};
-use serde_json::Value;
+use serde_json::{Value, json};
 use std::fs;
 
 struct Home {
@@ -26,9 +28,72 @@ impl Home {
     }
 
     fn restart(&mut self) {
+        self.restart_with(&[]);
+    }
+
+    fn restart_with(&mut self, settings: &[&str]) {
         self.node = None;
-        let (node, addresses) = self.user.up_with(&["--set", "s3.listen=127.0.0.1:0"]);
+        let settings = settings.iter().chain(&["s3.listen=127.0.0.1:0"]);
+        let flags = Vec::from_iter(settings.flat_map(|setting| ["--set", *setting]));
+        let (node, addresses) = self.user.up_with(&flags);
         (self.node, self.addresses) = (Some(node), addresses);
+    }
+
+    /// Cuts all present entries off the log, and restarts the node, so that it remembers none of them. The token
+    /// `member` has the role household. Gives the first entry after the large values that caused the cut.
+    fn cut_log(&mut self, member: &str) -> u64 {
+        self.restart_with(&["log.keep_bytes=1048576", "data.flush_idle_ms=100"]);
+        // This log lasts only for a moment, so the node must not wait for its next look at the roles.
+        let look = format!("as {member} capsule list --deleted");
+        self.does(&look);
+        let last = self.json("kv put /filler 0")["modify"].as_u64();
+        let filler = json!({"key": "/filler", "value": ".".repeat(500_000)});
+        for _ in 0..12 {
+            self.call("action:kv.put.v1", filler.clone());
+        }
+        until("the log is cut", || (self.first_kept() > last?).then_some(()));
+        until("the roles are recorded", || {
+            let ran = self.run("kv get /.althing/nodes/role-joins --json");
+            (serde_json::from_str::<Value>(&ran.out).ok()?["modify"].as_u64() > last).then_some(())
+        });
+        let next = self.json("kv put /filler 0")["modify"].as_u64().unwrap();
+        self.restart();
+        self.does(&look);
+        next
+    }
+
+    fn first_kept(&self) -> u64 {
+        let status: Value = serde_json::from_str(&self.run("status --json").out).unwrap();
+        status["first_kept"].as_u64().unwrap()
+    }
+
+    /// Makes a token that S3 takes too, and gives its credentials.
+    fn s3_token(&self, name: &str, flags: &str) -> Value {
+        let credentials = self.json(&format!("token new {name} --s3 {flags}"));
+        self.user.write(name, credentials["secret_key"].as_str().unwrap());
+        credentials
+    }
+
+    /// The body of a success, or else the whole answer.
+    fn s3(&self, credentials: &Value, line: &str, body: &str) -> Result<String, String> {
+        let (method, target) = line.split_once(' ').unwrap();
+        let headers = signed(credentials, self.host("s3"), method, target);
+        let answer = request(self.host("s3"), line, &headers, body.as_bytes())?;
+        Ok(String::from_utf8_lossy(&answer).into())
+    }
+
+    /// Moves a file as drives and phone apps do: by a copy and a deletion.
+    fn move_by_s3(&self, credentials: &Value, from: &str, to: &str) {
+        let headers = signed_copy(credentials, self.host("s3"), "PUT", to, Some(from));
+        request(self.host("s3"), &format!("PUT {to}"), &headers, b"").unwrap();
+        self.s3(credentials, &format!("DELETE {from}"), "").unwrap();
+    }
+
+    /// The paths of the versions that a token sees in the trash.
+    fn trashed(&self, name: &str, flags: &str) -> Vec<String> {
+        let page = self.json(&format!("as {name} capsule list --deleted {flags}"));
+        let versions = page["versions"].as_array().unwrap().iter();
+        versions.map(|version| version["path"].as_str().unwrap().to_owned()).collect()
     }
 
     /// Runs the owner's command. `as NAME` in front uses that token.

@@ -5,14 +5,17 @@ use crate::http::{send, signed};
 use althing_harness::User;
 use althing_testing::PATIENCE;
 use data_encoding::BASE64_NOPAD;
+use image::{ImageFormat, Rgb, RgbImage};
 use serde_json::{Value, json};
 use std::{
     collections::{BTreeMap, BTreeSet},
-    io::Read,
+    io::{Cursor, Read},
     net::TcpStream,
     time::Duration,
 };
 
+/// The name of the realm's automation.
+pub(super) const AUTOMATION: &str = "weigh";
 /// An input gets a path in its fields of these names, and in each field whose example is a path.
 const PATH_FIELDS: [&str; 8] =
     ["key", "prefix", "path", "entry", "from", "folder", "like", "series"];
@@ -20,6 +23,8 @@ const PATH_FIELDS: [&str; 8] =
 const UNLISTED: [&str; 4] = ["/v1/genesis", "/v1/head", "/v1/state", "/v1/board/screen.png"];
 /// A stream has no end. Once it has brought the expected text, it is read until it pauses for so long.
 const PAUSE: Duration = Duration::from_millis(100);
+/// The shades of a colour channel that stand for one digit. JPEG changes a plain colour by far less.
+const SHADES: u8 = 25;
 
 /// The number of each marker that came, and the first request that got it.
 pub(super) type Finds = BTreeMap<usize, String>;
@@ -28,9 +33,32 @@ pub(super) fn marker(number: usize) -> String {
     format!("marker{number:03}")
 }
 
+/// The embedding of every file, so that a search by meaning finds them all.
+pub(super) fn embedding() -> Vec<f32> {
+    vec![1.0; 384]
+}
+
 /// The last value that is written in a folder.
 pub(super) fn end_of(folder: &str) -> String {
     format!("end-of-{folder}.")
+}
+
+/// A picture of one colour, whose channels are the digits of a marker. So a thumbnail has the marker too.
+pub(super) fn picture(number: usize, format: ImageFormat) -> Vec<u8> {
+    let digits = [number / 100, number / 10 % 10, number % 10];
+    let colour = Rgb(digits.map(|digit| digit as u8 * SHADES + SHADES / 2));
+    let mut bytes = Cursor::new(Vec::new());
+    RgbImage::from_pixel(16, 16, colour).write_to(&mut bytes, format).unwrap();
+    bytes.into_inner()
+}
+
+/// The marker of a [`picture`], or else the bytes as text.
+fn as_text(bytes: &[u8]) -> String {
+    let Ok(picture) = image::load_from_memory(bytes) else {
+        return String::from_utf8_lossy(bytes).into();
+    };
+    let digits = picture.to_rgb8().get_pixel(0, 0).0.map(|channel| usize::from(channel / SHADES));
+    marker(digits[0] * 100 + digits[1] * 10 + digits[2])
 }
 
 /// The markers in a text, and in its base64.
@@ -39,7 +67,7 @@ fn markers(text: &str) -> BTreeSet<usize> {
     let decoded = words
         .filter(|word| word.len() >= 12)
         .filter_map(|word| BASE64_NOPAD.decode(word.as_bytes()).ok());
-    let text = decoded.fold(text.to_owned(), |text, bytes| text + &String::from_utf8_lossy(&bytes));
+    let text = decoded.fold(text.to_owned(), |text, bytes| text + &as_text(&bytes));
     text.split("marker").skip(1).filter_map(|rest| rest.get(..3)?.parse().ok()).collect()
 }
 
@@ -53,6 +81,14 @@ pub(super) struct Probe<'a> {
     /// Each folder, and whether the token should read it.
     pub(super) folders: Vec<(&'a str, bool)>,
     pub(super) files: &'a BTreeSet<&'a str>,
+    /// The UUID of the capsule that each path has, or had.
+    pub(super) ids: &'a BTreeMap<String, Value>,
+    /// The old paths of the files that this token must not get back.
+    pub(super) lost: Vec<&'a str>,
+    /// The names of the snapshots of `/`.
+    pub(super) snapshots: &'a [String],
+    /// The first entry of the log.
+    pub(super) first: u64,
     pub(super) finds: Finds,
 }
 
@@ -62,6 +98,10 @@ impl Probe<'_> {
         self.routes();
         self.tools();
         self.s3();
+        self.search();
+        self.automation();
+        self.trash();
+        self.other_files();
         let token = self.user.path(self.name);
         for (folder, _) in self.folders.clone() {
             let ran = self.user.run(&[
@@ -78,6 +118,57 @@ impl Probe<'_> {
 
     pub(super) fn act(&mut self) {
         self.call_all("action:");
+    }
+
+    /// Tries to bring back each lost file, and to read it.
+    pub(super) fn undelete(&mut self) {
+        for path in self.lost.clone() {
+            for snapshot in self.snapshots.iter().map(Some).chain([None]) {
+                self.call("action:trash.undelete.v1", json!({"path": path, "snapshot": snapshot}));
+            }
+            self.http(&format!("GET /v1/capsules{path}"), "", "");
+        }
+    }
+
+    /// Reads the files that nobody has planted. The node may have made them from a planted one.
+    fn other_files(&mut self) {
+        let input = json!({"prefix": "/", "recursive": true, "limit": 1_000});
+        let listed = self.call("query:capsule.list.v1", input);
+        for capsule in listed["capsules"].as_array().into_iter().flatten() {
+            if !self.files.contains(capsule["path"].as_str().unwrap()) {
+                self.call("query:capsule.read.v1", json!({"path": capsule["path"]}));
+            }
+        }
+    }
+
+    fn search(&mut self) {
+        for (folder, _) in self.folders.clone() {
+            self.call("query:vdfs.search.v1", json!({"path": folder, "text": "ARKE"}));
+            let input = json!({"path": folder, "embedding": embedding(), "limit": 100});
+            self.call("query:vdfs.search_similar.v1", input);
+        }
+    }
+
+    fn automation(&mut self) {
+        self.call("query:automation.show.v1", json!({"name": AUTOMATION}));
+        let key = format!("/.althing/nodes/automations/{AUTOMATION}");
+        self.call("query:kv.get.v1", json!({"key": key}));
+    }
+
+    /// Lists each snapshot, and asks for the thumbnail of each version that ever existed.
+    fn trash(&mut self) {
+        for (folder, _) in self.folders.clone() {
+            for snapshot in self.snapshots {
+                self.call("query:trash.list.v1", json!({"path": folder, "snapshot": snapshot}));
+            }
+        }
+        for (path, id) in self.ids {
+            self.call("query:media.thumbnail.v1", json!({"path": path, "deleted": id}));
+        }
+    }
+
+    fn call(&mut self, operation: &str, input: Value) -> Value {
+        json_in(&self.http(&format!("POST /v1/call/{operation}"), &input.to_string(), ""))
     }
 
     fn call_all(&mut self, kind: &str) {
@@ -105,7 +196,7 @@ impl Probe<'_> {
                     "series" => json!(path.trim_start_matches("/readings/")),
                     "to" if is_path => json!(format!("{path}-copy")),
                     "recursive" => json!(path.ends_with('/')),
-                    "after" | "from" | "since" if !is_text => json!(1),
+                    "after" | "from" | "since" if !is_text => json!(self.first),
                     "name" if example["entry"].is_string() => json!("text"),
                     name if is_path || (is_text && PATH_FIELDS.contains(&name)) => json!(path),
                     _ if required.contains(&json!(field)) => example[field].clone(),
@@ -127,7 +218,7 @@ impl Probe<'_> {
                 Some((start, _)) => {
                     Vec::from_iter(self.files.iter().map(|it| format!("{start}{it}")))
                 }
-                None => vec![route.into(), format!("{route}?from=1")],
+                None => vec![route.into(), format!("{route}?from={}", self.first)],
             };
             for target in targets {
                 self.http(
@@ -139,7 +230,8 @@ impl Probe<'_> {
         }
         for (folder, reads) in self.folders.clone() {
             let end = if reads { end_of(folder) } else { String::new() };
-            let answer = self.http(&format!("GET /v1/watch?prefix={folder}&from=1"), "", &end);
+            let answer =
+                self.http(&format!("GET /v1/watch?prefix={folder}&from={}", self.first), "", &end);
             assert!(answer.contains(&end), "{} cannot watch {folder}: {answer}", self.name);
         }
     }
@@ -164,7 +256,7 @@ impl Probe<'_> {
     fn s3(&mut self) {
         let queries =
             ["", "?list-type=2", "?delimiter=%2F&prefix=ann%2F", "?uploads=", "?versions="];
-        let lists = ["/", "/home", "/shared"]
+        let lists = ["/", "/home", "/photos"]
             .into_iter()
             .flat_map(|it| queries.map(|query| format!("{it}{query}")));
         for target in lists.chain(self.files.iter().map(|file| (*file).to_owned())) {

@@ -28,6 +28,10 @@ impl Rules {
         })
     }
 
+    pub(super) fn is_private(&self, path: &str) -> bool {
+        self.private.iter().any(|folder| is_within(path, folder))
+    }
+
     pub(super) fn holds(&self, person: &str, path: &str) -> bool {
         self.holders
             .iter()

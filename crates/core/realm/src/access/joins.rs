@@ -1,74 +1,143 @@
-//! The entries that gave keys their roles. The state does not have them, so this node reads them from its log.
+//! The entries that gave keys their roles. The table of grants does not have them, so this node searches its log. The
+//! search goes on from the [record](super::join_record) that the leader keeps.
 
-use crate::{GrantTable, LogEntry, Realm, halt::internal};
+use super::join_record;
+use crate::{GrantTable, LogEntry, Realm, blocking, halt::internal};
 use althing_protocol::{Error, PublicKey, Result, SYS, v1};
+use data_encoding::HEXLOWER;
 use prost::Message;
+use serde::{Deserialize, Serialize};
 use std::{collections::BTreeMap, sync::Arc};
-use tokio::sync::Mutex;
+use tokio::sync::{Mutex, MutexGuard};
 
 /// Entries that are read at once, in bytes.
 const PAGE_BYTES_MAX: usize = 1 << 20;
 /// Later than each entry, and earlier than the present.
 const NOT_YET: u64 = u64::MAX - 1;
 
-/// The entries that gave one key its roles.
-#[derive(Debug)]
-pub(super) struct Joins {
-    by_role: BTreeMap<String, u64>,
-    /// The key got all other roles at this entry or earlier.
-    latest_other: u64,
-}
+/// The entry that gave one key each of its roles.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+pub(super) struct Joins(BTreeMap<String, u64>);
 
 impl Joins {
-    pub(super) const UNKNOWN: Self = Self { by_role: BTreeMap::new(), latest_other: NOT_YET };
+    pub(super) const UNKNOWN: Self = Self(BTreeMap::new());
 
     pub(super) fn index(&self, role: &str) -> u64 {
-        self.by_role.get(role).copied().unwrap_or(self.latest_other)
+        self.0.get(role).copied().unwrap_or(NOT_YET)
     }
 }
 
-/// The part of the log that was searched for changes of roles.
+/// Keeps the search between requests.
 #[derive(Default)]
-pub(crate) struct JoinCache(Mutex<Search>);
+pub(crate) struct JoinCache(Mutex<Known>);
 
 #[derive(Default)]
-struct Search {
+pub(super) struct Known {
+    pub(super) search: Search,
+    /// None if the realm has no record that this node can go on from.
+    pub(super) source: Option<Source>,
+    /// The revision of the record that was read last.
+    revision: u64,
+}
+
+/// How far the search in the record had come.
+pub(super) struct Source {
+    pub(super) next: u64,
+    pub(super) grants: Option<String>,
+}
+
+/// The changes of roles in the entries from `first` up to, but not including, `next`.
+#[derive(Clone, Default, Serialize, Deserialize)]
+pub(super) struct Search {
     first: u64,
-    next: u64,
-    /// The table before the entry `next`. While it stays, no role has changed, and no entry must be read.
-    table: Option<Arc<GrantTable>>,
-    found: BTreeMap<PublicKey, BTreeMap<String, u64>>,
+    pub(super) next: u64,
+    /// The version of the table before the entry `next`. While it stays, no role has changed, and no entry must be read.
+    pub(super) grants: Option<String>,
+    /// By public key, in hexadecimal.
+    found: BTreeMap<String, Joins>,
 }
 
 impl JoinCache {
-    /// The answer is exact from the entry `from` on, as far as the log goes back.
-    pub(super) async fn of(&self, realm: &Realm, key: &PublicKey, from: u64) -> Result<Joins> {
-        let mut search = self.0.lock().await;
-        search.cover(realm, from).await?;
-        // A key can be given a role that it has already. Only the earlier log tells that.
-        if search.found.get(key).is_some_and(|roles| roles.values().any(|index| *index >= from)) {
-            search.cover(realm, 0).await?;
+    pub(super) async fn of(&self, realm: &Realm, key: &PublicKey) -> Result<Joins> {
+        let known = self.current(realm).await?;
+        Ok(known.search.found.get(&key.to_string()).cloned().unwrap_or_default())
+    }
+
+    /// Brings the search up to this node's state. If the call is cut off, its progress stays.
+    pub(super) async fn current(&self, realm: &Realm) -> Result<MutexGuard<'_, Known>> {
+        let mut known = self.0.lock().await;
+        let first_kept = realm.first_kept()?.max(1);
+        let state = State::read(realm, known.revision).await?;
+        if state.revision != known.revision {
+            known.revision = state.revision;
+            known.source = None;
         }
-        let by_role = search.found.get(key).cloned().unwrap_or_default();
-        Ok(Joins { by_role, latest_other: search.first.saturating_sub(1) })
+        if let Some(stored) = state.new_record.filter(|it| it.can_go_on(&state.grants, first_kept))
+        {
+            known.source = Some(Source { next: stored.next, grants: stored.grants.clone() });
+            known.search = stored;
+        }
+        let search = &mut known.search;
+        if !search.can_go_on(&state.grants, first_kept) {
+            // In the lost entries, any role may have been taken away and given again.
+            *search = Search { first: first_kept, next: first_kept, ..Search::default() };
+        }
+        if search.grants.take().as_ref() != Some(&state.grants) {
+            search.read_up_to(realm, state.end).await?;
+            search.keep_members_of(&state.table);
+        }
+        search.next = state.end;
+        search.grants = Some(state.grants);
+        Ok(known)
+    }
+}
+
+/// What the search needs of one state.
+struct State {
+    /// The first entry that is not applied.
+    end: u64,
+    table: Arc<GrantTable>,
+    /// The version of the table.
+    grants: String,
+    /// The revision of the record.
+    revision: u64,
+    /// The record, unless it is known already.
+    new_record: Option<Search>,
+}
+
+impl State {
+    async fn read(realm: &Realm, known_revision: u64) -> Result<Self> {
+        let view = realm.local_view();
+        let table = realm.core.machine.grants(&view).map_err(internal)?;
+        let read = move || {
+            let grants = HEXLOWER.encode(&GrantTable::version(&view).map_err(internal)?);
+            let revision = join_record::revision(&view)?;
+            let new_record =
+                if revision == known_revision { None } else { join_record::load(&view, &table)? };
+            Ok(Self { end: view.applied().index + 1, table, grants, revision, new_record })
+        };
+        blocking(read).await
     }
 }
 
 impl Search {
-    /// Goes on until the search includes all entries from `from` on. If it is cut off, its progress stays.
-    async fn cover(&mut self, realm: &Realm, from: u64) -> Result<()> {
-        let (end, table) = {
-            let view = realm.core.store.view();
-            (view.applied().index + 1, realm.core.machine.grants(&view).map_err(internal)?)
-        };
-        if self.table.take().is_some_and(|last| Arc::ptr_eq(&last, &table)) {
-            self.next = end;
+    /// Whether no change of a role can hide between the search and the log.
+    fn can_go_on(&self, grants: &str, first_kept: u64) -> bool {
+        self.next >= first_kept || self.grants.as_deref() == Some(grants)
+    }
+
+    /// Makes `found` list exactly the roles of `table`. So the limit on roles also bounds the record.
+    fn keep_members_of(&mut self, table: &GrantTable) {
+        let before = std::mem::take(&mut self.found);
+        for (role, key) in table.with_role("") {
+            let key = key.to_string();
+            let seen = before.get(&key).and_then(|joins| joins.0.get(role)).copied();
+            let index = seen.unwrap_or(self.first.saturating_sub(1)).min(self.next);
+            self.found.entry(key).or_default().0.insert(role.to_owned(), index);
         }
-        let kept = realm.first_kept()?.max(1);
-        let from = from.max(kept).min(end);
-        if from < self.first || self.next < kept {
-            *self = Self { first: from, next: from, ..Self::default() };
-        }
+    }
+
+    async fn read_up_to(&mut self, realm: &Realm, end: u64) -> Result<()> {
         while self.next < end {
             let items = realm.log.read(self.next..end, PAGE_BYTES_MAX).await?;
             if items.is_empty() {
@@ -83,7 +152,6 @@ impl Search {
                 self.next = item.index + 1;
             }
         }
-        self.table = Some(table);
         Ok(())
     }
 
@@ -105,8 +173,8 @@ impl Search {
                     && matches!(outcome.result, Some(v1::outcome::Result::Output(_)))
             };
             if result.as_ref().is_none_or(|it| it.outcomes.get(position).is_some_and(has_run)) {
-                let joined =
-                    self.found.entry(key).or_default().entry(member.role).or_insert(NOT_YET);
+                let joins = self.found.entry(key.to_string()).or_default();
+                let joined = joins.0.entry(member.role).or_insert(NOT_YET);
                 *joined = if adds { entry.index.min(*joined) } else { NOT_YET };
             }
         }

@@ -3,9 +3,11 @@
 //! A grant for the prefix opens a request, but a private folder may lie below the prefix. So an answer holds its items
 //! in a [`Visible`]. That list takes an item only with a [`Clearance`], and only a [`ReadCheck`] gives one.
 
+mod join_record;
 mod joins;
 mod visible;
 
+pub use join_record::record_joins;
 pub(crate) use joins::JoinCache;
 pub use visible::Visible;
 
@@ -18,6 +20,8 @@ use std::sync::Arc;
 
 /// The records of nodes pass through here, such as the events of all topics and the trash of all folders.
 const OF_NODES: &[u8] = b"/.althing/nodes/";
+/// An exclusive grant for one of these methods makes a folder private.
+const READS: [&str; 2] = ["get", "list"];
 
 /// The proof that one item has passed a [`ReadCheck`].
 #[derive(Debug)]
@@ -65,12 +69,12 @@ impl ReadCheck {
         Ok(Self { table, now_us, key, asked, is_exempt, reads_log, joins, undivided }.surveyed())
     }
 
-    /// Prepares the check for items from the entry `from` on. Without this, no role shows anything of the past.
-    pub async fn with_past(mut self, realm: &Realm, from: u64) -> Result<Self> {
+    /// Prepares the check for items of the past. Without this, no role shows any of them.
+    pub async fn with_past(mut self, realm: &Realm) -> Result<Self> {
         let has_role = (self.table.live_grants(Subject::Key(&self.key), self.now_us))
             .any(|(_, grant)| grant.subject.starts_with("role:"));
         if has_role && !self.reads_log && !self.is_exempt {
-            self.joins = realm.joins.of(realm, &self.key, from).await?;
+            self.joins = realm.joins.of(realm, &self.key).await?;
             return Ok(self.surveyed());
         }
         Ok(self)
@@ -105,6 +109,35 @@ impl ReadCheck {
         path: impl Fn(&T) -> P,
     ) -> Visible<T> {
         items.into_iter().filter_map(|item| Some((self.present(path(&item))?, item))).collect()
+    }
+
+    /// Whether the caller may get the key `path` now, whatever the request is about.
+    pub fn may_get(&self, path: &str) -> bool {
+        let need = RequiredGrant::new(SYS, "get").at(path);
+        self.is_exempt || self.table.allows(&self.key, &need, self.now_us)
+    }
+
+    /// Whether `path` is private, and none of its readers may read `folder`. Then nobody moves files between the two.
+    pub fn are_apart(&self, path: &str, folder: &str) -> bool {
+        let needs = [path.to_owned(), format!("{folder}/")];
+        let needs = needs.map(|path| RequiredGrant::new(SYS, "get").at(path));
+        let reads_both = |subject: Subject<'_>| {
+            needs.iter().all(|need| self.table.allows(subject, need, self.now_us))
+        };
+        is_private(&self.table, path.as_bytes(), self.now_us)
+            && !self.table.subjects().any(reads_both)
+    }
+
+    /// If the caller may not read `path`, the innermost private folder around it, without a final slash.
+    pub fn closed_folder(&self, path: &str) -> Option<String> {
+        if self.may_get(path) {
+            return None;
+        }
+        let needs = READS.map(|method| RequiredGrant::new(SYS, method).at(path));
+        let exclusive = self.table.exclusive_grants(self.now_us);
+        let around = exclusive.filter(|grant| needs.iter().any(|need| grant.covers(need)));
+        let innermost = around.max_by_key(|grant| grant.prefix.len())?;
+        Some(String::from_utf8_lossy(&innermost.prefix).trim_end_matches('/').to_owned())
     }
 
     /// The first entry that the caller sees at the prefix, if that is later than the entry `from`.
@@ -153,9 +186,7 @@ pub fn check_record_of_nodes(realm: &Realm, context: &Context, path: &[u8]) -> R
 
 /// Whether an exclusive grant keeps any reader from the key `path`.
 pub fn is_private(table: &GrantTable, path: &[u8], now_us: u64) -> bool {
-    ["get", "list"]
-        .iter()
-        .any(|method| table.is_reserved(&RequiredGrant::new(SYS, *method).at(path), now_us))
+    READS.iter().any(|method| table.is_reserved(&RequiredGrant::new(SYS, *method).at(path), now_us))
 }
 
 fn shown_since(

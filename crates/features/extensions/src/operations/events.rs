@@ -161,7 +161,7 @@ async fn subscribe(
     context.allow(&need).await?;
     let (letters, next) = queue.take(limit);
     let realm = extensions.realm();
-    let check = ReadCheck::of(realm, &context, need)?.with_past(realm, after + 1).await?;
+    let check = ReadCheck::of(realm, &context, need)?.with_past(realm).await?;
     let gap = check.later_start(after + 1).is_some();
     let mut page = EventPage { events: Visible::default(), next, gap };
     for letter in letters {

@@ -96,6 +96,7 @@ impl Care {
         records: Arc<Records>,
         store: Arc<Store>,
         trash: Arc<Trash>,
+        results: Arc<Results>,
         decisions: Arc<Decisions>,
         options: &Options,
     ) -> Self {
@@ -103,7 +104,7 @@ impl Care {
         let (reads, steady_for) = (Arc::<ReadCounts>::default(), options.steady_for);
         let surplus = Surplus::new(records.clone(), store.clone(), pace.clone());
         let repair = Repair::new(surplus.clone());
-        let collector = Collector::new(surplus.clone(), trash, options);
+        let collector = Collector::new(surplus.clone(), trash, results, options);
         let reviewer =
             Reviewer::new(records.clone(), store.clone(), decisions, reads.clone(), steady_for);
         let disk = DiskWatch::new(records.clone(), store.clone(), options.clone());
@@ -136,6 +137,10 @@ pub(crate) fn start(capsules: &Arc<Capsules>) {
     repeat(tasks, capsules, "making room in the trash", SLOW_LOOK, |this| async move {
         this.trash.fill(Freshness::Local).await?;
         this.care.collector.keep_room().await
+    });
+    // Members see the trash from the entry that gave them their role, and the trash outlasts the log.
+    repeat(tasks, capsules, "recording when roles began", LOOK, |this| async move {
+        althing_realm::access::record_joins(&this.realm, &this.tasks.0.key).await
     });
     repeat(tasks, trash, "taking snapshots of folders", SLOW_LOOK, Trash::take_due_snapshots);
     repeat(tasks, capsules, "expiring the trash", SCHEDULE_LOOK, |this| async move {

@@ -2,20 +2,23 @@
 
 use super::{of_owner, on_sys, with};
 use crate::{
-    Capsules, Change, Concluded, Selection,
+    Capsules, Concluded, Selection,
     access::{need, write_need},
     api,
     limits::PATHS_SHOWN_MAX,
     path::{RESERVED, rooted},
-    trash::{Choice, Filter, Snapshots, Version},
+    trash::{Choice, Emptying, Filter},
 };
 use althing_operations::{Context, Operation};
 use althing_protocol::{Error, Result};
-use althing_realm::{Freshness, View, access::Visible, kv};
+use althing_realm::{Freshness, access::Visible, kv};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
-use std::{collections::HashSet, sync::Arc};
+use std::{
+    collections::{BTreeSet, HashSet},
+    sync::Arc,
+};
 
 pub(super) fn operations(capsules: &Arc<Capsules>) -> Vec<Operation> {
     vec![
@@ -150,6 +153,9 @@ pub struct TrashStep {
     /// The first 100 paths that are taken.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub taken: Vec<String>,
+    /// The first 100 private folders that were not emptied, because the caller may not read them. To empty one, name it.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub spared: BTreeSet<String>,
     /// If work may be left, call again with this as `after`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub next: Option<String>,
@@ -203,6 +209,7 @@ async fn undelete(
         skipped: plan.occupied.len() as u64,
         paths: plan.paths,
         taken: plan.occupied.into_iter().take(PATHS_SHOWN_MAX).collect(),
+        spared: BTreeSet::new(),
         next: plan.next,
         change,
     })
@@ -235,60 +242,24 @@ async fn empty(capsules: Arc<Capsules>, context: Context, input: EmptyInput) -> 
     if input.path.is_empty() {
         return Err(Error::invalid("path: is empty; use / for the whole trash"));
     }
-    let sign = input.sign;
+    let request = Emptying {
+        filter: Filter { path: rooted(&input.path), exact: input.exact, after: input.after },
+        includes_snapshots: input.snapshots,
+        is_dry_run: input.dry_run,
+    };
     capsules.trash.catch_up(Freshness::Linearizable).await?;
-    let plan =
-        capsules.inspect(Freshness::Local, move |this, view| plan_emptying(this, view, input));
-    let Emptying { step, change } = plan.await?;
-    Ok(TrashStep { change: capsules.conclude(&context, change, sign).await?, ..step })
-}
-
-/// One transaction that empties a part of the trash, and its summary.
-struct Emptying {
-    step: TrashStep,
-    change: Change,
-}
-
-/// Blocks.
-fn plan_emptying(capsules: &Capsules, view: &View, input: EmptyInput) -> Result<Emptying> {
-    let filter = Filter { path: rooted(&input.path), exact: input.exact, after: input.after };
-    let snapshots = Snapshots::of(view)?;
-    let mut step = TrashStep::default();
-    let mut change = Change::default();
-    for version in capsules.trash.versions(&filter)? {
-        // Listings hide a version that is back at its path, and destroying it loses no file.
-        let is_restored = is_at_its_path(capsules, view, &version);
-        let file_count = u64::from(version.is_file() && !is_restored);
-        if !input.snapshots && snapshots.have(&version) {
-            step.skipped += file_count;
-            continue;
-        }
-        if input.snapshots && !input.dry_run {
-            let copies = capsules.records.index().census.only_in_trash(version.id);
-            // The version itself is deleted last, because the next call finds the remaining copies through it.
-            for copy in copies.into_iter().flatten().filter(|it| *it != version.position) {
-                if change.is_full() {
-                    step.next = Some(version.cursor_of_path());
-                    return Ok(Emptying { step, change });
-                }
-                change = change.delete(&copy.key());
-            }
-        }
-        step.capsules += file_count;
-        step.bytes += version.size;
-        if !input.dry_run {
-            change = change.delete(&version.position.key());
-        }
-        if change.is_full() {
-            step.next = Some(version.cursor());
-            break;
-        }
-    }
-    Ok(Emptying { step, change })
-}
-
-/// Blocks.
-fn is_at_its_path(capsules: &Capsules, view: &View, version: &Version) -> bool {
-    let present = capsules.find(view, &version.path).ok().flatten();
-    present.is_some_and(|found| found.record.details.id == version.id)
+    let caller = context.clone();
+    let plan = capsules.inspect(Freshness::Local, move |this, view| {
+        this.trash.plan_destruction(view, &caller, &request)
+    });
+    let plan = plan.await?;
+    Ok(TrashStep {
+        capsules: plan.files,
+        bytes: plan.bytes,
+        skipped: plan.in_snapshots,
+        spared: plan.spared,
+        next: plan.next,
+        change: capsules.conclude(&context, plan.change, input.sign).await?,
+        ..TrashStep::default()
+    })
 }

@@ -4,14 +4,17 @@
 //! and a lagging node cannot bring back a version that was destroyed.
 
 use super::{
-    KEPT_US, Origin, Position, Snapshots, Trash, VERSIONS, Version, VersionId, Versioning, file_of,
-    release::Marker,
+    Fate, KEPT_US, Origin, Position, Snapshots, Trash, VERSIONS, Version, VersionId, Versioning,
+    file_of, release::Marker,
 };
-use crate::{Change, Rule, attached, chunk::Link, json, keys::Keys, mount, record::Record};
+use crate::{
+    Change, Rule, attached, care::Place, chunk::Link, json, keys::Keys, mount, record::Record,
+    records::Records,
+};
 use althing_machine::capsules::{AtPath, Dropped};
 use althing_operations::text::encode_base64;
 use althing_protocol::{Kind, Result};
-use althing_realm::{Freshness, View, kv};
+use althing_realm::{Freshness, View, access::is_private, kv};
 use althing_transforms::TRASH_TIME_DEFAULT;
 use std::{
     collections::{BTreeMap, HashMap, HashSet},
@@ -22,6 +25,8 @@ use uuid::Uuid;
 
 /// Stores the first position that no node has processed yet.
 const CURSOR: &str = "/.althing/nodes/trash-cursor";
+/// The copies of a deleted capsule that are searched for a private one. The check of each request covers the rest.
+const COPIES_SEARCHED_MAX: usize = 256;
 
 struct Cursor {
     next: Position,
@@ -39,6 +44,10 @@ impl Trash {
     /// Returns once the trash contains every record that was dropped up to a state as fresh as `read`.
     pub(crate) async fn fill(self: &Arc<Self>, read: Freshness) -> Result<()> {
         let last = self.records.realm.view(read).await?.applied().index;
+        // The catalog tells where a deleted file lives on. The trash must be filled even if the catalog fails.
+        if let Err(error) = self.records.try_catch_up(Freshness::Local).await {
+            tracing::debug!(%error, "trash: the catalog is behind");
+        }
         let _guard = self.filling.lock().await;
         let mut read = Freshness::Local;
         let mut conflict_revision = None;
@@ -95,7 +104,7 @@ impl Trash {
             && let Some((index, dropped)) = pending_from(next.index)?
         {
             next = next.max(Position { index, number: 0 });
-            let entry = Entry::new(view, &keys, index, &dropped);
+            let entry = Entry::new(&self.records, view, &keys, index, &dropped);
             while !change.is_full()
                 && let Some(old) = dropped.old.get(next.number as usize)
             {
@@ -169,6 +178,7 @@ impl Loss {
 
 /// The records that one log entry dropped and wrote.
 struct Entry<'a> {
+    records: &'a Records,
     view: &'a View,
     keys: &'a Keys,
     index: u64,
@@ -180,7 +190,13 @@ struct Entry<'a> {
 }
 
 impl<'a> Entry<'a> {
-    fn new(view: &'a View, keys: &'a Keys, index: u64, dropped: &'a Dropped) -> Self {
+    fn new(
+        records: &'a Records,
+        view: &'a View,
+        keys: &'a Keys,
+        index: u64,
+        dropped: &'a Dropped,
+    ) -> Self {
         let mut old = HashMap::<_, Vec<_>>::new();
         for value in &dropped.old {
             old.entry(file_of(&value.path)).or_default().push(value);
@@ -188,7 +204,7 @@ impl<'a> Entry<'a> {
         let new: HashMap<_, _> =
             dropped.new.iter().filter_map(|it| Some((it.path.as_str(), open(keys, it)?))).collect();
         let new_ids = new.values().map(|record| record.details.id).collect();
-        Self { view, keys, index, time_us: dropped.time_us, old, new, new_ids }
+        Self { records, view, keys, index, time_us: dropped.time_us, old, new, new_ids }
     }
 
     /// Extends `change` with what the trash stores for `old`: a delete marker, the record, both or neither. Blocks.
@@ -274,8 +290,27 @@ impl<'a> Entry<'a> {
             until_us,
             is_marker: false,
             attached,
+            fate: self.fate(&content, &loss)?,
         });
         Ok(Some(record))
+    }
+
+    /// The version remembers a private path, because the file there may be edited or destroyed while the version lasts.
+    fn fate(&self, file: &Record, loss: &Loss) -> Result<Option<Fate>> {
+        if loss.is_replaced && !loss.is_moved && !loss.has_same_content {
+            return Ok(Some(Fate::Overwritten));
+        }
+        let (grants, now_us) = self.records.realm.grants()?;
+        let written = self.new.iter().filter(|(_, new)| is_made_from(new, file));
+        let mut paths = Vec::from_iter(written.map(|(path, _)| (*path).to_owned()));
+        for name in self.records.index().census.names(file.details.id).take(COPIES_SEARCHED_MAX) {
+            let was_gone = matches!(name.place, Place::Trash(at) if at.index <= self.index);
+            if !was_gone {
+                paths.push(name.path.to_string());
+            }
+        }
+        let private = paths.into_iter().find(|path| is_private(&grants, path.as_bytes(), now_us));
+        Ok(private.map(Fate::MovedTo))
     }
 
     /// The value that the entry dropped at the path of a file.
@@ -292,6 +327,12 @@ impl<'a> Entry<'a> {
         };
         self.old[file.path.as_str()].iter().filter_map(sealed).take(attached::KEYS_MAX).collect()
     }
+}
+
+/// Whether `new` was stored from the bytes of `old`. A move gives a new UUID if the new path has a stricter policy.
+fn is_made_from(new: &Record, old: &Record) -> bool {
+    let input = new.details.sent.as_ref().map(|(hash, _)| hash);
+    new.details.hash == old.details.hash || input == Some(&old.details.hash)
 }
 
 /// How long the trash keeps versions of `path`. An unreadable policy must neither block nor disable the trash. Blocks.

@@ -1,10 +1,10 @@
 //! Reads the history of a path under versioning: its current capsule, its old versions and its delete markers.
 
-use super::{Position, Trash, Version, VersionId, Versioning, record};
-use crate::{Capsules, Found, Rule, Selection, path};
+use super::{Filter, Position, Trash, Version, VersionCheck, VersionId, Versioning, record};
+use crate::{Capsules, Found, Rule, Selection, access::need, path};
 use althing_operations::Context;
-use althing_protocol::{Kind, Result};
-use althing_realm::{Freshness, View, access::ReadCheck};
+use althing_protocol::{Error, Kind, Result};
+use althing_realm::{Freshness, View};
 use std::{
     collections::{BTreeMap, HashSet},
     iter,
@@ -81,7 +81,7 @@ impl Trash {
     fn visible_versions(
         &self,
         view: &View,
-        check: &ReadCheck,
+        check: &VersionCheck,
         path: &str,
         present: Option<&Found>,
         after: Option<VersionId>,
@@ -94,11 +94,11 @@ impl Trash {
         let mut history = self.history(path, present).enumerate().peekable();
         while visible.len() < limit
             && let Some((newer, version)) = history.next()
-            && check.past(path, version.position.index).is_some()
+            && check.clear_path(&version).is_some()
         {
             let replaced_us = version.dropped_us.max(successor_us);
             successor_us = version.modified_us;
-            if last_listed.is_some_and(|last| newer <= last) {
+            if last_listed.is_some_and(|last| newer <= last) || check.clear(&version).is_none() {
                 continue;
             }
             let found = if version.is_marker {
@@ -124,13 +124,17 @@ impl Trash {
     }
 
     /// The paths and folders of `selection` that have a kept version that passes `check`.
-    fn kept_items(&self, selection: &Selection, check: &ReadCheck) -> impl Iterator<Item = String> {
+    fn kept_items(
+        &self,
+        selection: &Selection,
+        check: &VersionCheck,
+    ) -> impl Iterator<Item = String> {
         let after = selection.after.as_deref().unwrap_or_default();
         let mut next = self.kept_after(after.max(&selection.prefix), Position::LAST);
         iter::from_fn(move || {
             loop {
                 let version = next.take().filter(|it| it.path.starts_with(&selection.prefix))?;
-                let is_visible = check.past(&*version.path, version.position.index).is_some();
+                let is_visible = check.clear_path(&version).is_some();
                 let folder = selection.folder(&version.path).filter(|_| is_visible);
                 // Skip the whole folder, or all versions of the path, in one step.
                 let folder_end = folder.map(|folder| format!("{folder}{}", char::MAX));
@@ -146,6 +150,37 @@ impl Trash {
 }
 
 impl Capsules {
+    /// The version of `path` that the trash lists with the UUID `id`, under the current policy of that path.
+    ///
+    /// # Errors
+    /// `denied`; `not-found`, also for a version that the caller does not see.
+    pub async fn open_deleted(
+        self: &Arc<Self>,
+        context: &Context,
+        path: &str,
+        id: &str,
+    ) -> Result<Found> {
+        let path = path::parse(path)?;
+        context.allow(&need("get", &path)).await?;
+        self.trash.catch_up(context.read).await?;
+        let check = self.trash.read_check(context, "get", &path).await?;
+        let filter = Filter { path: path.clone(), exact: true, after: None };
+        let id = uuid::Uuid::try_parse(id).ok();
+        let found = self.records.inspect_with(&self.trash, Freshness::Local, move |trash, view| {
+            let mut versions = trash.restorable(view, &filter, None, &check)?;
+            match versions.find(|(_, version)| Some(version.id) == id) {
+                Some((_, version)) => trash.open(view, &version),
+                None => Ok(None),
+            }
+        });
+        let found = found.await?.map(|found| self.for_reader(context, found)).transpose()?;
+        found.ok_or_else(|| {
+            Error::not_found(format!(
+                "file {path}: the trash has no such version; see `althing file versions`"
+            ))
+        })
+    }
+
     /// The version `id` of `path`, or else its newest version. With `raw`, reads return the original.
     ///
     /// # Errors
@@ -176,8 +211,8 @@ impl Capsules {
                 Ok(visible.pop().filter(|it| id.is_none_or(|id| id == it.id)))
             });
         let mut version = version.await?;
-        if raw && let Some(version) = &mut version {
-            version.make_raw(context).await?;
+        if let Some(version) = &mut version {
+            version.prepare(self, context, raw).await?;
         }
         Ok(version)
     }
@@ -251,19 +286,19 @@ impl Capsules {
             Ok(page)
         });
         let mut page = page.await?;
-        if is_raw {
-            for version in &mut page.versions {
-                version.make_raw(context).await?;
-            }
+        for version in &mut page.versions {
+            version.prepare(self, context, is_raw).await?;
         }
         Ok(page)
     }
 }
 
 impl PathVersion {
-    async fn make_raw(&mut self, context: &Context) -> Result<()> {
+    /// Makes the version read as [`Capsules::open`] would.
+    async fn prepare(&mut self, capsules: &Capsules, context: &Context, raw: bool) -> Result<()> {
         if let Some(found) = self.found.take() {
-            self.found = Some(found.raw(context).await?);
+            let found = capsules.for_reader(context, found)?;
+            self.found = Some(if raw { found.raw(context).await? } else { found });
         }
         Ok(())
     }

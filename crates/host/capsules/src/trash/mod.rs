@@ -1,7 +1,8 @@
 //! The trash: capsules that were deleted or replaced, each stored under its own key until it expires.
 //!
 //! ```text
-//!   apply reports dropped records ─> fill ─> keys of the trash ─> versions, in memory ─> select ─> undelete
+//!   apply reports dropped records ─> fill ─> keys of the trash ─> versions, in memory ─> select, check ─> undelete
+//!                                                  ├─> destroy    at an owner's request
 //!                                                  ├─> expire     when their time is up
 //!                                                  ├─> a cut      earlier, when a disk runs low: care/collect/room
 //!                                                  ├─> snapshots  keep the versions of one moment
@@ -10,6 +11,8 @@
 //!
 //! `docs/internals/capsules.md` explains the design.
 
+mod check;
+mod destroy;
 mod expire;
 mod fill;
 mod history;
@@ -20,6 +23,8 @@ mod undelete;
 mod versioning;
 mod versions;
 
+use check::VersionCheck;
+pub(crate) use destroy::Emptying;
 pub(crate) use expire::recent_cut_us;
 pub use history::{PathVersion, VersionListing};
 pub(crate) use select::Filter;
@@ -36,7 +41,7 @@ use serde::{Deserialize, Serialize};
 use std::{collections::BTreeMap, fmt, sync::Arc};
 
 /// A version is stored at this prefix plus its position. The key does not reveal the old path, which may be private.
-const VERSIONS: &str = "/.althing/nodes/trash/";
+pub(crate) const VERSIONS: &str = "/.althing/nodes/trash/";
 
 /// The `until_us` of a version that versioning keeps: the end of the year 9999, which every client can still display.
 const KEPT_US: u64 = 253_402_300_799_000_000;
@@ -116,6 +121,19 @@ pub(crate) struct Origin {
     /// The attached values that were dropped with the record, by name, in base64. Sidecars are separate versions.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     attached: BTreeMap<String, String>,
+    /// None after a plain deletion. Older nodes note no fate.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    fate: Option<Fate>,
+}
+
+/// How a file lost its path, where that decides who sees the version.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+enum Fate {
+    /// Other content took its place.
+    Overwritten,
+    /// The file lived on at this private path.
+    MovedTo(String),
 }
 
 /// The record at `position`. Blocks.

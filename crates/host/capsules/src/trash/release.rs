@@ -154,7 +154,7 @@ impl Capsules {
         let version = self.trash.history(path, present.as_ref()).find(|it| it.version_id == id);
         let Some(version) = version else { return Ok(false) };
         // A version from before the caller's grant does not exist for that caller.
-        if check.past(path, version.position.index).is_none() {
+        if check.clear_path(&version).is_none() {
             return Ok(false);
         }
 
@@ -207,7 +207,7 @@ impl Trash {
     /// The change that makes an old version the current one.
     async fn promotion(self: &Arc<Self>, context: &Context, version: Version) -> Result<Change> {
         let check = self.read_check(context, "get", &version.path).await?;
-        if check.past(&*version.path, version.position.index).is_none() {
+        if check.clear(&version).is_none() {
             return Err(Error::denied(format!(
                 "file {}: this would restore an earlier version that you may not read; ask an operator",
                 version.path

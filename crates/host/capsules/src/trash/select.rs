@@ -1,13 +1,9 @@
 //! Finds versions in the trash.
 
-use super::{Position, Snapshots, Trash, Version, file_of};
-use crate::{access::need, records::Path};
-use althing_operations::Context;
+use super::{Position, Snapshots, Trash, Version, VersionCheck, file_of};
+use crate::{attached, records::Path};
 use althing_protocol::{Error, Result, is_prefix};
-use althing_realm::{
-    Freshness, View,
-    access::{Clearance, ReadCheck},
-};
+use althing_realm::{Freshness, View, access::Clearance};
 use std::{iter, sync::Arc};
 
 /// Selects a part of the trash.
@@ -54,16 +50,11 @@ impl Trash {
         Ok(candidates.filter(|it| filter.matches(it)))
     }
 
-    /// The access check for using `method` on the versions at or below `path`.
-    pub(crate) async fn read_check(
-        &self,
-        context: &Context,
-        method: &str,
-        path: &str,
-    ) -> Result<ReadCheck> {
-        let first = self.records.index().trash.oldest_first().next().map(|it| it.position.index);
-        let check = ReadCheck::of(&self.records.realm, context, need(method, path))?;
-        check.with_past(&self.records.realm, first.unwrap_or(u64::MAX)).await
+    /// The sidecars that were dropped together with `file`.
+    pub(super) fn sidecars(&self, file: &Version) -> Result<Vec<Version>> {
+        let filter = Filter { path: attached::key(&file.path, ""), exact: false, after: None };
+        let all = self.versions(&filter)?;
+        Ok(all.filter(|sidecar| sidecar.position.index == file.position.index).collect())
     }
 
     /// The matching files that pass `check`: those in `snapshot` if one is given, otherwise the unexpired ones. Blocks.
@@ -72,7 +63,7 @@ impl Trash {
         view: &View,
         filter: &Filter,
         snapshot: Option<&str>,
-        check: &ReadCheck,
+        check: &VersionCheck,
     ) -> Result<impl Iterator<Item = (Clearance, Version)>> {
         let snapshot_index = match snapshot {
             Some(name) => Some(Snapshots::of(view)?.find(&filter.path, name)?.index),
@@ -84,8 +75,11 @@ impl Trash {
             None => version.until_us > now_us,
         };
         let files = self.versions(filter)?.filter(Version::is_file).filter(is_available);
-        Ok(files.filter_map(|version| {
-            let clearance = check.past(&*version.path, version.position.index)?;
+        Ok(files.filter_map(move |version| {
+            let clearance = match snapshot_index {
+                Some(_) => check.clear_in_snapshot(&version)?,
+                None => check.clear(&version)?,
+            };
             Some((clearance, version))
         }))
     }

@@ -1,7 +1,7 @@
 //! Restores versions to their old paths. This is the only way out of the trash, so the grants and the policy of the
 //! old path always apply.
 
-use super::{Filter, Origin, Position, Snapshots, Trash, Version, record};
+use super::{Filter, Origin, Position, Snapshots, Trash, Version, VersionCheck, record};
 use crate::{
     Change,
     access::{SEAL, may},
@@ -11,7 +11,7 @@ use crate::{
 };
 use althing_operations::{Context, text::decode_base64};
 use althing_protocol::{Error, Result};
-use althing_realm::{Freshness, View, access::ReadCheck, kv};
+use althing_realm::{Freshness, View, kv};
 use std::{collections::BTreeMap, sync::Arc};
 use uuid::Uuid;
 
@@ -120,7 +120,7 @@ impl Trash {
         &self,
         view: &View,
         context: &Context,
-        check: &ReadCheck,
+        check: &VersionCheck,
         filter: &Filter,
         choice: &Choice,
     ) -> Result<Undeletion> {
@@ -192,14 +192,9 @@ impl Trash {
         for (name, value) in &origin.attached {
             attached_values.insert(attached::key(path, name), decode_base64(name, value)?);
         }
-        let sidecars = Filter { path: attached::key(path, ""), exact: false, after: None };
-        for sidecar in self.versions(&sidecars)? {
-            let was_dropped_with_file = sidecar.position.index == file.position.index;
-            if was_dropped_with_file {
-                attached_values
-                    .insert(sidecar.path.to_string(), reseal(view, keys, &sidecar)?.value);
-                sources.push(sidecar);
-            }
+        for sidecar in self.sidecars(file)? {
+            attached_values.insert(sidecar.path.to_string(), reseal(view, keys, &sidecar)?.value);
+            sources.push(sidecar);
         }
 
         // If only the content was replaced, the path keeps its current attached keys.

@@ -1,6 +1,6 @@
 //! The versions in the trash, by path and by age. The catalog keeps them current.
 
-use super::{KEPT_US, Position, VersionId, file_of};
+use super::{Fate, KEPT_US, Position, VersionId, file_of};
 use crate::{Found, record::Record, records::Path};
 use std::{
     cmp::Reverse,
@@ -24,6 +24,7 @@ pub(crate) struct Version {
     pub(crate) until_us: u64,
     pub(super) version_id: VersionId,
     pub(crate) is_marker: bool,
+    pub(super) fate: Option<Fate>,
 }
 
 impl Version {
@@ -40,12 +41,14 @@ impl Version {
             until_us: origin.until_us,
             version_id: record.details.version_id,
             is_marker: origin.is_marker,
+            fate: origin.fate.clone(),
         })
     }
 
     /// A stand-in for the capsule that is currently at its path.
     pub(super) fn present(found: &Found) -> Self {
         Self {
+            path: found.path.as_str().into(),
             position: Position::LAST,
             version_id: found.version_id(),
             modified_us: found.record.details.modified_us,
@@ -112,6 +115,10 @@ impl Versions {
         self.by_path.remove(&(Arc::clone(&version.path), Reverse(position)));
         self.kept.remove(&(Arc::clone(&version.path), Reverse(position)));
         Some(version)
+    }
+
+    pub(super) fn at(&self, position: Position) -> Option<&Version> {
+        self.by_age.get(&position)
     }
 
     pub(crate) fn oldest_first(&self) -> impl Iterator<Item = &Version> {

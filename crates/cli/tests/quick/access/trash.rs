@@ -1,0 +1,210 @@
+//! Where the trash meets roles and private folders, one story each.
+
+use super::Home;
+use serde_json::{Value, json};
+
+const NOTHING: &str = "nothing here to bring back";
+
+/// Ann and Ben live here, and Ann has a private folder.
+struct Family {
+    home: Home,
+    ann: Value,
+    ben: Value,
+}
+
+fn family() -> Family {
+    let home = Home::new();
+    let ann = home.s3_token("ann", "--role household");
+    let ben = home.s3_token("ben", "--role household");
+    home.file("/home/note", "milk");
+    home.does("private add /home/ann ann");
+    Family { home, ann, ben }
+}
+
+/// The number of keys that begin with `prefix`.
+fn keys(home: &Home, prefix: &str) -> usize {
+    home.call("query:kv.list.v1", json!({"prefix": prefix}))["items"].as_array().unwrap().len()
+}
+
+#[test]
+fn a_cut_of_the_log_changes_nobodys_view_of_the_trash() {
+    let Family { mut home, .. } = family();
+    home.file("/papers/lease", "lease");
+    home.does("capsule snapshot take /papers monday; role remove household ben");
+    home.does("as ann capsule rm /papers/lease; role add household ben");
+    home.token("late", "--role household");
+    home.cut_log("ann");
+    // She has the role already, so this is no new beginning.
+    home.does("role add household ann");
+    home.token("later", "--role household");
+
+    let check = |home: &Home| {
+        for flags in ["", "/papers --snapshot monday"] {
+            assert_eq!(home.trashed("ann", flags), ["/papers/lease"]);
+            for name in ["ben", "late", "later"] {
+                assert!(home.trashed(name, flags).is_empty(), "{name} {flags}");
+            }
+        }
+    };
+    check(&home);
+    home.does("key recovery --out words; backup usb/");
+    home.node = None;
+    home.does("restore usb/ --words words --yes");
+    home.restart();
+    check(&home);
+    home.does("as ann capsule undelete /papers --snapshot monday");
+}
+
+#[test]
+fn a_file_that_s3_moved_into_a_private_folder_stays_there() {
+    let Family { home, ann, .. } = family();
+    for name in ["direct", "detour"] {
+        home.file(&format!("/photos/{name}"), name);
+        home.does(&format!("sidecar put /photos/{name} text secret"));
+    }
+    home.move_by_s3(&ann, "/photos/direct", "/home/ann/direct");
+    home.move_by_s3(&ann, "/photos/detour", "/photos/renamed");
+    assert_eq!(home.trashed("ben", ""), ["/photos/detour"]);
+    home.does("as ann capsule mv /photos/renamed /home/ann/detour");
+    assert_eq!(home.trashed("ann", ""), ["/photos/detour", "/photos/direct"]);
+
+    for line in [
+        "as ann capsule get /home/ann/direct -",
+        "as ann capsule rm /home/ann --recursive --yes",
+        "capsule empty-trash /home/ann/direct --yes",
+    ] {
+        home.does(line);
+        assert!(home.trashed("ben", "").is_empty(), "{line}");
+        home.refuses("as ben capsule undelete /photos", NOTHING);
+        home.refuses("capsule undelete /photos", NOTHING);
+        assert_eq!(keys(&home, "/photos/direct"), 0);
+    }
+}
+
+#[test]
+fn a_move_that_stores_the_bytes_again_is_private_too() {
+    let Family { home, .. } = family();
+    home.user.write("plain.yaml", "encryption: none");
+    home.does("policy set /plain plain.yaml");
+    home.file("/plain/a", "secret");
+    home.does("as ann capsule mv /plain/a /home/ann/");
+    assert_eq!(home.trashed("ann", ""), ["/plain/a"]);
+    home.refuses("as ben capsule undelete /plain", NOTHING);
+}
+
+#[test]
+fn versioning_gives_out_no_file_that_became_private() {
+    let Family { home, ann, ben } = family();
+    let operator = home.s3_token("operator", "--role operator");
+    home.does("grant operator sys/put|delete --prefix /.althing");
+    home.file("/photos/z", "other");
+    let enable = "<VersioningConfiguration><Status>Enabled</Status></VersioningConfiguration>";
+    home.s3(&operator, "PUT /photos?versioning=", enable).unwrap();
+    home.file("/photos/a", "secret");
+    home.move_by_s3(&ann, "/photos/a", "/home/ann/a");
+
+    let list = |person| home.s3(person, "GET /photos?prefix=a&versions=", "").unwrap();
+    let target = |element: &str| {
+        let listed = list(&ann);
+        let rest = listed.split_once(element).unwrap().1.split_once("<VersionId>").unwrap().1;
+        format!("/photos/a?versionId={}", rest.split_once('<').unwrap().0)
+    };
+    let get = format!("GET {}", target("<Version>"));
+    assert_eq!(home.s3(&ann, &get, "").unwrap(), "secret");
+    assert!(home.s3(&ben, &get, "").unwrap_err().contains("NoSuchVersion"));
+    assert!(!list(&ben).contains("<Version>"));
+    let uncover = format!("DELETE {}", target("<DeleteMarker>"));
+    assert!(home.s3(&ben, &uncover, "").unwrap_err().contains("AccessDenied"));
+}
+
+#[test]
+fn a_private_copy_keeps_nobody_from_undoing_an_edit_or_restoring_their_own_copy() {
+    let Family { home, .. } = family();
+    home.file("/papers/list", "first");
+    home.does("private add /home/ben ben");
+    home.does(
+        "as ann capsule cp /papers/list /home/ann/; as ben capsule cp /papers/list /home/ben/",
+    );
+    home.file("/papers/list", "second");
+    home.does("as ben capsule rm /home/ben/list");
+    assert_eq!(home.trashed("ben", ""), ["/home/ben/list", "/papers/list"]);
+}
+
+#[test]
+fn only_owners_get_a_private_file_out_of_a_snapshot_and_the_move_says_so() {
+    let Family { home, .. } = family();
+    home.file("/album/x", "secret");
+    home.does("capsule snapshot take /album monday");
+    let moved = home.run("as ann capsule mv /album/x /home/ann/");
+    assert!(moved.code == 0 && moved.err.contains("snapshot monday of /album"), "{moved:?}");
+    home.refuses("as ben capsule undelete /album --snapshot monday", NOTHING);
+    home.does("capsule undelete /album --snapshot monday");
+}
+
+#[test]
+fn emptying_spares_a_private_folder_unless_it_is_named() {
+    let Family { home, .. } = family();
+    home.does(
+        "as ann capsule cp /home/note /home/ann/old; as ann sidecar put /home/ann/old text mine",
+    );
+    home.does("as ann capsule rm /home/ann/old; capsule rm /home/note");
+    let counted = home.call("action:trash.empty.v1", json!({"path": "/", "dry_run": true}));
+    assert_eq!(counted, json!({"capsules": 1, "bytes": 4, "skipped": 0, "spared": ["/home/ann"]}));
+    for line in ["capsule rm /home/note --for-good", "capsule empty-trash /home --yes"] {
+        assert!(home.does(line).contains("spared the private folder /home/ann"), "{line}");
+    }
+    home.does("as ann capsule undelete /home/ann");
+    assert_eq!(home.does("as ann sidecar get /home/ann/old text").trim(), "mine");
+    home.does("as ann capsule rm /home/ann/old");
+    assert!(home.does("capsule empty-trash /home/ann --yes").contains("destroyed 1 version"));
+    assert!(home.trashed("ann", "").is_empty());
+}
+
+#[test]
+fn a_destroyed_file_leaves_no_attached_keys() {
+    let Family { home, ann, .. } = family();
+    for name in ["removed", "moved", "deleted"] {
+        home.file(&format!("/photos/a/{name}"), name);
+        home.does(&format!("sidecar put /photos/a/{name} text secret"));
+    }
+    home.move_by_s3(&ann, "/photos/a/moved", "/home/moved");
+    home.does("kv del /photos/a/deleted");
+    for path in ["/photos/a/removed", "/home/moved", "/photos/a/deleted"] {
+        home.does(&format!("capsule rm {path} --for-good"));
+    }
+    assert_eq!(keys(&home, "/photos/a/"), 0);
+    assert_eq!(keys(&home, "/.althing/nodes/trash/"), 0);
+}
+
+#[test]
+fn single_files_come_out_of_the_trash_of_a_backup() {
+    let home = Home::new();
+    for text in ["first", "second"] {
+        home.file("/papers/will", text);
+        home.file("/papers/list", text);
+    }
+    home.does("sidecar put /papers/will text x; capsule rm /papers/will");
+    home.does("key recovery --out words; backup usb/");
+    let restore = |rest: &str| home.does(&format!("restore usb/ --words words --path {rest}"));
+    let read = |file| std::fs::read_to_string(home.user.path(file)).unwrap();
+    assert!(restore("/papers/will --to one").contains("1 file from the backup's trash"));
+    assert_eq!(read("one/will"), "second");
+    assert!(restore("/papers --to present").contains("restored 1 file,"));
+    assert!(restore("/papers --deleted --to old").contains("2 files from the backup's trash"));
+    assert_eq!(read("old/papers/list"), "first");
+    home.refuses("restore usb/ --words words --path /paper --to none", "has no files");
+}
+
+#[test]
+fn a_move_names_the_value_in_its_way() {
+    let home = Home::new();
+    home.file("/in/a", "text");
+    home.does("kv put /code 1");
+    for key in ["", "--key founder"] {
+        home.refuses(&format!("{key} capsule mv /in/a /code"), "/code: holds a value");
+    }
+    let input = json!({"from": "/in/a", "to": "/code", "if_revision": 0});
+    let refusal = home.run(&format!("ops call action:capsule.move.v1 {input}")).err;
+    assert!(refusal.contains("/code") && !refusal.contains("/in/a"), "{refusal}");
+    home.does("capsule mv /in/a /code --replace");
+}

@@ -1,0 +1,124 @@
+//! Destroys versions at an owner's request, with everything that was attached to them.
+
+use super::{Filter, Snapshots, Trash, Version};
+use crate::{Change, access::may, attached, limits::PATHS_SHOWN_MAX};
+use althing_operations::Context;
+use althing_protocol::{Result, is_prefix};
+use althing_realm::{View, access::ReadCheck, kv};
+use std::collections::BTreeSet;
+
+/// The versions to destroy.
+pub(crate) struct Emptying {
+    pub(crate) filter: Filter,
+    /// Also destroy the versions in snapshots, and those under earlier paths of the files.
+    pub(crate) includes_snapshots: bool,
+    pub(crate) is_dry_run: bool,
+}
+
+/// One transaction that empties a part of the trash, and its summary.
+#[derive(Default)]
+pub(crate) struct Destruction {
+    pub(crate) change: Change,
+    pub(crate) files: u64,
+    pub(crate) bytes: u64,
+    /// The number of files that stay because a snapshot contains them.
+    pub(crate) in_snapshots: u64,
+    /// The private folders whose versions stay.
+    pub(crate) spared: BTreeSet<String>,
+    pub(crate) next: Option<String>,
+}
+
+impl Destruction {
+    /// Whether `version` stays, because its folder is closed to the caller and the request names only a path outside
+    /// that folder. Notes such a folder.
+    fn spare(&mut self, check: &ReadCheck, named: &str, version: &Version) -> bool {
+        let Some(folder) = check.closed_folder(&version.path) else { return false };
+        if is_prefix(folder.as_bytes(), named.as_bytes()) {
+            return false;
+        }
+        if self.spared.len() < PATHS_SHOWN_MAX {
+            self.spared.insert(folder);
+        }
+        true
+    }
+}
+
+impl Trash {
+    /// Prepares the next transaction. Blocks.
+    pub(crate) fn plan_destruction(
+        &self,
+        view: &View,
+        context: &Context,
+        request: &Emptying,
+    ) -> Result<Destruction> {
+        let named = request.filter.path.as_str();
+        let check = ReadCheck::of_list(&self.records.realm, context, named)?;
+        let snapshots = Snapshots::of(view)?;
+        let mut plan = Destruction::default();
+        for version in self.versions(&request.filter)? {
+            if plan.spare(&check, named, &version) {
+                continue;
+            }
+            // Listings hide a version that is back at its path, and destroying it loses no file.
+            let file_count = u64::from(version.is_file() && !self.is_at_its_path(view, &version));
+            if !request.includes_snapshots && snapshots.have(&version) {
+                plan.in_snapshots += file_count;
+                continue;
+            }
+            if request.includes_snapshots && !request.is_dry_run {
+                // The version itself is deleted last, because the next call finds the remaining copies through it.
+                for copy in self.other_copies(&version) {
+                    if plan.spare(&check, named, &copy) {
+                        continue;
+                    }
+                    plan.change = plan.change.and(self.removal(view, context, &copy)?);
+                    if plan.change.is_full() {
+                        plan.next = Some(version.cursor_of_path());
+                        return Ok(plan);
+                    }
+                }
+            }
+            plan.files += file_count;
+            plan.bytes += version.size;
+            if !request.is_dry_run {
+                plan.change = plan.change.and(self.removal(view, context, &version)?);
+            }
+            if plan.change.is_full() {
+                plan.next = Some(version.cursor());
+                break;
+            }
+        }
+        Ok(plan)
+    }
+
+    /// The other versions of the same capsule, if only the trash still has it.
+    fn other_copies(&self, version: &Version) -> Vec<Version> {
+        let index = self.records.index();
+        let positions = index.census.only_in_trash(version.id).unwrap_or_default();
+        let others = positions.into_iter().filter(|it| *it != version.position);
+        others.filter_map(|position| index.trash.at(position).cloned()).collect()
+    }
+
+    /// The change that deletes `version`, its sidecars, and the attached keys that `kv del` left at its path. Blocks.
+    fn removal(&self, view: &View, context: &Context, version: &Version) -> Result<Change> {
+        let mut change = Change::default().delete(&version.position.key());
+        if !version.is_file() {
+            return Ok(change);
+        }
+        for sidecar in self.sidecars(version)?.iter().take(attached::KEYS_MAX) {
+            change = change.delete(&sidecar.position.key());
+        }
+        let path = &*version.path;
+        let leftovers = attached::removal(view, path)?;
+        if !leftovers.is_empty() && kv::revision(view, path)? == 0 && may(context, "delete", path) {
+            change = change.and(leftovers).expect(path, Some(0));
+        }
+        Ok(change)
+    }
+
+    /// Blocks.
+    fn is_at_its_path(&self, view: &View, version: &Version) -> bool {
+        let present = self.records.find(view, &version.path).ok().flatten();
+        present.is_some_and(|found| found.record.details.id == version.id)
+    }
+}

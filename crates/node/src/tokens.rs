@@ -1,10 +1,11 @@
 //! Tokens: the node's own, and those that every node takes. The caller signs each change of the realm.
 
 use crate::{api, callers::Callers, visitors};
+use althing_capsules::share::{Link, Positions};
 use althing_operations::presets::{self, GUEST, member};
 use althing_operations::{Context, GrantTemplate, Nothing, Operation, RequiredGrant, with};
 use althing_protocol::grant::{PRESENT, reservations};
-use althing_protocol::{AccessToken, PublicKey, Result, SYS, TokenRole, sys};
+use althing_protocol::{AccessToken, Error, PublicKey, Result, SYS, TokenRole, sys, v1::Grant};
 use althing_realm::{Freshness, Realm, blocking, blocking_with};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -23,7 +24,7 @@ pub struct TokenInput {
 }
 
 /// A token for every node.
-#[derive(Serialize, Deserialize, JsonSchema)]
+#[derive(Default, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct IssueInput {
     /// The caller's name.
@@ -34,6 +35,12 @@ pub struct IssueInput {
     pub prefix: Option<String>,
     /// The token expires after this time.
     pub ttl_seconds: Option<u32>,
+    /// Whether a guest sees where photos and videos were taken. Default: false.
+    #[serde(skip_serializing_if = "Option::is_none")] // An older node refuses the field.
+    pub positions: Option<bool>,
+    /// A guest sees only these files and folders below `prefix`, up to 200.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub paths: Option<Vec<String>>,
 }
 
 /// A new token.
@@ -132,7 +139,13 @@ async fn create(callers: Arc<Callers>, _: Context, input: TokenInput) -> Result<
 }
 
 async fn issue(tokens: Arc<Tokens>, context: Context, input: IssueInput) -> Result<Shown> {
-    let (IssueInput { name, role, prefix, ttl_seconds }, realm) = (input, &tokens.realm);
+    let IssueInput { name, role, prefix, ttl_seconds, positions, paths } = input;
+    if role != GUEST && (positions.is_some() || paths.is_some()) {
+        return Err(Error::invalid(
+            "positions and paths: are for guests; use the role guest, or leave them out",
+        ));
+    }
+    let realm = &tokens.realm;
     context.allow(&RequiredGrant::new(SYS, "grants")).await?;
     let view = realm.view(Freshness::Linearizable).await?;
     if listed(&tokens)?.iter().any(|token| token.name == name) {
@@ -146,13 +159,10 @@ async fn issue(tokens: Arc<Tokens>, context: Context, input: IssueInput) -> Resu
     let mut steps = vec![add(&TokenRole::Name(&name).role())];
     steps.extend(ttl_seconds.map(|_| add(&TokenRole::End(ends_us).role())));
     if role == GUEST {
-        // The giver's own right decides, so only a holder shares a private folder.
-        context.allow(&RequiredGrant::new(SYS, "get").at(path.as_str())).await?;
-        context.allow(&RequiredGrant::new(SYS, "list").at(path.as_str())).await?;
-        for mut grant in presets::copies(&[], GUEST, &path, now_us)? {
-            grant.method = format!("{}|{PRESENT}", grant.method);
-            steps.push(presets::giving(&key, ends_us, grant));
-        }
+        let link = Link::new(&path, paths.as_deref())?;
+        let positions = if positions == Some(true) { Positions::Shown } else { Positions::Hidden };
+        let grants = guest_grants(&context, &link, positions, now_us).await?;
+        steps.extend(grants.into_iter().map(|grant| presets::giving(&key, ends_us, grant)));
     } else if ends_us == 0 && path.is_empty() {
         steps.extend(presets::lacking(&grants, &role).iter().map(sys::grant).chain([add(&role)]));
     } else {
@@ -163,6 +173,24 @@ async fn issue(tokens: Arc<Tokens>, context: Context, input: IssueInput) -> Resu
         return end(realm, &context, &key).await.and(Err(error));
     }
     Ok(Shown { name, key: key.to_string(), token: token.secret().into() })
+}
+
+async fn guest_grants(
+    context: &Context,
+    link: &Link,
+    positions: Positions,
+    now_us: u64,
+) -> Result<Vec<Grant>> {
+    // The giver's own right decides, so only a holder shares a private folder.
+    for path in link.paths() {
+        context.allow(&RequiredGrant::new(SYS, "get").at(path)).await?;
+        context.allow(&RequiredGrant::new(SYS, "list").at(path)).await?;
+    }
+    let without_past =
+        |grant: Grant| Grant { method: format!("{}|{PRESENT}", grant.method), ..grant };
+    link.grants(positions, |path| {
+        Ok(presets::copies(&[], GUEST, path, now_us)?.into_iter().map(without_past).collect())
+    })
 }
 
 /// Takes all grants and roles from `key`. Its private folders stay closed.

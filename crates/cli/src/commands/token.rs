@@ -1,5 +1,6 @@
 //! `althing token`: tokens for people, phones and programs.
 
+mod guest;
 mod issue;
 pub(super) mod lifetime;
 mod s3;
@@ -84,6 +85,12 @@ pub(crate) struct New {
     /// operator, submitter, worker, locker
     #[arg(long, value_name = "ROLE")]
     role: Option<String>,
+    /// Let a guest see where photos and videos were taken; by default, GPS positions are removed
+    #[arg(long, requires = "prefix")]
+    positions: bool,
+    /// Show a guest only this file or folder below the prefix; may be repeated
+    #[arg(long, value_name = "PATH", requires = "prefix", conflicts_with = "grant")]
+    only: Vec<String>,
     /// Let the token expire after this time: 90s, 12h, 30d
     #[arg(long, value_name = "DURATION", value_parser = values::duration)]
     ttl: Option<Duration>,
@@ -177,6 +184,7 @@ async fn revoke(context: &Context, typed: String, with_grants: bool, adopt: bool
 }
 
 async fn new(context: &Context, mut args: New) -> Outcome {
+    guest::check_flags(&args)?;
     let remote = context.remote().await?;
     let title = take_title(&remote, &mut args).await?;
     make(context, &remote, &args).await?;

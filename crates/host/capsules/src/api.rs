@@ -15,6 +15,7 @@ pub use crate::operations::{
         GetInput as PolicyGetInput, Policies, RemoveInput as PolicyRemoveInput, Sample,
         SetInput as PolicySetInput, Trial,
     },
+    share::{ShareCheckInput, WithheldFile, WithheldFiles},
     snapshot::{
         FolderSnapshot, FolderSnapshots, ListInput as SnapshotListInput,
         RemoveInput as SnapshotRemoveInput, ScheduleInput as SnapshotScheduleInput,
@@ -85,6 +86,8 @@ pub const POLICY_REMOVE: Op<PolicyRemoveInput, Concluded> = Op::new("action:poli
 pub const POLICY_GET: Op<PolicyGetInput, Rule> = Op::new("query:policy.get.v1");
 /// Lists all policies.
 pub const POLICY_LIST: Op<Nothing, Policies> = Op::new("query:policy.list.v1");
+/// Lists the files whose position cannot be removed.
+pub const SHARE_CHECK: Op<ShareCheckInput, WithheldFiles> = Op::new("query:share.check.v1");
 /// Lists versions in the trash.
 pub const TRASH_LIST: Op<TrashListInput, TrashPage> = Op::new("query:trash.list.v1");
 /// Brings versions back.

@@ -9,6 +9,7 @@ use crate::{
     keys::Keyring,
     operations,
     records::Records,
+    share::Scans,
     store::Store,
     tasks::Tasks,
     trash::Trash,
@@ -64,11 +65,12 @@ pub struct Capsules {
     pub(crate) trash: Arc<Trash>,
     pub(crate) uploads: Uploads,
     pub(crate) pending: Pending,
+    pub(crate) scans: Scans,
 }
 
 althing_realm::prove_send_sync! { Capsules {
     realm, options, tasks, keyring, store, records, care, chains, decisions, results,
-    trash, uploads, pending,
+    trash, uploads, pending, scans,
 } }
 
 impl Capsules {
@@ -88,12 +90,13 @@ impl Capsules {
         let results = Arc::new(Results::new(chains.clone(), options.cache_bytes));
         let trash = Arc::new(Trash::new(records.clone(), store.ledger.clone()));
         let care =
-            Care::new(records.clone(), store.clone(), trash.clone(), decisions.clone(), &options);
+            Care::new(records.clone(), store.clone(), trash.clone(), results.clone(), decisions.clone(), &options);
         let capsules = Arc::new(Self {
             realm: Arc::clone(realm),
             care: Arc::new(care),
             uploads: Uploads::default(),
             pending: Pending::default(),
+            scans: Scans::default(),
             options,
             tasks,
             keyring,

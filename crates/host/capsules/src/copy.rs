@@ -34,6 +34,7 @@ impl Capsules {
     ) -> Result<Change> {
         attributes.iter().try_for_each(Attributes::check)?;
         let source = source.raw(context).await?;
+        self.allow_copying(context, &source).await?;
         let mut target = self.target(context, to, false).await?;
         let mut record = source.record.clone();
         if let Some(attributes) = attributes {

@@ -8,6 +8,7 @@ use crate::{
     keys::Keys,
     mount, path,
     record::Record,
+    share::{self, Positions},
     store::Store,
 };
 use althing_operations::Context;
@@ -79,6 +80,8 @@ pub struct Found {
     pub(crate) live: Option<String>,
     /// If `rule` is that of the path at which a mount's contract took the capsule, this path.
     pub(crate) first_path: Option<String>,
+    /// Whether the reader sees positions. See [`Capsules::for_reader`].
+    pub(crate) positions: Positions,
     /// Whether the top folder is known to have no versioning. Only [`Capsules::open`] looks.
     pub is_unversioned: bool,
 }
@@ -107,6 +110,7 @@ impl Found {
             trust: rule.check_trust(view),
             live: None,
             first_path: None,
+            positions: Positions::Shown,
             is_unversioned: false,
             record,
             revision,
@@ -118,7 +122,7 @@ impl Found {
     }
 
     /// The paths at which a reader needs `sys/get`.
-    fn paths(&self) -> impl Iterator<Item = &String> {
+    pub(crate) fn paths(&self) -> impl Iterator<Item = &String> {
         std::iter::once(&self.path).chain(&self.live)
     }
 
@@ -129,7 +133,9 @@ impl Found {
 
     /// The capsule as the caller may see it.
     pub fn show(&self, context: &Context) -> Capsule {
-        let details = self.record.details.clone();
+        let mut details = self.record.details.clone();
+        let shows_positions = self.positions == Positions::Shown;
+        details.metadata.retain(|name, _| shows_positions || !share::hides_metadata(name));
         let transforms = self.rule.transforms(Trigger::OnRead);
         // With the hash, a reader could test guesses at the text that a transform hides.
         let shows_hash = transforms.is_empty()
@@ -138,7 +144,7 @@ impl Found {
             path: self.path.clone(),
             id: details.id.to_string(),
             size: self.record.size(),
-            hash: shows_hash.then_some(details.hash),
+            hash: (shows_hash && shows_positions).then_some(details.hash),
             content_type: details.content_type,
             metadata: details.metadata,
             modified_us: details.modified_us,
@@ -146,7 +152,7 @@ impl Found {
             encrypted: details.is_encrypted,
             policy: Some(self.rule.prefix.clone()).filter(|prefix| !prefix.is_empty()),
             transforms: transforms.into_iter().map(|transform| transform.name).collect(),
-            result: self.measure(),
+            result: self.measure().map(|measure| self.readers_measure(measure)),
             failure: self.measured.as_ref().and_then(Measured::failure),
             notes: details.notes,
         }
@@ -160,7 +166,28 @@ impl Found {
 
     /// Names the bytes that a read gives. Unlike the ETag of S3, this name is known before transforms run.
     pub fn version(&self) -> String {
+        let source = self.source_version();
+        match self.positions {
+            Positions::Shown => source,
+            Positions::Hidden => self.keys.hash("without positions", source.as_bytes()).to_string(),
+        }
+    }
+
+    /// Names the bytes before positions are removed. A guest must not see this name.
+    pub(crate) fn source_version(&self) -> String {
         self.result.map_or_else(|| self.record.details.hash.clone(), |result| result.to_string())
+    }
+
+    fn readers_measure(&self, measure: Measure) -> Measure {
+        match self.positions {
+            Positions::Shown => measure,
+            // With a dash, S3 clients don't take the ETag for the MD5 of the bytes.
+            Positions::Hidden => Measure { etag: format!("{:.32}-1", self.version()), ..measure },
+        }
+    }
+
+    pub(crate) fn named(&self, error: Error) -> Error {
+        error.at(format_args!("file {}", self.path))
     }
 
     /// The stored bytes in `range`. No transform runs.
@@ -199,7 +226,8 @@ impl Capsules {
         if let Some(live) = live {
             context.allow(&need("get", &live)).await?;
         }
-        if raw { found?.raw(context).await } else { found }
+        let found = self.for_reader(context, found?)?;
+        if raw { found.raw(context).await } else { Ok(found) }
     }
 
     /// `text` itself, or a path of the capsule whose UUID `text` is.
@@ -219,8 +247,8 @@ impl Capsules {
         Ok(paths.filter(|it| !path::is_reserved(it) && access::may(context, "get", it)).collect())
     }
 
-    /// The bytes in `range`, after the transforms. Returns once the first bytes are there. A later failure is the
-    /// last item of the body.
+    /// The bytes in `range`, after the transforms, and for a guest without positions. Returns once the first bytes are
+    /// there. A later failure is the last item of the body.
     ///
     /// # Errors
     /// `denied`, `guest-failed`, or a chunk that no node gives.
@@ -232,7 +260,7 @@ impl Capsules {
         }
         self.care.reads.note(&found.record);
         let named = move |error: Error| error.at(format_args!("file {path}"));
-        let body = self.results.bytes(found, range).await.map_err(&named)?.map_err(named);
+        let body = self.bytes_for(&context, found, range).await.map_err(&named)?.map_err(named);
         // A token that is revoked ends its downloads.
         let allowed = body.map(move |piece| {
             needs.iter().try_for_each(|need| context.authority.allow(&context.caller, need))?;
@@ -246,7 +274,7 @@ impl Capsules {
     /// # Errors
     /// `guest-failed` when the transforms fail on this capsule.
     pub async fn measure(&self, found: &Found) -> Result<Measure> {
-        self.results.measure(found).await
+        Ok(found.readers_measure(self.results.measure(found).await?))
     }
 
     /// The capsule at `path`, if there is one. Blocks.

@@ -36,6 +36,8 @@ pub(crate) const CACHED_RESULTS_MAX: usize = 16_384;
 pub(crate) const TRASH_VERSIONS_MAX: usize = 1_000_000;
 /// Snapshots of folders that people have taken. All schedules together keep as many again.
 pub(crate) const SNAPSHOTS_MAX: usize = 1_000;
+/// Chosen files and folders of one shared link. Each takes a grant.
+pub(crate) const LINK_PATHS_MAX: usize = 200;
 /// Paths that one answer names as damaged, or as the paths of one capsule.
 pub const PATHS_SHOWN_MAX: usize = 100;
 

@@ -7,6 +7,7 @@ use crate::{
     limits::PAGE_ITEMS_MAX,
     mount::{self, Mounted},
     path::{self, RESERVED},
+    share::{BROWSE, Rights},
 };
 use althing_operations::Context;
 use althing_protocol::{Result, limits::within};
@@ -69,7 +70,7 @@ impl Capsules {
         mut selection: Selection,
     ) -> Result<Listing> {
         selection.prefix = path::rooted(&selection.prefix);
-        context.allow(&need("list", &selection.prefix)).await?;
+        self.allow_listing(context, &selection.prefix).await?;
         let has_catalog = self.records.try_catch_up(context.read).await?;
         let (is_raw, caller) = (selection.raw, context.clone());
         let page = move |this: &Self, view: &_| this.page(&caller, view, &selection, has_catalog);
@@ -80,6 +81,16 @@ impl Capsules {
             }
         }
         Ok(listing)
+    }
+
+    /// Admits a caller who may list `prefix`, or who has a link to chosen files there.
+    async fn allow_listing(&self, context: &Context, prefix: &str) -> Result<()> {
+        let allowed = context.allow(&need("list", prefix)).await;
+        if allowed.is_err() && Rights::of(&self.realm, context)?.browses(prefix) {
+            // The authority also knows whether the token has ended.
+            return context.allow(&need(BROWSE, prefix)).await;
+        }
+        allowed
     }
 
     /// The folders at the top of the tree that the caller may list. The caller needs no grant for `/`.
@@ -112,6 +123,7 @@ impl Capsules {
         has_catalog: bool,
     ) -> Result<Listing> {
         let check = ReadCheck::of_list(&self.realm, context, selection.prefix.as_str())?;
+        let rights = Rights::of(&self.realm, context)?;
         let after = selection.after.as_deref().unwrap_or_default();
         let mut start = after.max(&selection.prefix).to_owned();
         let mut next_ordinary = || self.next_ordinary(view, selection, &mut start, has_catalog);
@@ -133,7 +145,8 @@ impl Capsules {
             };
             let folder = selection.folder(&path);
             let item = folder.unwrap_or(&path);
-            let Some(clearance) = check.present(item) else { continue };
+            let leads_to_chosen = || check.present(rights.chosen_in(folder?)?);
+            let Some(clearance) = check.present(item).or_else(leads_to_chosen) else { continue };
             if item <= last.as_deref().unwrap_or(after)
                 || live.is_some_and(|live| check.present(live).is_none())
             {
@@ -150,7 +163,8 @@ impl Capsules {
             if let Some(folder) = folder {
                 listing.folders.push(clearance, folder.to_owned());
             } else if let Some(found) = open()? {
-                listing.capsules.push(clearance, found);
+                let positions = rights.positions(&found);
+                listing.capsules.push(clearance, Found { positions, ..found });
             }
             last = Some(item.to_owned());
         }

@@ -2,7 +2,7 @@
 //!
 //! It is made here, and nobody keeps it unless it is for S3: the realm learns the name and the grants of its key.
 
-use super::{New, lifetime, s3};
+use super::{New, guest, lifetime, s3};
 use crate::{
     commands::{
         doubts, grant, members, page,
@@ -98,7 +98,12 @@ async fn allow(remote: &Remote, args: &New, key: &str) -> Result<Vec<String>> {
         // A role has no path, and older nodes let no member of a role end. So the token gets copies.
         Some(role) => {
             let (rights, now_us) = (Rights::of(remote).await?, lifetime::now_us(remote).await);
-            grants.extend(presets::copies(&rights.grants, role, &path, now_us)?);
+            if role == presets::GUEST {
+                grants.extend(guest::grants(args, &path, &rights.grants, now_us)?);
+                notes.extend(guest::notes(remote, args, &path).await);
+            } else {
+                grants.extend(presets::copies(&rights.grants, role, &path, now_us)?);
+            }
         }
         None => {}
     }

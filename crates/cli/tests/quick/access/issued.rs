@@ -9,7 +9,7 @@ const REVOKE: &str = "action:token.revoke.v1";
 
 impl Home {
     /// The answer that the token in the file `name` gets, as text.
-    fn asks(&self, name: &str, operation: &str, input: Value) -> String {
+    pub(super) fn asks(&self, name: &str, operation: &str, input: Value) -> String {
         let token = fs::read_to_string(self.user.path(name)).unwrap();
         let line = format!("POST /v1/call/{operation}");
         let (headers, input) = (bearer(token.trim()), input.to_string());
@@ -20,7 +20,7 @@ impl Home {
     }
 
     /// Has the owner issue a token, and puts it into the file of its name.
-    fn issue(&self, input: Value) {
+    pub(super) fn issue(&self, input: Value) {
         let made = self.call(ISSUE, input);
         self.user.write(made["name"].as_str().unwrap(), made["token"].as_str().unwrap());
     }

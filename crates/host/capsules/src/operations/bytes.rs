@@ -76,6 +76,7 @@ impl Capsules {
         let length = within("length", length.unwrap_or(PIECE_BYTES_MAX), 1..=PIECE_BYTES_MAX)?;
         // The size of a transformed capsule may be unknown. One byte more tells whether the piece is the last one.
         let end = offset.saturating_add(length as u64);
+        let found = &self.for_reader(context, found.clone())?;
         let body = self.read(context, found, offset..end.saturating_add(1)).await?;
         let mut bytes = collect("piece", body, length + 1).await?;
         let next = (bytes.len() > length).then_some(end);

@@ -8,7 +8,7 @@ use crate::{
     limits::PATHS_SHOWN_MAX,
     path::rooted,
 };
-use althing_operations::{Context, Nothing, Operation};
+use althing_operations::{Context, Nothing, Operation, RequiredGrant};
 use althing_protocol::Result;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -29,7 +29,8 @@ pub(super) fn queries(capsules: &Arc<Capsules>) -> Vec<Operation> {
             api::CAPSULE_LIST,
             "Lists files and folders under a prefix, in order, a page at a time.",
             on_sys("list").at("prefix"),
-            |input: &ListInput| Ok(need("list", &rooted(&input.prefix))),
+            // `Capsules::list` also admits a link to chosen files.
+            |_: &ListInput| Ok(None::<RequiredGrant>),
             with(capsules, list),
         )
         .example(json!({"prefix": "/photos/"})),

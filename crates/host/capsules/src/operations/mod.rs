@@ -8,6 +8,7 @@ pub mod capsule;
 pub mod keys;
 pub mod placement;
 pub mod policy;
+pub mod share;
 pub mod snapshot;
 pub mod store;
 pub mod trash;
@@ -31,6 +32,7 @@ pub fn all(capsules: &Arc<Capsules>) -> Vec<Operation> {
         store::operations,
         trash::operations,
         snapshot::operations,
+        share::operations,
     ];
     lists.into_iter().flat_map(|list| list(capsules)).collect()
 }

@@ -1,0 +1,190 @@
+//! Finds the positions in a capsule, and overwrites them on their way to a guest.
+
+use super::{Positions, Rights};
+use crate::{Body, Capsules, Found, collect, tasks::turn};
+use althing_operations::Context;
+use althing_positions::{Blanks, Obstacle, Source, names_position};
+use althing_protocol::{Error, Result};
+use althing_realm::blocking;
+use futures::{StreamExt, TryStreamExt, future::try_join};
+use parking_lot::Mutex;
+use std::{collections::HashMap, ops::Range, sync::Arc};
+use tokio::sync::{Semaphore, mpsc, oneshot};
+
+/// Files that a node searches for positions at once. One more waits.
+const SCANS_MAX: usize = 4;
+/// The memory for verdicts. When it is full, the node forgets them all.
+const VERDICTS_BYTES_MAX: usize = 4 << 20;
+
+type Verdict = std::result::Result<Arc<Blanks>, Obstacle>;
+
+/// Bounds the searches, and remembers their verdicts, because a player asks for many ranges of one video.
+pub(crate) struct Scans {
+    room: Arc<Semaphore>,
+    verdicts: Mutex<Verdicts>,
+}
+
+impl Default for Scans {
+    fn default() -> Self {
+        Self { room: Arc::new(Semaphore::new(SCANS_MAX)), verdicts: Mutex::default() }
+    }
+}
+
+#[derive(Default)]
+struct Verdicts {
+    by_version: HashMap<String, Verdict>,
+    bytes: usize,
+}
+
+impl Verdicts {
+    fn insert(&mut self, version: String, verdict: Verdict) {
+        const ENTRY_BYTES: usize = 192;
+        const BLANK_BYTES: usize = 32;
+        let bytes = ENTRY_BYTES + verdict.as_ref().map_or(0, |blanks| blanks.len() * BLANK_BYTES);
+        if self.bytes + bytes > VERDICTS_BYTES_MAX {
+            *self = Self::default();
+        }
+        self.bytes += bytes;
+        self.by_version.insert(version, verdict);
+    }
+}
+
+/// A capsule as the searching thread sees it. The request does the reads, so the search ends with the request.
+struct Relay {
+    size: u64,
+    reads: mpsc::Sender<Read>,
+}
+
+struct Read {
+    range: Range<u64>,
+    answer: oneshot::Sender<Vec<u8>>,
+}
+
+impl Source for Relay {
+    fn size(&self) -> u64 {
+        self.size
+    }
+
+    fn read(&mut self, range: Range<u64>) -> Option<Vec<u8>> {
+        let (answer, answered) = oneshot::channel();
+        self.reads.blocking_send(Read { range, answer }).ok()?;
+        answered.blocking_recv().ok()
+    }
+}
+
+impl Capsules {
+    /// `found` as this caller may know it. With a hash of the original, a guest could test guesses at the position.
+    /// [`open`](Self::open) and [`list`](Self::list) do this themselves.
+    ///
+    /// # Errors
+    /// When the grants cannot be read.
+    pub fn for_reader(&self, context: &Context, found: Found) -> Result<Found> {
+        Ok(Found { positions: Rights::of(&self.realm, context)?.positions(&found), ..found })
+    }
+
+    /// Tells ahead of a read whether a position would stop it.
+    ///
+    /// # Errors
+    /// `denied` if the caller may not see the file's position, and it cannot be removed.
+    pub async fn check_positions(&self, context: &Context, found: &Found) -> Result<()> {
+        self.blanks_for(context, found).await.map(drop).map_err(|error| found.named(error))
+    }
+
+    /// A copy is made of the stored bytes, and may lie where the caller sees positions.
+    pub(crate) async fn allow_copying(&self, context: &Context, found: &Found) -> Result<()> {
+        match self.blanks_for(context, found).await.map_err(|error| found.named(error))? {
+            None => Ok(()),
+            Some(_) => Err(found.named(Error::denied(
+                "has a position that is not shared with you, so it cannot be copied or moved; download it, \
+                 and upload that file",
+            ))),
+        }
+    }
+
+    /// The bytes in `range` after the transforms, without the positions that the caller may not see.
+    pub(crate) async fn bytes_for(
+        &self,
+        context: &Context,
+        found: &Found,
+        range: Range<u64>,
+    ) -> Result<Body> {
+        let blanks = self.blanks_for(context, found).await?;
+        let mut offset = range.start;
+        let body = self.results.bytes(found, range).await?;
+        let Some(blanks) = blanks else { return Ok(body) };
+        let blanked = body.map_ok(move |piece| {
+            let start = offset;
+            offset += piece.len() as u64;
+            if !blanks.touches(&(start..offset)) {
+                return piece;
+            }
+            let mut piece = Vec::from(piece);
+            blanks.apply(start, &mut piece);
+            piece.into()
+        });
+        Ok(blanked.boxed())
+    }
+
+    /// None if the caller gets the file as it is.
+    async fn blanks_for(&self, context: &Context, found: &Found) -> Result<Option<Arc<Blanks>>> {
+        if Rights::of(&self.realm, context)?.positions(found) == Positions::Shown {
+            return Ok(None);
+        }
+        let blanks = self.find_positions(found).await?.map_err(|obstacle| {
+            Error::denied(format!(
+                "is not shared, because its position cannot be removed ({obstacle}); ask for a link that \
+                 includes positions"
+            ))
+        })?;
+        Ok(Some(blanks).filter(|blanks| !blanks.is_empty()))
+    }
+
+    /// Searches the bytes that a read gives. No grant is checked.
+    pub(crate) async fn find_positions(&self, found: &Found) -> Result<Verdict> {
+        let version = found.source_version();
+        if let Some(known) = self.scans.verdicts.lock().by_version.get(&version) {
+            return Ok(known.clone());
+        }
+        let size = self.results.measure(found).await?.size;
+        let place = turn(&self.scans.room, "searches for positions").await?;
+        let (reads, mut wanted) = mpsc::channel(1);
+        let search = blocking(move || {
+            let _until_the_search_ends = place;
+            Ok(althing_positions::find(&mut Relay { size, reads }).map(Arc::new))
+        });
+        let serve = async move {
+            while let Some(Read { range, answer }) = wanted.recv().await {
+                let length = (range.end - range.start) as usize;
+                let body = self.results.bytes(found, range).await?;
+                answer.send(collect("block", body, length).await?).ok();
+            }
+            Ok(())
+        };
+        let (verdict, ()) = try_join(search, serve).await?;
+        self.scans.verdicts.lock().insert(version, verdict.clone());
+        Ok(verdict)
+    }
+}
+
+/// Whether an uploader's field of this name holds a position, or a checksum of the original.
+pub(crate) fn hides_metadata(name: &str) -> bool {
+    const CHECKSUMS: [&str; 7] =
+        ["md5", "sha1", "sha256", "crc", "hash", "checksum", "s3cmd-attrs"];
+    let name = name.to_ascii_lowercase();
+    names_position(name.as_bytes()) || CHECKSUMS.iter().any(|word| name.contains(word))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn verdicts_are_forgotten_at_the_limit() {
+        let mut verdicts = Verdicts::default();
+        for number in 0..30_000 {
+            verdicts.insert(number.to_string(), Err(Obstacle::Damaged));
+        }
+        assert!(verdicts.by_version.contains_key("29999"));
+        assert!(!verdicts.by_version.contains_key("0"));
+    }
+}

@@ -1,0 +1,79 @@
+//! Chooses the parser by the first bytes of a file.
+
+use crate::{
+    Obstacle, Result, boxes, embedded, png,
+    scan::{BLOCK_BYTES, Scan, ends},
+    signs::{self, contains_any},
+    text, tiff, tracks, webp,
+};
+use memchr::memmem;
+
+/// JPEG, Fujifilm's and Sigma's RAW, Photoshop, GIF and PDF. They embed metadata as it is, without a checksum.
+const PLAIN_CONTAINERS: [&[u8]; 6] =
+    [b"\xff\xd8\xff", b"FUJIFILMCCD", b"FOVb", b"8BPS", b"GIF8", b"%PDF-"];
+/// Office documents, e-books and Apple's documents are ZIP files with one of these parts.
+const DOCUMENT_PARTS: [&[u8]; 4] =
+    [b"[Content_Types].xml", b"mimetype", b"Index/Document.iwa", b"buildVersionHistory.plist"];
+const MEDIA_EXTENSIONS: [&str; 22] = [
+    "jpg", "jpeg", "heic", "heif", "avif", "tif", "tiff", "dng", "cr2", "cr3", "nef", "arw", "orf",
+    "rw2", "raf", "mp4", "mov", "xmp", "gpx", "kml", "tcx", "fit",
+];
+
+pub(crate) fn blank(scan: &mut Scan) -> Result {
+    let whole = scan.whole();
+    let head = scan.read(0..1024)?;
+    let has = |offset, mark: &[u8]| head.get(offset..).is_some_and(|rest| rest.starts_with(mark));
+    if PLAIN_CONTAINERS.iter().any(|mark| has(0, mark)) {
+        embedded::blank_all(scan, whole)
+    } else if tiff::is_header(&head) {
+        tiff::blank(scan, whole.clone())?;
+        embedded::blank_all(scan, whole)
+    } else if has(0, png::SIGNATURE) {
+        png::blank(scan)
+    } else if has(0, b"RIFF") && has(8, b"WEBP") {
+        webp::blank(scan)
+    } else if has(0, b"PK\x03\x04") {
+        check_zip(scan)
+    } else if has(0, b"%!PS") {
+        // PostScript looks like text, but may hold a photo.
+        check_unknown(scan)
+    } else if text::is_text(&head) {
+        text::blank(scan)
+    } else if boxes::FIRST_KINDS.iter().any(|kind| has(4, *kind)) {
+        boxes::blank_file(scan)
+    } else if has(8, b".FIT") {
+        Err(Obstacle::Coordinates)
+    } else {
+        check_unknown(scan)
+    }
+}
+
+/// Judges a ZIP file by the names in its directory.
+fn check_zip(scan: &mut Scan) -> Result {
+    let bytes = scan.read_ends(scan.whole())?;
+    let name_at = |entry: usize| {
+        let length = u16::from_le_bytes(*bytes.get(entry + 28..)?.first_chunk()?);
+        bytes.get(entry + 46..)?.get(..length.into())
+    };
+    let names = || memmem::find_iter(&bytes, b"PK\x01\x02").filter_map(name_at);
+    let is_document = names().any(|name| DOCUMENT_PARTS.contains(&name));
+    let has_media = names().any(|name| {
+        let extension = &name[memchr::memrchr(b'.', name).map_or(name.len(), |dot| dot + 1)..];
+        MEDIA_EXTENSIONS.iter().any(|known| extension.eq_ignore_ascii_case(known.as_bytes()))
+    });
+    if has_media && !is_document { Err(Obstacle::Archive) } else { Ok(()) }
+}
+
+/// An unknown format may have checksums, so a blank could ruin the file.
+fn check_unknown(scan: &mut Scan) -> Result {
+    let bytes = scan.read_ends(scan.whole())?;
+    if tracks::has_avchd_position(&bytes) {
+        return Err(Obstacle::VideoTrack);
+    }
+    for end in ends(scan.whole(), BLOCK_BYTES) {
+        embedded::blank_all(scan, end)?;
+    }
+    let has_sign =
+        signs::has_position(&bytes) || contains_any(&bytes, &[b"<trkpt ", b"\"geoData\""]);
+    if has_sign || !scan.blanks.is_empty() { Err(Obstacle::UnknownFormat) } else { Ok(()) }
+}

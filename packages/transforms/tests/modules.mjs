@@ -6,6 +6,7 @@ import { test } from "node:test";
 import { crc32, deflateSync, gunzipSync, gzipSync, inflateSync } from "node:zlib";
 
 const CHUNK_BYTES_MAX = 64 * 1024;
+const MEMORY_BYTES_MAX = 256 * 1024 * 1024;
 
 /**
  * Runs `input` through a fresh instance of the transform `name`.
@@ -49,6 +50,8 @@ function run(name, input, { args, chunkBytes = CHUNK_BYTES_MAX } = {}) {
     guest.dealloc(ptr, chunk.length);
   }
   if (guest.finish) outputs.push(take(guest.finish()));
+  const memoryBytes = guest.memory.buffer.byteLength;
+  assert.ok(memoryBytes <= MEMORY_BYTES_MAX, `${name} took ${memoryBytes} bytes, more than a host gives`);
   return Buffer.concat(outputs);
 }
 
@@ -122,6 +125,27 @@ test("resize converts inks through their profile", () => {
   const photo = readFileSync(new URL("../resize/tests/press.jpg", import.meta.url));
   const small = run("resize", photo, { args: { width: "128" } });
   assert.equal(small.readUInt16BE(small.indexOf(Buffer.from([0xff, 0xc0])) + 7), 128);
+});
+
+/** A grey progressive JPEG in 4:2:2. Its only scan has one bit for each block. */
+function progressiveJpeg(width, height) {
+  const word = (number) => [number >> 8, number & 255];
+  const segment = (marker, data) => Buffer.from([0xff, marker, ...word(data.length + 2), ...data]);
+  const blocks = 4 * Math.ceil(width / 16) * Math.ceil(height / 8);
+  return Buffer.concat([
+    Buffer.from([0xff, 0xd8]),
+    segment(0xdb, [0, ...Array(64).fill(1)]),
+    segment(0xc2, [8, ...word(height), ...word(width), 3, 1, 0x21, 0, 2, 0x11, 0, 3, 0x11, 0]),
+    segment(0xc4, [0, 1, ...Array(15).fill(0), 0]),
+    segment(0xda, [3, 1, 0, 2, 0, 3, 0, 0, 0, 0]),
+    Buffer.alloc(Math.ceil(blocks / 8)),
+    Buffer.from([0xff, 0xd9]),
+  ]);
+}
+
+test("resize has the memory for an upright progressive JPEG of 48 megapixels", () => {
+  const small = run("resize", progressiveJpeg(6000, 8000), { args: { width: "1600" } });
+  assert.equal(small.readUInt16BE(small.indexOf(Buffer.from([0xff, 0xc0])) + 7), 1600);
 });
 
 /** An unpacked PNG whose rows all have these pixels: red, green, blue, opacity. */

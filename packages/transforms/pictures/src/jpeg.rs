@@ -14,6 +14,9 @@ use zune_jpeg::{
 };
 
 const END: u8 = 0xD9;
+/// The smallest comes first. Above a half, the decoder's buffers would take more memory than the scale saves.
+const SCALES: [JpegScale; 4] =
+    [JpegScale::Eighth, JpegScale::Quarter, JpegScale::ThreeEighths, JpegScale::Half];
 
 /// Decodes at a smaller size if that is `enough`: a progressive file takes as much memory again as its pixels.
 pub(crate) fn decode(
@@ -26,9 +29,9 @@ pub(crate) fn decode(
         .set_strict_mode(false)
         .set_max_width(usize::MAX)
         .set_max_height(usize::MAX);
-    let part = |by| Size { width: size.width.div_ceil(by), height: size.height.div_ceil(by) };
-    let smaller = [(JpegScale::Quarter, part(4)), (JpegScale::Half, part(2))]
+    let smaller = SCALES
         .into_iter()
+        .map(|scale| (scale, reduced(size, scale)))
         .find(|(_, part)| enough.width <= part.width && enough.height <= part.height);
     if let Some((scale, _)) = smaller {
         options = options.jpeg_set_scale(scale);
@@ -64,6 +67,11 @@ pub(crate) fn decode(
         to_screen.transform(&inks, &mut bytes)?;
     }
     Ok(Pixels { size: smaller.map_or(size, |(_, part)| part), colour, bytes })
+}
+
+fn reduced(size: Size, scale: JpegScale) -> Size {
+    let side = |side: u32| (side * scale.numerator() as u32).div_ceil(scale.denominator() as u32);
+    Size { width: side(size.width), height: side(size.height) }
 }
 
 /// The length up to the end marker, which a cut file lacks. The decoder would fill the rest with grey. The end

@@ -10,6 +10,7 @@
 //! animations and images that fit already keep their pixels. A TIFF or raw photo that may tell the place is refused.
 
 mod exif;
+mod heif;
 mod picture;
 mod place;
 
@@ -54,8 +55,9 @@ impl Transform for Resize {
         let fits = file.len() + chunk.len() <= FILE_BYTES_MAX;
         ensure!(fits, "the image has more than {FILE_BYTES_MAX} bytes");
         file.extend(chunk);
-        let is_checked = is_heif(file) || (is_tiff_or_raw(file) && !self.keeps_place);
-        if file.len() >= Format::HEAD_BYTES && Format::of(file).is_none() && !is_checked {
+        let has_head = file.len() >= Format::HEAD_BYTES.max(heif::head_bytes(file));
+        let is_checked = !self.keeps_place && (heif::is_heif(file) || is_tiff_or_raw(file));
+        if has_head && Format::of(file).is_none() && !is_checked {
             output.append(file);
             self.file = None;
         }
@@ -68,19 +70,16 @@ impl Transform for Resize {
         ensure!(may_pass, "a TIFF or raw photo cannot lose its place; use a JPEG, or `place=keep`");
         output.extend(match Format::of(&file) {
             Some(format) => self.fit(format, file)?,
-            None if is_heif(&file) && !self.keeps_place => {
-                place::remove_from_heif(&file).map_err(picture::damaged)?
-            }
+            None if heif::is_heif(&file) && !self.keeps_place => place::remove_from_heif(&file)
+                .map_err(|error| {
+                    format!(
+                        "this HEIF cannot lose its place ({error}); use a JPEG, or `place=keep`"
+                    )
+                })?,
             None => file,
         });
         Ok(())
     }
-}
-
-/// Videos have the same container, with other brands.
-fn is_heif(head: &[u8]) -> bool {
-    let brand = head.get(4..12).and_then(|head| head.strip_prefix(b"ftyp"));
-    matches!(brand, Some(b"heic" | b"heix" | b"mif1" | b"avif" | b"avis"))
 }
 
 /// Most raw photos begin like a TIFF. The other heads are of BigTIFF, ORF, RW2, RAF, CRW and CR3.

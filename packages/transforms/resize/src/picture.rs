@@ -62,7 +62,7 @@ impl Resize {
     }
 }
 
-pub(crate) fn damaged(error: impl Display) -> String {
+fn damaged(error: impl Display) -> String {
     format!("the image is damaged: {error}")
 }
 

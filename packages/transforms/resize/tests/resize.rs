@@ -166,6 +166,38 @@ fn the_place_goes_and_the_date_stays() {
     assert!(!has(&run(&[("width", "1000")], &moving).unwrap(), "Hidden Valley"));
 }
 
+/// The HEIC with a place, whose only brands are `major` and, at the end of the list, `compatible`.
+fn branded(major: &str, compatible: &str) -> Vec<u8> {
+    let mut file = PLACED[3].to_vec();
+    let end = usize::from(file[3]);
+    file[8..end].fill(0);
+    file[8..12].copy_from_slice(major.as_bytes());
+    file[end - 4..end].copy_from_slice(compatible.as_bytes());
+    file
+}
+
+#[test]
+fn each_brand_of_heif_loses_its_place() {
+    for brand in ["msf1", "mif1", "mif2", "heim", "heis", "hevc", "hevx", "avci", "vvic"] {
+        for file in [branded(brand, "isom"), branded("ACME", brand)] {
+            for chunk_bytes in [1, 1000] {
+                let output = testing::run::<Resize>(&[("width", "9")], &file, chunk_bytes).unwrap();
+                assert!(!has(&output, "Hidden Valley") && has(&output, "2025:03:18"), "{brand}");
+            }
+        }
+    }
+    let video = b"\0\0\0\x14ftypmp42\0\0\0\0isom\0\0\0\x0cmdatheic";
+    assert_eq!(run(&[("width", "9")], video).unwrap(), video);
+}
+
+#[test]
+fn a_heif_whose_notes_cannot_be_found_is_refused() {
+    let sequence = b"\0\0\0\x10ftypmsf1\0\0\0\0\0\0\0\x08moov";
+    let error = run(&[("width", "9")], sequence).unwrap_err();
+    assert!(error.message().contains("place=keep"), "{error}");
+    assert_eq!(run(&[("width", "9"), ("place", "keep")], sequence).unwrap(), sequence);
+}
+
 #[test]
 fn notes_with_nothing_but_the_place_leave_a_valid_file() {
     // Pillow wrote this file with GPS as its only note.
@@ -220,14 +252,15 @@ fn no_result_has_more_bytes_than_its_source() {
 
 #[test]
 fn a_progressive_jpeg_is_decoded_at_a_smaller_size() {
-    for (width, decoded) in [(81, 160), (80, 80), (42, 80), (40, 40)] {
+    for (width, decoded) in [(81, 160), (80, 80), (61, 80), (42, 60), (40, 40), (20, 20)] {
         let decoder = pictures::Format::Jpeg.decoder(PLACED[0]).unwrap().unwrap();
         let enough = pictures::Size { width, height: width / 2 };
         let pixels = pictures::Pixels::decode(decoder, PLACED[0], enough).unwrap();
         assert_eq!(pixels.size.width, decoded);
         assert_eq!(pixels.bytes.len() as u32, decoded * decoded / 2 * 3);
+        let small = resized(&width.to_string(), "1000", PLACED[0]);
+        assert_eq!(colours(&small), [RED, GREEN, BLUE, GREY], "{width}");
     }
-    assert_eq!(colours(&resized("40", "40", PLACED[0])), [RED, GREEN, BLUE, GREY]);
 }
 
 #[test]

@@ -13,6 +13,13 @@ fn receipt(text: &str) -> Value {
     read_with(text, &Settings::default())
 }
 
+/// As if OCR had read `text` from pixels.
+fn seen(text: &str) -> Value {
+    let pages = vec![OcrPage { source: OcrSource::Pixels, ..OcrPage::default() }];
+    let scan = Scan { text: text.replace('|', "\n"), pages, ..Scan::default() };
+    json!(read(&scan, &Settings::default()))
+}
+
 /// The values of `fields`. A value that needs review has a question mark.
 fn values(receipt: &Value, fields: &str) -> String {
     let value = |field| {
@@ -249,6 +256,46 @@ fn labels_and_currencies_of_many_countries_are_known() {
 }
 
 #[test]
+fn a_currency_beside_another_amount_is_no_proof() {
+    check(
+        "total currency",
+        &[
+            ("Lipova 8, Praha|Polevka 80,00|Gulas 220,00|Celkem 300,00|EUR  12,50", "300.00 CZK?"),
+            ("Praha|Celkem 300,00 (12,50 EUR)", "300.00? CZK?"),
+            ("Praha|Celkem 300,00|Celkem EUR 12,50", "300.00? CZK?"),
+            ("Praha|Prijimame EUR|Celkem 300,00", "300.00 EUR?"),
+            ("Berlin|Invoiced in GBP|Tax is booked in EUR|Total 9.00", "9.00 GBP?"),
+            ("Zagreb|Ukupno 36,00|4,78 EUR", "36.00 HRK?"),
+            ("Celkem 300,00|EUR 12,50", "300.00 EUR?"),
+            ("Celkem 300,00|Kartou 300,00 Kč|EUR 12,50|Kurz EUR 24,00", "300.00 CZK"),
+            ("CDMX|Total $200.00|USD 11.00", "200.00 MXN"),
+            ("Total PEN 37.00|USD 10.00", "37.00 PEN"),
+            // The arithmetic or the address ties these signs to the total.
+            ("Total 9.00|Cash £20.00|Change £11.00", "9.00 GBP"),
+            ("Tea £2.00|Jam £3.00|Pie £4.00|Total 9.00", "9.00 GBP"),
+            ("Berlin|Summe 11,90|MwSt 1,90 €", "11.90 EUR"),
+        ],
+    );
+    let settings = Settings { currency: Some("EUR".into()), ..Settings::default() };
+    assert_eq!(values(&read_with("Celkem 300,00|EUR 12,50", &settings), "currency"), "EUR?");
+}
+
+#[test]
+fn a_word_that_countries_share_does_not_outvote_the_city() {
+    check(
+        "currency",
+        &[
+            ("Str. Teilor 12, Bucuresti|TOTAL 54,00 lei", "RON"),
+            ("Str. Teilor 12|Str. Morii 3|Cluj|CIF 123|TOTAL 54,00 lei", "RON"),
+            ("Str. Teilor 12, Chisinau|TOTAL 54,00 lei", "MDL"),
+            ("12 rue Verte|Montreal|Total 9,50 $", "CAD"),
+            ("Seestrasse 3|Luzern|Quittung|Summe 9,50|Vielen Dank", "CHF?"),
+            ("Lange Str. 3|Berlin|Summe 9,50", "EUR"),
+        ],
+    );
+}
+
+#[test]
 fn a_total_from_pixels_is_sure_only_if_the_paper_confirms_it() {
     for (text, wanted) in [
         ("Total 12.00", "12.00?"),
@@ -258,11 +305,21 @@ fn a_total_from_pixels_is_sure_only_if_the_paper_confirms_it() {
         ("Total 13.00|VAT 20% 2.00", "13.00?"),
         ("Tea 5.00|Cake 1.00|Total 12.00|Cash 20.00|Change 8.00", "12.00"),
     ] {
-        let pages = vec![OcrPage { source: OcrSource::Pixels, ..OcrPage::default() }];
-        let scan = Scan { text: text.replace('|', "\n"), pages, ..Scan::default() };
-        let receipt = read(&scan, &Settings::default());
-        assert_eq!(values(&json!(receipt), "total"), wanted, "{text}");
+        assert_eq!(values(&seen(text), "total"), wanted, "{text}");
     }
+}
+
+#[test]
+fn worn_print_still_gives_date_and_total() {
+    for (text, wanted) in [
+        ("24.O3.2O25|Summe 1O,50|Karte 10,50", "2025-03-24 10.50"),
+        ("24,03,2025|Summe 1,50|Karte 1,50", "2025-03-24? 1.50"),
+        ("24.03 2025|Summe 1,50|Karte 1,50", "2025-03-24? 1.50"),
+        ("Rechnung 12 03.2025|24.03.25|Summe 1,50|Karte 1,50", "2025-03-24 1.50"),
+    ] {
+        assert_eq!(values(&seen(text), "date total"), wanted, "{text}");
+    }
+    check("date", &[("Wine 14.10 2019|Total 14.10", "-?")]);
 }
 
 #[test]
@@ -345,6 +402,10 @@ fn dates_are_read_in_every_spelling() {
         "Tel 01.02.03.04.05|24.03.25",
         "Mar 24 '25",
         "24.03,2025",
+        "24.03.'25",
+        "24-03-25-18:30",
+        "2025. március 24.",
+        "2025년 3월 24일",
         "Vervaldatum  Factuurdatum|23-04-2025  24-03-2025",
     ] {
         assert_eq!(values(&receipt(&format!("{text}|Total 1.00")), "date"), "2025-03-24", "{text}");

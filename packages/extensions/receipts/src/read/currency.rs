@@ -1,20 +1,31 @@
 //! Finds the currency by its code or sign.
 
-use super::{figures, region::Country, rows::Row, words::records};
+use super::{
+    figures,
+    marks::{self, Mark, Reach},
+    region::Country,
+    rows::Row,
+    words::records,
+};
 use crate::{
+    money::Money,
     receipt::{Doubt, Field, Source, Subject},
     settings::Settings,
 };
-use std::{collections::BTreeMap, ops::Range, sync::LazyLock};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    ops::Range,
+    sync::LazyLock,
+};
 
 /// Each currency of ISO 4217, also the ended ones: code, decimals and signs.
 const CURRENCIES: &str = include_str!("../../lists/currencies.txt");
 const SIGNS: &str = include_str!("../../lists/signs.txt");
-/// Far from amounts, these marks are parts of names.
-const NAMES: [&str; 9] = ["BHD", "DIN", "FT", "KC", "KN", "KR", "LEI", "PHP", "TL"];
+/// A review offers so many currencies.
+const GUESSES_MAX: usize = 4;
 
 /// The currencies that a code or a sign can mean, the likeliest first.
-type Codes = &'static [&'static str];
+pub(super) type Codes = &'static [&'static str];
 
 /// Codes like ALL, CUP and PEN are words too, so only `SIGNS` adds marks of letters.
 static MARKS: LazyLock<BTreeMap<&str, Vec<&str>>> = LazyLock::new(|| {
@@ -40,12 +51,12 @@ pub(super) fn has_three_decimals(mark: &str) -> bool {
     records(CURRENCIES).any(|[code, decimals]| code == mark && decimals == "3")
 }
 
-fn is_outside_mark(c: char) -> bool {
+pub(super) fn is_outside_mark(c: char) -> bool {
     !c.is_alphabetic() && !matches!(c, '$' | '£' | '¥' | '֏' | '฿' | '₠'..='⃀' | '￠'..='￦')
 }
 
 /// No blank stands between a label and its sign in Chinese and Japanese, or if OCR has lost it.
-fn without_label(word: &str) -> &str {
+pub(super) fn without_label(word: &str) -> &str {
     if MARKS.contains_key(word) { word } else { word.trim_matches(char::is_alphabetic) }
 }
 
@@ -78,68 +89,86 @@ pub(super) fn drop_converted(rows: &mut [Row]) {
 
 pub(super) fn find(
     rows: &[Row],
-    total: &Source,
+    total: &Field<Money>,
     country: Option<Country>,
     settings: &Settings,
     doubts: &mut Vec<Doubt>,
 ) -> Option<Field<String>> {
-    let marks = marks(rows, total);
+    let marks = marks::of(rows, total);
     let local = country.iter().flat_map(|country| {
         country.currencies.split(' ').map(|code| country.row.field(code.to_owned()))
     });
+    let local: Vec<_> = local.collect();
     let home =
         settings.currency.clone().map(|code| Field::given_by("the setting `currency`", code));
-    let Some((codes, (_, row))) = marks.iter().max_by_key(|(_, (weight, _))| weight) else {
-        // A code that may be a word counts only beside the total, and only for lack of another mark.
-        let is_beside = |code: &str| total.text.split(is_outside_mark).any(|word| word == code);
-        if let Some([code]) = records(CURRENCIES).find(|[code]| is_beside(code)) {
-            return Some(Field { value: code.into(), source: total.clone() });
-        }
+    let best = marks.first();
+    // A code that may be a word counts only beside the total, and only for lack of a better mark.
+    if best.is_none_or(|mark| mark.reach == Reach::OtherAmount)
+        && let Some(code) = rare_code(&total.source)
+    {
+        return Some(code);
+    }
+    let Some(mark) = best else {
         let is_sure = home.is_some() || country.is_some_and(|country| country.is_sure);
-        let mut guesses: Vec<_> = local.chain(home).collect();
-        guesses.dedup_by(|a, b| a.value == b.value);
-        if !is_sure || guesses.len() > 1 {
-            let doubt = Doubt::new(Subject::Currency, "the receipt names no currency");
-            doubts.push(doubt.between(guesses.iter().map(|guess| &guess.value)));
+        let guesses = distinct(local.into_iter().chain(home));
+        if is_sure && guesses.len() == 1 {
+            return guesses.into_iter().next();
         }
-        return guesses.into_iter().next();
+        return guess(guesses, "the receipt names no currency", doubts);
     };
-    let named = marks.iter().filter(|(codes, _)| codes.len() == 1);
-    let named = named.map(|(codes, (_, row))| row.field(codes.concat()));
-    let decided = named.chain(local).chain(home).find(|code| codes.contains(&code.value.as_str()));
-    decided.or_else(|| {
-        let doubt = Doubt::new(Subject::Currency, "several currencies have this sign");
-        doubts.push(doubt.between(codes.iter().take(4)));
-        Some(row.field((*codes.first()?).to_owned()))
-    })
-}
-
-/// The row whose mark can mean `code`. Only the marks of the currency that the receipt uses most count.
-pub(super) fn row_of<'a>(rows: &'a [Row], total: &Source, code: &str) -> Option<&'a Row> {
-    let (codes, (_, row)) = marks(rows, total).into_iter().max_by_key(|mark| mark.1.0)?;
-    codes.contains(&code).then_some(row)
-}
-
-/// The meanings of the printed marks, each with its weight and its best row.
-fn marks<'a>(rows: &'a [Row], total: &Source) -> BTreeMap<Codes, (usize, &'a Row)> {
-    let mut marks = BTreeMap::new();
-    for row in rows {
-        let mut is_first = true;
-        for word in row.text.split(is_outside_mark).filter(|word| !word.is_empty()) {
-            let codes = meanings(without_label(word));
-            // In other rows, "Fr." is Friday.
-            let codes =
-                codes.or((word == "Fr" && Some(row.line) == total.line).then_some(&["CHF"][..]));
-            // Far from amounts, small letters are a word too.
-            let may_be_name = row.amounts.is_empty()
-                && (word.is_ascii() && word.contains(char::is_lowercase) || NAMES.contains(&word));
-            let Some(codes) = codes.filter(|_| !may_be_name) else { continue };
-            let (weight, best) = marks.entry(codes).or_insert((0, row));
-            *weight += 1 + row.amounts.len();
-            if Some(row.line) == total.line && std::mem::take(&mut is_first) {
-                (*weight, *best) = (*weight + 10 * rows.len(), row);
-            }
+    let fits = |code: &Field<String>| mark.codes.contains(&code.value.as_str());
+    let rivals = marks
+        .iter()
+        .filter(|other| other.reach == mark.reach && !other.meanings().any(|code| fits(&code)));
+    let rivals: Vec<_> = rivals.flat_map(Mark::meanings).collect();
+    match mark.reach {
+        // The owner's currency confirms nothing here: shops abroad convert into it for their guests.
+        Reach::OtherAmount if local.is_empty() || !local.iter().all(fits) => {
+            let others = local.into_iter().filter(|code| !fits(code));
+            let guesses = distinct(others.chain(home.filter(fits)).chain(mark.meanings()));
+            guess(guesses, "the currency stands beside another amount, not the total", doubts)
+        }
+        Reach::Receipt if !rivals.is_empty() => {
+            let guesses = distinct(mark.meanings().take(1).chain(rivals));
+            guess(guesses, "the total has no currency, and the receipt names several", doubts)
+        }
+        Reach::Receipt if !local.is_empty() && !local.iter().any(fits) => {
+            let guesses = distinct(mark.meanings().take(1).chain(local));
+            guess(guesses, "the total has no currency, and the address suggests another", doubts)
+        }
+        _ => {
+            let is_clear = |mark: &&Mark| mark.codes.len() == 1 && mark.reach > Reach::OtherAmount;
+            let named = marks.iter().filter(is_clear).flat_map(Mark::meanings);
+            named.chain(local).chain(home).find(fits).or_else(|| {
+                guess(mark.meanings().collect(), "several currencies have this sign", doubts)
+            })
         }
     }
-    marks
+}
+
+fn rare_code(total: &Source) -> Option<Field<String>> {
+    let is_beside = |code: &str| total.text.split(is_outside_mark).any(|word| word == code);
+    let [code] = records(CURRENCIES).find(|[code]| is_beside(code) && meanings(code).is_none())?;
+    Some(Field { value: code.into(), source: total.clone() })
+}
+
+fn distinct(codes: impl Iterator<Item = Field<String>>) -> Vec<Field<String>> {
+    let mut seen = BTreeSet::new();
+    codes.filter(|code| seen.insert(code.value.clone())).collect()
+}
+
+/// Takes the first of `guesses`, and asks for a review.
+fn guess(
+    guesses: Vec<Field<String>>,
+    reason: &str,
+    doubts: &mut Vec<Doubt>,
+) -> Option<Field<String>> {
+    let codes = guesses.iter().take(GUESSES_MAX).map(|guess| &guess.value);
+    doubts.push(Doubt::new(Subject::Currency, reason).between(codes));
+    guesses.into_iter().next()
+}
+
+/// The row whose mark can mean `code`. Only the best mark of the receipt counts.
+pub(super) fn row_of<'a>(rows: &'a [Row], total: &Field<Money>, code: &str) -> Option<&'a Row> {
+    marks::of(rows, total).first().filter(|mark| mark.codes.contains(&code)).map(|mark| mark.row)
 }

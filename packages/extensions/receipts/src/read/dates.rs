@@ -29,6 +29,8 @@ struct Printed<'a> {
     month_first: Option<Date>,
     /// The reading of 25/03/24 in China, Japan and Sweden.
     year_first: Option<Date>,
+    /// A point is lost or misread, so the numbers may be no date.
+    is_worn: bool,
     score: i32,
 }
 
@@ -49,6 +51,9 @@ impl Printed<'_> {
 pub(super) fn find(rows: &[Row], leaning: Leaning, doubts: &mut Vec<Doubt>) -> Option<Field<Date>> {
     let mut dates: Vec<_> =
         rows.iter().enumerate().flat_map(|(at, row)| of_row(row, rows[..at].last())).collect();
+    if dates.iter().any(|date| !date.is_worn && date.score >= SCORE_MIN) {
+        dates.retain(|date| !date.is_worn);
+    }
     dates.sort_by_key(|date| Reverse(date.score));
     let Some((best, others)) = dates.split_first() else {
         doubts.push(Doubt::new(Subject::Date, "the receipt shows no date"));
@@ -69,7 +74,7 @@ pub(super) fn find(rows: &[Row], leaning: Leaning, doubts: &mut Vec<Doubt>) -> O
     } else if best.score < SCORE_MIN {
         Some("the date may not be the day of the purchase")
     } else {
-        (best.row.is_faint && !is_repeated).then_some("the date is hard to read")
+        (best.is_worn || (best.row.is_faint && !is_repeated)).then_some("the date is hard to read")
     };
     doubts.extend(reason.map(|reason| Doubt::new(Subject::Date, reason).between(readings)));
     Some(best.row.field(date))
@@ -101,7 +106,8 @@ fn of_row<'a>(row: &'a Row, above: Option<&Row>) -> Vec<Printed<'a>> {
     let mut from = 0;
     for three in tokens(text).windows(3) {
         let [a, b, c] = three else { continue };
-        let (day_first, month_first) = parse(text, [a, b, c]).unwrap_or_default();
+        let worn = parse_worn(text, [a, b, c]).filter(|_| row.is_seen);
+        let (day_first, month_first) = worn.or_else(|| parse(text, [a, b, c])).unwrap_or_default();
         if a.start < from || day_first.or(month_first).is_none() {
             continue;
         }
@@ -122,7 +128,14 @@ fn of_row<'a>(row: &'a Row, above: Option<&Row>) -> Vec<Printed<'a>> {
         let start = dates.last().filter(|_| ["-", "to"].contains(&before.trim()));
         let score = start.map_or(score, |start: &Printed| start.score);
         let year_first = format!("20{}-{}-{}", a.text, b.text, c.text).parse().ok();
-        dates.push(Printed { row, day_first, month_first, year_first, score });
+        dates.push(Printed {
+            row,
+            day_first,
+            month_first,
+            year_first,
+            is_worn: worn.is_some(),
+            score,
+        });
         from = c.end();
     }
     dates
@@ -152,7 +165,8 @@ fn tokens(text: &str) -> Vec<Token<'_>> {
     let mut start = 0;
     while let Some(first) = text[start..].chars().next() {
         let run = text[start..].split(|c| kind(c) != kind(first)).next().unwrap_or_default();
-        let is_filler = ["st", "nd", "rd", "th", "er", "of", "de", "年", "月"].contains(&run);
+        let is_filler =
+            ["st", "nd", "rd", "th", "er", "of", "de", "年", "月", "년", "월"].contains(&run);
         if is_compact(&text[..start], run) {
             let parts = [0..4, 4..6, 6..8];
             tokens.extend(parts.map(|part| Token { start: start + part.start, text: &run[part] }));
@@ -191,7 +205,16 @@ fn parse(text: &str, [a, b, c]: [&Token; 3]) -> Option<(Option<Date>, Option<Dat
         let is_price = last.len() == 2 && (has_cents || (b.text.len() <= 2 && gaps[1] != "'"));
         return only(Date::new(year(last)?, month, day).filter(|_| !is_price));
     }
-    if !matches!(gaps, ["/", "/"] | ["-", "-"] | [".", "." | ","] | ["", ""] | ["年", "月"]) {
+    // Hungary writes "2025. március 24."
+    if a.text.len() == 4
+        && gaps[0] == "."
+        && after.starts_with('.')
+        && let Some(month) = month(b.text)
+    {
+        return only(Date::new(year(a.text)?, month, small(last)?));
+    }
+    let has_units = matches!(gaps, ["年", "月"] | ["년", "월"]);
+    if !has_units && !matches!(gaps, ["/", "/"] | ["-", "-"] | [".", "." | "," | ".'"] | ["", ""]) {
         return None;
     }
     // Numbers with only blanks between them are columns.
@@ -202,17 +225,33 @@ fn parse(text: &str, [a, b, c]: [&Token; 3]) -> Option<(Option<Date>, Option<Dat
     if let Some((_, zero)) = ERAS.iter().find(|(era, _)| before.ends_with(era)) {
         return only(Date::new(zero + small(a.text)?, small(b.text)?, small(last)?));
     }
-    if a.text.len() == 4 || gaps[0] == "年" {
+    if a.text.len() == 4 || has_units {
         let month = small(b.text).or_else(|| month(b.text))?;
         return only(Date::new(year(a.text)?, month, small(last)?));
     }
-    // Telephone numbers and versions go on with the same separator.
+    // Telephone numbers and versions go on with the same separator. A time may, too.
+    let is_number = |rest: &str| {
+        rest.starts_with(char::is_numeric) && !rest.get(2..).is_some_and(stamp::is_minutes)
+    };
     let is_chained =
         text[..a.start].strip_suffix(gaps[0]).is_some_and(|t| t.ends_with(char::is_numeric))
-            || after.strip_prefix(gaps[0]).is_some_and(|t| t.starts_with(char::is_numeric));
+            || after.strip_prefix(gaps[0]).is_some_and(is_number);
     let (first, second, year) = (small(a.text)?, small(b.text)?, year(last)?);
     (last.len() == 4 || !is_chained)
         .then(|| (Date::new(year, second, first), Date::new(year, first, second)))
+}
+
+/// Like `parse`, for "24,03.2025" and "24.03 2025". Only the full form is unlike a price.
+fn parse_worn(text: &str, [a, b, c]: [&Token; 3]) -> Option<(Option<Date>, Option<Date>)> {
+    let gaps = [&text[a.end()..b.start], &text[b.end()..c.start]];
+    let is_worn = matches!(gaps, [",", "." | ","] | [".", " "] | [" ", "."]);
+    if !is_worn || [a, b, c].map(|token| token.text.len()) != [2, 2, 4] {
+        return None;
+    }
+    let first = a.text.parse().ok()?;
+    let second = b.text.parse().ok()?;
+    let year = year(c.text)?;
+    Some((Date::new(year, second, first), Date::new(year, first, second)))
 }
 
 fn year(text: &str) -> Option<u32> {

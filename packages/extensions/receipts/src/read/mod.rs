@@ -5,6 +5,7 @@
 //!   figures                each amount with the role that its label gives it
 //!   total, checks, tax     the amounts that labels and arithmetic agree on
 //!   tip                    a tip that was paid on top of the total
+//!   marks                  the codes and signs of currencies, and what each applies to
 //!   region, currency       where the receipt is from
 //!   dates, stamp           when it was printed, and its number
 //!   merchant, items, category
@@ -24,6 +25,7 @@ mod dates;
 mod figures;
 mod items;
 mod mail;
+mod marks;
 mod merchant;
 mod proposal;
 mod region;
@@ -120,7 +122,7 @@ fn printed(rows: &[Row], proposed: Option<Money>, settings: &Settings) -> Receip
         tax.value = -tax.value;
     }
     let country = region::country(rows);
-    let currency = currency::find(rows, &total.source, country, settings, &mut doubts);
+    let currency = currency::find(rows, &total, country, settings, &mut doubts);
     // A currency that is a guess or a setting says nothing about this receipt's dates.
     let is_printed = doubts.iter().all(|doubt| doubt.field != Subject::Currency)
         && currency.as_ref().is_some_and(|currency| currency.source.line.is_some());

@@ -47,7 +47,7 @@ pub(crate) fn weigh(
     }
     let currency = |code: &String| {
         let total = receipt.total.as_ref().ok_or(NOT_PRINTED)?;
-        shown(currency::row_of(rows, &total.source, code), code)
+        shown(currency::row_of(rows, total, code), code)
     };
     let own = &mut receipt.currency;
     scales.weigh(Subject::Currency, &proposal.currency, currency_code, own, currency);

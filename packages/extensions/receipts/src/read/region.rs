@@ -30,13 +30,16 @@ pub(super) fn country(rows: &[Row]) -> Option<Country<'_>> {
     // Goods are named after places, but the name of a tax tells its country.
     let rows =
         || head.iter().chain(foot).filter(|row| row.amounts.is_empty() || row.words.has(TAX));
-    let votes = records(COUNTRIES).filter_map(|[currencies, order, words, codes]| {
+    let votes = records(COUNTRIES).filter_map(|[currencies, order, words, codes, shared]| {
         let weight = |row: &Row| {
             let has_code = codes.split_terminator('|').any(|code| has_code(&row.text, code));
             2 * usize::from(has_code) + usize::from(row.words.has(words))
         };
         let (row, order) = (rows().find(|row| weight(row) > 0)?, Order::named(order)?);
-        Some((rows().map(weight).sum(), Country { currencies, order, row, is_sure: false }))
+        // "Str." is German, unless something else points to Romania or Switzerland.
+        let shared = rows().filter(|row| row.words.has(shared)).count();
+        let weight = rows().map(weight).sum::<usize>() + shared;
+        Some((weight, Country { currencies, order, row, is_sure: false }))
     });
     let mut votes: Vec<(usize, _)> = votes.collect();
     votes.sort_by_key(|(weight, country)| (std::cmp::Reverse(*weight), country.row.line));

@@ -59,6 +59,7 @@ pub(super) fn of(scan: &Scan) -> Vec<Row> {
         let joined = cells.iter().map(|cell| cell.text.as_str()).collect::<Vec<_>>().join("  ");
         let text = if cells.is_empty() { text } else { &joined };
         let text: String = text.trim().chars().take(ROW_CHARS_MAX).map(plain).collect();
+        let text = if is_seen { with_zeros(&text) } else { text };
         let is_faint = cells.iter().any(|cell| {
             cell.confidence < CONFIDENCE_MIN && cell.text.matches(char::is_numeric).count() > 2
         });
@@ -87,6 +88,17 @@ fn drop_times(rows: &mut [Row]) {
             !matches!(number, [b'0'..=b'2', _, b'.', b'0'..=b'5', _])
         });
     }
+}
+
+/// OCR prints "1O,50" and "24.O3.2025". If such a word has no other letter, its O is a zero.
+fn with_zeros(text: &str) -> String {
+    let words = text.split_inclusive([' ', ':']).map(|word| {
+        let is_number = word.chars().all(|c| c == 'O' || !c.is_alphabetic())
+            && word.matches(char::is_numeric).count() > 1
+            && word.contains(['.', ',', '/']);
+        if is_number { word.replace('O', "0") } else { word.to_owned() }
+    });
+    words.collect()
 }
 
 fn plain(c: char) -> char {

@@ -14,8 +14,11 @@
 pub mod api;
 mod entry;
 mod events;
+mod feature;
+mod fold;
 mod ids;
 mod mirror;
+mod names;
 mod operations;
 pub mod similar;
 mod tree;
@@ -23,6 +26,8 @@ mod walk;
 
 pub use entry::{Entry, Metadata};
 pub use events::{Event, EventType, changed_paths, events, owner};
+pub use feature::Entries;
+pub use fold::fold;
 pub use operations::{Changed, EntryPage, Sidecar, Sidecars, Unread, operations};
 pub use tree::Tree;
 pub use walk::folder;
@@ -33,6 +38,8 @@ pub mod limits {
     pub const NAME_BYTES_MAX: usize = 255;
     /// All metadata of one entry as JSON, in bytes.
     pub const METADATA_BYTES_MAX: usize = 64 << 10;
+    /// The name and the texts of metadata that the index keeps of one entry. Each search reads an entry that has more.
+    pub const INDEXED_TEXT_BYTES_MAX: usize = 1 << 10;
     /// Sidecars of one entry.
     pub const SIDECARS_MAX: usize = althing_capsules::attached::KEYS_MAX - 2;
     /// Entries and folders on one page.

@@ -1,7 +1,7 @@
 //! Facts about all entries of a folder, in the memory of this node.
 //!
 //! A caller's grants end at its folder, so no caller could write an index for the whole realm. The first question
-//! scans the tree, and later questions read the log since then. A node that nobody asks pays nothing.
+//! scans the tree, and later questions read the log since then. Facts that nobody asks for cost nothing.
 
 use crate::{changed_paths, owner};
 use althing_capsules::Capsules;
@@ -18,6 +18,11 @@ const FOLLOWER: Follower = Follower { entries_max: 1_024, bytes_max: 4 << 20 };
 pub(crate) trait Facts: Default + Send + 'static {
     /// Replaces the facts about `path` by the facts in `view`, where the entry may be gone. Blocks.
     fn note(&mut self, capsules: &Capsules, view: &View, path: &str) -> Result<()>;
+
+    /// A scan has come to `key`, which is `path` itself or is attached to it. Blocks.
+    fn meet(&mut self, capsules: &Capsules, view: &View, path: &str, key: &[u8]) -> Result<()> {
+        if key == path.as_bytes() { self.note(capsules, view, path) } else { Ok(()) }
+    }
 }
 
 #[derive(Clone)]
@@ -100,9 +105,9 @@ impl<T: Facts> State<T> {
     fn scan(capsules: &Capsules, view: &View, folder: &str) -> Result<Self> {
         let mut state = Self { position: view.applied().index, ..Self::default() };
         kv::each(view, folder, None, |key, _| {
-            if let Some(path) = owner(&key).filter(|path| path.len() == key.len()) {
-                state.facts.note(capsules, view, path)?;
-                state.scanned += 1;
+            if let Some(path) = owner(&key) {
+                state.facts.meet(capsules, view, path, &key)?;
+                state.scanned += u64::from(path.len() == key.len());
             }
             Ok(ControlFlow::Continue(()))
         })?;

@@ -1,21 +1,37 @@
 //! Finding the entry that a caller means, and changing it beside other writers.
 
-use crate::{entry::Loaded, ids::Ids, mirror::Mirror, operations::Reads, similar::Vectors};
+use crate::{
+    entry::Loaded,
+    ids::Ids,
+    mirror::Mirror,
+    names::{Blocks, Names},
+    operations::Reads,
+    similar::Vectors,
+};
 use althing_capsules::{Capsules, Change, mount, need, path};
 use althing_operations::Context;
 use althing_protocol::{Error, Kind, Result};
-use althing_realm::{Freshness, View, kv};
-use std::{sync::Arc, time::Duration};
+use althing_realm::{Freshness, View, blocking, kv};
+use std::{
+    sync::{
+        Arc,
+        atomic::{AtomicBool, Ordering},
+    },
+    time::Duration,
+};
 use tokio::sync::Mutex;
 use uuid::Uuid;
 
 /// Times that a change is prepared anew because another writer came first.
 const RACES_MAX: u64 = 32;
 
-/// The entries of a realm. A node has one tree, because a tree keeps ids and embeddings in memory.
+/// The entries of a realm. A node has one tree, because a tree keeps ids, names and embeddings in memory.
 pub struct Tree {
     pub(crate) capsules: Arc<Capsules>,
     ids: Mirror<Ids>,
+    names: Mirror<Names>,
+    /// Whether the first scan for `names` has ended.
+    has_names: AtomicBool,
     pub(crate) vectors: Mirror<Vectors>,
     /// Of the folder of the last question alone, so that callers cannot fill the memory.
     pub(crate) reads: Mutex<Mirror<Reads>>,
@@ -34,9 +50,30 @@ impl Tree {
         Arc::new(Self {
             capsules: Arc::clone(capsules),
             ids: Mirror::of("/"),
+            names: Mirror::of("/"),
+            has_names: AtomicBool::new(false),
             vectors: Mirror::of("/"),
             reads: Mutex::new(Mirror::of("/")),
         })
+    }
+
+    /// Builds the index of names, or brings it up to date. Until it is built, a search reads each path in its folder.
+    ///
+    /// # Errors
+    /// When this node cannot read its state or its log.
+    pub async fn index_names(&self) -> Result<()> {
+        drop(self.names.facts(&self.capsules, Freshness::Local).await?);
+        self.has_names.store(true, Ordering::Relaxed);
+        Ok(())
+    }
+
+    /// The index of names for a state that is as fresh as `read`, if the index is built.
+    pub(crate) async fn names(&self, read: Freshness) -> Result<Option<Arc<Blocks>>> {
+        if !self.has_names.load(Ordering::Relaxed) {
+            return Ok(None);
+        }
+        let mut names = self.names.facts(&self.capsules, read).await?;
+        blocking(move || names.snapshot().map(Some)).await
     }
 
     /// The place of `entry`, which is a UUID or a path. The caller needs `sys/get` and `methods` there.

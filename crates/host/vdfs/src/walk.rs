@@ -3,7 +3,9 @@
 use crate::{
     Entry, EntryPage,
     entry::Loaded,
+    fold,
     limits::{PAGE_BYTES_MAX, PAGE_ITEMS_MAX, PAGE_LOOKS_MAX},
+    names::Blocks,
     owner,
     similar::Embedding,
 };
@@ -11,6 +13,7 @@ use althing_capsules::{Capsules, attached, json::encode, mount, path};
 use althing_operations::Context;
 use althing_protocol::{Result, limits::within};
 use althing_realm::{View, access::ReadCheck, kv};
+use std::sync::Arc;
 
 const PAGE_ITEMS_DEFAULT: usize = 100;
 
@@ -36,8 +39,10 @@ pub(crate) struct Walk {
     pub(crate) is_recursive: bool,
     pub(crate) after: Option<String>,
     pub(crate) limit: Option<usize>,
-    /// In lower case. An entry that cannot have this text is passed over, and its content is not read.
+    /// Folded. An entry that cannot have this text is passed over, and its content is not read.
     pub(crate) text: String,
+    /// Names the entries that may have the text. Only for a recursive walk of a whole folder.
+    pub(crate) index: Option<Arc<Blocks>>,
 }
 
 impl Walk {
@@ -57,7 +62,12 @@ impl Walk {
             after => self.behind(after.as_deref().unwrap_or_default().max(&self.folder)),
         };
         let (mut page, mut last, mut looks, mut bytes) = (EntryPage::default(), None, 0, 0);
-        while let Some(key) = kv::first(view, &self.folder, &start)? {
+        let mut candidates = self.candidates(&check);
+        let mut next_key = |start: &[u8]| match &mut candidates {
+            Some(candidates) => candidates.next().transpose(),
+            None => kv::first(view, &self.folder, start),
+        };
+        while let Some(key) = next_key(&start)? {
             looks += 1;
             let path = owner(&key).filter(|path| path.len() == key.len());
             let Some((clearance, path)) = check.present(&key).zip(path) else {
@@ -75,7 +85,8 @@ impl Walk {
             } else if self.may_have_text(view, path)?
                 && let Some(mut loaded) = Loaded::at(capsules, view, path)?
             {
-                let (embedding, entry) = (loaded.head.embedding.take(), loaded.show(context));
+                let (embedding, entry) =
+                    (loaded.head.embedding.take(), loaded.show(capsules, context)?);
                 if takes(&entry, embedding.as_ref()) {
                     bytes += encode(&entry).len();
                     page.entries.push(clearance, entry);
@@ -85,9 +96,18 @@ impl Walk {
         Ok(page)
     }
 
+    /// The keys that the index names. Hidden ones must not count as looks, or the end of a page would tell of them.
+    fn candidates(&self, check: &ReadCheck) -> Option<impl Iterator<Item = Result<Vec<u8>>>> {
+        let after = self.after.as_deref().unwrap_or_default();
+        let paths = self.index.as_ref()?.candidates(&self.folder, after, &self.text);
+        let shown = paths.filter(|path| !path.as_ref().is_ok_and(|it| check.present(it).is_none()));
+        Some(shown.map(|path| path.map(String::into_bytes)))
+    }
+
     /// Without a head, the path is the only text of an entry.
     fn may_have_text(&self, view: &View, path: &str) -> Result<bool> {
-        Ok(path.to_lowercase().contains(&self.text)
+        Ok(self.text.is_empty()
+            || fold(path).contains(&self.text)
             || kv::revision(view, &attached::key(path, attached::HEAD))? > 0)
     }
 

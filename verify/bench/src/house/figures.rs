@@ -55,7 +55,7 @@ impl Figures {
             trash_versions,
             list: median(async || list(&client).await).await?,
             first_screen: median(async || first_screen(&client).await).await?,
-            search: timed(search(&client)).await?,
+            search: median(async || search(&client).await).await?,
             resident_bytes: node.process.resident_bytes()?,
             heap_bytes: node.process.memory_bytes("RssAnon:")?,
             collection: timed(collect(&client)).await?,

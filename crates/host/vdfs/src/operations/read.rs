@@ -2,7 +2,8 @@
 
 use super::{EntryInput, by_place, on_sys};
 use crate::{
-    Entry, Metadata, api,
+    Entry, Metadata, api, fold,
+    names::texts_in,
     tree::Tree,
     walk::{Walk, folder},
 };
@@ -12,7 +13,7 @@ use althing_protocol::Result;
 use althing_realm::access::Visible;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
-use serde_json::{Value, json};
+use serde_json::json;
 use std::sync::Arc;
 
 pub(super) fn operations(tree: &Arc<Tree>) -> Vec<Operation> {
@@ -46,7 +47,8 @@ pub(super) fn operations(tree: &Arc<Tree>) -> Vec<Operation> {
 
 async fn get(tree: Arc<Tree>, context: Context, input: EntryInput) -> Result<Entry> {
     let place = tree.place(&context, &input.entry, &[]).await?;
-    tree.inspect(&place, context.read, move |_, _, entry| Ok(entry.show(&context))).await
+    tree.inspect(&place, context.read, move |capsules, _, entry| entry.show(capsules, &context))
+        .await
 }
 
 /// Entries and folders, each in the order of their paths.
@@ -95,7 +97,7 @@ pub struct SearchInput {
     /// The folder, with all folders in it. Default: `/`.
     #[serde(default)]
     pub path: String,
-    /// Text in the name, in the path or in a text of the metadata, in any letter case.
+    /// Text in the name, in the path or in a text of the metadata, in any letter case and either Unicode form.
     #[serde(default)]
     pub text: String,
     /// The type.
@@ -111,14 +113,14 @@ pub struct SearchInput {
 
 async fn search(tree: Arc<Tree>, context: Context, input: SearchInput) -> Result<EntryPage> {
     let SearchInput { path, text, entry_type, metadata, after, limit } = input;
-    let text = text.to_lowercase();
-    let walk = Walk { folder: folder(&path), is_recursive: true, after, limit, text };
+    let text = fold(&text);
+    let index = if text.is_empty() { None } else { tree.names(context.read).await? };
+    let walk = Walk { folder: folder(&path), is_recursive: true, after, limit, text, index };
     let page = tree.capsules.inspect(context.read, move |capsules, view| {
         walk.page(capsules, view, &context, |entry, _| {
             entry_type.as_ref().is_none_or(|wanted| *wanted == entry.entry_type)
                 && has_fields(entry, &metadata)
-                && (walk.text.is_empty()
-                    || has_text(&json!([entry.name, entry.path, entry.metadata]), &walk.text))
+                && has_text(entry, &walk.text)
         })
     });
     page.await
@@ -131,11 +133,8 @@ fn has_fields(entry: &Entry, wanted: &Metadata) -> bool {
     })
 }
 
-fn has_text(value: &Value, lowercase: &str) -> bool {
-    match value {
-        Value::String(text) => text.to_lowercase().contains(lowercase),
-        Value::Array(items) => items.iter().any(|item| has_text(item, lowercase)),
-        Value::Object(fields) => fields.values().any(|field| has_text(field, lowercase)),
-        _ => false,
-    }
+fn has_text(entry: &Entry, folded: &str) -> bool {
+    let values = entry.metadata.values().flat_map(|fields| fields.values());
+    let mut texts = [entry.name.as_str(), &entry.path].into_iter().chain(values.flat_map(texts_in));
+    texts.any(|text| fold(text).contains(folded))
 }

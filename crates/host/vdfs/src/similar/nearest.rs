@@ -140,7 +140,7 @@ impl Tree {
                     continue;
                 };
                 let score = f64::from(steps(&embedding.vector)) / f64::from(SCORE_STEPS);
-                let entry = entry.show(&context);
+                let entry = entry.show(capsules, &context)?;
                 bytes += encode(&entry).len();
                 similar.results.push(clearance, SimilarEntry { score, entry });
                 if similar.results.len() == limit || bytes > PAGE_BYTES_MAX {

@@ -1,6 +1,8 @@
 //! Entries, metadata and sidecars beside `kv`, with a realm in this process.
 #![allow(clippy::unwrap_used, missing_docs)]
 
+mod search;
+
 use althing_protocol::Kind;
 use althing_test_host::{OWNER, TestHost, TestNode, refused};
 use althing_vdfs::{EntryPage, Tree, limits::PAGE_LOOKS_MAX};
@@ -16,6 +18,16 @@ async fn alone() -> TestNode {
     let node = TestHost::new(Vec::new()).with_capsules().node().await;
     node.offer(&Tree::new(&node.storing_capsules().await), althing_vdfs::operations);
     node
+}
+
+/// Puts as many keys into `/m` as one page looks at.
+async fn fill_a_page(node: &TestNode) {
+    for hundred in 0..PAGE_LOOKS_MAX / 100 {
+        let puts: Value = (0..100)
+            .map(|one| json!({"put": {"key": format!("/m/{hundred}-{one}"), "value": ""}}))
+            .collect();
+        node.call("action:kv.txn.v1", json!({"success": puts})).await;
+    }
 }
 
 /// The paths of each page, with `|` between the pages.
@@ -93,11 +105,6 @@ async fn pages_show_each_entry_once_and_end_after_bounded_work() {
     let search = |input| pages(&node, "query:vdfs.search.v1", input);
     assert_eq!(search(json!({"metadata": {"n": {"shop": "Kiosk"}}})).await, "/a.b /c/d /c/e/f");
     assert_eq!(search(json!({"entry_type": "BÄCKER"})).await, "/a");
-    for hundred in 0..PAGE_LOOKS_MAX / 100 {
-        let puts: Value = (0..100)
-            .map(|one| json!({"put": {"key": format!("/m/{hundred}-{one}"), "value": ""}}))
-            .collect();
-        node.call("action:kv.txn.v1", json!({"success": puts})).await;
-    }
+    fill_a_page(&node).await;
     assert_eq!(search(json!({"text": "bäcker"})).await, "/a|/z");
 }

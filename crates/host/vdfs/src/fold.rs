@@ -1,0 +1,36 @@
+//! One spelling for texts that people take for equal.
+
+use unicode_normalization::UnicodeNormalization;
+
+/// `text` without letter case, and with composed accents. A Mac writes `ü` as two characters, and a phone as one.
+pub fn fold(text: &str) -> String {
+    if text.is_ascii() {
+        return text.to_ascii_lowercase();
+    }
+    // The detour through upper case joins `ß` with `ss`, and the two lower cases of sigma.
+    let upper = text.nfd().flat_map(char::to_lowercase).flat_map(char::to_uppercase);
+    let lower: String = upper.flat_map(char::to_lowercase).nfc().collect();
+    // The Turkish `İ` leaves its dot behind.
+    lower.replace("i\u{307}", "i")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::fold;
+
+    #[test]
+    fn case_and_form_do_not_count_but_accents_do() {
+        for (name, typed) in [
+            ("Ku\u{308}che", "KÜCH"),
+            ("KÜCHE", "u\u{308}che"),
+            ("Straße", "STRASSE"),
+            ("STRAẞE", "straße"),
+            ("Κόσμος", "ΚΌΣ"),
+            ("İzmir", "izmir"),
+            ("\u{1112}\u{1161}\u{11ab}", "한"),
+        ] {
+            assert!(fold(name).contains(&fold(typed)), "{name} {typed}");
+        }
+        assert!(!fold("Ku\u{308}che").contains("ku"));
+    }
+}

@@ -1,0 +1,186 @@
+//! Paths and their texts as sorted lines, in compressed blocks.
+//!
+//! A line is `PATH \t TEXT \n`; no path has a control character. Neighbours share their folder and much of their names,
+//! so LZ4 leaves a few bytes of each. A search unpacks one block at a time, and scans it as one text.
+
+use crate::fold;
+use althing_protocol::{Error, Result};
+use memchr::{memchr, memchr_iter, memmem::Finder, memrchr};
+use std::{
+    collections::BTreeMap,
+    ops::Bound::{Excluded, Included, Unbounded},
+    sync::Arc,
+};
+
+/// An unpacked block fits into the processor's first cache.
+const BLOCK_BYTES: usize = 16 << 10;
+/// Stands in a line for [`Text::Unknown`].
+const UNKNOWN: u8 = 1;
+
+/// The name and the metadata of an entry.
+pub(super) enum Text {
+    Folded(String),
+    /// The entry is a candidate in each search.
+    Unknown,
+}
+
+/// The new text of each path. None if the entry is gone.
+pub(super) type Changes = BTreeMap<String, Option<Text>>;
+
+/// The blocks, by their first paths.
+#[derive(Clone, Default)]
+pub(crate) struct Blocks(BTreeMap<Arc<str>, Arc<[u8]>>);
+
+impl Blocks {
+    /// The paths below `folder` and behind `after` that may have the folded `text`, in order.
+    pub(crate) fn candidates<'a>(
+        &'a self,
+        folder: &'a str,
+        after: &'a str,
+        text: &str,
+    ) -> impl Iterator<Item = Result<String>> + use<'a> {
+        let after = after.max(folder);
+        let finder = Finder::new(&without_controls(text)).into_owned();
+        let is_wanted = move |path: &String| path.as_str() > after && path.starts_with(folder);
+        self.0
+            .range::<str, _>((Included(self.block_of(after)), Unbounded))
+            .take_while(move |(first, _)| &first[..] < folder || first.starts_with(folder))
+            .flat_map(move |(_, block)| match unpack(block) {
+                Ok(lines) => paths_with(&lines, &finder).filter(is_wanted).map(Ok).collect(),
+                Err(error) => vec![Err(error)],
+            })
+    }
+
+    /// Packs each block that `changes` touch anew, once.
+    pub(super) fn merge(&mut self, changes: Changes) -> Result<()> {
+        let mut changes = changes.into_iter().peekable();
+        while let Some((path, _)) = changes.peek() {
+            let first = self.block_of(path).to_owned();
+            let old = self.0.remove(first.as_str()).map_or(Ok(Vec::new()), |it| unpack(&it))?;
+            let next = self.0.range::<str, _>((Excluded(first.as_str()), Unbounded)).next();
+            let is_inside = |path: &str| next.is_none_or(|(next, _)| path < &next[..]);
+            let mut rest = old.as_slice();
+            let mut lines = Vec::with_capacity(old.len());
+            while let Some((path, text)) = changes.next_if(|(path, _)| is_inside(path)) {
+                while !rest.is_empty() && first_path(rest) <= path.as_bytes() {
+                    let line = take_lines(&mut rest, 0);
+                    if first_path(line) != path.as_bytes() {
+                        lines.extend_from_slice(line);
+                    }
+                }
+                if let Some(text) = text {
+                    write_line(&mut lines, &path, &text);
+                }
+            }
+            lines.extend_from_slice(rest);
+            self.pack(&lines);
+        }
+        Ok(())
+    }
+
+    /// Makes blocks of equal size, so that a full block does not shed a tiny one with each new line.
+    fn pack(&mut self, mut lines: &[u8]) {
+        let block_bytes = lines.len() / lines.len().div_ceil(BLOCK_BYTES).max(1);
+        while !lines.is_empty() {
+            let block = take_lines(&mut lines, block_bytes);
+            let first = String::from_utf8_lossy(first_path(block));
+            self.0.insert(first.into(), lz4_flex::compress_prepend_size(block).into());
+        }
+    }
+
+    /// The first path of the block that has `path`, or would get it.
+    fn block_of(&self, path: &str) -> &str {
+        let before = self.0.range::<str, _>((Unbounded, Included(path))).next_back();
+        before.or(self.0.first_key_value()).map_or("", |(first, _)| first)
+    }
+}
+
+fn write_line(lines: &mut Vec<u8>, path: &str, text: &Text) {
+    lines.extend_from_slice(path.as_bytes());
+    lines.push(b'\t');
+    // A search folds ASCII as it goes, which is quick. Other letters need a folded copy.
+    let folded = fold(path);
+    if folded != path.to_ascii_lowercase() {
+        lines.extend_from_slice(folded.as_bytes());
+    }
+    match text {
+        Text::Folded(text) => lines.extend_from_slice(without_controls(text).as_bytes()),
+        Text::Unknown => lines.push(UNKNOWN),
+    }
+    lines.push(b'\n');
+}
+
+fn without_controls(text: &str) -> String {
+    text.replace(char::is_control, " ")
+}
+
+fn unpack(block: &[u8]) -> Result<Vec<u8>> {
+    lz4_flex::decompress_size_prepended(block).map_err(|error| {
+        Error::internal(format!("index of names: is damaged ({error}); restart this node"))
+    })
+}
+
+/// The paths of the lines that have the text of `finder`, or an unknown text.
+fn paths_with(lines: &[u8], finder: &Finder<'_>) -> impl Iterator<Item = String> {
+    let folded = lines.to_ascii_lowercase();
+    let hits = finder.find_iter(&folded).chain(memchr_iter(UNKNOWN, lines));
+    let line_start = |hit: usize| memrchr(b'\n', &lines[..hit]).map_or(0, |end| end + 1);
+    let mut starts = Vec::from_iter(hits.map(line_start));
+    starts.sort_unstable();
+    starts.dedup();
+    starts.into_iter().map(|start| String::from_utf8_lossy(first_path(&lines[start..])).into())
+}
+
+fn first_path(lines: &[u8]) -> &[u8] {
+    &lines[..memchr(b'\t', lines).unwrap_or(lines.len())]
+}
+
+/// Takes the lines up to the one that has the byte at `offset`.
+fn take_lines<'a>(lines: &mut &'a [u8], offset: usize) -> &'a [u8] {
+    let end = lines.get(offset..).and_then(|rest| memchr(b'\n', rest));
+    let (taken, rest) = lines.split_at(end.map_or(lines.len(), |end| offset + end + 1));
+    *lines = rest;
+    taken
+}
+
+#[cfg(test)]
+mod tests {
+    #![allow(clippy::unwrap_used)]
+    use super::*;
+    use rand::{RngExt, SeedableRng, rngs::StdRng};
+    use std::collections::BTreeSet;
+
+    #[test]
+    fn blocks_that_split_and_vanish_agree_with_a_plain_set() {
+        let mut random = StdRng::seed_from_u64(1);
+        let path = |number: u32| format!("/{}/A rather long name {number:04}", number / 1_000);
+        let mut blocks = Blocks::default();
+        let mut plain = BTreeSet::new();
+        let mut blocks_max = 0;
+        for round in 0..60 {
+            let start = random.random_range(0..4_000);
+            let numbers = start..start + random.random_range(1..1_500);
+            let mut changes = Changes::new();
+            for path in numbers.step_by(random.random_range(1..4)).map(path) {
+                if round % 3 == 2 {
+                    plain.remove(&path);
+                    changes.insert(path, None);
+                } else {
+                    plain.insert(path.clone());
+                    changes.insert(path, Some(Text::Folded(String::new())));
+                }
+            }
+            blocks.merge(changes).unwrap();
+            blocks_max = blocks_max.max(blocks.0.len());
+            let after = path(random.random_range(0..4_000));
+            for (folder, after, text) in [("/", "", "a r"), ("/2/", &after, "7")] {
+                let found = blocks.candidates(folder, after, text).map(Result::unwrap);
+                let expected = plain.iter().filter(|path| {
+                    path.starts_with(folder) && path.as_str() > after && fold(path).contains(text)
+                });
+                assert!(found.eq(expected.cloned()), "round {round}, {folder}");
+            }
+        }
+        assert!(blocks_max > 5, "{blocks_max}");
+    }
+}

@@ -1,0 +1,78 @@
+//! The index for the search by text. It only names candidates: the walk checks the rights to each, and reads it.
+
+mod blocks;
+
+pub(crate) use blocks::Blocks;
+
+use crate::{entry::Head, fold, limits::INDEXED_TEXT_BYTES_MAX, mirror::Facts};
+use althing_capsules::{Capsules, attached};
+use althing_protocol::Result;
+use althing_realm::{View, kv};
+use blocks::{Changes, Text};
+use serde_json::Value;
+use std::{mem, sync::Arc};
+
+/// Changes are collected, because each merge packs whole blocks anew.
+const CHANGES_MAX: usize = 4_096;
+
+#[derive(Default)]
+pub(crate) struct Names {
+    blocks: Arc<Blocks>,
+    changes: Changes,
+}
+
+impl Names {
+    /// The index as it is now. A search in it holds up nobody else. Blocks.
+    pub(crate) fn snapshot(&mut self) -> Result<Arc<Blocks>> {
+        if !self.changes.is_empty() {
+            self.merge()?;
+        }
+        Ok(Arc::clone(&self.blocks))
+    }
+
+    fn set(&mut self, path: &str, text: Option<Text>) -> Result<()> {
+        self.changes.insert(path.to_owned(), text);
+        if self.changes.len() < CHANGES_MAX { Ok(()) } else { self.merge() }
+    }
+
+    fn merge(&mut self) -> Result<()> {
+        Arc::make_mut(&mut self.blocks).merge(mem::take(&mut self.changes))
+    }
+}
+
+impl Facts for Names {
+    fn note(&mut self, capsules: &Capsules, view: &View, path: &str) -> Result<()> {
+        let Some(content) = kv::get(view, path)? else { return self.set(path, None) };
+        // A head that cannot be read must fail only the searches that reach it.
+        let head = Head::read(capsules, view, path, content.create);
+        self.set(path, Some(head.map_or(Text::Unknown, |(head, _)| text_of(&head))))
+    }
+
+    /// Most entries have no head, so the scan looks nothing up until it meets one. A head sorts behind its entry.
+    fn meet(&mut self, capsules: &Capsules, view: &View, path: &str, key: &[u8]) -> Result<()> {
+        if key == path.as_bytes() {
+            self.set(path, Some(Text::Folded(String::new())))
+        } else if key == attached::key(path, attached::HEAD).as_bytes() {
+            self.note(capsules, view, path)
+        } else {
+            Ok(())
+        }
+    }
+}
+
+fn text_of(head: &Head) -> Text {
+    let values = head.metadata.values().flat_map(|fields| fields.values());
+    let texts = head.name.as_deref().into_iter().chain(values.flat_map(texts_in));
+    let folded = Vec::from_iter(texts.map(fold)).join(" ");
+    if folded.len() > INDEXED_TEXT_BYTES_MAX { Text::Unknown } else { Text::Folded(folded) }
+}
+
+/// The texts of `value` in which a search looks. The names of fields are not among them.
+pub(crate) fn texts_in(value: &Value) -> Vec<&str> {
+    match value {
+        Value::String(text) => vec![text],
+        Value::Array(items) => items.iter().flat_map(texts_in).collect(),
+        Value::Object(fields) => fields.values().flat_map(texts_in).collect(),
+        _ => Vec::new(),
+    }
+}

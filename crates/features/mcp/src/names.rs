@@ -18,8 +18,8 @@ pub(crate) fn catalog(operations: &[Arc<Descriptor>]) -> Catalog<'_> {
         name if !is_action(&operation) && actions.contains(&name) => (name + "_read", operation),
         name => (name, operation),
     });
-    // An assistant must not pick its own tools.
-    named.filter(|(name, _)| !name.starts_with("mcp_")).collect()
+    // An assistant must not pick its own tools, or make an address that opens files for whoever gets it.
+    named.filter(|(name, _)| !name.starts_with("mcp_") && !name.starts_with("download_")).collect()
 }
 
 /// A later version keeps its number: `kv_get_v2`.

@@ -37,8 +37,16 @@ impl Capsules {
     /// # Errors
     /// When this node lacks the realm keys.
     pub async fn seal_value(&self, key: &str, plain: &[u8]) -> Result<Change> {
+        Ok(Change::default().put(key, self.seal_bytes(key, plain).await?))
+    }
+
+    /// `plain`, encrypted and bound to `key`, for a value that is not stored. Each member can unseal it.
+    ///
+    /// # Errors
+    /// When this node lacks the realm keys.
+    pub async fn seal_bytes(&self, key: &str, plain: &[u8]) -> Result<Vec<u8>> {
         let (_, keys) = self.keyring.provide().await?;
-        Ok(Change::default().put(key, keys.seal(key.as_bytes(), plain)?))
+        keys.seal(key.as_bytes(), plain)
     }
 
     /// The bytes that [`seal_value`](Self::seal_value) got. None if no node sealed `value` for `key`. Blocks.

@@ -101,7 +101,7 @@ fn admit(
         )
         .into());
     }
-    if is_of_page || OPEN_PATHS.contains(&path) {
+    if is_of_page || OPEN_PATHS.contains(&path) || path.starts_with(althing_downloads::ROOT) {
         return Ok(Admission::Enters(None));
     }
     let token = bearer(request.headers());

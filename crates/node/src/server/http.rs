@@ -4,7 +4,7 @@ use super::{
     admitted::Admitted,
     refusal::{Refusal, Reply},
 };
-use super::{board, capsules, events, identity, lending, live, log, mcp, openapi};
+use super::{board, capsules, downloads, events, identity, lending, live, log, mcp, openapi};
 use super::{own_pages, page, push, source, watch};
 use crate::host::{Host, head};
 use crate::metrics;
@@ -52,6 +52,7 @@ pub(crate) fn routes(host: Arc<Host>) -> Router<Arc<Host>> {
         .route("/v1/live", get(live::live))
         .route("/v1/board/screen.png", get(board::screen))
         .route("/plugin-pages/{ticket}", get(board::page))
+        .route("/v1/downloads/{ticket}/{name}", get(downloads::serve))
         .route("/metrics", get(metrics))
         .route("/healthz", get(healthz))
         .route("/readyz", get(readyz))

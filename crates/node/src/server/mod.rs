@@ -5,6 +5,7 @@ pub(crate) mod board;
 mod capsules;
 mod connection;
 mod cross_origin;
+mod downloads;
 mod events;
 mod grpc;
 mod guard;

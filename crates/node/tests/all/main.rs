@@ -9,6 +9,7 @@ mod config;
 mod data_dir;
 mod doctor;
 mod door;
+mod downloads;
 mod encrypted;
 mod events;
 mod grpc;

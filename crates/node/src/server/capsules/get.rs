@@ -3,7 +3,7 @@
 use crate::admission::Permit;
 use crate::host::Host;
 use crate::server::{http::parameters, refusal::Refusal};
-use althing_capsules::{WHOLE, download};
+use althing_capsules::{Found, WHOLE, download};
 use althing_operations::Context;
 use althing_protocol::{Error, Result};
 use axum::body::Body;
@@ -14,7 +14,7 @@ use std::ops::Range;
 use std::time::{Duration, UNIX_EPOCH};
 
 /// A capsule may be a page with scripts. It must never run as a page of this node.
-const SANDBOX: &str = "sandbox; default-src 'none'";
+pub(crate) const SANDBOX: &str = "sandbox; default-src 'none'";
 
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
@@ -33,9 +33,22 @@ pub(super) async fn get(
 ) -> Result<Response> {
     let Parameters { raw, read } = parameters(&head.uri)?;
     context.read = read.map_or(Ok(context.read), |read| read.parse())?;
+    let found = host.features.capsules.open(&context, path, raw).await?;
+    send(host, &context, place, &found, head).await
+}
+
+/// Answers with the part of `found` that the request asks for.
+pub(crate) async fn send(
+    host: &Host,
+    context: &Context,
+    place: Permit,
+    found: &Found,
+    head: &Parts,
+) -> Result<Response> {
     let capsules = &host.features.capsules;
-    let found = capsules.open(&context, path, raw).await?;
-    let (capsule, etag) = (found.show(&context), format!("\"{}\"", found.version()));
+    let capsule = found.show(context);
+    let path = &capsule.path;
+    let etag = format!("\"{}\"", found.version());
     let text = |name| head.headers.get(name).and_then(|value| value.to_str().ok());
     if text(header::IF_NONE_MATCH).is_some_and(|known| known.contains(&etag)) {
         return Ok((StatusCode::NOT_MODIFIED, [(header::ETAG, etag)]).into_response());
@@ -46,7 +59,7 @@ pub(super) async fn get(
     let needs_size =
         wanted.is_some() || head.method == Method::HEAD || head.version == Version::HTTP_10;
     let size = match found.size() {
-        None if needs_size => Some(capsules.measure(&found).await?.size),
+        None if needs_size => Some(capsules.measure(found).await?.size),
         size => size,
     };
     let range = wanted.zip(size).and_then(|(wanted, size)| range(wanted, size));
@@ -69,7 +82,7 @@ pub(super) async fn get(
     let range = range.unwrap_or(WHOLE);
     let body = match head.method {
         Method::HEAD => Body::empty(),
-        _ => Body::from_stream(download(capsules.read(&context, &found, range).await?, place)),
+        _ => Body::from_stream(download(capsules.read(context, found, range).await?, place)),
     };
     answer.body(body).map_err(|error| Error::internal(format!("answer for {path}: {error}")))
 }

@@ -1,6 +1,6 @@
 //! `/v1/capsules/PATH`: the bytes of capsules, as streams.
 
-mod get;
+pub(super) mod get;
 mod put;
 
 use super::http::parameters;

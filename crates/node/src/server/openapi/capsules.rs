@@ -1,7 +1,7 @@
 //! `/v1/capsules/{path}`: the bytes of capsules.
 
 use super::endpoints::{answers, parameter, text};
-use super::{refusals, schemas, shared};
+use super::{Object, refusals, schemas, shared};
 use serde_json::{Value, json};
 
 pub(super) fn methods() -> Value {
@@ -20,12 +20,17 @@ fn raw(about: &str) -> Value {
     parameter("raw", about, json!({ "type": "boolean", "default": false }))
 }
 
-fn read(id: &str, summary: &str) -> Value {
+/// The answers to a read with ranges and conditions.
+pub(super) fn bytes() -> Object {
     let about = "The bytes. If an error occurs after the first byte, the connection breaks.";
     let mut responses = answers(refusals::all(), about, "*/*", json!({}));
     responses.insert("206".into(), json!({ "description": "The bytes of the header `Range`." }));
     responses.insert("304".into(), json!({ "description": "`If-None-Match` names these bytes." }));
     responses.insert("416".into(), shared("responses", "Invalid"));
+    responses
+}
+
+fn read(id: &str, summary: &str) -> Value {
     json!({
         "operationId": id,
         "tags": ["bytes"],
@@ -35,7 +40,7 @@ fn read(id: &str, summary: &str) -> Value {
             raw("Return the original. Under `on-read` transforms, this requires `sys/get_raw`."),
             parameter("read", "`linearizable`, `local` or `at-least=INDEX`.", text()),
         ],
-        "responses": responses,
+        "responses": bytes(),
     })
 }
 

@@ -1,6 +1,6 @@
 //! The paths that are no operation.
 
-use super::{Object, capsules, refusals, schemas, shared};
+use super::{Object, capsules, downloads, refusals, schemas, shared};
 use crate::server::http::{CallRequest, SubmitRequest};
 use crate::server::identity::{AUTHORITY, CERTIFICATE, IDENTITY};
 use althing_operations::input_schema;
@@ -17,6 +17,7 @@ pub(super) fn paths() -> Object {
         (CERTIFICATE, json!({ "get": certificate() })),
         (AUTHORITY, json!({ "get": authority() })),
         ("/v1/capsules/{path}", capsules::methods()),
+        ("/v1/downloads/{ticket}/{name}", downloads::methods()),
         ("/v1/log", json!({ "get": log() })),
         ("/v1/events", json!({ "get": events() })),
         ("/v1/watch", json!({ "get": watch() })),

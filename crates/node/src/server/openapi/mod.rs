@@ -4,6 +4,7 @@
 //! of a version have the same document. The clients in `clients/` are made from it.
 
 mod capsules;
+mod downloads;
 mod endpoints;
 mod operations;
 mod refusals;

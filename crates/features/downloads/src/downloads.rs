@@ -1,0 +1,78 @@
+//! From an address to its download.
+
+use crate::{
+    limits::ZIP_FILES_AT_ONCE_MAX,
+    selections::Selections,
+    ticket::{Target, Ticket},
+    zip::{self, Contents},
+};
+use althing_capsules::{Body, Capsules, Found};
+use althing_operations::Context;
+use althing_protocol::{Error, Result};
+use std::sync::Arc;
+use tokio::sync::Semaphore;
+
+/// The downloads of one node.
+pub struct Downloads {
+    pub(crate) capsules: Arc<Capsules>,
+    pub(crate) selections: Selections,
+    /// Each file of a ZIP holds permits until the ZIP has ended.
+    pub(crate) room: Arc<Semaphore>,
+}
+
+/// What an address opens.
+pub enum Download {
+    /// One file.
+    File {
+        /// For [`Capsules::read`].
+        found: Box<Found>,
+        /// Whether the caller wants a browser to show the file.
+        inline: bool,
+    },
+    /// The bytes of an archive. After a failure, the last item is an error, and the table of contents is missing.
+    Zip(Body),
+}
+
+impl Downloads {
+    /// Stores nothing, and starts no task.
+    pub fn new(capsules: &Arc<Capsules>) -> Arc<Self> {
+        Arc::new(Self {
+            capsules: Arc::clone(capsules),
+            selections: Selections::default(),
+            room: Arc::new(Semaphore::new(ZIP_FILES_AT_ONCE_MAX)),
+        })
+    }
+
+    /// The ticket in `address`.
+    ///
+    /// # Errors
+    /// `denied` if no member has made it, or it has expired.
+    pub async fn ticket(&self, address: &str) -> Result<Ticket> {
+        let (_, now_us) = self.capsules.realm().grants()?;
+        Ticket::read(&self.capsules, address, now_us).await
+    }
+
+    /// Opens the download. `context` is that of the ticket's caller.
+    ///
+    /// # Errors
+    /// `denied`, `not-found`; `conflict` if the file has changed.
+    pub async fn open(&self, context: &Context, ticket: &Ticket) -> Result<Download> {
+        match &ticket.target {
+            Target::File { path, version, raw, inline } => {
+                let found = self.capsules.open(context, path, *raw).await?;
+                // Players and `curl -C` send no condition, and would join the parts of two files.
+                if found.version() != *version {
+                    return Err(Error::conflict(format!(
+                        "file {path}: has changed since this address was made; start the download again"
+                    )));
+                }
+                Ok(Download::File { found: Box::new(found), inline: *inline })
+            }
+            Target::Zip { folder, selection } => {
+                let chosen = selection.map(|id| self.selections.get(id)).transpose()?;
+                let contents = Contents::list(self, context, folder, chosen.as_deref()).await?;
+                Ok(Download::Zip(zip::stream(Arc::clone(&self.capsules), context, contents)))
+            }
+        }
+    }
+}

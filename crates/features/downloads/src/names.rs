@@ -1,0 +1,139 @@
+//! Names that stay in their folder, and apart from each other, on Linux, macOS and Windows.
+
+use althing_vdfs::fold;
+use std::collections::HashMap;
+
+/// File systems take 255 bytes. The rest is room for a number.
+const NAME_BYTES_MAX: usize = 240;
+/// A longer text behind the last dot is no ending.
+const ENDING_BYTES_MAX: usize = 16;
+/// Windows forbids the first nine. Its old code pages turn the others into a slash, a backslash, a colon or a dot.
+const FORBIDDEN: &str = "/\\:*?\"<>|／＼：．∕∖⁄∶¥₩";
+
+/// `name` as one part of a path.
+pub(crate) fn portable(name: &str) -> String {
+    let name = name.replace(|it: char| it.is_control() || FORBIDDEN.contains(it), "_");
+    let (stem, ending) = split_ending(&name);
+    let stem = &stem[..stem.floor_char_boundary(NAME_BYTES_MAX - ending.len())];
+    let mut name = format!("{stem}{ending}");
+    // Windows drops dots and spaces at the end, which would make `..` of `.. `.
+    if name.is_empty() || name.ends_with(['.', ' ']) {
+        name.push('_');
+    }
+    if is_device(&name) {
+        name.insert(0, '_');
+    }
+    name
+}
+
+fn split_ending(name: &str) -> (&str, &str) {
+    let dot = name.rfind('.').filter(|dot| *dot > 0 && name.len() - dot <= ENDING_BYTES_MAX);
+    name.split_at(dot.unwrap_or(name.len()))
+}
+
+/// On Windows, these names open a device in any folder and with any ending.
+fn is_device(name: &str) -> bool {
+    let stem = name.split('.').next().unwrap_or_default().trim_end().to_ascii_uppercase();
+    match stem.strip_suffix(char::is_numeric) {
+        Some(port) => matches!(port, "COM" | "LPT"),
+        None => matches!(stem.as_str(), "CON" | "PRN" | "AUX" | "NUL" | "CONIN$" | "CONOUT$"),
+    }
+}
+
+/// Names the files of one archive. The paths must come in order, so that a folder can be forgotten once it is left.
+#[derive(Default)]
+pub(crate) struct ArchiveNames {
+    top: Taken,
+    /// The folders around the last path, from the outside in.
+    open: Vec<Folder>,
+}
+
+struct Folder {
+    stored_name: String,
+    name: String,
+    taken: Taken,
+}
+
+/// The folded names in one folder, each with the number of times that it was asked for.
+#[derive(Default)]
+struct Taken(HashMap<String, usize>);
+
+impl Taken {
+    fn claim(&mut self, stored_name: &str) -> String {
+        let wanted = portable(stored_name);
+        let (stem, ending) = split_ending(&wanted);
+        let mut name = wanted.clone();
+        while self.0.contains_key(&fold(&name)) {
+            let count = self.0.entry(fold(&wanted)).or_default();
+            *count += 1;
+            name = format!("{stem} ({count}){ending}");
+        }
+        self.0.insert(fold(&name), 1);
+        name
+    }
+}
+
+impl ArchiveNames {
+    /// The name for the file at the relative `path`.
+    pub(crate) fn file(&mut self, path: &str) -> String {
+        let (folder, name) = path.split_at(path.rfind('/').map_or(0, |slash| slash + 1));
+        self.folder(folder) + &self.innermost().claim(name)
+    }
+
+    /// The name for the folder at the relative `path`. Both end with a slash, or are empty.
+    pub(crate) fn folder(&mut self, path: &str) -> String {
+        let parts = path.split_terminator('/');
+        let pairs = self.open.iter().zip(parts.clone());
+        let shared = pairs.take_while(|(folder, part)| folder.stored_name == *part).count();
+        self.open.truncate(shared);
+        for part in parts.skip(shared) {
+            let name = self.innermost().claim(part);
+            self.open.push(Folder { stored_name: part.into(), name, taken: Taken::default() });
+        }
+        self.open.iter().flat_map(|folder| [folder.name.as_str(), "/"]).collect()
+    }
+
+    fn innermost(&mut self) -> &mut Taken {
+        self.open.last_mut().map_or(&mut self.top, |folder| &mut folder.taken)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn no_name_leaves_its_folder() {
+        for (path, name) in [
+            ("/etc/passwd", "_/etc/passwd"),
+            ("../a", ".._/a"),
+            (".. /a", ".. _/a"),
+            ("..\\..\\a", ".._.._a"),
+            ("．．／a", "___a"),
+            ("C:/a:b", "C_/a_b"),
+            ("nul .tar.gz", "_nul .tar.gz"),
+            ("com¹/common", "_com¹/common"),
+            ("Кухня/.rc", "Кухня/.rc"),
+        ] {
+            assert_eq!(ArchiveNames::default().file(path), name);
+        }
+        assert_eq!(portable(&("€".repeat(200) + ".jpg")), "€".repeat(78) + ".jpg");
+    }
+
+    #[test]
+    fn names_that_a_file_system_takes_for_equal_get_numbers() {
+        let mut names = ArchiveNames::default();
+        for (path, name) in [
+            ("A (2).jpg", "A (2).jpg"),
+            ("A.jpg", "A.jpg"),
+            ("a.jpg", "a (3).jpg"),
+            ("b", "b"),
+            ("b/c*", "b (2)/c_"),
+            ("b/c?", "b (2)/c_ (2)"),
+            ("u\u{308}/a", "u\u{308}/a"),
+            ("ü/a", "ü (2)/a"),
+        ] {
+            assert_eq!(names.file(path), name);
+        }
+    }
+}

@@ -1,0 +1,141 @@
+//! The operations that make addresses.
+
+use crate::{
+    Downloads,
+    limits::{ADDRESS_LIFE_US, SELECTION_BYTES_MAX, SELECTION_PATHS_MAX},
+    ticket::{Target, Ticket},
+    zip::Contents,
+};
+use althing_capsules::{need, path};
+use althing_operations::{Context, GrantTemplate, Operation, RequiredGrant, with};
+use althing_protocol::{EXTENSION_ROLE, Error, Result, SYS};
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+use serde_json::json;
+use std::sync::Arc;
+
+/// All operations of this crate.
+pub fn operations(downloads: &Arc<Downloads>) -> Vec<Operation> {
+    vec![
+        Operation::query(
+            "query:download.address.v1",
+            "Makes an address that opens one file without a token, for an hour.",
+            GrantTemplate::new(SYS, "get").at("path"),
+            |input: &DownloadFileInput| Ok(need("get", &path::parse(&input.path)?)),
+            with(downloads, file),
+        )
+        .example(json!({"path": "/photos/clip.mp4", "inline": true})),
+        Operation::query(
+            "query:download.zip.v1",
+            "Makes an address that streams a folder or chosen files as one ZIP, for an hour. Each file requires sys/get.",
+            GrantTemplate::new(SYS, "list").at("folder"),
+            // The list decides, because a guest with a link to chosen files has no grant for their folder.
+            |_: &DownloadZipInput| Ok(None::<RequiredGrant>),
+            with(downloads, zip),
+        )
+        .example(json!({"folder": "/photos/2026/"})),
+    ]
+}
+
+/// An address for `GET` and `HEAD`. It stops working when the caller's token does.
+#[derive(Debug, Serialize, Deserialize, JsonSchema)]
+pub struct DownloadAddress {
+    /// The path of the URL, like `/v1/downloads/TICKET/clip.mp4`.
+    pub address: String,
+    /// When the address expires, in microseconds since the Unix epoch. A download that has begun continues.
+    pub expires_us: u64,
+}
+
+/// A file to download.
+#[derive(Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+struct DownloadFileInput {
+    /// Its path.
+    path: String,
+    /// Return the original. Under `on-read` transforms, this requires `sys/get_raw`.
+    #[serde(default)]
+    raw: bool,
+    /// Let a browser show a video, a sound, a raster picture or a PDF. Other files are always saved.
+    #[serde(default)]
+    inline: bool,
+}
+
+async fn file(
+    downloads: Arc<Downloads>,
+    context: Context,
+    input: DownloadFileInput,
+) -> Result<DownloadAddress> {
+    let DownloadFileInput { path, raw, inline } = input;
+    let found = downloads.capsules.open(&context, &path, raw).await?;
+    downloads.capsules.check_positions(&context, &found).await?;
+    let version = found.version();
+    issue(&downloads, &context, Target::File { path, version, raw, inline }).await
+}
+
+/// Files to download as one archive.
+#[derive(Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+struct DownloadZipInput {
+    /// The folder. The names in the archive are relative to it.
+    folder: String,
+    /// Full paths below `folder`, up to 10,000: files, or folders with a final slash. Default: the whole folder.
+    paths: Option<Vec<String>>,
+}
+
+impl DownloadZipInput {
+    /// `/a//` is not `/a/`, so no slash is taken away.
+    fn folder(&self) -> String {
+        let folder = path::rooted(&self.folder);
+        if folder.ends_with('/') { folder } else { folder + "/" }
+    }
+}
+
+async fn zip(
+    downloads: Arc<Downloads>,
+    context: Context,
+    input: DownloadZipInput,
+) -> Result<DownloadAddress> {
+    let folder = input.folder();
+    let chosen = input.paths.map(|paths| parse_selection(&folder, &paths)).transpose()?;
+    // A page can show an error now. Later, only the browser's list of downloads would get it.
+    Contents::list(&downloads, &context, &folder, chosen.as_deref()).await?;
+    let selection = chosen.map(|paths| downloads.selections.remember(context.caller.key, paths));
+    issue(&downloads, &context, Target::Zip { folder, selection }).await
+}
+
+/// The paths in order, without those that another one includes.
+fn parse_selection(folder: &str, paths: &[String]) -> Result<Vec<String>> {
+    let bytes: usize = paths.iter().map(String::len).sum();
+    if !(1..=SELECTION_PATHS_MAX).contains(&paths.len()) || bytes > SELECTION_BYTES_MAX {
+        return Err(Error::invalid(format!(
+            "paths: expected 1 to {SELECTION_PATHS_MAX} paths of at most {SELECTION_BYTES_MAX} bytes together; \
+             leave the field out to get the whole folder"
+        )));
+    }
+    let mut paths = paths.iter().map(|it| path::parse(it)).collect::<Result<Vec<_>>>()?;
+    if let Some(outside) = paths.iter().find(|path| !path.starts_with(folder)) {
+        return Err(Error::invalid(format!(
+            "path {outside}: is not inside the folder; give full paths, and a folder that contains them all"
+        )));
+    }
+    paths.sort_unstable();
+    paths.dedup_by(|path, kept| path == kept || (kept.ends_with('/') && path.starts_with(&*kept)));
+    Ok(paths)
+}
+
+async fn issue(
+    downloads: &Downloads,
+    context: &Context,
+    target: Target,
+) -> Result<DownloadAddress> {
+    let (grants, now_us) = downloads.capsules.realm().grants()?;
+    // The node serves only callers that have a token, so such an address would open nothing.
+    if grants.roles(&context.caller.key).any(|role| role.starts_with(EXTENSION_ROLE)) {
+        return Err(Error::denied(
+            "download address: an extension cannot make one; read the file with query:capsule.read.v1",
+        ));
+    }
+    let expires_us = now_us + ADDRESS_LIFE_US;
+    let ticket = Ticket::new(&context.caller, target, expires_us);
+    Ok(DownloadAddress { address: ticket.address(&downloads.capsules).await?, expires_us })
+}

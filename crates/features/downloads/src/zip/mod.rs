@@ -1,0 +1,163 @@
+//! Writes a ZIP as fast as its reader takes it. Nothing is compressed, because photos and videos would not shrink.
+
+mod contents;
+
+pub(crate) use contents::Contents;
+
+use crate::names::ArchiveNames;
+use althing_capsules::{Body, Capsule, Capsules, Found, WHOLE, body_of, need};
+use althing_operations::{Context, Freshness};
+use althing_protocol::{Error, Kind, Result};
+use bytes::Bytes;
+use futures::{FutureExt, SinkExt, StreamExt, TryStreamExt, channel::mpsc, future, stream};
+use parking_lot::Mutex;
+use rawzip::{DataDescriptorOutput, ZipArchiveWriter, time::UtcDateTime};
+use std::{
+    fmt::Display,
+    io::{self, Write},
+    mem,
+    sync::Arc,
+};
+
+/// Without a mode of Unix, `unzip` reads the names in a code page of DOS.
+const FILE_MODE: u32 = 0o100_644;
+const FOLDER_MODE: u32 = 0o040_755;
+/// The chunks of a file are copied in pieces of this size, so that no chunk is in memory twice.
+const PIECE_BYTES: usize = 128 << 10;
+/// A guest's archive names the files that it lacks, in a file of this name and with this beginning.
+const NOTE_NAME: &str = "Missing files.txt";
+const NOTE_HEADING: &str =
+    "These files were left out, because their GPS positions could not be removed:";
+
+/// The archive. The writer runs inside the stream, and so ends when the reader hangs up.
+pub(crate) fn stream(capsules: Arc<Capsules>, context: &Context, contents: Contents) -> Body {
+    // The list has brought this node up to date.
+    let context = Context { read: Freshness::Local, ..context.clone() };
+    let (mut sender, pieces) = mpsc::channel(0);
+    let writing = async move {
+        let writer = Writer::new(sender.clone());
+        if let Err(error) = writer.write(&capsules, &context, &contents).await {
+            // This fails only if nobody reads any more.
+            let _ = sender.send(Err(error)).await;
+        }
+    };
+    stream::select(pieces, writing.into_stream().filter_map(|()| future::ready(None))).boxed()
+}
+
+struct Writer {
+    archive: ZipArchiveWriter<Buffer>,
+    buffer: Buffer,
+    sender: mpsc::Sender<Result<Bytes>>,
+}
+
+impl Writer {
+    fn new(sender: mpsc::Sender<Result<Bytes>>) -> Self {
+        let buffer = Buffer::default();
+        Self { archive: ZipArchiveWriter::new(buffer.clone()), buffer, sender }
+    }
+
+    async fn write(
+        mut self,
+        capsules: &Arc<Capsules>,
+        context: &Context,
+        contents: &Contents,
+    ) -> Result<()> {
+        let mut names = ArchiveNames::default();
+        let mut withheld = Vec::new();
+        for path in &contents.paths {
+            let found = capsules.open(context, path, false).await?;
+            let capsule = found.show(context);
+            let relative = &path[contents.folder.len()..];
+            let is_folder = path.ends_with('/') && capsule.size == 0;
+            if is_withheld(capsules, context, &found, path).await? {
+                withheld.push(relative);
+            } else if !is_folder {
+                let body = capsules.read(context, &found, WHOLE).await?;
+                self.add_file(names.file(relative), modified(&capsule), body).await?;
+            } else if !relative.is_empty() {
+                self.add_folder(names.folder(relative), modified(&capsule))?;
+            }
+            self.sender.send(Ok(self.buffer.take())).await.map_err(failed)?;
+        }
+        if !withheld.is_empty() {
+            let note = format!("{NOTE_HEADING}\n\n{}\n", withheld.join("\n"));
+            let (_, now_us) = capsules.realm().grants()?;
+            self.add_file(names.file(NOTE_NAME), time_of(now_us), body_of(note.into_bytes()))
+                .await?;
+        }
+        self.archive.finish().map_err(failed)?;
+        self.sender.send(Ok(self.buffer.take())).await.map_err(failed)
+    }
+
+    async fn add_file(&mut self, name: String, time: UtcDateTime, mut body: Body) -> Result<()> {
+        let header = self.archive.new_file(name).last_modified(time).unix_permissions(FILE_MODE);
+        let (mut entry, _) = header.start().map_err(failed)?;
+        // Unlike the checksum of rawzip, this one uses the processor's own instructions.
+        let mut checksum = crc32fast::Hasher::new();
+        while let Some(chunk) = body.try_next().await? {
+            for piece in chunk.chunks(PIECE_BYTES) {
+                checksum.update(piece);
+                entry.write_all(piece).map_err(failed)?;
+                self.sender.send(Ok(self.buffer.take())).await.map_err(failed)?;
+            }
+        }
+        let descriptor = DataDescriptorOutput::new(checksum.finalize(), entry.compressed_bytes());
+        entry.finish(descriptor).map(drop).map_err(failed)
+    }
+
+    fn add_folder(&mut self, name: String, time: UtcDateTime) -> Result<()> {
+        let header = self.archive.new_dir(name).last_modified(time).unix_permissions(FOLDER_MODE);
+        header.create().map(drop).map_err(failed)
+    }
+}
+
+/// Whether the caller is a guest, and the file has a position that cannot be removed.
+async fn is_withheld(
+    capsules: &Arc<Capsules>,
+    context: &Context,
+    found: &Found,
+    path: &str,
+) -> Result<bool> {
+    match capsules.check_positions(context, found).await {
+        // A token that has just ended is denied too, and that must break the archive.
+        Err(error) if error.kind == Kind::Denied => {
+            context.allow(&need("get", path)).await.map(|()| true)
+        }
+        checked => checked.map(|()| false),
+    }
+}
+
+/// The file's own time if the page or rclone has sent it, or else the time of the put.
+fn modified(capsule: &Capsule) -> UtcDateTime {
+    let own =
+        capsule.metadata.get("mtime").and_then(|it| it.split('.').next()?.parse::<u32>().ok());
+    time_of(own.map_or(capsule.modified_us, |seconds| u64::from(seconds) * 1_000_000))
+}
+
+fn time_of(unix_us: u64) -> UtcDateTime {
+    UtcDateTime::from_unix((unix_us / 1_000_000) as i64)
+}
+
+fn failed(error: impl Display) -> Error {
+    Error::internal(format!("ZIP: could not be written ({error}); start the download again"))
+}
+
+/// The bytes that the library has written and that are not sent yet. The library owns its output, so this is shared.
+#[derive(Clone, Default)]
+struct Buffer(Arc<Mutex<Vec<u8>>>);
+
+impl Buffer {
+    fn take(&self) -> Bytes {
+        mem::take(&mut *self.0.lock()).into()
+    }
+}
+
+impl Write for Buffer {
+    fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
+        self.0.lock().write(bytes)
+    }
+
+    fn flush(&mut self) -> io::Result<()> {
+        Ok(())
+    }
+}

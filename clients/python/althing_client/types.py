@@ -1000,6 +1000,12 @@ class CredentialsListInput(TypedDict):
     """List only the credentials that this extension has stored."""
 
 
+DateSource: TypeAlias = Literal[
+    'person', 'camera', 'takeout', 'uploader', 'file-time', 'upload-time'
+]
+"""Where the date of a picture or a video comes from."""
+
+
 class DeleteOutput(TypedDict):
     """The result of a delete."""
 
@@ -1157,6 +1163,35 @@ class Done(TypedDict):
 
     index: int
     """Index of the log entry. A read with the freshness `at-least` this index sees the change."""
+
+
+class DownloadAddress(TypedDict):
+    """An address for `GET` and `HEAD`. It stops working when the caller's token does."""
+
+    address: str
+    """The path of the URL, like `/v1/downloads/TICKET/clip.mp4`."""
+    expires_us: int
+    """When the address expires, in microseconds since the Unix epoch. A download that has begun continues."""
+
+
+class DownloadFileInput(TypedDict):
+    """A file to download."""
+
+    inline: NotRequired[bool]
+    """Let a browser show a video, a sound, a raster picture or a PDF. Other files are always saved."""
+    path: str
+    """Its path."""
+    raw: NotRequired[bool]
+    """Return the original. Under `on-read` transforms, this requires `sys/get_raw`."""
+
+
+class DownloadZipInput(TypedDict):
+    """Files to download as one archive."""
+
+    folder: str
+    """The folder. The names in the archive are relative to it."""
+    paths: NotRequired[list[str] | None]
+    """Full paths below `folder`, up to 10,000: files, or folders with a final slash. Default: the whole folder."""
 
 
 class DrainInput(TypedDict):
@@ -1837,6 +1872,10 @@ class IssueInput(TypedDict):
 
     name: str
     """The caller's name."""
+    paths: NotRequired[list[str] | None]
+    """A guest sees only these files and folders below `prefix`, up to 200."""
+    positions: NotRequired[bool | None]
+    """Whether a guest sees where photos and videos were taken. Default: false."""
     prefix: NotRequired[str | None]
     """Only at this path and below it. A star is a part of the name."""
     role: str
@@ -2544,6 +2583,34 @@ class Measure(TypedDict):
     """The ETag for S3, without quotes."""
     size: int
     """The number of bytes."""
+
+
+MediaKind: TypeAlias = Literal['picture', 'video', 'raw']
+"""The kind of a file in a timeline."""
+
+
+class MediaListInput(TypedDict):
+    """A page of the pictures and videos in a folder."""
+
+    after: NotRequired[str | None]
+    """The `next` value of the previous page."""
+    limit: NotRequired[int | None]
+    """The maximum number of files and folders to look at, up to 1,000, which is the default."""
+    path: NotRequired[str]
+    """The folder. Default: `/`."""
+    recursive: NotRequired[bool]
+    """List the files of deeper folders too, and no folders."""
+    taken: NotRequired[str | None]
+    """Only those taken in this year, month or day: `2022`, `2022-08` or `2022-08-14`."""
+    utc_offset_minutes: NotRequired[int]
+    """How far the caller's time zone is ahead of UTC. It decides the day of a time that is known only in UTC."""
+
+
+class MediaShowInput(TypedDict):
+    """A picture or a video."""
+
+    path: str
+    """Its path."""
 
 
 class Member(TypedDict):
@@ -3623,7 +3690,7 @@ class QueryVdfsSearchV1SearchInput(TypedDict):
     path: NotRequired[str]
     """The folder, with all folders in it. Default: `/`."""
     text: NotRequired[str]
-    """Text in the name, in the path or in a text of the metadata, in any letter case."""
+    """Text in the name, in the path or in a text of the metadata, in any letter case and either Unicode form."""
 
 
 class Reading(TypedDict):
@@ -4131,6 +4198,15 @@ class SessionListInput(TypedDict):
     """Public key of the author, in hexadecimal. Default: the caller's key."""
 
 
+class SetDateInput(TypedDict):
+    """A picture or a video, and its true date."""
+
+    path: str
+    """Its path."""
+    taken: NotRequired[str | None]
+    """Like `1965-06-01`, which means noon, or `1965-06-01T14:30`. Leave it out to undo the correction."""
+
+
 class Setting(TypedDict):
     """A setting of one node, as it will be at the next start."""
 
@@ -4142,6 +4218,17 @@ class Setting(TypedDict):
     """The flag or the variable that overrides the value in the file."""
     value: str
     """A text without quotes, or a TOML value. A secret is `(hidden)`."""
+
+
+class ShareCheckInput(TypedDict):
+    """The files that a link would share."""
+
+    after: NotRequired[str | None]
+    """The `next` value of the previous page."""
+    path: str
+    """The folder. Its subfolders count too."""
+    paths: NotRequired[list[str] | None]
+    """Only these files and folders in it, up to 200."""
 
 
 class ShownActor(TypedDict):
@@ -4778,6 +4865,19 @@ class TestInput(TypedDict):
     """Only paths that begin with this text. For a folder, end it with a slash. Default: `/`."""
 
 
+class Thumbnail(TypedDict):
+    """A small copy of a picture, or of one page."""
+
+    data_base64: str
+    """An upright JPEG, in base64."""
+    page_count: NotRequired[int | None]
+    """The number of pages of a PDF or a TIFF."""
+
+
+ThumbnailSizeInput: TypeAlias = Literal['tile', 'screen']
+"""The size of a thumbnail. A smaller picture keeps its size."""
+
+
 class Timers(TypedDict):
     """A page of timers."""
 
@@ -5145,6 +5245,24 @@ WindowInput = TypedDict(
         'to': str,
     },
 )
+
+
+class WithheldFile(TypedDict):
+    """A file that a link without positions does not give out."""
+
+    path: str
+    """Its path."""
+    reason: str
+    """The reason, like `the video has a GPS track`."""
+
+
+class WithheldFiles(TypedDict):
+    """One page of the files whose position cannot be removed."""
+
+    files: list[WithheldFile]
+    """The files, in the order of their paths."""
+    next: NotRequired[str | None]
+    """The `after` value for the next page, if there is one. An empty page may have it too."""
 
 
 class WithoutInput(TypedDict):
@@ -6430,6 +6548,36 @@ class McpTools(TypedDict):
     """The tools, by name."""
 
 
+class MediaItem(TypedDict):
+    """A picture or a video."""
+
+    capsule: Capsule
+    """The file."""
+    kind: MediaKind
+    """Its kind."""
+    pending: bool
+    """Whether the nodes have yet to read the file, so that the time may still change."""
+    taken: str
+    """When it was taken: `2019-07-01T12:30:00` on the local clock, or with a final `Z` in UTC."""
+    taken_from: DateSource
+    """Where that time comes from."""
+
+
+class MediaPage(TypedDict):
+    """Pictures and videos in the order of their paths."""
+
+    folders: list[str]
+    """The folders, each with a slash at its end."""
+    items: list[MediaItem]
+    """The pictures and videos."""
+    next: NotRequired[str | None]
+    """The `after` value for the next page, if there is one. A short or empty page may have one, too."""
+    others: int
+    """The number of files of other kinds that this page has passed over."""
+    pending: int
+    """The number of pictures and videos that the nodes have yet to read. `taken` may have missed them."""
+
+
 class MemberHealth(TypedDict):
     """One member's share of the health report."""
 
@@ -6720,6 +6868,19 @@ class Taken(TypedDict):
     """Warnings for the user, for example about lost files."""
 
 
+class ThumbnailInput(TypedDict):
+    """A file, and the thumbnail to make of it."""
+
+    deleted: NotRequired[str | None]
+    """The UUID of a version in the trash, to show that one in place of the present file."""
+    page: NotRequired[int | None]
+    """The page of a PDF or a TIFF. Default: 1."""
+    path: str
+    """The path of a JPEG, PNG, WebP, HEIC, TIFF or PDF."""
+    size: NotRequired[ThumbnailSizeInput]
+    """Default: `tile`."""
+
+
 class TitleInput(TypedDict):
     """A name for one thing."""
 
@@ -6791,6 +6952,8 @@ class TrashStep(TypedDict):
     """The paths that were restored."""
     skipped: int
     """Files that were skipped because their paths are taken or a snapshot contains them."""
+    spared: NotRequired[list[str]]
+    """The first 100 private folders that were not emptied, because the caller may not read them. To empty one, name it."""
     taken: NotRequired[list[str]]
     """The first 100 paths that are taken."""
     unsigned: NotRequired[Unsigned | None]
@@ -7722,6 +7885,8 @@ ActionMailFetchV1Input = FetchInput
 ActionMailFetchV1Output = MailFetched
 ActionMcpPickV1Input = PickInput
 ActionMcpPickV1Output = Concluded
+ActionMediaSetDateV1Input = SetDateInput
+ActionMediaSetDateV1Output = MediaItem
 ActionMemberDraftTokenV1Input = NothingInput
 ActionMemberDraftTokenV1Output = JoinDraft
 ActionMemberInviteV1Input = InviteInput
@@ -7903,6 +8068,10 @@ QueryDeviceListV1Input = NothingInput
 QueryDeviceListV1Output = Devices
 QueryDoctorCheckV1Input = NothingInput
 QueryDoctorCheckV1Output = Diagnosis
+QueryDownloadAddressV1Input = DownloadFileInput
+QueryDownloadAddressV1Output = DownloadAddress
+QueryDownloadZipV1Input = DownloadZipInput
+QueryDownloadZipV1Output = DownloadAddress
 QueryEventsSubscribeV1Input = SubscribeInput
 QueryEventsSubscribeV1Output = EventPage
 QueryExtensionAuditV1Input = InstanceInput
@@ -7963,6 +8132,12 @@ QueryMailParseV1Input = ParseInput
 QueryMailParseV1Output = Parsed
 QueryMcpToolsV1Input = ToolsInput
 QueryMcpToolsV1Output = McpTools
+QueryMediaListV1Input = MediaListInput
+QueryMediaListV1Output = MediaPage
+QueryMediaShowV1Input = MediaShowInput
+QueryMediaShowV1Output = MediaItem
+QueryMediaThumbnailV1Input = ThumbnailInput
+QueryMediaThumbnailV1Output = Thumbnail
 QueryMemberListV1Input = MemberListInput
 QueryMemberListV1Output = MemberList
 QueryModelsListV1Input = ListModelsInput
@@ -8011,6 +8186,8 @@ QuerySemanticsShowV1Input = NothingInput
 QuerySemanticsShowV1Output = SemanticsShown
 QuerySessionListV1Input = SessionListInput
 QuerySessionListV1Output = ListOutput
+QueryShareCheckV1Input = ShareCheckInput
+QueryShareCheckV1Output = WithheldFiles
 QuerySpokeListV1Input = NothingInput
 QuerySpokeListV1Output = Standing
 QueryTitleListV1Input = NothingInput

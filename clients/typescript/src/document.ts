@@ -432,6 +432,11 @@ export interface Operations {
     input: components["schemas"]["ActionMcpPickV1Input"];
     output: components["schemas"]["ActionMcpPickV1Output"];
   };
+  /** Corrects the date of a picture or a video. The bytes of the file do not change. Requires the grant sys/get and put at the path that the input gives (path). */
+  "action:media.set_date.v1": {
+    input: components["schemas"]["ActionMediaSetDateV1Input"];
+    output: components["schemas"]["ActionMediaSetDateV1Output"];
+  };
   /** Makes a join token. It becomes valid once action:member.invite.v1 has its key. Requires the grant sys/member_invite. */
   "action:member.draft_token.v1": {
     input: components["schemas"]["ActionMemberDraftTokenV1Input"];
@@ -877,6 +882,16 @@ export interface Operations {
     input: components["schemas"]["QueryDoctorCheckV1Input"];
     output: components["schemas"]["QueryDoctorCheckV1Output"];
   };
+  /** Makes an address that opens one file without a token, for an hour. Requires the grant sys/get at the path that the input gives (path). */
+  "query:download.address.v1": {
+    input: components["schemas"]["QueryDownloadAddressV1Input"];
+    output: components["schemas"]["QueryDownloadAddressV1Output"];
+  };
+  /** Makes an address that streams a folder or chosen files as one ZIP, for an hour. Each file requires sys/get. Requires the grant sys/list at the path that the input gives (folder). */
+  "query:download.zip.v1": {
+    input: components["schemas"]["QueryDownloadZipV1Input"];
+    output: components["schemas"]["QueryDownloadZipV1Output"];
+  };
   /** Returns the next events of a topic and of the topics below it. It can wait for them. Requires the grant node/events_subscribe at the path that the input gives (topic). */
   "query:events.subscribe.v1": {
     input: components["schemas"]["QueryEventsSubscribeV1Input"];
@@ -1027,6 +1042,21 @@ export interface Operations {
     input: components["schemas"]["QueryMcpToolsV1Input"];
     output: components["schemas"]["QueryMcpToolsV1Output"];
   };
+  /** Lists the pictures and videos in a folder with their dates, a page at a time. Requires the grant sys/list at the path that the input gives (path). */
+  "query:media.list.v1": {
+    input: components["schemas"]["QueryMediaListV1Input"];
+    output: components["schemas"]["QueryMediaListV1Output"];
+  };
+  /** Says when a picture or a video was taken, and how the node knows. Requires the grant sys/get at the path that the input gives (path). */
+  "query:media.show.v1": {
+    input: components["schemas"]["QueryMediaShowV1Input"];
+    output: components["schemas"]["QueryMediaShowV1Output"];
+  };
+  /** Returns a small, upright JPEG of a picture, or of one page of a PDF. Requires the grant sys/get at the path that the input gives (path). */
+  "query:media.thumbnail.v1": {
+    input: components["schemas"]["QueryMediaThumbnailV1Input"];
+    output: components["schemas"]["QueryMediaThumbnailV1Output"];
+  };
   /** Lists the members of the realm, their status, and the open invitations. Requires the grant sys/members. */
   "query:member.list.v1": {
     input: components["schemas"]["QueryMemberListV1Input"];
@@ -1146,6 +1176,11 @@ export interface Operations {
   "query:session.list.v1": {
     input: components["schemas"]["QuerySessionListV1Input"];
     output: components["schemas"]["QuerySessionListV1Output"];
+  };
+  /** Lists the files that a guest cannot open, because their position cannot be removed. It checks only files that the caller may read. Requires the grant sys/list at the path that the input gives (path). */
+  "query:share.check.v1": {
+    input: components["schemas"]["QueryShareCheckV1Input"];
+    output: components["schemas"]["QueryShareCheckV1Output"];
   };
   /** Lists the spokes of this realm, and shows how this node reaches its own hub. Requires the grant sys/status. */
   "query:spoke.list.v1": {
@@ -1425,6 +1460,8 @@ export interface components {
         ActionMailFetchV1Output: components["schemas"]["MailFetched"];
         ActionMcpPickV1Input: components["schemas"]["PickInput"];
         ActionMcpPickV1Output: components["schemas"]["Concluded"];
+        ActionMediaSetDateV1Input: components["schemas"]["SetDateInput"];
+        ActionMediaSetDateV1Output: components["schemas"]["MediaItem"];
         ActionMemberDraftTokenV1Input: components["schemas"]["NothingInput"];
         ActionMemberDraftTokenV1Output: components["schemas"]["JoinDraft"];
         ActionMemberInviteV1Input: components["schemas"]["InviteInput"];
@@ -2925,6 +2962,8 @@ export interface components {
             /** @description List only the credentials that this extension has stored. */
             extension?: string | null;
         };
+        /** @description Where the date of a picture or a video comes from. */
+        DateSource: "person" | "camera" | "takeout" | "uploader" | "file-time" | "upload-time";
         /** @description Where and how the bytes of a capsule are stored. */
         Decision: {
             /** @description No node with any of these labels. */
@@ -3171,6 +3210,35 @@ export interface components {
         Done: {
             /** @description Index of the log entry. A read with the freshness `at-least` this index sees the change. */
             index: number;
+        };
+        /** @description An address for `GET` and `HEAD`. It stops working when the caller's token does. */
+        DownloadAddress: {
+            /** @description The path of the URL, like `/v1/downloads/TICKET/clip.mp4`. */
+            address: string;
+            /** @description When the address expires, in microseconds since the Unix epoch. A download that has begun continues. */
+            expires_us: number;
+        };
+        /** @description A file to download. */
+        DownloadFileInput: {
+            /**
+             * @description Let a browser show a video, a sound, a raster picture or a PDF. Other files are always saved.
+             * @default false
+             */
+            inline?: boolean;
+            /** @description Its path. */
+            path: string;
+            /**
+             * @description Return the original. Under `on-read` transforms, this requires `sys/get_raw`.
+             * @default false
+             */
+            raw?: boolean;
+        };
+        /** @description Files to download as one archive. */
+        DownloadZipInput: {
+            /** @description The folder. The names in the archive are relative to it. */
+            folder: string;
+            /** @description Full paths below `folder`, up to 10,000: files, or folders with a final slash. Default: the whole folder. */
+            paths?: string[] | null;
         };
         /** @description The member whose membership is about to end. */
         DrainInput: {
@@ -4210,6 +4278,10 @@ export interface components {
         IssueInput: {
             /** @description The caller's name. */
             name: string;
+            /** @description A guest sees only these files and folders below `prefix`, up to 200. */
+            paths?: string[] | null;
+            /** @description Whether a guest sees where photos and videos were taken. Default: false. */
+            positions?: boolean | null;
             /** @description Only at this path and below it. A star is a part of the name. */
             prefix?: string | null;
             /** @description Its role. A `guest` reads the current data under `prefix`, which the token's creator must be able to read. */
@@ -5197,6 +5269,63 @@ export interface components {
             etag: string;
             /** @description The number of bytes. */
             size: number;
+        };
+        /** @description A picture or a video. */
+        MediaItem: {
+            /** @description The file. */
+            capsule: components["schemas"]["Capsule"];
+            /** @description Its kind. */
+            kind: components["schemas"]["MediaKind"];
+            /** @description Whether the nodes have yet to read the file, so that the time may still change. */
+            pending: boolean;
+            /** @description When it was taken: `2019-07-01T12:30:00` on the local clock, or with a final `Z` in UTC. */
+            taken: string;
+            /** @description Where that time comes from. */
+            taken_from: components["schemas"]["DateSource"];
+        };
+        /** @description The kind of a file in a timeline. */
+        MediaKind: "picture" | "video" | "raw";
+        /** @description A page of the pictures and videos in a folder. */
+        MediaListInput: {
+            /** @description The `next` value of the previous page. */
+            after?: string | null;
+            /** @description The maximum number of files and folders to look at, up to 1,000, which is the default. */
+            limit?: number | null;
+            /**
+             * @description The folder. Default: `/`.
+             * @default
+             */
+            path?: string;
+            /**
+             * @description List the files of deeper folders too, and no folders.
+             * @default false
+             */
+            recursive?: boolean;
+            /** @description Only those taken in this year, month or day: `2022`, `2022-08` or `2022-08-14`. */
+            taken?: string | null;
+            /**
+             * @description How far the caller's time zone is ahead of UTC. It decides the day of a time that is known only in UTC.
+             * @default 0
+             */
+            utc_offset_minutes?: number;
+        };
+        /** @description Pictures and videos in the order of their paths. */
+        MediaPage: {
+            /** @description The folders, each with a slash at its end. */
+            folders: string[];
+            /** @description The pictures and videos. */
+            items: components["schemas"]["MediaItem"][];
+            /** @description The `after` value for the next page, if there is one. A short or empty page may have one, too. */
+            next?: string | null;
+            /** @description The number of files of other kinds that this page has passed over. */
+            others: number;
+            /** @description The number of pictures and videos that the nodes have yet to read. `taken` may have missed them. */
+            pending: number;
+        };
+        /** @description A picture or a video. */
+        MediaShowInput: {
+            /** @description Its path. */
+            path: string;
         };
         /** @description A key, and a role that the key has. */
         Member: {
@@ -6544,6 +6673,10 @@ export interface components {
         QueryDeviceListV1Output: components["schemas"]["Devices"];
         QueryDoctorCheckV1Input: components["schemas"]["NothingInput"];
         QueryDoctorCheckV1Output: components["schemas"]["Diagnosis"];
+        QueryDownloadAddressV1Input: components["schemas"]["DownloadFileInput"];
+        QueryDownloadAddressV1Output: components["schemas"]["DownloadAddress"];
+        QueryDownloadZipV1Input: components["schemas"]["DownloadZipInput"];
+        QueryDownloadZipV1Output: components["schemas"]["DownloadAddress"];
         QueryEventsSubscribeV1Input: components["schemas"]["SubscribeInput"];
         QueryEventsSubscribeV1Output: components["schemas"]["EventPage"];
         QueryExtensionAuditV1Input: components["schemas"]["InstanceInput"];
@@ -6615,6 +6748,12 @@ export interface components {
         QueryMailParseV1Output: components["schemas"]["Parsed"];
         QueryMcpToolsV1Input: components["schemas"]["ToolsInput"];
         QueryMcpToolsV1Output: components["schemas"]["McpTools"];
+        QueryMediaListV1Input: components["schemas"]["MediaListInput"];
+        QueryMediaListV1Output: components["schemas"]["MediaPage"];
+        QueryMediaShowV1Input: components["schemas"]["MediaShowInput"];
+        QueryMediaShowV1Output: components["schemas"]["MediaItem"];
+        QueryMediaThumbnailV1Input: components["schemas"]["ThumbnailInput"];
+        QueryMediaThumbnailV1Output: components["schemas"]["Thumbnail"];
         QueryMemberListV1Input: components["schemas"]["MemberListInput"];
         QueryMemberListV1Output: components["schemas"]["MemberList"];
         QueryModelsListV1Input: components["schemas"]["ListModelsInput"];
@@ -6663,6 +6802,8 @@ export interface components {
         QuerySemanticsShowV1Output: components["schemas"]["SemanticsShown"];
         QuerySessionListV1Input: components["schemas"]["SessionListInput"];
         QuerySessionListV1Output: components["schemas"]["ListOutput"];
+        QueryShareCheckV1Input: components["schemas"]["ShareCheckInput"];
+        QueryShareCheckV1Output: components["schemas"]["WithheldFiles"];
         QuerySpokeListV1Input: components["schemas"]["NothingInput"];
         QuerySpokeListV1Output: components["schemas"]["Standing"];
         QueryTitleListV1Input: components["schemas"]["NothingInput"];
@@ -6731,7 +6872,7 @@ export interface components {
              */
             path?: string;
             /**
-             * @description Text in the name, in the path or in a text of the metadata, in any letter case.
+             * @description Text in the name, in the path or in a text of the metadata, in any letter case and either Unicode form.
              * @default
              */
             text?: string;
@@ -7290,6 +7431,13 @@ export interface components {
             /** @description Public key of the author, in hexadecimal. Default: the caller's key. */
             author?: string | null;
         };
+        /** @description A picture or a video, and its true date. */
+        SetDateInput: {
+            /** @description Its path. */
+            path: string;
+            /** @description Like `1965-06-01`, which means noon, or `1965-06-01T14:30`. Leave it out to undo the correction. */
+            taken?: string | null;
+        };
         /** @description A setting of one node, as it will be at the next start. */
         Setting: {
             /** @description Its section, a dot, and its name. */
@@ -7300,6 +7448,15 @@ export interface components {
             overridden_by: string | null;
             /** @description A text without quotes, or a TOML value. A secret is `(hidden)`. */
             value: string;
+        };
+        /** @description The files that a link would share. */
+        ShareCheckInput: {
+            /** @description The `next` value of the previous page. */
+            after?: string | null;
+            /** @description The folder. Its subfolders count too. */
+            path: string;
+            /** @description Only these files and folders in it, up to 200. */
+            paths?: string[] | null;
         };
         /** @description An actor. */
         ShownActor: {
@@ -8176,6 +8333,29 @@ export interface components {
              */
             prefix?: string;
         };
+        /** @description A small copy of a picture, or of one page. */
+        Thumbnail: {
+            /** @description An upright JPEG, in base64. */
+            data_base64: string;
+            /** @description The number of pages of a PDF or a TIFF. */
+            page_count?: number | null;
+        };
+        /** @description A file, and the thumbnail to make of it. */
+        ThumbnailInput: {
+            /** @description The UUID of a version in the trash, to show that one in place of the present file. */
+            deleted?: string | null;
+            /** @description The page of a PDF or a TIFF. Default: 1. */
+            page?: number | null;
+            /** @description The path of a JPEG, PNG, WebP, HEIC, TIFF or PDF. */
+            path: string;
+            /**
+             * @description Default: `tile`.
+             * @default tile
+             */
+            size?: components["schemas"]["ThumbnailSizeInput"];
+        };
+        /** @description The size of a thumbnail. A smaller picture keeps its size. */
+        ThumbnailSizeInput: "tile" | "screen";
         /** @description A page of timers. */
         Timers: {
             /** @description Index of the last entry that this read saw. */
@@ -8382,6 +8562,8 @@ export interface components {
             paths?: string[];
             /** @description Files that were skipped because their paths are taken or a snapshot contains them. */
             skipped: number;
+            /** @description The first 100 private folders that were not emptied, because the caller may not read them. To empty one, name it. */
+            spared?: string[];
             /** @description The first 100 paths that are taken. */
             taken?: string[];
             /** @description Present if the input said `sign`. Nothing has changed yet. */
@@ -8787,6 +8969,20 @@ export interface components {
             from: string;
             /** @description Like `06:00`. */
             to: string;
+        };
+        /** @description A file that a link without positions does not give out. */
+        WithheldFile: {
+            /** @description Its path. */
+            path: string;
+            /** @description The reason, like `the video has a GPS track`. */
+            reason: string;
+        };
+        /** @description One page of the files whose position cannot be removed. */
+        WithheldFiles: {
+            /** @description The files, in the order of their paths. */
+            files: components["schemas"]["WithheldFile"][];
+            /** @description The `after` value for the next page, if there is one. An empty page may have it too. */
+            next?: string | null;
         };
         /** @description The machines to leave out. */
         WithoutInput: {

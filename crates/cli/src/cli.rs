@@ -5,7 +5,7 @@ use crate::{
         access, actor, address, ai, alarm, audit, automation, board, build, capsule, command,
         completions, config, credentials, deploy, describe, dev, doctor, entry, events, explain,
         extension, grant, ingest, init, inspect, invite, job, join, key, keys, kv, leases, leave,
-        lifecycle, lock, log, mail, man, mcp, members, models, mqtt, new, observe, ocr, ops,
+        lifecycle, lock, log, mail, man, mcp, media, members, models, mqtt, new, observe, ocr, ops,
         outbox, own, packages, page, placement, plugins, policy, private, program, programs,
         readings, receipts, recover, repair, role, search, semantics, service, sidecar, sign,
         snapshot, spokes, status, test, token, transform, trust, up, worker, zfs,
@@ -74,6 +74,8 @@ enum Command {
     Entry(entry::Command),
     #[command(subcommand)]
     Sidecar(sidecar::Command),
+    #[command(subcommand)]
+    Media(media::Command),
     #[command(subcommand)]
     Extension(extension::Command),
     #[command(subcommand)]
@@ -230,6 +232,7 @@ async fn run(cli: Cli) -> Outcome {
         Command::Placement(command) => placement::run(&context, command).await,
         Command::Trust(command) => trust::run(&context, command).await,
         Command::Entry(command) => entry::run(&context, command).await,
+        Command::Media(command) => media::run(&context, command).await,
         Command::Sidecar(command) => sidecar::run(&context, command).await,
         Command::Extension(command) => extension::run(&context, command).await,
         Command::Events(command) => events::run(&context, command).await,

@@ -6,7 +6,7 @@ const GROUPS: [(&str, &str); 12] = [
     ("This node", "up init status doctor page config service"),
     (
         "Keys and files",
-        "kv file ingest zfs entry sidecar policy transform trust placement lock leases",
+        "kv file media ingest zfs entry sidecar policy transform trust placement lock leases",
     ),
     ("Sensors", "readings alarm automation plugins board command spokes"),
     ("Access", "token address private access grant revoke grants role own key realm-keys"),

@@ -5,6 +5,7 @@
 //!
 //! ```text
 //!   serve ─> document ─> pdf/ or pixels/ ─> layout: rows
+//!     ├────> media/: thumbnails, and the dates of pictures and videos
 //!     └────> embeddings
 //!   confine: the limits of the process        samples: invented receipts
 //! ```
@@ -16,6 +17,7 @@ mod document;
 mod embeddings;
 mod geometry;
 mod layout;
+mod media;
 mod pdf;
 mod pixels;
 mod samples;
@@ -35,7 +37,7 @@ use std::{
 static ALLOCATOR: MiMalloc = MiMalloc;
 
 const HELP: &str = "\
-althing-models reads pictures and PDFs, and computes embeddings. A node starts it when needed.
+althing-models reads pictures and PDFs, makes thumbnails, and computes embeddings. A node starts it when needed.
 Keep it in the folder of althing, and see `althing models --help`.
 ";
 
@@ -52,8 +54,9 @@ fn main() -> ExitCode {
 
 fn run(args: &[&str]) -> io::Result<()> {
     match *args {
-        ["ocr"] => serve(Model::Ocr),
-        ["embeddings"] => serve(Model::Embeddings),
+        ["ocr"] => serve(Some(Model::Ocr)),
+        ["embeddings"] => serve(Some(Model::Embeddings)),
+        ["media"] => serve(None),
         [kind @ ("receipts" | "mails"), seed, count] => {
             let seed = seed.parse().map_err(io::Error::other)?;
             let count = count.parse().map_err(io::Error::other)?;

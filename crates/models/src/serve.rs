@@ -3,10 +3,10 @@
 use crate::{
     confine::{allow_cpu, confine, yield_to_others},
     document::Document,
-    embeddings, pixels,
+    embeddings, media, pixels,
 };
 use althing_models_wire::{
-    Failure, GREETING, Request,
+    Excerpt, Failure, GREETING, MediaRequest, Request,
     limits::{DECODE_CPU_MAX, MODEL_CPU_MAX},
 };
 use althing_protocol::{Error, Result};
@@ -25,13 +25,13 @@ pub(crate) enum Model {
     Embeddings,
 }
 
-pub(crate) fn serve(model: Model) -> io::Result<()> {
+pub(crate) fn serve(model: Option<Model>) -> io::Result<()> {
     let mut out = io::stdout().lock();
     out.write_all(GREETING.as_bytes())?;
     out.flush()?;
     confine()?;
-    // A person waits for a search, so embeddings keep the node's priority.
-    if model == Model::Ocr {
+    // A person waits for a search or a thumbnail, so those workers keep the node's priority.
+    if model == Some(Model::Ocr) {
         yield_to_others()?;
     }
     let mut server =
@@ -69,7 +69,7 @@ fn read_frame() -> io::Result<Vec<u8>> {
 }
 
 struct Server {
-    model: Model,
+    model: Option<Model>,
     frames: Receiver<Vec<u8>>,
     ocr: Option<pixels::Engine>,
     embeddings: Option<embeddings::Engine>,
@@ -83,7 +83,7 @@ impl Server {
         match request {
             Request::Load => {
                 let (first, second) = (file(), file());
-                match self.model {
+                match self.model.ok_or_else(|| Error::internal("this worker has no model"))? {
                     Model::Ocr => self.ocr = Some(pixels::Engine::load(first, second)?),
                     Model::Embeddings => {
                         self.embeddings = Some(embeddings::Engine::load(first, &second)?)
@@ -108,6 +108,13 @@ impl Server {
                 let engine = engine.ok_or_else(|| Error::internal("no model is loaded"))?;
                 json(&engine.read(&String::from_utf8_lossy(&text))?)
             }
+            Request::Media(MediaRequest::Thumbnail { size, page }) => {
+                json(&media::thumbnail(file(), size, page)?)
+            }
+            Request::Media(MediaRequest::CameraDate) => {
+                json(&media::camera_date(&Excerpt::from_bytes(file())))
+            }
+            Request::Media(MediaRequest::TakeoutDate) => json(&media::takeout_date(&file())),
         }
     }
 }

@@ -11,6 +11,7 @@ use althing_alarms::Alarms;
 use althing_backup::{Backups, schedule::Schedule};
 use althing_capsules::{Capsules, Supplier};
 use althing_context::Features;
+use althing_downloads::Downloads;
 use althing_drivers::Drivers;
 use althing_extensions::Extensions;
 use althing_installer::{Catalog, Installer};
@@ -31,6 +32,7 @@ pub(crate) struct NodeFeatures {
     pub(crate) capsules: Arc<Capsules>,
     pub(crate) supplier: Arc<Supplier>,
     pub(crate) address: Arc<Address>,
+    pub(crate) downloads: Arc<Downloads>,
     pub(crate) extensions: Arc<Extensions>,
     /// The plugins of this machine, if it has a board.
     pub(crate) drivers: Option<Arc<Drivers>>,
@@ -64,11 +66,14 @@ impl NodeFeatures {
         }
         let outbound = all.add(|node| Outbound::new(node, &capsules));
         let tree = Tree::new(&capsules);
-        all.offer(&tree, althing_vdfs::operations);
+        all.add(|node| althing_vdfs::Entries::new(node, &tree));
+        let downloads = Downloads::new(&capsules);
+        all.offer(&downloads, althing_downloads::operations);
         all.add(|_| Arc::new(althing_s3::S3(Arc::clone(&capsules))));
         all.offer(&capsules, |capsules| vec![job_types::operation(capsules)]);
         all.add(|_| Arc::new(Workers(Arc::clone(realm))));
-        all.try_add(|node| Ai::new(node, &capsules, &outbound, &tree, &settings.ai))?;
+        let ai = all.try_add(|node| Ai::new(node, &capsules, &outbound, &tree, &settings.ai))?;
+        all.add(|node| althing_media::Media::new(node, &tree, ai.runner()));
         all.offer(realm, althing_readings::operations);
         all.add(|node| Arc::new(TitleStore(node)));
         let drivers = Plugins::add(&mut all, dir, settings, realm, &secret).await?;
@@ -99,6 +104,7 @@ impl NodeFeatures {
             capsules,
             supplier,
             address,
+            downloads,
             extensions,
             drivers,
             spokes,

@@ -24,23 +24,37 @@ pub struct TokenInput {
 }
 
 /// A token for every node.
-#[derive(Default, Serialize, Deserialize, JsonSchema)]
+#[derive(Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct IssueInput {
     /// The caller's name.
     pub name: String,
-    /// Its role. A `guest` reads the current data under `prefix`, which the token's creator must be able to read.
+    /// Its role.
     pub role: String,
-    /// Only at this path and below it. A star is a part of the name.
+    /// Only at this path and below it.
     pub prefix: Option<String>,
     /// The token expires after this time.
     pub ttl_seconds: Option<u32>,
+}
+
+/// A token for every node.
+// Released programs build `IssueInput` field by field, so only this type gets new fields.
+#[derive(Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+#[schemars(rename = "IssueInput")]
+struct IssueRequest {
+    /// The caller's name.
+    name: String,
+    /// Its role. A `guest` reads the current data under `prefix`, which the token's creator must be able to read.
+    role: String,
+    /// Only at this path and below it. A star is a part of the name.
+    prefix: Option<String>,
+    /// The token expires after this time.
+    ttl_seconds: Option<u32>,
     /// Whether a guest sees where photos and videos were taken. Default: false.
-    #[serde(skip_serializing_if = "Option::is_none")] // An older node refuses the field.
-    pub positions: Option<bool>,
+    positions: Option<bool>,
     /// A guest sees only these files and folders below `prefix`, up to 200.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub paths: Option<Vec<String>>,
+    paths: Option<Vec<String>>,
 }
 
 /// A new token.
@@ -124,7 +138,7 @@ pub(crate) fn operations(callers: &Arc<Callers>, realm: &Arc<Realm>) -> Vec<Oper
             with(&tokens, list),
         ),
         Operation::needing(
-            api::TOKEN_ISSUE,
+            api::TOKEN_ISSUE.name(),
             "Makes a token that every node accepts. It requires sys/grants and sys/grant too.",
             RequiredGrant::new(SYS, "role_add"),
             with(&tokens, issue),
@@ -138,8 +152,8 @@ async fn create(callers: Arc<Callers>, _: Context, input: TokenInput) -> Result<
     Ok(Shown { name: caller.name, key: caller.key.to_string(), token })
 }
 
-async fn issue(tokens: Arc<Tokens>, context: Context, input: IssueInput) -> Result<Shown> {
-    let IssueInput { name, role, prefix, ttl_seconds, positions, paths } = input;
+async fn issue(tokens: Arc<Tokens>, context: Context, input: IssueRequest) -> Result<Shown> {
+    let IssueRequest { name, role, prefix, ttl_seconds, positions, paths } = input;
     if role != GUEST && (positions.is_some() || paths.is_some()) {
         return Err(Error::invalid(
             "positions and paths: are for guests; use the role guest, or leave them out",

@@ -10,7 +10,7 @@ use std::path::Path;
 
 /// The folders of each layer, from the bottom to the top.
 const LAYERS: &[&[&str]] = &[
-    &["crates/protocol", "sdk/rust"],
+    &["crates/protocol", "sdk/rust", "packages/tasks/upright-heic"],
     &["crates/operations", "crates/rpc"],
     &["crates/client"],
     &["crates/core"],

@@ -11,7 +11,7 @@ use althing_operations::{api::ROLE_ADD, sys::RoleInput};
 use althing_protocol::{SYS, sys, v1::Grant};
 use std::convert::Infallible;
 
-/// This node's worker, with the grants that the extension `photos` needs of it.
+/// This node's worker, with the grants that the task `photo-thumbnails` needs for its usual folders.
 const PHOTO_WORKER: &str = "photo-worker";
 
 pub(super) fn catalog() -> Result<Catalog> {

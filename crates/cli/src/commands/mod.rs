@@ -44,6 +44,7 @@ pub(crate) mod log;
 pub(crate) mod mail;
 pub(crate) mod man;
 pub(crate) mod mcp;
+pub(crate) mod media;
 pub(crate) mod members;
 mod migration;
 pub(crate) mod models;

@@ -1,7 +1,9 @@
-//! `althing search`: the entries that are nearest in meaning.
+//! `althing search`: the entries that are nearest in meaning, or the pictures of a day.
 
+use super::media;
 use crate::prelude::*;
 use althing_ai::api::{SearchInput, VDFS_SEARCH_SIMILAR};
+use althing_media::Period;
 
 /// Find files by meaning, after `althing models install embeddings`
 #[derive(Debug, clap::Args)]
@@ -9,9 +11,10 @@ use althing_ai::api::{SearchInput, VDFS_SEARCH_SIMILAR};
 Examples:
   althing search something to eat
   althing search 'repair of the car' --in /receipts --limit 3
+  althing search 2022-08-14
   althing search --like /notes/rent.txt")]
 pub(crate) struct Args {
-    /// Words that describe the files
+    /// Words that describe the files; a day like 2022-08-14 finds its pictures and videos first
     #[arg(required_unless_present = "like")]
     words: Vec<String>,
     /// Find the entries that resemble this one: its path or UUID
@@ -28,10 +31,27 @@ pub(crate) struct Args {
 pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
     let Args { words, like, folder, limit } = args;
     let text = like.is_none().then(|| words.join(" "));
+    let remote = context.patient_remote().await?;
+    // Programs expect scores in the JSON. They have `althing media list --taken` for dates.
+    let is_day = text.iter().any(|text| text.parse().is_ok_and(Period::is_day));
+    let mut has_pictures = false;
+    if is_day && !context.out.json() {
+        // An older node knows no dates.
+        let items = none_if(&[Kind::NotFound], media::find(&remote, &folder, text.clone()).await)?;
+        if let Some(items) = items.filter(|items| !items.is_empty()) {
+            context.out.say(media::timeline(&items))?;
+            has_pictures = true;
+        }
+    }
     let input =
         SearchInput { path: folder.clone(), text, embedding: None, like, limit: Some(limit) };
-    let remote = context.patient_remote().await?;
-    let similar = remote.send(VDFS_SEARCH_SIMILAR, &input).await?;
+    let similar = match remote.send(VDFS_SEARCH_SIMILAR, &input).await {
+        // Dates need neither the model nor its grant.
+        Err(error) if has_pictures && matches!(error.kind, Kind::Conflict | Kind::Denied) => {
+            return Ok(());
+        }
+        similar => similar?,
+    };
     let remedy = format!("run `althing ai index {}`", printable(&folder));
     if similar.outdated > 0 {
         let left_out = number(similar.outdated);

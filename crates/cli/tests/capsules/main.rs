@@ -8,6 +8,7 @@ mod extensions;
 mod files;
 mod keys;
 mod languages;
+mod media;
 mod policies;
 mod prefixes;
 mod resume;

@@ -79,6 +79,11 @@ impl Ai {
             runner,
         }))
     }
+
+    /// This node's way to the program `althing-models`.
+    pub fn runner(&self) -> &Arc<Runner> {
+        &self.runner
+    }
 }
 
 impl Feature for Ai {
@@ -99,7 +104,10 @@ impl Feature for Ai {
     fn duties(&self) -> BoxFuture<'_, Result<Vec<Duty>>> {
         Box::pin(async move {
             let models = self.runner.can_run().await.then(|| {
-                Duty::new("models", "no machine is running the models for OCR and search")
+                Duty::new(
+                    "models",
+                    "no machine is running the models for OCR and search, or making thumbnails",
+                )
             });
             let prompts = self.prompts.has_endpoint();
             let prompts = prompts.then(|| Duty::new("prompts", "no machine is answering prompts"));

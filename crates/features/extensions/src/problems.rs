@@ -5,6 +5,16 @@
 use crate::{Extension, State};
 use althing_context::Problem;
 
+impl Extension {
+    /// Whether this is the extension `photos`, and has run in the version that wrote thumbnails to a folder of
+    /// their own. They stay there after an update.
+    pub fn has_left_open_thumbnails(&self) -> bool {
+        let versions = self.active.iter().chain(&self.earlier).filter(|it| it.version == "0.1.0");
+        let mut grants = versions.flat_map(|it| &it.requests).flat_map(|request| &request.grants);
+        self.name == "photos" && grants.any(|grant| grant.prefix == "/processed_photos")
+    }
+}
+
 /// The most urgent problem of an extension, if it has one.
 pub(crate) fn most_urgent(extension: &Extension) -> Option<Problem> {
     let name = &extension.name;
@@ -14,7 +24,15 @@ pub(crate) fn most_urgent(extension: &Extension) -> Option<Problem> {
             Problem::new(id, title, reason, remedy).command(format!("althing extension {command}")),
         )
     };
-    if extension.needs_rekey {
+    if extension.has_left_open_thumbnails() {
+        let title = "Old thumbnails may show private and deleted photos";
+        let reason = "Version 0.1 of the extension photos put them in /processed_photos, apart from their pictures.";
+        let remedy = "Attach them to their pictures.";
+        Some(
+            Problem::new("extension-photos", title, reason, remedy)
+                .command("althing media take-over"),
+        )
+    } else if extension.needs_rekey {
         let reason = "Its grants did not move when the realm keys were rotated.";
         problem("has an old key", reason, "Move them now.", "rekey")
     } else if extension.state == State::Failing {

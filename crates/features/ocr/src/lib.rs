@@ -9,7 +9,7 @@
 //!   model: the pinned files    fetch: gets them for the command line    installed: in the realm
 //! ```
 //!
-//! The crate `ai` shares the models, the cache, the runner and the workers.
+//! The crate `ai` shares the models, the cache, the runner and the workers. `media` shares the last two.
 //!
 //! Does not know: receipts, extensions, tokens.
 

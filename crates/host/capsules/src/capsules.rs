@@ -89,8 +89,14 @@ impl Capsules {
         let chains = Arc::new(Chains::new(records.clone(), store.clone(), &options));
         let results = Arc::new(Results::new(chains.clone(), options.cache_bytes));
         let trash = Arc::new(Trash::new(records.clone(), store.ledger.clone()));
-        let care =
-            Care::new(records.clone(), store.clone(), trash.clone(), results.clone(), decisions.clone(), &options);
+        let care = Care::new(
+            records.clone(),
+            store.clone(),
+            trash.clone(),
+            results.clone(),
+            decisions.clone(),
+            &options,
+        );
         let capsules = Arc::new(Self {
             realm: Arc::clone(realm),
             care: Arc::new(care),

@@ -4,9 +4,15 @@
 //! bytes. A request is a frame of JSON, then a frame for each of its files. A reply is a frame with a [`Failure`] or
 //! `null`, then a frame with the result.
 
+mod excerpt;
 pub mod limits;
+mod media;
+mod moment;
 mod page;
 
+pub use excerpt::Excerpt;
+pub use media::{DateSearch, Thumbnail, ThumbnailSize};
+pub use moment::Moment;
 pub use page::{OcrAttachment, OcrBox, OcrLine, OcrPage, OcrSource, Outline, Sheet};
 
 use althing_protocol::Kind;
@@ -17,7 +23,7 @@ pub const PROGRAM: &str = "althing-models";
 
 /// The first output of a worker, and the output of `--version`. Raise the number with each change of a message or of
 /// an argument: a node refuses a program with another number.
-pub const GREETING: &str = "althing-models, interface 1\n";
+pub const GREETING: &str = "althing-models, interface 2\n";
 
 /// The variable that gives a worker for OCR its nice value. Without it, the worker takes the lowest priority.
 pub const OCR_NICENESS: &str = "ALTHING_OCR_NICENESS";
@@ -38,6 +44,24 @@ pub enum Request {
     },
     /// Takes a text. The result is a [`Meaning`].
     Embed,
+    /// Takes one file, and keeps nothing of it.
+    Media(MediaRequest),
+}
+
+/// Work on a picture or a video. It needs no model.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub enum MediaRequest {
+    /// Takes a picture or a PDF. The result is a [`Thumbnail`].
+    Thumbnail {
+        /// The size to shrink it to.
+        size: ThumbnailSize,
+        /// The number of the page, from 1.
+        page: u32,
+    },
+    /// Takes an [`Excerpt`] of a picture or a video. The result is a [`DateSearch`].
+    CameraDate,
+    /// Takes a JSON file of Google Takeout. The result is a [`Moment`], or `null`.
+    TakeoutDate,
 }
 
 /// The kind and the message of an error.

@@ -1,6 +1,7 @@
 //! One entry: as the state has it, and as callers see it.
 
 use crate::{
+    Tree,
     limits::{METADATA_BYTES_MAX, NAME_BYTES_MAX},
     similar::Embedding,
 };
@@ -159,13 +160,14 @@ impl Loaded {
             .map_or_else(|| Hash::of(&self.content.value).to_string(), Found::version)
     }
 
-    pub(crate) fn show(self, context: &Context) -> Entry {
+    pub(crate) fn show(mut self, capsules: &Capsules, context: &Context) -> Result<Entry> {
+        self.capsule = self.capsule.map(|found| capsules.for_reader(context, found)).transpose()?;
         let hash = self.hash();
         let Self { path, content, capsule, head, .. } = self;
         let shown = capsule.as_ref().map(|found| found.show(context));
         let last_part = path.trim_end_matches('/').rsplit('/').next().unwrap_or_default();
         let kind = if shown.is_some() { "file" } else { "value" };
-        Entry {
+        Ok(Entry {
             id: head.id.to_string(),
             name: head.name.unwrap_or_else(|| last_part.to_owned()),
             entry_type: head.entry_type.unwrap_or_else(|| kind.to_owned()),
@@ -176,7 +178,15 @@ impl Loaded {
             modified_us: shown.as_ref().map(|shown| shown.modified_us),
             content_type: shown.map(|shown| shown.content_type),
             path,
-        }
+        })
+    }
+}
+
+impl Tree {
+    /// The metadata of the entry at `path`. No grant is checked. Blocks.
+    pub fn metadata(&self, view: &View, path: &str) -> Result<Metadata> {
+        let Some(content) = kv::get(view, path)? else { return Ok(Metadata::new()) };
+        Ok(Head::read(&self.capsules, view, path, content.create)?.0.metadata)
     }
 }
 

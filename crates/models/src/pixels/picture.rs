@@ -5,7 +5,8 @@ use althing_models_wire::limits::PICTURE_PIXELS_MAX;
 use althing_protocol::{Error, Result};
 use hayro::kurbo::{Affine, Point, Size};
 use image::{
-    DynamicImage, ImageDecoder, ImageFormat, ImageReader, Rgb, RgbImage, metadata::Orientation,
+    DynamicImage, ImageDecoder, ImageFormat, ImageReader, Rgb, RgbImage, RgbaImage,
+    metadata::Orientation,
 };
 use rten_tensor::NdTensor;
 use std::{io::Cursor, iter};
@@ -37,9 +38,15 @@ impl Picture {
     }
 
     pub(crate) fn heic(bytes: &[u8]) -> Result<Self> {
-        let options = heic_rs::DecodeOptions::default().with_max_pixels(Some(PICTURE_PIXELS_MAX));
-        let image = heic_rs::decode(bytes, &options).map_err(damaged)?;
-        Self::new(RgbImage::from_raw(image.width, image.height, image.data).unwrap_or_default())
+        let facts = heic_rs::probe(bytes).map_err(damaged)?;
+        Self::check_size((facts.coded_width, facts.coded_height))?;
+        let heic_rs::Image { width, height, layout, data, .. } =
+            upright_heic::decode(bytes, PICTURE_PIXELS_MAX).map_err(damaged)?;
+        let image = match layout {
+            heic_rs::PixelLayout::Rgba8 => RgbaImage::from_raw(width, height, data).map(Into::into),
+            _ => RgbImage::from_raw(width, height, data).map(Into::into),
+        };
+        Self::new(image.map(opaque).unwrap_or_default())
     }
 
     pub(crate) fn tiff_page_count(bytes: &[u8]) -> Result<u32> {
@@ -78,6 +85,10 @@ impl Picture {
             )));
         }
         Ok(())
+    }
+
+    pub(crate) fn pixels(&self) -> &RgbImage {
+        &self.0
     }
 
     pub(crate) fn size(&self) -> Size {

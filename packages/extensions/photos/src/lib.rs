@@ -1,10 +1,13 @@
-//! The extension `photos`: asks for a thumbnail of each picture below `/photos`. Workers make the thumbnails.
+//! The extension `photos`: keeps the thumbnail of each picture below `/photos` as a sidecar.
+//!
+//! A sidecar has the rights of its picture, moves with it, and goes with it.
 
 use althing_sdk::{extension, extension::*, warn};
+use serde::Deserialize;
+use serde_json::json;
 
-const PICTURES: &str = "/photos";
-const THUMBNAILS: &str = "/processed_photos";
-/// The formats that the task `photo-thumbnails` reads.
+/// The nodes look for a tile under this name before they make one.
+const SIDECAR: &str = "thumbnail.jpg";
 const TYPES: [&str; 5] = ["image/heic", "image/heif", "image/jpeg", "image/png", "image/webp"];
 /// Some clients give each file the type `application/octet-stream`.
 const ENDINGS: [&str; 9] = ["heic", "heif", "hif", "jfif", "jpe", "jpeg", "jpg", "png", "webp"];
@@ -12,6 +15,11 @@ const ENDINGS: [&str; 9] = ["heic", "heif", "hif", "jfif", "jpe", "jpeg", "jpg",
 struct Photos {
     /// The last path that a resync has finished.
     after: Option<String>,
+}
+
+#[derive(Deserialize)]
+struct Thumbnail {
+    data_base64: String,
 }
 
 impl Extension for Photos {
@@ -23,7 +31,7 @@ impl Extension for Photos {
         match event {
             Event::Entry(Change { kind: ChangeKind::Written, path, .. }) => {
                 if let Some(picture) = client.get_entry(path).optional()?.filter(is_picture) {
-                    dispatch(client, &picture)?;
+                    keep_thumbnail(client, picture).optional()?;
                 }
             }
             Event::Resync { .. } => return self.resync(client),
@@ -34,17 +42,19 @@ impl Extension for Photos {
 }
 
 impl Photos {
-    /// The realm forgets old jobs, so only the thumbnail itself tells that a picture is done.
     fn resync(&mut self, client: &Client) -> Result<Progress> {
-        // Each picture may wait for a free job. A small page stays within the time for one event.
-        let (path, after) = (PICTURES.into(), self.after.clone());
-        let page =
-            client.send(&ops::ListEntries { path, after, recursive: true, limit: Some(8) })?;
+        // A small page stays within the time for one event.
+        let page = client.send(&ops::ListEntries {
+            path: "/photos".into(),
+            after: self.after.clone(),
+            recursive: true,
+            limit: Some(8),
+        })?;
         for picture in page.entries.into_iter().filter(is_picture) {
-            let thumbnail = format!("{THUMBNAILS}{}.jpg", &picture.path[PICTURES.len()..]);
-            let made = client.get_entry(thumbnail).optional().or_else(skip)?;
-            if made.is_none_or(|made| made.revision < picture.revision) {
-                dispatch(client, &picture)?;
+            let kept = client.send(&ops::ListSidecars { entry: picture.path.clone() })?.sidecars;
+            let is_current = |it: &ops::Sidecar| Some(it.modified_us) >= picture.modified_us;
+            if !kept.iter().any(|sidecar| sidecar.name == SIDECAR && is_current(sidecar)) {
+                keep_thumbnail(client, picture).optional()?;
             }
         }
         self.after = page.next;
@@ -55,37 +65,26 @@ impl Photos {
 fn is_picture(entry: &Entry) -> bool {
     let ending = entry.path.rsplit('.').next().unwrap_or_default().to_lowercase();
     let is_readable = |kind: &str| TYPES.contains(&kind) || ENDINGS.contains(&&*ending);
-    entry.path.starts_with(&format!("{PICTURES}/"))
-        && entry.content_type.as_deref().is_some_and(is_readable)
+    entry.content_type.as_deref().is_some_and(is_readable)
 }
 
-fn dispatch(client: &Client, picture: &Entry) -> Result<()> {
-    let folder = picture.path[PICTURES.len() + 1..].rsplit_once('/');
-    let job = client.send(&ops::DispatchJob {
-        r#type: "photo-thumbnails".into(),
-        inputs: vec![picture.path.clone()],
-        places: vec![THUMBNAILS.into()],
-        folder: folder.map(|(folder, _)| folder.into()),
-        // An event may come twice.
-        idempotency_key: Some(format!("{}-{}", picture.id, picture.revision)),
+fn keep_thumbnail(client: &Client, picture: Entry) -> Result<ops::Changed> {
+    let jpeg = match client.call("query:media.thumbnail.v1", &json!({ "path": picture.path })) {
+        Ok(Thumbnail { data_base64 }) => data_base64,
+        // The empty sidecar replaces the thumbnail of earlier content, and marks the picture as done.
+        Err(error) if matches!(error.kind(), Kind::Invalid | Kind::GuestFailed) => {
+            warn!("a picture gets no thumbnail: {}", error.message());
+            String::new()
+        }
+        Err(error) => return Err(error),
+    };
+    client.send(&ops::WriteSidecar {
+        entry: picture.path,
+        name: SIDECAR.into(),
+        data_base64: Some(jpeg),
+        if_revision: Some(picture.revision),
         ..Default::default()
-    });
-    // `althing extension remove` has cancelled the jobs of an earlier installation.
-    if let Some(job) = job.map(Some).or_else(skip)?
-        && job.state == ops::JobState::Cancelled
-    {
-        client.send(&ops::RetryJob { id: job.id })?;
-    }
-    Ok(())
-}
-
-/// A path that no job can take must not hold up the other pictures.
-fn skip<T>(error: Error) -> Result<Option<T>> {
-    if error.kind() != Kind::Invalid {
-        return Err(error);
-    }
-    warn!("a picture gets no thumbnail: {}", error.message());
-    Ok(None)
+    })
 }
 
 extension!(Photos);

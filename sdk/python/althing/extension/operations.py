@@ -177,6 +177,14 @@ class Queries:
         """Checks quorum, clocks, disk, versions, ports, certificates, images, capsules and backup. Requires the grant sys/status."""
         return self._call("query:doctor.check.v1", input)
 
+    def download_address(self, input: types.QueryDownloadAddressV1Input) -> types.QueryDownloadAddressV1Output:
+        """Makes an address that opens one file without a token, for an hour. Requires the grant sys/get at the path that the input gives (path)."""
+        return self._call("query:download.address.v1", input)
+
+    def download_zip(self, input: types.QueryDownloadZipV1Input) -> types.QueryDownloadZipV1Output:
+        """Makes an address that streams a folder or chosen files as one ZIP, for an hour. Each file requires sys/get. Requires the grant sys/list at the path that the input gives (folder)."""
+        return self._call("query:download.zip.v1", input)
+
     def events_subscribe(self, input: types.QueryEventsSubscribeV1Input | None = None) -> types.QueryEventsSubscribeV1Output:
         """Returns the next events of a topic and of the topics below it. It can wait for them. Requires the grant node/events_subscribe at the path that the input gives (topic)."""
         return self._call("query:events.subscribe.v1", input)
@@ -297,6 +305,18 @@ class Queries:
         """Lists the tools for assistants that the owner has picked and the caller's grants allow. Requires no grant."""
         return self._call("query:mcp.tools.v1", input)
 
+    def media_list(self, input: types.QueryMediaListV1Input | None = None) -> types.QueryMediaListV1Output:
+        """Lists the pictures and videos in a folder with their dates, a page at a time. Requires the grant sys/list at the path that the input gives (path)."""
+        return self._call("query:media.list.v1", input)
+
+    def media_show(self, input: types.QueryMediaShowV1Input) -> types.QueryMediaShowV1Output:
+        """Says when a picture or a video was taken, and how the node knows. Requires the grant sys/get at the path that the input gives (path)."""
+        return self._call("query:media.show.v1", input)
+
+    def media_thumbnail(self, input: types.QueryMediaThumbnailV1Input) -> types.QueryMediaThumbnailV1Output:
+        """Returns a small, upright JPEG of a picture, or of one page of a PDF. Requires the grant sys/get at the path that the input gives (path)."""
+        return self._call("query:media.thumbnail.v1", input)
+
     def member_list(self, input: types.QueryMemberListV1Input | None = None) -> types.QueryMemberListV1Output:
         """Lists the members of the realm, their status, and the open invitations. Requires the grant sys/members."""
         return self._call("query:member.list.v1", input)
@@ -392,6 +412,10 @@ class Queries:
     def session_list(self, input: types.QuerySessionListV1Input | None = None) -> types.QuerySessionListV1Output:
         """Lists the open sessions of an author, and the sequence number that opens the next one. Requires the grant sys/sessions."""
         return self._call("query:session.list.v1", input)
+
+    def share_check(self, input: types.QueryShareCheckV1Input) -> types.QueryShareCheckV1Output:
+        """Lists the files that a guest cannot open, because their position cannot be removed. It checks only files that the caller may read. Requires the grant sys/list at the path that the input gives (path)."""
+        return self._call("query:share.check.v1", input)
 
     def spoke_list(self, input: types.QuerySpokeListV1Input | None = None) -> types.QuerySpokeListV1Output:
         """Lists the spokes of this realm, and shows how this node reaches its own hub. Requires the grant sys/status."""
@@ -791,6 +815,10 @@ class Actions:
     def mcp_pick(self, input: types.ActionMcpPickV1Input | None = None) -> types.ActionMcpPickV1Output:
         """Picks the tools that the realm offers to assistants. Replaces the earlier picks. Requires the grant sys/put at /.althing/mcp/picks."""
         return self._call("action:mcp.pick.v1", input)
+
+    def media_set_date(self, input: types.ActionMediaSetDateV1Input) -> types.ActionMediaSetDateV1Output:
+        """Corrects the date of a picture or a video. The bytes of the file do not change. Requires the grant sys/get and put at the path that the input gives (path)."""
+        return self._call("action:media.set_date.v1", input)
 
     def member_draft_token(self, input: types.ActionMemberDraftTokenV1Input | None = None) -> types.ActionMemberDraftTokenV1Output:
         """Makes a join token. It becomes valid once action:member.invite.v1 has its key. Requires the grant sys/member_invite."""

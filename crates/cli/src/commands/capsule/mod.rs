@@ -16,7 +16,7 @@ pub(super) mod sink;
 mod snapshot;
 mod source;
 mod store;
-mod trash;
+pub(super) mod trash;
 pub(super) mod users;
 
 pub(super) use departure::hand_over;

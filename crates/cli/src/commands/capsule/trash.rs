@@ -106,7 +106,11 @@ fn name(id: &str) -> String {
 }
 
 /// The pages up to `limit`, as one.
-pub(crate) async fn pages(remote: &Remote, mut input: TrashListInput, limit: usize) -> Result<TrashPage> {
+pub(crate) async fn pages(
+    remote: &Remote,
+    mut input: TrashListInput,
+    limit: usize,
+) -> Result<TrashPage> {
     let mut versions = Vec::new();
     loop {
         input.limit = Some((limit - versions.len()).min(PAGE_ITEMS_MAX));

@@ -4,11 +4,13 @@ use crate::{
     capsules::{Http, HttpClients as _, alone},
     extensions::ask,
 };
-use althing_harness::Machine;
+use althing_harness::{Machine, words};
+use althing_operations::text::encode_base64;
 use althing_testing::until;
 use serde_json::{Value, json};
 
 const ROOT: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../..");
+const PHOTO: &[u8] = include_bytes!("../../capsules/media/1965.jpg");
 const DISPATCH: &str = "action:jobs.dispatch.v1";
 
 fn install(machine: &Machine, name: &str) {
@@ -94,38 +96,59 @@ async fn the_manifest_limits_open_jobs_and_remove_ends_all_but_the_entries() {
 }
 
 #[tokio::test]
-async fn photos_asks_once_for_each_picture_and_waits_at_its_limit() {
+async fn photos_keeps_a_thumbnail_with_each_picture_and_nowhere_else() {
     let machine = alone(&[]).await;
     let http = machine.http();
-    for path in
-        ["/photos/2026/B%C3%A4ume%201.JPG", "/photos/a.txt", "/photos/done.png", "/other/a.jpg"]
-    {
-        http.put(path, b"bytes").ok();
+    let sidecar = |path: &str| {
+        http.call("query:vdfs.list_sidecars.v1", json!({"entry": path}))["sidecars"][0].take()
+    };
+    let has_thumbnail = |path: &str| sidecar(path)["size"].as_u64() > Some(0);
+    for path in ["/photos/2026/B%C3%A4ume%201.JPG", "/other/a.jpg"] {
+        http.put(path, PHOTO).ok();
     }
-    http.put("/processed_photos/done.png.jpg", b"bytes").ok();
+    http.put("/photos/0-damaged.heif", b"bytes").ok();
+    http.put("/photos/0.txt", b"bytes").ok();
     install(&machine, "photos");
-    until("the old picture has a job", async || !jobs(&http, "queued").is_empty()).await;
-    let first = http.call("query:jobs.show.v1", json!({"id": 1}));
-    assert_eq!(first["inputs"], json!(["/photos/2026/Bäume 1.JPG"]), "{first}");
-    assert_eq!(first["folder"], "2026");
+    until("the old picture has one", async || has_thumbnail("/photos/2026/Bäume 1.JPG")).await;
+    http.put("/photos/new.unknown", PHOTO).ok();
+    until("the new picture has one", async || has_thumbnail("/photos/new.unknown")).await;
+    assert!(sidecar("/other/a.jpg").is_null() && sidecar("/photos/0.txt").is_null());
+    assert_eq!(http.keys("/processed_photos/"), 0);
 
-    for number in 0..32 {
-        let ending = ["png", "heif", "jfif", "HIF", "unknown"][number % 5];
-        let bytes: &[u8] = if ending == "unknown" { b"\xff\xd8\xff" } else { b"bytes" };
-        http.put(&format!("/photos/{number}.{ending}"), bytes).ok();
+    http.put("/photos/new.unknown", b"\xff\xd8\xff").ok();
+    until("the old content's is gone", async || !has_thumbnail("/photos/new.unknown")).await;
+    assert!(!http.needs("extension-photos"));
+}
+
+#[tokio::test]
+async fn the_open_thumbnails_of_a_released_version_are_reported_and_taken_over() {
+    let machine = alone(&[]).await;
+    let http = machine.http();
+    let says = |line| machine.user.says(&words(line));
+    let grant =
+        json!({"operations": ["query:vdfs.*"], "path": "/processed_photos", "reason": "To test."});
+    http.probe("photos").install(json!({"version": "0.1.0", "grants": [grant]}));
+    for name in ["open.heic", "ann/private.jpg", "destroyed.jpg", "trashed.jpg"] {
+        http.put(&format!("/photos/{name}"), b"bytes").ok();
+        http.put(&format!("/processed_photos/{name}.jpg"), PHOTO).ok();
     }
-    let audit = || http.call("query:extension.audit.v1", json!({"name": "photos"})).to_string();
-    until("photos waits", async || audit().contains("limits.jobs_max is 32")).await;
-    assert_eq!(jobs(&http, "queued").len(), 32);
-    http.remove("/photos/0.png");
-    http.call("action:jobs.cancel.v1", json!({"id": 2}));
-    until("the last picture has a job", async || jobs(&http, "queued").len() == 32).await;
+    http.put("/processed_photos/mine.jpg", PHOTO).ok();
+    http.put("/processed_photos/poster.png.jpg", &[1; 200_000]).ok();
+    says("token new ann --role household");
+    says("private add /photos/ann ann");
+    says("file rm /photos/destroyed.jpg --for-good");
+    says("file rm /processed_photos/trashed.jpg.jpg");
+    until("the owner is told", async || http.needs("extension-photos")).await;
 
-    remove(&machine, "photos");
-    assert!(jobs(&http, "queued").is_empty());
-    install(&machine, "photos");
-    until("the jobs are back", async || jobs(&http, "queued").len() == 32).await;
-    assert_eq!(jobs(&http, "cancelled").len(), 1, "no picture has a second job");
+    assert!(says("media take-over --dry-run").contains("would take over 4 thumbnails"));
+    assert_eq!(http.keys("/processed_photos/"), 5);
+    says("media take-over --yes");
+    assert_eq!(http.keys("/processed_photos/"), 2, "the results of other jobs stay");
+    let trash = http.call("query:trash.list.v1", json!({"path": "/processed_photos"}));
+    assert_eq!(trash["versions"], json!([]));
+    let tile = http.call("query:media.thumbnail.v1", json!({"path": "/photos/open.heic"}));
+    assert_eq!(tile["data_base64"], encode_base64(PHOTO));
+    until("the problem is gone", async || !http.needs("extension-photos")).await;
 }
 
 #[tokio::test]

@@ -1,9 +1,14 @@
 //! Keeps a worker for as long as there is work, and gives the worker the file and the model.
 
 use super::process::Worker;
-use crate::{Runner, limits::PAGE_WAIT_MAX, model::Model, queue::Place};
+use crate::{
+    Runner,
+    limits::PAGE_WAIT_MAX,
+    model::{EMBEDDINGS, Model, OCR},
+    queue::Place,
+};
 use althing_capsules::Capsules;
-use althing_models_wire::{PROGRAM, Request};
+use althing_models_wire::{MediaRequest, PROGRAM, Request};
 use althing_protocol::{Error, Hash, Kind, Result};
 use bytes::Bytes;
 use std::{slice, sync::Arc};
@@ -20,11 +25,12 @@ pub(crate) struct File {
     pub(crate) _place: Place,
 }
 
-/// Keeps the worker of one model.
+/// Keeps one worker.
 #[derive(Clone)]
 pub struct Keeper {
     runner: Arc<Runner>,
-    model: &'static Model,
+    /// The argument that tells the program its work.
+    work: &'static str,
     slot: Arc<Mutex<Option<WarmWorker>>>,
 }
 
@@ -45,7 +51,12 @@ struct WarmWorker {
 impl Keeper {
     /// The worker starts at the first request.
     pub fn new(runner: &Arc<Runner>, model: &'static Model) -> Self {
-        Self { runner: Arc::clone(runner), model, slot: Arc::default() }
+        Self { runner: Arc::clone(runner), work: model.name, slot: Arc::default() }
+    }
+
+    /// The same for the worker that makes thumbnails and reads dates. It loads no model.
+    pub fn for_media(runner: &Arc<Runner>) -> Self {
+        Self { runner: Arc::clone(runner), work: "media", slot: Arc::default() }
     }
 
     /// Turns come in the order of asking. So a receipt gets in between two pages of a long PDF.
@@ -60,23 +71,32 @@ impl Turn {
     /// # Errors
     /// `conflict` without the program or the model; `unavailable` when the worker ends.
     pub async fn embed(&mut self, text: Bytes) -> Result<Bytes> {
-        self.with_worker(async |kept, Keeper { runner, model, .. }| {
-            kept.load(&runner.capsules, model).await?;
+        self.with_worker(async |kept, Keeper { runner, .. }| {
+            kept.load(&runner.capsules, &EMBEDDINGS).await?;
             kept.worker.ask(Request::Embed, &[text]).await
         })
         .await
     }
 
+    /// The result of `request` for `file`, as JSON.
+    ///
+    /// # Errors
+    /// `invalid` if the file is at fault; `conflict` without the program; `unavailable` when the worker ends.
+    pub async fn decode(&mut self, request: MediaRequest, file: Bytes) -> Result<Bytes> {
+        self.with_worker(async |kept, _| kept.worker.ask(Request::Media(request), &[file]).await)
+            .await
+    }
+
     pub(crate) async fn read(&mut self, file: Arc<File>, request: Request) -> Result<Bytes> {
-        self.with_worker(async |kept, Keeper { runner, model, .. }| {
+        self.with_worker(async |kept, Keeper { runner, .. }| {
             let Request::Page { with_model, .. } = request else { return kept.open(&file).await };
             if kept.open != Some(file.hash) {
                 kept.open(&file).await?;
             }
             if with_model {
-                kept.load(&runner.capsules, model).await?;
+                kept.load(&runner.capsules, &OCR).await?;
             }
-            let named = |it: Error| if it.kind == Kind::Conflict { model.missing() } else { it };
+            let named = |it: Error| if it.kind == Kind::Conflict { OCR.missing() } else { it };
             kept.worker.ask(request, &[]).await.map_err(named)
         })
         .await
@@ -91,8 +111,8 @@ impl Turn {
             let mut kept = match self.slot.take_if(|kept| kept.worker.is_alive()) {
                 Some(kept) => WarmWorker { timer: JoinSet::new(), ..kept },
                 None => {
-                    let Keeper { runner, model, .. } = &self.keeper;
-                    let worker = Worker::start(&runner.program, model.name).await?;
+                    let Keeper { runner, work, .. } = &self.keeper;
+                    let worker = Worker::start(&runner.program, work).await?;
                     WarmWorker { worker, open: None, has_model: false, timer: JoinSet::new() }
                 }
             };

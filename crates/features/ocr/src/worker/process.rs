@@ -1,7 +1,10 @@
 //! One worker: sends requests, and says why the worker ended.
 
 use super::Program;
-use crate::limits::{OUTPUT_BYTES_MAX, WORKER_BYTES_MAX};
+use crate::{
+    limits::{OUTPUT_BYTES_MAX, WORKER_BYTES_MAX},
+    model,
+};
 use althing_models_wire::{Failure, PROGRAM, Request};
 use althing_protocol::{Error, Result};
 use bytes::Bytes;
@@ -27,10 +30,12 @@ pub(super) struct Worker {
 }
 
 impl Worker {
-    /// `model` is the name of the model that the worker will load.
-    pub(super) async fn start(program: &Program, model: &str) -> Result<Self> {
+    /// `work` is the program's argument: the name of the model that the worker will load, or `media`.
+    pub(super) async fn start(program: &Program, work: &str) -> Result<Self> {
+        // The install of any model brings the program.
+        let model = model::named(work).unwrap_or(&model::OCR).name;
         let mut child =
-            program.start(model).await.map_err(|fault| program.refusal(&fault, model))?;
+            program.start(work).await.map_err(|fault| program.refusal(&fault, model))?;
         let pipes = child.stdin.take().zip(child.stdout.take());
         let (input, output) = pipes.ok_or_else(|| Error::internal("worker: has no pipes"))?;
         Ok(Self { child, input, output })

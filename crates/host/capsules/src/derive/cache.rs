@@ -28,6 +28,7 @@ use std::{
 };
 use tempfile::TempPath;
 use tokio::sync::watch;
+use uuid::Uuid;
 
 const PACKING: Packing = Packing::plainly(Encryption::Aes256Gcm);
 /// Pieces of a chain that one block takes, if they are there at once.
@@ -46,6 +47,8 @@ pub(crate) struct Cache {
 }
 
 struct Run {
+    /// The capsule from which the result was first made.
+    source: Uuid,
     file: OnceLock<TempPath>,
     progress: watch::Sender<Progress>,
     cost: AtomicU64,
@@ -94,7 +97,7 @@ impl Cache {
     }
 
     /// The entry of a result, and whether the entry is new. The caller must fill a new entry.
-    pub(super) fn open(self: &Arc<Self>, result: Hash) -> (Entry, bool) {
+    pub(super) fn open(self: &Arc<Self>, result: Hash, source: Uuid) -> (Entry, bool) {
         if self.runs.lock().len() >= CACHED_RESULTS_MAX {
             self.evict();
         }
@@ -103,10 +106,26 @@ impl Cache {
         let is_new = known.is_none();
         let run = known.unwrap_or_else(|| {
             let (progress, cache_bytes) = (watch::Sender::default(), Arc::clone(&self.bytes));
-            Arc::new(Run { file: OnceLock::new(), progress, cost: AtomicU64::new(0), cache_bytes })
+            Arc::new(Run {
+                source,
+                file: OnceLock::new(),
+                progress,
+                cost: AtomicU64::new(0),
+                cache_bytes,
+            })
         });
         runs.insert(result, (Instant::now(), Arc::clone(&run)));
         (Entry { cache: Arc::clone(self), result, run }, is_new)
+    }
+
+    /// Drops the results whose source `is_gone`. Blocks.
+    pub(super) fn prune(&self, is_gone: impl Fn(Uuid) -> bool) {
+        let sources =
+            Vec::from_iter(self.runs.lock().iter().map(|(result, (_, run))| (*result, run.source)));
+        for (result, _) in sources.into_iter().filter(|(_, source)| is_gone(*source)) {
+            // The file is deleted outside the lock.
+            let _pruned = self.runs.lock().remove(&result);
+        }
     }
 
     /// Drops the idle run that was used least recently. False if all runs are in use.

@@ -166,8 +166,7 @@ impl Results {
 }
 
 /// Deletes the measures of results that no capsule has any more.
-pub(crate) async fn prune_measures(records: &Arc<Records>) -> Result<()> {
-    records.catch_up(Freshness::Local).await?;
+pub(super) async fn prune_measures(records: &Arc<Records>) -> Result<()> {
     let unused = records.inspect(Freshness::Local, |records, view| {
         let all = kv::below(view, RESULTS)?.into_iter();
         let mut unused: HashSet<_> = all.map(|(name, _)| format!("{RESULTS}{name}")).collect();

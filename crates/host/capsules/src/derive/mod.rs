@@ -1,18 +1,22 @@
-//! The results of `on-read` transforms: where they are computed, and how often.
+//! What is derived from capsules, like the results of `on-read` transforms: where it is computed, and how often.
 //!
 //! ```text
 //!   chains   compiles the transforms of a policy, and bounds their runs
 //!   cache    lets one run serve many readers
 //!   measure  size and ETag of a result, kept in the realm
+//!   facts    what other features have read from a capsule, kept in the realm
+//!   product  what other features have made of a capsule, kept in the cache
 //! ```
 
 mod cache;
 mod chains;
+mod facts;
 mod measure;
+mod product;
 
 pub(crate) use chains::Chains;
 pub use measure::Measure;
-pub(crate) use measure::{Measured, prune_measures};
+pub(crate) use measure::Measured;
 
 use crate::{
     Body, Found, WHOLE,
@@ -24,7 +28,7 @@ use crate::{
     wire::{Line, Request},
 };
 use althing_protocol::{Error, Hash, Kind, Result};
-use althing_realm::{Freshness, View};
+use althing_realm::{Freshness, View, blocking_with};
 use althing_transforms::Trigger;
 use cache::Cache;
 use futures::{FutureExt, StreamExt, TryStreamExt, stream};
@@ -66,6 +70,21 @@ impl Results {
             }
         }
         Ok(self.derive(found, result, range))
+    }
+
+    /// Deletes everything that was derived from destroyed capsules.
+    pub(crate) async fn prune(self: &Arc<Self>) -> Result<()> {
+        self.records.catch_up(Freshness::Local).await?;
+        let pruned = blocking_with(self, |this| {
+            this.cache.prune(|source| !this.records.index().knows(source));
+            Ok(())
+        });
+        pruned.await?;
+        if self.records.realm.leads() {
+            measure::prune_measures(&self.records).await?;
+            facts::prune_facts(&self.records).await?;
+        }
+        Ok(())
     }
 
     /// The members that have a copy or a shard of each chunk of `found`, those that answer first.
@@ -122,7 +141,7 @@ impl Results {
         if is_direct || !self.cache.takes(found.size().unwrap_or(found.record.size())) {
             return self.compute(found, range);
         }
-        let (entry, is_new) = self.cache.open(result);
+        let (entry, is_new) = self.cache.open(result, found.record.details.id);
         if is_new {
             drop(self.records.tasks.spawn(entry.clone().fill(self.compute(found, WHOLE)).map(Ok)));
         } else {

@@ -27,6 +27,9 @@ use uuid::Uuid;
 
 const FOLLOWER: Follower = Follower { entries_max: 1_024, bytes_max: 4 << 20 };
 
+/// Paths that wait in [`Index::written`].
+const WRITTEN_MAX: usize = 16_384;
+
 pub(crate) type Path = Arc<str>;
 
 #[derive(Default)]
@@ -41,6 +44,8 @@ pub(crate) struct Index {
     transforming: BTreeSet<Path>,
     /// Capsules whose results may have no measure yet. Only the leader works on them.
     pub(crate) to_measure: BTreeSet<Path>,
+    /// See [`Capsules::take_written`](crate::Capsules::take_written).
+    pub(crate) written: Option<Vec<String>>,
     /// The held capsules, by their ids.
     holds: HashMap<Hash, (Uuid, Name)>,
     /// The count of changes of holds that `holds` includes.
@@ -76,11 +81,19 @@ impl Index {
         }
         // A record under a lost key is left out here. A read of its path names the key.
         if let Some(Ok(Some(record))) = value.map(|value| Record::open(keys, key, value)) {
+            self.note_written(path);
             let path = Path::from(path);
             self.totals = (self.totals.0 + weight, self.totals.1 + weight * record.size());
             self.census.add(Name { path: Arc::clone(&path), place: Place::Path }, &record);
             self.to_measure.extend(self.is_transformed(&path).then_some(path));
             self.paths.set(key, Some((record.details.id, record.size())));
+        }
+    }
+
+    fn note_written(&mut self, path: &str) {
+        self.written.take_if(|written| written.len() >= WRITTEN_MAX);
+        if let Some(written) = self.written.as_mut().filter(|_| !path::is_reserved(path)) {
+            written.push(path.to_owned());
         }
     }
 
@@ -138,6 +151,11 @@ impl Index {
 
     fn is_transformed(&self, path: &str) -> bool {
         path::has_policy(path) && path::prefixes(path).any(|it| self.transforming.contains(it))
+    }
+
+    /// Whether the capsule has a path, a hold or a place in the trash.
+    pub(crate) fn knows(&self, id: Uuid) -> bool {
+        self.census.names(id).next().is_some()
     }
 
     pub(crate) fn paths_of(&self, id: Uuid) -> Vec<Path> {

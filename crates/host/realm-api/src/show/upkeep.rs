@@ -5,11 +5,14 @@ use althing_realm::LogEntry;
 use prost::Message;
 
 /// Machines write measurements below these prefixes every few seconds. Readings have lists and charts of their own. The
-/// sizes of transformed capsules and the progress of extensions stand in their lists.
-const MEASURED: [&[u8]; 5] = [
+/// sizes of transformed capsules, the dates of photos and the progress of extensions stand in their lists. The record of
+/// roles only repeats earlier entries.
+const MEASURED: [&[u8]; 7] = [
     b"/readings/",
     b"/readings-history/",
     b"/.althing/nodes/results/",
+    b"/.althing/nodes/facts/",
+    b"/.althing/nodes/role-joins",
     b"/.althing/nodes/extensions/",
     b"/.althing/nodes/mqtt/",
 ];

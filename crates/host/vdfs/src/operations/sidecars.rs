@@ -93,16 +93,20 @@ fn all(
     Ok(all)
 }
 
-async fn of_entry(tree: &Tree, context: &Context, entry: &str) -> Result<Vec<(Sidecar, Found)>> {
-    let (place, context) = (tree.place(context, entry, &[]).await?, context.clone());
-    tree.inspect(&place, context.read, move |capsules, view, entry| {
-        all(capsules, view, &context, &entry)
-    })
-    .await
+impl Tree {
+    /// The sidecars of `entry`, each with its capsule. The caller needs `sys/get`.
+    pub async fn sidecars(&self, context: &Context, entry: &str) -> Result<Vec<(Sidecar, Found)>> {
+        let place = self.place(context, entry, &[]).await?;
+        let context = context.clone();
+        self.inspect(&place, context.read, move |capsules, view, entry| {
+            all(capsules, view, &context, &entry)
+        })
+        .await
+    }
 }
 
 async fn list(tree: Arc<Tree>, context: Context, input: EntryInput) -> Result<Sidecars> {
-    let all = of_entry(&tree, &context, &input.entry).await?;
+    let all = tree.sidecars(&context, &input.entry).await?;
     Ok(Sidecars { sidecars: all.into_iter().map(|(sidecar, _)| sidecar).collect() })
 }
 
@@ -125,7 +129,7 @@ pub struct ReadInput {
 
 async fn read(tree: Arc<Tree>, context: Context, input: ReadInput) -> Result<Piece> {
     let ReadInput { entry, name, writer: wanted, offset, length } = input;
-    let mut named = of_entry(&tree, &context, &entry).await?;
+    let mut named = tree.sidecars(&context, &entry).await?;
     named.retain(|(sidecar, _)| sidecar.name == name);
     let wanted = wanted.map_or_else(|| writer(tree.capsules.realm(), &context.caller.key), Ok)?;
     let Some((_, found)) = named.iter().find(|(sidecar, _)| sidecar.writer == wanted) else {

@@ -30,7 +30,7 @@ pub(super) fn operations(tree: &Arc<Tree>) -> Vec<Operation> {
             "Sets and removes fields in one namespace of an entry's metadata.",
             on_sys("get and put", "entry"),
             by_place,
-            with(tree, update),
+            with(tree, Tree::update_metadata),
         )
         .example(
             json!({"entry": "/receipts/new.eml", "namespace": "tax", "fields": {"year": 2026}}),
@@ -138,16 +138,23 @@ impl UpdateInput {
     }
 }
 
-async fn update(tree: Arc<Tree>, context: Context, input: UpdateInput) -> Result<Changed> {
-    let place = tree.place(&context, &input.entry, &["put"]).await?;
-    let prepare = || async {
-        let mut entry = tree.inspect(&place, Linearizable, |_, _, entry| Ok(entry)).await?;
-        entry.check_revision(input.if_revision)?;
-        input.apply(&mut entry.head.metadata);
-        let head = entry.head.write(&tree.capsules, &entry.path).await?;
-        Ok((entry.guard().and(head), (entry.head.id, entry.path)))
-    };
-    tree.change(&context, prepare).await.map(Changed::from)
+impl Tree {
+    /// Sets and removes fields in the name of the caller, who needs `sys/get` and `sys/put`.
+    pub async fn update_metadata(
+        self: Arc<Self>,
+        context: Context,
+        input: UpdateInput,
+    ) -> Result<Changed> {
+        let place = self.place(&context, &input.entry, &["put"]).await?;
+        let prepare = || async {
+            let mut entry = self.inspect(&place, Linearizable, |_, _, entry| Ok(entry)).await?;
+            entry.check_revision(input.if_revision)?;
+            input.apply(&mut entry.head.metadata);
+            let head = entry.head.write(&self.capsules, &entry.path).await?;
+            Ok((entry.guard().and(head), (entry.head.id, entry.path)))
+        };
+        self.change(&context, prepare).await.map(Changed::from)
+    }
 }
 
 /// An entry, and its new path.

@@ -10,7 +10,7 @@ use super::{known::each_record, surplus::Surplus};
 use crate::{
     Options,
     chunk::Link,
-    derive::prune_measures,
+    derive::Results,
     record::Record,
     records::Records,
     store::{Part, Placement, Store},
@@ -47,6 +47,7 @@ pub(crate) struct Collector {
     records: Arc<Records>,
     store: Arc<Store>,
     trash: Arc<Trash>,
+    results: Arc<Results>,
     surplus: Arc<Surplus>,
     snapshot_dirs: Vec<PathBuf>,
     /// One collection runs on a node at a time.
@@ -56,11 +57,25 @@ pub(crate) struct Collector {
 }
 
 impl Collector {
-    pub(super) fn new(surplus: Arc<Surplus>, trash: Arc<Trash>, options: &Options) -> Arc<Self> {
+    pub(super) fn new(
+        surplus: Arc<Surplus>,
+        trash: Arc<Trash>,
+        results: Arc<Results>,
+        options: &Options,
+    ) -> Arc<Self> {
         let (records, store) = (surplus.records.clone(), surplus.store.clone());
         let snapshot_dirs = options.snapshot_dirs.clone();
         let (collecting, making_room) = Default::default();
-        Arc::new(Self { records, store, trash, surplus, snapshot_dirs, collecting, making_room })
+        Arc::new(Self {
+            records,
+            store,
+            trash,
+            results,
+            surplus,
+            snapshot_dirs,
+            collecting,
+            making_room,
+        })
     }
 
     pub(crate) async fn collect(self: &Arc<Self>) -> Result<Collected> {
@@ -100,9 +115,7 @@ impl Collector {
                 collected.held_bytes += if unrecorded.contains(&name) { bytes } else { 0 };
             }
         }
-        if self.records.realm.leads() {
-            prune_measures(&self.records).await?;
-        }
+        self.results.prune().await?;
         Ok(collected)
     }
 

@@ -1,0 +1,12 @@
+//! Thumbnails and dates, through a real node and its worker.
+
+mod dates;
+mod thumbnails;
+
+/// Taken on 12 June 1965, at 14:00.
+const PHOTO: &[u8] = include_bytes!("1965.jpg");
+/// Has no date.
+const UNDATED: &[u8] =
+    include_bytes!("../../../../../packages/tasks/photo-thumbnails/tests/pictures/palette.png");
+/// Taken on 5 March 2021, at 18:30.
+const HEIC: &[u8] = include_bytes!("2021.heic");

@@ -1,0 +1,111 @@
+//! A thumbnail belongs to its picture.
+
+use super::{HEIC, PHOTO, UNDATED};
+use althing_harness::House;
+use serde_json::json;
+use std::fs;
+
+fn cached_bytes(house: &House) -> u64 {
+    let status = house.json("ops call query:capsule.status.v1");
+    status["members"][0]["answer"]["cache_bytes"].as_u64().unwrap_or_else(|| panic!("{status}"))
+}
+
+#[test]
+fn a_thumbnail_has_the_rights_of_its_picture_and_moves_with_it() {
+    let house = House::new();
+    house.says("token new ann --role household --out ann.token");
+    house.says("token new ben --role household --out ben.token");
+    house.says("token new gran --role guest --prefix /photos --out gran.token");
+    house.says("private add /home/ann ann");
+    house.put("/photos/a.heic", HEIC);
+    let tile = house.bytes("--token-file gran.token media thumbnail /photos/a.heic");
+    assert_eq!(image::load_from_memory(&tile).unwrap().width(), 96);
+
+    house.says("--token-file ann.token file mv /photos/a.heic /home/ann/");
+    assert_eq!(house.bytes("--token-file ann.token media thumbnail /home/ann/a.heic"), tile);
+    for other in ["ben", "gran"] {
+        let command = format!("--token-file {other}.token media thumbnail");
+        house.ends(&format!("{command} /photos/a.heic"), 3, "does not exist");
+        house.ends(&format!("{command} /home/ann/a.heic"), 4, "sys/get");
+    }
+}
+
+#[test]
+fn thumbnail_and_date_last_in_the_trash_and_go_when_the_picture_is_destroyed() {
+    let house = House::new();
+    let facts =
+        || house.json("kv list /.althing/nodes/facts/ --all")["items"].as_array().unwrap().len();
+    house.put("/a.jpg", PHOTO);
+    house.soon("media date /a.jpg", "the camera");
+    let tile = house.json("media thumbnail /a.jpg");
+    let input =
+        json!({"path": "/a.jpg", "deleted": house.json("media date /a.jpg")["capsule"]["id"]});
+    let of_trash = format!("ops call query:media.thumbnail.v1 '{input}'");
+
+    house.says("file rm /a.jpg");
+    house.says("file gc");
+    assert!(cached_bytes(&house) > 0 && facts() == 1);
+    assert_eq!(house.json(&of_trash), tile);
+
+    house.says("file empty-trash / --yes");
+    house.ends(&of_trash, 3, "/a.jpg");
+    house.says("file gc");
+    assert_eq!((cached_bytes(&house), facts()), (0, 0));
+}
+
+#[test]
+fn a_sidecar_is_the_tile_only_until_the_content_changes() {
+    let house = House::new();
+    fs::write(house.user.path("poster"), PHOTO).unwrap();
+    house.put("/older.mp4", "older");
+    for replace in ["file put poster /b.mp4", "file cp /older.mp4 /b.mp4"] {
+        house.put("/a.mp4", "frames");
+        house.says("sidecar put /a.mp4 thumbnail.jpg @poster");
+        house.says("file mv /a.mp4 /b.mp4 --replace");
+        assert_eq!(house.bytes("media thumbnail /b.mp4"), PHOTO);
+        house.says(replace);
+        house.ends("media thumbnail /b.mp4", 2, "is a video");
+    }
+}
+
+#[test]
+fn a_thumbnail_shows_only_what_the_transforms_let_through() {
+    let house = House::new();
+    house.put("/photos/a.jpg", PHOTO);
+    fs::write(house.user.path("tile"), house.bytes("media thumbnail /photos/a.jpg")).unwrap();
+    house.says("sidecar put /photos/a.jpg thumbnail.jpg @tile");
+    house.take("target/transforms/gzip.wasm", "gzip.wasm");
+    house.user.write("p.yaml", "transform: [{name: hide, image: gzip.wasm, trigger: on-read}]");
+    house.says("policy set /photos p.yaml");
+    house.ends("media thumbnail /photos/a.jpg", 2, "is not a JPEG");
+}
+
+#[test]
+fn a_bad_file_is_named_and_stays_downloadable() {
+    // Without a cache, each thumbnail goes straight to its reader.
+    let house = House::configured("[capsules]\ncache_bytes = 0\n");
+    let mut huge = PHOTO.to_vec();
+    let frame = huge.windows(2).rposition(|marker| marker == b"\xff\xc0").unwrap();
+    huge[frame + 5..frame + 9].fill(0x3f);
+    for (bytes, reason) in [
+        (&PHOTO[..PHOTO.len() / 2], "truncated"),
+        (&huge, "16191 x 16191 pixels"),
+        (b"<svg onload='alert(1)'/>", "is not a JPEG"),
+        (b"", "is empty"),
+    ] {
+        house.put("/a.jpg", bytes);
+        house.ends("media thumbnail /a.jpg", 2, reason);
+        assert_eq!(house.bytes("file get /a.jpg -"), bytes);
+    }
+    house.put("/a.jpg", UNDATED);
+    assert!(image::load_from_memory(&house.bytes("media thumbnail /a.jpg")).is_ok());
+}
+
+#[test]
+fn a_pdf_shows_page_by_page() {
+    let house = House::new();
+    house.put("/a.pdf", althing_receipt_samples::sample(1, 1).unwrap().bytes);
+    let page = house.bytes("media thumbnail /a.pdf --large --page 1");
+    assert_eq!(image::load_from_memory(&page).unwrap().height(), 1_600);
+    house.ends("media thumbnail /a.pdf --page 9", 2, "has no page 9");
+}

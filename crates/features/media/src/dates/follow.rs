@@ -1,0 +1,141 @@
+//! The leader's loop. It goes through all files once, and takes new files in between, so that they need not wait.
+
+use super::{read::Unread, takeout};
+use crate::{Media, decoder::Member};
+use althing_capsules::Change;
+use althing_context::note_error;
+use althing_protocol::{Kind, Result};
+use althing_realm::Freshness;
+use std::{collections::BTreeSet, mem, time::Duration};
+use tokio::time::{Instant, sleep};
+
+/// Files whose dates share one entry of the log.
+const BATCH_FILES: usize = 64;
+/// Files that are checked when a JSON file comes after its photo.
+const NAMESAKES_MAX: usize = 16;
+const IDLE_PAUSE: Duration = Duration::from_secs(1);
+const DECODER_PAUSE: Duration = Duration::from_secs(5);
+/// A file that could not be read gets another try in a new scan. The pause doubles with each such scan.
+const RESCAN_PAUSE_MIN: Duration = Duration::from_secs(10);
+const RESCAN_PAUSE_MAX: Duration = Duration::from_secs(3_600);
+
+pub(crate) async fn follow(media: &Media) {
+    let mut reader = Reader {
+        media,
+        scan_from: Some(String::new()),
+        has_missed_files: false,
+        scanned_at: Instant::now(),
+        rescan_pause: RESCAN_PAUSE_MIN,
+    };
+    loop {
+        let begun = Instant::now();
+        match reader.round().await {
+            // Half of the time belongs to other work.
+            Ok(()) if reader.scan_from.is_some() => sleep(begun.elapsed().min(IDLE_PAUSE)).await,
+            Ok(()) => sleep(IDLE_PAUSE).await,
+            Err(error) => {
+                note_error(&error);
+                reader.has_missed_files = true;
+                sleep(RESCAN_PAUSE_MIN).await;
+            }
+        }
+    }
+}
+
+struct Reader<'a> {
+    media: &'a Media,
+    /// Where the scan goes on. None between two scans.
+    scan_from: Option<String>,
+    /// Whether another scan is needed.
+    has_missed_files: bool,
+    scanned_at: Instant,
+    rescan_pause: Duration,
+}
+
+impl Reader<'_> {
+    async fn round(&mut self) -> Result<()> {
+        match self.media.capsules.take_written().await? {
+            Some(written) => {
+                for paths in written.chunks(BATCH_FILES) {
+                    let paths = self.with_photos_of_json_files(paths.into()).await?;
+                    self.read(paths).await?;
+                }
+            }
+            None => self.scan_from = Some(String::new()),
+        }
+        if let Some(start) = self.scan_from.clone() {
+            return self.scan(start).await;
+        }
+        if self.scanned_at.elapsed() >= self.rescan_pause {
+            if mem::take(&mut self.has_missed_files) {
+                self.scan_from = Some(String::new());
+                self.rescan_pause = RESCAN_PAUSE_MAX.min(self.rescan_pause * 2);
+            } else {
+                self.rescan_pause = RESCAN_PAUSE_MIN;
+            }
+        }
+        Ok(())
+    }
+
+    async fn scan(&mut self, start: String) -> Result<()> {
+        let paths = self.media.capsules.inspect(Freshness::Local, move |capsules, _| {
+            Ok(capsules.paths_from(&start, BATCH_FILES))
+        });
+        let paths = paths.await?;
+        self.scan_from = paths.last().map(|last| format!("{last}\0"));
+        self.scanned_at = Instant::now();
+        self.read(paths).await
+    }
+
+    async fn with_photos_of_json_files(&self, paths: Vec<String>) -> Result<Vec<String>> {
+        let all = self.media.capsules.inspect(Freshness::Local, move |capsules, _| {
+            let mut all = BTreeSet::new();
+            for prefix in paths.iter().filter_map(|path| takeout::photo_prefix(path)) {
+                let next = capsules.paths_from(prefix, NAMESAKES_MAX);
+                all.extend(next.into_iter().take_while(|path| path.starts_with(prefix)));
+            }
+            all.extend(paths);
+            Ok(Vec::from_iter(all))
+        });
+        all.await
+    }
+
+    async fn read(&mut self, paths: Vec<String>) -> Result<()> {
+        let Media { capsules, node, .. } = self.media;
+        let node = node.as_caller(Freshness::Local);
+        let unread = capsules.inspect(Freshness::Local, move |capsules, view| {
+            let unread =
+                paths.iter().filter_map(|path| Unread::at(capsules, view, &node, path).transpose());
+            Ok(Vec::from_iter(unread))
+        });
+        for files in unread.await?.chunks(BATCH_FILES) {
+            let member = self.wait_for_decoder().await;
+            let mut change = Change::default();
+            for file in files {
+                let noted = match file {
+                    Ok(file) => file.read(self.media, member).await,
+                    Err(error) => Err(error.clone()),
+                };
+                // A file whose keeper is away must not hold up the others.
+                match noted.inspect_err(note_error) {
+                    Ok(noted) => change = change.and(noted),
+                    Err(_) => self.has_missed_files = true,
+                }
+            }
+            capsules.commit_as_node(change).await?;
+        }
+        Ok(())
+    }
+
+    async fn wait_for_decoder(&self) -> Member {
+        loop {
+            match self.media.decoder.choose().await {
+                Ok(member) => return member,
+                // A house may do without the second program. Its files then show as pending.
+                Err(error) if error.kind == Kind::Conflict => {}
+                Err(error) => note_error(&error),
+            }
+            sleep(DECODER_PAUSE).await;
+        }
+    }
+}

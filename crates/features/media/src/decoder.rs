@@ -1,0 +1,80 @@
+//! Hands a file to a worker of `althing-models`, on this node or on another member.
+//!
+//! A question between members is a [`MediaRequest`] as JSON, a zero, and the file.
+
+use althing_models_wire::MediaRequest;
+use althing_ocr::{
+    Keeper, Runner,
+    elsewhere::{Others, decode, encode},
+    limits::SENT_BYTES_MAX,
+    model::OCR,
+};
+use althing_protocol::{Error, Result};
+use althing_realm::PeerService;
+use bytes::Bytes;
+use futures::future::BoxFuture;
+use serde::de::DeserializeOwned;
+use std::{sync::Arc, time::Duration};
+
+const DECODERS: Others = Others {
+    topic: "media",
+    lack: "no node reads pictures; run `althing config set ai.run_models true` on one",
+};
+const ANSWER_WAIT: Duration = Duration::from_secs(120);
+
+pub(crate) struct Decoder {
+    runner: Arc<Runner>,
+    keeper: Keeper,
+}
+
+/// The id of a member that has the program.
+#[derive(Clone, Copy)]
+pub(crate) struct Member(u64);
+
+impl Decoder {
+    pub(crate) fn start(runner: &Arc<Runner>) -> Arc<Self> {
+        let decoder =
+            Arc::new(Self { runner: Arc::clone(runner), keeper: Keeper::for_media(runner) });
+        runner.capsules.realm().offer_service(DECODERS.topic, Arc::<Self>::downgrade(&decoder));
+        decoder
+    }
+
+    /// Call this before reading the file, so that a house without the program reads nothing.
+    pub(crate) async fn choose(&self) -> Result<Member> {
+        self.runner.choose(&DECODERS, OCR.name).await.map(Member)
+    }
+
+    /// `invalid` means that the file is at fault, and that another try would not help.
+    pub(crate) async fn ask<T: DeserializeOwned>(
+        &self,
+        Member(member): Member,
+        request: MediaRequest,
+        file: Bytes,
+    ) -> Result<T> {
+        let realm = self.runner.capsules.realm();
+        if member == realm.me() {
+            return decode(&self.keeper.turn().await.decode(request, file).await?);
+        }
+        if file.len() > SENT_BYTES_MAX {
+            return Err(Error::invalid(format!(
+                "has more than {} MiB, and this node does not run althing-models; use a node that does",
+                SENT_BYTES_MAX >> 20
+            )));
+        }
+        let question = [&encode(&request)?[..], &[0], &file].concat();
+        DECODERS.ask(realm, member, question.into(), ANSWER_WAIT).await
+    }
+}
+
+impl PeerService for Decoder {
+    fn answer(self: Arc<Self>, question: Bytes) -> BoxFuture<'static, Result<Bytes>> {
+        Box::pin(async move {
+            let Some(end) = question.iter().position(|byte| *byte == 0) else {
+                return self.runner.offer(&OCR).await;
+            };
+            self.runner.check_offered()?;
+            let request = decode(&question[..end])?;
+            self.keeper.turn().await.decode(request, question.slice(end + 1..)).await
+        })
+    }
+}

@@ -1,0 +1,69 @@
+//! Which files count as pictures and videos.
+
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+const PICTURES: [&str; 14] = [
+    "avif", "bmp", "gif", "heic", "heif", "hif", "jfif", "jpe", "jpeg", "jpg", "png", "tif",
+    "tiff", "webp",
+];
+const VIDEOS: [&str; 11] =
+    ["3gp", "avi", "m2ts", "m4v", "mkv", "mov", "mp4", "mpeg", "mpg", "ogv", "webm"];
+const RAW: [&str; 11] =
+    ["arw", "cr2", "cr3", "dng", "nef", "nrw", "orf", "pef", "raf", "rw2", "srw"];
+
+/// The kind of a file in a timeline.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "kebab-case")]
+pub enum MediaKind {
+    /// A raster picture.
+    Picture,
+    /// A video.
+    Video,
+    /// The raw file of a camera.
+    Raw,
+}
+
+impl MediaKind {
+    /// The ending comes first, because some clients give each file the type `application/octet-stream`.
+    pub(crate) fn of(path: &str, content_type: &str) -> Option<Self> {
+        Self::of_name(path).or_else(|| {
+            let essence = content_type.split(';').next()?.trim().to_lowercase();
+            match essence.split_once('/')? {
+                ("video", "quicktime") => Some(Self::Video),
+                ("image" | "video", format) => Self::of_ending(format),
+                _ => None,
+            }
+        })
+    }
+
+    /// The kind that the ending of a name stands for, in any letter case.
+    pub fn of_name(name: &str) -> Option<Self> {
+        Self::of_ending(&name.rsplit_once('.')?.1.to_lowercase())
+    }
+
+    fn of_ending(ending: &str) -> Option<Self> {
+        let kinds = [(Self::Picture, &PICTURES[..]), (Self::Video, &VIDEOS), (Self::Raw, &RAW)];
+        kinds.into_iter().find(|(_, endings)| endings.contains(&ending)).map(|(kind, _)| kind)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_ending_or_else_the_type_decides() {
+        for (path, content_type, kind) in [
+            ("/a.HEIC", "application/octet-stream", Some(MediaKind::Picture)),
+            ("/scan", "image/JPEG; q=1", Some(MediaKind::Picture)),
+            ("/a.dng", "image/tiff", Some(MediaKind::Raw)),
+            ("/clip", "video/quicktime", Some(MediaKind::Video)),
+            ("/a.svg", "image/svg+xml", None),
+            ("/code.ts", "video/vnd.dlna.mpeg-tts", None),
+            ("/a.jpg/notes", "text/plain", None),
+        ] {
+            assert_eq!(MediaKind::of(path, content_type), kind, "{path}");
+        }
+    }
+}

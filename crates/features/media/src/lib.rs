@@ -1,0 +1,69 @@
+//! Pictures and videos: their thumbnails, and the time at which they were taken.
+//!
+//! ```text
+//!   operations ─> thumbnails ─> a sidecar, or the cache of the capsules ─┐
+//!        └──────> timeline ─> item: chooses among the dates of a file    ├─> decoder ─> althing-models, on any member
+//!   the leader:   dates/ ─> the facts of each capsule ───────────────────┘
+//! ```
+//!
+//! The node parses no picture itself. Does not know: tokens, HTTP, extensions, the format of any file.
+
+pub mod api;
+mod dates;
+mod decoder;
+mod item;
+mod kind;
+mod operations;
+mod period;
+mod thumbnails;
+mod timeline;
+
+pub use kind::MediaKind;
+pub use period::Period;
+pub use thumbnails::SIDECAR;
+
+use althing_capsules::Capsules;
+use althing_context::{Feature, NodeContext, RunningNode};
+use althing_ocr::Runner;
+use althing_operations::Operation;
+use althing_vdfs::Tree;
+use decoder::Decoder;
+use std::sync::{Arc, Weak};
+
+/// The pictures and videos of a realm, on one node.
+pub struct Media {
+    node: NodeContext,
+    capsules: Arc<Capsules>,
+    tree: Arc<Tree>,
+    decoder: Arc<Decoder>,
+    thumbnails: thumbnails::Queue,
+}
+
+impl Media {
+    /// Opens the peer service at which other members ask this node. A worker starts at the first picture.
+    pub fn new(node: NodeContext, tree: &Arc<Tree>, runner: &Arc<Runner>) -> Arc<Self> {
+        Arc::new(Self {
+            node,
+            capsules: Arc::clone(&runner.capsules),
+            tree: Arc::clone(tree),
+            decoder: Decoder::start(runner),
+            thumbnails: thumbnails::Queue::new(),
+        })
+    }
+}
+
+impl Feature for Media {
+    fn name(&self) -> &'static str {
+        "pictures and videos"
+    }
+
+    fn operations(self: Arc<Self>) -> Vec<Operation> {
+        operations::all(&self)
+    }
+
+    fn start(self: Arc<Self>, _: Weak<dyn RunningNode>) {
+        self.node.clone().spawn("reading dates", async move {
+            self.node.while_leader(|| dates::follow(&self)).await;
+        });
+    }
+}

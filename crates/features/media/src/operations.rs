@@ -1,0 +1,51 @@
+//! The operations of this feature, and their grants.
+
+use crate::{
+    Media,
+    api::{self, MediaListInput, MediaShowInput, SetDateInput, ThumbnailInput},
+    thumbnails, timeline,
+};
+use althing_capsules::{need, path::rooted};
+use althing_operations::{GrantTemplate, Operation, RequiredGrant, with};
+use althing_protocol::SYS;
+use serde_json::json;
+use std::sync::Arc;
+
+pub(crate) fn all(media: &Arc<Media>) -> Vec<Operation> {
+    let at_path = |methods: &str| GrantTemplate::new(SYS, methods).at("path");
+    vec![
+        Operation::query(
+            api::MEDIA_THUMBNAIL,
+            "Returns a small, upright JPEG of a picture, or of one page of a PDF.",
+            at_path("get"),
+            |input: &ThumbnailInput| Ok(need("get", &rooted(&input.path))),
+            with(media, thumbnails::thumbnail),
+        )
+        .example(json!({"path": "/photos/a.jpg"})),
+        Operation::query(
+            api::MEDIA_LIST,
+            "Lists the pictures and videos in a folder with their dates, a page at a time.",
+            at_path("list"),
+            // A link to chosen files has no grant for their folder, so the list of capsules decides.
+            |_: &MediaListInput| Ok(None::<RequiredGrant>),
+            with(media, timeline::list),
+        )
+        .example(json!({"path": "/photos", "recursive": true, "taken": "2022-08"})),
+        Operation::query(
+            api::MEDIA_SHOW,
+            "Says when a picture or a video was taken, and how the node knows.",
+            at_path("get"),
+            |input: &MediaShowInput| Ok(need("get", &rooted(&input.path))),
+            with(media, timeline::show),
+        )
+        .example(json!({"path": "/photos/a.jpg"})),
+        Operation::local_action(
+            api::MEDIA_SET_DATE,
+            "Corrects the date of a picture or a video. The bytes of the file do not change.",
+            at_path("get and put"),
+            |input: &SetDateInput| Ok(need("put", &rooted(&input.path))),
+            with(media, timeline::set_date),
+        )
+        .example(json!({"path": "/photos/a.jpg", "taken": "1965-06-01"})),
+    ]
+}

@@ -1,0 +1,42 @@
+//! The date in the JSON file that Google Takeout puts beside a photo.
+
+use althing_models_wire::Moment;
+use serde_json::Value;
+
+pub(crate) fn takeout_date(file: &[u8]) -> Option<Moment> {
+    // A title in another encoding must not cost the date. Without its zeros, the ASCII of UTF-16 is readable too.
+    let ascii = Vec::from_iter(file.iter().copied().filter(|byte| matches!(byte, 1..0x80)));
+    let notes: Value = serde_json::from_slice(&ascii).ok()?;
+    // `creationTime` beside it is the time of the upload to Google.
+    let timestamp = notes.pointer("/photoTakenTime/timestamp")?;
+    Moment::of_unix(timestamp.as_i64().or_else(|| timestamp.as_str()?.parse().ok())?)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_date_is_read_in_any_encoding_and_also_before_1970() {
+        let text =
+            "\u{feff}{\"title\": \"Bäume\",\r\n\"photoTakenTime\": {\"timestamp\": \"-86400\"}}";
+        let utf16 = Vec::from_iter(text.encode_utf16().flat_map(u16::to_le_bytes));
+        for file in [text.as_bytes(), &utf16] {
+            let date = takeout_date(file).map(String::from);
+            assert_eq!(date.as_deref(), Some("1969-12-31T00:00:00Z"));
+        }
+    }
+
+    #[test]
+    fn other_files_and_unset_times_give_no_date() {
+        for file in [
+            "",
+            "[]",
+            r#"{"creationTime": {"timestamp": "1660471200"}}"#,
+            r#"{"photoTakenTime": {"timestamp": "0"}}"#,
+            r#"{"photoTakenTime": {"timestamp": 1660471200000}}"#,
+        ] {
+            assert_eq!(takeout_date(file.as_bytes()), None, "{file}");
+        }
+    }
+}

@@ -1,0 +1,68 @@
+//! Decodes a HEIC photo as a phone shows it, for the task `photo-thumbnails` and for `althing-models`.
+//!
+//! If a file has a colour profile and no `nclx` box, `heic_rs::decode` assumes the narrow range of video, and
+//! clips shadows and lights. So this crate calls the stages of the library one by one.
+
+use heic_rs::{
+    Error, Image, MatrixCoefficients, Mirror, Nclx, PixelLayout, Range, Transform, color,
+    context::Context,
+    grid,
+    hevc::{self, Frame},
+    transform,
+};
+
+/// The colours of a photo without `nclx`: the same as in a JPEG.
+const USUAL: Nclx = Nclx {
+    primaries: 1,
+    transfer: 13,
+    matrix: MatrixCoefficients::Bt601,
+    matrix_code: 6,
+    range: Range::Full,
+};
+
+/// The upright pixels, as `Rgb8` or `Rgba8`.
+pub fn decode(file: &[u8], pixels_max: u64) -> Result<Image, Error> {
+    let file = Context::open(file)?;
+    let item = file.meta.primary;
+    let whole = file.props(item)?;
+    let nclx = whole.nclx.or(file.props(first_tile(&file)?)?.nclx).unwrap_or(USUAL);
+    let opacity = file.alpha_item(item)?.map(|item| planes(&file, item, pixels_max)).transpose()?;
+    let layout = if opacity.is_some() { PixelLayout::Rgba8 } else { PixelLayout::Rgb8 };
+    let colours = planes(&file, item, pixels_max)?;
+    let lying = color::convert(&colours, opacity.as_ref(), nclx, layout, pixels_max, None)?;
+    drop(colours);
+    let turns: Vec<_> = whole.transforms.into_iter().map(mend_mirror).collect();
+    transform::apply_all(lying, &turns)
+}
+
+/// The colour profile of those pixels.
+pub fn profile(file: &[u8]) -> Option<Vec<u8>> {
+    let file = Context::open(file).ok()?;
+    let items = [file.meta.primary, first_tile(&file).ok()?];
+    let profile = items.into_iter().find_map(|item| file.props(item).ok()?.icc)?;
+    (profile.get(16..20) == Some(b"RGB ")).then(|| profile.into())
+}
+
+/// Some writers describe the colours only at the tiles. A photo without tiles is its own first tile.
+fn first_tile(file: &Context<'_>) -> Result<u32, Error> {
+    let item = file.meta.primary;
+    Ok(file.grid(item)?.and_then(|(_, tiles)| tiles.first().copied()).unwrap_or(item))
+}
+
+/// In the files of libheif, `imir` 0 exchanges top and bottom. This library takes it for left and right.
+fn mend_mirror(transform: Transform) -> Transform {
+    match transform {
+        Transform::Mirror(Mirror::LeftRight) => Transform::Mirror(Mirror::TopBottom),
+        Transform::Mirror(Mirror::TopBottom) => Transform::Mirror(Mirror::LeftRight),
+        other => other,
+    }
+}
+
+fn planes(file: &Context<'_>, item: u32, pixels_max: u64) -> Result<Frame, Error> {
+    let decode = |item| {
+        let codec = file.props(item)?.hvcc.ok_or(Error::MissingBox("hvcC"))?;
+        hevc::decode_still(&codec.parameter_sets(), &codec.split_nals(&file.item_data(item)?)?)
+    };
+    let Some((grid, tiles)) = file.grid(item)? else { return decode(item) };
+    grid::compose(&grid, &tiles.into_iter().map(decode).collect::<Result<Vec<_>, _>>()?, pixels_max)
+}

@@ -11,13 +11,43 @@ const POLL_EVERY_MS = 10_000;
 
 export type Grant = Schemas["Grant"];
 
-export class Access {
-  /** Without `grants`, the page offers everything. */
-  constructor(private readonly grants: Grant[] | null) {}
+type Rights = Pick<Schemas["KeyAccess"], "grants"> & Partial<Schemas["KeyAccess"]>;
 
-  /** Whether a grant covers this method of `sys` at `path`. */
+/** Changes below this path are reserved for owners: a grant for a shorter prefix does not reach it. */
+export const SETTINGS = "/.althing";
+/** The caller `local` is offered all parts. An observer shows them without a grant, and a member names the missing one. */
+const LOOKING = ["status", "get", "list", "programs", "members", "log_read", "jobs.read"];
+
+export class Access {
+  /** Without `rights`, the page offers everything. */
+  constructor(private readonly rights: Rights | null) {}
+
+  /** Whether a grant covers `method` at `path`. It is a method of `sys`, or `PROGRAM/METHOD`. */
   may(method: string, path = ""): boolean {
-    return this.prefixes(method).some((prefix) => covers(prefix, path));
+    if (this.rights === null) return true;
+    const isReserved = ["put", "delete"].includes(method) && covers(SETTINGS, path);
+    return this.prefixes(method).some(
+      (prefix) => covers(prefix, path) && (!isReserved || covers(SETTINGS, prefix)),
+    );
+  }
+
+  maySomewhere(method: string): boolean {
+    return this.prefixes(method).length > 0;
+  }
+
+  /** Whether the token is that of the caller `local`. */
+  get managesNode(): boolean {
+    return this.rights === null || this.rights.manages_node === true;
+  }
+
+  /** The private folders that the token may see, each with its final slash. */
+  get privateFolders(): string[] {
+    const folders = (this.rights?.private ?? []).map((prefix) => prefix.replace(/\/?$/, "/"));
+    return folders.filter((folder) => folder.startsWith("/") && !OF_NO_FILES.test(folder));
+  }
+
+  isPrivate(path: string): boolean {
+    return this.privateFolders.some((folder) => path.startsWith(folder));
   }
 
   /** Whether the token may make other tokens. */
@@ -31,9 +61,18 @@ export class Access {
     return isOfFiles && this.mayAdmit && this.may("get", folder);
   }
 
+  /** The folder of a link to selected files. Its lists show only those files, and it has no search. */
+  get browsed(): string | null {
+    const grant = this.rights?.grants.find((it) => names(it, "browse"));
+    return grant?.prefix?.replace(/\/?$/, "/") ?? null;
+  }
+
   /** The topmost folders within `folder` that the token may list, in order. */
   foldersIn(folder: string): string[] {
     if (this.may("list", folder)) return [folder];
+    const { browsed } = this;
+    if (browsed !== null)
+      return [folder.startsWith(browsed) ? folder : browsed].filter((it) => it.startsWith(folder));
     const all = new Set(this.prefixes("list").map((prefix) => prefix.replace(/\/?$/, "/")));
     const within = [...all].filter((it) => it.startsWith(folder) && !OF_NO_FILES.test(it)).sort();
     return within.filter((it) => !within.some((other) => other !== it && it.startsWith(other)));
@@ -45,16 +84,23 @@ export class Access {
     return second === undefined ? first : "/";
   }
 
-  private prefixes(method: string): string[] {
+  private prefixes(name: string): string[] {
+    const [program, method] = name.includes("/") ? name.split("/") : ["sys", name];
+    if (this.managesNode && (program === "node" || LOOKING.includes(name))) return [""];
     const isFor = (grant: Grant) =>
-      ["*", "sys"].includes(grant.program) &&
+      ["*", program].includes(grant.program) &&
       grant.method.split("|").some((own) => own === "*" || own === method);
-    return this.grants?.filter(isFor).map(({ prefix }) => prefix ?? "") ?? [""];
+    return this.rights?.grants.filter(isFor).map(({ prefix }) => prefix ?? "") ?? [""];
   }
 }
 
 /** These paths have the readings and the settings. */
 const OF_NO_FILES = /^\/(readings|readings-history|commands|page|\.althing)\//;
+
+/** Whether `grant` spells `method` out. A star does not stand for the marks of shared links. */
+export function names(grant: Grant, method: string): boolean {
+  return grant.method.split("|").includes(method);
+}
 
 function covers(prefix: string, path: string): boolean {
   return prefix === "" || path === prefix || path.startsWith(prefix.replace(/\/?$/, "/"));
@@ -71,7 +117,7 @@ export function useFollowedAccess(): void {
   useEffect(() => {
     if (value === null && !hasFailed) return;
     // A node in trouble may not answer this query, but its page must still open.
-    access.value = new Access(value === null || value.manages_node ? null : value.grants);
+    access.value = new Access(value);
   }, [value, hasFailed]);
 }
 

@@ -5,6 +5,7 @@ import { forgetAnswers } from "./answer.ts";
 import { Away, isDenied } from "./api.ts";
 import { forgetUploads } from "./capsules/uploads.ts";
 import { useCell } from "./cell.ts";
+import { Unreported } from "./components/capsules/report.tsx";
 import { lazy } from "./components/lazy.tsx";
 import { Moved } from "./components/moved.tsx";
 import { Navigation, OF_FILES, OF_JOBS, OF_RECEIPTS, partsFor } from "./components/navigation.tsx";
@@ -114,6 +115,7 @@ function Signed() {
         <SearchBox here={here} />
         {isOld && <Old />}
         <TabOnly />
+        <Unreported />
         <Guarded key={JSON.stringify(here)} here={here} />
         <footer>
           <Moved />
@@ -164,6 +166,8 @@ function Page({ here }: { here: Route }) {
       return <PluginPage key={here.plugin} name={here.plugin} />;
     case "folder":
       return <FolderPage folder={here.folder} after={here.after} />;
+    case "timeline":
+      return <FolderPage folder={here.path} after={null} isTimeline />;
     case "capsule":
       return <CapsulePage path={here.path} />;
     case "search":

@@ -18,3 +18,14 @@ export async function dataAddress(bytes: Blob, type: string): Promise<string> {
   await new Promise((resolve) => reader.addEventListener("loadend", resolve, { once: true }));
   return String(reader.result);
 }
+
+/** The bytes of a piece of a chosen file. */
+export function readPiece(piece: Blob): Promise<ArrayBuffer> {
+  return piece.arrayBuffer().catch(() => {
+    throw new Error("The file has changed or cannot be read. Choose it again.");
+  });
+}
+
+export function jpegAddress(base64: string): string {
+  return `data:image/jpeg;base64,${base64}`;
+}

@@ -11,6 +11,8 @@ import "./style/sensors.css";
 import "./style/house.css";
 import "./style/commands.css";
 import "./style/capsules.css";
+import "./style/folder.css";
+import "./style/gallery.css";
 import "./style/extensions.css";
 import "./style/care.css";
 import "./style/receipts.css";

@@ -8,7 +8,7 @@ export type Route =
       page: "house" | "sensors" | "devices" | "programs" | "policies" | "store" | "log" | "missing";
     }
   | { page: "folder"; folder: string; after: string | null }
-  | { page: "capsule" | "receipt" | "trash"; path: string }
+  | { page: "capsule" | "receipt" | "trash" | "timeline"; path: string }
   | { page: "receipts" | "extensions" | "jobs" | "alarms" | "datasets" | "accounts" | "care" }
   | { page: "search"; text: string }
   | { page: "people" }
@@ -56,6 +56,7 @@ export const to = {
   capsule: (path: string) => `#/files${pathOf(path)}`,
   search: (text: string) => `#/search/${encodeURIComponent(text)}`,
   trash: (folder: string) => `#/trash${pathOf(folder)}`,
+  timeline: (folder: string) => `#/timeline${pathOf(folder)}`,
   folderAfter: (folder: string, after: string) => `#/files${pathOf(folder)}?after=${pathOf(after)}`,
   series: (series: string) => `#/sensors/${pathOf(series)}`,
   plugin: (plugin: string) => `#/devices/${encodeURIComponent(plugin)}`,
@@ -118,6 +119,7 @@ export function parse(hash: string): Route {
   if (page === "actors" && name !== "") return { page: "actor", actor: name };
   if (page === "search" && name !== "") return { page, text: name };
   if (page === "trash") return { page, path: `/${name}` };
+  if (page === "timeline") return { page, path: `/${name}`.replace(/\/?$/, "/") };
   if (page === "people" && name === "") return { page };
   if (page === "jobs") return inJobs(name);
   // Bookmarks may still have the released address `#/capsules`.

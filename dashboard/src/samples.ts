@@ -27,7 +27,7 @@ async function removeFiles(part: string): Promise<void> {
   );
   for (const { path, revision, metadata } of capsules) {
     if (metadata.sample !== "true") continue;
-    // The thumbnail goes first: after a failure, the next try still finds its picture.
+    // An older `photos` left its thumbnail in an open folder. It goes first, so a retry still finds its picture.
     if (part === "photos") {
       const thumbnail = `${path.replace("/photos/", "/processed_photos/")}.jpg`;
       await removeIfThere("action:capsule.remove.v1", { path: thumbnail });

@@ -13,7 +13,8 @@ export class NotSent extends Error {}
 /** The change was sent, but no answer arrived. */
 export class Unanswered extends Error {}
 
-async function change<Name extends Operation>(
+/** Sends one change. A component that shows its outcome has `useSender`. */
+export async function change<Name extends Operation>(
   operation: Name,
   input: Input<Name>,
 ): Promise<Output<Name>> {

@@ -72,6 +72,11 @@ export function mark(ms: number, apartMs: number): string {
   return apartMs >= DAY_MS || isMidnight ? day.format(ms) : clock.format(ms);
 }
 
+/** `2026-01-31T17:45:01`, on this person's clock. */
+export function localTime(ms: number): string {
+  return new Date(ms - new Date(ms).getTimezoneOffset() * MINUTE_MS).toISOString().slice(0, 19);
+}
+
 export function exactTime(ms: number): string {
   return exact.format(ms);
 }

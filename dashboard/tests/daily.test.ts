@@ -135,7 +135,8 @@ test("the person uploads photos, finds one, deletes it, and brings it back", STE
   await follow("Files");
   await choose(page, [photo("beach-private.jpg", 1)], "Add photos");
   await tile(page, "beach-private.jpg").waitFor();
-  await press(page, "Folder…");
+  await press(page, "Options");
+  await press(page, "New folder…");
   await page.getByLabel("Name of a new or existing folder").fill("holiday");
   await page.keyboard.press("Enter");
   await page.getByRole("heading", { name: "holiday" }).waitFor();

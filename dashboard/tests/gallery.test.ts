@@ -15,7 +15,7 @@ gallery(shelf);
 manyPhotos(world);
 
 test("no page asked anybody but its node, or broke its policy", () => {
-  // An upload asks whether its path is free, and a tile whether it has a thumbnail.
+  // An upload asks whether its path is free, and 404 says yes.
   assert.deepEqual(
     complaints.filter((complaint) => !complaint.includes("status of 404")),
     [],

@@ -23,7 +23,7 @@ const house = new Empty();
 const { node } = house;
 
 before(async () => {
-  const whole = ["alarm", "photos", "photo-thumbnails"];
+  const whole = ["alarm", "photos"];
   process.env.ALTHING_BIN = await bundled(process.env.ALTHING_BIN ?? "", dir, whole);
   await house.begin();
 });
@@ -113,14 +113,21 @@ test("samples get thumbnails by buttons, go by one button, and do not come again
   await measure("kitchen/dht22/humidity");
   await until("the marks", async () => (await keys("/page/samples/")).length === 3);
   assert.deepEqual(await rules(), ["sample-damp", "sample-fan"]);
-  const page = await house.open(t, "#/jobs", "phone");
+  const page = await house.open(t, "#/extensions", "phone");
   page.setDefaultTimeout(120_000);
   await press(page, "Install photos");
-  await shows(page, "Waiting version", "/processed_photos");
+  await shows(page, "Waiting version", "/photos");
   await checkPage(page);
   await press(page, "Grant and accept");
-  await press(page, "Grant that and start the worker");
-  await until("the thumbnails", async () => (await keys("/processed_photos/")).length === 4);
+  const pictures = await house.pathsIn("/photos/samples/");
+  assert.equal(pictures.length, 4);
+  for (const entry of pictures) {
+    await until(`the thumbnail of ${entry}`, async () =>
+      JSON.stringify(await node.call("query:vdfs.list_sidecars.v1", { entry })).includes(
+        "thumbnail.jpg",
+      ),
+    );
+  }
 
   const own = ["/receipts/samples/mine.txt", "/receipts/samples/sample-bakery.pdf"];
   for (const path of own) await house.put(path, "my own");

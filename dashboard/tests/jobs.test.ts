@@ -98,8 +98,8 @@ test("a token learns which grant it lacks", async (t) => {
   await page.getByText("This token may not see the jobs.").waitFor();
   await shop.node.run("grant", "guest", "sys/jobs.read");
   await goTo(page, "#/jobs/2");
-  await press(page, "Cancel");
-  await shows(page, "State", "This token may not cancel jobs.");
+  await page.getByRole("region", { name: "State" }).waitFor();
+  assert.equal(await page.getByRole("button", { name: "Cancel" }).count(), 0);
 });
 
 test("no page asked anybody but its node, or broke its policy", () => {

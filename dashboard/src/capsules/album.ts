@@ -1,30 +1,29 @@
-// All pictures of one folder, the newest first. The node lists by name, so the page must read the whole list.
+// All pictures and videos of a folder, the newest first. The node lists by name, so the page must read the whole list.
 
 import { call } from "../api.ts";
 import { Cell } from "../cell.ts";
 import { applied, asError, link } from "../live.ts";
+import type { Output } from "../operations.ts";
 import { token } from "../session.ts";
-import { isPicture } from "./content.ts";
-import { timeOf } from "./taken.ts";
-import type { Picture } from "./thumbnails.ts";
-import type { Capsule, Listing } from "./types.ts";
+import { CAPSULES_MAX, PAGE_ITEMS } from "./listing.ts";
+import { isProcessed } from "./path.ts";
+import { newestFirst, type Photo, photoOf, tilesOf } from "./photo.ts";
 import { isOver, uploads } from "./uploads.ts";
 
-export const CAPSULES_MAX = 100_000;
-const PAGE_ITEMS = 1_000;
 const PAUSE_MIN_MS = 1_000;
 /** The realm changes all the time. So many times as long as a list took, the page asks for no other. */
 const PAUSE_FACTOR = 20;
 
-export interface Photo extends Picture {
-  id: string;
-  ms: number;
+interface Scope {
+  folder: string;
+  /** Whether the subfolders count too. */
+  recursive: boolean;
 }
 
 export interface Contents {
   photos: Photo[];
   folders: string[];
-  /** The number of files that are not pictures. */
+  /** The number of files that are neither pictures nor videos. */
   others: number;
   /** Whether the folder has more than `CAPSULES_MAX` items. */
   isCut: boolean;
@@ -49,12 +48,15 @@ export class Album {
   /** Infinite while a list is under way. */
   private dueMs = 0;
   private isStale = true;
+  private isFollowed = false;
 
-  private constructor(private readonly folder: string) {}
+  private constructor(private readonly scope: Scope) {}
 
   /** The last album stays, for the way back from the page of a picture. */
-  static of(folder: string): Album {
-    if (last?.folder !== folder) last = new Album(folder);
+  static of(scope: Scope): Album {
+    if (last?.scope.folder !== scope.folder || last.scope.recursive !== scope.recursive) {
+      last = new Album(scope);
+    }
     return last;
   }
 
@@ -69,48 +71,75 @@ export class Album {
     }, PAUSE_MIN_MS / 4);
     const afterUploads = () => uploads.value.every(isOver) && void this.list();
     const stops = [applied.watch(age), link.watch(age), uploads.watch(afterUploads)];
+    this.isFollowed = true;
     void this.list();
     return () => {
+      this.isFollowed = false;
       this.turn += 1;
       clearInterval(clock);
       for (const stop of stops) stop();
     };
   }
 
-  /** Shows this person's change at once. A list that is under way may not have it, so a new list begins. */
-  change(photo: Photo, isThere: boolean): void {
+  /** Takes away at once the tiles that this person has moved or deleted. */
+  static drop(paths: string[]): void {
+    const gone = new Set(paths);
+    last?.change((photos) => photos.filter(({ path }) => !gone.has(path)));
+  }
+
+  /** Lists the open album again, after a change by this person. */
+  static refresh(): void {
+    if (last?.isFollowed) void last.list();
+  }
+
+  add(photo: Photo): void {
+    this.change((photos) =>
+      [...photos.filter(({ path }) => path !== photo.path), photo].sort(newestFirst),
+    );
+  }
+
+  /** A list that is under way may not have the change, so a new list begins. */
+  private change(edit: (photos: Photo[]) => Photo[]): void {
     const { contents } = this.shown.value;
-    if (contents === null) return;
-    const photos = contents.photos.filter(({ path }) => path !== photo.path);
-    if (isThere) photos.push(photo);
-    this.show({ contents: { ...contents, photos: photos.sort(newestFirst) } });
-    void this.list();
+    if (contents !== null) this.show({ contents: { ...contents, photos: edit(contents.photos) } });
+    Album.refresh();
   }
 
   private async list(): Promise<void> {
-    const [turn, begunMs] = [++this.turn, Date.now()];
-    [this.dueMs, this.isStale] = [Number.POSITIVE_INFINITY, false];
-    const contents: Contents = { photos: [], folders: [], others: 0, isCut: false };
+    const { folder, recursive } = this.scope;
+    const turn = ++this.turn;
+    const begunMs = Date.now();
+    this.dueMs = Number.POSITIVE_INFINITY;
+    this.isStale = false;
+    const files: Photo[] = [];
+    const folders: string[] = [];
+    let others = 0;
+    let after: string | null = null;
     try {
-      let [after, listed]: [string | null, number] = [null, 0];
       do {
-        const page: Listing = await call("query:capsule.list.v1", {
-          prefix: this.folder,
+        const page: Output<"query:media.list.v1"> = await call("query:media.list.v1", {
+          path: folder,
+          recursive,
           after,
           limit: PAGE_ITEMS,
         });
         if (turn !== this.turn) return;
-        const files = page.capsules.filter(({ path }) => path !== this.folder);
-        const photos = files.filter(isPicture).map(photoOf);
-        contents.photos.push(...photos);
-        contents.folders.push(...page.folders);
-        contents.others += files.length - photos.length;
-        listed += page.capsules.length + page.folders.length;
-        if (this.shown.value.contents === null) this.show({ listed });
+        files.push(
+          ...page.items
+            .map(photoOf)
+            .filter(({ path }) => isProcessed(folder) || !isProcessed(path)),
+        );
+        folders.push(...page.folders);
+        others += page.others;
+        // A guest has no live updates that would announce the dates.
+        this.isStale ||= page.items.some(({ pending }) => pending);
+        if (this.shown.value.contents === null) this.show({ listed: files.length + others });
         after = page.next ?? null;
-      } while (after !== null && listed < CAPSULES_MAX);
-      contents.photos.sort(newestFirst);
-      this.show({ contents: { ...contents, isCut: after !== null }, error: null });
+      } while (after !== null && files.length + folders.length < CAPSULES_MAX);
+      this.show({
+        contents: { photos: tilesOf(files), folders, others, isCut: after !== null },
+        error: null,
+      });
       this.dueMs = Date.now() + Math.max(PAUSE_MIN_MS, PAUSE_FACTOR * (Date.now() - begunMs));
     } catch (error) {
       if (turn !== this.turn) return;
@@ -122,15 +151,4 @@ export class Album {
   private show(news: Partial<Shown>): void {
     this.shown.value = { ...this.shown.value, ...news };
   }
-}
-
-/** Leaves out the fields that would only take memory. */
-function photoOf(capsule: Capsule): Photo {
-  const { id, path, revision, size, transforms, result, failure } = capsule;
-  const photo = { id, path, revision, size, transforms, ms: timeOf(capsule) };
-  return { ...photo, ...(result && { result }), ...(failure != null && { failure }) };
-}
-
-function newestFirst(one: Photo, other: Photo): number {
-  return other.ms - one.ms || (one.path < other.path ? 1 : -1);
 }

@@ -1,27 +1,19 @@
-// The bytes of a capsule, for a preview or a download.
+// The bytes of a capsule, for a preview.
 //
 // A capsule may be HTML or SVG with a script, and a `blob:` address has the origin of this page. So a preview is
-// text, or a raster picture at a `data:` address, which has no origin. A download has a type that no browser shows.
+// text, or a raster picture at a `data:` address, which has no origin. A saved blob has a type that no browser shows.
 
 import { Away, atAnyMember, fetchOk } from "../api.ts";
 import { dataAddress } from "../bytes.ts";
 import { size } from "../words.ts";
-import { addressOf, nameIn } from "./path.ts";
+import { addressOf } from "./path.ts";
 import type { Capsule } from "./types.ts";
 
 const TEXT_BYTES_MAX = 16 << 10;
 export const PICTURE_BYTES_MAX = 24 << 20;
-/** A link cannot carry the token, so the browser holds all bytes before it saves them. */
-const DOWNLOAD_BYTES_MAX = 1 << 30;
 /** A browser may ask the person before it reads the address of a download. */
 const SAVING_MS = 60_000;
 export const RASTER = /^image\/(avif|bmp|gif|jpeg|png|webp)\b/i;
-
-/** Some clients give each file the type `application/octet-stream`. */
-export function isPicture({ path, content_type }: { path: string; content_type: string }): boolean {
-  const hasEnding = /\.(avif|bmp|gif|hei[cf]|jpe?g|png|webp)$/i.test(path);
-  return hasEnding || RASTER.test(content_type) || /^image\/hei[cf]\b/i.test(content_type);
-}
 
 /** The facts that a read of a capsule needs. */
 export type Readable = Pick<Capsule, "path" | "size" | "transforms" | "result" | "failure">;
@@ -62,24 +54,7 @@ async function textIn(bytes: Blob): Promise<Preview> {
   } catch {
     // The bytes are not UTF-8.
   }
-  return { kind: "none", reason: "Only pictures and text have a preview." };
-}
-
-type Progress = (bytes: number) => void;
-
-/** Saves a capsule as a file. A stream that breaks saves nothing. */
-export async function download(
-  source: Source,
-  signal: AbortSignal,
-  onProgress: Progress,
-): Promise<void> {
-  const bytes = await whole(source, DOWNLOAD_BYTES_MAX, signal, onProgress);
-  if (bytes === null) {
-    throw new Error(
-      `The page can download up to ${size(DOWNLOAD_BYTES_MAX)}. For larger files, use althing file get.`,
-    );
-  }
-  save(bytes, nameIn(source.capsule.path));
+  return { kind: "none", reason: "This kind of file has no preview." };
 }
 
 /** Hands `bytes` to the browser as a file. */
@@ -92,19 +67,14 @@ export function save(bytes: Blob | string, name: string): void {
 }
 
 /** All bytes, or null if there are more than `most`. */
-export async function whole(
-  source: Source,
-  most: number,
-  signal: AbortSignal,
-  onProgress?: Progress,
-) {
+export async function whole(source: Source, most: number, signal: AbortSignal) {
   if ((sizeOf(source) ?? 0) > most) return null;
-  const bytes = await atAnyMember(() => beginning(source, most, signal, onProgress));
+  const bytes = await atAnyMember(() => beginning(source, most, signal));
   return bytes.size > most ? null : bytes;
 }
 
 /** Reads until more than `most` bytes have come. For a range, the node would run the transforms to their end. */
-async function beginning(source: Source, most: number, signal: AbortSignal, onProgress?: Progress) {
+async function beginning(source: Source, most: number, signal: AbortSignal) {
   const address = addressOf(source.capsule.path, { raw: String(source.isRaw), read: "local" });
   const { body } = await fetchOk(address, { signal });
   let bytes = 0;
@@ -112,7 +82,6 @@ async function beginning(source: Source, most: number, signal: AbortSignal, onPr
     transform(piece, stream) {
       stream.enqueue(piece);
       bytes += piece.length;
-      onProgress?.(bytes);
       if (bytes > most) stream.terminate();
     },
   });

@@ -1,21 +1,56 @@
-// Finds files by name and by meaning, in all folders that a token may list.
+// Finds files by name, by date and by meaning, in all folders that a token may list.
 
 import { useAnswer } from "../answer.ts";
 import { call } from "../api.ts";
 import type { EntryPage, TreeEntry } from "../entries.ts";
-import type { Schemas } from "../operations.ts";
+import type { Output, Schemas } from "../operations.ts";
+import { isFolder, isProcessed } from "./path.ts";
 
 const PAGE_ITEMS = 100;
+/** Few of the files on a page may have the date. */
+const DATED_ITEMS = 1_000;
 const SIMILAR_MAX = 20;
 /** A search by meaning gives the nearest files, however far they are. */
 const SCORE_MIN = 0.2;
 
-/** An entry that is a file. A plain value has no content type. */
-export type Found = TreeEntry & { content_type: string };
+export type Found = Pick<TreeEntry, "path" | "size" | "revision"> & { content_type: string };
 
-/** Each picture below `/photos` would come a second time, as its thumbnail. */
-function isFile(entry: TreeEntry): entry is Found {
-  return entry.content_type != null && !/^\/processed_photos\/|\/$/.test(entry.path);
+/** A plain value has no content type. */
+function isFile(entry: TreeEntry): entry is TreeEntry & Found {
+  return entry.content_type != null && !isFolder(entry.path) && !isProcessed(entry.path);
+}
+
+/** Whether `text` is a year, a month or a day, like `2022`, `2022-08` or `2022-08-14`. */
+export function isPeriod(text: string): boolean {
+  if (!/^(18|19|20)\d\d(-\d\d){0,2}$/.test(text)) return false;
+  // A browser reads the 30th of February as a day in March.
+  return new Date(text).toJSON()?.startsWith(text) ?? false;
+}
+
+/** The pictures and videos that were taken in a period. */
+export async function* byDate(
+  folders: string[],
+  taken: string,
+  signal: AbortSignal,
+): AsyncGenerator<Found, void> {
+  // The offset of that time, which may not be today's.
+  const utc_offset_minutes = Math.round(0 - new Date(taken).getTimezoneOffset());
+  for (const path of folders) {
+    let after: string | null = null;
+    do {
+      signal.throwIfAborted();
+      const page: Output<"query:media.list.v1"> = await call("query:media.list.v1", {
+        path,
+        recursive: true,
+        taken,
+        utc_offset_minutes,
+        after,
+        limit: DATED_ITEMS,
+      });
+      yield* page.items.map(({ capsule }) => capsule).filter((file) => !isProcessed(file.path));
+      after = page.next ?? null;
+    } while (after !== null);
+  }
 }
 
 /** Files with `text` in their path or metadata, and then files whose path has its words in another order. */
@@ -25,14 +60,13 @@ export async function* byName(
   signal: AbortSignal,
 ): AsyncGenerator<Found, void> {
   // A Mac stores ü as a u and two dots.
-  const forms = (it: string) => [it.normalize("NFC"), it.normalize("NFD")];
   const folded = (it: string) => it.normalize("NFC").toLowerCase();
   const words = folded(text).split(/\s+/);
   const longest = words.reduce((one, other) => (other.length > one.length ? other : one));
-  const [whole, seen] = [forms(text), new Set<string>()];
-  for (const asked of new Set([...whole, ...(words.length > 1 ? forms(longest) : [])])) {
+  const seen = new Set<string>();
+  for (const asked of words.length > 1 ? [text, longest] : [text]) {
     for await (const file of withText(folders, asked, signal)) {
-      const fits = whole.includes(asked) || words.every((it) => folded(file.path).includes(it));
+      const fits = asked === text || words.every((it) => folded(file.path).includes(it));
       if (!fits || seen.has(file.path)) continue;
       seen.add(file.path);
       yield file;

@@ -9,8 +9,8 @@ export interface Row {
   /** The photos from `first` up to `end`, without that one. */
   first: number;
   end: number;
-  /** Whether the heading of a day stands above the photos. */
-  beginsDay: boolean;
+  /** If the heading of a day stands above the photos: the `end` of that day's last row. */
+  dayEnd: number | null;
 }
 
 export interface Layout {
@@ -26,14 +26,17 @@ export function layOut(photos: { ms: number }[], width: number): Layout {
   const side = Math.floor(width / columns);
   const rows: Row[] = [];
   let [height, midnight] = [0, Number.POSITIVE_INFINITY];
+  let headed: Row | undefined;
   for (const [at, { ms }] of photos.entries()) {
     const [row, beginsDay] = [rows.at(-1), ms < midnight];
+    if (headed && !beginsDay) headed.dayEnd = at + 1;
     if (row && !beginsDay && at - row.first < columns) {
       row.end += 1;
       continue;
     }
     if (beginsDay) midnight = new Date(ms).setHours(0, 0, 0, 0);
-    rows.push({ top: height, first: at, end: at + 1, beginsDay });
+    rows.push({ top: height, first: at, end: at + 1, dayEnd: beginsDay ? at + 1 : null });
+    if (beginsDay) headed = rows.at(-1);
     height += side + (beginsDay ? HEADING_PIXELS : 0);
   }
   return { rows, side, height };

@@ -21,11 +21,31 @@ export function within(folder: string, typed: string): string {
   return typed.startsWith("/") ? typed : folder + typed;
 }
 
+export function isFolder(path: string): boolean {
+  return path.endsWith("/");
+}
+
+/** `path` without its ending. */
+export function stemOf(path: string): string {
+  const dot = path.lastIndexOf(".");
+  return dot > folderOf(path).length ? path.slice(0, dot) : path;
+}
+
 /** `path` with `mark` in front of its ending. */
 export function marked(path: string, mark: string): string {
-  const dot = path.lastIndexOf(".");
-  const end = dot > folderOf(path).length ? dot : path.length;
-  return `${path.slice(0, end)}-${mark}${path.slice(end)}`;
+  const stem = stemOf(path);
+  return `${stem}-${mark}${path.slice(stem.length)}`;
+}
+
+/** Whether `path` is the name that an upload got because `wanted` was taken. */
+export function isMarked(path: string, wanted: string): boolean {
+  const mark = /-(\d{8}-\d{6}(-\d+)?)$/.exec(stemOf(path))?.[1];
+  return mark !== undefined && marked(wanted, mark) === path;
+}
+
+/** Jobs write thumbnails here. Each picture would come a second time. */
+export function isProcessed(path: string): boolean {
+  return path.startsWith("/processed_photos/");
 }
 
 /** The address of a capsule's bytes. Slashes are encoded too, or the browser would follow a part `..`. */

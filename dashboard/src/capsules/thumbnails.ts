@@ -1,48 +1,46 @@
-// Pictures as `data:` addresses, within bounds on requests and memory.
+// Pictures as `data:` addresses, within bounds on requests and memory. The node draws them if it can.
 
-import { Away, call } from "../api.ts";
-import { dataAddress } from "../bytes.ts";
+import { call, isKind } from "../api.ts";
+import { jpegAddress } from "../bytes.ts";
 import { token } from "../session.ts";
-import { PICTURE_BYTES_MAX, type Readable, whole } from "./content.ts";
-import { pixelsIn } from "./pixels.ts";
+import type { Readable } from "./content.ts";
+import { original, poster, shrunk, Unshowable } from "./decoding.ts";
+import type { Kind } from "./kinds.ts";
+import { Turns } from "./turns.ts";
 
 /** A browser opens six connections to a node, and the page needs some for its other requests. */
-const REQUESTS_MAX = 3;
+const requests = new Turns(3);
+/** A slow video must not hold up the pictures. */
+const posters = new Turns(1);
 const CACHED_MAX = 600;
-const SIDE_PIXELS = 256;
-const PIXELS_MAX = 70_000_000;
 
-export type Picture = Readable & { revision: number };
-
-/** The page cannot show these bytes as a picture. Retrying would not help. */
-export class Unshowable extends Error {}
+export interface Picture extends Readable {
+  kind: Kind;
+  revision: number;
+  /** The UUID, if this is a version in the trash. */
+  deleted?: string;
+}
 
 /** The thumbnails that were used last. */
 const cache = new Map<string, string | Unshowable>();
 token.watch(() => cache.clear());
 
 /** A new policy gives other bytes at the same revision. */
-export function keyOf({ path, revision, transforms }: Picture): string {
-  return `${revision} ${transforms} ${path}`;
+export function keyOf({ path, revision, deleted, transforms }: Picture): string {
+  return `${deleted ?? revision} ${transforms} ${path}`;
 }
 
 export function cachedThumbnail(picture: Picture): string | Unshowable | undefined {
   return cache.get(keyOf(picture));
 }
 
-/** `mayRead` says whether the token has a grant at a path. */
 export async function thumbnail(
   picture: Picture,
-  mayRead: (path: string) => boolean,
   signal: AbortSignal,
 ): Promise<string | Unshowable> {
-  const make = async () => {
-    const made = await madeByExtension(picture, mayRead, signal);
-    return made ?? shrink(await checked(picture, signal), signal);
-  };
   const result =
     cachedThumbnail(picture) ??
-    (await requests.run(make, signal).catch((error) => {
+    (await tile(picture, signal).catch((error) => {
       if (error instanceof Unshowable) return error;
       throw error;
     }));
@@ -54,102 +52,49 @@ export async function thumbnail(
   return result;
 }
 
-/** The whole picture. A browser tells the raster formats apart by their bytes, and runs no script under this type. */
-export async function original(picture: Picture, signal: AbortSignal): Promise<string> {
-  return dataAddress(await checked(picture, signal), "image/jpeg");
+async function tile(picture: Picture, signal: AbortSignal): Promise<string> {
+  const drawn = await requests.run(() => drawnByNode(picture, "tile"), signal);
+  if (drawn !== null) return drawn;
+  // The path of a deleted version leads to other bytes, or to none.
+  if (picture.deleted === undefined) {
+    if (picture.kind === "picture") return requests.run(() => shrunk(picture, signal), signal);
+    if (picture.kind === "video") return posters.run(() => poster(picture.path, signal), signal);
+  }
+  throw new Unshowable("no preview");
 }
 
-/** The thumbnail of the extension `photos`, unless it is older than the picture. */
-async function madeByExtension(
-  picture: Picture,
-  mayRead: (path: string) => boolean,
-  signal: AbortSignal,
+/** The picture at the size of a screen. */
+export async function large(picture: Picture, signal: AbortSignal): Promise<string> {
+  signal.throwIfAborted();
+  const drawn = await drawnByNode(picture, "screen");
+  if (drawn !== null) return drawn;
+  if (picture.kind !== "picture") throw new Unshowable("no preview");
+  return original(picture, signal);
+}
+
+/** Whether the node will never draw this: it lacks the format, the program that draws, or the operation. */
+export function isUndrawable(error: unknown): boolean {
+  return ["invalid", "conflict", "not-found"].some((kind) => isKind(error, kind));
+}
+
+/** Whether the node is busy drawing other pictures. */
+export function isBusy(error: unknown): boolean {
+  return isKind(error, "exhausted") || isKind(error, "unavailable");
+}
+
+async function drawnByNode(
+  { path, deleted }: Picture,
+  size: "tile" | "screen",
 ): Promise<string | null> {
-  const path = `${picture.path.replace(/^\/photos\//, "/processed_photos/")}.jpg`;
-  if (!picture.path.startsWith("/photos/") || !mayRead(path)) return null;
   try {
-    const { capsule } = await call("query:capsule.stat.v1", { path });
-    if (capsule.revision < picture.revision) return null;
-    return await shrink(await checked(capsule, signal), signal);
+    const answer = await call("query:media.thumbnail.v1", {
+      path,
+      size,
+      ...(deleted && { deleted }),
+    });
+    return jpegAddress(answer.data_base64);
   } catch (error) {
-    if (error instanceof Away || signal.aborted) throw error;
-    return null;
+    if (isUndrawable(error)) return null;
+    throw error;
   }
 }
-
-async function checked(capsule: Readable, signal: AbortSignal): Promise<Blob> {
-  const bytes = await whole({ capsule, isRaw: false }, PICTURE_BYTES_MAX, signal);
-  if (bytes === null) throw new Unshowable("too large to show");
-  const pixels = pixelsIn(await bytes.arrayBuffer());
-  if (pixels === null) throw new Unshowable("cannot be shown");
-  if (pixels > PIXELS_MAX) throw new Unshowable("too large to show");
-  return bytes;
-}
-
-/** The square in the middle of a picture. */
-function shrink(bytes: Blob, signal: AbortSignal): Promise<string> {
-  return decoders.run(async () => {
-    const bitmap = await createImageBitmap(bytes).catch(() => {
-      throw new Unshowable("cannot be shown");
-    });
-    const { width, height } = bitmap;
-    const side = Math.min(width, height);
-    const small = Math.min(side, SIDE_PIXELS);
-    const canvas = new OffscreenCanvas(small, small);
-    const pen = canvas.getContext("2d");
-    if (pen !== null) {
-      // JPEG has no transparency.
-      Object.assign(pen, { fillStyle: "white", imageSmoothingQuality: "medium" });
-      pen.fillRect(0, 0, small, small);
-      pen.drawImage(
-        bitmap,
-        (width - side) / 2,
-        (height - side) / 2,
-        side,
-        side,
-        0,
-        0,
-        small,
-        small,
-      );
-    }
-    bitmap.close();
-    const type = "image/jpeg";
-    return dataAddress(await canvas.convertToBlob({ type, quality: 0.8 }), type);
-  }, signal);
-}
-
-/** Runs a limited number of tasks at once. A cancelled task leaves the queue. */
-class Turns {
-  private readonly waiting = new Set<() => void>();
-
-  constructor(private free: number) {}
-
-  async run<T>(work: () => Promise<T>, signal: AbortSignal): Promise<T> {
-    signal.throwIfAborted();
-    if (this.free > 0) this.free -= 1;
-    else await this.wait(signal);
-    try {
-      return await work();
-    } finally {
-      const [next] = this.waiting;
-      if (next === undefined) this.free += 1;
-      else next();
-    }
-  }
-
-  private wait(signal: AbortSignal): Promise<void> {
-    return new Promise((resolve, reject) => {
-      const begin = () => {
-        this.waiting.delete(begin);
-        resolve();
-      };
-      this.waiting.add(begin);
-      signal.addEventListener("abort", () => this.waiting.delete(begin) && reject(signal.reason));
-    });
-  }
-}
-
-const requests = new Turns(REQUESTS_MAX);
-/** A decoded photo takes four bytes a pixel. */
-const decoders = new Turns(1);

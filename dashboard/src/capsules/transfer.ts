@@ -1,10 +1,12 @@
 // One file on its way into a capsule. A transfer never replaces a value.
 
 import { Away, call, fetchOk, isKind } from "../api.ts";
+import { readPiece } from "../bytes.ts";
 import type { Input, Operation, Output } from "../operations.ts";
-import { isPicture } from "./content.ts";
+import { localTime } from "../words.ts";
+import { isMedia } from "./kinds.ts";
 import { addressOf, marked } from "./path.ts";
-import { timesOf } from "./taken.ts";
+import type { Twins } from "./twins.ts";
 
 const PIECE_BYTES = 1 << 20;
 /** A connection may die silently. The node keeps the part of the piece that has arrived. */
@@ -16,6 +18,9 @@ export class Transfer {
   readonly name = crypto.getRandomValues(new Uint32Array(3)).join("-");
   /** If `wanted` is taken, this is a free path beside it. */
   path: string;
+  /** Whether the folder had these bytes already, at `path`. */
+  wasThere = false;
+  private isCompared = false;
   /** Bytes that the node has. */
   sent = 0;
   /** Whether the node was asked to write the capsule. From then on, stopping may come too late. */
@@ -26,13 +31,15 @@ export class Transfer {
   constructor(
     readonly file: File,
     readonly wanted: string,
+    private readonly twins: Twins,
   ) {
     this.path = wanted;
   }
 
   /** Sends the missing bytes and creates the capsule. After an error, the next call resumes. */
   async run(signal: AbortSignal, onProgress: () => void): Promise<void> {
-    if ((await this.findPath()) === "written") return;
+    if (!this.isCompared) await this.compare(signal);
+    if (this.wasThere || (await this.findPath()) === "written") return;
     this.mayBeWritten = false;
     const { size, type } = this.file;
     const id = { path: this.path, upload: this.name };
@@ -41,7 +48,9 @@ export class Transfer {
       onProgress();
       await this.sendPiece(signal);
     } while (this.sent < size);
-    const times = isPicture({ path: this.path, content_type: type }) && (await timesOf(this.file));
+    // In seconds, as rclone writes it. The node falls back on it if the file has no date inside.
+    const mtime = String(Math.floor(this.file.lastModified / 1_000));
+    const times = isMedia({ path: this.path, content_type: type }) && { mtime };
     signal.throwIfAborted();
     this.mayBeWritten = true;
     this.hasAskedToWrite = true;
@@ -54,6 +63,17 @@ export class Transfer {
       metadata: { ...times, [UPLOAD]: this.name },
       if_revision: 0,
     });
+  }
+
+  private async compare(signal: AbortSignal): Promise<void> {
+    const twin = await this.twins.of(this.file, signal);
+    // The list may be an hour old, and a person who reads "already there" may delete their own copy.
+    const stat = twin && (await lookUp("query:capsule.stat.v1", { path: twin.path }));
+    if (twin && stat?.capsule.hash === twin.hash) {
+      this.path = twin.path;
+      this.wasThere = true;
+    }
+    this.isCompared = true;
   }
 
   private async isWritten(): Promise<boolean> {
@@ -74,9 +94,7 @@ export class Transfer {
   private async sendPiece(stop: AbortSignal): Promise<void> {
     // Inside `fetch`, a file that is gone would look like a node that is offline.
     const piece = this.file.slice(this.sent, this.sent + PIECE_BYTES);
-    const body = await piece.arrayBuffer().catch(() => {
-      throw new Error("The file has changed or cannot be read. Choose it again.");
-    });
+    const body = await readPiece(piece);
     const address = addressOf(this.path, { upload: this.name, offset: String(this.sent) });
     const late = AbortSignal.timeout(PIECE_MS_MAX);
     try {
@@ -103,6 +121,5 @@ async function lookUp<Name extends Operation>(
 
 /** `20260131-174501`, on this person's clock. */
 function stamp(time: Date): string {
-  const local = new Date(time.getTime() - time.getTimezoneOffset() * 60_000);
-  return local.toISOString().slice(0, 19).replace(/[-:]/g, "").replace("T", "-");
+  return localTime(time.getTime()).replace(/[-:]/g, "").replace("T", "-");
 }

@@ -7,6 +7,7 @@ import type { Schemas } from "../operations.ts";
 import type { Send } from "../send.ts";
 import { useSender } from "../send.ts";
 import { capital, plain } from "../words.ts";
+import { Allowed } from "./allowed.tsx";
 import { Failure } from "./failure.tsx";
 import { Time } from "./time.tsx";
 
@@ -54,14 +55,16 @@ export function BoardCommands({ here }: { here: string | undefined }) {
             ))}
           </select>
         </label>
-        <div>
-          <b>Buzzer</b>
-          <button type="button" onClick={() => send("action:command.beep.v1", { node })}>
-            Beep
-          </button>
-        </div>
-        <Fan node={node} send={send} />
-        <Led node={node} send={send} />
+        <Allowed to="put" at={`/commands/${node}`}>
+          <div>
+            <b>Buzzer</b>
+            <button type="button" onClick={() => send("action:command.beep.v1", { node })}>
+              Beep
+            </button>
+          </div>
+          <Fan node={node} send={send} />
+          <Led node={node} send={send} />
+        </Allowed>
       </div>
       <Failure sending={sending} />
       <div aria-live="polite">

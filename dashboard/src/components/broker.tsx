@@ -7,6 +7,7 @@ import { to } from "../route.ts";
 import { seriesOf } from "../switches.ts";
 import { useTitles } from "../titles/store.ts";
 import { plain } from "../words.ts";
+import { Allowed } from "./allowed.tsx";
 import { Command } from "./command.tsx";
 import { Announced } from "./mqtt/announced.tsx";
 import { BrokerForm } from "./mqtt/broker-form.tsx";
@@ -35,7 +36,13 @@ function Off() {
         <b>No broker is connected.</b> With one, automations can switch plugs and lamps, other
         devices can send readings, and Home Assistant can find your sensors.
       </p>
-      <BrokerForm />
+      <Allowed
+        to="put"
+        at="/.althing/mqtt/broker"
+        otherwise="An owner of the realm can connect one here."
+      >
+        <BrokerForm />
+      </Allowed>
     </div>
   );
 }
@@ -68,12 +75,16 @@ function Connection({ value }: { value: Mqtt }) {
         <Fact name="Publishes under" text={broker?.topic} />
         <Inputs inputs={inputs} />
       </dl>
-      <button type="button" aria-expanded={isChanging} onClick={() => setChanging(!isChanging)}>
-        Change the broker…
-      </button>
+      <Allowed to="put" at="/.althing/mqtt/broker">
+        <button type="button" aria-expanded={isChanging} onClick={() => setChanging(!isChanging)}>
+          Change the broker…
+        </button>
+      </Allowed>
       {isChanging && broker && <BrokerForm broker={broker} done={() => setChanging(false)} />}
       {state === "connected" && <Announced mqtt={value} />}
-      <TopicForm taken={Object.keys(inputs)} />
+      <Allowed to="put" at="/.althing/mqtt/inputs">
+        <TopicForm taken={Object.keys(inputs)} />
+      </Allowed>
     </>
   );
 }

@@ -14,7 +14,7 @@ export function ChosenSensors() {
   if (!chosen || chosen.length === 0) return null;
   return (
     <div class="chosen">
-      <h2>Sensors</h2>
+      <h2>Rooms and sensors</h2>
       <a class="soft" href={to.sensors}>
         All sensors
       </a>

@@ -9,6 +9,7 @@ import { write } from "../json.ts";
 import { partOf, type Schema } from "../schema.ts";
 import { isRefused, useSender } from "../send.ts";
 import { plain } from "../words.ts";
+import { Allowed } from "./allowed.tsx";
 import { AnyMethod } from "./any-method.tsx";
 import { Compose, draftFor, jsonOf, ToJson } from "./compose.tsx";
 import { Result } from "./result.tsx";
@@ -75,6 +76,7 @@ interface MethodProps {
 }
 
 function MethodItem(props: MethodProps) {
+  const grant = `${props.program}/${props.method.name}`;
   const [first, ...others] = props.method.about;
   // A contract may have many methods. The form is made when it is wanted, and then stays as it is.
   const [wasOpened, setWasOpened] = useState(false);
@@ -86,7 +88,11 @@ function MethodItem(props: MethodProps) {
           {first !== undefined && <span class="hint">{first}</span>}
         </summary>
         <Paragraphs of={others} />
-        {wasOpened && <MethodForm {...props} />}
+        {wasOpened && (
+          <Allowed to={grant} otherwise={`This token may not use ${plain(grant)}.`}>
+            <MethodForm {...props} />
+          </Allowed>
+        )}
       </details>
     </li>
   );

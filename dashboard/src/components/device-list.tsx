@@ -1,4 +1,5 @@
 import { useState } from "preact/hooks";
+import { useAccess } from "../access.ts";
 import { useSender } from "../send.ts";
 import type { Device } from "../types.ts";
 import { plain } from "../words.ts";
@@ -15,13 +16,14 @@ const FAULTS: [fault: string, words: string][] = [
 
 /** The devices on the board. On a simulated board, the user can make them fail. */
 export function DeviceList({ devices, isSimulated }: { devices: Device[]; isSimulated: boolean }) {
+  const offersFaults = useAccess().may("node/board_fault") && isSimulated;
   const [fault, setFault] = useState("unplugged");
   const { sending, send } = useSender();
   const set = (device: string, fault: string | null) =>
     void send("action:board.fault.v1", { device, fault });
   return (
     <>
-      {isSimulated && (
+      {offersFaults && (
         <label class="fault">
           To see what happens, make a device fail. It is then{" "}
           <select value={fault} onChange={(event) => setFault(event.currentTarget.value)}>
@@ -42,7 +44,7 @@ export function DeviceList({ devices, isSimulated }: { devices: Device[]; isSimu
             <span class={present === null ? "soft" : "state"}>
               {present === null ? "OK" : wordsOf(present)}
             </span>
-            {isSimulated && (
+            {offersFaults && (
               <button type="button" onClick={() => set(name, present === null ? fault : null)}>
                 {present === null ? "Make it fail" : "Fix it"}
                 <span class="unseen">: {plain(name)}</span>

@@ -7,6 +7,7 @@ import { plain } from "../words.ts";
 
 export const OF_FILES: Route["page"][] = [
   "folder",
+  "timeline",
   "capsule",
   "policies",
   "store",

@@ -1,10 +1,11 @@
 import { useAccess } from "../access.ts";
 import { go, type Route, to } from "../route.ts";
 
-/** A search walks through all names, so it begins with Enter and not with each letter. */
+/** A search also asks the model for the meaning, so it begins with Enter and not with each letter. */
 export function SearchBox({ here }: { here: Route }) {
   const text = here.page === "search" ? here.text : "";
-  if (useAccess().home === null) return null;
+  const { home, browsed } = useAccess();
+  if (home === null || browsed !== null) return null;
   const search = (form: HTMLFormElement) => {
     const typed = String(new FormData(form).get("text")).trim();
     if (typed !== "") go(to.search(typed));
@@ -22,7 +23,7 @@ export function SearchBox({ here }: { here: Route }) {
           type="search"
           name="text"
           aria-label="Find files"
-          placeholder="Find files"
+          placeholder="Find files or dates"
           enterkeyhint="search"
           maxLength={200}
           defaultValue={text}

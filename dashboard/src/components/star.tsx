@@ -1,18 +1,22 @@
+import { Allowed } from "./allowed.tsx";
+
 /** Adds a series to the home page, or removes it. */
 export function Star(props: { name: string; isChosen: boolean; onClick: () => void }) {
   const label = `${props.name} on the home page`;
   return (
-    <button
-      type="button"
-      class="star"
-      aria-pressed={props.isChosen}
-      aria-label={label}
-      title={label}
-      onClick={props.onClick}
-    >
-      <svg viewBox="0 0 24 24" aria-hidden="true">
-        <path d="M12 3.5l2.6 5.4 5.9.8-4.3 4.1 1.1 5.9-5.3-2.9-5.3 2.9 1.1-5.9L3.5 9.7l5.9-.8z" />
-      </svg>
-    </button>
+    <Allowed to="put" at="/page/sensors">
+      <button
+        type="button"
+        class="star"
+        aria-pressed={props.isChosen}
+        aria-label={label}
+        title={label}
+        onClick={props.onClick}
+      >
+        <svg viewBox="0 0 24 24" aria-hidden="true">
+          <path d="M12 3.5l2.6 5.4 5.9.8-4.3 4.1 1.1 5.9-5.3-2.9-5.3 2.9 1.1-5.9L3.5 9.7l5.9-.8z" />
+        </svg>
+      </button>
+    </Allowed>
   );
 }

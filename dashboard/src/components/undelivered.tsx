@@ -2,6 +2,7 @@ import { useAnswer } from "../answer.ts";
 import { to } from "../route.ts";
 import { useSender } from "../send.ts";
 import { plain } from "../words.ts";
+import { Allowed } from "./allowed.tsx";
 import { Failure } from "./failure.tsx";
 import { ShowJson } from "./json.tsx";
 import { Time } from "./time.tsx";
@@ -26,9 +27,11 @@ export function UndeliveredMessages() {
               {plain(failure.message)}
             </p>
             <ShowJson value={message} label={`Message ${letter}`} />
-            <button type="button" onClick={() => retry(actor, letter)}>
-              Send again
-            </button>
+            <Allowed to="actor/retry">
+              <button type="button" onClick={() => retry(actor, letter)}>
+                Send again
+              </button>
+            </Allowed>
           </li>
         ))}
       </ul>

@@ -1,6 +1,7 @@
 import { useEffect, useState } from "preact/hooks";
 import { useAnswer } from "../answer.ts";
 import { useCell } from "../cell.ts";
+import { Allowed } from "../components/allowed.tsx";
 import { ShowJson } from "../components/json.tsx";
 import { ActorLines } from "../components/log-lines.tsx";
 import { MessageForm } from "../components/message-form.tsx";
@@ -36,7 +37,9 @@ export function ActorPage({ id }: { id: string }) {
           <h2>State</h2>
           <ShowJson value={value.state ?? null} label="State" />
           {value.info.status === "running" && (
-            <MessageForm actor={id} program={value.info.program} />
+            <Allowed to="actor/request">
+              <MessageForm actor={id} program={value.info.program} />
+            </Allowed>
           )}
           <Steps actor={id} />
           <ActorLines actor={id} />

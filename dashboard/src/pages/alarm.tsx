@@ -3,6 +3,7 @@ import { type Alarm, draftOf, useAlarms } from "../alarms.ts";
 import { useAnswer } from "../answer.ts";
 import { AlarmForm } from "../components/alarms/form.tsx";
 import { AlarmRule, AlarmState, Blocker, Deliveries } from "../components/alarms/parts.tsx";
+import { Allowed } from "../components/allowed.tsx";
 import { Failure } from "../components/failure.tsx";
 import { Problem } from "../components/problem.tsx";
 import { Time } from "../components/time.tsx";
@@ -30,7 +31,9 @@ export function AlarmPage({ name }: { name: string }) {
       {value && !alarm && <p class="lead">There is no alarm with this name that you can see.</p>}
       {alarm && <Facts alarm={alarm} />}
       {alarm && (
-        <Actions alarm={alarm} remove={remove} isRemoving={removal.sending.state === "waiting"} />
+        <Allowed to="alarm" at={name}>
+          <Actions alarm={alarm} remove={remove} isRemoving={removal.sending.state === "waiting"} />
+        </Allowed>
       )}
       <div aria-live="polite">
         <Failure sending={removal.sending} />

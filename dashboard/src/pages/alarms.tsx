@@ -1,6 +1,7 @@
 import { type Alarm, lacksProgram, newDraft, useAlarms } from "../alarms.ts";
 import { AlarmForm } from "../components/alarms/form.tsx";
 import { AlarmRule, AlarmState, Blocker, Deliveries } from "../components/alarms/parts.tsx";
+import { Allowed } from "../components/allowed.tsx";
 import { Problem } from "../components/problem.tsx";
 import { Title } from "../components/title.tsx";
 import { go, to } from "../route.ts";
@@ -20,11 +21,13 @@ export function AlarmsPage() {
       </p>
       <Problem error={error} />
       <Blocker list={value} />
-      <p class="more">
-        <a class="button" href={to.newAlarm()}>
-          Set an alarm
-        </a>
-      </p>
+      <Allowed to="alarm">
+        <p class="more">
+          <a class="button" href={to.newAlarm()}>
+            Set an alarm
+          </a>
+        </p>
+      </Allowed>
       <ul class="list padded">
         {alarms.map((alarm) => (
           <li key={alarm.name}>
@@ -53,11 +56,13 @@ export function NewAlarmPage({ series }: { series: string }) {
       </p>
       <Title tab="New alarm">New alarm</Title>
       {!lacksProgram(value) && <Blocker list={value} />}
-      <AlarmForm
-        first={newDraft(series)}
-        taken={live.map(({ name }) => name)}
-        done={(name) => go(to.alarm(name))}
-      />
+      <Allowed to="alarm" otherwise="This token may not set alarms.">
+        <AlarmForm
+          first={newDraft(series)}
+          taken={live.map(({ name }) => name)}
+          done={(name) => go(to.alarm(name))}
+        />
+      </Allowed>
     </div>
   );
 }

@@ -4,6 +4,7 @@ import { call, isKind } from "../api.ts";
 import { draftOf } from "../automations/draft.ts";
 import { type Devices, sayerOf, useDevices } from "../automations/offers.ts";
 import type { Automation } from "../automations/types.ts";
+import { Allowed } from "../components/allowed.tsx";
 import { AutomationForm } from "../components/automations/form.tsx";
 import { AutomationState, Events } from "../components/automations/parts.tsx";
 import { TakeOver } from "../components/automations/take-over.tsx";
@@ -39,12 +40,14 @@ export function AutomationPage({ name }: { name: string }) {
       {isGone ? <p class="lead">No automation has this name.</p> : <Problem error={error} />}
       {automation && <Facts automation={automation} devices={devices} />}
       {automation && (
-        <Actions
-          automation={automation}
-          isBusy={sending.state === "waiting"}
-          pause={(paused) => void send("action:automation.pause.v1", { name, paused })}
-          remove={remove}
-        />
+        <Allowed to="automation" at={name}>
+          <Actions
+            automation={automation}
+            isBusy={sending.state === "waiting"}
+            pause={(paused) => void send("action:automation.pause.v1", { name, paused })}
+            remove={remove}
+          />
+        </Allowed>
       )}
       <div aria-live="polite">
         <Failure sending={sending} />

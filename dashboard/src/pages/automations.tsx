@@ -2,6 +2,7 @@ import { useState } from "preact/hooks";
 import { useAnswer } from "../answer.ts";
 import { newDraft } from "../automations/draft.ts";
 import { sayerOf, useDevices } from "../automations/offers.ts";
+import { Allowed } from "../components/allowed.tsx";
 import { AutomationForm } from "../components/automations/form.tsx";
 import { AutomationState } from "../components/automations/parts.tsx";
 import { TakeOver } from "../components/automations/take-over.tsx";
@@ -37,11 +38,13 @@ function AutomationsPage() {
           minutes, switch the plug on; below 55 %, switch it off.
         </p>
       )}
-      <p class="more">
-        <a class="button" href={to.newAutomation()}>
-          Create an automation
-        </a>
-      </p>
+      <Allowed to="automation">
+        <p class="more">
+          <a class="button" href={to.newAutomation()}>
+            Create an automation
+          </a>
+        </p>
+      </Allowed>
       <ul class="list padded">
         {value?.automations.map(({ rule, state, sentence, failure, denied }) => (
           <li key={rule.name}>
@@ -75,11 +78,13 @@ function NewAutomationPage({ series }: { series: string }) {
         <a href={to.automations}>Automations</a>
       </p>
       <Title tab="New automation">New automation</Title>
-      <AutomationForm
-        first={newDraft(series)}
-        taken={value?.automations.map(({ rule }) => rule.name) ?? []}
-        done={(name) => go(to.automation(name))}
-      />
+      <Allowed to="automation" otherwise="This token may not create automations.">
+        <AutomationForm
+          first={newDraft(series)}
+          taken={value?.automations.map(({ rule }) => rule.name) ?? []}
+          done={(name) => go(to.automation(name))}
+        />
+      </Allowed>
       <details onToggle={(event) => setOpen(event.currentTarget.open)}>
         <summary>Is a plug or a sensor missing?</summary>
         {isOpen && <Broker />}

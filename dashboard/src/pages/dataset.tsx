@@ -1,5 +1,6 @@
 import { useState } from "preact/hooks";
 import { contentsOf, type Difference, folderOf, type Volume, ZFS } from "../capsules/zfs.ts";
+import { Allowed } from "../components/allowed.tsx";
 import { Frame } from "../components/capsules/frame.tsx";
 import { Pages } from "../components/capsules/pages.tsx";
 import { Failure } from "../components/failure.tsx";
@@ -17,7 +18,9 @@ export function DatasetPage({ name }: { name: string }) {
         One of the <a href={to.datasets}>datasets</a>.{" "}
         <a href={to.capsule(folderOf(name))}>Open its files</a>.
       </p>
-      <NewSnapshot dataset={name} />
+      <Allowed to="zfs/snapshot">
+        <NewSnapshot dataset={name} />
+      </Allowed>
       <h2>Snapshots</h2>
       <Pages<Volume> method="snapshots" args={{ dataset: name }} none={<p>None yet.</p>}>
         {(all) => all.map((one) => <Snapshot key={one.name} dataset={name} snapshot={one} />)}
@@ -110,14 +113,16 @@ function Since({ dataset, snapshot }: Props) {
           </ul>
           <p>Rolling back undoes all changes. Only a later snapshot can bring them back.</p>
           <Failure sending={sending} />
-          <button
-            type="button"
-            class="problem"
-            disabled={sending.state === "waiting" || isRefused(sending)}
-            onClick={() => send(CALL, rollback)}
-          >
-            Roll back
-          </button>
+          <Allowed to="zfs/rollback">
+            <button
+              type="button"
+              class="problem"
+              disabled={sending.state === "waiting" || isRefused(sending)}
+              onClick={() => send(CALL, rollback)}
+            >
+              Roll back
+            </button>
+          </Allowed>
         </div>
       )}
     </Pages>

@@ -1,4 +1,6 @@
+import { SETTINGS } from "../access.ts";
 import { isKind } from "../api.ts";
+import { Allowed } from "../components/allowed.tsx";
 import { Command } from "../components/command.tsx";
 import { useAction } from "../components/extensions/action.tsx";
 import { Grants } from "../components/extensions/grants.tsx";
@@ -61,24 +63,30 @@ function State({ extension, active }: { extension: Extension; active: Version })
         <b class={`dot ${dot}`} role="status">
           Version {versionName(active)} {words}.
         </b>
-        <div class="buttons">
-          <button
-            type="button"
-            disabled={isBusy || isOff}
-            onClick={() => act("action:extension.reload.v1", { name }, "Reloaded.")}
-          >
-            Reload
-          </button>
-          <button
-            type="button"
-            disabled={isBusy}
-            onClick={() =>
-              act(isOff ? "action:extension.enable.v1" : "action:extension.disable.v1", { name })
-            }
-          >
-            {isOff ? "Enable" : "Disable"}
-          </button>
-        </div>
+        <Allowed
+          to="put"
+          at={SETTINGS}
+          otherwise="Only an owner of the realm may change extensions."
+        >
+          <div class="buttons">
+            <button
+              type="button"
+              disabled={isBusy || isOff}
+              onClick={() => act("action:extension.reload.v1", { name }, "Reloaded.")}
+            >
+              Reload
+            </button>
+            <button
+              type="button"
+              disabled={isBusy}
+              onClick={() =>
+                act(isOff ? "action:extension.enable.v1" : "action:extension.disable.v1", { name })
+              }
+            >
+              {isOff ? "Enable" : "Disable"}
+            </button>
+          </div>
+        </Allowed>
       </div>
       {!isOff && <Instances instances={extension.instances} />}
       {trouble !== null && <p class="problem">{plain(trouble)}</p>}

@@ -1,7 +1,6 @@
 import { useAnswer } from "../answer.ts";
 import { isDenied } from "../api.ts";
 import { Offers } from "../components/extensions/offers.tsx";
-import { MissingPhotoWorker } from "../components/photo-worker.tsx";
 import { Problem } from "../components/problem.tsx";
 import { Title } from "../components/title.tsx";
 import { type Extension, lacksGrants, STATES } from "../extensions.ts";
@@ -22,7 +21,6 @@ export function ExtensionsPage() {
           <Item key={extension.name} extension={extension} />
         ))}
       </ul>
-      <MissingPhotoWorker />
       {extensions && <Offers extensions={extensions} />}
     </div>
   );

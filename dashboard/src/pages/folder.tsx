@@ -2,20 +2,18 @@ import { useRef, useState } from "preact/hooks";
 import { useAccess } from "../access.ts";
 import { useAnswer } from "../answer.ts";
 import { isDenied } from "../api.ts";
-import { isPicture } from "../capsules/content.ts";
+import { isMedia } from "../capsules/kinds.ts";
 import { nameIn } from "../capsules/path.ts";
-import type { Capsule } from "../capsules/types.ts";
-import { AddFiles } from "../components/capsules/add-files.tsx";
+import { useSelection } from "../capsules/selection.ts";
+import { FileList } from "../components/capsules/file-list.tsx";
 import { FolderItem } from "../components/capsules/folder-item.tsx";
 import { Frame } from "../components/capsules/frame.tsx";
+import { Toolbar } from "../components/capsules/toolbar.tsx";
 import { UploadList } from "../components/capsules/upload-list.tsx";
 import { Command } from "../components/command.tsx";
 import { lazy } from "../components/lazy.tsx";
-import { Share } from "../components/people/share.tsx";
 import { Problem } from "../components/problem.tsx";
-import { Time } from "../components/time.tsx";
 import { to } from "../route.ts";
-import { plain, size } from "../words.ts";
 
 const PAGE_ITEMS = 50;
 
@@ -29,15 +27,18 @@ interface Props {
   folder: string;
   /** The last path of the page before. */
   after: string | null;
+  /** Whether the page shows the pictures of all subfolders. */
+  isTimeline?: boolean;
 }
 
-export function FolderPage({ folder, after }: Props) {
+export function FolderPage(props: Props) {
+  const { folder, isTimeline } = props;
   const access = useAccess();
-  const title = folder === "/" ? "Files" : nameIn(folder);
-  const [own, writes] = [access.foldersIn(folder), access.may("put", folder)];
+  const name = folder === "/" ? "Files" : nameIn(folder);
+  const own = access.foldersIn(folder);
   if (own.length > 0 && !own.includes(folder)) {
     return (
-      <Frame title={title} path={folder}>
+      <Frame title={name} path={folder}>
         <ul class="list files">
           {own.map((path) => (
             <FolderItem key={path} path={path} name={path.slice(folder.length, -1)} />
@@ -47,81 +48,108 @@ export function FolderPage({ folder, after }: Props) {
     );
   }
   return (
-    <Frame title={title} path={folder}>
-      {folder === "/" && access.may("status") && (
-        <p class="lead">
-          The files of this house. <a href={to.policies}>Policies</a> control how they are stored
-          and transformed. <a href={to.store}>Storage</a> shows whether they are intact.{" "}
-          <a href={to.datasets}>Datasets</a> are folders with snapshots.
-        </p>
-      )}
-      {writes && <AddFiles folder={folder} />}
-      <Share folder={folder} />
-      <UploadList />
-      <Contents folder={folder} after={after} />
-      {writes && (
-        <p>
-          <a href={to.trash(folder)}>Trash</a>
-        </p>
-      )}
+    <Frame
+      title={isTimeline ? "Timeline" : name}
+      path={isTimeline ? `${folder}timeline` : folder}
+      beside={access.may("put", folder) && <a href={to.trash(folder)}>Trash</a>}
+    >
+      <Contents {...props} />
     </Frame>
   );
 }
 
-function Contents({ folder, after }: Props) {
-  const { value, error } = useAnswer("query:capsule.list.v1", {
-    prefix: folder,
-    after,
-    limit: PAGE_ITEMS,
-  });
-  const [choice, setChoice] = useState(after === null ? chosen.get(folder) : "list");
-  const wasGrid = useRef(false);
-  if (value === null || isDenied(error)) return <Problem error={error} />;
+function Contents({ folder, after, isTimeline = false }: Props) {
+  const answer = useAnswer("query:capsule.list.v1", { prefix: folder, after, limit: PAGE_ITEMS });
+  const listing = isDenied(answer.error) ? null : answer.value;
   // Clients of S3 mark a folder with an empty capsule at its path.
-  const capsules = value.capsules.filter(({ path }) => path !== folder);
-  const pictures = capsules.filter(isPicture).length;
-  // The grid stays when its last picture is deleted, because it has the undo.
-  wasGrid.current ||= pictures > capsules.length / 2;
-  const isGrid = choice === undefined ? wasGrid.current : choice === "grid";
-  const turn = () => {
-    chosen.set(folder, isGrid ? "list" : "grid");
-    setChoice(chosen.get(folder));
-  };
-  const switcher = (isGrid || pictures > 0 || value.next) && (
-    <p>
-      <button type="button" onClick={turn}>
-        {isGrid ? "Show as a list" : "Show the pictures"}
-      </button>
-    </p>
+  const capsules = listing?.capsules.filter(({ path }) => path !== folder) ?? [];
+  const folders = listing?.folders ?? [];
+  const pictures = capsules.filter(isMedia).length;
+  const { view, turn } = useView(
+    { folder, after },
+    pictures > 0 && pictures >= capsules.length / 2,
   );
-  if (isGrid) {
-    return (
-      <>
-        {switcher}
-        <Gallery folder={folder} />
-      </>
-    );
-  }
+  const isGrid = isTimeline || view === "grid";
+  const { selection, begin } = useSelection();
+  // The view decides the buttons, and they must not move under a finger.
+  if (listing === null && answer.error === null) return null;
+  const switcher = !isTimeline && (isGrid || pictures > 0 || listing?.next) && (
+    <button
+      type="button"
+      aria-label={isGrid ? "Show as a list" : "Show the pictures"}
+      onClick={turn}
+    >
+      {isGrid ? "List" : "Pictures"}
+    </button>
+  );
   return (
     <>
-      {switcher}
-      <Problem error={error} />
-      {capsules.length + value.folders.length === 0 && <Empty folder={folder} after={after} />}
-      <ul class="list files">
-        {value.folders.map((path) => (
-          <FolderItem key={path} path={path} name={nameIn(path)} />
-        ))}
-        {capsules.map((capsule) => (
-          <CapsuleItem key={capsule.path} capsule={capsule} />
-        ))}
-      </ul>
-      {(after || value.next) && (
-        <nav class="steps" aria-label="Pages of this folder">
-          {after && <a href={to.capsule(folder)}>First page</a>}
-          {value.next && <a href={to.folderAfter(folder, value.next)}>Next page</a>}
-        </nav>
+      <Toolbar
+        folder={folder}
+        isGrid={isGrid}
+        isEmpty={(listing?.capsules.length ?? 0) + folders.length === 0}
+        select={isGrid || capsules.length > 0 ? (selection?.end ?? begin) : undefined}
+      />
+      <UploadList />
+      {isGrid ? (
+        <Gallery folder={folder} isTimeline={isTimeline} selection={selection}>
+          {switcher}
+        </Gallery>
+      ) : (
+        <>
+          <div class="strip">
+            {switcher}
+            {folders.length > 0 && (
+              <a class="button" href={to.timeline(folder)}>
+                Timeline
+              </a>
+            )}
+          </div>
+          <Problem error={answer.error} />
+          {listing && capsules.length + folders.length === 0 && (
+            <Empty folder={folder} after={after} />
+          )}
+          <FileList folder={folder} folders={folders} capsules={capsules} selection={selection} />
+          <Steps folder={folder} after={after} next={listing?.next ?? null} />
+        </>
       )}
+      {folder === "/" && !isTimeline && <Keeping />}
     </>
+  );
+}
+
+/** Half is enough for a grid: an export from Google has a JSON file beside each photo. */
+function useView({ folder, after }: Props, isHalfPictures: boolean) {
+  const [choice, setChoice] = useState(after === null ? chosen.get(folder) : "list");
+  // The grid stays when its last picture is deleted, because it has the undo.
+  const wasGrid = useRef(false);
+  wasGrid.current ||= isHalfPictures;
+  const view: View = choice ?? (wasGrid.current ? "grid" : "list");
+  const turn = () => {
+    chosen.set(folder, view === "grid" ? "list" : "grid");
+    setChoice(chosen.get(folder));
+  };
+  return { view, turn };
+}
+
+function Steps({ folder, after, next }: Props & { next: string | null }) {
+  if (after === null && next === null) return null;
+  return (
+    <nav class="steps" aria-label="Pages of this folder">
+      {after && <a href={to.capsule(folder)}>First page</a>}
+      {next && <a href={to.folderAfter(folder, next)}>Next page</a>}
+    </nav>
+  );
+}
+
+function Keeping() {
+  if (!useAccess().may("status")) return null;
+  return (
+    <p class="soft">
+      <a href={to.policies}>Policies</a> control how files are stored and transformed.{" "}
+      <a href={to.store}>Storage</a> shows whether they are intact.{" "}
+      <a href={to.datasets}>Datasets</a> are folders with snapshots.
+    </p>
   );
 }
 
@@ -138,20 +166,5 @@ function Empty({ folder, after }: Props) {
       </p>
       <Command>althing file put photo.jpg /photos/photo.jpg</Command>
     </div>
-  );
-}
-
-function CapsuleItem({ capsule }: { capsule: Capsule }) {
-  return (
-    <li>
-      <a href={to.capsule(capsule.path)}>
-        <b>{plain(nameIn(capsule.path))}</b>
-        <span class="soft">
-          <Time ms={capsule.modified_us / 1_000} />
-          {capsule.failure != null && <span class="problem"> · a transform failed</span>}
-        </span>
-        <span class="soft">{size(capsule.size)}</span>
-      </a>
-    </li>
   );
 }

@@ -3,9 +3,9 @@ import { useAccess } from "../access.ts";
 import { Away, isDenied } from "../api.ts";
 import { buildOf } from "../build.ts";
 import { useCell } from "../cell.ts";
-import { BackupLine } from "../components/care/backup.tsx";
 import { ChosenSensors } from "../components/chosen-sensors.tsx";
 import { Command } from "../components/command.tsx";
+import { Everyday } from "../components/everyday.tsx";
 import { MemberNumbers, Numbers } from "../components/numbers.tsx";
 import { Problem } from "../components/problem.tsx";
 import { Samples } from "../components/samples.tsx";
@@ -42,6 +42,7 @@ export function HousePage() {
           ))}
         </ul>
       )}
+      {isMember && <Everyday />}
       <div class="house">
         <ChosenSensors />
         <div>{isMember ? <MemberNumbers now={now} /> : <Numbers now={now} />}</div>
@@ -49,7 +50,6 @@ export function HousePage() {
           <h2>Machines</h2>
           <Machines machines={machines} />
           <Without machines={machines} />
-          {isMember && <BackupLine />}
           {isMember && <PeopleLine />}
         </div>
       </div>

@@ -1,3 +1,4 @@
+import { Allowed } from "../components/allowed.tsx";
 import { Command } from "../components/command.tsx";
 import { Failure } from "../components/failure.tsx";
 import { Facts } from "../components/jobs/facts.tsx";
@@ -33,13 +34,15 @@ function State({ job }: { job: Job }) {
   const isBusy = sending.state === "waiting";
   const button = (verb: "cancel" | "retry", words = capital(verb)) => (
     // Cancel turns into Retry, so the second click of a double click must not count.
-    <button
-      type="button"
-      aria-disabled={isBusy}
-      onClick={({ detail }) => !isBusy && detail < 2 && send(`action:jobs.${verb}.v1`, { id })}
-    >
-      {words}
-    </button>
+    <Allowed to={`jobs.${verb}`}>
+      <button
+        type="button"
+        aria-disabled={isBusy}
+        onClick={({ detail }) => !isBusy && detail < 2 && send(`action:jobs.${verb}.v1`, { id })}
+      >
+        {words}
+      </button>
+    </Allowed>
   );
   return (
     <section class="card" aria-label="State">

@@ -1,5 +1,4 @@
 import { Command } from "../components/command.tsx";
-import { ShippedExtension } from "../components/extensions/shipped.tsx";
 import { Frame } from "../components/jobs/frame.tsx";
 import { GroupProgress } from "../components/jobs/progress.tsx";
 import { Queue } from "../components/jobs/queue.tsx";
@@ -53,10 +52,8 @@ function Empty() {
   return (
     <div class="empty">
       <p>
-        <b>There are no jobs.</b> A job is work that one machine asks for and a worker does. With
-        the photos extension, each picture in /photos gets a job that makes its thumbnail.
+        <b>There are no jobs.</b> A job is work that one machine asks for and a worker does.
       </p>
-      <ShippedExtension name="photos" />
     </div>
   );
 }

@@ -1,6 +1,7 @@
 import { useState } from "preact/hooks";
 import { useAnswer } from "../answer.ts";
 import { isDenied } from "../api.ts";
+import { Allowed } from "../components/allowed.tsx";
 import { AnyMethod } from "../components/any-method.tsx";
 import { UseContract } from "../components/contract.tsx";
 import { Failure } from "../components/failure.tsx";
@@ -48,7 +49,9 @@ export function ProgramPage({ id }: { id: string }) {
       )}
       {kind === "actor" && (
         <>
-          <NewActor program={id} />
+          <Allowed to="actor/spawn">
+            <NewActor program={id} />
+          </Allowed>
           <h2>Actors</h2>
           <ActorList program={id} />
         </>

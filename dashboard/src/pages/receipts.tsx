@@ -2,6 +2,7 @@ import { useMemo } from "preact/hooks";
 import { isDenied } from "../api.ts";
 import { save } from "../capsules/content.ts";
 import { useCell } from "../cell.ts";
+import { Allowed } from "../components/allowed.tsx";
 import { AddFiles } from "../components/capsules/add-files.tsx";
 import { UploadList } from "../components/capsules/upload-list.tsx";
 import { Problem } from "../components/problem.tsx";
@@ -33,7 +34,9 @@ export function ReceiptsPage() {
           <p class="lead">
             Add receipts as photos, PDFs or emails. Althing reads the amounts and totals them.
           </p>
-          <AddFiles folder={FOLDER} only="image/*,.heic,application/pdf,message/rfc822,.eml" />
+          <Allowed to="put" at={FOLDER}>
+            <AddFiles folder={FOLDER} only="image/*,.heic,application/pdf,message/rfc822,.eml" />
+          </Allowed>
           <UploadList linkTo={to.receipt} />
           <ExtensionNotice />
           <Contents />

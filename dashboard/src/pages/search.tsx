@@ -1,7 +1,7 @@
 import { useEffect, useRef, useState } from "preact/hooks";
 import { useAccess } from "../access.ts";
-import { isPicture } from "../capsules/content.ts";
-import { byMeaning, byName, type Found, useHasModel } from "../capsules/find.ts";
+import { byDate, byMeaning, byName, type Found, isPeriod, useHasModel } from "../capsules/find.ts";
+import { kindOf } from "../capsules/kinds.ts";
 import { folderOf, nameIn } from "../capsules/path.ts";
 import { Frame } from "../components/capsules/frame.tsx";
 import { Thumbnail } from "../components/capsules/thumbnail.tsx";
@@ -21,15 +21,30 @@ export function SearchPage({ text }: { text: string }) {
   const folders = useAccess().foldersIn("/");
   return (
     <Frame title={`Search: ${text}`}>
+      {isPeriod(text) && (
+        <>
+          <h2>By date</h2>
+          <Matches
+            find={(signal) => byDate(folders, text, signal)}
+            none="No picture or video was taken then."
+          />
+        </>
+      )}
       <h2>By name</h2>
-      <ByName folders={folders} text={text} />
+      <Matches find={(signal) => byName(folders, text, signal)} none="No file names match." />
       <h2>By text and meaning</h2>
       <ByMeaning folders={folders} text={text} />
     </Frame>
   );
 }
 
-function ByName({ folders, text }: Props) {
+interface MatchesProps {
+  find: (signal: AbortSignal) => AsyncIterable<Found>;
+  /** Shows if nothing is found. */
+  none: string;
+}
+
+function Matches({ find, none }: MatchesProps) {
   const [found, setFound] = useState<Found[]>([]);
   const [state, setState] = useState<"searching" | "paused" | "done" | Error>("searching");
   const goOn = useRef(() => {});
@@ -37,7 +52,7 @@ function ByName({ folders, text }: Props) {
     const stop = new AbortController();
     const search = async () => {
       let count = 0;
-      for await (const file of byName(folders, text, stop.signal)) {
+      for await (const file of find(stop.signal)) {
         if (count > 0 && count % RESULTS_AT_ONCE === 0) {
           setState("paused");
           await new Promise<void>((resolve) => {
@@ -58,7 +73,7 @@ function ByName({ folders, text }: Props) {
       <Results files={found} />
       <div role="status" class="soft">
         {state === "searching" && "Searching…"}
-        {state === "done" && found.length === 0 && "No file names match."}
+        {state === "done" && found.length === 0 && none}
       </div>
       {state instanceof Error && <Failed error={state} />}
       {state === "paused" && (
@@ -107,6 +122,11 @@ function Failed({ error }: { error: Error }) {
   );
 }
 
+function Small({ file }: { file: Found }) {
+  const kind = kindOf(file);
+  return kind && <Thumbnail picture={{ ...file, kind, transforms: [] }} />;
+}
+
 function Results({ files }: { files: Found[] }) {
   if (files.length === 0) return null;
   return (
@@ -114,7 +134,7 @@ function Results({ files }: { files: Found[] }) {
       {files.map((file) => (
         <li key={file.path}>
           <a href={to.capsule(file.path)}>
-            {isPicture(file) && <Thumbnail picture={{ ...file, transforms: [] }} />}
+            <Small file={file} />
             <div>
               <b>{plain(nameIn(file.path))}</b>
               <small>

@@ -1,6 +1,7 @@
 import { useEffect, useMemo, useRef, useState } from "preact/hooks";
 import { useAccess } from "../access.ts";
 import { useChosen } from "../chosen.ts";
+import { Allowed } from "../components/allowed.tsx";
 import { Chart, type Series } from "../components/chart.tsx";
 import { Failure } from "../components/failure.tsx";
 import { Problem } from "../components/problem.tsx";
@@ -63,12 +64,16 @@ export function SeriesPage({ series }: { series: string }) {
       <PastCharts series={series} name={name} isState={input?.kind === "state"} />
       {reading && (
         <p class="more buttons">
-          <a class="button" href={to.newAlarm(series)}>
-            Set an alarm
-          </a>
-          <a class="button" href={to.newAutomation(series)}>
-            Create an automation
-          </a>
+          <Allowed to="alarm">
+            <a class="button" href={to.newAlarm(series)}>
+              Set an alarm
+            </a>
+          </Allowed>
+          <Allowed to="automation">
+            <a class="button" href={to.newAutomation(series)}>
+              Create an automation
+            </a>
+          </Allowed>
         </p>
       )}
       {(reading || input) && <Names series={series} />}

@@ -3,6 +3,7 @@ import { useHealth, useStore } from "../capsules/ask.ts";
 import { summaryOf } from "../capsules/health.ts";
 import { copyOf } from "../capsules/store.ts";
 import type { Checked, Collected } from "../capsules/types.ts";
+import { Allowed } from "../components/allowed.tsx";
 import { Frame, Paths } from "../components/capsules/frame.tsx";
 import { HealthCard } from "../components/capsules/health.tsx";
 import { Name } from "../components/capsules/member.tsx";
@@ -48,13 +49,17 @@ export function StorePage() {
         </>
       )}
       <h2>Care</h2>
-      <Care operation="action:capsule.verify.v1" label="Verify the copies">
-        Each machine reads its copies and shards, and rebuilds damaged ones from other machines.
-      </Care>
-      <Care operation="action:capsule.gc.v1" label="Free unused space">
-        Each machine deletes the chunks that are no longer used by any file, the trash or a
-        snapshot.
-      </Care>
+      <Allowed to="verify">
+        <Care operation="action:capsule.verify.v1" label="Verify the copies">
+          Each machine reads its copies and shards, and rebuilds damaged ones from other machines.
+        </Care>
+      </Allowed>
+      <Allowed to="gc">
+        <Care operation="action:capsule.gc.v1" label="Free unused space">
+          Each machine deletes the chunks that are no longer used by any file, the trash or a
+          snapshot.
+        </Care>
+      </Allowed>
     </Frame>
   );
 }

@@ -1,10 +1,15 @@
 import { useState } from "preact/hooks";
+import { SETTINGS } from "../access.ts";
+import { call } from "../api.ts";
 import type { TrashStep } from "../capsules/types.ts";
+import { Allowed } from "../components/allowed.tsx";
 import { Frame } from "../components/capsules/frame.tsx";
+import { Unread } from "../components/capsules/unread.tsx";
 import { Versions } from "../components/capsules/versions.tsx";
 import { Failure } from "../components/failure.tsx";
+import { useLoaded } from "../loaded.ts";
 import { useSender } from "../send.ts";
-import { count, plain } from "../words.ts";
+import { count, plain, size } from "../words.ts";
 
 const UNDELETE = {
   operation: "action:trash.undelete.v1",
@@ -24,7 +29,8 @@ export function TrashPage({ folder }: { folder: string }) {
   const run = async ({ operation, did, left }: typeof UNDELETE | typeof EMPTY) => {
     setAsking(false);
     setProgress("");
-    let [done, skipped] = [0, 0];
+    let done = 0;
+    let skipped = 0;
     let after: string | null = null;
     do {
       const step: TrashStep | null = await send(operation, { path: folder, after });
@@ -47,31 +53,48 @@ export function TrashPage({ folder }: { folder: string }) {
       </div>
       <Versions path={folder}>
         <div class="buttons">
-          <button type="button" disabled={isBusy} onClick={() => run(UNDELETE)}>
-            Restore all deleted files
-          </button>
-          <button
-            type="button"
-            disabled={isBusy}
-            aria-expanded={isAsking}
-            onClick={() => setAsking(!isAsking)}
-          >
-            Empty the trash…
-          </button>
-        </div>
-        {isAsking && (
-          <div class="card">
-            <p role="alert">
-              Permanently delete all deleted and replaced files in{" "}
-              <b>{folder === "/" ? "the house" : plain(folder)}</b>? After that, they can only be
-              restored from a backup.
-            </p>
-            <button type="button" class="problem" onClick={() => run(EMPTY)}>
-              Delete them permanently
+          <Allowed to="put" at={folder}>
+            <button type="button" disabled={isBusy} onClick={() => run(UNDELETE)}>
+              Restore all deleted files
             </button>
-          </div>
-        )}
+          </Allowed>
+          <Allowed to="put" at={SETTINGS}>
+            <button
+              type="button"
+              disabled={isBusy}
+              aria-expanded={isAsking}
+              onClick={() => setAsking(!isAsking)}
+            >
+              Empty the trash…
+            </button>
+          </Allowed>
+        </div>
+        {isAsking && <Emptying folder={folder} empty={() => run(EMPTY)} />}
       </Versions>
     </Frame>
+  );
+}
+
+/** Says what emptying would destroy and what it would spare, and then asks. */
+function Emptying({ folder, empty }: { folder: string; empty: () => void }) {
+  const { result, again } = useLoaded(() => call(EMPTY.operation, { path: folder, dry_run: true }));
+  if (result === null) return <p class="soft">Counting…</p>;
+  if (result instanceof Error) return <Unread error={result} again={again} />;
+  const { capsules, bytes, skipped, spared = [] } = result;
+  return (
+    <div class="card">
+      <p role="alert">
+        Permanently delete <b>{count(capsules, "file")}</b> ({size(bytes)}) from the trash of{" "}
+        <b>{folder === "/" ? "the house" : plain(folder)}</b>? After that, only a backup can bring
+        them back.
+      </p>
+      {skipped > 0 && <p class="soft">Snapshots keep {count(skipped, "more file")}.</p>}
+      {spared.length > 0 && (
+        <p class="soft">The trash of these private folders stays: {plain(spared.join(", "))}</p>
+      )}
+      <button type="button" class="problem" disabled={capsules === 0} onClick={empty}>
+        Delete them permanently
+      </button>
+    </div>
   );
 }

@@ -68,14 +68,13 @@ export function signIn(world: World): void {
       await page.goto(`${home.address}/#/log`);
       await page.getByText("This token may not read the log.").waitFor();
       assert.equal(await page.getByLabel("Search the log").count(), 0);
-      await page.goto(`${home.address}/#/programs/counter`);
-      await page.locator("summary", { hasText: /^increment/ }).click();
-      await page.getByRole("button", { name: "Call" }).click();
-      await page.getByText("This token may not use counter/increment.").waitFor();
-      assert.ok(await page.getByRole("button", { name: "Call" }).isDisabled());
       assert.doesNotMatch(await textOf(page), /[0-9a-f]{64}/);
       await page.getByText("How to allow it").click();
-      await page.getByText(`althing grant key:guest counter/increment`).waitFor();
+      await page.getByText("althing grant key:guest sys/log_read").waitFor();
+      await page.goto(`${home.address}/#/programs/counter`);
+      await page.locator("summary", { hasText: /^increment/ }).click();
+      await page.getByText("This token may not use counter/increment.").waitFor();
+      assert.equal(await page.getByRole("button", { name: "Call" }).count(), 0);
       await context.close();
     });
 

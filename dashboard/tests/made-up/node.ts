@@ -87,7 +87,6 @@ export class MadeUpNode {
       return send(response, 401, { error: { kind: "denied", message: "the token is unknown" } });
     }
     if (path === "/v1/live") return this.live(response);
-    if (path.startsWith("/v1/capsules/")) return this.photos.read(response);
     if (path === "/v1/board/screen.png") {
       response.writeHead(200, { "content-type": "image/png" }).end(picture());
       return;
@@ -96,6 +95,7 @@ export class MadeUpNode {
     for await (const chunk of request) chunks.push(chunk as Buffer);
     const call = JSON.parse(Buffer.concat(chunks).toString());
     this.called.push(call);
+    if (call.operation === "query:media.thumbnail.v1") return this.photos.draw(response);
     try {
       send(response, 200, { output: this.call(call.operation, call.input) });
     } catch (refused) {
@@ -118,7 +118,13 @@ export class MadeUpNode {
       case "query:house.show.v1":
         return home.house();
       case "query:access.key.v1":
-        return { grants: [], manages_node: true };
+        return {
+          grants: [
+            { program: "*", method: "*" },
+            { program: "sys", method: "put|delete", prefix: "/.althing" },
+          ],
+          manages_node: true,
+        };
       case "query:name.list.v1":
         return { names: [] };
       case "query:title.list.v1":
@@ -127,6 +133,8 @@ export class MadeUpNode {
         return { programs: [] };
       case "query:capsule.list.v1":
         return this.photos.list(input);
+      case "query:media.list.v1":
+        return this.photos.media(input);
       case "query:capsule.health.v1":
         return { capsules: 0, bytes: 0 };
       case "query:jobs.overview.v1":

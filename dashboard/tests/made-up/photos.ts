@@ -9,13 +9,13 @@ const APART_S = 2 * 3_600;
 const READ_MS = 20;
 
 export class Photos {
-  /** Requests for bytes: all so far, those that are open, and the most that were open at once. */
+  /** Requests for thumbnails: all so far, those that are open, and the most that were open at once. */
   reads = 0;
   private open = 0;
   openMax = 0;
 
   /** `query:capsule.list.v1` */
-  list({ prefix, after, limit }: Record<string, unknown>): object {
+  list({ prefix, after, limit }: Record<string, unknown>) {
     const first = after ? Number(/\d+/.exec(String(after))) + 1 : 0;
     const length = prefix === "/roll/" ? Math.min(Number(limit), PHOTOS - first) : 0;
     const capsules = Array.from({ length }, (_, at) => ({
@@ -35,14 +35,29 @@ export class Photos {
     };
   }
 
-  read(response: ServerResponse): void {
+  /** `query:media.list.v1` */
+  media({ path, ...paging }: Record<string, unknown>): object {
+    const { capsules, next } = this.list({ prefix: path, ...paging });
+    const items = capsules.map((capsule) => ({
+      capsule,
+      kind: "picture",
+      taken: new Date(Number(capsule.metadata.mtime) * 1_000).toISOString(),
+      taken_from: "camera",
+      pending: false,
+    }));
+    return { items, folders: [], others: 0, next };
+  }
+
+  /** `query:media.thumbnail.v1` */
+  draw(response: ServerResponse): void {
     this.reads += 1;
     this.open += 1;
     this.openMax = Math.max(this.openMax, this.open);
     response.on("close", () => {
       this.open -= 1;
     });
-    setTimeout(() => response.end(picture()), READ_MS);
+    const output = { data_base64: picture().toString("base64") };
+    setTimeout(() => response.end(JSON.stringify({ output })), READ_MS);
   }
 }
 

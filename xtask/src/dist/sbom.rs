@@ -17,7 +17,7 @@ use std::{
 };
 
 /// The packages of npm whose code is in the page. The others only build the page.
-const PAGE: [&str; 3] = ["preact", "uplot", "uqr"];
+const PAGE: [&str; 4] = ["@noble/hashes", "preact", "uplot", "uqr"];
 /// Tools that put an interpreter into a guest: registry, name, and the file that pins the version after this mark.
 const RUNTIMES: [(&str, &str, &str, &str); 2] = [
     ("pypi", "componentize-py", "crates/tools/packaging/src/python.rs", "=="),
@@ -80,7 +80,8 @@ impl Parts {
     /// Notes that `user` holds `part`. Gives the part's URL.
     fn add(&mut self, user: &str, registry: &str, part: Part) -> String {
         let registry = if part.is_ours { "generic/althing" } else { registry };
-        let url = format!("pkg:{registry}/{}@{}", part.name, part.version.replace('+', "%2B"));
+        let escaped = part.name.replace('@', "%40");
+        let url = format!("pkg:{registry}/{escaped}@{}", part.version.replace('+', "%2B"));
         self.uses.entry(user.to_owned()).or_default().insert(url.clone());
         self.parts.insert(url.clone(), part);
         url

@@ -3,6 +3,7 @@ import { nameOf } from "../../alarms.ts";
 import { useAnswer } from "../../answer.ts";
 import type { Input } from "../../operations.ts";
 import { useSender } from "../../send.ts";
+import { Allowed } from "../allowed.tsx";
 import { Failure } from "../failure.tsx";
 
 const STORE = "action:credentials.store.v1";
@@ -16,11 +17,13 @@ export function Opener({ label, Form }: { label: string; Form: typeof MailboxFor
   const [isOpen, setOpen] = useState(false);
   if (isOpen) return <Form close={() => setOpen(false)} />;
   return (
-    <p class="more">
-      <button type="button" onClick={() => setOpen(true)}>
-        {label}
-      </button>
-    </p>
+    <Allowed to="put" at="/.althing/credentials">
+      <p class="more">
+        <button type="button" onClick={() => setOpen(true)}>
+          {label}
+        </button>
+      </p>
+    </Allowed>
   );
 }
 

@@ -1,6 +1,7 @@
 import type { Automation } from "../../automations/types.ts";
 import { useSender } from "../../send.ts";
 import { useTitles } from "../../titles/store.ts";
+import { Allowed } from "../allowed.tsx";
 import { Failure } from "../failure.tsx";
 
 /** Whoever sets a rule becomes its author, so this sets the rule unchanged. */
@@ -12,9 +13,11 @@ export function TakeOver({ rule, done }: { rule: Automation["rule"]; done?: () =
   };
   return (
     <div>
-      <button type="button" disabled={sending.state === "waiting"} onClick={takeOver}>
-        Take over<span class="unseen"> {name}</span>
-      </button>
+      <Allowed to="automation" at={rule.name}>
+        <button type="button" disabled={sending.state === "waiting"} onClick={takeOver}>
+          Take over<span class="unseen"> {name}</span>
+        </button>
+      </Allowed>
       <div aria-live="polite">
         <Failure sending={sending} />
       </div>

@@ -1,55 +1,46 @@
-import { useEffect, useRef, useState } from "preact/hooks";
-import { within } from "../../capsules/path.ts";
+import { useLayoutEffect, useRef, useState } from "preact/hooks";
 import { addUploads, UPLOADS_MAX } from "../../capsules/uploads.ts";
-import { go, to } from "../../route.ts";
 import { number } from "../../words.ts";
-import { PathField } from "./path-field.tsx";
 
 type Take = (files: File[], hasFolder?: boolean) => void;
 
 /** With these types, a phone opens its camera roll. */
-const ROLL = "image/*,video/*";
+export const ROLL = "image/*,video/*";
 const NO_FOLDERS = "Nothing was added: folders cannot be uploaded. Drop the files in them instead.";
 const TOO_MANY = `Nothing was added: at most ${number(UPLOADS_MAX)} files can be queued. Choose fewer.`;
 
-interface Props {
-  folder: string;
-  /** If the folder has one purpose, the media types for it. No other folder is offered then. */
-  only?: string;
-}
-
-/** The ways to put files into `folder`, or into another one. */
-export function AddFiles({ folder, only }: Props) {
-  const [refusal, setRefusal] = useState<string | null>(null);
-  const [isNaming, setNaming] = useState(false);
-  const take: Take = (files, hasFolder) => {
-    if (hasFolder) setRefusal(NO_FOLDERS);
-    else setRefusal(addUploads(folder, files) ? null : TOO_MANY);
-  };
-  const isDragging = useDrop(take);
+/** The ways to put files of the media types `only` into `folder`. */
+export function AddFiles({ folder, only }: { folder: string; only: string }) {
+  const { take, isDragging, refusal } = useIntake(folder);
   return (
     <>
       <div class={isDragging ? "buttons dragging" : "buttons"}>
-        <Picker label="Add files" take={take} accept={only} />
-        {only === undefined && <Picker label="Add photos" take={take} accept={ROLL} />}
+        <Picker label="Add files" take={take} accept={only} look="first" />
         <Picker label="Take a photo" take={take} isCamera />
-        {only === undefined && (
-          <button type="button" aria-expanded={isNaming} onClick={() => setNaming(!isNaming)}>
-            Folder…
-          </button>
-        )}
         <small class="wide">
           {isDragging ? "Drop to add the files." : "Or drop files on this page."}
         </small>
       </div>
-      {refusal && (
-        <p class="problem" role="alert">
-          {refusal}
-        </p>
-      )}
-      {isNaming && <OtherFolder folder={folder} />}
+      {refusal}
     </>
   );
+}
+
+/** Uploads chosen and dropped files to `folder`, if there is one. `refusal` says why it did not. */
+export function useIntake(folder: string | null) {
+  const [reason, setReason] = useState<string | null>(null);
+  const take: Take = (files, hasFolder) => {
+    if (folder === null) return;
+    if (hasFolder) setReason(NO_FOLDERS);
+    else setReason(addUploads(folder, files) ? null : TOO_MANY);
+  };
+  const isDragging = useDrop(take) && folder !== null;
+  const refusal = reason && (
+    <p class="problem" role="alert">
+      {reason}
+    </p>
+  );
+  return { take, isDragging, refusal };
 }
 
 interface PickerProps {
@@ -57,9 +48,11 @@ interface PickerProps {
   take: Take;
   accept?: string | undefined;
   isCamera?: boolean;
+  /** `first` stands out, and `camera` shows only on a touch screen. */
+  look?: "first" | "camera";
 }
 
-function Picker({ label, take, accept, isCamera }: PickerProps) {
+export function Picker({ label, take, accept, isCamera, look }: PickerProps) {
   const input = useRef<HTMLInputElement>(null);
   const kind = isCamera
     ? ({ accept: "image/*", capture: "environment" } as const)
@@ -73,7 +66,7 @@ function Picker({ label, take, accept, isCamera }: PickerProps) {
     <>
       <button
         type="button"
-        class={isCamera || accept === ROLL ? "camera" : "first"}
+        class={isCamera ? "camera" : look}
         onClick={() => input.current?.click()}
       >
         {label}
@@ -92,7 +85,7 @@ function Picker({ label, take, accept, isCamera }: PickerProps) {
 /** Takes files that are dropped anywhere in the window. Says whether files are above the window now. */
 function useDrop(take: Take): boolean {
   const [isDragging, setDragging] = useState(false);
-  useEffect(() => {
+  useLayoutEffect(() => {
     const handle = (event: DragEvent) => {
       if (!event.dataTransfer?.types.includes("Files")) return;
       event.preventDefault();
@@ -109,22 +102,4 @@ function useDrop(take: Take): boolean {
     return () => stop.abort();
   }, [take]);
   return isDragging;
-}
-
-/** A folder is only the beginning of paths, so a new folder is opened like any other. */
-function OtherFolder({ folder }: { folder: string }) {
-  const [name, setName] = useState("");
-  const open = (event: SubmitEvent) => {
-    event.preventDefault();
-    go(to.capsule(within(folder, name.trim()).replace(/\/*$/, "/")));
-  };
-  return (
-    <form class="card" onSubmit={open}>
-      <PathField label="Name of a new or existing folder" value={name} onInput={setName} />
-      <div class="buttons">
-        <button type="submit">Open it</button>
-        <small>A new folder is saved once it contains a file.</small>
-      </div>
-    </form>
-  );
 }

@@ -1,4 +1,5 @@
 import { useState } from "preact/hooks";
+import { useAccess } from "../../access.ts";
 import { isKind } from "../../api.ts";
 import { folderOf, nameIn, within } from "../../capsules/path.ts";
 import { go, to } from "../../route.ts";
@@ -41,6 +42,8 @@ function Rename({ path }: { path: string }) {
   const [typed, setTyped] = useState(nameIn(path));
   const { sending, send, forget } = useSender();
   const target = within(folderOf(path), typed.endsWith("/") ? typed + nameIn(path) : typed);
+  const access = useAccess();
+  const opens = access.isPrivate(path) && !access.isPrivate(target);
   const rename = async (event: SubmitEvent) => {
     event.preventDefault();
     if (await send("action:capsule.move.v1", { from: path, to: target, if_revision: 0 }))
@@ -54,6 +57,9 @@ function Rename({ path }: { path: string }) {
     <form class="card" onSubmit={rename}>
       <PathField label="New name, or a path from /" value={typed} onInput={type} />
       <div aria-live="polite">
+        {opens && (
+          <p class="attention">The new place is not private. Others will see the file there.</p>
+        )}
         <Failure sending={sending} />
         {sending.state === "failed" && isKind(sending.error, "conflict") && (
           <p>Renaming never replaces a file. If the name is taken, choose another one.</p>

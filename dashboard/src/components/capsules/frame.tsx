@@ -7,24 +7,35 @@ import { to } from "../../route.ts";
 import { plain } from "../../words.ts";
 import { Title } from "../title.tsx";
 
+interface Props {
+  title: string;
+  path?: string;
+  /** Stands at the end of the title's row. */
+  beside?: ComponentChildren;
+  children: ComponentChildren;
+}
+
 /** The parts that all pages of capsules share. Links lead to the folders above `path`, or to the top. */
-export function Frame(props: { title: string; path?: string; children: ComponentChildren }) {
+export function Frame(props: Props) {
   const isObserver = useCell(house)?.reads != null;
   const home = useAccess().home ?? "/";
   const all = props.path === undefined ? [home] : foldersAbove(props.path);
   const above = all.filter((folder) => folder.startsWith(home));
   return (
     <div class="capsules">
-      {above.length > 0 && (
-        <nav class="crumbs" aria-label="Parent folders">
-          {above.map((folder) => (
-            <span key={folder}>
-              <a href={to.capsule(folder)}>{folder === "/" ? "Files" : plain(nameIn(folder))}</a>
-            </span>
-          ))}
-        </nav>
-      )}
-      <Title tab={plain(props.title)}>{plain(props.title)}</Title>
+      <div class="title-row">
+        {above.length > 0 && (
+          <nav class="crumbs" aria-label="Parent folders">
+            {above.map((folder) => (
+              <span key={folder}>
+                <a href={to.capsule(folder)}>{folder === "/" ? "Files" : plain(nameIn(folder))}</a>
+              </span>
+            ))}
+          </nav>
+        )}
+        <Title tab={plain(props.title)}>{plain(props.title)}</Title>
+        {!isObserver && props.beside}
+      </div>
       {isObserver ? (
         <p class="lead">
           This machine is an observer, so it has no files. Open the page of a member of the realm.

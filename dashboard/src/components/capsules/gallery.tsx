@@ -1,123 +1,149 @@
-import { useEffect, useState } from "preact/hooks";
+import type { ComponentChildren } from "preact";
+import { useEffect, useLayoutEffect, useMemo, useRef, useState } from "preact/hooks";
 import { isDenied } from "../../api.ts";
-import { Album, CAPSULES_MAX, type Photo } from "../../capsules/album.ts";
+import { Album, type Contents } from "../../capsules/album.ts";
+import { CAPSULES_MAX } from "../../capsules/listing.ts";
 import { nameIn } from "../../capsules/path.ts";
+import type { Photo } from "../../capsules/photo.ts";
+import type { Selection } from "../../capsules/selection.ts";
+import { useViewed } from "../../capsules/viewed.ts";
 import { useCell } from "../../cell.ts";
-import { useSender } from "../../send.ts";
+import { to } from "../../route.ts";
 import { count, number, plain } from "../../words.ts";
-import { Failure } from "../failure.tsx";
 import { Problem } from "../problem.tsx";
-import { FolderItem } from "./folder-item.tsx";
+import { useDeletion } from "./deletion.tsx";
 import { Grid } from "./grid.tsx";
+import { SelectionBar } from "./selection-bar.tsx";
 import { Viewer } from "./viewer.tsx";
 
 const FOLDERS_MAX = 50;
 
-/** The pictures of a folder, and the viewer. */
-export function Gallery({ folder }: { folder: string }) {
-  const album = Album.of(folder);
+interface Props {
+  folder: string;
+  /** Whether the pictures of subfolders show too. */
+  isTimeline: boolean;
+  selection: Selection | null;
+  /** The way to another view. */
+  children: ComponentChildren;
+}
+
+/** The pictures and videos of a folder, and the viewer. */
+export function Gallery({ folder, isTimeline, selection, children }: Props) {
+  const album = Album.of({ folder, recursive: isTimeline });
   useEffect(() => album.follow(), [album]);
   const { contents, listed, error } = useCell(album.shown);
   if (isDenied(error)) return <Problem error={error} />;
   if (contents === null) {
     return (
       <>
+        <div class="strip">{children}</div>
         <Problem error={error} />
         <p class="soft">Reading the folder… {listed > 0 && count(listed, "file")}</p>
       </>
     );
   }
-  const { photos, folders, others, isCut } = contents;
-  const unseen = others + Math.max(0, folders.length - FOLDERS_MAX);
+  const { photos, folders, isCut } = contents;
   return (
     <>
       <Problem error={error} />
-      {folders.length > 0 && (
-        <ul class="list files">
-          {folders.slice(0, FOLDERS_MAX).map((path) => (
-            <FolderItem key={path} path={path} name={nameIn(path)} />
-          ))}
-        </ul>
+      {isCut && (
+        <p class="attention">
+          The grid covers only the first {number(CAPSULES_MAX)} files by name. Open a subfolder, or
+          search for a date.
+        </p>
       )}
-      <p class="soft summary">
-        {count(photos.length, "picture")}.
-        {unseen > 0 && ` The list view shows ${count(unseen, "more item")}.`}
-        {isCut && ` The grid covers only the first ${number(CAPSULES_MAX)} items.`}
-      </p>
-      <Photos album={album} photos={photos} />
+      {selection && <SelectionBar folder={folder} items={photos} selection={selection} hasDates />}
+      <Photos album={album} photos={photos} selection={selection}>
+        {children}
+        {folders.length > 0 && (
+          <a class="button" href={to.timeline(folder)}>
+            Timeline
+          </a>
+        )}
+        {folders.slice(0, FOLDERS_MAX).map((path) => (
+          <a key={path} class="button" href={to.capsule(path)}>
+            {plain(nameIn(path))}/
+          </a>
+        ))}
+        <Summary contents={contents} />
+      </Photos>
+      {photos.length === 0 && (
+        <p class="empty">Photos and videos appear here, sorted by the day they were taken.</p>
+      )}
     </>
   );
 }
 
-function Photos({ album, photos }: { album: Album; photos: Photo[] }) {
-  const [opened, open] = useState<string | null>(null);
-  const [focus, setFocus] = useState<{ at: number } | null>(null);
-  const [deleted, setDeleted] = useState<{ photo: Photo; hasTrash: boolean } | null>(null);
-  const [isLost, setLost] = useState(false);
-  const { sending, send } = useSender();
-  const at = opened === null ? -1 : photos.findIndex(({ path }) => path === opened);
-  const photo = photos[at];
-  // A photo that another person has deleted must not open again when it comes back.
-  useEffect(() => void (photo || open(null)), [photo]);
-  const remove = async (hasTrash: boolean) => {
-    if (!photo || sending.state === "waiting") return;
-    if (!(await send("action:capsule.remove.v1", { path: photo.path }))) return;
-    const next = (photos[at + 1] ?? photos[at - 1])?.path ?? null;
-    open((now) => (now === photo.path ? next : now));
-    setDeleted({ photo, hasTrash });
-    setLost(false);
-    album.change(photo, false);
-  };
-  const undo = async (back: Photo) => {
-    const done = await send("action:trash.undelete.v1", { path: back.path, version: back.id });
-    if (done === null) return;
-    if (done.capsules === 0) return setLost(true);
-    setDeleted(null);
-    album.change(back, true);
-    open((now) => now && back.path);
-  };
-  const status = (
-    <div class="deleted" aria-live="polite">
-      {deleted && (
-        <div class="buttons">
-          <span>
-            Deleted {plain(nameIn(deleted.photo.path))}.
-            {isLost && " Another file has its name now, so it stays in the trash."}
-          </span>
-          {deleted.hasTrash && (
-            <button
-              type="button"
-              disabled={sending.state === "waiting"}
-              onClick={() => undo(deleted.photo)}
-            >
-              Undo
-            </button>
-          )}
-        </div>
-      )}
-      <Failure sending={sending} />
-    </div>
+function Summary({ contents: { photos, folders, others } }: { contents: Contents }) {
+  const videos = useMemo(() => photos.filter(({ kind }) => kind === "video").length, [photos]);
+  const unseen = others + Math.max(0, folders.length - FOLDERS_MAX);
+  return (
+    <small>
+      {count(photos.length - videos, "picture")}
+      {videos > 0 && `, ${count(videos, "video")}`}
+      {unseen > 0 && `, ${count(unseen, "other item")}`}
+    </small>
   );
-  const close = () => {
-    open(null);
-    setFocus({ at });
+}
+
+interface PhotosProps extends Pick<Props, "selection" | "children"> {
+  album: Album;
+  photos: Photo[];
+}
+
+function Photos({ album, photos, selection, children }: PhotosProps) {
+  const viewed = useViewed();
+  const at = viewed.path === null ? -1 : photos.findIndex(({ path }) => path === viewed.path);
+  const photo = photos[at];
+  const focus = useLastViewed(at);
+  const deletion = useDeletion((back) => {
+    album.add(back);
+    viewed.turnTo(back.path);
+  });
+  // A photo that another person has deleted must not open again when it comes back.
+  useLayoutEffect(() => {
+    if (viewed.path !== null && !photo) viewed.close();
+  }, [viewed.path, photo]);
+  const remove = async (hasTrash: boolean) => {
+    if (!photo || !(await deletion.remove(photo, hasTrash))) return;
+    const next = photos[at + 1] ?? photos[at - 1];
+    if (next) viewed.turnTo(next.path);
+    Album.drop([photo.path]);
   };
   return (
     <>
-      {!photo && status}
-      <Grid photos={photos} focus={focus} open={({ path }) => open(path)} />
+      {!photo && deletion.status}
+      <Grid
+        photos={photos}
+        focus={focus}
+        selection={selection}
+        open={({ path }) => viewed.open(path)}
+      >
+        {children}
+      </Grid>
       {photo && (
         <Viewer
           photo={photo}
           at={at}
           count={photos.length}
-          step={(by) => open((photos[at + by] ?? photo).path)}
+          step={(by) => viewed.turnTo((photos[at + by] ?? photo).path)}
           remove={remove}
-          close={close}
+          close={viewed.close}
         >
-          {status}
+          {deletion.status}
         </Viewer>
       )}
     </>
   );
+}
+
+/** The place of the photo that the viewer showed when it closed. `at` is negative while it is closed. */
+function useLastViewed(at: number): { at: number } | null {
+  const last = useRef(at);
+  const [closed, setClosed] = useState<{ at: number } | null>(null);
+  useLayoutEffect(() => {
+    if (at < 0 && last.current >= 0) setClosed({ at: last.current });
+    last.current = at;
+  }, [at]);
+  return closed;
 }

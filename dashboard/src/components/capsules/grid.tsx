@@ -1,9 +1,10 @@
-import type { RefObject } from "preact";
+import type { ComponentChildren, RefObject } from "preact";
 import { useLayoutEffect, useMemo, useRef, useState } from "preact/hooks";
-import type { Photo } from "../../capsules/album.ts";
 import { type Layout, layOut, rowAt } from "../../capsules/grid.ts";
 import { nameIn } from "../../capsules/path.ts";
-import { plain } from "../../words.ts";
+import { isGuessed, type Photo } from "../../capsules/photo.ts";
+import type { Selection } from "../../capsules/selection.ts";
+import { number, plain } from "../../words.ts";
 import { Thumbnail } from "./thumbnail.tsx";
 
 /** Rows exist so far beyond the screen, so that Tab finds the next one. */
@@ -11,7 +12,12 @@ const BEYOND_PIXELS = 400;
 /** The grid is drawn again after so much scrolling. */
 const STEP_PIXELS = 100;
 
-const day = new Intl.DateTimeFormat(undefined, { dateStyle: "full" });
+const day = new Intl.DateTimeFormat(undefined, {
+  weekday: "short",
+  day: "numeric",
+  month: "long",
+  year: "numeric",
+});
 const month = new Intl.DateTimeFormat(undefined, { month: "long", year: "numeric" });
 
 interface Props {
@@ -19,10 +25,14 @@ interface Props {
   /** The grid scrolls to this photo, and gives it the focus. */
   focus: { at: number } | null;
   open: (photo: Photo) => void;
+  /** While there is one, a tap selects. */
+  selection: Selection | null;
+  /** Stands in the row above the photos. */
+  children: ComponentChildren;
 }
 
 /** Photos by day. Only the rows near the screen exist. */
-export function Grid({ photos, focus, open }: Props) {
+export function Grid({ photos, focus, open, selection, children }: Props) {
   const grid = useRef<HTMLDivElement>(null);
   const { width, from, to } = useWindow(grid);
   const layout = useMemo(() => layOut(width > 0 ? photos : [], width), [photos, width]);
@@ -45,20 +55,29 @@ export function Grid({ photos, focus, open }: Props) {
   });
   return (
     <>
-      <Months photos={photos} layout={layout} scrollTo={scrollTo} />
+      <div class="strip">
+        <Months photos={photos} layout={layout} scrollTo={scrollTo} />
+        {children}
+      </div>
       <div ref={grid} class="grid" style={{ height: `${height}px`, "--side": `${side}px` }}>
         {rows.slice(rowAt(rows, "top", from), rowAt(rows, "top", to) + 1).map((row) => (
           <div key={row.top} style={{ top: `${row.top}px` }}>
-            {row.beginsDay && <h2>{day.format(photos[row.first]?.ms)}</h2>}
+            {row.dayEnd !== null && (
+              <Day photos={photos.slice(row.first, row.dayEnd)} selection={selection} />
+            )}
             {photos.slice(row.first, row.end).map((photo, column) => (
               <button
                 key={photo.path}
                 type="button"
                 data-at={row.first + column}
-                onClick={() => open(photo)}
+                aria-pressed={selection?.paths.has(photo.path)}
+                onClick={(event) =>
+                  selection ? selection.toggle(photos, row.first + column, event) : open(photo)
+                }
               >
                 <span class="unseen">{plain(nameIn(photo.path))}</span>
                 <Thumbnail picture={photo} />
+                <Badge photo={photo} />
               </button>
             ))}
           </div>
@@ -66,6 +85,31 @@ export function Grid({ photos, focus, open }: Props) {
       </div>
     </>
   );
+}
+
+function Day({ photos, selection }: Pick<Props, "photos" | "selection">) {
+  const words = day.format(photos[0]?.ms);
+  const guessed = photos.filter(isGuessed).length;
+  return (
+    <div class="day">
+      {selection && (
+        <input
+          type="checkbox"
+          aria-label={`Select all of ${words}`}
+          checked={photos.every(({ path }) => selection.paths.has(path))}
+          onChange={(event) => selection.set(photos, event.currentTarget.checked)}
+        />
+      )}
+      <h2>{words}</h2>
+      {guessed > 0 && <small>{guessed < photos.length ? number(guessed) : "date"} guessed</small>}
+    </div>
+  );
+}
+
+function Badge({ photo: { kind, motion } }: { photo: Photo }) {
+  if (motion) return <span class="badge">Live</span>;
+  if (kind === "picture") return null;
+  return <span class="badge">{kind === "raw" ? "RAW" : "Video"}</span>;
 }
 
 /** The width of `element`, and its part that is on the screen or near it. */
@@ -120,7 +164,7 @@ function Months(props: { photos: Photo[]; layout: Layout; scrollTo: (top: number
         currentTarget.selectedIndex = 0;
       }}
     >
-      <option value={0}>Go to a month</option>
+      <option value={0}>Month</option>
       {options}
     </select>
   );

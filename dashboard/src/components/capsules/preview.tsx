@@ -1,16 +1,27 @@
 import { useEffect, useState } from "preact/hooks";
-import { Away, isDenied } from "../../api.ts";
-import { download, type Preview, preview, type Source, sizeOf } from "../../capsules/content.ts";
+import { useAccess } from "../../access.ts";
+import { Away } from "../../api.ts";
+import { download, openInTab } from "../../capsules/addresses.ts";
+import { type Preview, preview, RASTER, type Source, sizeOf } from "../../capsules/content.ts";
+import { kindOf } from "../../capsules/kinds.ts";
 import type { Capsule } from "../../capsules/types.ts";
 import { link } from "../../live.ts";
+import { useLoaded } from "../../loaded.ts";
 import { number, plain, size } from "../../words.ts";
-import { Denied } from "../problem.tsx";
+import { Download } from "./download.tsx";
+import { Large } from "./large.tsx";
+import { PdfPages } from "./pdf.tsx";
+import { Player } from "./player.tsx";
+import { Unread } from "./unread.tsx";
+
+type Props = Source<Capsule> & { title: string };
 
 /** The bytes before or after the transforms. They are read once: for other bytes, give another `key`. */
-export function Side({ title, ...source }: Source<Capsule> & { title: string }) {
-  const [shown, again] = usePreview(source);
-  const bytes = sizeOf(source);
-  const failure = source.isRaw ? undefined : source.capsule.failure;
+export function Side(props: Props) {
+  const { title, capsule, isRaw } = props;
+  const bytes = sizeOf(props);
+  const failure = isRaw ? undefined : capsule.failure;
+  const mayRead = useAccess().may(isRaw ? "get_raw" : "get", capsule.path);
   return (
     <section class="card" aria-label={title}>
       <div class="apart">
@@ -18,53 +29,44 @@ export function Side({ title, ...source }: Source<Capsule> & { title: string }) 
         {bytes !== undefined && <span class="soft">{size(bytes)}</span>}
       </div>
       {/* A stream that breaks has no reason, and a transform may fail behind the part that is shown. */}
-      {failure != null && <Unread error={new Error(failure)} />}
-      {shown === null && <p class="soft">Reading…</p>}
-      {shown instanceof Error && failure == null && <Unread error={shown} />}
-      {shown instanceof Error && !isDenied(shown) && (
-        <button type="button" onClick={again}>
-          Try again
-        </button>
-      )}
-      {shown !== null && !(shown instanceof Error) && (
-        <>
-          <Content shown={shown} title={title} />
-          <Download source={source} />
-        </>
+      {failure == null ? <ByKind {...props} /> : <Unread error={new Error(failure)} />}
+      {mayRead && failure == null && (
+        <div class="buttons">
+          <Download start={() => download(capsule.path, isRaw)} />
+          {kindOf(capsule) === "pdf" && (
+            <Download label="Open in a new tab" start={() => openInTab(capsule.path, isRaw)} />
+          )}
+        </div>
       )}
     </section>
   );
 }
 
-function usePreview(source: Source<Capsule>): [shown: Preview | Error | null, again: () => void] {
-  const [shown, setShown] = useState<Preview | Error | null>(null);
-  const [turn, setTurn] = useState(0);
-  const again = () => setTurn((last) => last + 1);
-  useEffect(() => {
-    const stop = new AbortController();
-    const show = (next: Preview | Error) => stop.signal.aborted || setShown(next);
-    setShown(null);
-    preview(source, stop.signal).then(show, show);
-    return () => stop.abort();
-  }, [turn]);
+/** The node draws only the result of the transforms. */
+function ByKind(props: Props) {
+  const { capsule, isRaw } = props;
+  const kind = kindOf(capsule);
+  if (kind === "video") return <Player path={capsule.path} isRaw={isRaw} />;
+  if (isRaw || kind === null || RASTER.test(capsule.content_type)) return <Fetched {...props} />;
+  return kind === "pdf" ? (
+    <PdfPages path={capsule.path} />
+  ) : (
+    <Large picture={{ ...capsule, kind }} />
+  );
+}
+
+function Fetched({ title, ...source }: Props) {
+  const { result, again } = useLoaded((signal) => preview(source, signal));
   useEffect(
     () =>
       link.watch(() => {
-        if (shown instanceof Away && link.value.state === "live") again();
+        if (result instanceof Away && link.value.state === "live") again();
       }),
-    [shown],
+    [result],
   );
-  return [shown, again];
-}
-
-/** Unlike `Problem`, this also reports a lost connection, because the node may answer all other requests. */
-function Unread({ error }: { error: Error }) {
-  if (isDenied(error)) return <Denied error={error} />;
-  return (
-    <p class="problem" role="alert">
-      {plain(error.message)}
-    </p>
-  );
+  if (result === null) return <p class="soft">Reading…</p>;
+  if (result instanceof Error) return <Unread error={result} again={again} />;
+  return <Content shown={result} title={title} />;
 }
 
 function Content({ shown, title }: { shown: Preview; title: string }) {
@@ -93,33 +95,6 @@ function Picture({ address, title }: { address: string; title: string }) {
         onError={() => setPixels(null)}
       />
       <small>{pixels}</small>
-    </>
-  );
-}
-
-export function Download({ source }: { source: Source }) {
-  const [running, setRunning] = useState<AbortController | null>(null);
-  const [bytes, setBytes] = useState(0);
-  const [error, setError] = useState<Error | null>(null);
-  const start = async () => {
-    const stop = new AbortController();
-    setRunning(stop);
-    setBytes(0);
-    setError(null);
-    await download(source, stop.signal, setBytes).catch(
-      (why) => stop.signal.aborted || setError(why),
-    );
-    setRunning(null);
-  };
-  return (
-    <>
-      <div class="buttons">
-        <button type="button" onClick={running ? () => running.abort() : start}>
-          {running ? "Stop" : "Download"}
-        </button>
-        {running && <small>{size(bytes)} so far</small>}
-      </div>
-      {error && <Unread error={error} />}
     </>
   );
 }

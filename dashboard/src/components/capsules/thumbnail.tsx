@@ -1,13 +1,17 @@
 import { useEffect, useRef, useState } from "preact/hooks";
-import { useAccess } from "../../access.ts";
 import { isDenied } from "../../api.ts";
-import { cachedThumbnail, keyOf, type Picture, thumbnail } from "../../capsules/thumbnails.ts";
+import {
+  cachedThumbnail,
+  isBusy,
+  keyOf,
+  type Picture,
+  thumbnail,
+} from "../../capsules/thumbnails.ts";
 import { asError, sleep } from "../../live.ts";
-import "../../style/gallery.css";
 
 /** A picture that only scrolls past costs no request. */
 const SETTLE_MS = 120;
-const RETRY_MS = 10_000;
+const RETRY_MS = 3_000;
 
 /** A small square of a picture, or the reason why there is none. It loads only while it is on the screen. */
 export function Thumbnail({ picture }: { picture: Picture }) {
@@ -15,7 +19,6 @@ export function Thumbnail({ picture }: { picture: Picture }) {
 }
 
 function Square({ picture }: { picture: Picture }) {
-  const access = useAccess();
   const place = useRef<HTMLSpanElement>(null);
   const [shown, setShown] = useState<string | Error | undefined>(() => cachedThumbnail(picture));
   const fails = picture.failure != null;
@@ -25,10 +28,11 @@ function Square({ picture }: { picture: Picture }) {
     const load = async (signal: AbortSignal) => {
       for (await sleep(SETTLE_MS, signal); !signal.aborted; await sleep(RETRY_MS, signal)) {
         try {
-          setShown(await thumbnail(picture, (path) => access.may("get", path), signal));
+          setShown(await thumbnail(picture, signal));
           return observer.disconnect();
         } catch (error) {
           if (signal.aborted) return;
+          if (isBusy(error)) continue;
           const isFinal = isDenied(asError(error));
           setShown(new Error(isFinal ? "no access" : "did not load"));
           if (isFinal) return;

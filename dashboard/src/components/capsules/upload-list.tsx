@@ -15,7 +15,8 @@ type LinkTo = (path: string) => string;
 export function UploadList({ linkTo = to.capsule }: { linkTo?: LinkTo }) {
   const all = useCell(uploads);
   if (all.length === 0) return null;
-  const done = all.filter(({ state }) => state === "done").length;
+  const skipped = all.filter(({ transfer }) => transfer.wasThere).length;
+  const done = all.filter(({ state }) => state === "done").length - skipped;
   const failed = all.filter(({ state }) => state === "failed");
   const shown =
     all.length <= SHOWN_MAX
@@ -26,6 +27,7 @@ export function UploadList({ linkTo = to.capsule }: { linkTo?: LinkTo }) {
       <div class="apart">
         <p role="status">
           {number(done)} of {count(all.length, "file")} added
+          {skipped > 0 && `, ${number(skipped)} already there`}
           {failed.length > 0 && `, ${number(failed.length)} failed`}.
         </p>
         <button type="button" class="quiet" onClick={() => forgetUploads()}>
@@ -93,7 +95,7 @@ function Item({ upload, linkTo }: { upload: Upload; linkTo: LinkTo }) {
   );
 }
 
-function wordsFor({ state, transfer: { file, path, wanted, sent } }: Upload): string {
+function wordsFor({ state, transfer: { file, path, wanted, sent, wasThere } }: Upload): string {
   const progress = `${size(sent)} of ${size(file.size)}`;
   switch (state) {
     case "waiting":
@@ -105,6 +107,10 @@ function wordsFor({ state, transfer: { file, path, wanted, sent } }: Upload): st
     case "failed":
       return "Not added.";
     case "done":
+      if (wasThere)
+        return path === wanted
+          ? "Already there."
+          : `Already there: ${plain(file.name)} is the same.`;
       return path === wanted ? "Added." : `Added under a new name: ${plain(file.name)} was taken.`;
   }
 }

@@ -1,14 +1,17 @@
 import type { ComponentChildren } from "preact";
 import { useState } from "preact/hooks";
 import { useAnswer } from "../../answer.ts";
+import { kindOf } from "../../capsules/kinds.ts";
 import type { Version } from "../../capsules/types.ts";
 import { to } from "../../route.ts";
 import { useSender } from "../../send.ts";
 import { plain, size } from "../../words.ts";
+import { Allowed } from "../allowed.tsx";
 import { Failure } from "../failure.tsx";
 import { Problem } from "../problem.tsx";
 import { Time } from "../time.tsx";
 import { PageButtons } from "./pages.tsx";
+import { Thumbnail } from "./thumbnail.tsx";
 
 const PAGE_ITEMS = 50;
 /** A policy may name a time beyond the dates of JavaScript. */
@@ -55,8 +58,14 @@ export function Versions({ path, exact = false, children }: Props) {
 function Item({ path, id, size: bytes, deleted_us, until_us, replaced }: Version) {
   const { sending, send } = useSender();
   const restore = () => send("action:trash.undelete.v1", { path, version: id, replace: replaced });
+  const kind = kindOf({ path });
   return (
     <li>
+      {kind && (
+        <Thumbnail
+          picture={{ path, kind, deleted: id, size: bytes, revision: 0, transforms: [] }}
+        />
+      )}
       <div>
         <a href={to.capsule(path)}>
           <b>{plain(path)}</b>
@@ -67,9 +76,11 @@ function Item({ path, id, size: bytes, deleted_us, until_us, replaced }: Version
         </span>
         <Failure sending={sending} />
       </div>
-      <button type="button" disabled={sending.state === "waiting"} onClick={restore}>
-        {replaced ? "Restore this version" : "Restore"}
-      </button>
+      <Allowed to="put" at={path}>
+        <button type="button" disabled={sending.state === "waiting"} onClick={restore}>
+          {replaced ? "Restore this version" : "Restore"}
+        </button>
+      </Allowed>
     </li>
   );
 }

@@ -1,20 +1,27 @@
 import type { ComponentChildren } from "preact";
-import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
+import { useLayoutEffect, useRef, useState } from "preact/hooks";
 import { useAccess } from "../../access.ts";
 import { useAnswer } from "../../answer.ts";
-import type { Photo } from "../../capsules/album.ts";
+import { download } from "../../capsules/addresses.ts";
 import { nameIn } from "../../capsules/path.ts";
-import { cachedThumbnail, keyOf, original, Unshowable } from "../../capsules/thumbnails.ts";
-import { asError, sleep } from "../../live.ts";
+import { filesOf, type Photo } from "../../capsules/photo.ts";
+import { keyOf } from "../../capsules/thumbnails.ts";
 import { to } from "../../route.ts";
 import { number, plain } from "../../words.ts";
 import { Time } from "../time.tsx";
-import { Download } from "./preview.tsx";
-import { Thumbnail } from "./thumbnail.tsx";
+import { DateForm } from "./date-form.tsx";
+import { Download } from "./download.tsx";
+import { Large } from "./large.tsx";
+import { Player } from "./player.tsx";
 
 const SWIPE_PIXELS = 48;
-/** While a key is held down, no photo is fetched. */
-const SETTLE_MS = 80;
+/** The height of a player's own controls. */
+const CONTROLS_PIXELS = 80;
+
+const GUESSES: Partial<Record<Photo["takenFrom"], string>> = {
+  "file-time": "guessed from the file's time",
+  "upload-time": "guessed from the upload",
+};
 
 interface Props {
   photo: Photo;
@@ -27,11 +34,14 @@ interface Props {
   children: ComponentChildren;
 }
 
-/** One photo over the whole screen. */
+/** One photo or video over the whole screen. */
 export function Viewer({ photo, at, count, step, remove, close, children }: Props) {
   const dialog = useRef<HTMLDialogElement>(null);
   const down = useRef<PointerEvent | null>(null);
-  const mayRemove = useAccess().may("delete", photo.path);
+  const access = useAccess();
+  const mayRemove = access.may("delete", photo.path);
+  // Each of these names a path, so it ends with the step to another photo.
+  const [dating, setDating] = useState<string | null>(null);
   const [confirming, setConfirming] = useState<string | null>(null);
   const hasTrash = useHasTrash(photo.path);
   const name = plain(nameIn(photo.path));
@@ -41,6 +51,8 @@ export function Viewer({ photo, at, count, step, remove, close, children }: Prop
   useLayoutEffect(() => {
     const press = (event: KeyboardEvent) => {
       if (event.altKey || event.ctrlKey || event.metaKey) return;
+      // A field and a player have their own use for these keys.
+      if (event.target instanceof Element && event.target.closest("form, video")) return;
       if (event.key === "ArrowLeft") step(-1);
       if (event.key === "ArrowRight") step(1);
       if (event.key === "Delete" && mayRemove && !event.repeat) askOrRemove();
@@ -60,9 +72,11 @@ export function Viewer({ photo, at, count, step, remove, close, children }: Prop
           <b>{name}</b>
           <small>
             {number(at + 1)} of {number(count)} · <Time ms={photo.ms} />
+            {GUESSES[photo.takenFrom] && `, ${GUESSES[photo.takenFrom]}`}
           </small>
         </p>
-        <button type="button" onClick={() => dialog.current?.close()}>
+        <a href={to.capsule(photo.path)}>Details</a>
+        <button autofocus type="button" onClick={() => dialog.current?.close()}>
           Close
         </button>
       </div>
@@ -70,12 +84,15 @@ export function Viewer({ photo, at, count, step, remove, close, children }: Prop
         class="stage"
         onPointerDown={(event) => {
           // A second finger zooms.
-          down.current = event.isPrimary ? event : null;
+          down.current = event.isPrimary && !isOnControls(event) ? event : null;
         }}
         onPointerUp={lift}
       >
-        <Large key={keyOf(photo)} photo={photo} name={name} />
+        <Shown key={keyOf(photo)} photo={photo} />
       </div>
+      {dating === photo.path && (
+        <DateForm files={filesOf(photo)} ms={photo.ms} close={() => setDating(null)} />
+      )}
       {confirming === photo.path && (
         <div class="buttons" role="alert">
           <span>This cannot be undone here.</span>
@@ -88,7 +105,7 @@ export function Viewer({ photo, at, count, step, remove, close, children }: Prop
         </div>
       )}
       {children}
-      <div class="buttons">
+      <div class="buttons toolbar">
         <button
           type="button"
           aria-label="Previous"
@@ -105,15 +122,42 @@ export function Viewer({ photo, at, count, step, remove, close, children }: Prop
         >
           →
         </button>
-        <Download key={photo.path} source={{ capsule: photo, isRaw: false }} />
+        <Download key={photo.path} start={() => download(photo.path)} />
+        {access.may("put", photo.path) && (
+          <button type="button" onClick={() => setDating(photo.path)}>
+            Date…
+          </button>
+        )}
         {mayRemove && (
           <button type="button" onClick={askOrRemove}>
             Delete
           </button>
         )}
-        <a href={to.capsule(photo.path)}>Details</a>
       </div>
     </dialog>
+  );
+}
+
+/** Dragging there seeks. */
+function isOnControls({ target, offsetY }: PointerEvent): boolean {
+  return target instanceof HTMLVideoElement && offsetY > target.clientHeight - CONTROLS_PIXELS;
+}
+
+function Shown({ photo }: { photo: Photo }) {
+  const [isMoving, setMoving] = useState(false);
+  if (photo.kind === "video") return <Player path={photo.path} autoplay />;
+  return (
+    <>
+      <Large picture={photo} />
+      {isMoving && photo.motion && (
+        <Player path={photo.motion.path} autoplay onEnded={() => setMoving(false)} />
+      )}
+      {photo.motion && (
+        <button type="button" onClick={() => setMoving(!isMoving)}>
+          {isMoving ? "Show the picture" : "Play Live Photo"}
+        </button>
+      )}
+    </>
   );
 }
 
@@ -121,34 +165,4 @@ export function Viewer({ photo, at, count, step, remove, close, children }: Prop
 function useHasTrash(path: string): boolean {
   const { value } = useAnswer("query:policy.get.v1", { path });
   return value !== null && value.policy.trash !== "off" && !path.startsWith("/zfs/");
-}
-
-function Large({ photo, name }: { photo: Photo; name: string }) {
-  const [shown, setShown] = useState<string | Error | null>(null);
-  useEffect(() => {
-    const stop = new AbortController();
-    sleep(SETTLE_MS, stop.signal)
-      .then(() => original(photo, stop.signal))
-      .then(setShown, (error) => stop.signal.aborted || setShown(asError(error)));
-    return () => stop.abort();
-  }, []);
-  if (typeof shown === "string") {
-    const fail = () => setShown(new Unshowable("cannot be shown"));
-    return <img src={shown} alt={name} draggable={false} onError={fail} />;
-  }
-  if (shown === null) {
-    const small = cachedThumbnail(photo);
-    return typeof small === "string" ? <img src={small} alt="" /> : null;
-  }
-  // Most browsers decode no HEIC, but the extension `photos` does.
-  return (
-    <div class="instead">
-      <Thumbnail picture={photo} />
-      <p class="soft">
-        {shown instanceof Unshowable
-          ? "The page cannot show this picture in full. Download it to open it."
-          : plain(shown.message)}
-      </p>
-    </div>
-  );
 }

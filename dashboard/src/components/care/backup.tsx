@@ -4,6 +4,7 @@ import { BACKUP_STATUS, type Backups } from "../../care.ts";
 import { to } from "../../route.ts";
 import { useSender } from "../../send.ts";
 import { capital, count, number, plain, size } from "../../words.ts";
+import { Allowed, OnlyLocal } from "../allowed.tsx";
 import { Command } from "../command.tsx";
 import { Failure } from "../failure.tsx";
 import { lazy } from "../lazy.tsx";
@@ -23,7 +24,7 @@ export function BackupLine() {
   const { value } = useAnswer(BACKUP_STATUS);
   if (value === null) return null;
   return (
-    <p class="more">
+    <p>
       <a href={to.care}>Backup</a>: <Age last={value.last} />
     </p>
   );
@@ -95,17 +96,21 @@ function Actions({ hasSchedule }: { hasSchedule: boolean }) {
     <>
       <div class="buttons">
         {hasSchedule && (
-          <button
-            type="button"
-            disabled={isWaiting}
-            onClick={() => send("action:backup.take.v1", {})}
-          >
-            Back up now
-          </button>
+          <Allowed to="snapshot">
+            <button
+              type="button"
+              disabled={isWaiting}
+              onClick={() => send("action:backup.take.v1", {})}
+            >
+              Back up now
+            </button>
+          </Allowed>
         )}
-        <button type="button" aria-expanded={isOpen} onClick={() => setOpen(!isOpen)}>
-          {hasSchedule ? "Change…" : "Set up backups…"}
-        </button>
+        <OnlyLocal task="choose where backups go">
+          <button type="button" aria-expanded={isOpen} onClick={() => setOpen(!isOpen)}>
+            {hasSchedule ? "Change…" : "Set up backups…"}
+          </button>
+        </OnlyLocal>
       </div>
       <div class="said" aria-live="polite">
         {isWaiting && <p class="soft">The backup is under way. Keep this page open.</p>}

@@ -1,10 +1,12 @@
 import { useState } from "preact/hooks";
+import { useAccess } from "../../access.ts";
 import { type Alarm, useAlarms } from "../../alarms.ts";
 import { useMqtt } from "../../mqtt.ts";
 import { to } from "../../route.ts";
 import { useSender } from "../../send.ts";
 import { plain } from "../../words.ts";
 import { Deliveries } from "../alarms/parts.tsx";
+import { Allowed } from "../allowed.tsx";
 import { Failure } from "../failure.tsx";
 import { Problem } from "../problem.tsx";
 
@@ -48,20 +50,22 @@ export function Notices() {
               on the home page.
             </p>
           )}
-          <div class="buttons">
-            {alarm && receivers.length > 0 && (
-              <button
-                type="button"
-                disabled={sending.state === "waiting"}
-                onClick={() => send("action:alarm.try.v1", { name: alarm.name })}
-              >
-                Send a test
+          <Allowed to="alarm">
+            <div class="buttons">
+              {alarm && receivers.length > 0 && (
+                <button
+                  type="button"
+                  disabled={sending.state === "waiting"}
+                  onClick={() => send("action:alarm.try.v1", { name: alarm.name })}
+                >
+                  Send a test
+                </button>
+              )}
+              <button type="button" aria-expanded={isAdding} onClick={() => setAdding(!isAdding)}>
+                Add a recipient…
               </button>
-            )}
-            <button type="button" aria-expanded={isAdding} onClick={() => setAdding(!isAdding)}>
-              Add a recipient…
-            </button>
-          </div>
+            </div>
+          </Allowed>
           <div class="said" aria-live="polite">
             {sending.state === "done" && <Deliveries deliveries={sending.answer.deliveries} />}
             <Failure sending={sending} />
@@ -80,7 +84,10 @@ export function Notices() {
 }
 
 function Form({ alarm, name, done }: { alarm: Alarm | undefined; name: string; done: () => void }) {
-  const [service, setService] = useState<Service>("ntfy");
+  // The address of a webhook is stored as a credential.
+  const mayStore = useAccess().may("put", "/.althing/credentials");
+  const services = Object.entries(SERVICES).filter(([key]) => mayStore || key === "mqtt");
+  const [service, setService] = useState<Service>(mayStore ? "ntfy" : "mqtt");
   const [address, setAddress] = useState("");
   // If the alarm refuses the receiver, the next try replaces the credential and leaves no second one.
   const [stored, setStored] = useState<string | null>(null);
@@ -118,12 +125,13 @@ function Form({ alarm, name, done }: { alarm: Alarm | undefined; name: string; d
           value={service}
           onChange={(event) => setService(event.currentTarget.value as Service)}
         >
-          {Object.entries(SERVICES).map(([key, [words]]) => (
+          {services.map(([key, [words]]) => (
             <option key={key} value={key}>
               {words}
             </option>
           ))}
         </select>
+        {!mayStore && <small>An owner of the realm can add other services.</small>}
       </label>
       {service !== "mqtt" && (
         <label class="field">

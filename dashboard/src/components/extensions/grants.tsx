@@ -1,5 +1,7 @@
+import { SETTINGS } from "../../access.ts";
 import { type Extension, type GrantRequest, isAmong, type Permit } from "../../extensions.ts";
 import { capital, plain } from "../../words.ts";
+import { Allowed } from "../allowed.tsx";
 import { useAction } from "./action.tsx";
 
 /** The requests of the active version, and each grant that no granted request accounts for. */
@@ -58,14 +60,16 @@ function Item({ name, request, own }: { name: string; request: GrantRequest; own
           {granted && own.length === 0 && <small>A wider grant covers this request.</small>}
         </p>
         {grants.length > 0 && (
-          <button
-            type="button"
-            disabled={isBusy}
-            aria-label={`${capital(verb)}: ${plain(request.words.join("; "))}`}
-            onClick={() => act(`action:extension.${verb}.v1`, { name, grants })}
-          >
-            {capital(verb)}
-          </button>
+          <Allowed to="put" at={SETTINGS}>
+            <button
+              type="button"
+              disabled={isBusy}
+              aria-label={`${capital(verb)}: ${plain(request.words.join("; "))}`}
+              onClick={() => act(`action:extension.${verb}.v1`, { name, grants })}
+            >
+              {capital(verb)}
+            </button>
+          </Allowed>
         )}
       </div>
       {outcome}

@@ -1,10 +1,13 @@
 import { useState } from "preact/hooks";
+import { SETTINGS, useAccess } from "../../access.ts";
 import { plain } from "../../words.ts";
+import { Allowed } from "../allowed.tsx";
 import { useAction } from "./action.tsx";
 
 /** Only edited settings are sent, so the others keep following their defaults. */
 export function Settings({ name, settings }: { name: string; settings: Record<string, string> }) {
   const { act, isBusy, outcome } = useAction();
+  const isOwner = useAccess().may("put", SETTINGS);
   const [edits, setEdits] = useState(new Map<string, string>());
   const save = async (changes: Iterable<[string, string | null]>) => {
     if (
@@ -29,26 +32,28 @@ export function Settings({ name, settings }: { name: string; settings: Record<st
             <span>{plain(setting)}</span>
             <input
               value={edits.get(setting) ?? value}
-              readOnly={isBusy}
+              readOnly={isBusy || !isOwner}
               autocapitalize="off"
               spellcheck={false}
               onInput={(event) => setEdits(new Map(edits).set(setting, event.currentTarget.value))}
             />
           </label>
         ))}
-        <div class="buttons">
-          <button type="submit" disabled={isBusy || edits.size === 0}>
-            Save and reload
-          </button>
-          <button
-            type="button"
-            class="quiet"
-            disabled={isBusy}
-            onClick={() => save(Object.keys(settings).map((setting) => [setting, null]))}
-          >
-            Use defaults
-          </button>
-        </div>
+        <Allowed to="put" at={SETTINGS}>
+          <div class="buttons">
+            <button type="submit" disabled={isBusy || edits.size === 0}>
+              Save and reload
+            </button>
+            <button
+              type="button"
+              class="quiet"
+              disabled={isBusy}
+              onClick={() => save(Object.keys(settings).map((setting) => [setting, null]))}
+            >
+              Use defaults
+            </button>
+          </div>
+        </Allowed>
         {outcome}
       </form>
     </>

@@ -6,13 +6,11 @@ import { Staged } from "./staged.tsx";
 /** The extensions that the node's binary ships, with their uses. */
 export const SHIPPED = {
   receipts: "Reads the pictures, PDFs and emails in /receipts and totals them by month.",
-  photos: "Makes a thumbnail of each picture in /photos.",
+  photos: "Makes the thumbnails of /photos ahead of time, so that albums open faster.",
   vault: "Moves the files that you mark from /documents to /vault, where they are encrypted.",
 };
 
 export type ShippedName = keyof typeof SHIPPED;
-
-const THUMBNAILS = "photo-thumbnails";
 
 export function useExtensions(): Extension[] | undefined {
   return useAnswer("query:extension.list.v1").value?.extensions;
@@ -24,17 +22,5 @@ export function ShippedExtension({ name }: { name: ShippedName }) {
   const own = all?.find((extension) => extension.name === name);
   if (all === undefined || own?.active) return null;
   if (own?.staged) return <Staged key={own.staged.id} extension={own} staged={own.staged} />;
-  return name === "photos" ? (
-    <InstallPhotos />
-  ) : (
-    <Install names={[name]} label={`Install ${name}`} />
-  );
-}
-
-/** A task of the same name may be the owner's own, so it stays. */
-function InstallPhotos() {
-  const { value, error } = useAnswer("query:jobs.types.v1");
-  if (value === null && error === null) return null;
-  const hasTask = value?.types.some(({ name }) => name === THUMBNAILS);
-  return <Install names={hasTask ? ["photos"] : [THUMBNAILS, "photos"]} label="Install photos" />;
+  return <Install names={[name]} label={`Install ${name}`} />;
 }

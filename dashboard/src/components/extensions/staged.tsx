@@ -1,4 +1,5 @@
 import { useState } from "preact/hooks";
+import { SETTINGS } from "../../access.ts";
 import {
   type Extension,
   type GrantRequest,
@@ -7,6 +8,7 @@ import {
   versionName,
 } from "../../extensions.ts";
 import { plain } from "../../words.ts";
+import { Allowed } from "../allowed.tsx";
 import { useAction } from "./action.tsx";
 import { RequestWords } from "./grants.tsx";
 import { VersionFacts } from "./version.tsx";
@@ -29,43 +31,45 @@ export function Staged({ extension, staged }: { extension: Extension; staged: Ve
     void act("action:extension.activate.v1", { name, accept: staged.id, grants });
   };
   return (
-    <form class="card asking" aria-label="Waiting version" onSubmit={accept}>
-      <h2>Version {versionName(staged)} is waiting for your approval</h2>
-      <ul>
-        {waits_for.map((sentence) => (
-          <li key={sentence}>{plain(sentence)}</li>
-        ))}
-        {active && (
-          <li class="soft">The current version stays active until you accept this one.</li>
+    <Allowed to="put" at={SETTINGS} otherwise="A version is waiting for the approval of an owner.">
+      <form class="card asking" aria-label="Waiting version" onSubmit={accept}>
+        <h2>Version {versionName(staged)} is waiting for your approval</h2>
+        <ul>
+          {waits_for.map((sentence) => (
+            <li key={sentence}>{plain(sentence)}</li>
+          ))}
+          {active && (
+            <li class="soft">The current version stays active until you accept this one.</li>
+          )}
+        </ul>
+        {staged.requests.map(
+          (request, at) =>
+            !request.granted && (
+              <label key={at} class="check">
+                <input
+                  type="checkbox"
+                  checked={isTicked(request, at)}
+                  onChange={(event) => setTicks({ ...ticks, [at]: event.currentTarget.checked })}
+                />
+                <RequestWords request={request} />
+              </label>
+            ),
         )}
-      </ul>
-      {staged.requests.map(
-        (request, at) =>
-          !request.granted && (
-            <label key={at} class="check">
-              <input
-                type="checkbox"
-                checked={isTicked(request, at)}
-                onChange={(event) => setTicks({ ...ticks, [at]: event.currentTarget.checked })}
-              />
-              <RequestWords request={request} />
-            </label>
-          ),
-      )}
-      <VersionFacts version={staged} />
-      <div class="buttons">
-        <button type="submit" disabled={isBusy}>
-          {staged.requests.some(isTicked) ? "Grant and accept" : "Accept"}
-        </button>
-        <button
-          type="button"
-          disabled={isBusy}
-          onClick={() => act("action:extension.discard.v1", { name })}
-        >
-          Discard it
-        </button>
-      </div>
-      {outcome}
-    </form>
+        <VersionFacts version={staged} />
+        <div class="buttons">
+          <button type="submit" disabled={isBusy}>
+            {staged.requests.some(isTicked) ? "Grant and accept" : "Accept"}
+          </button>
+          <button
+            type="button"
+            disabled={isBusy}
+            onClick={() => act("action:extension.discard.v1", { name })}
+          >
+            Discard it
+          </button>
+        </div>
+        {outcome}
+      </form>
+    </Allowed>
   );
 }

@@ -5,6 +5,7 @@ import { DOTS } from "../../jobs/words.ts";
 import type { Input } from "../../operations.ts";
 import { useSender } from "../../send.ts";
 import { capital, count, number, plain } from "../../words.ts";
+import { Allowed } from "../allowed.tsx";
 import { Failure } from "../failure.tsx";
 import { Problem } from "../problem.tsx";
 import { Rows } from "./rows.tsx";
@@ -138,9 +139,11 @@ function RetryAll({ ids }: { ids: number[] }) {
   return (
     <div class="buttons">
       {ids.length > 0 && (
-        <button type="button" onClick={retry}>
-          Retry {ids.length === 1 ? "this job" : `these ${ids.length} jobs`}
-        </button>
+        <Allowed to="jobs.retry">
+          <button type="button" onClick={retry}>
+            Retry {ids.length === 1 ? "this job" : `these ${ids.length} jobs`}
+          </button>
+        </Allowed>
       )}
       <div aria-live="polite">
         {answer && <p class="soft">Retried {count(answer.jobs.length, "job")}.</p>}

@@ -2,7 +2,6 @@ import type { Worker } from "../../jobs/types.ts";
 import { to } from "../../route.ts";
 import { count, number, plain } from "../../words.ts";
 import { Command } from "../command.tsx";
-import { PhotoWorker } from "../photo-worker.tsx";
 import { Some } from "../some.tsx";
 import { Ago } from "../time.tsx";
 import { JobProgress } from "./progress.tsx";
@@ -18,13 +17,9 @@ export function Workers({ workers, nowUs }: { workers: Worker[]; nowUs: number }
       <h2>Workers</h2>
       {workers.length === 0 && (
         <div class="card">
-          <p>There is no worker yet.</p>
-          <PhotoWorker />
-          <details>
-            <summary>A worker for other jobs</summary>
-            <Command>althing token new helper --role worker --out helper.token</Command>
-            <Command>althing --token-file helper.token worker</Command>
-          </details>
+          <p>There is no worker yet. These commands start one:</p>
+          <Command>althing token new helper --role worker --out helper.token</Command>
+          <Command>althing --token-file helper.token worker</Command>
         </div>
       )}
       <Some items={presentFirst} first={4} noun="workers">

@@ -6,6 +6,7 @@ import { useSender } from "../../send.ts";
 import { seriesOf } from "../../switches.ts";
 import { useTitles } from "../../titles/store.ts";
 import { plain } from "../../words.ts";
+import { Allowed } from "../allowed.tsx";
 import { Failure } from "../failure.tsx";
 import { Problem } from "../problem.tsx";
 
@@ -58,9 +59,11 @@ function Device(props: { device: string; entities: Named[]; recorded: Mqtt["inpu
       <div class="apart">
         <b>{title}</b>
         {open.length > 0 && (
-          <button type="button" disabled={sending.state === "waiting"} onClick={record}>
-            Record<span class="unseen"> {title}</span>
-          </button>
+          <Allowed to="put" at={`/.althing/mqtt/inputs/${device}`}>
+            <button type="button" disabled={sending.state === "waiting"} onClick={record}>
+              Record<span class="unseen"> {title}</span>
+            </button>
+          </Allowed>
         )}
         {open.length === 0 && known.length > 0 && <span class="soft">recorded</span>}
       </div>

@@ -2,6 +2,7 @@ import { useEffect, useRef } from "preact/hooks";
 import { usePhoneOrigin } from "../../members.ts";
 import { isAtHome } from "../../moving/addresses.ts";
 import { useSender } from "../../send.ts";
+import { OnlyLocal } from "../allowed.tsx";
 import { Command } from "../command.tsx";
 import { Failure } from "../failure.tsx";
 import { Qr } from "./qr.tsx";
@@ -68,13 +69,15 @@ export function Unreachable() {
       </div>
       {sending.state !== "done" && (
         <div class="buttons">
-          <button
-            type="button"
-            disabled={sending.state === "waiting"}
-            onClick={() => send("action:config.set.v1", listen)}
-          >
-            Listen on the network
-          </button>
+          <OnlyLocal task="change that">
+            <button
+              type="button"
+              disabled={sending.state === "waiting"}
+              onClick={() => send("action:config.set.v1", listen)}
+            >
+              Listen on the network
+            </button>
+          </OnlyLocal>
         </div>
       )}
     </div>

@@ -6,6 +6,7 @@ import { isLoopback } from "../../moving/addresses.ts";
 import type { Output } from "../../operations.ts";
 import type { Send } from "../../send.ts";
 import { useSender } from "../../send.ts";
+import { OnlyLocal } from "../allowed.tsx";
 import { Command } from "../command.tsx";
 import { Failure } from "../failure.tsx";
 import { Problem } from "../problem.tsx";
@@ -76,13 +77,15 @@ function Unreachable() {
         <Failure sending={sending} />
         {sending.state === "done" && <p>Saved. Restart the node, then add the machine.</p>}
       </div>
-      <button
-        type="button"
-        disabled={sending.state === "waiting"}
-        onClick={() => send("action:config.set.v1", LISTEN)}
-      >
-        Listen for other machines
-      </button>
+      <OnlyLocal task="change that">
+        <button
+          type="button"
+          disabled={sending.state === "waiting"}
+          onClick={() => send("action:config.set.v1", LISTEN)}
+        >
+          Listen for other machines
+        </button>
+      </OnlyLocal>
     </div>
   );
 }

@@ -3,6 +3,7 @@ import { useState } from "preact/hooks";
 import { asError } from "../../live.ts";
 import type { Send } from "../../send.ts";
 import { useSender } from "../../send.ts";
+import { Allowed } from "../allowed.tsx";
 import { Failure } from "../failure.tsx";
 
 interface Props {
@@ -39,9 +40,11 @@ export function Revocable({ revoke, warning, buttons, children }: Props) {
       {isAsking && warning}
       <div class="buttons">
         {!isAsking && buttons}
-        <button type="button" onClick={() => setAsking(!isAsking)}>
-          {isAsking ? "Keep it" : "Revoke…"}
-        </button>
+        <Allowed to="revoke">
+          <button type="button" onClick={() => setAsking(!isAsking)}>
+            {isAsking ? "Keep it" : "Revoke…"}
+          </button>
+        </Allowed>
         {isAsking && (
           <button
             type="button"

@@ -1,10 +1,12 @@
 import { useId, useState } from "preact/hooks";
+import { useAccess } from "../../access.ts";
 import type { JsonObject } from "../../json.ts";
 import { readField, useCorrection } from "../../receipts/correction.ts";
 import type { Reading, Source } from "../../receipts/reading.ts";
 import { FIELDS, type Field, type Receipt, textIn } from "../../receipts/receipt.ts";
 import { period } from "../../receipts/words.ts";
 import { capital, plain } from "../../words.ts";
+import { Allowed } from "../allowed.tsx";
 import { Failure } from "../failure.tsx";
 
 const NAME_CHARS_MAX = 120;
@@ -14,6 +16,7 @@ const CATEGORIES =
 /** The values with their sources. Only edited values become corrections. */
 export function Fields({ receipt, sources }: { receipt: Receipt; sources: Reading["sources"] }) {
   const { correct, undo, isBusy, sending } = useCorrection(receipt);
+  const mayCorrect = useAccess().may("put", receipt.path);
   const [edits, setEdits] = useState(new Map<Field, string>());
   const [fault, setFault] = useState<{ field: Field; words: string } | null>(null);
   const { correction } = receipt;
@@ -52,7 +55,7 @@ export function Fields({ receipt, sources }: { receipt: Receipt; sources: Readin
           value={edits.get(field) ?? stored(field)}
           hint={hintFor(edits.get(field), field in correction, sources[field])}
           fault={fault?.field === field ? fault.words : null}
-          isBusy={isBusy}
+          isReadOnly={isBusy || !mayCorrect}
           edit={edit}
         />
       ))}
@@ -61,23 +64,25 @@ export function Fields({ receipt, sources }: { receipt: Receipt; sources: Readin
           <option key={name} value={name} />
         ))}
       </datalist>
-      <div class="buttons">
-        <button type="submit" disabled={isBusy || edits.size === 0}>
-          Save
-        </button>
-        <button
-          type="button"
-          disabled={isBusy}
-          onClick={() => correct({ ignore: isIgnored ? null : true })}
-        >
-          {isIgnored ? "Count it again" : "Leave it out"}
-        </button>
-        {Object.keys(correction).some((name) => name !== "content") && (
-          <button type="button" class="quiet" disabled={isBusy} onClick={undo}>
-            Undo corrections
+      <Allowed to="put" at={receipt.path} otherwise="This token may not change this.">
+        <div class="buttons">
+          <button type="submit" disabled={isBusy || edits.size === 0}>
+            Save
           </button>
-        )}
-      </div>
+          <button
+            type="button"
+            disabled={isBusy}
+            onClick={() => correct({ ignore: isIgnored ? null : true })}
+          >
+            {isIgnored ? "Count it again" : "Leave it out"}
+          </button>
+          {Object.keys(correction).some((name) => name !== "content") && (
+            <button type="button" class="quiet" disabled={isBusy} onClick={undo}>
+              Undo corrections
+            </button>
+          )}
+        </div>
+      </Allowed>
       <div aria-live="polite">
         {sending.state === "done" && edits.size === 0 && <small>Saved.</small>}
         <Failure sending={sending} />
@@ -100,19 +105,19 @@ interface InputProps {
   value: string;
   hint: string;
   fault: string | null;
-  isBusy: boolean;
+  isReadOnly: boolean;
   edit: (field: Field, text: string) => void;
 }
 
 /** An amount gets the keyboard for text: a phone's decimal keypad may lack the minus of a refund. */
-function Input({ field, value, hint, fault, isBusy, edit }: InputProps) {
+function Input({ field, value, hint, fault, isReadOnly, edit }: InputProps) {
   const id = useId();
   const common = {
     id,
     name: field,
     maxLength: NAME_CHARS_MAX,
     value,
-    readOnly: isBusy,
+    readOnly: isReadOnly,
     autocomplete: "off",
     "aria-invalid": fault !== null,
     "aria-describedby": `${id}-hint`,

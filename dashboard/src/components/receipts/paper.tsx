@@ -1,24 +1,28 @@
 import { useAnswer } from "../../answer.ts";
-import { RASTER } from "../../capsules/content.ts";
+import { download } from "../../capsules/addresses.ts";
+import { isMedia, kindOf } from "../../capsules/kinds.ts";
 import type { Reading } from "../../receipts/reading.ts";
 import { plain } from "../../words.ts";
-import { Download, Side } from "../capsules/preview.tsx";
+import { Download } from "../capsules/download.tsx";
+import { PdfPages } from "../capsules/pdf.tsx";
+import { Side } from "../capsules/preview.tsx";
 import { Problem } from "../problem.tsx";
 
 const LINES_MAX = 2_000;
 
-/** The picture and the text of a receipt. A PDF may hold a script, so it shows only its text. */
+/** The picture and the text of a receipt. */
 export function Paper({ path, reading }: { path: string; reading: Reading | null }) {
   const { value, error } = useAnswer("query:capsule.stat.v1", { path });
   if (value === null) return <Problem error={error} />;
   const source = { capsule: value.capsule, isRaw: false };
   const text = reading?.text ? <Text {...reading} /> : <p class="soft">No text was found.</p>;
-  if (!RASTER.test(value.capsule.content_type)) {
+  if (!isMedia(value.capsule)) {
     return (
       <section class="card" aria-label="Text">
         <h2>Text</h2>
         {reading && text}
-        <Download source={source} />
+        {kindOf(value.capsule) === "pdf" && <PdfPages key={value.capsule.revision} path={path} />}
+        <Download start={() => download(path)} />
       </section>
     );
   }

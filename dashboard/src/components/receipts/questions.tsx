@@ -4,6 +4,7 @@ import { useCorrection } from "../../receipts/correction.ts";
 import { type Doubt, isField, openDoubts, type Receipt } from "../../receipts/receipt.ts";
 import { price, valueWords } from "../../receipts/words.ts";
 import { capital, plain } from "../../words.ts";
+import { Allowed } from "../allowed.tsx";
 import { Failure } from "../failure.tsx";
 
 type Answer = [label: string, correction: JsonObject];
@@ -25,16 +26,18 @@ export function Questions({ receipt, onAnswer }: { receipt: Receipt; onAnswer?: 
           <legend>
             <b class="attention">{capital(plain(doubt.field))}:</b> {plain(doubt.reason)}
           </legend>
-          <div class="buttons">
-            {answersTo(doubt, receipt).map(([label, correction]) => (
-              <button key={label} type="button" onClick={() => answer(correction)}>
-                {label}
-              </button>
-            ))}
-            {isField(doubt.field) && answersTo(doubt, receipt).length === 0 && (
-              <small>Open the receipt to enter it.</small>
-            )}
-          </div>
+          <Allowed to="put" at={receipt.path}>
+            <div class="buttons">
+              {answersTo(doubt, receipt).map(([label, correction]) => (
+                <button key={label} type="button" onClick={() => answer(correction)}>
+                  {label}
+                </button>
+              ))}
+              {isField(doubt.field) && answersTo(doubt, receipt).length === 0 && (
+                <small>Open the receipt to enter it.</small>
+              )}
+            </div>
+          </Allowed>
         </fieldset>
       ))}
       <div aria-live="polite">

@@ -1,31 +1,24 @@
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
-import { join } from "node:path";
 import { test } from "node:test";
 import type { Page } from "playwright-core";
 import { pixelsIn } from "../../../src/capsules/pixels.ts";
-import { takenIn } from "../../../src/capsules/taken.ts";
 import { takenAt } from "../../made-up/photos.ts";
 import { picture } from "../../made-up/picture.ts";
-import { choose, ODD, ODD_SHOWN, press, type Shelf } from "../../support/capsules.ts";
+import { choose, goTo, ODD, ODD_SHOWN, press, type Shelf } from "../../support/capsules.ts";
 import { checkAccess, checkWidth } from "../../support/checks.ts";
-import { REPOSITORY } from "../../support/node.ts";
+import { find, sample, tile } from "../../support/photos.ts";
 
-const sample = (name: string) =>
-  readFileSync(join(REPOSITORY, "packages/tasks/photo-thumbnails/tests/pictures", name));
 const JPEG = sample("progressive.jpg");
-const tile = (page: Page, name: string) => page.locator(".grid").getByRole("button", { name });
 
 export function gallery(shelf: Shelf): void {
-  test("the head of a picture tells its size and its time, wherever it is cut", () => {
+  test("the head of a picture tells its size, wherever it is cut", () => {
     const bytes = (file: Buffer, end?: number) => new Uint8Array(file.subarray(0, end)).buffer;
     const sizes = ["jpg", "png", "webp"].map((kind) => pixelsIn(bytes(sample(`turned-6.${kind}`))));
     assert.ok(sizes[0] && new Set(sizes).size === 1 && pixelsIn(bytes(sample("tiles.heic"))));
     const dated = takenAt(JPEG, "2024:07:01 12:30:00");
-    assert.equal(takenIn(bytes(dated)), "2024-07-01T12:30:00");
-    assert.equal(takenIn(bytes(takenAt(JPEG, "0000:00:00 00:00:00"))), null);
     for (let end = 0; end < 75; end += 1) {
-      assert.deepEqual([takenIn(bytes(dated, end)), pixelsIn(bytes(dated, end))], [null, null]);
+      assert.equal(pixelsIn(bytes(dated, end)), null);
     }
   });
 
@@ -37,8 +30,7 @@ export function gallery(shelf: Shelf): void {
     ];
     await choose(page, photos, "Add photos");
     await tile(page, "a.jpg").locator("img").waitFor();
-    const days = await page.locator(".grid h2").allInnerTexts();
-    assert.match(days.join(), /1 July 2024.*2 May 2023/);
+    await page.locator(".grid", { hasText: /1 July 2024.*2 May 2023/ }).waitFor();
     await checkWidth(page, "the grid");
     await checkAccess(page, "the grid");
     await tile(page, "b.jpg").tap();
@@ -99,14 +91,20 @@ export function gallery(shelf: Shelf): void {
     await checkAccess(page, "a search");
   });
 
-  test("a thumbnail of the extension stands in for its picture, unless it is older", async (t) => {
-    await shelf.node.call("action:policy.set.v1", { prefix: "/photos/x", policy: {} });
-    await shelf.put("/processed_photos/x/new.heic.jpg", JPEG);
-    for (const name of ["new", "old"]) await shelf.put(`/photos/x/${name}.heic`, "no browser's");
-    await shelf.put("/processed_photos/x/old.heic.jpg", JPEG);
-    const page = await shelf.open(t, "#/files/photos/x/");
-    await tile(page, "old.heic").locator("img").waitFor();
-    await tile(page, "new.heic").getByText("cannot be shown").waitFor();
+  test("if no member draws pictures, the browser does", async (t) => {
+    await shelf.put("/undrawn/a.jpg", JPEG);
+    await shelf.put("/undrawn/b.heic", sample("tiles.heic"));
+    const page = await shelf.open(t, "#/");
+    const refusal = { status: 409, json: { error: { kind: "conflict", message: "no program" } } };
+    await page.route("**/v1/call", (route) =>
+      route.request().postDataJSON().operation === "query:media.thumbnail.v1"
+        ? route.fulfill(refusal)
+        : route.continue(),
+    );
+    await goTo(page, "#/files/undrawn/");
+    await tile(page, "b.heic").getByText("cannot be shown").waitFor();
+    await tile(page, "a.jpg").locator("img").click();
+    await page.getByRole("dialog").getByRole("img", { name: "a.jpg" }).waitFor();
   });
 
   test("a search finds a Mac's umlaut, and words in another order", async (t) => {
@@ -154,11 +152,6 @@ export function gallery(shelf: Shelf): void {
     await press(page, "Try all 2 again");
     await page.getByText("22 of 22 files added.").waitFor();
   });
-}
-
-async function find(page: Page, text: string): Promise<void> {
-  await page.getByLabel("Find files").fill(text);
-  await page.keyboard.press("Enter");
 }
 
 async function swipeLeft(page: Page): Promise<void> {

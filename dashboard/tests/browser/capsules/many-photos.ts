@@ -4,12 +4,12 @@ import { PHOTOS } from "../../made-up/photos.ts";
 import type { MadeUpWorld } from "../../made-up/world.ts";
 
 export function manyPhotos(world: MadeUpWorld): void {
-  test("of 50,000 photos, only those near the screen exist and are fetched", async (t) => {
+  test("in a timeline of 50,000 photos, only those near the screen exist and are fetched", async (t) => {
     const { photos } = world.node;
     const page = await world.open("#/", "phone", true);
     t.after(() => page.context().close());
     const begun = Date.now();
-    await page.evaluate(() => location.assign("#/files/roll/"));
+    await page.evaluate(() => location.assign("#/timeline/roll/"));
     await page.getByRole("button", { name: "00000.png" }).locator("img").waitFor();
     const openMs = Date.now() - begun;
     const frames = await page.evaluate(scrollThrough);

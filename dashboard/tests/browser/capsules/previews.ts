@@ -39,21 +39,24 @@ export function previews(shelf: Shelf): void {
     await page.getByText("a transform failed").waitFor();
   });
 
-  test("previews and downloads are bounded", async (t) => {
+  test("previews are bounded, and downloads are not", async (t) => {
     await shelf.put("/large/text", "€".repeat(1 << 20));
     await shelf.put("/large/picture.png", Buffer.alloc((24 << 20) + 1));
     const page = await shelf.open(t, "#/files/large/text");
     await page.getByText("This is only the beginning.").waitFor();
     assert.equal(await page.locator("pre").innerText(), "€".repeat((16 << 10) / 3));
     await shelf.put("/large/text", Buffer.of(0xff));
-    await page.getByText("Only pictures and text have a preview.").waitFor();
+    await page.getByText("This kind of file has no preview.").waitFor();
     await goTo(page, "#/files/large/picture.png");
     await page.getByText("Pictures over 24 MiB have no preview.").waitFor();
     await pretend(page, { size: 2 ** 30 + 1 });
     await goTo(page, "#/files/large/text");
     await page.getByText("1 GiB", { exact: true }).waitFor();
-    await press(page, "Download");
-    await page.getByText("The page can download up to 1 GiB.").waitFor();
+    const [saved] = await Promise.all([page.waitForEvent("download"), press(page, "Download")]);
+    assert.ok(
+      saved.url().startsWith(`${shelf.node.address}/v1/downloads/`),
+      "the browser streams it",
+    );
   });
 
   test("a script in a capsule never runs, not even from the address of its download", async (t) => {

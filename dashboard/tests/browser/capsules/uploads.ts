@@ -21,6 +21,8 @@ export function uploads(shelf: Shelf): void {
     await page.getByText("4 of 4 files added.").waitFor();
     await checkWidth(page, "uploads");
     await checkAccess(page, "uploads");
+    await page.locator(".grid").waitFor();
+    await press(page, "Options");
     const camera = await choose(page, [["image.jpg", "3"]], "Take a photo");
     assert.equal(await camera.getAttribute("capture"), "environment");
     await page.getByText("1 of 1 file added.").waitFor();

@@ -75,11 +75,11 @@ export function manage(office: Office): void {
       "phone",
       await office.guest("guest", "--role", "reader"),
     );
-    await press(page, "Disable");
     await shows(page, "State", "Only an owner of the realm");
+    assert.equal(await page.getByRole("button", { name: /Disable|Revoke|Save/ }).count(), 0);
     await goTo(page, "#/receipts/early.pdf");
-    await press(page, "Leave it out");
     await shows(page, "Values", "This token may not change this.");
+    assert.equal(await page.getByRole("button", { name: "Leave it out" }).count(), 0);
     const stranger = await office.guest("stranger", "--role", "reader", "--prefix", "/notes");
     const other = await office.open(t, "#/receipts", "phone", stranger);
     await other.getByText("This token may not see this list.").waitFor();

@@ -1,0 +1,69 @@
+import { useState } from "preact/hooks";
+import { Album } from "../../capsules/album.ts";
+import { isComplete, useBatch } from "../../capsules/batch.ts";
+import { change } from "../../send.ts";
+import { localTime } from "../../words.ts";
+import { Report } from "./report.tsx";
+
+interface Props {
+  files: { path: string }[];
+  /** The present date, if the files have only one. */
+  ms?: number;
+  close: () => void;
+}
+
+/** Corrects the date at which pictures were taken. Their bytes stay as they are. */
+export function DateForm({ files, ms, close }: Props) {
+  const present = ms === undefined ? "" : localTime(ms);
+  const [day, setDay] = useState(present.slice(0, 10));
+  const [clock, setClock] = useState(present.slice(11, 16));
+  const batch = useBatch("Set the date of");
+  const save = async (taken: string | null) => {
+    const tally = await batch.run(
+      async () => files,
+      ({ path }) => change("action:media.set_date.v1", { path, taken }),
+    );
+    Album.refresh();
+    if (tally && isComplete(tally)) close();
+  };
+  const submit = (event: SubmitEvent) => {
+    event.preventDefault();
+    void save(clock === "" ? day : `${day}T${clock}`);
+  };
+  return (
+    <form class="card" aria-label="Date" onSubmit={submit}>
+      <div class="buttons">
+        <label class="field">
+          <span>Taken on</span>
+          <input
+            type="date"
+            required
+            max="9999-12-31"
+            value={day}
+            onInput={(event) => setDay(event.currentTarget.value)}
+          />
+        </label>
+        <label class="field">
+          <span>Time, if known</span>
+          <input
+            type="time"
+            value={clock}
+            onInput={(event) => setClock(event.currentTarget.value)}
+          />
+        </label>
+      </div>
+      <Report batch={batch} />
+      {!batch.isBusy && (
+        <div class="buttons">
+          <button type="submit">Save the date</button>
+          <button type="button" onClick={close}>
+            Cancel
+          </button>
+          <button type="button" class="quiet" onClick={() => save(null)}>
+            Use the file's own date
+          </button>
+        </div>
+      )}
+    </form>
+  );
+}

@@ -1,0 +1,65 @@
+import { Album } from "../../capsules/album.ts";
+import { useBatch } from "../../capsules/batch.ts";
+import {
+  type Choice,
+  type Chosen,
+  countWithoutTrash,
+  filesOfChoice,
+} from "../../capsules/choice.ts";
+import { useLoaded } from "../../loaded.ts";
+import { to } from "../../route.ts";
+import { change } from "../../send.ts";
+import { count, plain } from "../../words.ts";
+import { Report } from "./report.tsx";
+import { Unread } from "./unread.tsx";
+
+/** Deletes exactly the files that its question has counted. A file that has changed since then stays. */
+export function DeleteForm({ choice, close }: { choice: Choice; close: () => void }) {
+  const batch = useBatch("Deleted");
+  const { result, again } = useLoaded(async () => {
+    const files = await filesOfChoice(choice);
+    return { files, withoutTrash: await countWithoutTrash(files) };
+  });
+  const remove = async (files: Chosen[]) => {
+    const tally = await batch.run(
+      async () => files,
+      ({ path, revision }) => change("action:capsule.remove.v1", { path, if_revision: revision }),
+    );
+    Album.drop(tally?.done ?? []);
+  };
+  const isOver = batch.progress.state === "over";
+  const asked = batch.progress.state === "idle" && !(result instanceof Error) ? result : null;
+  return (
+    <section class="card" aria-label="Delete">
+      {result === null && <p class="soft">Counting…</p>}
+      {result instanceof Error && <Unread error={result} again={again} />}
+      {asked && (
+        <p role="alert">
+          Delete {count(asked.files.length, "file")}
+          {!choice.files && ` in ${plain(choice.folder)} and its subfolders`}?{" "}
+          {asked.withoutTrash === 0 ? (
+            "Deleted files go to the trash."
+          ) : (
+            <b class="problem">
+              There is no trash for {count(asked.withoutTrash, "file")}, so this cannot be undone.
+            </b>
+          )}
+        </p>
+      )}
+      <Report batch={batch} />
+      {!batch.isBusy && (
+        <div class="buttons">
+          <button type="button" onClick={close}>
+            {isOver ? "Done" : "Cancel"}
+          </button>
+          {asked && (
+            <button type="button" class="problem" onClick={() => remove(asked.files)}>
+              Delete {count(asked.files.length, "file")}
+            </button>
+          )}
+          {isOver && <a href={to.trash(choice.folder)}>Open the trash</a>}
+        </div>
+      )}
+    </section>
+  );
+}

@@ -1,0 +1,55 @@
+import { useState } from "preact/hooks";
+import { nameIn } from "../../capsules/path.ts";
+import { filesOf, type Photo } from "../../capsules/photo.ts";
+import { useSender } from "../../send.ts";
+import { plain } from "../../words.ts";
+import { Failure } from "../failure.tsx";
+
+/** Deletes the photo in the viewer. `status` says so, and offers to undo it. */
+export function useDeletion(onRestored: (photo: Photo) => void) {
+  const [deleted, setDeleted] = useState<{ photo: Photo; hasTrash: boolean } | null>(null);
+  const [isLost, setLost] = useState(false);
+  const { sending, send } = useSender();
+  const remove = async (photo: Photo, hasTrash: boolean): Promise<boolean> => {
+    if (sending.state === "waiting") return false;
+    // The picture of a Live Photo goes last, so its tile stays if anything fails.
+    for (const { path } of filesOf(photo).reverse()) {
+      if (!(await send("action:capsule.remove.v1", { path }))) return false;
+    }
+    setDeleted({ photo, hasTrash });
+    setLost(false);
+    return true;
+  };
+  const undo = async (photo: Photo) => {
+    for (const { path, id } of filesOf(photo)) {
+      const done = await send("action:trash.undelete.v1", { path, version: id });
+      if (done === null) return;
+      if (done.capsules === 0) return setLost(true);
+    }
+    setDeleted(null);
+    onRestored(photo);
+  };
+  const status = (
+    <div class="deleted" aria-live="polite">
+      {deleted && (
+        <div class="buttons">
+          <span>
+            Deleted {plain(nameIn(deleted.photo.path))}.
+            {isLost && " Another file has its name now, so it stays in the trash."}
+          </span>
+          {deleted.hasTrash && (
+            <button
+              type="button"
+              disabled={sending.state === "waiting"}
+              onClick={() => undo(deleted.photo)}
+            >
+              Undo
+            </button>
+          )}
+        </div>
+      )}
+      <Failure sending={sending} />
+    </div>
+  );
+  return { remove, status };
+}

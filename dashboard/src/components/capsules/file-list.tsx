@@ -1,0 +1,57 @@
+import { nameIn } from "../../capsules/path.ts";
+import type { Selection } from "../../capsules/selection.ts";
+import type { Capsule } from "../../capsules/types.ts";
+import { to } from "../../route.ts";
+import { plain, size } from "../../words.ts";
+import { Time } from "../time.tsx";
+import { FolderItem } from "./folder-item.tsx";
+import { SelectionBar } from "./selection-bar.tsx";
+
+interface Props {
+  folder: string;
+  folders: string[];
+  capsules: Capsule[];
+  selection: Selection | null;
+}
+
+/** One page of a folder, by name. */
+export function FileList({ folder, folders, capsules, selection }: Props) {
+  return (
+    <>
+      {selection && <SelectionBar folder={folder} items={capsules} selection={selection} />}
+      <ul class="list files">
+        {!selection &&
+          folders.map((path) => <FolderItem key={path} path={path} name={nameIn(path)} />)}
+        {capsules.map((capsule, at) => (
+          <li key={capsule.path}>
+            {selection ? (
+              <label class="check">
+                <input
+                  type="checkbox"
+                  checked={selection.paths.has(capsule.path)}
+                  onClick={(event) => selection.toggle(capsules, at, event)}
+                />
+                <b>{plain(nameIn(capsule.path))}</b>
+              </label>
+            ) : (
+              <FileLink capsule={capsule} />
+            )}
+          </li>
+        ))}
+      </ul>
+    </>
+  );
+}
+
+function FileLink({ capsule }: { capsule: Capsule }) {
+  return (
+    <a href={to.capsule(capsule.path)}>
+      <b>{plain(nameIn(capsule.path))}</b>
+      <span class="soft">
+        <Time ms={capsule.modified_us / 1_000} />
+        {capsule.failure != null && <span class="problem"> · a transform failed</span>}
+      </span>
+      <span class="soft">{size(capsule.size)}</span>
+    </a>
+  );
+}

@@ -1,0 +1,39 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { goTo, press } from "../../support/capsules.ts";
+import type { Family } from "../../support/family.ts";
+import { checkPage } from "../../support/office.ts";
+import { find, input, pressForSelection, sample, tile } from "../../support/photos.ts";
+
+export function dates(family: Family): void {
+  test("a timeline spans subfolders, a guess is corrected, and the search finds the date", async (t) => {
+    await family.put("/archive/old/wedding.jpg", input("1965.jpg"));
+    await family.put("/archive/new/paris.jpg", input("place.jpg"));
+    await family.put("/archive/scans/gran.jpg", sample("progressive.jpg"));
+    const page = await family.phoneOf("ben", t, "#/files/archive/");
+    await page.getByRole("link", { name: "Timeline" }).tap();
+    await page
+      .locator(".grid", { hasText: /date guessed.*gran.*4 July 2019paris.*1965wedding/ })
+      .waitFor();
+    await tile(page, "gran.jpg").tap();
+    await page.getByText("guessed from the upload").waitFor();
+    await press(page, "Date…");
+    await page.getByLabel("Taken on").fill("1950-03-02");
+    await page.keyboard.press("Delete");
+    await page.getByLabel("Taken on").fill("1950-03-02");
+    await checkPage(page);
+    await press(page, "Save the date");
+    await page.getByText("3 of 3 · 2 Mar 1950", { exact: true }).waitFor();
+    await page.goBack();
+    await find(page, "1950-03-02");
+    await page.locator(".results").getByText("gran.jpg").waitFor();
+    assert.equal(await page.locator(".results li").count(), 1);
+
+    await goTo(page, "#/timeline/archive/");
+    await press(page, "Select");
+    await press(page, "Select all");
+    await pressForSelection(page, "Date…");
+    await press(page, "Use the file's own date");
+    await page.getByText("date guessed").waitFor();
+  });
+}

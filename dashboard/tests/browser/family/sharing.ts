@@ -1,0 +1,123 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import type { Page } from "playwright-core";
+import { textOf } from "../../support/browser.ts";
+import { choose, goTo, press } from "../../support/capsules.ts";
+import type { Family } from "../../support/family.ts";
+import { checkPage } from "../../support/office.ts";
+import {
+  find,
+  input,
+  LATITUDE,
+  placeAt,
+  pressForSelection,
+  tile,
+  unzipped,
+} from "../../support/photos.ts";
+
+function photos(stem: string, length: number, day: string): [string, Buffer][] {
+  return Array.from({ length }, (_, at) => [`${stem}-${at}.jpg`, placeAt(`${day} 12:00:0${at}`)]);
+}
+
+async function createLink(page: Page): Promise<string> {
+  await press(page, "Create the link");
+  return page.locator(".secret code").innerText();
+}
+
+export function sharing(family: Family): void {
+  test("ten photos become private, and the guest of the rest finds no trace of them and no position", async (t) => {
+    const hidden = photos("hidden", 10, "2022:08:13");
+    const open = photos("beach", 3, "2022:08:14");
+    const page = await family.phoneOf("ann", t, "#/files/photos/summer/");
+    await choose(page, [...hidden, ...open, ["clip.mp4", input("clip.mp4")]], "Add photos");
+    await page.getByText("14 of 14 files added.").waitFor();
+    await press(page, "Close");
+    await tile(page, "clip.mp4").locator("img").tap();
+    await page.waitForFunction(() => document.querySelector("video")?.ended);
+    await press(page, "Close");
+
+    // Once only the video's date is a guess, the tiles stay in their places.
+    await page.waitForFunction(
+      () => document.querySelector(".grid > div")?.querySelectorAll("button").length === 1,
+    );
+    await tile(page, "hidden-9.jpg").locator("img").waitFor();
+    await press(page, "Select");
+    await page.getByLabel(/Select all of .*13 August 2022/).tap();
+    await page.getByText("10 selected").waitFor();
+    await checkPage(page);
+    await pressForSelection(page, "Move…");
+    await press(page, "/home/ann/ (private)");
+    await checkPage(page);
+    await press(page, "Move 10 files");
+    await page.getByText("Moved 10 files.").waitFor();
+    await press(page, "Done");
+    await page.getByRole("region", { name: "Selection" }).waitFor({ state: "detached" });
+    assert.equal((await family.tree("/home/ann/")).length, 10);
+
+    await press(page, "Share…");
+    await page.getByText("GPS positions are removed").waitFor();
+    const link = await createLink(page);
+    const guest = await family.follow(t, link);
+    const shared = [...open.map(([name]) => name), "clip.mp4"];
+    for (const name of shared) await tile(guest, name).locator("img").waitFor();
+    assert.equal(await guest.locator(".grid button").count(), shared.length);
+    const fetched = await guest.evaluate(() =>
+      performance.getEntriesByType("resource").map(({ name }) => name),
+    );
+    assert.doesNotMatch(fetched.join(), /\/v1\/capsules\//, "the node has drawn the tiles");
+    await checkPage(guest);
+    const zip = await unzipped(guest, "Download all");
+    assert.deepEqual([...zip.keys()].sort(), shared);
+    for (const [name, own] of open) {
+      assert.ok((await family.get(`/photos/summer/${name}`)).includes(LATITUDE));
+      assert.equal(zip.get(name)?.includes(LATITUDE), false);
+      assert.deepEqual(zip.get(name)?.subarray(-500), own.subarray(-500));
+    }
+
+    for (const other of [guest, await family.phoneOf("ben", t, "#/")]) {
+      await find(other, "hidden");
+      await other.getByText("No file names match.").waitFor();
+      await find(other, "2022-08-13");
+      await other.getByText("No picture or video was taken then.").waitFor();
+      await goTo(other, "#/trash/photos/summer/");
+      await other.getByText("The trash is empty.").waitFor();
+    }
+    const [, token] = link.split("#token=");
+    const thumbnail = (path: string) =>
+      family.node.call("query:media.thumbnail.v1", { path }, token);
+    await assert.rejects(thumbnail("/photos/summer/hidden-9.jpg"), /not-found/);
+    await assert.rejects(thumbnail("/home/ann/hidden-9.jpg"), /denied/);
+  });
+
+  test("a link to selected photos shows only these, and their positions if the box is ticked", async (t) => {
+    for (const [name, bytes] of photos("hut", 3, "2021:02:03"))
+      await family.put(`/hike/${name}`, bytes);
+    const page = await family.phoneOf("ann", t, "#/files/hike/");
+    await press(page, "Select");
+    for (const name of ["hut-0.jpg", "hut-2.jpg"]) await tile(page, name).tap();
+    assert.deepEqual([...(await unzipped(page, "Download")).keys()].sort(), [
+      "hut-0.jpg",
+      "hut-2.jpg",
+    ]);
+    await pressForSelection(page, "Share…");
+    await page.getByLabel("Include where photos and videos were taken").check();
+    const guest = await family.follow(t, await createLink(page));
+    await page.getByText("Can view 2 files in /hike/, with positions").waitFor();
+    await tile(guest, "hut-2.jpg").locator("img").waitFor();
+    assert.doesNotMatch(await textOf(guest), /hut-1|may not/);
+    const zip = await unzipped(guest, "Download all");
+    assert.deepEqual(
+      [...zip.values()].map((bytes) => bytes.includes(LATITUDE)),
+      [true, true],
+    );
+  });
+
+  test("the form names a file whose position cannot be removed", async (t) => {
+    await family.put("/odd/fine.jpg", input("place.jpg"));
+    await family.put("/odd/camera.raf", "FUJIFILMCCD-RAW ".padEnd(512, "\0"));
+    const page = await family.phoneOf("ann", t, "#/files/odd/");
+    await press(page, "Share…");
+    await page.getByText("The position cannot be removed from 1 file").waitFor();
+    assert.match(await page.locator(".named").innerText(), /^camera\.raf/);
+  });
+}

@@ -132,7 +132,7 @@ export class Album {
         folders.push(...page.folders);
         others += page.others;
         // A guest has no live updates that would announce the dates.
-        this.isStale ||= page.items.some(({ pending }) => pending);
+        this.isStale ||= page.pending > 0;
         if (this.shown.value.contents === null) this.show({ listed: files.length + others });
         after = page.next ?? null;
       } while (after !== null && files.length + folders.length < CAPSULES_MAX);

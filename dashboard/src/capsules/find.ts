@@ -27,11 +27,12 @@ export function isPeriod(text: string): boolean {
   return new Date(text).toJSON()?.startsWith(text) ?? false;
 }
 
-/** The pictures and videos that were taken in a period. */
+/** The pictures and videos that were taken in a period. `onUnread` hears of those whose date is not known yet. */
 export async function* byDate(
   folders: string[],
   taken: string,
   signal: AbortSignal,
+  onUnread: (files: number) => void,
 ): AsyncGenerator<Found, void> {
   // The offset of that time, which may not be today's.
   const utc_offset_minutes = Math.round(0 - new Date(taken).getTimezoneOffset());
@@ -47,6 +48,7 @@ export async function* byDate(
         after,
         limit: DATED_ITEMS,
       });
+      onUnread(page.pending);
       yield* page.items.map(({ capsule }) => capsule).filter((file) => !isProcessed(file.path));
       after = page.next ?? null;
     } while (after !== null);

@@ -16,6 +16,12 @@ export function foldersAbove(path: string): string[] {
   return [...path.slice(0, -1).matchAll(/\//g)].map(({ index }) => path.slice(0, index + 1));
 }
 
+/** The deepest folder that holds all `paths`. Null if there are none. */
+export function commonFolder(paths: string[]): string | null {
+  const holdsAll = (folder: string) => paths.every((path) => path.startsWith(folder));
+  return foldersAbove(paths[0] ?? "").findLast(holdsAll) ?? null;
+}
+
 /** The path that a person means by `typed`, while the page shows `folder`. */
 export function within(folder: string, typed: string): string {
   return typed.startsWith("/") ? typed : folder + typed;

@@ -88,6 +88,7 @@ function Contents({ folder, after, isTimeline = false }: Props) {
         folder={folder}
         isGrid={isGrid}
         isEmpty={(listing?.capsules.length ?? 0) + folders.length === 0}
+        isSelecting={selection !== null}
         select={isGrid || capsules.length > 0 ? (selection?.end ?? begin) : undefined}
       />
       <UploadList />

@@ -8,7 +8,7 @@ import { Thumbnail } from "../components/capsules/thumbnail.tsx";
 import { Install } from "../components/install.tsx";
 import { asError } from "../live.ts";
 import { to } from "../route.ts";
-import { plain, size } from "../words.ts";
+import { count, plain, size } from "../words.ts";
 
 const RESULTS_AT_ONCE = 30;
 
@@ -21,20 +21,31 @@ export function SearchPage({ text }: { text: string }) {
   const folders = useAccess().foldersIn("/");
   return (
     <Frame title={`Search: ${text}`}>
-      {isPeriod(text) && (
-        <>
-          <h2>By date</h2>
-          <Matches
-            find={(signal) => byDate(folders, text, signal)}
-            none="No picture or video was taken then."
-          />
-        </>
-      )}
+      {isPeriod(text) && <ByDate folders={folders} text={text} />}
       <h2>By name</h2>
       <Matches find={(signal) => byName(folders, text, signal)} none="No file names match." />
       <h2>By text and meaning</h2>
       <ByMeaning folders={folders} text={text} />
     </Frame>
+  );
+}
+
+function ByDate({ folders, text }: Props) {
+  const [unread, setUnread] = useState(0);
+  const note = (files: number) => setUnread((last) => last + files);
+  return (
+    <section aria-label="By date">
+      <h2>By date</h2>
+      <Matches
+        find={(signal) => byDate(folders, text, signal, note)}
+        none="No picture or video was taken then."
+      />
+      {unread > 0 && (
+        <p class="soft">
+          The node has yet to read the date of {count(unread, "file")}, so there may be more.
+        </p>
+      )}
+    </section>
   );
 }
 
@@ -51,16 +62,16 @@ function Matches({ find, none }: MatchesProps) {
   useEffect(() => {
     const stop = new AbortController();
     const search = async () => {
-      let count = 0;
+      let shown = 0;
       for await (const file of find(stop.signal)) {
-        if (count > 0 && count % RESULTS_AT_ONCE === 0) {
+        if (shown > 0 && shown % RESULTS_AT_ONCE === 0) {
           setState("paused");
           await new Promise<void>((resolve) => {
             goOn.current = resolve;
           });
           setState("searching");
         }
-        count += 1;
+        shown += 1;
         setFound((last) => [...last, file]);
       }
       setState("done");

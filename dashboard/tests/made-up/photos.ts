@@ -45,7 +45,7 @@ export class Photos {
       taken_from: "camera",
       pending: false,
     }));
-    return { items, folders: [], others: 0, next };
+    return { items, folders: [], others: 0, pending: 0, next };
   }
 
   /** `query:media.thumbnail.v1` */

@@ -2,6 +2,7 @@ import { useLayoutEffect, useMemo, useRef, useState } from "preact/hooks";
 import { useAccess } from "../../access.ts";
 import { download, downloadZip, ZIP_PATHS_MAX } from "../../capsules/addresses.ts";
 import type { Choice, Chosen } from "../../capsules/choice.ts";
+import { commonFolder } from "../../capsules/path.ts";
 import type { Selection } from "../../capsules/selection.ts";
 import { number } from "../../words.ts";
 import { Download } from "./download.tsx";
@@ -25,8 +26,10 @@ export function SelectionBar({ folder, items, selection, hasDates = false }: Pro
   );
   const files = selected.flatMap((item) => (item.motion ? [item, item.motion] : [item]));
   const isAll = selected.length > 0 && selected.length === items.length;
+  // In a timeline, a link should open where its files are.
+  const shared = commonFolder(files.map(({ path }) => path)) ?? folder;
   const offered: Record<Task, boolean> = {
-    Share: access.mayShare(folder),
+    Share: access.mayShare(shared),
     Move: access.may("delete", folder) && access.maySomewhere("put"),
     Date: hasDates && access.may("put", folder),
     Delete: access.may("delete", folder),
@@ -54,7 +57,9 @@ export function SelectionBar({ folder, items, selection, hasDates = false }: Pro
               key={task}
               type="button"
               disabled={files.length === 0}
-              onClick={() => setOpen({ task, choice: { folder, files } })}
+              onClick={() =>
+                setOpen({ task, choice: { folder: task === "Share" ? shared : folder, files } })
+              }
             >
               {task}…
             </button>

@@ -12,12 +12,14 @@ interface Props {
   folder: string;
   isGrid: boolean;
   isEmpty: boolean;
+  /** During a selection, a button for the whole folder would be taken for one of the selection. */
+  isSelecting: boolean;
   /** Absent if there is nothing to select. */
   select: (() => void) | undefined;
 }
 
 /** The buttons of a folder. Above a grid, a phone shows one row of them, so the photos begin early. */
-export function Toolbar({ folder, isGrid, isEmpty, select }: Props) {
+export function Toolbar({ folder, isGrid, isEmpty, isSelecting, select }: Props) {
   const access = useAccess();
   const writes = access.may("put", folder);
   const removes = folder !== "/" && !isEmpty && access.may("delete", folder);
@@ -27,6 +29,7 @@ export function Toolbar({ folder, isGrid, isEmpty, select }: Props) {
   const opener = (task: typeof open, label: string) => (
     <button
       type="button"
+      disabled={isSelecting}
       aria-expanded={open === task}
       onClick={() => setOpen(open === task ? null : task)}
     >
@@ -44,7 +47,7 @@ export function Toolbar({ folder, isGrid, isEmpty, select }: Props) {
         )}
         {writes && !isGrid && camera}
         {select && (
-          <button type="button" onClick={select}>
+          <button type="button" aria-pressed={isSelecting} onClick={select}>
             Select
           </button>
         )}

@@ -2,6 +2,7 @@ import type { ComponentChildren } from "preact";
 import { useState } from "preact/hooks";
 import { useAnswer } from "../../answer.ts";
 import { kindOf } from "../../capsules/kinds.ts";
+import { folderOf, nameIn } from "../../capsules/path.ts";
 import type { Version } from "../../capsules/types.ts";
 import { to } from "../../route.ts";
 import { useSender } from "../../send.ts";
@@ -68,7 +69,8 @@ function Item({ path, id, size: bytes, deleted_us, until_us, replaced }: Version
       )}
       <div>
         <a href={to.capsule(path)}>
-          <b>{plain(path)}</b>
+          <span class="soft">{plain(folderOf(path))}</span>
+          <b>{plain(nameIn(path))}</b>
         </a>
         <span class="soft">
           {size(bytes)} · {replaced ? "replaced" : "deleted"} <Time ms={deleted_us / 1_000} /> ·

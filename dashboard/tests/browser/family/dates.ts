@@ -19,6 +19,7 @@ export function dates(family: Family): void {
     await page.getByText("guessed from the upload").waitFor();
     await press(page, "Date…");
     await page.getByLabel("Taken on").fill("1950-03-02");
+    // In the field, this key must not delete the photo.
     await page.keyboard.press("Delete");
     await page.getByLabel("Taken on").fill("1950-03-02");
     await checkPage(page);
@@ -26,8 +27,9 @@ export function dates(family: Family): void {
     await page.getByText("3 of 3 · 2 Mar 1950", { exact: true }).waitFor();
     await page.goBack();
     await find(page, "1950-03-02");
-    await page.locator(".results").getByText("gran.jpg").waitFor();
-    assert.equal(await page.locator(".results li").count(), 1);
+    const dated = page.getByRole("region", { name: "By date" });
+    await dated.getByText("gran.jpg").waitFor();
+    assert.equal(await dated.locator("li").count(), 1);
 
     await goTo(page, "#/timeline/archive/");
     await press(page, "Select");

@@ -93,12 +93,15 @@ export function sharing(family: Family): void {
     for (const [name, bytes] of photos("hut", 3, "2021:02:03"))
       await family.put(`/hike/${name}`, bytes);
     const page = await family.phoneOf("ann", t, "#/files/hike/");
+    await page.getByRole("heading", { name: "3 February 2021" }).waitFor();
+    await page.getByText("guessed").waitFor({ state: "detached" });
     await press(page, "Select");
     for (const name of ["hut-0.jpg", "hut-2.jpg"]) await tile(page, name).tap();
     assert.deepEqual([...(await unzipped(page, "Download")).keys()].sort(), [
       "hut-0.jpg",
       "hut-2.jpg",
     ]);
+    assert.ok(await page.getByRole("button", { name: "Share…" }).first().isDisabled());
     await pressForSelection(page, "Share…");
     await page.getByLabel("Include where photos and videos were taken").check();
     const guest = await family.follow(t, await createLink(page));
@@ -114,10 +117,10 @@ export function sharing(family: Family): void {
 
   test("the form names a file whose position cannot be removed", async (t) => {
     await family.put("/odd/fine.jpg", input("place.jpg"));
-    await family.put("/odd/camera.raf", "FUJIFILMCCD-RAW ".padEnd(512, "\0"));
+    await family.put("/odd/run.fit", "\x0e\x10\0\0\0\0\0\0.FIT".padEnd(512, "\0"));
     const page = await family.phoneOf("ann", t, "#/files/odd/");
     await press(page, "Share…");
     await page.getByText("The position cannot be removed from 1 file").waitFor();
-    assert.match(await page.locator(".named").innerText(), /^camera\.raf/);
+    assert.match(await page.locator(".named").innerText(), /^run\.fit/);
   });
 }

@@ -81,12 +81,21 @@ export function viewing(family: Family): void {
     }
   });
 
-  test("a PDF shows as a picture, and opens by its address", async (t) => {
-    await family.put("/papers/letter.pdf", input("letter.pdf"));
-    const page = await family.phoneOf("ben", t, "#/files/papers/letter.pdf");
-    await page
-      .getByRole("img", { name: "Page 1" })
-      .evaluate((img: HTMLImageElement) => img.decode());
+  test("a PDF shows page by page, and opens by its address", async (t) => {
+    const page = await family.phoneOf("ben", t, "#/");
+    await page.getByRole("heading", { name: "Machines" }).waitFor();
+    await family.put(
+      "/papers/letter.pdf",
+      await page.pdf({ width: "4in", height: "1in", pageRanges: "1-2" }),
+    );
+    await goTo(page, "#/files/papers/letter.pdf");
+    const first = await page.getByRole("img", { name: "Page 1" }).getAttribute("src");
+    await press(page, "Next page");
+    await page.getByText("Page 2 of 2").waitFor();
+    await page.waitForFunction((before) => {
+      const [sheet] = document.images;
+      return sheet?.naturalWidth && sheet.src !== before;
+    }, first);
     await checkPage(page);
     // The browser's own viewer would load its parts, which count as requests to others.
     await page.context().route("**/v1/downloads/**", (route) => route.fulfill({ body: "viewer" }));

@@ -240,7 +240,8 @@ function isUpkeep({ program, method, args }: Instruction): boolean {
 const ROUTINE = ["leases.renew", "jobs.offer", "jobs.claim", "jobs.renew", "jobs.progress"];
 
 /** Machines write readings and their own progress every few seconds. Other pages show these. */
-const MEASURED = /^\/(readings(-history)?|\.althing\/nodes\/(results|extensions|mqtt))\//;
+const MEASURED =
+  /^\/(readings(-history)?|\.althing\/nodes\/(results|extensions|mqtt|facts))\/|^\/\.althing\/nodes\/role-joins$/;
 
 function isMeasuring(args: Json | undefined): boolean {
   const keys = keysIn(args);

@@ -70,12 +70,12 @@ test("a backup is set up, taken and ended without a restart", async () => {
   await page.getByText("No schedule is set.").waitFor();
 });
 
-test("another token is told why it cannot set up backups", async () => {
+test("another token is told who can set up backups", async () => {
   const { token } = await node.run<{ token: string }>("token", "new", "ada", "--grant", "*/*");
   const other = { page: async () => `${node.address}/#token=${token}` };
   const page = await openIn(await visitor(browser, "phone"), other, "#/care");
-  await press(page, "Set up backups");
-  await page.getByText("only the caller local may see or change them").waitFor();
+  await page.getByText("To choose where backups go, run althing page").waitFor();
+  assert.equal(await page.getByRole("button", { name: "Set up backups" }).count(), 0);
 });
 
 test("notices go to a service, and no credential is replaced", async () => {

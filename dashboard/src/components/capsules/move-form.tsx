@@ -13,7 +13,7 @@ import { count, plain } from "../../words.ts";
 import { PathField } from "./path-field.tsx";
 import { Report } from "./report.tsx";
 
-const OFFERED_MAX = 12;
+const OFFERED_MAX = 8;
 
 /** Moves chosen files into a folder, or gives a whole folder a new path. */
 export function MoveForm({ choice, close }: { choice: Choice; close: () => void }) {

@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { join } from "node:path";
+import { join, resolve } from "node:path";
 import { after, before, test } from "node:test";
 import { setTimeout as pause } from "node:timers/promises";
 import { complaints } from "./support/browser.ts";
@@ -12,7 +12,9 @@ import { goTo, press, Shelf } from "./support/capsules.ts";
 import { checkPage, shows } from "./support/office.ts";
 
 const INSTALL = "action:package.install.v1";
-const SAMPLES = ["--samples", "--board", "simulated", "--set", "ai.run_models=false"];
+/** The bundled copy of the binary has no second program beside it. */
+const MODELS = resolve(process.env.ALTHING_BIN ?? "", "../althing-models");
+const SAMPLES = ["--samples", "--board", "simulated", "--set", `ai.program=${MODELS}`];
 
 class Empty extends Shelf {
   protected override async furnish(): Promise<void> {}

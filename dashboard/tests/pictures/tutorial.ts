@@ -51,6 +51,7 @@ async function drawPhotos(scene: Scene, one: Machine): Promise<void> {
   // The list of uploads would push the photos out of sight.
   await page.reload();
   await tiles.nth(photos.length - 1).waitFor();
+  await page.getByText("guessed").waitFor({ state: "detached" });
   await page.waitForFunction(() => [...document.images].every((image) => image.complete));
   await scene.save(page, "photos.png");
 }

@@ -860,6 +860,20 @@ CommandState: TypeAlias = Literal[
 """The progress of a command."""
 
 
+class Companions(TypedDict):
+    """The JSON files of Google Takeout and the XMP files that belong to some pictures and videos."""
+
+    paths: list[str]
+    """The paths of those that the caller may read."""
+
+
+class CompanionsInput(TypedDict):
+    """Some pictures and videos."""
+
+    paths: list[str]
+    """Their paths, up to 1,000."""
+
+
 ComparisonInput: TypeAlias = Literal['equal', 'not-equal', 'less', 'greater']
 """How a condition compares."""
 
@@ -8132,6 +8146,8 @@ QueryMailParseV1Input = ParseInput
 QueryMailParseV1Output = Parsed
 QueryMcpToolsV1Input = ToolsInput
 QueryMcpToolsV1Output = McpTools
+QueryMediaCompanionsV1Input = CompanionsInput
+QueryMediaCompanionsV1Output = Companions
 QueryMediaListV1Input = MediaListInput
 QueryMediaListV1Output = MediaPage
 QueryMediaShowV1Input = MediaShowInput

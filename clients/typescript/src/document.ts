@@ -1042,6 +1042,11 @@ export interface Operations {
     input: components["schemas"]["QueryMcpToolsV1Input"];
     output: components["schemas"]["QueryMcpToolsV1Output"];
   };
+  /** Names the JSON and XMP files that an export has put beside these pictures and videos. Requires the grant sys/get at the path that the input gives (paths). */
+  "query:media.companions.v1": {
+    input: components["schemas"]["QueryMediaCompanionsV1Input"];
+    output: components["schemas"]["QueryMediaCompanionsV1Output"];
+  };
   /** Lists the pictures and videos in a folder with their dates, a page at a time. Requires the grant sys/list at the path that the input gives (path). */
   "query:media.list.v1": {
     input: components["schemas"]["QueryMediaListV1Input"];
@@ -2724,6 +2729,16 @@ export interface components {
             commands: components["schemas"]["CommandShown"][];
             /** @description The members that have or had a board, and the spokes, by name. */
             machines: components["schemas"]["Target"][];
+        };
+        /** @description The JSON files of Google Takeout and the XMP files that belong to some pictures and videos. */
+        Companions: {
+            /** @description The paths of those that the caller may read. */
+            paths: string[];
+        };
+        /** @description Some pictures and videos. */
+        CompanionsInput: {
+            /** @description Their paths, up to 1,000. */
+            paths: string[];
         };
         /**
          * @description How a condition compares.
@@ -6748,6 +6763,8 @@ export interface components {
         QueryMailParseV1Output: components["schemas"]["Parsed"];
         QueryMcpToolsV1Input: components["schemas"]["ToolsInput"];
         QueryMcpToolsV1Output: components["schemas"]["McpTools"];
+        QueryMediaCompanionsV1Input: components["schemas"]["CompanionsInput"];
+        QueryMediaCompanionsV1Output: components["schemas"]["Companions"];
         QueryMediaListV1Input: components["schemas"]["MediaListInput"];
         QueryMediaListV1Output: components["schemas"]["MediaPage"];
         QueryMediaShowV1Input: components["schemas"]["MediaShowInput"];

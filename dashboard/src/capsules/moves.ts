@@ -39,8 +39,10 @@ export async function planMoves(choice: Choice, target: string): Promise<Move[]>
   const obstacle = obstacleTo(choice, target, access);
   if (obstacle !== null) throw new Error(obstacle);
   const isWhole = choice.files === undefined;
-  const moves = (await filesOfChoice(choice))
-    .map(({ path }) => {
+  const chosen = (await filesOfChoice(choice)).map(({ path }) => path);
+  const companions = !isWhole && access.isPrivate(target) ? await companionsOf(chosen) : [];
+  const moves = [...new Set([...chosen, ...companions])]
+    .map((path) => {
       const base = isWhole ? choice.folder : folderOf(path);
       return { path, to: target + path.slice(base.length) };
     })
@@ -59,6 +61,16 @@ export async function planMoves(choice: Choice, target: string): Promise<Move[]>
   }
   if (taken.size > 0) throw inTheWay([...taken]);
   return moves;
+}
+
+/** The JSON or XMP file beside a hidden photo would still tell its name, its time and its position. */
+async function companionsOf(photos: string[]): Promise<string[]> {
+  const all: string[] = [];
+  for (let at = 0; at < photos.length; at += PAGE_ITEMS) {
+    const paths = photos.slice(at, at + PAGE_ITEMS);
+    all.push(...(await call("query:media.companions.v1", { paths }, "linearizable")).paths);
+  }
+  return all;
 }
 
 function inTheWay(taken: string[]): Error {

@@ -186,6 +186,7 @@ async fn revoke(context: &Context, typed: String, with_grants: bool, adopt: bool
 async fn new(context: &Context, mut args: New) -> Outcome {
     guest::check_flags(&args)?;
     let remote = context.remote().await?;
+    guest::check_may_share(&remote, &args).await?;
     let title = take_title(&remote, &mut args).await?;
     make(context, &remote, &args).await?;
     let Some(title) = title else { return Ok(()) };

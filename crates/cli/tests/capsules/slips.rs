@@ -113,3 +113,37 @@ fn a_guest_is_asked_for_the_node_and_then_for_the_folder() {
     let ran = guest.run(&[&list[..], &["--url", &house.url]].concat());
     assert!(ran.code == 4 && ran.err.contains("file list /FOLDER"), "{ran:?}");
 }
+
+#[test]
+fn hiding_a_photo_names_what_stays_open() {
+    let house = House::new();
+    house.says("token new ann --role household --out ann.token");
+    house.says("private add /home/ann ann");
+    for name in ["a.jpg", "a.jpg.json", "b.jpg"] {
+        house.user.write(&format!("in/{name}"), name);
+    }
+    house.says("ingest in --contents --prefix /photos");
+    let notes = house.run("--token-file ann.token file mv /photos/a.jpg /home/ann/").err;
+    assert!(notes.contains("`althing ingest` puts /photos/a.jpg back"), "{notes}");
+    assert!(notes.contains("althing file mv /photos/a.jpg.json /home/ann/"), "{notes}");
+    house.ends("--token-file ann.token file mv /photos/b.jpg /home/Ann/", 0, "outside the private");
+}
+
+#[test]
+fn a_link_that_cannot_work_says_why_and_its_repair_runs_as_printed() {
+    let house = House::new();
+    house.put("/Summer/a.txt", "a");
+    house.says("token new ann --role household --out ann.token");
+    house.ends(
+        "--token-file ann.token token new aunt --role guest --prefix /Summer",
+        4,
+        "ask an owner",
+    );
+    house.ends("token new typo --role guest --prefix /summer", 0, "has no files yet");
+
+    house.says("token new gran --role guest --prefix /Summer --ttl 30d --out gran.token");
+    let notes = house.run("file mv /Summer /Holiday").err;
+    house.says(notes.lines().find_map(|line| line.split("gran: althing ").nth(1)).unwrap());
+    assert_eq!(house.says("--token-file gran.token file get /Holiday/a.txt"), "a");
+    house.ends("--token-file ann.token file mv /Holiday /Trip", 0, "links stay at the old path");
+}

@@ -1,6 +1,7 @@
 //! The operations that Rust code calls, with their inputs and outputs.
 
 pub use crate::{
+    companions::{Companions, CompanionsInput},
     item::{DateSource, MediaItem},
     thumbnails::ThumbnailInput,
     timeline::{MediaListInput, MediaPage, MediaShowInput, SetDateInput},
@@ -17,3 +18,5 @@ pub const MEDIA_LIST: Op<MediaListInput, MediaPage> = Op::new("query:media.list.
 pub const MEDIA_SHOW: Op<MediaShowInput, MediaItem> = Op::new("query:media.show.v1");
 /// Corrects that date.
 pub const MEDIA_SET_DATE: Op<SetDateInput, MediaItem> = Op::new("action:media.set_date.v1");
+/// Names the files that describe some photos.
+pub const MEDIA_COMPANIONS: Op<CompanionsInput, Companions> = Op::new("query:media.companions.v1");

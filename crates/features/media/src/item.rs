@@ -98,7 +98,7 @@ fn best(
     candidates.into_iter().find_map(|(source, moment)| Some((source, moment?)))
 }
 
-/// The page and rclone send seconds as `mtime`. `althing ingest` has them in the second word of its stamp.
+/// The page, `althing file put` and rclone send seconds as `mtime`. `althing ingest` has them in the second word of its stamp.
 fn file_time(sent: &BTreeMap<String, String>) -> Option<Moment> {
     let of_ingest = || sent.get("ingest-stamp")?.split(' ').nth(1);
     let seconds = sent.get("mtime").map(String::as_str).or_else(of_ingest)?;

@@ -4,17 +4,21 @@
 //!   operations ─> thumbnails ─> a sidecar, or the cache of the capsules ─┐
 //!        └──────> timeline ─> item: chooses among the dates of a file    ├─> decoder ─> althing-models, on any member
 //!   the leader:   dates/ ─> the facts of each capsule ───────────────────┘
+//!
+//!   companions, takeout: the files that an export puts beside a photo
 //! ```
 //!
 //! The node parses no picture itself. Does not know: tokens, HTTP, extensions, the format of any file.
 
 pub mod api;
+mod companions;
 mod dates;
 mod decoder;
 mod item;
 mod kind;
 mod operations;
 mod period;
+mod takeout;
 mod thumbnails;
 mod timeline;
 

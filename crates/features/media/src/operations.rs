@@ -2,8 +2,8 @@
 
 use crate::{
     Media,
-    api::{self, MediaListInput, MediaShowInput, SetDateInput, ThumbnailInput},
-    thumbnails, timeline,
+    api::{self, CompanionsInput, MediaListInput, MediaShowInput, SetDateInput, ThumbnailInput},
+    companions, thumbnails, timeline,
 };
 use althing_capsules::{need, path::rooted};
 use althing_operations::{GrantTemplate, Operation, RequiredGrant, with};
@@ -39,6 +39,15 @@ pub(crate) fn all(media: &Arc<Media>) -> Vec<Operation> {
             with(media, timeline::show),
         )
         .example(json!({"path": "/photos/a.jpg"})),
+        Operation::query(
+            api::MEDIA_COMPANIONS,
+            "Names the JSON and XMP files that an export has put beside these pictures and videos.",
+            GrantTemplate::new(SYS, "get").at("paths"),
+            // The search checks each path.
+            |_: &CompanionsInput| Ok(None::<RequiredGrant>),
+            with(media, companions::find),
+        )
+        .example(json!({"paths": ["/photos/a.jpg"]})),
         Operation::local_action(
             api::MEDIA_SET_DATE,
             "Corrects the date of a picture or a video. The bytes of the file do not change.",

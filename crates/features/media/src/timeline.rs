@@ -10,7 +10,7 @@ use althing_operations::Context;
 use althing_protocol::{Error, Result, limits::within};
 use althing_realm::{Freshness, access::Visible};
 use althing_vdfs::api::UpdateInput;
-use chrono::TimeDelta;
+use chrono::{TimeDelta, Utc};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, json};
@@ -141,6 +141,11 @@ pub(crate) async fn set_date(
 ) -> Result<MediaItem> {
     let taken = input.taken.as_deref().map(str::parse::<Moment>).transpose();
     let taken = taken.map_err(|reason| Error::invalid(format!("taken: {reason}")))?;
+    // No time zone is a day ahead.
+    let latest = Utc::now().naive_utc() + TimeDelta::days(1);
+    if let Some(future) = taken.filter(|taken| taken.on_clock(TimeDelta::zero()) > latest) {
+        return Err(Error::invalid(format!("taken: {future} is in the future; check the year")));
+    }
     let context = Context { read: Freshness::Linearizable, ..context };
     let current =
         || show(Arc::clone(&media), context.clone(), MediaShowInput { path: input.path.clone() });

@@ -61,6 +61,7 @@ export function MoveForm({ choice, close }: { choice: Choice; close: () => void 
                 {opens && " Others will see these files there."}
               </p>
             )}
+            {hides && files && <small>A photo's JSON or XMP file moves with it.</small>}
           </div>
         </>
       )}
@@ -69,6 +70,9 @@ export function MoveForm({ choice, close }: { choice: Choice; close: () => void 
         <>
           <InTrash folder={folder} moved={progress.tally.done} />
           <InSnapshot folder={folder} />
+          <p class="soft">
+            If an app or an import fills the old folder, it may put these files back there.
+          </p>
         </>
       )}
       {!batch.isBusy && (

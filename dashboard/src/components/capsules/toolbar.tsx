@@ -73,6 +73,9 @@ export function Toolbar({ folder, isGrid, isEmpty, isSelecting, select }: Props)
           {zip}
           {removes && opener("Move", "Rename or move…")}
           {removes && opener("Delete", "Delete the folder…")}
+          {folder !== "/" && !access.mayShare(folder) && (
+            <small>To share this folder by a link, ask an owner.</small>
+          )}
         </div>
       )}
       {refusal}

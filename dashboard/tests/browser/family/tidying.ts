@@ -98,6 +98,20 @@ export function tidying(family: Family): void {
     assert.deepEqual(await family.tree("/mixed/"), ["/mixed/a.jpg"]);
   });
 
+  test("a hidden photo takes the files that describe it along", async (t) => {
+    await family.put("/export/x.jpg", PHOTO);
+    for (const name of ["x.jpg.json", "x.xmp", "y.jpg.json"])
+      await family.put(`/export/${name}`, "{}");
+    const page = await family.phoneOf("ann", t, "#/timeline/export/");
+    await press(page, "Select");
+    await press(page, "Select all");
+    await press(page, "Move…");
+    await page.getByLabel("Name of a subfolder").fill("/home/ann/export");
+    await press(page, "Move 1 file");
+    await page.getByText("Moved 3 files.").waitFor();
+    assert.deepEqual(await family.tree("/export/"), ["/export/y.jpg.json"]);
+  });
+
   test("a private folder is not opened by a move, nor emptied by the owner", async (t) => {
     for (const text of ["draft", "final"]) await family.put("/home/desk/diary", text);
     await family.node.run("file", "snapshot", "take", "/home/desk", "monday");

@@ -305,6 +305,10 @@ class Queries:
         """Lists the tools for assistants that the owner has picked and the caller's grants allow. Requires no grant."""
         return self._call("query:mcp.tools.v1", input)
 
+    def media_companions(self, input: types.QueryMediaCompanionsV1Input) -> types.QueryMediaCompanionsV1Output:
+        """Names the JSON and XMP files that an export has put beside these pictures and videos. Requires the grant sys/get at the path that the input gives (paths)."""
+        return self._call("query:media.companions.v1", input)
+
     def media_list(self, input: types.QueryMediaListV1Input | None = None) -> types.QueryMediaListV1Output:
         """Lists the pictures and videos in a folder with their dates, a page at a time. Requires the grant sys/list at the path that the input gives (path)."""
         return self._call("query:media.list.v1", input)

@@ -64,10 +64,8 @@ async fn run(context: &Context, args: &Args, is_move: bool, replaces: bool) -> O
                 check_are_free(&remote, &to, &jobs).await?;
             }
             // Scripts move folders without a terminal, and a move back undoes this one. So nothing is asked.
-            if is_move && let Ok(users) = left_behind(&remote, from, &to).await {
-                for user in users {
-                    context.out.note(&format!("still uses the old path: {}", user.trim_start()));
-                }
+            if is_move {
+                note_users(&remote, from, &to).await;
             }
             (jobs, notes)
         }
@@ -86,6 +84,18 @@ async fn run(context: &Context, args: &Args, is_move: bool, replaces: bool) -> O
         Ok(Done { bytes: item.size, index: index.map_err(|error| naming(&item.path, error))? })
     });
     all.await
+}
+
+async fn note_users(remote: &Remote, from: &str, to: &str) {
+    match left_behind(remote, from, to).await {
+        Ok(users) => {
+            for user in users {
+                remote.out.note(&format!("still uses the old path: {}", user.trim_start()));
+            }
+        }
+        // A member of the household may not see the grants.
+        Err(_) => remote.out.note("if this folder is shared, its links stay at the old path"),
+    }
 }
 
 /// Each capsule of the folder `from`, with its path in the folder `to`.

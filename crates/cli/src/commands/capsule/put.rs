@@ -12,9 +12,11 @@ use althing_capsules::{
     path,
 };
 use althing_client::{Bytes, Upload};
+use althing_media::MediaKind;
 use std::{
     collections::{BTreeMap, HashSet},
     fs,
+    os::unix::fs::MetadataExt as _,
     path::{Path, PathBuf},
 };
 use walkdir::{DirEntry, WalkDir};
@@ -106,13 +108,23 @@ async fn put(
             Some(file) => source::send(&remote.client, &mut upload, file, progress).await?,
             None => source::send_part(&remote.client, &upload, 0, Bytes::new()).await?,
         };
-        let Attributes { content_type, metadata, .. } = attributes.clone();
+        let Attributes { content_type, metadata, .. } =
+            with_file_time(attributes, &job).unwrap_or_else(|| attributes.clone());
         let (path, upload) = (upload.path, upload.name);
         let input =
             PutInput { path, upload, size: bytes, content_type, metadata, ..PutInput::default() };
         Ok(Done { bytes, index: remote.transact(CAPSULE_PUT, &input).await? })
     };
     put.await.map_err(|error| naming(&job.path, error))
+}
+
+/// A scan has no date inside, so the time of its file is the best guess. None for a file that is no picture or video.
+fn with_file_time(attributes: &Attributes, job: &Job) -> Option<Attributes> {
+    let is_stored_media = job.bytes.is_some() && MediaKind::of_name(&job.path).is_some();
+    let seconds = fs::metadata(job.file.as_ref().filter(|_| is_stored_media)?).ok()?.mtime();
+    let mut attributes = attributes.clone();
+    attributes.metadata.entry("mtime".into()).or_insert_with(|| seconds.to_string());
+    attributes.check().is_ok().then_some(attributes)
 }
 
 /// The jobs for all files. An inner error is a file in a folder that cannot be put.

@@ -13,7 +13,10 @@ use althing_protocol::{
     grant::{NOBODY, OPENED},
     is_prefix,
 };
-use std::collections::BTreeSet;
+use std::{
+    collections::BTreeSet,
+    time::{Duration, UNIX_EPOCH},
+};
 
 /// A line for each grant that reaches files in the folder `from`, and not in `to`. Both end with a slash.
 pub(crate) async fn left_behind(remote: &Remote, from: &str, to: &str) -> Result<Vec<String>> {
@@ -39,16 +42,24 @@ pub(crate) async fn left_behind(remote: &Remote, from: &str, to: &str) -> Result
             Some(name) => format!("the extension {name}: continues to work only in {from}"),
             None => {
                 let name = grant::named(&names, subject);
-                let typed = if subject == NOBODY { subject } else { &name };
+                // A name that two keys share is shown with digits, and no command takes it.
+                let typed = if subject == NOBODY || name.contains(' ') { subject } else { &name };
                 let [word, method, path] =
                     [typed, &format!("{program}/{method}"), &path].map(|it| shell_word(it));
                 let exclusive = if *exclusive { " --exclusive" } else { "" };
-                let expires = if grant.expires_us.is_some() { " --expires TIME" } else { "" };
+                let expires = grant.expires_us.map(expires_flag).unwrap_or_default();
                 format!("{name}: althing grant {word} {method} --prefix {path}{exclusive}{expires}")
             }
         });
     }
     Ok(lines.iter().map(|line| format!("  {}", printable(line))).collect())
+}
+
+/// The flag for a new grant that ends within a minute of `ends_us`.
+fn expires_flag(ends_us: u64) -> String {
+    let left =
+        Duration::from_micros(ends_us).saturating_sub(UNIX_EPOCH.elapsed().unwrap_or_default());
+    format!(" --expires {}m", (left.as_secs() / 60).max(1))
 }
 
 fn prefix(grant: &Grant) -> &str {

@@ -103,8 +103,8 @@ pub(super) async fn find(
 fn note_pending(remote: &Remote, files: u64) {
     if files > 0 {
         remote.out.note(&format!(
-            "the nodes have yet to read the date of {}; if that lasts, check with `althing models list` that a \
-             machine has the program althing-models",
+            "the nodes have yet to read the date of {}; if that lasts, run `althing models list`, which \
+             warns if no machine has the program althing-models",
             counted(files, "file")
         ));
     }

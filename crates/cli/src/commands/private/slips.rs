@@ -2,7 +2,10 @@
 
 use super::reserves_reads;
 use crate::{commands::rights::Rights, context::Remote, prelude::printable};
-use althing_capsules::api::{FOLDER_SNAPSHOTS, SnapshotListInput, TRASH_LIST, TrashListInput};
+use althing_capsules::api::{
+    CAPSULE_LIST, FOLDER_SNAPSHOTS, ListInput, SnapshotListInput, TRASH_LIST, TrashListInput,
+};
+use althing_media::api::{CompanionsInput, MEDIA_COMPANIONS};
 use althing_node::api::realm::{ACCESS_KEY, KeyInput};
 use althing_operations::text::shell_word;
 use althing_protocol::{Error, PublicKey, RequiredGrant, Result, SYS, is_prefix};
@@ -47,10 +50,43 @@ pub(crate) async fn of_transfer(
             let input = TrashListInput { path: from.into(), limit: Some(1), ..Default::default() };
             let trash = remote.send(TRASH_LIST, &input).await;
             let versions = trash.is_ok_and(|it| !it.versions.is_empty()).then(|| trash_note(from));
-            versions.into_iter().chain(snapshot_note(remote, from).await).collect()
+            let mut notes = Vec::from_iter(versions);
+            notes.extend(snapshot_note(remote, from).await);
+            notes.extend(ingest_note(remote, from).await);
+            notes.extend(companion_notes(remote, from, to).await);
+            notes
         }
+        (None, None) => Vec::from_iter(of_path(remote, to, "move it there").await),
         _ => Vec::new(),
     })
+}
+
+/// To an ingest, a file that has moved is missing. For a folder, its first files decide.
+async fn ingest_note(remote: &Remote, path: &str) -> Option<String> {
+    let input = ListInput { prefix: path.into(), recursive: true, ..ListInput::default() };
+    let files = remote.send(CAPSULE_LIST, &input).await.ok()?.capsules;
+    let is_ingested =
+        files.iter().any(|it| has(path, &it.path) && it.metadata.contains_key("ingest-source"));
+    is_ingested.then(|| {
+        format!(
+            "the next `althing ingest` puts {} back, where others see it; to prevent that, move the original out \
+             of the folder that you ingest",
+            printable(path)
+        )
+    })
+}
+
+async fn companion_notes(remote: &Remote, photo: &str, to: &str) -> Vec<String> {
+    let found = remote.send(MEDIA_COMPANIONS, &CompanionsInput { paths: vec![photo.into()] }).await;
+    let folder = shell_word(to.trim_end_matches(|it| it != '/'));
+    let note = |path: String| {
+        let command = format!("althing file mv {} {folder}", shell_word(&path));
+        format!(
+            "a file that describes the photo stays open to others; to hide it too, run: {}",
+            printable(&command)
+        )
+    };
+    found.into_iter().flat_map(|found| found.paths).map(note).collect()
 }
 
 /// Names the newest snapshot that covers `path`.

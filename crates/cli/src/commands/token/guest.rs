@@ -1,16 +1,20 @@
 //! The token of a guest: its chosen files, and the positions in them.
 
 use super::New;
-use crate::prelude::*;
+use crate::{
+    commands::capsule::select::{is_folder, stat},
+    prelude::*,
+};
 use althing_capsules::{
     api::{SHARE_CHECK, ShareCheckInput},
     share::{Link, Positions},
 };
+use althing_node::api::realm::{ACCESS_KEY, KeyInput};
 use althing_operations::{
     presets::{self, GUEST},
     text::shell_word,
 };
-use althing_protocol::v1::Grant;
+use althing_protocol::{SYS, v1::Grant};
 
 /// The check reads the files, and a large folder must not hold up its token.
 const CHECKED_PAGES_MAX: usize = 3;
@@ -22,6 +26,25 @@ pub(super) fn check_flags(args: &New) -> Result<()> {
     Err(Error::invalid(
         "--positions and --only: are for guests; add --role guest, or leave them out",
     ))
+}
+
+/// Refuses a caller who cannot finish the token. The node's own denials would advise one grant after the other, up to
+/// the one that opens every private folder.
+pub(super) async fn check_may_share(remote: &Remote, args: &New) -> Result<()> {
+    if args.role.as_deref() != Some(GUEST) || remote.signs() {
+        return Ok(());
+    }
+    let Ok(access) = remote.send(ACCESS_KEY, &KeyInput { key: None }).await else { return Ok(()) };
+    let may_grant = access.grants.into_iter().any(|shown| {
+        Grant { program: shown.program, method: shown.method, ..Grant::default() }
+            .is_for(SYS, "grant")
+    });
+    may_grant.then_some(()).ok_or_else(|| {
+        Error::denied(
+            "guest: making a link requires sys/grant, with which a token can give itself any right; ask an \
+             owner to run this command",
+        )
+    })
 }
 
 fn chosen(args: &New) -> Option<&[String]> {
@@ -38,6 +61,20 @@ pub(super) fn grants(
     let positions = if args.positions { Positions::Shown } else { Positions::Hidden };
     let link = Link::new(folder, chosen(args))?;
     link.grants(positions, |path| presets::copies(existing, GUEST, path, now_us))
+}
+
+/// Notes on the shared paths that have no files, which is usually a slip.
+pub(super) async fn empty_paths(remote: &Remote, args: &New, folder: &str) -> Vec<String> {
+    let mut notes = Vec::new();
+    for path in chosen(args).unwrap_or(&[folder.to_owned()]) {
+        if stat(remote, path).await.is_err() && is_folder(remote, path).await == Some(false) {
+            notes.push(format!(
+                "{} has no files yet; check its spelling and its capitals",
+                printable(path)
+            ));
+        }
+    }
+    notes
 }
 
 /// Tells the owner what happens to positions, and which files the guest cannot open.

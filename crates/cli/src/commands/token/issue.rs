@@ -101,6 +101,7 @@ async fn allow(remote: &Remote, args: &New, key: &str) -> Result<Vec<String>> {
             if role == presets::GUEST {
                 grants.extend(guest::grants(args, &path, &rights.grants, now_us)?);
                 notes.extend(guest::notes(remote, args, &path).await);
+                notes.extend(guest::empty_paths(remote, args, &path).await);
             } else {
                 grants.extend(presets::copies(&rights.grants, role, &path, now_us)?);
             }

@@ -3,7 +3,10 @@
 use super::{HEIC, PHOTO, UNDATED};
 use althing_harness::{Cluster, House, Machine};
 use althing_testing::until;
-use std::fs;
+use std::{
+    fs,
+    time::{Duration, UNIX_EPOCH},
+};
 
 const TAKEOUT: &str = r#"{"photoTakenTime": {"timestamp": "1660471200"}}"#;
 
@@ -56,6 +59,11 @@ fn the_node_reads_the_date_of_each_format_and_marks_a_guess() {
         althing_harness::until(name, || (house.json(&line)["pending"] == false).then_some(()));
         house.ends(&line, 0, date);
     }
+
+    let scan = fs::File::create(house.user.path("scan.png")).unwrap();
+    scan.set_modified(UNIX_EPOCH + Duration::from_secs(1_100_000_000)).unwrap();
+    house.says("file put scan.png /photos/");
+    house.ends("media date /photos/scan.png", 0, "2004-11-09T11:33:20Z, according to a guess");
 }
 
 #[test]
@@ -90,6 +98,7 @@ fn a_date_is_found_and_corrected_and_follows_its_file() {
     house.ends("media list /photos --taken 1965-07", 0, "no pictures");
 
     house.ends("media date /photos/scans/a.jpg 01.02.1950", 2, "write it like");
+    house.ends("media date /photos/scans/a.jpg 2950-02-01", 2, "in the future");
     house.ends("media date /photos/scans/a.jpg 1950-02-01", 0, "according to a person");
     house.says("--token-file ann.token file mv /photos/scans/a.jpg /home/ann/");
     house.ends("--token-file ann.token media list --taken 1950", 0, "/home/ann/a.jpg");

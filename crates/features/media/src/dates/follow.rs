@@ -1,7 +1,7 @@
 //! The leader's loop. It goes through all files once, and takes new files in between, so that they need not wait.
 
-use super::{read::Unread, takeout};
-use crate::{Media, decoder::Member};
+use super::read::Unread;
+use crate::{Media, decoder::Member, takeout};
 use althing_capsules::Change;
 use althing_context::note_error;
 use althing_protocol::{Kind, Result};

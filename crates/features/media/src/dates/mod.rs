@@ -2,7 +2,6 @@
 
 mod follow;
 mod read;
-mod takeout;
 
 pub(crate) use follow::follow;
 

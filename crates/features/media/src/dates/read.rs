@@ -1,7 +1,7 @@
 //! Reads the dates of one file.
 
-use super::{Dates, takeout};
-use crate::{Media, MediaKind, decoder::Member};
+use super::Dates;
+use crate::{Media, MediaKind, decoder::Member, takeout};
 use althing_capsules::{Capsules, Change, Found, WHOLE, collect};
 use althing_models_wire::{DateSearch, Excerpt, MediaRequest, Moment};
 use althing_operations::Context;

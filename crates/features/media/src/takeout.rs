@@ -9,7 +9,7 @@ const EDITED: [&str; 6] =
     ["-edited", "-bearbeitet", "-modifié", "-editado", "-modificato", "-bewerkt"];
 
 /// The paths that the JSON file of the photo at `path` may have, the likeliest first.
-pub(super) fn json_paths(path: &str) -> Vec<String> {
+pub(crate) fn json_paths(path: &str) -> Vec<String> {
     let Some((folder, name)) = path.rsplit_once('/') else { return Vec::new() };
     let Some((stem, ending)) = name.rsplit_once('.') else { return Vec::new() };
     let mut paths = Vec::new();
@@ -32,7 +32,7 @@ pub(super) fn json_paths(path: &str) -> Vec<String> {
 }
 
 /// If `path` is a JSON file, the text with which the paths of its photos begin.
-pub(super) fn photo_prefix(path: &str) -> Option<&str> {
+pub(crate) fn photo_prefix(path: &str) -> Option<&str> {
     let (mut prefix, _) = split_counter(path.strip_suffix(".json")?);
     let last_dot = |path: &str| path.rfind('.').filter(|dot| !path[*dot..].contains('/'));
     if let Some(dot) = last_dot(prefix).filter(|dot| SUPPLEMENT.starts_with(&prefix[*dot..])) {

@@ -1,0 +1,61 @@
+//! The files that an export or an editor puts beside a photo. They tell its name, its time and often its position, so
+//! whoever hides the photo must hide them too.
+
+use crate::{Media, MediaKind, takeout};
+use althing_capsules::{limits::PAGE_ITEMS_MAX, need, path};
+use althing_operations::Context;
+use althing_protocol::{Result, limits::within};
+use althing_realm::access::{ReadCheck, Visible};
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+use std::{collections::BTreeSet, sync::Arc};
+
+/// Some pictures and videos.
+#[derive(Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct CompanionsInput {
+    /// Their paths, up to 1,000.
+    pub paths: Vec<String>,
+}
+
+/// The JSON files of Google Takeout and the XMP files that belong to some pictures and videos.
+#[derive(Debug, Serialize, Deserialize, JsonSchema)]
+pub struct Companions {
+    /// The paths of those that the caller may read.
+    pub paths: Visible<String>,
+}
+
+pub(crate) async fn find(
+    media: Arc<Media>,
+    context: Context,
+    input: CompanionsInput,
+) -> Result<Companions> {
+    within("number of paths", input.paths.len(), 1..=PAGE_ITEMS_MAX)?;
+    let mut candidates = BTreeSet::new();
+    for path in &input.paths {
+        let path = path::parse(path)?;
+        context.allow(&need("get", &path)).await?;
+        candidates.extend(possible_paths(&path));
+    }
+    let found = media.capsules.inspect(context.read, move |capsules, view| {
+        let check = ReadCheck::of(capsules.realm(), &context, need("get", "/"))?;
+        let mut paths = Visible::default();
+        for path in candidates {
+            if let Some(clearance) = check.present(&path)
+                && capsules.find(view, &path)?.is_some()
+            {
+                paths.push(clearance, path);
+            }
+        }
+        Ok(Companions { paths })
+    });
+    found.await
+}
+
+fn possible_paths(photo: &str) -> Vec<String> {
+    let Some((stem, _)) = MediaKind::of_name(photo).and(photo.rsplit_once('.')) else {
+        return Vec::new();
+    };
+    let xmp = [photo, stem].into_iter().flat_map(|it| [format!("{it}.xmp"), format!("{it}.XMP")]);
+    xmp.chain(takeout::json_paths(photo)).collect()
+}

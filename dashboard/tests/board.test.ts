@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { after, before, test } from "node:test";
 import type { Browser, Locator, Page } from "playwright-core";
-import { givePlugins } from "./support/board.ts";
+import { FIRST_READING, givePlugins } from "./support/board.ts";
 import { complaints, launch, SIZES, type Size, visitor } from "./support/browser.ts";
 import { checkAccess, checkWidth } from "./support/checks.ts";
 import { Machine } from "./support/node.ts";
@@ -40,6 +40,10 @@ before(async () => {
   await givePlugins(home, { own: OWN });
   await home.up();
   await other.join(home);
+  const page = await open("#/sensors", "desktop");
+  for (const words of [NUMBER, "CPU temperature"])
+    await page.getByText(words).first().waitFor(FIRST_READING);
+  await page.context().close();
 });
 after(async () => {
   await browser.close();

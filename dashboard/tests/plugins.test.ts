@@ -5,7 +5,7 @@ import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { after, before, test } from "node:test";
 import type { Browser, Page } from "playwright-core";
-import { givePlugins } from "./support/board.ts";
+import { FIRST_READING, givePlugins } from "./support/board.ts";
 import { complaints, launch, visitor } from "./support/browser.ts";
 import { checkAccess, checkWidth } from "./support/checks.ts";
 import { Machine } from "./support/node.ts";
@@ -29,6 +29,7 @@ before(async () => {
   await givePlugins(home);
   await home.up();
   page = await openIn(await visitor(browser, "phone"), home, "#/devices");
+  await page.getByText("running since").first().waitFor(FIRST_READING);
 });
 after(async () => {
   await browser.close();

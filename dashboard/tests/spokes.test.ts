@@ -5,7 +5,7 @@ import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { after, before, test } from "node:test";
 import type { Browser } from "playwright-core";
-import { givePlugins } from "./support/board.ts";
+import { FIRST_READING, givePlugins } from "./support/board.ts";
 import { complaints, launch, visitor } from "./support/browser.ts";
 import { checkAccess, checkWidth } from "./support/checks.ts";
 import { Machine } from "./support/node.ts";
@@ -45,8 +45,7 @@ test("the hub's page names the grant, and then shows the spoke's sensors", async
   await atSpoke.getByText("has all readings").waitFor();
   await page.evaluate(() => location.assign("#/sensors"));
   const link = page.locator('a[href="#/sensors/shed/bme680/temperature"]');
-  // The first start on a machine compiles the interpreter for Python.
-  await page.locator(".sensor", { has: link }).getByText(/\d °C/).waitFor({ timeout: 600_000 });
+  await page.locator(".sensor", { has: link }).getByText(/\d °C/).waitFor(FIRST_READING);
   await Promise.all([page, atSpoke].map((page) => page.context().close()));
 });
 

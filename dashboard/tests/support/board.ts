@@ -15,6 +15,9 @@ import { type Machine, REPOSITORY } from "./node.ts";
 const SHIPPED = join(REPOSITORY, "packages/plugins");
 const BUILT = join(REPOSITORY, "target/plugins");
 
+/** How long the first reading may take: the first start on a machine compiles the interpreter for Python. */
+export const FIRST_READING = { timeout: 600_000 };
+
 /** Gives the machine the shipped plugins in Python, and `own` ones: names with their programs. */
 export async function givePlugins(machine: Machine, own: Record<string, string> = {}) {
   const interpreter = join(BUILT, "python.wasm");

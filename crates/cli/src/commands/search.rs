@@ -33,21 +33,27 @@ pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
     let text = like.is_none().then(|| words.join(" "));
     let remote = context.patient_remote().await?;
     // Programs expect scores in the JSON. They have `althing media list --taken` for dates.
-    let is_day = text.iter().any(|text| text.parse().is_ok_and(Period::is_day));
+    let period = text.as_deref().and_then(|text| text.parse::<Period>().ok());
+    let period = period.filter(|_| !context.out.json());
+    // An older node knows no dates.
+    let pictures =
+        async || none_if(&[Kind::NotFound], media::find(&remote, &folder, text.clone()).await);
     let mut has_pictures = false;
-    if is_day && !context.out.json() {
-        // An older node knows no dates.
-        let items = none_if(&[Kind::NotFound], media::find(&remote, &folder, text.clone()).await)?;
-        if let Some(items) = items.filter(|items| !items.is_empty()) {
-            context.out.say(media::timeline(&items))?;
-            has_pictures = true;
-        }
+    // The pictures of a whole month would bury the files that are about it.
+    if period.is_some_and(Period::is_day)
+        && let Some(items) = pictures().await?.filter(|items| !items.is_empty())
+    {
+        context.out.say(media::timeline(&items))?;
+        has_pictures = true;
     }
-    let input =
-        SearchInput { path: folder.clone(), text, embedding: None, like, limit: Some(limit) };
+    let (path, limit) = (folder.clone(), Some(limit));
+    let input = SearchInput { path, text: text.clone(), embedding: None, like, limit };
     let similar = match remote.send(VDFS_SEARCH_SIMILAR, &input).await {
         // Dates need neither the model nor its grant.
-        Err(error) if has_pictures && matches!(error.kind, Kind::Conflict | Kind::Denied) => {
+        Err(error) if period.is_some() && matches!(error.kind, Kind::Conflict | Kind::Denied) => {
+            if !has_pictures {
+                context.out.say(media::timeline(&pictures().await?.ok_or(error)?))?;
+            }
             return Ok(());
         }
         similar => similar?,

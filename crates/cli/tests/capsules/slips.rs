@@ -126,6 +126,12 @@ fn hiding_a_photo_names_what_stays_open() {
     let notes = house.run("--token-file ann.token file mv /photos/a.jpg /home/ann/").err;
     assert!(notes.contains("`althing ingest` puts /photos/a.jpg back"), "{notes}");
     assert!(notes.contains("althing file mv /photos/a.jpg.json /home/ann/"), "{notes}");
+    house.says("file put in/b.jpg /archive/");
+    house.ends(
+        "--token-file ann.token file mv /archive/b.jpg /home/ann/",
+        0,
+        "/archive/b.jpg back",
+    );
     house.ends("--token-file ann.token file mv /photos/b.jpg /home/Ann/", 0, "outside the private");
 }
 

@@ -27,6 +27,8 @@ use walkdir::{DirEntry, WalkDir};
 If the connection breaks, the upload resumes by itself. If the command ends early, run it again: it
 continues each file where it left off. Links and devices in a folder are skipped.
 
+A file that has the same path is replaced. The trash keeps it, unless a policy turns the trash off.
+
 Examples:
   althing file put photo.jpg /photos/beach.jpg --meta place=Vik
   althing file put *.jpg /photos/

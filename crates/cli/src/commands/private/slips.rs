@@ -52,7 +52,7 @@ pub(crate) async fn of_transfer(
             let versions = trash.is_ok_and(|it| !it.versions.is_empty()).then(|| trash_note(from));
             let mut notes = Vec::from_iter(versions);
             notes.extend(snapshot_note(remote, from).await);
-            notes.extend(ingest_note(remote, from).await);
+            notes.extend(source_note(remote, from).await);
             notes.extend(companion_notes(remote, from, to).await);
             notes
         }
@@ -61,19 +61,24 @@ pub(crate) async fn of_transfer(
     })
 }
 
-/// To an ingest, a file that has moved is missing. For a folder, its first files decide.
-async fn ingest_note(remote: &Remote, path: &str) -> Option<String> {
+/// To whatever has copied a file here, the file is missing after a move. For a folder, its first files decide.
+async fn source_note(remote: &Remote, path: &str) -> Option<String> {
     let input = ListInput { prefix: path.into(), recursive: true, ..ListInput::default() };
     let files = remote.send(CAPSULE_LIST, &input).await.ok()?.capsules;
-    let is_ingested =
-        files.iter().any(|it| has(path, &it.path) && it.metadata.contains_key("ingest-source"));
-    is_ingested.then(|| {
-        format!(
-            "the next `althing ingest` puts {} back, where others see it; to prevent that, move the original out \
-             of the folder that you ingest",
-            printable(path)
-        )
-    })
+    let any_has =
+        |name| files.iter().any(|it| has(path, &it.path) && it.metadata.contains_key(name));
+    let source = if any_has("ingest-source") {
+        "the next `althing ingest`"
+    } else if any_has("mtime") {
+        "another copy of its folder, by `althing file put` or an app,"
+    } else {
+        return None;
+    };
+    Some(format!(
+        "{source} puts {} back, where others see it; to prevent that, move the original out of the \
+         folder that you copy from",
+        printable(path)
+    ))
 }
 
 async fn companion_notes(remote: &Remote, photo: &str, to: &str) -> Vec<String> {

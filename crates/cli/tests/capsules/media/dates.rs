@@ -95,6 +95,8 @@ fn a_date_is_found_and_corrected_and_follows_its_file() {
     house.says("private add /home/ann ann");
     house.put("/photos/scans/a.jpg", PHOTO);
     house.soon("search 1965-06-12", "/photos/scans/a.jpg");
+    house.ends("search 1965", 0, "/photos/scans/a.jpg");
+    house.ends("search 1965-06-13", 0, "no pictures");
     house.ends("media list /photos --taken 1965-07", 0, "no pictures");
 
     house.ends("media date /photos/scans/a.jpg 01.02.1950", 2, "write it like");

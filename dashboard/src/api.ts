@@ -50,7 +50,7 @@ export class Away extends Error {}
 
 /** A command here could start another realm: only the person knows how this node was started. */
 export const AWAY =
-  "The node is not responding. If it has stopped, start it the way you did before.";
+  "The node is not responding. If it is yours and has stopped, start it the way you did before.";
 const NOT_ACCEPTED =
   "This machine does not accept the sign-in, and the one that did is not responding.";
 

@@ -32,8 +32,21 @@ export function obstacleTo(
   return `${opened} is private, and its new place is not. An owner must first make that private, with althing private add.`;
 }
 
+/** A folder would be mixed with another one. No step sorts their files apart again, so the person must agree. */
+export class WouldMerge extends Error {
+  constructor(readonly target: string) {
+    super(
+      `Nothing was moved, because ${target} has files already. If you merge the folders, whoever sees ${target}, also by a shared link, sees these files too.`,
+    );
+  }
+}
+
 /** Chosen files go into `target`. A whole folder becomes `target`. */
-export async function planMoves(choice: Choice, target: string): Promise<Move[]> {
+export async function planMoves(
+  choice: Choice,
+  target: string,
+  { mayMerge }: { mayMerge: boolean },
+): Promise<Move[]> {
   // The page's own copy of the rights may be old, or missing.
   const access = new Access(await call("query:access.key.v1", {}, "linearizable"));
   const obstacle = obstacleTo(choice, target, access);
@@ -54,12 +67,15 @@ export async function planMoves(choice: Choice, target: string): Promise<Move[]>
     if (wanted.has(to)) taken.add(to);
     if (!isFolder(to)) wanted.add(to);
   }
+  let hasFiles = false;
   if (access.may("list", target)) {
     for await (const { path } of filesIn(target, { recursive: isWhole })) {
       if (wanted.has(path)) taken.add(path);
+      hasFiles ||= !isFolder(path);
     }
   }
   if (taken.size > 0) throw inTheWay([...taken]);
+  if (isWhole && hasFiles && !mayMerge) throw new WouldMerge(target);
   return moves;
 }
 

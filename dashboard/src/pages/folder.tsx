@@ -16,6 +16,8 @@ import { Problem } from "../components/problem.tsx";
 import { to } from "../route.ts";
 
 const PAGE_ITEMS = 50;
+/** The timeline of all files shows no folder, so its uploads would pile up at the top. */
+const PHOTOS = "/photos/";
 
 const Gallery = lazy(() => import("../components/capsules/gallery.tsx").then((it) => it.Gallery));
 
@@ -86,6 +88,7 @@ function Contents({ folder, after, isTimeline = false }: Props) {
     <>
       <Toolbar
         folder={folder}
+        inbox={isTimeline && folder === "/" ? PHOTOS : folder}
         isGrid={isGrid}
         isEmpty={(listing?.capsules.length ?? 0) + folders.length === 0}
         isSelecting={selection !== null}

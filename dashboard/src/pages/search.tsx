@@ -11,6 +11,7 @@ import { to } from "../route.ts";
 import { count, plain, size } from "../words.ts";
 
 const RESULTS_AT_ONCE = 30;
+const YEAR = /\b(18|19|20)\d\d\b/;
 
 interface Props {
   folders: string[];
@@ -22,6 +23,9 @@ export function SearchPage({ text }: { text: string }) {
   return (
     <Frame title={`Search: ${text}`}>
       {isPeriod(text) && <ByDate folders={folders} text={text} />}
+      {!isPeriod(text) && YEAR.test(text) && (
+        <p class="soft">To find pictures by date, write it like 2022, 2022-08 or 2022-08-14.</p>
+      )}
       <h2>By name</h2>
       <Matches find={(signal) => byName(folders, text, signal)} none="No file names match." />
       <h2>By text and meaning</h2>

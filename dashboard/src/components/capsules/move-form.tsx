@@ -4,7 +4,13 @@ import { useAnswer } from "../../answer.ts";
 import { Album } from "../../capsules/album.ts";
 import { isComplete, useBatch } from "../../capsules/batch.ts";
 import type { Choice } from "../../capsules/choice.ts";
-import { leavesVersions, type Move, obstacleTo, planMoves } from "../../capsules/moves.ts";
+import {
+  leavesVersions,
+  type Move,
+  obstacleTo,
+  planMoves,
+  WouldMerge,
+} from "../../capsules/moves.ts";
 import { folderOf, isFolder, nameIn, within } from "../../capsules/path.ts";
 import { useLoaded } from "../../loaded.ts";
 import { go, to } from "../../route.ts";
@@ -28,9 +34,14 @@ export function MoveForm({ choice, close }: { choice: Choice; close: () => void 
   const sources = files?.map(({ path }) => path) ?? [folder];
   const opens = !access.isPrivate(target) && sources.some((path) => access.isPrivate(path));
   const hides = access.isPrivate(target) && !sources.every((path) => access.isPrivate(path));
+  const mayMerge =
+    progress.state === "refused" &&
+    progress.error instanceof WouldMerge &&
+    progress.error.target === target;
+  const verb = mayMerge ? "Merge the folders" : "Move the folder";
   const submit = async (event: SubmitEvent) => {
     event.preventDefault();
-    const tally = await batch.run(() => planMoves(choice, target), move);
+    const tally = await batch.run(() => planMoves(choice, target, { mayMerge }), move);
     if (tally === null) return;
     Album.drop(tally.done);
     if (!files && !hides && isComplete(tally)) go(to.capsule(target));
@@ -49,8 +60,8 @@ export function MoveForm({ choice, close }: { choice: Choice; close: () => void 
             <Places folder={folder} choose={setTyped} />
           ) : (
             <small>
-              Shared links, grants, policies and other people's private folders stay at the old
-              path.
+              Shared links stay at the old path, and so show nothing afterwards. The trash, grants,
+              policies and other people's private folders stay there too.
             </small>
           )}
           <div aria-live="polite">
@@ -82,7 +93,7 @@ export function MoveForm({ choice, close }: { choice: Choice; close: () => void 
               type="submit"
               disabled={isEmpty || obstacle !== null || (!files && target === folder)}
             >
-              {files ? `Move ${count(files.length, "file")}` : "Move the folder"}
+              {files ? `Move ${count(files.length, "file")}` : verb}
             </button>
           )}
           <button type="button" onClick={close}>

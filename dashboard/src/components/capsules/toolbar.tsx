@@ -10,6 +10,8 @@ import { type Task, TaskForm } from "./task-form.tsx";
 
 interface Props {
   folder: string;
+  /** The folder for new files. */
+  inbox: string;
   isGrid: boolean;
   isEmpty: boolean;
   /** During a selection, a button for the whole folder would be taken for one of the selection. */
@@ -19,11 +21,11 @@ interface Props {
 }
 
 /** The buttons of a folder. Above a grid, a phone shows one row of them, so the photos begin early. */
-export function Toolbar({ folder, isGrid, isEmpty, isSelecting, select }: Props) {
+export function Toolbar({ folder, inbox, isGrid, isEmpty, isSelecting, select }: Props) {
   const access = useAccess();
   const writes = access.may("put", folder);
   const removes = folder !== "/" && !isEmpty && access.may("delete", folder);
-  const { take, isDragging, refusal } = useIntake(writes ? folder : null);
+  const { take, isDragging, refusal } = useIntake(writes ? inbox : null);
   const [hasOptions, setOptions] = useState(false);
   const [open, setOpen] = useState<Task | "Folder" | null>(null);
   const opener = (task: typeof open, label: string) => (

@@ -26,6 +26,8 @@ export function dates(family: Family): void {
     await press(page, "Save the date");
     await page.getByText("3 of 3 · 2 Mar 1950", { exact: true }).waitFor();
     await page.goBack();
+    await find(page, "March 1950");
+    await page.getByText("To find pictures by date, write it like").waitFor();
     await find(page, "1950-03-02");
     const dated = page.getByRole("region", { name: "By date" });
     await dated.getByText("gran.jpg").waitFor();

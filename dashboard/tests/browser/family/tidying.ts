@@ -63,6 +63,25 @@ export function tidying(family: Family): void {
     await checkPage(page);
   });
 
+  test("a folder is merged into another one only after a warning", async (t) => {
+    for (const path of ["/party/a.jpg", "/shown/b.jpg"]) await family.put(path, PHOTO);
+    const page = await family.phoneOf("ben", t, "#/files/party/");
+    await typeNewPath(page, "shown");
+    await press(page, "Move the folder");
+    await page.getByText("Nothing was moved, because /shown/ has files already.").waitFor();
+    assert.deepEqual(await family.tree("/shown/"), ["/shown/b.jpg"]);
+    await press(page, "Merge the folders");
+    await page.getByRole("heading", { name: "shown" }).waitFor();
+    assert.deepEqual(await family.tree("/shown/"), ["/shown/a.jpg", "/shown/b.jpg"]);
+  });
+
+  test("photos that are added to the timeline of all files go to /photos", async (t) => {
+    const page = await family.phoneOf("ben", t, "#/timeline/");
+    await choose(page, [["added.jpg", placeAt("2020:02:02 00:00:00")]], "Add photos");
+    await page.getByText("1 of 1 file added.").waitFor();
+    assert.ok((await family.tree("/photos/")).includes("/photos/added.jpg"));
+  });
+
   test("a file that appears during a move is not replaced, and the person hears of it on any page", async (t) => {
     for (const name of ["a", "b"]) await family.put(`/race/${name}`, "ours");
     const page = await family.phoneOf("ben", t, "#/files/race/");

@@ -1,7 +1,8 @@
 //! Puts through a connection that breaks.
 
-use althing_harness::{House, Ran, User};
+use althing_harness::{House, Ran, User, until};
 use althing_testing::PATIENCE;
+use serde_json::json;
 use std::{
     fs::File,
     io::{self, Read as _, Write as _},
@@ -18,6 +19,8 @@ use std::{
 
 const FILE_BYTES: usize = 16 << 20;
 const STALL_BYTES: usize = 12 << 20;
+/// More than the heads of all requests, and the frames around their bytes.
+const FRAMING_BYTES: usize = 64 << 10;
 
 /// A house whose node answers to the address of a relay.
 fn house() -> House {
@@ -28,7 +31,13 @@ fn house() -> House {
 struct Relay {
     url: String,
     passed: Arc<AtomicUsize>,
-    stalled: mpsc::Receiver<TcpStream>,
+    stalled: mpsc::Receiver<Stalled>,
+}
+
+struct Stalled {
+    client: TcpStream,
+    /// The name of the upload that the connection carries.
+    upload: String,
 }
 
 impl Relay {
@@ -42,7 +51,7 @@ impl Relay {
             for client in listener.incoming().flatten() {
                 let node = TcpStream::connect(&node).unwrap();
                 let (passed, stall) = (Arc::clone(&passed), stall.clone());
-                thread::spawn(move || pass(client, node, &passed).map(|client| stall.send(client)));
+                thread::spawn(move || pass(client, node, &passed).map(|it| stall.send(it)));
             }
         });
         relay
@@ -52,10 +61,16 @@ impl Relay {
     fn put(&self, house: &House, source: &str, meanwhile: impl FnOnce(&mut Child)) -> Ran {
         let mut put = house.command(&format!("--url {} capsule put {source} /a", self.url));
         let mut put = put.stdin(File::open(house.user.path("a")).unwrap()).spawn().unwrap();
-        let connection = self.stalled.recv_timeout(PATIENCE).unwrap();
+        let Stalled { client, upload } = self.stalled.recv_timeout(PATIENCE).unwrap();
+        // All that has passed fits into a socket's buffer. A client rightly sends again what the node has not read yet.
+        let input = json!({ "path": "/a", "upload": upload });
+        until("the node has read what has passed", || {
+            let has = house.json(&format!("ops call query:capsule.upload.v1 '{input}'"));
+            (has["offset"].as_u64()? > (STALL_BYTES - FRAMING_BYTES) as u64).then_some(())
+        });
         meanwhile(&mut put);
         // A killed command has closed it already.
-        let _ = connection.shutdown(Shutdown::Both);
+        let _ = client.shutdown(Shutdown::Both);
         put.wait_with_output().unwrap().into()
     }
 
@@ -66,19 +81,26 @@ impl Relay {
     }
 }
 
-/// Relays one connection. Gives the client's side if this connection is the one that stalls.
-fn pass(mut client: TcpStream, mut node: TcpStream, passed: &AtomicUsize) -> Option<TcpStream> {
+/// Relays one connection. Gives it back if it is the one that stalls.
+fn pass(mut client: TcpStream, mut node: TcpStream, passed: &AtomicUsize) -> Option<Stalled> {
     let (mut from, mut to) = (node.try_clone().unwrap(), client.try_clone().unwrap());
     thread::spawn(move || io::copy(&mut from, &mut to));
-    let mut buffer = vec![0; 64 << 10];
+    let (mut buffer, mut upload) = (vec![0; 64 << 10], None);
     loop {
         let length = client.read(&mut buffer).ok().filter(|length| *length > 0)?;
         node.write_all(&buffer[..length]).ok()?;
+        upload = upload.or_else(|| upload_in(&buffer[..length]));
         let before = passed.fetch_add(length, Ordering::SeqCst);
         if (before..before + length).contains(&STALL_BYTES) {
-            return Some(client);
+            return Some(Stalled { client, upload: upload? });
         }
     }
+}
+
+fn upload_in(request: &[u8]) -> Option<String> {
+    let request = String::from_utf8_lossy(request);
+    let name = request.split_once("&upload=")?.1.split_once('&')?.0;
+    Some(name.to_owned())
 }
 
 #[test]

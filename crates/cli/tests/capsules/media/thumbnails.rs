@@ -75,7 +75,8 @@ fn a_thumbnail_shows_only_what_the_transforms_let_through() {
     fs::write(house.user.path("tile"), house.bytes("media thumbnail /photos/a.jpg")).unwrap();
     house.says("sidecar put /photos/a.jpg thumbnail.jpg @tile");
     house.take("target/transforms/gzip.wasm", "gzip.wasm");
-    house.user.write("p.yaml", "transform: [{name: hide, image: ./gzip.wasm, trigger: on-read}]");
+    let policy = "transform: [{name: hide, image: 'file://gzip.wasm', trigger: on-read}]";
+    house.user.write("p.yaml", policy);
     house.says("policy set /photos p.yaml");
     house.ends("media thumbnail /photos/a.jpg", 2, "is not a JPEG");
 }

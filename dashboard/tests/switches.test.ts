@@ -92,7 +92,8 @@ async function rename(button: string, title: string): Promise<void> {
 }
 
 test("a recorded device keeps the name that it announces, and shows its state", STEP, async () => {
-  for (const device of ["Кухня", "Door"]) {
+  // The broker keeps no press. In this order, the leak's state proves that the node listens to the bell.
+  for (const device of ["Door", "Кухня"]) {
     await press(page, `Record ${device}`);
     await page.locator(".announced li", { hasText: device }).getByText("recorded").waitFor();
   }

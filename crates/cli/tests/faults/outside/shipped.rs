@@ -100,7 +100,7 @@ async fn photos_keeps_a_thumbnail_with_each_picture_and_nowhere_else() {
     let machine = alone(&[]).await;
     let http = machine.http();
     let sidecar = |path: &str| {
-        http.call("query:vdfs.list_sidecars.v1", json!({"entry": path}))["sidecars"][0].take()
+        http.call("query:vdfs.list_sidecars.v1", json!({"entry": path}))["sidecars"][0].clone()
     };
     let has_thumbnail = |path: &str| sidecar(path)["size"].as_u64() > Some(0);
     for path in ["/photos/2026/B%C3%A4ume%201.JPG", "/other/a.jpg"] {

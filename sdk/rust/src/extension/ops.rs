@@ -254,7 +254,7 @@ pub struct Search {
     /// The folder, with all folders in it. Default: `/`.
     #[serde(default)]
     pub path: String,
-    /// Text in the name, in the path or in a text of the metadata, in any letter case.
+    /// Text in the name, in the path or in a text of the metadata, in any letter case and either Unicode form.
     #[serde(default)]
     pub text: String,
 }

@@ -93,7 +93,9 @@ test("the whole house fits the screen of a laptop", async () => {
     "Entries in the log",
     "No backup has been made yet",
   ];
-  await Promise.all(parts.map((words) => page.locator(".house").getByText(words).waitFor()));
+  await Promise.all(
+    parts.map((words) => page.locator(".everyday, .house").getByText(words).waitFor()),
+  );
   const bottom = await page.locator(".house").evaluate((all) => all.getBoundingClientRect().bottom);
   assert.ok(bottom <= LAPTOP.height, `the house ends at ${bottom} px`);
   await page.context().close();

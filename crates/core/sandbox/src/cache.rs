@@ -2,7 +2,7 @@
 //! compiles it from its component.
 //!
 //! An image is one file, named after the component's hash and everything that the code depends on
-//! (semantics, metering, version of the engine, configuration, processor features), and holds
+//! (semantics, metering, linking, version of the engine, configuration, processor features), and holds
 //!
 //! ```text
 //!   the compiled image, first, so that it can be mapped where it lies
@@ -14,7 +14,7 @@
 //! The file is written only after the image was accepted and has started. So an intact cached image needs no second
 //! inspection or trial start.
 
-use crate::{Halt, claim::Claim, functions, meter};
+use crate::{Halt, claim::Claim, functions, link, meter};
 use althing_protocol::{Hash, SEMANTICS, if_exists};
 use std::{
     fs::{self, File},
@@ -109,7 +109,7 @@ impl Cache {
             Halt::new(format!("cache of compiled images {}: {error}", dir.display()))
         })?;
         let mut hasher = Blake3Hasher(blake3::Hasher::new());
-        (SEMANTICS, meter::VERSION, env!("CARGO_PKG_VERSION")).hash(&mut hasher);
+        (SEMANTICS, meter::VERSION, link::VERSION, env!("CARGO_PKG_VERSION")).hash(&mut hasher);
         engine.precompile_compatibility_hash().hash(&mut hasher);
         Ok(Self { dir: dir.to_owned(), compatibility: *hasher.0.finalize().as_bytes() })
     }

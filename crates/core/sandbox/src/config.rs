@@ -234,7 +234,8 @@ fn pool(calls: u32) -> PoolingAllocationConfig {
         .decommit_batch_size(1)
         .pagemap_scan(Enabled::Auto)
         .linear_memory_keep_resident(memory_keep_bytes())
-        .table_keep_resident(8 << 10);
+        // Python's table has 45 KiB. Each page beyond this bound would cost each call a fault.
+        .table_keep_resident(64 << 10);
     pool
 }
 

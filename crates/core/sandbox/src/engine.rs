@@ -8,7 +8,7 @@ use crate::{
     fault, fuel,
     functions::Progress,
     image::{Exports, Image, Linked},
-    imports, inspect, meter,
+    imports, inspect, link, meter,
     state::State,
     wasi,
 };
@@ -106,7 +106,7 @@ impl Engine {
             return Err(Error::invalid(text).into());
         }
         let inspection = inspect(bytes)?;
-        let metered = meter::meter(bytes)?;
+        let rewritten = link::link(meter::meter(bytes)?);
         let facts = Facts {
             component_bytes: bytes.len() as u64,
             memory_bytes_min: inspection.memory_bytes_min,
@@ -116,7 +116,7 @@ impl Engine {
             image.linked().try_start()?;
             Ok(image)
         };
-        self.compiler.compile(hash, &metered, facts, progress, start).map_err(|error| {
+        self.compiler.compile(hash, &rewritten, facts, progress, start).map_err(|error| {
             if fault::is_node(&error) {
                 return LoadError::Halt(Halt::new(format!("compiling image {hash}: {error:#}")));
             }

@@ -4,7 +4,7 @@
 //!   inspect   a component's imports and exports, before anything is compiled
 //!   description   a contract's description of its calls and queries
 //!   Engine    one configuration, every option set on purpose; compiles, or takes from its cache
-//!   Image     a component, linked once; each call gets a fresh instance of it
+//!   Image     a component, metered and linked once; each call gets a fresh instance of it
 //!   Call      one call of a contract, with the machine as the Host
 //!   Turn      the result of an actor's message, a function of the message and of the actor's state
 //!   placement   where the bytes of a capsule lie, as a function of facts
@@ -36,6 +36,7 @@ mod image;
 mod imports;
 mod inspect;
 mod interfaces;
+mod link;
 mod meter;
 mod options;
 pub mod placement;

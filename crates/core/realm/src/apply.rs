@@ -222,7 +222,9 @@ impl Applier {
         }
         self.core.execution.images.kept.applies(committed.index);
         let at = EntryAt { index: committed.index, entry: &entry, is_verified };
+        let begun = Instant::now();
         let ran = self.run(at, bytes).map_err(|e| halt("stopped", &e))?;
+        self.core.intake.shares.applied(&entry, &ran.result.outcomes, begun.elapsed());
         if let Some(v1::entry::Kind::Checkpoint(checkpoint)) = &entry.kind
             && self.core.observer.light().is_none()
         {

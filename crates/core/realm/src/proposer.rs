@@ -2,7 +2,7 @@
 //! the next is proposed.
 
 use crate::{
-    intake::{Answer, GROUP_MAX, reply},
+    intake::{Answer, GROUP_MAX, Place, reply},
     replica::RealmLog,
 };
 use althing_protocol::Error;
@@ -20,6 +20,7 @@ pub(crate) struct Proposal {
     pub(crate) answer: Option<Answer>,
     /// Given back when the outcome is known.
     pub(crate) _permits: Option<[OwnedSemaphorePermit; 2]>,
+    pub(crate) _place: Option<Place>,
 }
 
 /// Runs until the intake is gone and all proposals are answered.
@@ -62,21 +63,21 @@ async fn propose(log: RealmLog, group: Vec<Proposal>) {
     }
     let mut entries = Vec::with_capacity(group.len());
     let mut waiting = Vec::with_capacity(group.len());
-    for Proposal { entry, answer, _permits } in group {
+    for Proposal { entry, answer, _permits, _place } in group {
         entries.push(entry.into());
-        waiting.push((answer, _permits));
+        waiting.push((answer, (_permits, _place)));
     }
     let mut results = match log.propose_all(entries).await {
         Ok(results) => results,
         Err(refusal) => waiting.iter().map(|_| Err(refusal.clone())).collect(),
     }
     .into_iter();
-    for (answer, permits) in waiting {
+    for (answer, held) in waiting {
         let result = results.next().unwrap_or_else(|| Err(unanswered().into()));
         if let Some(answer) = answer {
             reply(answer, result.map(|(_, outcomes)| outcomes).map_err(Error::from));
         }
-        drop(permits);
+        drop(held);
     }
 }
 

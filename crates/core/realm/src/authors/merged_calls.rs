@@ -5,7 +5,7 @@ use crate::{
     intake::{Answer, reply},
     realm::Core,
 };
-use althing_protocol::{Result, limits, v1};
+use althing_protocol::{PublicKey, Result, limits, v1};
 use std::{
     collections::{HashSet, VecDeque},
     time::Instant,
@@ -35,18 +35,20 @@ pub(super) struct MergedCalls {
 }
 
 /// Packs calls in their order. Two calls that write one key never share an entry: both would get one revision, and
-/// a compare-and-swap would miss the second write.
-pub(super) fn pack(core: &Core, calls: Vec<Call>) -> VecDeque<MergedCalls> {
+/// a compare-and-swap would miss the second write. Slow calls go in small envelopes, so that others can come between.
+pub(super) fn pack(core: &Core, author: &PublicKey, calls: Vec<Call>) -> VecDeque<MergedCalls> {
     let view = core.store.view();
+    let weights = core.intake.shares.weigh(author, calls.iter().map(|call| &call.instructions[0]));
     let mut batches = VecDeque::<MergedCalls>::new();
-    let (mut written, mut bytes) = (HashSet::new(), 0);
-    for call in calls {
+    let (mut written, mut bytes, mut work) = (HashSet::new(), 0, 0.0);
+    for (call, weight) in calls.into_iter().zip(weights) {
         let (keys, size) = match call.instructions.as_slice() {
             // If the state cannot be read, the intake says so.
             [only] => (core.machine.footprint(&view, only).ok().flatten(), only.args.len()),
             _ => (None, 0),
         };
         let fits = bytes + size <= ARGS_BYTES_MAX
+            && work < 1.0
             && keys.as_ref().is_some_and(|keys| !keys.iter().any(|key| written.contains(key)));
         match batches.back_mut() {
             Some(last) if fits && !last.is_apart && last.calls.len() < CALLS_MAX => {
@@ -55,11 +57,12 @@ pub(super) fn pack(core: &Core, calls: Vec<Call>) -> VecDeque<MergedCalls> {
             _ => {
                 batches.push_back(MergedCalls { calls: vec![call], is_apart: keys.is_none() });
                 written.clear();
-                bytes = 0;
+                (bytes, work) = (0, 0.0);
             }
         }
         written.extend(keys.into_iter().flatten());
         bytes += size;
+        work += weight;
     }
     batches
 }

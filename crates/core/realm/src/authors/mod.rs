@@ -111,7 +111,8 @@ impl Author {
         let mut batches = VecDeque::new();
         loop {
             if batches.is_empty() && admitted.len() < ADMITTED_MAX {
-                batches = merged_calls::pack(&core, self.take_waiting(admitted.is_empty()));
+                let calls = self.take_waiting(admitted.is_empty());
+                batches = merged_calls::pack(&core, &key.public(), calls);
             }
             let Some(merged_calls) = batches.pop_front() else {
                 let Some(again) = admitted.next().await else { return };

@@ -1,19 +1,22 @@
 //! The intake: the checks that an envelope passes before it is proposed.
 //!
 //! The intake takes the envelopes that wait, checks their signatures as one batch, and asks the machine. The proposer
-//! gets those that passed, in the order in which they came. Under load the groups grow by themselves.
+//! gets those that passed, when [`shares`] gives them their turn. Under load the groups grow by themselves.
 
 mod queue;
+mod shares;
 
 pub(crate) use queue::Intake;
+pub(crate) use shares::Place;
 
 use crate::{halt::internal, prepare::prepare, proposer::Proposal, realm::Core};
 use althing_machine::IntakeDecision;
 use althing_operations::task::spawn_blocking;
-use althing_protocol::{Batch, Error, Result, v1, verify, verify_all};
+use althing_protocol::{Batch, Error, NODE_ROLE, PublicKey, Result, v1, verify, verify_all};
 use futures::{FutureExt, Stream, stream};
 use prost::Message;
 use rand::Rng;
+use shares::Admitted;
 use std::{
     panic::{AssertUnwindSafe, catch_unwind},
     sync::Arc,
@@ -63,35 +66,69 @@ pub(crate) struct Arrival {
     pub(crate) permits: [OwnedSemaphorePermit; 2],
 }
 
-/// The groups that passed. Ends when all senders are gone.
+/// The groups that passed. Ends when all senders are gone, and no envelope waits for its turn.
 pub(crate) fn passed(
     core: Arc<Core>,
     arrivals: mpsc::Receiver<Arrival>,
 ) -> impl Stream<Item = Vec<Proposal>> {
-    stream::unfold((core, arrivals), |(core, mut arrivals)| async move {
-        let group = gather(&core, &mut arrivals).await?;
+    stream::unfold(Entrance { core, arrivals }, |mut entrance| async move {
+        Some((entrance.next().await?, entrance))
+    })
+}
+
+struct Entrance {
+    core: Arc<Core>,
+    arrivals: mpsc::Receiver<Arrival>,
+}
+
+impl Entrance {
+    async fn next(&mut self) -> Option<Vec<Proposal>> {
+        let Self { core, arrivals } = self;
+        let shares = &core.intake.shares;
+        let first = tokio::select! {
+            first = arrivals.recv() => first,
+            () = shares.room() => return Some(take_turns(core, Vec::new())),
+        };
+        let group = match first {
+            Some(first) => gather(core, first, arrivals).await,
+            None if shares.waiting() == 0 => return None,
+            None => shares.room().map(|()| Vec::new()).await,
+        };
         let checked = if is_small(&group) {
-            catch_unwind(AssertUnwindSafe(|| check(&core, group))).ok()
+            catch_unwind(AssertUnwindSafe(|| check(core, group))).ok()
         } else {
-            let core = Arc::clone(&core);
+            let core = Arc::clone(core);
             spawn_blocking(move || check(&core, group)).await.ok()
         };
         if checked.is_none() {
             core.stop.set("the intake panicked, which is a bug; see the node's log".to_owned());
         }
-        Some((checked?, (core, arrivals)))
-    })
+        checked
+    }
+}
+
+impl Drop for Entrance {
+    fn drop(&mut self) {
+        self.core.intake.shares.close();
+    }
 }
 
 /// Takes the next group. If many envelopes are in flight, more will come soon, and each group costs a check of
 /// signatures and a flush. So the intake then waits briefly, until the group has a part of them.
-async fn gather(core: &Core, arrivals: &mut mpsc::Receiver<Arrival>) -> Option<Vec<Arrival>> {
-    let mut group = vec![arrivals.recv().await?];
+async fn gather(
+    core: &Core,
+    first: Arrival,
+    arrivals: &mut mpsc::Receiver<Arrival>,
+) -> Vec<Arrival> {
+    let mut group = vec![first];
     if core.intake.waiting() > 1 {
         // The tasks of other writers may have envelopes ready.
         tokio::task::yield_now().await;
     }
-    let wanted = (core.intake.waiting() / GROUPS_IN_FLIGHT).min(GROUP_MAX);
+    // While guests keep apply busy, a wait would save nothing.
+    let is_busy = core.intake.shares.waiting() > 0;
+    let wanted =
+        if is_busy { 1 } else { (core.intake.waiting() / GROUPS_IN_FLIGHT).min(GROUP_MAX) };
     let until = Instant::now() + GATHER_WAIT;
     while group.len() < wanted
         && let Ok(Some(next)) = timeout_at(until, arrivals.recv()).await
@@ -100,7 +137,7 @@ async fn gather(core: &Core, arrivals: &mut mpsc::Receiver<Arrival>) -> Option<V
     }
     let room = GROUP_MAX - group.len();
     group.extend(std::iter::from_fn(|| arrivals.try_recv().ok()).take(room));
-    Some(group)
+    group
 }
 
 fn is_small(group: &[Arrival]) -> bool {
@@ -109,7 +146,7 @@ fn is_small(group: &[Arrival]) -> bool {
     signatures <= IN_PLACE_SIGNATURES_MAX && bytes <= IN_PLACE_BYTES_MAX
 }
 
-/// Answers the envelopes that need no proposal, and gives the others.
+/// Answers the envelopes that need no proposal, and gives those whose turn it is.
 fn check(core: &Core, group: Vec<Arrival>) -> Vec<Proposal> {
     let mut passed = Vec::with_capacity(group.len());
     let unchecked = group.iter().filter(|arrival| arrival.origin.needs_check());
@@ -119,12 +156,21 @@ fn check(core: &Core, group: Vec<Arrival>) -> Vec<Proposal> {
         let verdict = if arrival.origin.needs_check() { verdicts.next() } else { Some(Ok(())) };
         let verdict = verdict.unwrap_or_else(|| Err(internal("a signature was not checked")));
         match verdict.and_then(|()| admit(core, &arrival.batch)) {
-            Ok(IntakeDecision::Propose) => passed.push(let_in(core, arrival)),
+            Ok(IntakeDecision::Propose) => passed.push(arrival),
             Ok(IntakeDecision::Decided(outcomes)) => reply(arrival.answer, Ok(outcomes)),
             Err(error) => reply(arrival.answer, Err(error)),
         }
     }
-    passed
+    take_turns(core, passed)
+}
+
+fn take_turns(core: &Core, passed: Vec<Arrival>) -> Vec<Proposal> {
+    let is_node = |author: &PublicKey| {
+        let grants = core.machine.grants(&core.store.view());
+        grants.is_ok_and(|grants| grants.roles(author).any(|role| role == NODE_ROLE))
+    };
+    let admitted = core.intake.shares.admit(passed, is_node);
+    admitted.into_iter().map(|admitted| let_in(core, admitted)).collect()
 }
 
 fn admit(core: &Core, batch: &Batch) -> Result<IntakeDecision> {
@@ -139,7 +185,7 @@ fn admit(core: &Core, batch: &Batch) -> Result<IntakeDecision> {
     core.machine.admit(&view, batch, now_us).map_err(internal)?
 }
 
-fn let_in(core: &Core, arrival: Arrival) -> Proposal {
+fn let_in(core: &Core, Admitted { arrival, place }: Admitted) -> Proposal {
     if let Origin::ThisNode { passed: Some(passed) } = &arrival.origin {
         passed.notify_one();
     }
@@ -148,7 +194,7 @@ fn let_in(core: &Core, arrival: Arrival) -> Proposal {
     let signed =
         v1::Signed { envelope: Some(arrival.envelope), semantics, prepared: arrival.prepared };
     let entry = core.entry(v1::entry::Kind::Signed(signed));
-    Proposal { entry, answer: Some(arrival.answer), _permits: Some(arrival.permits) }
+    Proposal { entry, answer: Some(arrival.answer), _permits: Some(arrival.permits), _place: place }
 }
 
 /// The machine's clock, in microseconds since the Unix epoch.

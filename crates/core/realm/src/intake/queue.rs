@@ -1,6 +1,6 @@
 //! The ways into the log on this node, and their bounds.
 
-use super::{Answer, Arrival};
+use super::{Answer, Arrival, shares::Shares};
 use crate::{Options, authors::Authors, halt::internal, proposer::Proposal};
 use althing_protocol::{Error, Result};
 use arc_swap::ArcSwapOption;
@@ -20,6 +20,7 @@ pub(crate) struct Intake {
     bytes: Arc<Semaphore>,
     envelopes_max: usize,
     pub(crate) authors: Authors,
+    pub(crate) shares: Arc<Shares>,
     /// The way to the checks.
     pub(crate) arrivals: ArcSwapOption<mpsc::Sender<Arrival>>,
     pub(crate) proposals: ArcSwapOption<mpsc::Sender<Proposal>>,
@@ -37,6 +38,7 @@ impl Intake {
             bytes: Arc::new(Semaphore::new(options.queue_bytes_max)),
             envelopes_max: options.queue_envelopes_max,
             authors: Authors::default(),
+            shares: Arc::default(),
             arrivals: ArcSwapOption::from_pointee(arrivals_in),
             proposals: ArcSwapOption::from_pointee(proposals_in),
         };
@@ -62,7 +64,7 @@ impl Intake {
 
     /// Proposes an entry of the realm's own.
     pub(crate) async fn propose(&self, entry: Vec<u8>, answer: Option<Answer>) -> Result<()> {
-        let proposal = Proposal { entry, answer, _permits: None };
+        let proposal = Proposal { entry, answer, _permits: None, _place: None };
         let closed = || Error::unavailable("realm: is shutting down on this node");
         let proposals = self.proposals.load_full().ok_or_else(closed)?;
         proposals.send(proposal).await.map_err(|_| closed())

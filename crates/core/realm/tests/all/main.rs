@@ -15,4 +15,5 @@ mod moved;
 #[path = "common/nodes.rs"]
 mod nodes;
 mod restore;
+mod shares;
 mod snapshots;

@@ -1,0 +1,82 @@
+//! How long apply has taken for each author's calls. Fuel would not do: it leaves out the start of an instance.
+
+use althing_protocol::{Batch, PublicKey, SYS, v1};
+use std::{
+    collections::HashMap,
+    hash::{BuildHasher, RandomState},
+    time::Duration,
+};
+
+/// When so many are known, the node forgets them all, and measures anew.
+const KNOWN_MAX: usize = 16_384;
+/// The guess for a first call. A burst of them enters the log one or two at a time, until one is measured.
+const UNKNOWN: Duration = Duration::from_millis(1);
+/// A call that took longer has probably waited for its image.
+const COST_MAX: Duration = Duration::from_secs(1);
+
+/// By author, program and method. So one author's slow calls raise no other author's price.
+#[derive(Default)]
+pub(super) struct Costs {
+    known: HashMap<u64, Duration>,
+    hasher: RandomState,
+}
+
+impl Costs {
+    /// Zero for an instruction that runs no guest.
+    pub(super) fn of(&self, author: &PublicKey, instruction: &v1::Instruction) -> Duration {
+        let guess = if instruction.program_id == SYS { Duration::ZERO } else { UNKNOWN };
+        if self.known.is_empty() {
+            return guess;
+        }
+        self.known.get(&self.key(author, instruction)).copied().unwrap_or(guess)
+    }
+
+    pub(super) fn of_batch(&self, batch: &Batch) -> Duration {
+        batch.instructions.iter().map(|instruction| self.of(&batch.author, instruction)).sum()
+    }
+
+    /// Divides the time that an entry `took` among its instructions, by their fuel.
+    pub(super) fn learn(&mut self, batch: &Batch, outcomes: &[v1::Outcome], took: Duration) {
+        let fuel = outcomes.iter().map(|outcome| outcome.fuel as f64).sum::<f64>().max(1.0);
+        for (instruction, outcome) in batch.instructions.iter().zip(outcomes) {
+            let cost = took.mul_f64(outcome.fuel as f64 / fuel).min(COST_MAX);
+            if cost != self.of(&batch.author, instruction) {
+                self.note(self.key(&batch.author, instruction), cost);
+            }
+        }
+    }
+
+    fn note(&mut self, key: u64, cost: Duration) {
+        if self.known.len() >= KNOWN_MAX {
+            self.known.clear();
+        }
+        self.known.entry(key).and_modify(|mean| *mean = (*mean * 3 + cost) / 4).or_insert(cost);
+    }
+
+    fn key(&self, author: &PublicKey, instruction: &v1::Instruction) -> u64 {
+        self.hasher.hash_one((author, &instruction.program_id, &instruction.method))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use althing_protocol::{RealmId, sys};
+
+    #[test]
+    fn an_entrys_time_goes_to_the_instructions_that_used_fuel() {
+        let call = |method| v1::Instruction::new("shop", method, Vec::new());
+        let instructions = vec![call("buy"), call("refused"), call("count"), sys::put("/a", [])];
+        let author = PublicKey([1; 32]);
+        let batch =
+            Batch { realm: RealmId([0; 32]), author, session: 1, sequence: 1, instructions };
+        let outcomes = [300, 0, 100, 0].map(|fuel| v1::Outcome { fuel, ..Default::default() });
+        let mut costs = Costs::default();
+        assert_eq!(costs.of_batch(&batch), 3 * UNKNOWN);
+
+        costs.learn(&batch, &outcomes, Duration::from_millis(40));
+        let millis = batch.instructions.iter().map(|it| costs.of(&author, it).as_millis());
+        assert_eq!(Vec::from_iter(millis), [30, 0, 10, 0]);
+        assert_eq!(costs.of(&PublicKey([2; 32]), &call("buy")), UNKNOWN);
+    }
+}

@@ -1,0 +1,130 @@
+//! The guests' work that is proposed and not yet applied.
+//!
+//! A long line delays other writers. With a short one, apply idles while the next entry is flushed and replicated. So
+//! the length follows that idle time: it is a few milliseconds on a fast disk, and more on an SD card or over Wi-Fi.
+
+use althing_protocol::{Batch, PublicKey};
+use std::{
+    collections::{HashMap, hash_map::Entry},
+    time::{Duration, Instant},
+};
+
+const LENGTH_MIN: Duration = Duration::from_millis(2);
+/// An election stops all entries, which says nothing about the disks.
+const LENGTH_MAX: Duration = Duration::from_millis(200);
+/// The line settles where apply works this many times as long as it idles.
+const WORK_PER_IDLE: u32 = 8;
+
+#[derive(Clone, Copy, PartialEq, Eq, Hash)]
+pub(super) struct EnvelopeId {
+    author: PublicKey,
+    session: u64,
+    sequence: u64,
+}
+
+impl EnvelopeId {
+    pub(super) fn of(batch: &Batch) -> Self {
+        Self { author: batch.author, session: batch.session, sequence: batch.sequence }
+    }
+}
+
+#[derive(Default)]
+pub(super) struct Line {
+    flights: HashMap<EnvelopeId, Flight>,
+    /// The sum of their costs.
+    work: Duration,
+    /// The time that apply has worked since the start.
+    worked: Duration,
+    /// How long apply has lately idled during one flight.
+    idle: Duration,
+}
+
+struct Flight {
+    cost: Duration,
+    began: Instant,
+    worked_before: Duration,
+}
+
+impl Line {
+    pub(super) fn length(&self) -> Duration {
+        (self.idle * WORK_PER_IDLE).max(LENGTH_MIN)
+    }
+
+    pub(super) fn has_room(&self) -> bool {
+        self.work < self.length()
+    }
+
+    pub(super) fn is_empty(&self) -> bool {
+        self.flights.is_empty()
+    }
+
+    /// False if the envelope is in the line already. A second copy runs no guest.
+    pub(super) fn enter(&mut self, id: EnvelopeId, cost: Duration, now: Instant) -> bool {
+        let Entry::Vacant(place) = self.flights.entry(id) else { return false };
+        place.insert(Flight { cost, began: now, worked_before: self.worked });
+        self.work += cost;
+        true
+    }
+
+    pub(super) fn note_work(&mut self, took: Duration) {
+        self.worked += took;
+    }
+
+    /// The envelope is applied.
+    pub(super) fn finish(&mut self, id: EnvelopeId, now: Instant) {
+        if let Some(flight) = self.flights.get(&id) {
+            let worked = self.worked - flight.worked_before;
+            let idle = (now - flight.began).saturating_sub(worked).min(LENGTH_MAX / WORK_PER_IDLE);
+            self.idle = (self.idle * 7 + idle) / 8;
+        }
+        self.leave(id);
+    }
+
+    /// The envelope is applied, or never will be.
+    pub(super) fn leave(&mut self, id: EnvelopeId) {
+        self.work -= self.flights.remove(&id).map_or(Duration::ZERO, |flight| flight.cost);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    #![allow(clippy::unwrap_used)]
+    use super::*;
+    use std::collections::VecDeque;
+
+    const CALL: Duration = Duration::from_micros(500);
+
+    /// Keeps the line full of calls, whose entries take `commit` to reach apply. Returns the part of the time in which
+    /// apply works, and the longest wait that a write finds at apply.
+    fn under_load(commit: Duration) -> (f64, Duration) {
+        const CALLS: u32 = 20_000;
+        let (mut line, start) = (Line::default(), Instant::now());
+        let (mut now, mut sequence, mut proposed) = (start, 0, VecDeque::new());
+        let mut longest_wait = Duration::ZERO;
+        for call in 0..CALLS {
+            while line.has_room() {
+                sequence += 1;
+                let id = EnvelopeId { author: PublicKey([1; 32]), session: 1, sequence };
+                assert!(line.enter(id, CALL, now));
+                proposed.push_back((id, now + commit));
+            }
+            let (id, committed) = proposed.pop_front().unwrap();
+            if call > CALLS / 2 {
+                longest_wait = longest_wait.max(now.saturating_duration_since(committed));
+            }
+            now = now.max(committed) + CALL;
+            line.note_work(CALL);
+            line.finish(id, now);
+        }
+        ((CALL * CALLS).div_duration_f64(now - start), longest_wait)
+    }
+
+    #[test]
+    fn apply_stays_busy_on_any_disk_and_a_write_waits_little() {
+        for commit in [300, 1_000, 5_000, 20_000].map(Duration::from_micros) {
+            let (busy, wait) = under_load(commit);
+            assert!(busy > 0.8, "{commit:?}: busy for {busy}");
+            assert!(wait <= LENGTH_MIN.max(2 * commit), "{commit:?}: waits for {wait:?}");
+        }
+    }
+}

@@ -1,0 +1,99 @@
+//! A fair queue: each author gets an equal part of the time, however many envelopes it sends and however slow they are.
+//!
+//! An envelope is due at the time when it would end if its author had the apply thread alone from now on. The earliest
+//! goes first. This is self-clocked fair queueing.
+
+use althing_protocol::PublicKey;
+use std::{
+    collections::{BTreeMap, HashMap},
+    time::Duration,
+};
+
+pub(super) struct Turns<T> {
+    waiting: BTreeMap<Due, Waiting<T>>,
+    /// The last envelope of each author who waits.
+    last: HashMap<PublicKey, Due>,
+    /// When the latest envelope that has left was due.
+    now: Duration,
+    pushes: u64,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+struct Due {
+    at: Duration,
+    /// Keeps an author's envelopes in order, also those that cost nothing.
+    push: u64,
+}
+
+struct Waiting<T> {
+    author: PublicKey,
+    cost: Duration,
+    item: T,
+}
+
+impl<T> Default for Turns<T> {
+    fn default() -> Self {
+        Self { waiting: BTreeMap::new(), last: HashMap::new(), now: Duration::ZERO, pushes: 0 }
+    }
+}
+
+impl<T> Turns<T> {
+    pub(super) fn len(&self) -> usize {
+        self.waiting.len()
+    }
+
+    pub(super) fn has(&self, author: &PublicKey) -> bool {
+        self.last.contains_key(author)
+    }
+
+    pub(super) fn push(&mut self, author: PublicKey, cost: Duration, item: T) {
+        let begins = self.last.get(&author).map_or(self.now, |last| last.at);
+        self.pushes += 1;
+        let due = Due { at: begins + cost, push: self.pushes };
+        self.last.insert(author, due);
+        self.waiting.insert(due, Waiting { author, cost, item });
+    }
+
+    pub(super) fn pop(&mut self) -> Option<(Duration, T)> {
+        let (due, Waiting { author, cost, item }) = self.waiting.pop_first()?;
+        self.now = due.at;
+        if self.last.get(&author) == Some(&due) {
+            self.last.remove(&author);
+        }
+        Some((cost, item))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use std::iter;
+
+    fn push(turns: &mut Turns<char>, name: char, millis: u64) {
+        let author = PublicKey([name.to_ascii_lowercase() as u8; 32]);
+        turns.push(author, Duration::from_millis(millis), name);
+    }
+
+    fn take(turns: &mut Turns<char>, count: usize) -> String {
+        iter::from_fn(|| turns.pop()).take(count).map(|(_, name)| name).collect()
+    }
+
+    #[test]
+    fn authors_share_the_time_and_not_the_turns() {
+        let mut turns = Turns::default();
+        (0..100).for_each(|_| push(&mut turns, 's', 3));
+        (0..100).for_each(|_| push(&mut turns, 'q', 1));
+        assert_eq!(take(&mut turns, 8), "qqsqqqsq");
+    }
+
+    #[test]
+    fn a_newcomer_passes_a_backlog_but_nobody_passes_their_own() {
+        let mut turns = Turns::default();
+        (0..4).for_each(|_| push(&mut turns, 'a', 2));
+        push(&mut turns, 'A', 0);
+        assert_eq!(take(&mut turns, 1), "a");
+        push(&mut turns, 'n', 1);
+        assert_eq!(take(&mut turns, 9), "naaaA");
+        assert!(turns.last.is_empty());
+    }
+}

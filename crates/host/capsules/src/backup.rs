@@ -6,31 +6,34 @@ use crate::{
     chunk::{Link, STORED_BYTES_MAX},
     keys::Keys,
     record::Record,
-    store::{Disk, Hold, write_whole},
+    store::{Disk, Hold, Roots, write_whole},
 };
 use althing_protocol::{Error, Hash, PublicKey, RealmId, Result};
 use althing_realm::{Freshness, View};
 use std::{collections::BTreeSet, path::Path, sync::Arc};
 use zeroize::Zeroizing;
 
-pub use crate::store::Refill;
+pub use crate::store::{Refill, Root};
 
 /// A stored chunk, in bytes.
 pub const CHUNK_BYTES_MAX: usize = STORED_BYTES_MAX;
 
 /// The chunks that the records of one state name. No collection deletes them while this value lives.
 pub struct Needed {
-    /// Copies and versions of a file share their roots.
-    pub roots: BTreeSet<Root>,
+    roots: Arc<Roots>,
     _hold: Arc<Hold>,
 }
 
-/// A chunk that a record names: data, or a list of chunks of data.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub struct Root {
-    /// The hash of the stored bytes.
-    pub name: Hash,
-    is_list: bool,
+impl Needed {
+    /// Each root once. Copies and versions of a file share their roots.
+    pub fn roots(&self) -> impl Iterator<Item = Root> {
+        self.roots.iter()
+    }
+
+    /// Whether a record names this chunk of data itself. Lists may name it too.
+    pub fn has_data_root(&self, name: Hash) -> bool {
+        self.roots.contains(Root { name, is_list: false })
+    }
 }
 
 impl Capsules {
@@ -53,22 +56,23 @@ impl Capsules {
     /// Holds the chunks of all capsules in the view of a [`Moment`](althing_realm::Moment). A collection waits for
     /// the moment, so it sees the hold. Blocks.
     pub fn needed(&self, view: &View) -> Result<Needed> {
-        let (mut roots, hold) = (BTreeSet::new(), self.store.ledger.hold(&[]));
+        let mut roots = Roots::default();
         // As in a collection, seals are not checked: a key that is lost now may come back.
         each_record(view, |_, _, links| {
-            let new = links.into_iter().filter(|link| roots.insert(root(link)));
-            new.for_each(|link| hold.add(link));
+            links.iter().for_each(|link| roots.insert(Root::of(link)));
             Ok(())
         })?;
-        Ok(Needed { roots, _hold: hold })
+        let roots = Arc::new(roots);
+        Ok(Needed { _hold: self.store.ledger.hold_state(Arc::clone(&roots)), roots })
     }
 
     /// The names of `root` and of the chunks that it lists. None if no member has the list.
     ///
     /// # Errors
     /// `unavailable` when a silent member may have the list.
-    pub async fn chunks_of(&self, Root { name, is_list }: Root) -> Result<Option<Vec<Hash>>> {
-        let leaves = self.store.leaves(Link { name, print: None, size: 0, is_list }).await?;
+    pub async fn chunks_of(&self, root: Root) -> Result<Option<Vec<Hash>>> {
+        let Root { name, is_list } = root;
+        let leaves = self.store.leaves(root.link()).await?;
         let names = |leaves: Vec<Link>| leaves.into_iter().map(|leaf| leaf.name);
         Ok(leaves.map(|leaves| is_list.then_some(name).into_iter().chain(names(leaves)).collect()))
     }
@@ -85,7 +89,7 @@ impl Capsules {
     pub fn paths_with(&self, view: &View, roots: &BTreeSet<Root>) -> Result<Vec<String>> {
         let (mut paths, keys) = (Vec::new(), self.keyring.get(view).ok().flatten());
         each_record(view, |path, value, links| {
-            if links.iter().any(|link| roots.contains(&root(link))) {
+            if links.iter().any(|link| roots.contains(&Root::of(link))) {
                 let open = |keys| Record::open_any(keys, path, value).ok()??.details.origin;
                 paths.push(match keys.as_deref().and_then(open) {
                     Some(origin) => format!("{} (in the trash)", origin.path),
@@ -101,10 +105,6 @@ impl Capsules {
 pub(crate) fn keys_of(exposed: &[u8]) -> Result<Keys> {
     Keys::from_exposed(exposed)
         .ok_or_else(|| Error::invalid("realm keys: are damaged in the backup; use another backup"))
-}
-
-fn root(link: &Link) -> Root {
-    Root { name: link.name, is_list: link.is_list }
 }
 
 /// Leaves the output of [`Capsules::exposed_keys`] in the folder of capsules of the stopped node with the key `node`.

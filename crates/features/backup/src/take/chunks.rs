@@ -25,20 +25,29 @@ type Fetch = JoinHandle<Result<Option<Vec<u8>>>>;
 struct Copying<'a> {
     work: &'a Work,
     writer: &'a mut Writer,
-    /// The first half of each name is enough, and takes half the memory.
-    seen: HashSet<[u8; 16]>,
+    /// The chunks that came by a list. The first half of each name is enough, and takes half the memory.
+    listed: HashSet<[u8; 16]>,
     fetches: VecDeque<(Hash, Fetch)>,
     lost: HashSet<Hash>,
 }
 
 /// Adds all chunks that exist. If chunks are lost, gives a sentence about their capsules.
 pub(super) fn add(work: &Work, writer: &mut Writer, needed: &Needed) -> Result<Option<String>> {
-    let (seen, fetches, lost) = Default::default();
-    let mut copying = Copying { work, writer, seen, fetches, lost };
-    for root in &needed.roots {
-        match work.wait(work.backups.capsules.chunks_of(*root))? {
-            Some(names) => names.into_iter().try_for_each(|name| copying.begin(name))?,
-            None => drop(copying.lost.insert(root.name)),
+    let (listed, fetches, lost) = Default::default();
+    let mut copying = Copying { work, writer, listed, fetches, lost };
+    for root in needed.roots() {
+        if !root.is_list {
+            copying.begin(root.name)?;
+            continue;
+        }
+        let Some(names) = work.wait(work.backups.capsules.chunks_of(root))? else {
+            copying.lost.insert(root.name);
+            continue;
+        };
+        for name in names.into_iter().filter(|name| !needed.has_data_root(*name)) {
+            if copying.listed.insert(std::array::from_fn(|at| name.0[at])) {
+                copying.begin(name)?;
+            }
         }
     }
     copying.end_all_but(0)?;
@@ -50,8 +59,8 @@ pub(super) fn add(work: &Work, writer: &mut Writer, needed: &Needed) -> Result<O
 
 impl Copying<'_> {
     fn begin(&mut self, name: Hash) -> Result<()> {
-        let is_new = self.seen.insert(std::array::from_fn(|at| name.0[at]));
-        if !is_new || self.writer.reuse(&Stream::Chunk(name).to_string(), &[])? {
+        self.work.check_goes_on()?;
+        if self.writer.reuse(&Stream::Chunk(name).to_string(), &[])? {
             return Ok(());
         }
         let capsules = Arc::clone(&self.work.backups.capsules);
@@ -79,10 +88,10 @@ impl Copying<'_> {
 
 async fn name_lost(work: &Work, needed: &Needed, lost: &HashSet<Hash>) -> Result<String> {
     let (capsules, mut roots) = (&work.backups.capsules, BTreeSet::new());
-    for root in &needed.roots {
-        let names = capsules.chunks_of(*root).await?;
+    for root in needed.roots() {
+        let names = capsules.chunks_of(root).await?;
         if names.is_none_or(|names| names.iter().any(|name| lost.contains(name))) {
-            roots.insert(*root);
+            roots.insert(root);
         }
     }
     let look = capsules.inspect(Freshness::Local, move |this, view| this.paths_with(view, &roots));

@@ -237,6 +237,10 @@ impl Work {
         self.runtime.block_on(self.stop.run_until_cancelled(future)).ok_or_else(stopped)?
     }
 
+    fn check_goes_on(&self) -> Result<()> {
+        if self.stop.is_cancelled() { Err(stopped()) } else { Ok(()) }
+    }
+
     /// Adds the bytes that `write` makes. The archive pulls and the realm pushes, so a thread stands between them.
     fn add_written(
         &self,

@@ -1,10 +1,7 @@
-//! Capsules that wait for a kind of work.
+//! Capsules that wait for a kind of work. After a start, all capsules do.
 
-use std::{
-    collections::BTreeMap,
-    ops::Bound,
-    sync::atomic::{AtomicU64, Ordering},
-};
+use crate::packed::{Packed, PackedMap};
+use std::sync::atomic::{AtomicU64, Ordering};
 use uuid::Uuid;
 
 /// Stamps are unique in the process, so work that outlives a queue ends nothing in the next queue.
@@ -34,10 +31,25 @@ struct Slot<T> {
     work: T,
 }
 
-#[derive(Default)]
-pub(super) struct Queue<T>(BTreeMap<Uuid, Slot<T>>);
+impl<T: Packed> Packed for Slot<T> {
+    fn pack(&self, out: &mut Vec<u8>) {
+        self.since.0.pack(out);
+        // Mostly 0, which takes one byte.
+        (self.stamp.0 - self.since.0).pack(out);
+        self.work.pack(out);
+    }
 
-impl<T> Queue<T> {
+    fn unpack(bytes: &mut &[u8]) -> Option<Self> {
+        let since = Mark(u64::unpack(bytes)?);
+        let stamp = Mark(since.0 + u64::unpack(bytes)?);
+        Some(Self { since, stamp, work: T::unpack(bytes)? })
+    }
+}
+
+#[derive(Default)]
+pub(super) struct Queue<T>(PackedMap<Slot<T>>);
+
+impl<T: Packed> Queue<T> {
     pub(super) fn push(&mut self, id: Uuid, work: T) {
         self.push_since(id, None, work);
     }
@@ -46,50 +58,86 @@ impl<T> Queue<T> {
     pub(super) fn push_since(&mut self, id: Uuid, since: Option<Mark>, work: T) {
         let stamp = Mark::now();
         let since = self.since(id).into_iter().chain(since).min().unwrap_or(stamp);
-        self.0.insert(id, Slot { since, stamp, work });
+        self.0.insert(id.as_bytes(), &Slot { since, stamp, work });
     }
 
     pub(super) fn since(&self, id: Uuid) -> Option<Mark> {
-        self.0.get(&id).map(|slot| slot.since)
+        self.0.get(id.as_bytes()).map(|slot| slot.since)
     }
 
     /// The capsules that have waited since before `mark`. A busy realm always has newer ones.
-    pub(super) fn before(&self, mark: Mark) -> impl Iterator<Item = &Uuid> {
-        self.0.iter().filter(move |(_, slot)| slot.since < mark).map(|(id, _)| id)
+    pub(super) fn before(&self, mark: Mark) -> impl Iterator<Item = Uuid> {
+        self.0.by_uuid(Uuid::nil()).filter(move |(_, slot)| slot.since < mark).map(|(id, _)| id)
     }
 
     pub(super) fn remove(&mut self, id: Uuid) -> Option<T> {
-        self.0.remove(&id).map(|slot| slot.work)
+        self.0.remove(id.as_bytes()).map(|slot| slot.work)
     }
 
     /// The next tickets behind the capsule `after`.
     pub(super) fn page(&self, after: Option<Uuid>, count: usize) -> Vec<Ticket> {
-        let rest =
-            self.0.range((after.map_or(Bound::Unbounded, Bound::Excluded), Bound::Unbounded));
-        rest.take(count).map(|(id, slot)| Ticket { id: *id, stamp: slot.stamp }).collect()
+        let rest = self.0.by_uuid(after.unwrap_or_default()).filter(|(id, _)| Some(*id) != after);
+        rest.take(count).map(|(id, slot)| Ticket { id, stamp: slot.stamp }).collect()
     }
 
     /// None if the ticket is out of date.
-    pub(super) fn get(&mut self, ticket: Ticket) -> Option<&mut T> {
-        let slot = self.0.get_mut(&ticket.id)?;
-        (slot.stamp == ticket.stamp).then_some(&mut slot.work)
+    pub(super) fn get(&self, ticket: Ticket) -> Option<T> {
+        self.slot(ticket).map(|slot| slot.work)
+    }
+
+    /// Does nothing if the ticket is out of date.
+    pub(super) fn update(&mut self, ticket: Ticket, change: impl FnOnce(&mut T)) {
+        if let Some(mut slot) = self.slot(ticket) {
+            change(&mut slot.work);
+            self.0.insert(ticket.id.as_bytes(), &slot);
+        }
     }
 
     /// None if the ticket is out of date.
     pub(super) fn finish(&mut self, ticket: Ticket) -> Option<T> {
-        self.get(ticket)?;
+        self.slot(ticket)?;
         self.remove(ticket.id)
     }
 
+    fn slot(&self, ticket: Ticket) -> Option<Slot<T>> {
+        self.0.get(ticket.id.as_bytes()).filter(|slot| slot.stamp == ticket.stamp)
+    }
+
     pub(super) fn contains(&self, id: Uuid) -> bool {
-        self.0.contains_key(&id)
+        self.since(id).is_some()
     }
 
     pub(super) fn len(&self) -> u64 {
         self.0.len() as u64
     }
 
-    pub(super) fn iter(&self) -> impl Iterator<Item = (Uuid, &T)> {
-        self.0.iter().map(|(id, slot)| (*id, &slot.work))
+    pub(super) fn iter(&self) -> impl Iterator<Item = (Uuid, T)> {
+        self.0.by_uuid(Uuid::nil()).map(|(id, slot)| (id, slot.work))
+    }
+
+    #[cfg(test)]
+    pub(super) fn bytes(&self) -> usize {
+        self.0.bytes()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_capsule_that_is_queued_again_outdates_its_ticket_and_keeps_its_age() {
+        let mut queue = Queue::default();
+        queue.push(Uuid::nil(), 1_u64);
+        queue.push(Uuid::max(), 2);
+        let mark = Mark::now();
+        let tickets = queue.page(None, 9);
+        assert_eq!(queue.page(Some(Uuid::nil()), 9)[0].id, Uuid::max());
+        queue.push(Uuid::nil(), 3);
+        tickets.iter().for_each(|ticket| queue.update(*ticket, |work| *work += 10));
+        assert_eq!(queue.before(mark).count(), 2);
+        assert_eq!(queue.finish(tickets[0]), None);
+        assert_eq!(queue.finish(tickets[1]), Some(12));
+        assert!(queue.iter().eq([(Uuid::nil(), 3)]));
     }
 }

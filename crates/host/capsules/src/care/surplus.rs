@@ -60,13 +60,14 @@ impl Surplus {
         self.parts.lock().new.extend(parts);
     }
 
-    /// Leaves out the parts whose form every layout in force gives this node. A pass costs memory for each part.
-    pub(super) fn doubtful(&self, parts: impl Iterator<Item = Part>) -> Vec<Part> {
+    /// A test that fails for the parts whose form every layout in force gives this node. A pass costs memory for
+    /// each part.
+    pub(super) fn doubts(&self) -> impl Fn(Part) -> bool + use<> {
         let (me, census) = (self.records.realm.me(), &self.records.index().census);
         let layouts = census.tally.keys().map(|it| census.fleet.resolve(it.layout.as_ref()));
         let own = |layout: Layout| layout.forms(false).find(|(member, _)| *member == me);
         let places: HashSet<_> = layouts.map(own).collect();
-        parts.filter(|part| places.iter().any(|it| *it != Some((me, part.form)))).collect()
+        move |part| places.iter().any(|it| *it != Some((me, part.form)))
     }
 
     /// A transfer may take hours, so the parts that wait for one do not count.
@@ -145,7 +146,7 @@ impl Surplus {
         let (claims, unread) = self.claims(view, names.clone()).await?;
         *next = Some(Instant::now() + began.elapsed() * PAUSE_FACTOR);
         let mut free = names;
-        let mut held = witness.retire(&HashSet::new(), 0);
+        let mut held = witness.retire(&HashSet::new(), 0).into_links(|name| free.contains(name));
         for line in lines {
             held.extend(witness::hear(line, None).await?);
         }

@@ -1,72 +1,124 @@
-//! A sorted map for millions of keys below 64 KiB. A key costs only the bytes that the key before it lacks.
+//! A sorted map for millions of pairs. A key costs only the bytes that the key before it lacks, and a value only
+//! the bytes that it [packs](Packed) into.
 
+mod block;
+mod numbering;
 #[cfg(test)]
 mod tests;
+mod value;
 
-use std::{collections::BTreeMap, iter, ops::Bound};
+pub(crate) use numbering::{Number, Numbering};
+pub(crate) use value::{Packed, packed_fields};
 
-/// A change writes its whole block anew.
-const PAIRS_MAX: usize = 32;
+use block::{Reader, Spot};
+use std::{
+    collections::BTreeMap,
+    iter,
+    marker::PhantomData,
+    ops::Bound::{Included, Unbounded},
+};
+use uuid::Uuid;
 
-type Pair<V> = (Vec<u8>, V);
+/// A larger block is halved. A search reads half a block, and a change copies a whole one.
+const BLOCK_BYTES_MAX: usize = 2_048;
 
-/// The blocks, by their first keys.
-#[derive(Default)]
-pub(crate) struct PackedMap<V>(BTreeMap<Vec<u8>, Block<V>>);
-
-struct Block<V> {
-    /// For each pair: the length that its key shares with the key before, the length of the rest, and the value.
-    pairs: Vec<(u16, u16, V)>,
-    rests: Box<[u8]>,
+pub(crate) struct PackedMap<V> {
+    /// By their lower bounds. No block is empty.
+    blocks: BTreeMap<Box<[u8]>, Box<[u8]>>,
+    len: usize,
+    values: PhantomData<V>,
 }
 
-impl<V: Copy> Block<V> {
-    fn pack(all: &[Pair<V>]) -> Self {
-        let (mut pairs, mut rests) = (Vec::with_capacity(all.len()), Vec::new());
-        for ((key, value), (before, _)) in iter::zip(all, all[..1].iter().chain(all)) {
-            let shared = iter::zip(key, before).take_while(|(a, b)| a == b).count();
-            pairs.push((shared as u16, (key.len() - shared) as u16, *value));
-            rests.extend_from_slice(&key[shared..]);
-        }
-        Self { pairs, rests: rests[..].into() }
-    }
-
-    fn unpack(&self, first: &[u8], start: impl AsRef<[u8]>) -> impl Iterator<Item = Pair<V>> {
-        let (mut key, mut rests) = (first.to_vec(), &self.rests[..]);
-        self.pairs.iter().filter_map(move |&(shared, length, value)| {
-            key.truncate(shared.into());
-            key.extend_from_slice(rests.split_off(..usize::from(length))?);
-            (key.as_slice() >= start.as_ref()).then(|| (key.clone(), value))
-        })
+impl<V> Default for PackedMap<V> {
+    fn default() -> Self {
+        Self { blocks: BTreeMap::new(), len: 0, values: PhantomData }
     }
 }
 
-impl<V: Copy> PackedMap<V> {
-    /// The pairs from `start` on, in the order of their keys.
-    pub(crate) fn from(&self, start: impl AsRef<[u8]> + Copy) -> impl Iterator<Item = Pair<V>> {
-        let range = (Bound::Included(self.block_of(start.as_ref())), Bound::Unbounded);
-        self.0.range::<[u8], _>(range).flat_map(move |(first, block)| block.unpack(first, start))
+impl<V: Packed> PackedMap<V> {
+    pub(crate) fn len(&self) -> usize {
+        self.len
     }
 
     pub(crate) fn get(&self, key: &[u8]) -> Option<V> {
-        self.from(key).next().filter(|(found, _)| found == key).map(|(_, value)| value)
+        let (bound, block) = self.block_of(key)?;
+        V::unpack(&mut Spot::find(bound, block, key).value?)
     }
 
-    /// Without a `value`, removes the key.
-    pub(crate) fn set(&mut self, key: &[u8], value: Option<V>) {
-        let first = self.block_of(key).to_vec();
-        let block = self.0.remove(&first);
-        let mut pairs = Vec::from_iter(block.iter().flat_map(|block| block.unpack(&first, b"")));
-        pairs.retain(|(found, _)| found != key);
-        let at = pairs.partition_point(|(found, _)| found.as_slice() < key);
-        pairs.splice(at..at, value.map(|value| (key.to_vec(), value)));
-        let size = if pairs.len() > PAIRS_MAX { pairs.len() / 2 + 1 } else { PAIRS_MAX };
-        self.0.extend(pairs.chunks(size).map(|some| (some[0].0.clone(), Block::pack(some))));
+    /// The pairs from `start` on, in the order of their keys.
+    pub(crate) fn from(&self, start: impl AsRef<[u8]>) -> impl Iterator<Item = (Vec<u8>, V)> {
+        let first = self.block_of(start.as_ref()).map_or(Unbounded, |(bound, _)| Included(bound));
+        let mut blocks = self.blocks.range::<[u8], _>((first, Unbounded));
+        let mut reader = Reader::new(&[], &[]);
+        iter::from_fn(move || {
+            loop {
+                match reader.next_value() {
+                    Some(_) if reader.key.as_slice() < start.as_ref() => {}
+                    Some(mut value) => return Some((reader.key.clone(), V::unpack(&mut value)?)),
+                    None => {
+                        let (bound, block) = blocks.next()?;
+                        reader = Reader::new(bound, block);
+                    }
+                }
+            }
+        })
     }
 
-    /// The first key of the block that has `key`, or would get it.
-    fn block_of(&self, key: &[u8]) -> &[u8] {
-        let before = self.0.range::<[u8], _>((Bound::Unbounded, Bound::Included(key))).next_back();
-        before.or(self.0.first_key_value()).map_or(&[][..], |(first, _)| first.as_slice())
+    pub(crate) fn iter(&self) -> impl Iterator<Item = (Vec<u8>, V)> {
+        self.from([])
+    }
+
+    /// For a map whose keys are UUIDs: the pairs from `start` on.
+    pub(crate) fn by_uuid(&self, start: Uuid) -> impl Iterator<Item = (Uuid, V)> {
+        self.from(start).filter_map(|(key, value)| Some((Uuid::from_slice(&key).ok()?, value)))
+    }
+
+    pub(crate) fn insert(&mut self, key: &[u8], value: &V) {
+        let mut packed = Vec::new();
+        value.pack(&mut packed);
+        let last = self.blocks.range_mut::<[u8], _>((Unbounded, Included(key))).next_back();
+        let Some((bound, block)) = last else {
+            // The empty bound lets all later keys that are as small join this block.
+            self.blocks.insert(Box::default(), Spot::find(&[], &[], key).with(Some(&packed)));
+            self.len += 1;
+            return;
+        };
+        let spot = Spot::find(bound, block, key);
+        self.len += usize::from(spot.value.is_none());
+        *block = spot.with(Some(&packed));
+        if block.len() > BLOCK_BYTES_MAX
+            && let Some(halves) = block::halve(bound, block)
+        {
+            *block = halves.lower;
+            self.blocks.insert(halves.bound_of_upper, halves.upper);
+        }
+    }
+
+    pub(crate) fn remove(&mut self, key: &[u8]) -> Option<V> {
+        let mut up_to_key = self.blocks.range_mut::<[u8], _>((Unbounded, Included(key)));
+        let (bound, block) = up_to_key.next_back()?;
+        let spot = Spot::find(bound, block, key);
+        let removed = V::unpack(&mut spot.value?);
+        *block = spot.with(None);
+        self.len -= 1;
+        if block.is_empty() {
+            let bound = bound.clone();
+            self.blocks.remove(&bound);
+        }
+        removed
+    }
+
+    /// The block that has `key`, or would get it, with its bound.
+    fn block_of(&self, key: &[u8]) -> Option<(&[u8], &[u8])> {
+        let (bound, block) =
+            self.blocks.range::<[u8], _>((Unbounded, Included(key))).next_back()?;
+        Some((bound, block))
+    }
+
+    /// The memory of the map, if the nodes of its tree are half full.
+    #[cfg(test)]
+    pub(crate) fn bytes(&self) -> usize {
+        let in_tree = 2 * size_of::<[Box<[u8]>; 2]>();
+        self.blocks.iter().map(|(bound, block)| in_tree + bound.len() + block.len()).sum()
     }
 }

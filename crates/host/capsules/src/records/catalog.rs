@@ -8,7 +8,7 @@ use crate::{
     care::{Census, Name, Place, Row, each_held},
     halted,
     keys::Keys,
-    packed::PackedMap,
+    packed::{PackedMap, packed_fields},
     path,
     record::Record,
     trash::{Position, Version, Versions},
@@ -32,12 +32,19 @@ const WRITTEN_MAX: usize = 16_384;
 
 pub(crate) type Path = Arc<str>;
 
+/// The capsule at a path.
+struct Listed {
+    id: Uuid,
+    size: u64,
+}
+
+packed_fields!(Listed { id, size });
+
 #[derive(Default)]
 pub(crate) struct Index {
     /// Whether the first scan has ended.
     is_scanned: bool,
-    /// UUID and size of the capsule at each path.
-    paths: PackedMap<(Uuid, u64)>,
+    paths: PackedMap<Listed>,
     /// Number and bytes of the capsules outside the reserved path.
     pub(crate) totals: (u64, u64),
     /// The prefixes whose policies have `on-read` transforms.
@@ -73,8 +80,7 @@ impl Index {
             return self.note_trash(position, record);
         }
         let weight = u64::from(!path::is_reserved(path));
-        if let Some((id, size)) = self.paths.get(key) {
-            self.paths.set(key, None);
+        if let Some(Listed { id, size }) = self.paths.remove(key) {
             self.totals = (self.totals.0 - weight, self.totals.1 - weight * size);
             self.to_measure.remove(path);
             self.census.remove(id, Name { path: path.into(), place: Place::Path });
@@ -86,7 +92,7 @@ impl Index {
             self.totals = (self.totals.0 + weight, self.totals.1 + weight * record.size());
             self.census.add(Name { path: Arc::clone(&path), place: Place::Path }, &record);
             self.to_measure.extend(self.is_transformed(&path).then_some(path));
-            self.paths.set(key, Some((record.details.id, record.size())));
+            self.paths.insert(key, &Listed { id: record.details.id, size: record.size() });
         }
     }
 
@@ -111,7 +117,7 @@ impl Index {
             if !version.is_marker {
                 self.census.add(name(&version), &record);
             }
-            self.trash.insert(version);
+            self.trash.insert(&version);
         }
     }
 
@@ -255,5 +261,30 @@ impl Records {
         })?;
         *self.index() = index;
         Ok((view.applied().index, keys.all().len()))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    #![allow(clippy::unwrap_used)]
+    use super::*;
+    use crate::{chunk::Link, keys::Secret, record::Details};
+
+    #[test]
+    fn a_photo_takes_at_most_135_bytes_with_the_queues_of_a_start() {
+        const PHOTOS: usize = 3_000;
+        let keys = Keys::of(Secret::random());
+        let mut index = Index::default();
+        for photo in 0..PHOTOS {
+            let path = format!("/photos/2026/album-{:05}/IMG_{photo:07}.jpg", photo / 200);
+            let name = Hash::of(path.as_bytes());
+            let id = Uuid::from_slice(&name.0[..16]).unwrap();
+            let links = vec![Link { name, print: None, size: 3 << 20, is_list: false }];
+            let record = Record { links, details: Details { id, ..Details::default() } };
+            index.note(&keys, path.as_bytes(), Some(&record.seal(&keys, &path).unwrap()));
+        }
+        assert_eq!(index.totals.0, PHOTOS as u64);
+        let bytes = (index.paths.bytes() + index.census.memory_bytes()) / PHOTOS;
+        assert!(bytes <= 135, "{bytes} bytes");
     }
 }

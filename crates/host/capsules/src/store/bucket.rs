@@ -128,9 +128,9 @@ impl Bucket {
     }
 
     pub(super) async fn forms(&self, name: Hash) -> Result<Vec<Form>> {
-        let shards = self.list_in(self.shards_folder(name));
-        let (has_copy, shards) = future::try_join(self.has(Part::copy(name)), shards).await?;
-        let shards = shards.into_iter().map(|(part, _)| part.form);
+        let mut shards = Vec::new();
+        let list = self.each_in(self.shards_folder(name), |part, _| shards.push(part.form));
+        let (has_copy, ()) = future::try_join(self.has(Part::copy(name)), list).await?;
         Ok(has_copy.then_some(Form::Copy).into_iter().chain(shards).collect())
     }
 
@@ -138,15 +138,19 @@ impl Bucket {
         self.found(self.client.delete(&self.object(part)).await).map(drop)
     }
 
-    pub(super) async fn list(&self) -> Result<Vec<(Part, u64)>> {
-        self.list_in(self.folder.clone()).await
+    /// Hands each part to `take`, with its size.
+    pub(super) async fn each(&self, take: impl FnMut(Part, u64)) -> Result<()> {
+        self.each_in(self.folder.clone(), take).await
     }
 
-    async fn list_in(&self, folder: String) -> Result<Vec<(Part, u64)>> {
-        let parts = self.client.list(Some(&folder.into())).try_filter_map(|object| {
-            future::ok(part_at(object.location.as_ref()).map(|part| (part, object.size)))
-        });
-        parts.try_collect().await.map_err(|error| self.failed(&error))
+    async fn each_in(&self, folder: String, mut take: impl FnMut(Part, u64)) -> Result<()> {
+        let mut objects = self.client.list(Some(&folder.into()));
+        while let Some(object) = objects.try_next().await.map_err(|error| self.failed(&error))? {
+            if let Some(part) = part_at(object.location.as_ref()) {
+                take(part, object.size);
+            }
+        }
+        Ok(())
     }
 }
 

@@ -162,20 +162,21 @@ impl Disk {
         if_exists(fs::remove_file(self.file(part))).map(drop).map_err(failed(&self.dir))
     }
 
-    pub(crate) fn list(&self) -> io::Result<Vec<(Part, u64)>> {
-        let mut all = Vec::new();
+    /// Hands each part to `take`, with its size.
+    pub(super) fn each(&self, mut take: impl FnMut(Part, u64)) -> io::Result<()> {
         for form in self.all_forms()? {
             for folder in (0..=u8::MAX).map(|first| self.root(form).join(format!("{first:02x}"))) {
                 for entry in if_exists(fs::read_dir(folder))?.into_iter().flatten() {
                     let entry = entry?;
-                    if let Ok(name) = entry.file_name().to_string_lossy().parse() {
-                        let part = Part { name, form };
-                        all.extend(if_exists(entry.metadata())?.map(|file| (part, file.len())));
+                    if let Ok(name) = entry.file_name().to_string_lossy().parse()
+                        && let Some(file) = if_exists(entry.metadata())?
+                    {
+                        take(Part { name, form }, file.len());
                     }
                 }
             }
         }
-        Ok(all)
+        Ok(())
     }
 }
 

@@ -3,11 +3,15 @@
 //! One lock covers both. So a put finds and holds a chunk in one step, and a collection either sees the hold or has
 //! taken the chunk out of reach before. `docs/internals/capsules.md` has the whole argument.
 
-use crate::chunk::{Link, Print};
+use super::{Root, Roots};
+use crate::{
+    chunk::{Link, Print},
+    packed::PackedMap,
+};
 use althing_protocol::Hash;
 use parking_lot::Mutex;
 use std::{
-    collections::{BTreeMap, HashMap, HashSet},
+    collections::{HashMap, HashSet},
     sync::Arc,
 };
 use tokio::sync::watch;
@@ -17,12 +21,14 @@ pub(crate) struct Ledger(Arc<Mutex<Pages>>);
 
 #[derive(Default)]
 struct Pages {
-    by_print: BTreeMap<Print, Hash>,
+    by_print: PackedMap<Hash>,
     /// Records in a state before this entry may name chunks that a collection deletes.
     collected_at: u64,
     holds: HashMap<u64, Vec<Link>>,
-    /// For each collection that runs: the links of the holds that have ended since it began.
-    witnesses: HashMap<u64, HashSet<Link>>,
+    /// The holds of backups, each on all chunks of a state.
+    state_holds: HashMap<u64, Arc<Roots>>,
+    /// For each collection that runs: the holds that have ended since it began.
+    witnesses: HashMap<u64, Held>,
     next_id: u64,
     /// On a node that is often off: the last entry that it has applied.
     applied: Option<watch::Receiver<u64>>,
@@ -35,9 +41,45 @@ impl Pages {
     }
 
     fn learn(&mut self, links: &[Link]) {
-        if self.applied.is_none() {
-            self.by_print.extend(links.iter().filter_map(|link| Some((link.print?, link.name))));
+        if self.applied.is_some() {
+            return;
         }
+        for link in links {
+            if let Some(print) = link.print {
+                self.by_print.insert(&print, &link.name);
+            }
+        }
+    }
+
+    fn forget(&mut self, names: &HashSet<Hash>) {
+        if names.is_empty() {
+            return;
+        }
+        let pairs = self.by_print.iter().filter(|(_, name)| names.contains(name));
+        for print in Vec::from_iter(pairs.map(|(print, _)| print)) {
+            self.by_print.remove(&print);
+        }
+    }
+}
+
+/// The chunks that work has held.
+#[derive(Default)]
+pub(crate) struct Held {
+    pub(crate) links: HashSet<Link>,
+    /// These stay packed, because they name all chunks of the realm.
+    states: Vec<Arc<Roots>>,
+}
+
+impl Held {
+    pub(crate) fn contains(&self, link: &Link) -> bool {
+        self.links.contains(link) || self.states.iter().any(|it| it.contains(Root::of(link)))
+    }
+
+    /// At least the links that may lead to a chunk whose name `matters`.
+    pub(crate) fn into_links(mut self, matters: impl Fn(&Hash) -> bool) -> HashSet<Link> {
+        let roots = self.states.iter().flat_map(|roots| roots.iter());
+        self.links.extend(roots.filter(|root| root.is_list || matters(&root.name)).map(Root::link));
+        self.links
     }
 }
 
@@ -56,6 +98,12 @@ impl Ledger {
         Arc::new(Hold { ledger: self.clone(), id, unwitnessed_since })
     }
 
+    pub(crate) fn hold_state(&self, roots: Arc<Roots>) -> Arc<Hold> {
+        let hold = self.hold(&[]);
+        self.0.lock().state_holds.insert(hold.id, roots);
+        hold
+    }
+
     /// Lets puts share the chunks of a record in the state at entry `index`. False if that state is too old.
     pub(crate) fn learn(&self, links: &[Link], index: u64) -> bool {
         let mut pages = self.0.lock();
@@ -70,7 +118,7 @@ impl Ledger {
     pub(crate) fn witness(&self) -> Witness {
         let mut pages = self.0.lock();
         let id = pages.id();
-        pages.witnesses.insert(id, HashSet::new());
+        pages.witnesses.insert(id, Held::default());
         Witness { ledger: self.clone(), id }
     }
 }
@@ -92,7 +140,7 @@ impl Hold {
     pub(super) fn find(&self, print: Print, size: u64) -> Option<Link> {
         let mut pages = self.ledger.0.lock();
         let link =
-            Link { name: *pages.by_print.get(&print)?, print: Some(print), size, is_list: false };
+            Link { name: pages.by_print.get(&print)?, print: Some(print), size, is_list: false };
         pages.holds.entry(self.id).or_default().push(link);
         Some(link)
     }
@@ -107,7 +155,11 @@ impl Drop for Hold {
     fn drop(&mut self) {
         let mut pages = self.ledger.0.lock();
         let links = pages.holds.remove(&self.id).unwrap_or_default();
-        pages.witnesses.values_mut().for_each(|seen| seen.extend(&links));
+        let state = pages.state_holds.remove(&self.id);
+        for seen in pages.witnesses.values_mut() {
+            seen.links.extend(&links);
+            seen.states.extend(state.clone());
+        }
     }
 }
 
@@ -118,14 +170,15 @@ pub(crate) struct Witness {
 }
 
 impl Witness {
-    /// Takes `unused`, which no record names at entry `index`, out of the reach of puts. Gives the links that were
+    /// Takes `unused`, which no record names at entry `index`, out of the reach of puts. Gives the chunks that were
     /// held at any time since the witness began.
-    pub(crate) fn retire(self, unused: &HashSet<Hash>, index: u64) -> HashSet<Link> {
+    pub(crate) fn retire(self, unused: &HashSet<Hash>, index: u64) -> Held {
         let mut pages = self.ledger.0.lock();
         pages.collected_at = pages.collected_at.max(index);
-        pages.by_print.retain(|_, name| !unused.contains(name));
+        pages.forget(unused);
         let mut held = pages.witnesses.remove(&self.id).unwrap_or_default();
-        held.extend(pages.holds.values().flatten());
+        held.links.extend(pages.holds.values().flatten());
+        held.states.extend(pages.state_holds.values().cloned());
         held
     }
 }
@@ -149,14 +202,43 @@ mod tests {
         ledger.learn(&[LINK], 1);
         let witness = ledger.witness();
         assert_eq!(ledger.hold(&[]).find(PRINT, 3), Some(LINK));
-        assert_eq!(witness.retire(&[LINK.name].into(), 2), [LINK].into());
+        assert_eq!(witness.retire(&[LINK.name].into(), 2).links, [LINK].into());
+    }
+
+    #[test]
+    fn a_backup_is_witnessed_with_its_lists_and_the_chunks_that_matter() {
+        let root = |byte, is_list| Root { name: Hash([byte; 32]), is_list };
+        let mut roots = Roots::default();
+        [root(1, false), root(2, false), root(3, true)].into_iter().for_each(|it| roots.insert(it));
+        let ledger = Ledger::default();
+        let hold = ledger.hold_state(Arc::new(roots));
+        let earlier = ledger.witness();
+        let running = ledger.witness().retire(&HashSet::new(), 0);
+        drop(hold);
+        for held in [running, earlier.retire(&HashSet::new(), 0)] {
+            assert!(held.contains(&LINK));
+            let expected = [root(1, false).link(), root(3, true).link()];
+            assert_eq!(held.into_links(|name| *name == LINK.name), expected.into());
+        }
+        assert!(!ledger.witness().retire(&HashSet::new(), 0).contains(&LINK));
+    }
+
+    #[test]
+    fn a_print_takes_at_most_56_bytes() {
+        let ledger = Ledger::default();
+        for number in 0..3_000_u32 {
+            let name = Hash::of(&number.to_le_bytes());
+            ledger.learn(&[Link { name, print: name.0.first_chunk().copied(), ..LINK }], 1);
+        }
+        let bytes = ledger.0.lock().by_print.bytes() / 3_000;
+        assert!((48..=56).contains(&bytes), "{bytes} bytes");
     }
 
     #[test]
     fn a_retired_chunk_is_not_found_and_no_old_state_brings_it_back() {
         let ledger = Ledger::default();
         ledger.learn(&[LINK], 1);
-        assert_eq!(ledger.witness().retire(&[LINK.name].into(), 2), [].into());
+        assert_eq!(ledger.witness().retire(&[LINK.name].into(), 2).links, [].into());
         assert!(!ledger.learn(&[LINK], 1));
         assert_eq!(ledger.hold(&[]).find(PRINT, 3), None);
     }

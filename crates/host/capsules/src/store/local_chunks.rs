@@ -120,13 +120,23 @@ impl LocalChunks {
         parts.iter().for_each(|part| _ = doomed.remove(part));
     }
 
-    /// Each part, with its stored size.
-    pub(crate) async fn list(&self) -> Result<Vec<(Part, u64)>> {
-        let mut all = blocking_with(&self.disk, |it| it.list().map_err(failed(&it.dir))).await?;
+    /// Has `add` put each part into `sum`, with its stored size.
+    pub(crate) async fn fold<S, F>(&self, mut sum: S, add: F) -> Result<S>
+    where
+        S: Send + 'static,
+        F: Fn(&mut S, Part, u64) + Send + Sync + 'static,
+    {
+        let add = Arc::new(add);
+        let on_disk = Arc::clone(&add);
+        let fold_disk = move |disk: &Disk| {
+            disk.each(|part, bytes| on_disk(&mut sum, part, bytes)).map_err(failed(&disk.dir))?;
+            Ok(sum)
+        };
+        let mut sum = blocking_with(&self.disk, fold_disk).await?;
         if let Some(bucket) = &self.bucket {
-            all.extend(bucket.list().await?);
+            bucket.each(|part, bytes| add(&mut sum, part, bytes)).await?;
         }
-        Ok(all)
+        Ok(sum)
     }
 
     /// The bytes that chunks may still take. None if no bound is known.

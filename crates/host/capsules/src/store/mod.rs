@@ -9,6 +9,7 @@
 //!   placement  the keepers                         ledger     prints for dedupe, and holds
 //!   local_chunks  the parts of this node: disk, or bucket
 //!   group_commit  small parts that arrive together
+//!   roots      the chunks that a backup holds
 //!   ask        questions to the members            throttle   bulk work yields to the log
 //!   workers    the threads that compute for puts   disk_id    a disk that is not mounted
 //! ```
@@ -29,6 +30,7 @@ mod read;
 mod rebuild;
 mod refill;
 mod room;
+mod roots;
 mod shard;
 mod spread;
 mod throttle;
@@ -40,13 +42,15 @@ pub use bucket::BucketOptions;
 pub(crate) use disk::{Disk, failed, read_file, write_whole};
 pub use disk_id::{accept_disk, is_other_disk, is_top_of_disk, lacks_disk};
 pub(crate) use exchange::PartRequest;
-pub(crate) use ledger::{Hold, Ledger, Witness};
+pub(crate) use ledger::{Held, Hold, Ledger, Witness};
 pub(crate) use local_chunks::LocalChunks;
 pub(crate) use part::Part;
 pub(crate) use placement::Placement;
 pub use placement::{KEEPS, LABEL, OFTEN_OFF, PASSES};
 pub(crate) use read::{lost, within};
 pub use refill::Refill;
+pub use roots::Root;
+pub(crate) use roots::Roots;
 pub(crate) use throttle::Throttle;
 pub use write::Content;
 

@@ -96,7 +96,7 @@ impl Trash {
         let index = self.records.index();
         let positions = index.census.only_in_trash(version.id).unwrap_or_default();
         let others = positions.into_iter().filter(|it| *it != version.position);
-        others.filter_map(|position| index.trash.at(position).cloned()).collect()
+        others.filter_map(|position| index.trash.at(position)).collect()
     }
 
     /// The change that deletes `version`, its sidecars, and the attached keys that `kv del` left at its path. Blocks.

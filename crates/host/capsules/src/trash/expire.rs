@@ -24,7 +24,7 @@ impl Trash {
         let due = self.records.inspect(Freshness::Local, |this, view| {
             let snapshots = Snapshots::of(view)?;
             let index = this.index();
-            let is_removable = |version: &&Version| !version.is_kept() && !snapshots.have(version);
+            let is_removable = |version: &Version| !version.is_kept() && !snapshots.have(version);
             let removable = index.trash.oldest_first().filter(is_removable);
             Ok(due(removable, this.realm.earliest_now_us()))
         });
@@ -56,7 +56,7 @@ struct Due {
     surplus: Vec<Position>,
 }
 
-fn due<'a>(oldest_first: impl Iterator<Item = &'a Version>, now_us: u64) -> Due {
+fn due(oldest_first: impl Iterator<Item = Version>, now_us: u64) -> Due {
     let mut expired = Vec::new();
     let mut unexpired = Vec::new();
     for version in oldest_first {
@@ -85,8 +85,9 @@ mod tests {
         let oldest = version(1, 11);
         let ended = version(2, 10);
         let young = version(3, 11);
-        let with =
-            |more| due([&oldest, &ended].into_iter().chain(std::iter::repeat_n(&young, more)), 10);
+        let with = |more| {
+            due([&oldest, &ended].into_iter().chain(std::iter::repeat_n(&young, more)).cloned(), 10)
+        };
         assert_eq!(
             with(TRASH_VERSIONS_MAX - 1),
             Due { expired: vec![ended.position], surplus: vec![] }

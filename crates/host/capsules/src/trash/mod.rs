@@ -34,7 +34,14 @@ pub(crate) use undelete::Choice;
 pub use versioning::{VersionId, Versioning};
 pub(crate) use versions::{Version, Versions};
 
-use crate::{attached, keys::Keys, record::Record, records::Records, store::Ledger};
+use crate::{
+    attached,
+    keys::Keys,
+    packed::{Packed, packed_fields},
+    record::Record,
+    records::Records,
+    store::Ledger,
+};
 use althing_protocol::Result;
 use althing_realm::{View, kv};
 use serde::{Deserialize, Serialize};
@@ -70,6 +77,8 @@ pub(crate) struct Position {
     /// The record's number within that entry.
     number: u32,
 }
+
+packed_fields!(Position { index, number });
 
 impl Position {
     const LAST: Self = Self { index: u64::MAX, number: u32::MAX };
@@ -134,6 +143,20 @@ enum Fate {
     Overwritten,
     /// The file lived on at this private path.
     MovedTo(String),
+}
+
+impl Packed for Fate {
+    fn pack(&self, out: &mut Vec<u8>) {
+        let new_path = match self {
+            Self::Overwritten => None,
+            Self::MovedTo(path) => Some(path.clone()),
+        };
+        new_path.pack(out);
+    }
+
+    fn unpack(bytes: &mut &[u8]) -> Option<Self> {
+        Some(Option::unpack(bytes)?.map_or(Self::Overwritten, Self::MovedTo))
+    }
 }
 
 /// The record at `position`. Blocks.

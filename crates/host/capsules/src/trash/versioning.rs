@@ -1,7 +1,7 @@
 //! Top-level folders that keep old versions of their files, like versioned S3 buckets.
 
 use super::Position;
-use crate::{Capsules, Change, Found, path::is_reserved};
+use crate::{Capsules, Change, Found, packed::Packed, path::is_reserved};
 use althing_protocol::{Error, Result};
 use althing_realm::{Freshness, View, kv};
 use serde::{Deserialize, Serialize};
@@ -59,6 +59,16 @@ impl VersionId {
     /// Whether the version was written while versioning was not enabled.
     pub fn is_null(&self) -> bool {
         self.0.is_none()
+    }
+}
+
+impl Packed for VersionId {
+    fn pack(&self, out: &mut Vec<u8>) {
+        self.0.pack(out);
+    }
+
+    fn unpack(bytes: &mut &[u8]) -> Option<Self> {
+        Option::unpack(bytes).map(Self)
     }
 }
 

@@ -1,17 +1,16 @@
 //! The versions in the trash, by path and by age. The catalog keeps them current.
 
 use super::{Fate, KEPT_US, Position, VersionId, file_of};
-use crate::{Found, record::Record, records::Path};
-use std::{
-    cmp::Reverse,
-    collections::{BTreeMap, BTreeSet},
-    ops::Bound,
-    sync::Arc,
+use crate::{
+    Found,
+    packed::{PackedMap, packed_fields},
+    record::Record,
+    records::Path,
 };
 use uuid::Uuid;
 
 /// What a search needs to know about a record in the trash.
-#[derive(Clone, Debug, Default)]
+#[derive(Clone, Debug, Default, PartialEq)]
 pub(crate) struct Version {
     pub(crate) path: Path,
     pub(crate) position: Position,
@@ -26,6 +25,20 @@ pub(crate) struct Version {
     pub(crate) is_marker: bool,
     pub(super) fate: Option<Fate>,
 }
+
+packed_fields!(Version {
+    path,
+    position,
+    id,
+    size,
+    revision,
+    modified_us,
+    dropped_us,
+    until_us,
+    version_id,
+    is_marker,
+    fate,
+});
 
 impl Version {
     pub(crate) fn of(position: Position, record: &Record) -> Option<Self> {
@@ -82,62 +95,152 @@ impl Version {
     }
 }
 
-/// Versions sorted by path, and newest first within a path.
-type PathIndex = BTreeSet<(Path, Reverse<Position>)>;
+/// Sorts the oldest first.
+fn age_key(position: Position) -> Vec<u8> {
+    [&position.index.to_be_bytes()[..], &position.number.to_be_bytes()].concat()
+}
+
+/// Sorts by path, and newest first within a path. No stored path has the byte 0.
+fn path_key(path: &str, position: Position) -> Vec<u8> {
+    let newest_first = age_key(position).into_iter().map(|byte| !byte);
+    path.bytes().chain([0]).chain(newest_first).collect()
+}
 
 #[derive(Default)]
 pub(crate) struct Versions {
-    by_age: BTreeMap<Position, Version>,
-    by_path: PathIndex,
+    /// By [`age_key`].
+    by_age: PackedMap<Version>,
+    /// By [`path_key`].
+    by_path: PackedMap<Position>,
     /// The part of `by_path` that versioning keeps.
-    kept: PathIndex,
+    kept: PackedMap<Position>,
     /// The number of files, without sidecars and delete markers.
     pub(crate) count: u64,
     pub(crate) bytes: u64,
 }
 
 impl Versions {
-    pub(crate) fn insert(&mut self, version: Version) {
+    pub(crate) fn insert(&mut self, version: &Version) {
         self.count += u64::from(version.is_file());
         self.bytes += version.size;
-        let name = (Arc::clone(&version.path), Reverse(version.position));
+        let key = path_key(&version.path, version.position);
         if version.is_kept() {
-            self.kept.insert(name.clone());
+            self.kept.insert(&key, &version.position);
         }
-        self.by_path.insert(name);
-        self.by_age.insert(version.position, version);
+        self.by_path.insert(&key, &version.position);
+        self.by_age.insert(&age_key(version.position), version);
     }
 
     pub(crate) fn remove(&mut self, position: Position) -> Option<Version> {
-        let version = self.by_age.remove(&position)?;
+        let version = self.by_age.remove(&age_key(position))?;
         self.count -= u64::from(version.is_file());
         self.bytes -= version.size;
-        self.by_path.remove(&(Arc::clone(&version.path), Reverse(position)));
-        self.kept.remove(&(Arc::clone(&version.path), Reverse(position)));
+        let key = path_key(&version.path, position);
+        self.by_path.remove(&key);
+        self.kept.remove(&key);
         Some(version)
     }
 
-    pub(super) fn at(&self, position: Position) -> Option<&Version> {
-        self.by_age.get(&position)
+    pub(super) fn at(&self, position: Position) -> Option<Version> {
+        self.by_age.get(&age_key(position))
     }
 
-    pub(crate) fn oldest_first(&self) -> impl Iterator<Item = &Version> {
-        self.by_age.values()
+    pub(crate) fn oldest_first(&self) -> impl Iterator<Item = Version> {
+        self.by_age.iter().map(|(_, version)| version)
     }
 
     /// The next older version of `path`, or else the newest version of the next path.
     pub(super) fn after(&self, path: Path, position: Position) -> Option<Version> {
-        self.next_in(&self.by_path, path, position)
+        self.next_in(&self.by_path, &path, position)
     }
 
     /// Like [`Self::after`], but only among the versions that versioning keeps.
     pub(super) fn kept_after(&self, path: Path, position: Position) -> Option<Version> {
-        self.next_in(&self.kept, path, position)
+        self.next_in(&self.kept, &path, position)
     }
 
-    fn next_in(&self, names: &PathIndex, path: Path, position: Position) -> Option<Version> {
-        let start = Bound::Excluded((path, Reverse(position)));
-        let (_, Reverse(position)) = names.range((start, Bound::Unbounded)).next()?;
-        self.by_age.get(position).cloned()
+    fn next_in(
+        &self,
+        by_path: &PackedMap<Position>,
+        path: &str,
+        position: Position,
+    ) -> Option<Version> {
+        let start = match path.split_once('\0') {
+            // Such a cursor lies behind all versions of the path before the 0, and before any other path.
+            Some((before, _)) => [before.as_bytes(), &[1]].concat(),
+            None => [path_key(path, position), vec![0]].concat(),
+        };
+        let (_, next) = by_path.from(start).next()?;
+        self.at(next)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::trash::Versioning;
+    use althing_protocol::Hash;
+    use std::{cmp::Reverse, collections::BTreeMap};
+
+    #[test]
+    fn the_versions_agree_with_a_plain_map() {
+        const PATHS: [&str; 5] = ["/a", "/a b", "/a/b", "/ab", "/ä"];
+        const CURSORS: [&str; 7] = ["", "/a", "/a\0", "/a\0z", "/a/", "/ab", "/ä"];
+        let mut versions = Versions::default();
+        let mut plain = BTreeMap::<Position, Version>::new();
+        for step in 0..1_500_u64 {
+            let [index, number, path, cursor, kind, ..] = Hash::of(&step.to_le_bytes()).0;
+            let position =
+                Position { index: u64::from(index % 64) << 5, number: u32::from(number % 2) };
+            let cursor = CURSORS[usize::from(cursor) % CURSORS.len()];
+            let next = |only_kept: bool| {
+                let all = plain.values().filter(|it| it.is_kept() || !only_kept);
+                let behind = all
+                    .filter(|it| (&*it.path, Reverse(it.position)) > (cursor, Reverse(position)));
+                behind.min_by_key(|it| (&it.path, Reverse(it.position))).cloned()
+            };
+            assert_eq!(versions.after(cursor.into(), position), next(false), "step {step}");
+            assert_eq!(versions.kept_after(cursor.into(), position), next(true), "step {step}");
+            assert_eq!(versions.remove(position), plain.remove(&position));
+            let fates = [None, Some(Fate::Overwritten), Some(Fate::MovedTo("/b".into()))];
+            let version = Version {
+                path: PATHS[usize::from(path) % PATHS.len()].into(),
+                position,
+                id: Uuid::from_u64_pair(step, 1),
+                size: step,
+                revision: step + 1,
+                modified_us: step + 2,
+                dropped_us: step + 3,
+                until_us: if kind % 4 == 0 { KEPT_US } else { step + 4 },
+                version_id: Versioning::Enabled.marker_id(step),
+                is_marker: kind % 5 == 0,
+                fate: fates[usize::from(kind % 3)].clone(),
+            };
+            if kind > 64 {
+                versions.insert(&version);
+                plain.insert(position, version);
+            }
+        }
+        assert!(versions.oldest_first().eq(plain.into_values()));
+    }
+
+    #[test]
+    fn a_version_takes_at_most_150_bytes() {
+        const NOW_US: u64 = 1_800_000_000_000_000;
+        let mut versions = Versions::default();
+        for number in 0..2_000 {
+            versions.insert(&Version {
+                path: format!("/photos/2026/album-{:05}/DSC_{number:07}.jpg", number / 20).into(),
+                position: Position { index: 1_000_000 + number, number: 0 },
+                size: 3 << 20,
+                revision: 1_000_000,
+                modified_us: NOW_US,
+                dropped_us: NOW_US,
+                until_us: NOW_US,
+                ..Version::default()
+            });
+        }
+        let bytes = (versions.by_age.bytes() + versions.by_path.bytes()) / 2_000;
+        assert!(bytes <= 150, "{bytes} bytes");
     }
 }

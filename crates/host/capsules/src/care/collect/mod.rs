@@ -2,6 +2,7 @@
 //!
 //! The order of the steps makes this safe beside puts; `docs/internals/capsules.md` says why.
 
+mod listing;
 pub(crate) mod passed_over;
 mod room;
 pub(super) mod witness;
@@ -13,11 +14,12 @@ use crate::{
     derive::Results,
     record::Record,
     records::Records,
-    store::{Part, Placement, Store},
+    store::{Placement, Store},
     trash::Trash,
 };
 use althing_protocol::{Error, Hash, Result};
 use althing_realm::{Freshness, View};
+use listing::{Listing, Stored};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use std::{
@@ -84,9 +86,8 @@ impl Collector {
         if let Err(error) = self.trash.expire().await {
             tracing::debug!(%error, "gc: could not clean up the trash");
         }
-        let mut here = self.store.local_chunks.list().await?;
-        here.sort_unstable();
-        let here = Arc::new(here);
+        let Listing { open, kept_chunks, kept_bytes } = self.list().await?;
+        let here = Arc::new(open);
         let placement = self.fresh_placement().await?;
         let (unused, unrecorded) = self.unused(&placement, Arc::clone(&here)).await?;
         if self.fresh_placement().await? != placement {
@@ -94,16 +95,17 @@ impl Collector {
                 "gc: the members changed while it was running; run it again",
             ));
         }
-        for (part, _) in here.iter().filter(|(part, _)| unused.contains(&part.name)) {
-            self.store.local_chunks.remove(*part).await?;
+        let parts = || here.iter().map(|stored| stored.part);
+        for part in parts().filter(|part| unused.contains(&part.name)) {
+            self.store.local_chunks.remove(part).await?;
         }
         // A part may also be surplus because the last capsule that needed it here is gone.
-        let recorded =
-            here.iter().map(|(part, _)| *part).filter(|part| !unrecorded.contains(&part.name));
-        let doubtful = self.surplus.doubtful(recorded);
+        let is_doubtful = self.surplus.doubts();
+        let recorded = parts().filter(|part| !unrecorded.contains(&part.name));
+        let doubtful = recorded.filter(|part| is_doubtful(*part)).collect();
         let surplus: HashSet<_> = self.surplus.shed(doubtful).await?.into_iter().collect();
-        let mut collected = Collected::default();
-        for &(part, bytes) in here.iter() {
+        let mut collected = Collected { kept_chunks, kept_bytes, ..Collected::default() };
+        for &Stored { part, bytes } in here.iter() {
             let name = part.name;
             if unused.contains(&name) || surplus.contains(&part) {
                 self.store.counters.freed_bytes.add(bytes);
@@ -128,7 +130,7 @@ impl Collector {
     async fn unused(
         self: &Arc<Self>,
         placement: &Placement,
-        here: Arc<Vec<(Part, u64)>>,
+        here: Arc<Vec<Stored>>,
     ) -> Result<(HashSet<Hash>, HashSet<Hash>)> {
         let (witness, mut others) = (self.store.ledger.witness(), Vec::new());
         for &member in placement.members.iter().filter(|member| **member != self.records.realm.me())
@@ -153,7 +155,8 @@ impl Collector {
         }
         let unrecorded: Vec<_> = names.iter().copied().collect();
         let found = Some((index, &unrecorded[..]));
-        let mut needed = self.testify(witness, found).await?;
+        let held = self.testify(witness, found).await?;
+        let mut needed = held.into_links(|name| names.contains(name));
         for (member, line) in others {
             needed.extend(witness::hear(line, found).await.map_err(silent(member))?);
         }
@@ -175,7 +178,7 @@ struct Recorded {
 }
 
 /// Reads all values that look like records. Seals are not checked: a lost key must not cost chunks. `here` is sorted.
-fn recorded(records: &Records, view: &View, here: &[(Part, u64)]) -> Result<Recorded> {
+fn recorded(records: &Records, view: &View, here: &[Stored]) -> Result<Recorded> {
     let mut recorded = Recorded { index: view.applied().index, ..Recorded::default() };
     let (keys, mut is_linked) = (records.keyring.get(view)?, vec![false; here.len()]);
     each_record(view, |path, value, links| {
@@ -186,14 +189,14 @@ fn recorded(records: &Records, view: &View, here: &[(Part, u64)]) -> Result<Reco
         }
         recorded.lists.extend(links.iter().filter(|link| link.is_list));
         for link in links {
-            let first = here.partition_point(|(part, _)| part.name < link.name);
-            let parts = here[first..].iter().take_while(|(part, _)| part.name == link.name);
+            let first = here.partition_point(|it| it.part.name < link.name);
+            let parts = here[first..].iter().take_while(|it| it.part.name == link.name);
             is_linked[first..first + parts.count()].fill(true);
         }
         Ok(())
     })?;
     let unlinked = here.iter().zip(is_linked).filter(|(_, is_linked)| !is_linked);
-    recorded.names = unlinked.map(|((part, _), _)| part.name).collect();
+    recorded.names = unlinked.map(|(stored, _)| stored.part.name).collect();
     Ok(recorded)
 }
 

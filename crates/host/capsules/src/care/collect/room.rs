@@ -2,13 +2,13 @@
 
 use super::Collector;
 use crate::{
-    chunk::Link,
+    store::Held,
     trash::{Position, Snapshots, record},
 };
 use althing_protocol::{Error, Result};
 use althing_realm::{Freshness, View};
 use futures::FutureExt;
-use std::{collections::HashSet, sync::Arc};
+use std::sync::Arc;
 
 /// For puts of an unknown size, the trash leaves this part of its own size free, within these bounds.
 const MARGIN_DIVISOR: u64 = 8;
@@ -74,7 +74,7 @@ impl Collector {
     }
 
     /// The oldest versions that take `lack` bytes of this disk. Blocks.
-    fn oldest(&self, view: &View, mut lack: u64, held: &HashSet<Link>) -> Result<Vec<Position>> {
+    fn oldest(&self, view: &View, mut lack: u64, held: &Held) -> Result<Vec<Position>> {
         let Some(keys) = self.records.keyring.get(view)? else { return Ok(Vec::new()) };
         let snapshots = Snapshots::of(view)?;
         let candidates: Vec<_> = {

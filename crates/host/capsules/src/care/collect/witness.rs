@@ -6,7 +6,7 @@ use super::Collector;
 use crate::{
     care::saved,
     chunk::Link,
-    store::{Store, Witness},
+    store::{Held, Store, Witness},
     wire::{Line, Request},
 };
 use althing_protocol::{Error, Hash, Result};
@@ -40,17 +40,20 @@ impl Collector {
         let (index, list): (Option<u64>, _) = (line.hear_at_last().await?, line.list().await?);
         let names = list.chunks(size_of::<Hash>()).map(Hash::try_from);
         let names = names.collect::<Result<Vec<_>>>()?;
-        let links = self.testify(witness, index.zip(Some(&names[..]))).await?;
+        let held = self.testify(witness, index.zip(Some(&names[..]))).await?;
+        // A pass over the surplus does not say which chunks it is about.
+        let names = HashSet::<_>::from_iter(names);
+        let links = held.into_links(|name| index.is_none() || names.contains(name));
         line.say(&()).await?;
         line.send_list(Link::encode_all(&Vec::from_iter(links))).await
     }
 
-    /// The links that this node's work needs. In a collection, also those of its snapshots and of recent deletions.
+    /// The chunks that this node's work needs. In a collection, also those of its snapshots and of recent deletions.
     pub(crate) async fn testify(
         self: &Arc<Self>,
         witness: Witness,
         unrecorded: Unrecorded<'_>,
-    ) -> Result<HashSet<Link>> {
+    ) -> Result<Held> {
         let Some((index, names)) = unrecorded else {
             return Ok(witness.retire(&HashSet::new(), 0));
         };
@@ -62,8 +65,9 @@ impl Collector {
             drop(view);
             this.records.realm.wait_for_snapshots();
             links.extend(saved::links(&this.snapshot_dirs)?);
-            links.extend(witness.retire(&names, index));
-            Ok(links)
+            let mut held = witness.retire(&names, index);
+            held.links.extend(links);
+            Ok(held)
         });
         testify.await
     }

@@ -168,7 +168,7 @@ impl Repair {
             return Ok(());
         };
         let lost = outcome.inspect_err(|error| {
-            job.is_stuck = true;
+            census.to_obtain.update(ticket, |job| job.is_stuck = true);
             self.progress.lock().obstacle = Some(error.message.clone());
         })?;
         // Only a job that read all parts can clear the finding of a scrub.
@@ -184,9 +184,9 @@ impl Repair {
         let Some(known) = Known::read(&self.records, vec![ticket.id]).await?.pop() else {
             return Ok(None);
         };
-        let Some(reads_back) = self.with_job(ticket, |job| job.reads_back) else { return Ok(None) };
+        let Some(reads_back) = self.reads_back(ticket) else { return Ok(None) };
         let Survey { due, lost, .. } = self.survey(&known, reads_back).await?;
-        self.with_job(ticket, |job| job.left_bytes = due.iter().map(|(_, bytes)| bytes).sum());
+        self.update_job(ticket, |job| job.left_bytes = due.iter().map(|(_, bytes)| bytes).sum());
         let parts = stream::iter(due).map(|(part, bytes)| self.obtain_one(ticket, part, bytes));
         let first = |lost: Option<Hash>, one| std::future::ready(Ok(lost.or(one)));
         parts.buffer_unordered(OBTAINS_MAX).try_fold(lost, first).await
@@ -195,17 +195,17 @@ impl Repair {
     /// Gives the name of the chunk if no member has the chunk.
     async fn obtain_one(&self, ticket: Ticket, part: Part, bytes: u64) -> Result<Option<Hash>> {
         let _step = self.obtains.step(|| self.records.realm.log_ends(), false).await;
-        let Some(reads_back) = self.with_job(ticket, |job| job.reads_back) else { return Ok(None) };
+        let Some(reads_back) = self.reads_back(ticket) else { return Ok(None) };
         let spent = match self.provide(part, reads_back).await {
             Ok(provided) => provided.map(|provided| provided.bytes),
             Err(error) => {
                 let is_unreadable =
                     error.kind == Kind::Unavailable && self.store.get(part.name).await.is_err();
-                self.with_job(ticket, |job| job.is_unreadable = is_unreadable);
+                self.update_job(ticket, |job| job.is_unreadable = is_unreadable);
                 return Err(error);
             }
         };
-        self.with_job(ticket, |job| {
+        self.update_job(ticket, |job| {
             (job.is_stuck, job.is_unreadable) = (false, false);
             job.left_bytes = job.left_bytes.saturating_sub(bytes);
         });
@@ -237,8 +237,13 @@ impl Repair {
         Ok(Some(Provided { bytes, is_mended: true }))
     }
 
-    fn with_job<T>(&self, ticket: Ticket, work: impl FnOnce(&mut Job) -> T) -> Option<T> {
-        self.records.index().census.to_obtain.get(ticket).map(work)
+    /// None if the ticket is out of date.
+    fn reads_back(&self, ticket: Ticket) -> Option<bool> {
+        self.records.index().census.to_obtain.get(ticket).map(|job| job.reads_back)
+    }
+
+    fn update_job(&self, ticket: Ticket, change: impl FnOnce(&mut Job)) {
+        self.records.index().census.to_obtain.update(ticket, change);
     }
 
     /// A lost chunk may come back with a disk or a backup.

@@ -4,13 +4,13 @@ use super::{Repair, Survey};
 use crate::{
     care::{Pace, known::Known},
     limits::PATHS_SHOWN_MAX,
+    packed::PackedMap,
     store::Part,
 };
 use althing_protocol::{Hash, Result};
 use althing_realm::Freshness;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
-use std::collections::{HashMap, hash_map::Entry};
 
 /// The results from one node. A node that stores no chunks checks nothing.
 #[derive(Debug, Default, Serialize, Deserialize, JsonSchema)]
@@ -32,7 +32,12 @@ struct Pass {
     checked: Checked,
     pace: Pace,
     /// Whether each part so far is whole. Capsules share chunks.
-    seen: HashMap<Part, bool>,
+    seen: PackedMap<bool>,
+}
+
+/// The first half of the name is enough, and takes half the memory.
+fn key(part: Part) -> Vec<u8> {
+    [part.form.to_string().as_bytes(), &part.name.0[..16]].concat()
 }
 
 impl Repair {
@@ -44,7 +49,7 @@ impl Repair {
         self.records.catch_up(Freshness::Linearizable).await?;
         let ids = self.records.index().census.under(prefix);
         let pace = Pace::new(bytes_per_second);
-        let mut pass = Pass { checked: Checked::default(), pace, seen: HashMap::new() };
+        let mut pass = Pass { checked: Checked::default(), pace, seen: PackedMap::default() };
         let mut outcome = Ok(());
         for id in ids {
             let Some(known) = Known::read(&self.records, vec![id]).await?.pop() else { continue };
@@ -74,16 +79,17 @@ impl Repair {
         let _hold = self.store.ledger.hold(&known.links());
         let Survey { due, mut lost, .. } = self.survey(known, true).await?;
         for (part, _) in due {
-            if let Entry::Vacant(unseen) = pass.seen.entry(part) {
+            let key = key(part);
+            if pass.seen.get(&key).is_none() {
                 let provided = self.provide(part, true).await?;
-                unseen.insert(provided.is_some());
+                pass.seen.insert(&key, &provided.is_some());
                 let (bytes, is_mended) = provided.map_or((0, false), |it| (it.bytes, it.is_mended));
                 pass.checked.chunks += 1;
                 pass.checked.bytes += bytes;
                 pass.checked.mended += u64::from(is_mended);
                 pass.pace.spend(bytes).await;
             }
-            if !pass.seen[&part] {
+            if pass.seen.get(&key) == Some(false) {
                 lost = Some(part.name);
             }
         }

@@ -1,48 +1,31 @@
 //! All capsules by UUID, held ones too, with their layouts and the work that they need. The catalog keeps it current.
 
+mod name;
+#[cfg(test)]
+mod tests;
+
+pub(crate) use name::{Name, Place};
+
 use super::{
     Fleet, Row,
     queue::Queue,
     row::{Fault, Source},
 };
-use crate::{Layout, json, packed::PackedMap, record::Record, records::Path, trash::Position};
+use crate::{
+    Layout,
+    packed::{Number, Numbering, PackedMap, packed_fields},
+    record::Record,
+    trash::Position,
+};
 use althing_protocol::{Hash, is_prefix};
-use serde::{Deserialize, Serialize};
+use name::{Folders, ShortName};
 use std::{
+    cmp::Ordering,
     collections::{BTreeMap, BTreeSet, HashMap},
+    mem,
     sync::Arc,
 };
 use uuid::Uuid;
-
-/// A place in the state that has a record.
-#[derive(Clone)]
-pub(crate) struct Name {
-    /// For a held capsule, its path at the first hold. For a capsule in the trash, its last path.
-    pub(crate) path: Path,
-    pub(crate) place: Place,
-}
-
-#[derive(Clone, Serialize, Deserialize)]
-pub(crate) enum Place {
-    Path,
-    /// The hold with this id.
-    Hold(String),
-    Trash(Position),
-}
-
-impl Name {
-    /// The keys of a capsule sort by path.
-    fn key(&self, id: Uuid) -> Vec<u8> {
-        [&id.as_bytes()[..], self.path.as_bytes(), b"\0", &json::encode(&self.place)].concat()
-    }
-
-    fn of_key(key: &[u8]) -> Option<(Uuid, Self)> {
-        let (id, text) = key.split_first_chunk()?;
-        let (path, place) = str::from_utf8(text).ok()?.rsplit_once('\0')?;
-        let place = serde_json::from_str(place).ok()?;
-        Some((Uuid::from_bytes(*id), Self { path: path.into(), place }))
-    }
-}
 
 /// The part of a row that health needs. Many capsules have one shape, so health costs little for a million.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
@@ -82,32 +65,65 @@ pub(super) struct Job {
     pub(super) is_unreadable: bool,
 }
 
+packed_fields!(Job { left_bytes, reads_back, is_move, is_stuck, is_unreadable });
+
 /// A capsule that has a name, a row, or both.
 #[derive(Default)]
 struct Entry {
-    size: u64,
-    /// The shape of the record. None if the capsule has no name.
-    own: Option<Arc<Shape>>,
-    /// The shape of the row, and the time since which the row has a next layout.
-    row: Option<Box<(Arc<Shape>, Option<u64>)>>,
+    record: Option<Named>,
+    row: Option<RowFacts>,
 }
+
+packed_fields!(Entry { record, row });
+
+/// The record of a capsule that has a name.
+struct Named {
+    size: u64,
+    shape: Number,
+    /// Most capsules have no other.
+    first_name: ShortName,
+}
+
+packed_fields!(Named { size, shape, first_name });
+
+struct RowFacts {
+    shape: Number,
+    /// The time since which the row has a next layout.
+    waits_since_us: Option<u64>,
+}
+
+packed_fields!(RowFacts { shape, waits_since_us });
 
 impl Entry {
     /// Whether a placement program has had a say in the layout.
-    fn is_placed(&self) -> bool {
-        self.row.is_some() || self.shape().is_some_and(|shape| shape.is_placed)
+    fn is_placed(&self, shapes: &Numbering<Shape>) -> bool {
+        self.row.is_some() || self.shape(shapes).is_some_and(|shape| shape.is_placed)
     }
 
-    fn shape(&self) -> Option<&Arc<Shape>> {
-        let own = self.own.as_ref()?;
-        Some(self.row.as_ref().map_or(own, |row| &row.0))
+    /// None if the capsule has no name.
+    fn shape<'a>(&self, shapes: &'a Numbering<Shape>) -> Option<&'a Arc<Shape>> {
+        let own = self.record.as_ref()?.shape;
+        shapes.get(self.row.as_ref().map_or(own, |row| row.shape))
+    }
+
+    fn size(&self) -> u64 {
+        self.record.as_ref().map_or(0, |record| record.size)
+    }
+
+    fn waits_since_us(&self) -> Option<u64> {
+        self.row.as_ref()?.waits_since_us
     }
 }
 
 #[derive(Default)]
 pub(crate) struct Census {
-    entries: BTreeMap<Uuid, Entry>,
-    names: PackedMap<()>,
+    entries: PackedMap<Entry>,
+    /// The [keys](Name::key) of the names behind the first of each capsule.
+    further_names: PackedMap<()>,
+    folders: Folders,
+    shapes: Numbering<Shape>,
+    /// The number of entries with a row.
+    rows: u64,
     pub(super) fleet: Fleet,
     /// The number of capsules that have each shape.
     pub(super) tally: HashMap<Arc<Shape>, u64>,
@@ -127,33 +143,81 @@ pub(crate) struct Census {
 
 impl Census {
     pub(super) fn is_empty(&self) -> bool {
-        self.entries.is_empty()
+        self.entries.len() == 0
     }
 
     pub(crate) fn add(&mut self, name: Name, record: &Record) {
-        let (id, own) = (record.details.id, self.intern(Shape::of(&Row::of(record))));
-        self.names.set(&name.key(id), Some(()));
-        self.change(id, |entry| (entry.size, entry.own) = (record.size(), Some(own)));
+        let id = record.details.id;
+        let first = match self.first_name(id) {
+            Some(old) => self.put_later_behind(id, old, name),
+            None => name,
+        };
+        let named = Named {
+            size: record.size(),
+            shape: self.shapes.take(Shape::of(&Row::of(record))),
+            first_name: self.folders.shorten(first),
+        };
+        self.set_record(id, Some(named));
         self.check(id);
     }
 
+    /// Makes the later of two names a further name, and gives the earlier.
+    fn put_later_behind(&mut self, id: Uuid, one: Name, other: Name) -> Name {
+        let (earlier, later) = match one.key(id).cmp(&other.key(id)) {
+            Ordering::Equal => return one,
+            Ordering::Less => (one, other),
+            Ordering::Greater => (other, one),
+        };
+        self.further_names.insert(&later.key(id), &());
+        earlier
+    }
+
     pub(crate) fn remove(&mut self, id: Uuid, name: Name) {
-        self.names.set(&name.key(id), None);
-        if self.names(id).next().is_some() {
+        let key = name.key(id);
+        if self.first_name(id).is_some_and(|first| first.key(id) != key) {
+            self.further_names.remove(&key);
             return self.to_decide.push(id, ());
         }
-        self.change(id, |entry| entry.own = None);
+        let next = self.further_names(id).next();
+        if let Some(next) = next {
+            self.promote(id, next);
+            return self.to_decide.push(id, ());
+        }
+        self.set_record(id, None);
         self.to_check.remove(id);
         self.to_obtain.remove(id);
         self.damaged.remove(&id);
     }
 
+    /// Puts a further name in the place of the first.
+    fn promote(&mut self, id: Uuid, name: Name) {
+        let Some(mut entry) = self.entry(id) else { return };
+        let Some(record) = &mut entry.record else { return };
+        self.further_names.remove(&name.key(id));
+        let old = mem::replace(&mut record.first_name, self.folders.shorten(name));
+        self.folders.release(old);
+        self.entries.insert(id.as_bytes(), &entry);
+    }
+
+    fn set_record(&mut self, id: Uuid, record: Option<Named>) {
+        if let Some(old) = self.change(id, |entry| mem::replace(&mut entry.record, record)) {
+            self.shapes.release(old.shape);
+            self.folders.release(old.first_name);
+        }
+    }
+
     pub(crate) fn set_row(&mut self, id: Uuid, row: Option<&Row>) {
-        let since = |row: &Row| row.next.as_ref().map(|next| next.since_us);
-        let row = row.map(|row| Box::new((self.intern(Shape::of(row)), since(row))));
+        let row = row.map(|row| RowFacts {
+            shape: self.shapes.take(Shape::of(row)),
+            waits_since_us: row.next.as_ref().map(|next| next.since_us),
+        });
         let place = |shape: &Arc<Shape>| (shape.layout.clone(), shape.moving_from.clone());
         let before = self.shape(id).map(place);
-        self.change(id, |entry| entry.row = row);
+        self.rows += u64::from(row.is_some());
+        if let Some(old) = self.change(id, |entry| mem::replace(&mut entry.row, row)) {
+            self.rows -= 1;
+            self.shapes.release(old.shape);
+        }
         if self.shape(id).map(place) != before {
             self.check(id);
         }
@@ -168,40 +232,41 @@ impl Census {
         }
     }
 
-    fn intern(&self, shape: Shape) -> Arc<Shape> {
-        let known = self.tally.get_key_value(&shape);
-        known.map_or_else(|| Arc::new(shape), |(known, _)| Arc::clone(known))
+    fn entry(&self, id: Uuid) -> Option<Entry> {
+        self.entries.get(id.as_bytes())
     }
 
     /// Changes an entry, and everything that is derived from the entry.
-    fn change(&mut self, id: Uuid, change: impl FnOnce(&mut Entry)) {
-        let mut entry = self.entries.remove(&id).unwrap_or_default();
-        if let Some(shape) = entry.shape() {
-            self.bytes -= entry.size;
+    fn change<T>(&mut self, id: Uuid, change: impl FnOnce(&mut Entry) -> T) -> T {
+        let mut entry = self.entry(id).unwrap_or_default();
+        if let Some(shape) = entry.shape(&self.shapes) {
+            self.bytes -= entry.size();
             let others = self.tally.remove_entry(shape).filter(|(_, count)| *count > 1);
             self.tally.extend(others.map(|(shape, count)| (shape, count - 1)));
         }
-        if let Some(&(_, Some(since_us))) = entry.row.as_deref() {
+        if let Some(since_us) = entry.waits_since_us() {
             self.waiting.remove(&(since_us, id));
         }
         self.moving.remove(id);
-        change(&mut entry);
-        if let Some(shape) = entry.shape() {
-            self.bytes += entry.size;
+        let outcome = change(&mut entry);
+        if let Some(shape) = entry.shape(&self.shapes) {
+            self.bytes += entry.size();
             *self.tally.entry(Arc::clone(shape)).or_default() += 1;
             if shape.moving_from.is_some() {
                 self.moving.push(id, ());
             }
         }
-        if let Some(&(_, Some(since_us))) = entry.row.as_deref() {
+        if let Some(since_us) = entry.waits_since_us() {
             self.waiting.insert((since_us, id));
         }
-        if entry.own.is_some() || entry.row.is_some() {
+        if entry.record.is_some() || entry.row.is_some() {
             self.to_decide.push(id, ());
-            self.entries.insert(id, entry);
+            self.entries.insert(id.as_bytes(), &entry);
         } else {
             self.to_decide.remove(id);
+            self.entries.remove(id.as_bytes());
         }
+        outcome
     }
 
     /// Ends the job of a capsule, because the job may be for another layout, and looks for the parts again.
@@ -218,10 +283,10 @@ impl Census {
 
     /// Has this node read its parts of a capsule, unless other work on the capsule waits.
     pub(super) fn doubt(&mut self, id: Uuid) {
-        if let Some(entry) = self.entries.get(&id).filter(|entry| entry.own.is_some())
+        if let Some(record) = self.entry(id).and_then(|entry| entry.record)
             && !self.has_work(id)
         {
-            let job = Job { left_bytes: entry.size, reads_back: true, ..Job::default() };
+            let job = Job { left_bytes: record.size, reads_back: true, ..Job::default() };
             self.to_obtain.push(id, job);
         }
     }
@@ -249,24 +314,29 @@ impl Census {
 
     /// Queues all capsules for a decision. Without `has_programs`, a capsule that no program has placed needs none.
     pub(super) fn decide_all(&mut self, has_programs: bool) {
-        for (id, entry) in &self.entries {
-            if has_programs || entry.is_placed() {
-                self.to_decide.push(*id, ());
+        // Most realms have no placement at all. They are spared the unpacking of each entry.
+        if !has_programs && self.rows == 0 && self.count(|shape| shape.is_placed) == 0 {
+            return;
+        }
+        for (id, entry) in self.entries.by_uuid(Uuid::nil()) {
+            if has_programs || entry.is_placed(&self.shapes) {
+                self.to_decide.push(id, ());
             }
         }
     }
 
     pub(super) fn is_placed(&self, id: Uuid) -> bool {
-        self.entries.get(&id).is_some_and(Entry::is_placed)
+        self.entry(id).is_some_and(|entry| entry.is_placed(&self.shapes))
     }
 
     /// None if the capsule has no name.
     pub(super) fn shape(&self, id: Uuid) -> Option<&Arc<Shape>> {
-        self.entries.get(&id)?.shape()
+        self.entry(id)?.shape(&self.shapes)
     }
 
     pub(super) fn shapes(&self) -> impl Iterator<Item = (Uuid, &Arc<Shape>)> {
-        self.entries.iter().filter_map(|(id, entry)| Some((*id, entry.shape()?)))
+        let entries = self.entries.by_uuid(Uuid::nil());
+        entries.filter_map(|(id, entry)| Some((id, entry.shape(&self.shapes)?)))
     }
 
     /// The number of capsules whose shape passes `test`.
@@ -280,7 +350,15 @@ impl Census {
 
     /// The names of a capsule, in the order of their paths.
     pub(crate) fn names(&self, id: Uuid) -> impl Iterator<Item = Name> {
-        let from = self.names.from(id).filter_map(|(key, ())| Name::of_key(&key));
+        self.first_name(id).into_iter().chain(self.further_names(id))
+    }
+
+    fn first_name(&self, id: Uuid) -> Option<Name> {
+        self.folders.expand(&self.entry(id)?.record?.first_name)
+    }
+
+    fn further_names(&self, id: Uuid) -> impl Iterator<Item = Name> {
+        let from = self.further_names.from(id).filter_map(|(key, ())| Name::of_key(&key));
         from.take_while(move |(found, _)| *found == id).map(|(_, name)| name)
     }
 
@@ -295,36 +373,24 @@ impl Census {
 
     /// The capsules with a name at `prefix` or below it.
     pub(super) fn under(&self, prefix: &str) -> Vec<Uuid> {
-        let all = self.names.from(b"").filter_map(|(key, ())| Name::of_key(&key));
-        let under = all.filter(|(_, name)| is_prefix(prefix.as_bytes(), name.path.as_bytes()));
-        let mut ids = Vec::from_iter(under.map(|(id, _)| id));
+        let is_under = |name: Name| is_prefix(prefix.as_bytes(), name.path.as_bytes());
+        let mut ids = Vec::new();
+        for (id, entry) in self.entries.by_uuid(Uuid::nil()) {
+            let first = entry.record.and_then(|record| self.folders.expand(&record.first_name));
+            ids.extend(first.is_some_and(is_under).then_some(id));
+        }
+        for (id, name) in self.further_names.iter().filter_map(|(key, ())| Name::of_key(&key)) {
+            ids.extend(is_under(name).then_some(id));
+        }
+        ids.sort_unstable();
         ids.dedup();
         ids
     }
-}
 
-#[cfg(test)]
-mod tests {
-    use super::*;
-    use crate::record::Details;
-
-    #[test]
-    fn a_capsule_counts_once_and_its_row_outlives_its_last_name() {
-        let (mut census, id) = (Census::default(), Uuid::max());
-        let record = Record { links: Vec::new(), details: Details { id, ..Details::default() } };
-        let name = |path: &str| Name { path: path.into(), place: Place::Path };
-        census.set_row(
-            id,
-            Some(&Row { moving_from: Some(Source { layout: None }), ..Row::default() }),
-        );
-        census.add(name("/a"), &record);
-        census.add(name("/b"), &record);
-        census.remove(id, name("/a"));
-        assert_eq!((census.tally.values().sum::<u64>(), census.moving.len()), (1, 1));
-        census.remove(id, name("/b"));
-        assert_eq!((census.tally.len(), census.moving.len(), census.to_check.len()), (0, 0, 0));
-        assert!(census.to_decide.contains(id), "the leader must delete the row");
-        census.set_row(id, None);
-        assert!(census.is_empty() && census.to_decide.len() == 0);
+    /// The memory that grows with the capsules, with the queues of a start.
+    #[cfg(test)]
+    pub(crate) fn memory_bytes(&self) -> usize {
+        let queues = self.to_check.bytes() + self.to_decide.bytes();
+        self.entries.bytes() + self.further_names.bytes() + queues
     }
 }

@@ -1,0 +1,100 @@
+//! The places in the state that have a record, and their short forms.
+
+use crate::{
+    json,
+    packed::{Number, Numbering, Packed, packed_fields},
+    records::Path,
+    trash::Position,
+};
+use serde::{Deserialize, Serialize};
+use uuid::Uuid;
+
+/// A place in the state that has a record.
+#[derive(Clone)]
+pub(crate) struct Name {
+    /// For a held capsule, its path at the first hold. For a capsule in the trash, its last path.
+    pub(crate) path: Path,
+    pub(crate) place: Place,
+}
+
+#[derive(Clone, Serialize, Deserialize)]
+pub(crate) enum Place {
+    Path,
+    /// The hold with this id.
+    Hold(String),
+    Trash(Position),
+}
+
+impl Name {
+    /// The keys of a capsule sort by path.
+    pub(super) fn key(&self, id: Uuid) -> Vec<u8> {
+        [&id.as_bytes()[..], self.path.as_bytes(), b"\0", &json::encode(&self.place)].concat()
+    }
+
+    pub(super) fn of_key(key: &[u8]) -> Option<(Uuid, Self)> {
+        let (id, text) = key.split_first_chunk()?;
+        let (path, place) = str::from_utf8(text).ok()?.rsplit_once('\0')?;
+        let place = serde_json::from_str(place).ok()?;
+        Some((Uuid::from_bytes(*id), Self { path: path.into(), place }))
+    }
+}
+
+/// A name with a number for its folder.
+pub(super) struct ShortName {
+    folder: Number,
+    /// The path behind its last slash.
+    file: String,
+    place: Place,
+}
+
+packed_fields!(ShortName { folder, file, place });
+
+/// The folders of the short names.
+#[derive(Default)]
+pub(super) struct Folders(pub(super) Numbering<String>);
+
+impl Folders {
+    /// The folder stays until the short name is [released](Self::release).
+    pub(super) fn shorten(&mut self, name: Name) -> ShortName {
+        let (folder, file) = name.path.split_at(name.path.rfind('/').map_or(0, |slash| slash + 1));
+        ShortName { folder: self.0.take(folder.to_owned()), file: file.into(), place: name.place }
+    }
+
+    pub(super) fn release(&mut self, short: ShortName) {
+        self.0.release(short.folder);
+    }
+
+    pub(super) fn expand(&self, short: &ShortName) -> Option<Name> {
+        let path = [self.0.get(short.folder)?.as_str(), &short.file].concat();
+        Some(Name { path: path.into(), place: short.place.clone() })
+    }
+}
+
+const PATH: u8 = 0;
+const HOLD: u8 = 1;
+const TRASH: u8 = 2;
+
+impl Packed for Place {
+    fn pack(&self, out: &mut Vec<u8>) {
+        match self {
+            Self::Path => out.push(PATH),
+            Self::Hold(id) => {
+                out.push(HOLD);
+                id.pack(out);
+            }
+            Self::Trash(position) => {
+                out.push(TRASH);
+                position.pack(out);
+            }
+        }
+    }
+
+    fn unpack(bytes: &mut &[u8]) -> Option<Self> {
+        match *bytes.split_off_first()? {
+            PATH => Some(Self::Path),
+            HOLD => String::unpack(bytes).map(Self::Hold),
+            TRASH => Position::unpack(bytes).map(Self::Trash),
+            _ => None,
+        }
+    }
+}

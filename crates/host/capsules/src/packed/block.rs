@@ -1,0 +1,130 @@
+//! Sorted pairs, one behind the other.
+//!
+//! ```text
+//! pair    the length that its key shares with the key before, the rest of the key, the value
+//! ```
+//!
+//! The rest and the value each begin with their length. Before the first pair stands the block's lower bound.
+
+use super::value::{Packed, pack_slice, unpack_slice};
+use std::{cmp::Ordering, iter};
+
+/// A pair as it lies in a block.
+struct Pair<'a> {
+    shared: usize,
+    rest: &'a [u8],
+    value: &'a [u8],
+}
+
+impl<'a> Pair<'a> {
+    fn write(&self, out: &mut Vec<u8>) {
+        (self.shared as u64).pack(out);
+        pack_slice(self.rest, out);
+        pack_slice(self.value, out);
+    }
+
+    fn read(bytes: &mut &'a [u8]) -> Option<Self> {
+        let shared = u64::unpack(bytes)? as usize;
+        Some(Self { shared, rest: unpack_slice(bytes)?, value: unpack_slice(bytes)? })
+    }
+}
+
+fn shared_length(one: &[u8], other: &[u8]) -> usize {
+    iter::zip(one, other).take_while(|(a, b)| a == b).count()
+}
+
+/// The place in a block at which a key is, or would be.
+pub(super) struct Spot<'a> {
+    key: &'a [u8],
+    /// The length that `key` shares with the key before the spot.
+    shared: usize,
+    /// The pairs with smaller keys.
+    before: &'a [u8],
+    pub(super) value: Option<&'a [u8]>,
+    /// The pairs with larger keys.
+    behind: &'a [u8],
+}
+
+impl<'a> Spot<'a> {
+    /// `key` must not be smaller than `bound`. The search puts no key together.
+    pub(super) fn find(bound: &[u8], block: &'a [u8], key: &'a [u8]) -> Self {
+        let mut shared = shared_length(bound, key);
+        let mut unread = block;
+        loop {
+            let before = &block[..block.len() - unread.len()];
+            let spot = Self { key, shared, before, value: None, behind: unread };
+            let Some(pair) = Pair::read(&mut unread) else { return spot };
+            match pair.shared.cmp(&shared) {
+                // The pair still has the byte that made the key before it smaller than `key`.
+                Ordering::Greater => continue,
+                Ordering::Less => return spot,
+                Ordering::Equal => {}
+            }
+            let more = shared_length(pair.rest, &key[shared..]);
+            shared += more;
+            match pair.rest.get(more).cmp(&key.get(shared)) {
+                Ordering::Less => {}
+                Ordering::Equal => return Self { value: Some(pair.value), behind: unread, ..spot },
+                Ordering::Greater => return spot,
+            }
+        }
+    }
+
+    /// The block with `value` at this spot. Without a `value`, the block without the key.
+    pub(super) fn with(&self, value: Option<&[u8]>) -> Box<[u8]> {
+        let mut middle = Vec::new();
+        if let Some(value) = value {
+            Pair { shared: self.shared, rest: &self.key[self.shared..], value }.write(&mut middle);
+        }
+        // The next pair may get another key before it. Whatever it shares with its old one, it shares with `key`.
+        let mut behind = self.behind;
+        if let Some(next) = Pair::read(&mut behind) {
+            let key = [&self.key[..next.shared], next.rest].concat();
+            let known = if value.is_some() { self.key } else { &self.key[..self.shared] };
+            let shared = shared_length(known, &key);
+            Pair { shared, rest: &key[shared..], value: next.value }.write(&mut middle);
+        }
+        [self.before, &middle, behind].concat().into()
+    }
+}
+
+/// Reads the pairs of a block in their order.
+pub(super) struct Reader<'a> {
+    /// The key of the last pair that was read.
+    pub(super) key: Vec<u8>,
+    unread: &'a [u8],
+}
+
+impl<'a> Reader<'a> {
+    pub(super) fn new(bound: &[u8], block: &'a [u8]) -> Self {
+        Self { key: bound.to_vec(), unread: block }
+    }
+
+    pub(super) fn next_value(&mut self) -> Option<&'a [u8]> {
+        let pair = Pair::read(&mut self.unread)?;
+        self.key.truncate(pair.shared);
+        self.key.extend_from_slice(pair.rest);
+        Some(pair.value)
+    }
+}
+
+/// A block in two parts.
+pub(super) struct Halves {
+    pub(super) lower: Box<[u8]>,
+    pub(super) bound_of_upper: Box<[u8]>,
+    pub(super) upper: Box<[u8]>,
+}
+
+/// None if no pair begins in the second half of the bytes.
+pub(super) fn halve(bound: &[u8], block: &[u8]) -> Option<Halves> {
+    let mut reader = Reader::new(bound, block);
+    while reader.unread.len() > block.len() / 2 {
+        reader.next_value()?;
+    }
+    let lower = block[..block.len() - reader.unread.len()].into();
+    let value = reader.next_value()?;
+    let mut first = Vec::new();
+    Pair { shared: reader.key.len(), rest: &[], value }.write(&mut first);
+    let upper = [&first, reader.unread].concat().into();
+    Some(Halves { lower, bound_of_upper: reader.key.as_slice().into(), upper })
+}

@@ -2,15 +2,21 @@
 
 use crate::{
     Result,
-    checkout::{cargo, target_dir},
+    checkout::{cargo, root, target_dir},
     command::run,
-    guests, model,
+    guests, model, node,
     test::promises,
 };
-use std::{ffi::OsString, process::Command};
+use std::{
+    ffi::OsString,
+    fs,
+    process::{Command, Stdio},
+};
 
 /// Extism has a workspace of its own, so that its engine stays apart from ours.
 pub(crate) const EXTISM: &str = "verify/bench/extism/Cargo.toml";
+/// The programs of workerd and Restate, and a `package.json` with the versions of both.
+const PEERS: &str = "verify/bench/peers";
 
 /// Builds the programs, the guests and the bench, and runs the bench, which gets `args`.
 pub(crate) fn run_bench(args: &[OsString]) -> Result<()> {
@@ -24,7 +30,8 @@ pub(crate) fn run_bench(args: &[OsString]) -> Result<()> {
         ["build", "--locked", "--release", "--package", "althing-cli", "--package"];
     run(cargo().args(beside_althing).arg("althing-bench"))?;
     run(cargo().args(beside_althing).args(["althing-models", "--bin", "althing-models"]))?;
-    if measures_extensions(args) {
+    // Extism takes minutes to compile.
+    if measures(args, &["extensions", "o"]) {
         eprintln!("building Extism, to compare with");
         let extism = ["--manifest-path", EXTISM, "--target-dir", "target/extism"];
         run(cargo().args(["build", "--locked", "--release"]).args(extism))?;
@@ -36,13 +43,31 @@ pub(crate) fn run_bench(args: &[OsString]) -> Result<()> {
     if let Err(reason) = model::provide() {
         eprintln!("no models for the sections extensions and receipts: {reason}");
     }
+    if measures(args, &["aims", "programs", "z"])
+        && let Err(reason) = install_peers()
+    {
+        eprintln!("workerd and Restate could not be installed for the section programs: {reason}");
+    }
     let mut bench = Command::new(release.join("althing-bench"));
     run(bench.arg("--guests").arg(guests::out()).args(args))
 }
 
-/// Whether `args` name the section `extensions`, or no section. Extism takes minutes to compile.
-fn measures_extensions(args: &[OsString]) -> bool {
-    args.iter().any(|arg| arg == "extensions" || arg == "o")
+/// Installs workerd and Restate where the bench looks for them, with a Node.js for Restate's SDK.
+fn install_peers() -> Result<()> {
+    eprintln!("installing workerd and Restate with npm, to compare with: 600 MiB, the first time");
+    let dir = root().join("target/tools/peers");
+    fs::create_dir_all(&dir)
+        .and_then(|()| fs::copy(root().join(PEERS).join("package.json"), dir.join("package.json")))
+        .map_err(|error| format!("{}: {error}", dir.display()))?;
+    let mut npm = Command::new("npm");
+    // The binaries need no script, and one of Restate's would report the installation.
+    npm.args(["install", "--ignore-scripts", "--no-audit", "--no-fund", "--loglevel=error"]);
+    run(npm.arg("--prefix").arg(dir).env("PATH", node::path()).stdout(Stdio::null()))
+}
+
+/// Whether `args` have one of the `names` of a section, or ask for all sections.
+fn measures(args: &[OsString], names: &[&str]) -> bool {
+    args.iter().any(|arg| names.iter().any(|name| arg == name))
         || args.iter().all(|arg| arg == "--" || arg == "--quick")
 }
 

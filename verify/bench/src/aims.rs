@@ -1,4 +1,4 @@
-//! An aim: our figure beside that of a peer, in rounds.
+//! Our figure beside that of a peer, in rounds: for an aim, or for a guard against a step back.
 //!
 //! The speed of a shared machine drifts. So the two sides take turns, each round gives one ratio,
 //! and the median of these ratios is judged.
@@ -62,6 +62,11 @@ impl Rounds {
         samples.get(samples.len() / 2).copied()
     }
 
+    /// The side whose median rate is highest.
+    pub(crate) fn fastest<'a>(sides: impl IntoIterator<Item = &'a Self>) -> Option<&'a Self> {
+        sides.into_iter().max_by_key(|side| side.middle().map(|sample| sample.count))
+    }
+
     /// The latencies and costs of that round, for the table of figures.
     pub(crate) fn row(&self, letter: char, work: &str) -> Option<Row> {
         let sample = self.middle()?;
@@ -103,17 +108,44 @@ pub(crate) enum Bound {
     AtMost(f64),
 }
 
-/// A line of the table of aims.
-pub(crate) struct Aim {
+/// What a comparison is judged by.
+#[derive(Clone, Copy)]
+pub(crate) enum Target {
+    /// What we want to reach.
+    Aim(Bound),
+    /// What we do not want to lose: about 0.7 of the speed that the manual shows. The rest is room
+    /// for the noise of a shared machine.
+    Guard(Bound),
+}
+
+impl Target {
+    fn bound(self) -> Bound {
+        match self {
+            Self::Aim(bound) | Self::Guard(bound) => bound,
+        }
+    }
+}
+
+/// A line of the table of aims, or of the table of guards.
+pub(crate) struct Comparison {
     work: String,
     ours: Figures,
     peer: Figures,
-    bound: Bound,
+    target: Target,
 }
 
-impl Aim {
-    pub(crate) fn new(work: impl Into<String>, ours: Figures, peer: Figures, bound: Bound) -> Self {
-        Self { work: work.into(), ours, peer, bound }
+impl Comparison {
+    pub(crate) fn new(
+        work: impl Into<String>,
+        ours: Figures,
+        peer: Figures,
+        target: Target,
+    ) -> Self {
+        Self { work: work.into(), ours, peer, target }
+    }
+
+    pub(crate) fn is_aim(&self) -> bool {
+        matches!(self.target, Target::Aim(_))
     }
 
     fn ratios(&self) -> Vec<f64> {
@@ -122,13 +154,13 @@ impl Aim {
 
     /// Without a figure of the peer, there is no verdict.
     pub(crate) fn is_met(&self) -> Option<bool> {
-        median(self.ratios()).map(|ratio| match self.bound {
+        median(self.ratios()).map(|ratio| match self.target.bound() {
             Bound::AtLeast(least) => ratio >= least,
             Bound::AtMost(most) => ratio <= most,
         })
     }
 
-    /// Work, peer, ours, ratio, the ratio of each round, aim and verdict.
+    /// Work, peer, ours, ratio, the ratio of each round, bound and verdict.
     pub(crate) fn cells(&self, is_judged: bool) -> [String; 7] {
         let shown = |ratio: f64| format!("{ratio:.2}");
         [
@@ -137,7 +169,7 @@ impl Aim {
             self.ours.shown(),
             median(self.ratios()).map(shown).unwrap_or_default(),
             Vec::from_iter(self.ratios().into_iter().map(shown)).join(" "),
-            match self.bound {
+            match self.target.bound() {
                 Bound::AtLeast(least) => format!("at least {least}"),
                 Bound::AtMost(most) => format!("at most {most}"),
             },
@@ -151,9 +183,13 @@ mod tests {
     use super::*;
     use crate::table::Table;
 
-    fn aim(ours: &[f64], peer: &[f64], bound: Bound) -> Aim {
+    fn aim(ours: &[f64], peer: &[f64], bound: Bound) -> Comparison {
+        comparison(ours, peer, Target::Aim(bound))
+    }
+
+    fn comparison(ours: &[f64], peer: &[f64], target: Target) -> Comparison {
         let [ours, peer] = [ours, peer].map(|values| Figures::new("etcd", values.to_vec(), rate));
-        Aim::new("puts", ours, peer, bound)
+        Comparison::new("puts", ours, peer, target)
     }
 
     #[test]
@@ -181,13 +217,24 @@ mod tests {
         table.add(Row::new('a', "a figure", "1"));
         table.note("a note");
         table.note("a note");
-        table.aim(aim(&[1.0], &[], Bound::AtLeast(1.0)));
-        table.aim(aim(&[1.0], &[2.0], Bound::AtLeast(1.0)));
+        table.compare(aim(&[1.0], &[], Bound::AtLeast(1.0)));
+        table.compare(aim(&[1.0], &[2.0], Bound::AtLeast(1.0)));
         let text = table.render(1.0);
         let places =
             ["etcd: no figure", "**missed**", "- a note", "a figure"].map(|it| text.find(it));
         assert!(places[0].is_some() && places.is_sorted(), "{text}");
         assert_eq!(text.matches("a note").count(), 1);
         assert!(text.ends_with("1 of 1 aims missed, and 0 of 0 guards."), "{text}");
+    }
+
+    #[test]
+    fn a_guard_stands_and_counts_apart_from_the_aims() {
+        let mut table = Table::default();
+        table.compare(comparison(&[1.0], &[2.0], Target::Guard(Bound::AtLeast(0.6))));
+        table.compare(aim(&[3.0], &[2.0], Bound::AtLeast(1.0)));
+        let text = table.render(1.0);
+        let places = ["| aim ", "| met ", "| guard ", "**missed**"].map(|it| text.find(it));
+        assert!(places[0].is_some() && places.is_sorted(), "{text}");
+        assert!(text.ends_with("0 of 1 aims missed, and 1 of 1 guards."), "{text}");
     }
 }

@@ -8,12 +8,14 @@ const TABLES: &str = "docs/internals/bench.md";
 /// The width of the labels, and that of a bar whose ratio is 1, in pixels.
 const LABEL_WIDTH: f64 = 370.0;
 const UNIT_WIDTH: f64 = 110.0;
+/// A chart whose longest bar would exceed this gets a smaller unit.
+const BAR_WIDTH_MAX: f64 = 340.0;
 const LINE_HEIGHT: usize = 30;
 
 /// The origin of a bar's ratio.
 enum Source {
-    /// The line of the table of aims with this work.
-    Aim(&'static str),
+    /// The line of the table of aims or of guards with this work.
+    Compared(&'static str),
     /// Our line and the peer's line among the other figures. Both are speeds in one unit.
     Lines(&'static str, &'static str),
 }
@@ -31,27 +33,27 @@ const CHARTS: [Chart; 2] = [
         bars: &[
             (
                 "one node, 256 clients over HTTP, one token",
-                Source::Aim("one node, puts over HTTP, 256 clients, one token"),
+                Source::Compared("one node, puts over HTTP, 256 clients, one token"),
             ),
             (
                 "one node, 256 clients over HTTP, a token each",
-                Source::Aim("one node, puts over HTTP, 256 clients, a token each"),
+                Source::Compared("one node, puts over HTTP, 256 clients, a token each"),
             ),
             (
                 "one node, 256 clients that sign each write",
-                Source::Aim("one node, puts with a signature each, 256 clients"),
+                Source::Compared("one node, puts with a signature each, 256 clients"),
             ),
             (
                 "one node, 1 client that signs each write",
-                Source::Aim("one node, puts with a signature each, 1 client"),
+                Source::Compared("one node, puts with a signature each, 1 client"),
             ),
             (
                 "three nodes, 256 clients that sign each write",
-                Source::Aim("three nodes, puts with a signature each, 256 clients"),
+                Source::Compared("three nodes, puts with a signature each, 256 clients"),
             ),
             (
                 "three nodes, 1 client that signs each write",
-                Source::Aim("three nodes, puts with a signature each, 1 client"),
+                Source::Compared("three nodes, puts with a signature each, 1 client"),
             ),
         ],
     },
@@ -73,14 +75,17 @@ const CHARTS: [Chart; 2] = [
             ),
             (
                 "read 1 GiB from other nodes, beside SeaweedFS",
-                Source::Aim("a get of 1,024 MiB from three copies on six nodes"),
+                Source::Compared("a get of 1,024 MiB from three copies on six nodes"),
             ),
-            ("read 4 KiB over S3, beside SeaweedFS", Source::Aim("S3 gets of 4 KiB, 16 clients")),
+            (
+                "read 4 KiB over S3, beside SeaweedFS",
+                Source::Compared("S3 gets of 4 KiB, 16 clients"),
+            ),
             (
                 "read 256 KiB over S3, beside SeaweedFS",
-                Source::Aim("S3 gets of 256 KiB, 16 clients"),
+                Source::Compared("S3 gets of 256 KiB, 16 clients"),
             ),
-            ("restore 2 GiB, beside restic", Source::Aim("a restore of 2,048 MiB, encrypted")),
+            ("restore 2 GiB, beside restic", Source::Compared("a restore of 2,048 MiB, encrypted")),
         ],
     },
 ];
@@ -97,14 +102,17 @@ pub(crate) fn write(root: &Path) -> Result<()> {
 
 impl Chart {
     fn draw(&self, tables: &str) -> Result<String> {
-        let (bottom, one) = (LINE_HEIGHT * self.bars.len() + 46, LABEL_WIDTH + UNIT_WIDTH);
+        let ratios = self.bars.iter().map(|(_, source)| source.ratio(tables));
+        let ratios = ratios.collect::<Result<Vec<_>>>()?;
+        let longest = ratios.iter().copied().fold(1.0, f64::max);
+        let unit = UNIT_WIDTH.min((BAR_WIDTH_MAX / longest).floor());
+        let (bottom, one) = (LINE_HEIGHT * self.bars.len() + 46, LABEL_WIDTH + unit);
         let mut parts = String::new();
-        for (number, (label, source)) in self.bars.iter().enumerate() {
-            let ratio = source.ratio(tables)?;
-            let (top, width) = (LINE_HEIGHT * number + 48, ratio * UNIT_WIDTH);
+        for (number, ((label, _), ratio)) in self.bars.iter().zip(ratios).enumerate() {
+            let (top, width) = (LINE_HEIGHT * number + 48, ratio * unit);
             let (base, colour) = (top + 15, if ratio < 1.0 { "#d9822b" } else { "#2f7d6d" });
             // The figure stays clear of the peer's line.
-            let end = LABEL_WIDTH + width.max(UNIT_WIDTH) + 8.0;
+            let end = LABEL_WIDTH + width.max(unit) + 8.0;
             writeln!(
                 parts,
                 r#"<text x="16" y="{base}">{label}</text>
@@ -128,7 +136,7 @@ impl Chart {
 impl Source {
     fn ratio(&self, tables: &str) -> Result<f64> {
         match *self {
-            Self::Aim(work) => figure(tables, work, 3),
+            Self::Compared(work) => figure(tables, work, 3),
             Self::Lines(ours, peer) => Ok(figure(tables, ours, 1)? / figure(tables, peer, 1)?),
         }
     }
@@ -162,6 +170,8 @@ mod tests {
     fn a_line_without_a_figure_is_named() {
         let tables = "| puts | etcd: no figure | 9 /s | | |\n| n | ours | 1,200 MB/s |\n| n | peer | 400 MB/s |";
         assert_eq!(Source::Lines("ours", "peer").ratio(tables).ok(), Some(3.0));
-        assert!(Source::Aim("puts").ratio(tables).is_err_and(|it| it.to_string().contains("puts")));
+        assert!(
+            Source::Compared("puts").ratio(tables).is_err_and(|it| it.to_string().contains("puts"))
+        );
     }
 }

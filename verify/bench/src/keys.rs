@@ -2,7 +2,7 @@
 
 use crate::{
     Bench,
-    aims::{self, Aim, Bound, Rounds},
+    aims::{self, Bound::AtLeast, Comparison, Rounds, Target},
     capsules::{start, stop},
     cluster::members::{Cluster, MEMBERS},
     etcd::{self, Etcd},
@@ -11,7 +11,33 @@ use crate::{
 };
 use anyhow::{Result, ensure};
 
-const TIMES_ETCD: f64 = 1.0;
+/// What differs between the two sections.
+struct Section {
+    letter: char,
+    nodes: &'static str,
+    /// Later sections find our figures and etcd's under these names.
+    loads: [Load; 2],
+    /// For each number of clients, in times etcd.
+    targets: [Target; 3],
+}
+
+const THREE: Section = Section {
+    letter: 'u',
+    nodes: "three nodes",
+    loads: [Load::ClusterPuts, Load::ClusterEtcd],
+    targets: [Target::Aim(AtLeast(1.0)), Target::Guard(AtLeast(0.6)), Target::Guard(AtLeast(0.65))],
+};
+
+const ONE: Section = Section {
+    letter: 'h',
+    nodes: "one node",
+    loads: [Load::Puts, Load::Etcd],
+    targets: [
+        Target::Guard(AtLeast(0.4)),
+        Target::Guard(AtLeast(0.5)),
+        Target::Guard(AtLeast(0.55)),
+    ],
+};
 
 /// (u)
 pub(crate) fn three(bench: &mut Bench) -> Result<()> {
@@ -20,7 +46,7 @@ pub(crate) fn three(bench: &mut Bench) -> Result<()> {
     let leader = bench.runtime.block_on(cluster.leader())?;
     let pool = bench.runtime.block_on(Pool::connect(bench, leader, put, cluster.processes()))?;
     let etcd = Etcd::start::<MEMBERS>(bench, "etcd-3")?;
-    compare(bench, ('u', "three nodes"), pool, etcd, [Load::ClusterPuts, Load::ClusterEtcd])?;
+    compare(bench, THREE, pool, etcd)?;
     let leads_still = bench.runtime.block_on(cluster.leader())?.process.id() == leader.process.id();
     ensure!(leads_still, "the leadership moved while it was measured");
     cluster.stop()
@@ -32,20 +58,14 @@ pub(crate) fn one(bench: &mut Bench) -> Result<()> {
     let node = start(bench, "keys-1", &[])?;
     let pool = bench.runtime.block_on(Pool::connect(bench, &node, put, vec![node.process.id()]))?;
     let etcd = Etcd::start::<1>(bench, "etcd-1")?;
-    compare(bench, ('h', "one node"), pool, etcd, [Load::Puts, Load::Etcd])?;
+    compare(bench, ONE, pool, etcd)?;
     stop(node)
 }
 
-/// Later sections find our figures and etcd's under the names `loads`.
-fn compare(
-    bench: &mut Bench,
-    (letter, nodes): (char, &str),
-    pool: Pool,
-    etcd: Option<Etcd>,
-    loads: [Load; 2],
-) -> Result<()> {
+fn compare(bench: &mut Bench, section: Section, pool: Pool, etcd: Option<Etcd>) -> Result<()> {
+    let Section { letter, nodes, loads, targets } = section;
     let window = aims::window(bench);
-    for clients in bench.clients {
+    for (clients, target) in bench.clients.into_iter().zip(targets) {
         let mut ours = Rounds::new("Althing");
         let mut theirs = Rounds::new(etcd.as_ref().map_or("etcd", |etcd| etcd.name.as_str()));
         for _ in aims::rounds(bench) {
@@ -62,7 +82,7 @@ fn compare(
         }
         let lone = ours.middle().filter(|_| clients == 1);
         bench.table.extend(lone.map(|ours| etcd::switches(letter, ours, theirs.middle())));
-        bench.table.aim(Aim::new(work, ours.rates(), theirs.rates(), Bound::AtLeast(TIMES_ETCD)));
+        bench.table.compare(Comparison::new(work, ours.rates(), theirs.rates(), target));
     }
     Ok(())
 }

@@ -5,6 +5,7 @@ use crate::{
     table::cores,
 };
 use anyhow::{Context, Result, ensure};
+use futures::future::try_join_all;
 use hdrhistogram::Histogram;
 use std::time::{Duration, Instant};
 use tokio::task::JoinSet;
@@ -97,6 +98,19 @@ pub(crate) fn timed(rounds: u64, mut round: impl FnMut() -> Result<()>) -> Resul
         }
     }
     Ok(times)
+}
+
+/// Clients that have had their first answer. The first request of a token opens a session, so that
+/// request comes before the window.
+pub(crate) async fn connect<C: Client>(
+    connecting: impl IntoIterator<Item = impl Future<Output = Result<C>>>,
+) -> Result<Vec<C>> {
+    let mut clients = Vec::new();
+    for client in connecting {
+        clients.push(client.await?);
+    }
+    try_join_all(clients.iter_mut().map(C::next)).await?;
+    Ok(clients)
 }
 
 /// Runs all `clients` at once against the processes `servers`. The first error ends it.

@@ -1,11 +1,13 @@
-//! Measures what this project aims at. Prints the table of aims, and then all other figures.
+//! Measures what this project aims at. Prints the aims, the guards, and then all other figures.
 //!
 //! All of it comes from one run on one machine: node, clients and peers share its cores and its
 //! disk. Nothing is left behind. `cargo xtask bench` builds what is needed and starts this.
 //!
-//! The section `aims` has these parts, each of which also runs alone:
+//! The section `aims` measures ratios to peers. Some have an aim, and the others a guard against a
+//! step back. Each of its parts also runs alone:
 //!
 //! ```text
+//!   programs   z  a durable counter in each language, beside workerd and Restate
 //!   keys-3     u  signed puts to three nodes, beside etcd
 //!   keys-1     h  the same to one node
 //!   tokens     p  puts by token over HTTP and gRPC, beside etcd
@@ -16,7 +18,7 @@
 //!   restart    f  a restart on a long history
 //! ```
 //!
-//! The other sections give figures. A few of their lines are guards against a step back.
+//! The other sections give figures. A few of their lines are guards too.
 //!
 //! ```text
 //!   raw        a  the disk, the log, signatures: what everything else is made of
@@ -59,6 +61,7 @@ mod keys;
 mod load;
 mod node;
 mod process;
+mod programs;
 mod raw;
 mod receipts;
 mod restart;
@@ -90,7 +93,7 @@ const CLIENTS_FEW: [usize; 3] = [1, 4, 16];
 const GLIMPSE: f64 = 0.05;
 
 /// The letters of the parts of the section `aims`.
-const AIMS: &str = "uhpvwxyf";
+const AIMS: &str = "zuhpvwxyf";
 
 /// Letters and names of the sections.
 const SECTIONS: &[(char, &str)] = &[
@@ -119,16 +122,17 @@ const SECTIONS: &[(char, &str)] = &[
     ('w', "get"),
     ('x', "beside"),
     ('y', "restore"),
+    ('z', "programs"),
 ];
 
-/// Measures Althing. Prints the table of aims, and then the other figures.
+/// Measures Althing. Prints the aims, the guards, and then the other figures.
 #[derive(Parser)]
 #[command(name = "cargo xtask bench --", version, about)]
 struct Args {
     #[command(subcommand)]
     task: Option<Task>,
-    /// The sections to run, by name or as letters like `abh`: aims (or its parts keys-3, keys-1,
-    /// tokens, s3, get, beside, restore, restart), raw, puts, calls, inside, ingest, memory,
+    /// The sections to run, by name or as letters like `abh`: aims (or its parts programs, keys-3,
+    /// keys-1, tokens, s3, get, beside, restore, restart), raw, puts, calls, inside, ingest, memory,
     /// contracts, cluster, actors, drivers, watch, capsules, extensions, jobs, placement, backup,
     /// house [default: all]
     #[arg(hide_default_value = true)]
@@ -149,9 +153,12 @@ struct Args {
     /// The `althing` to measure [default: the one beside this program]
     #[arg(long, global = true)]
     althing: Option<PathBuf>,
-    /// An earlier `althing`, whose restart is to take twice as long [default: the aim is 1 s]
+    /// An earlier `althing`, to compare the restart with [default: the time in the manual]
     #[arg(long, value_name = "ALTHING")]
     earlier: Option<PathBuf>,
+    /// The folder into which npm has installed workerd and Restate
+    #[arg(long, default_value = "target/tools/peers")]
+    peers: PathBuf,
     /// The etcd to compare with
     #[arg(long, default_value = "etcd")]
     etcd: PathBuf,
@@ -179,6 +186,7 @@ pub(crate) struct Bench {
     pub(crate) althing: PathBuf,
     pub(crate) earlier: Option<PathBuf>,
     pub(crate) guests: PathBuf,
+    pub(crate) peers: PathBuf,
     pub(crate) etcd: PathBuf,
     pub(crate) nats: PathBuf,
     pub(crate) redis: PathBuf,
@@ -287,6 +295,7 @@ fn run(args: &Args) -> Result<()> {
         althing,
         earlier: args.earlier.clone(),
         guests: args.guests.clone(),
+        peers: args.peers.clone(),
         etcd: args.etcd.clone(),
         nats: args.nats.clone(),
         redis: args.redis.clone(),
@@ -304,6 +313,7 @@ fn run(args: &Args) -> Result<()> {
     // What others are compared with comes first; the table is in the order of the letters.
     type Section = fn(&mut Bench) -> Result<()>;
     let order: &[(&str, Section)] = &[
+        ("z", programs::run),
         ("u", keys::three),
         ("h", keys::one),
         ("p", tokens::run),

@@ -6,7 +6,7 @@
 
 use crate::{
     Bench,
-    aims::{self, Aim, Bound, Figures},
+    aims::{self, Bound, Comparison, Figures, Target},
     node::{Launch, Node, output},
     raw::key,
     say,
@@ -25,9 +25,9 @@ use tokio::task::JoinSet;
 const HISTORY: u64 = 1_000_000;
 const TO_APPLY: u64 = 100_000;
 const STATE: &str = "realm/state.redb";
-/// The aim: a part of the time of an earlier binary. Without such a binary, a time.
-const OF_EARLIER_MAX: f64 = 0.5;
-const RESTART_MAX: Duration = Duration::from_secs(1);
+/// In times the restart of an earlier binary. Without such a binary, in times the manual's figure.
+const TIMES_EARLIER: Target = Target::Guard(Bound::AtMost(1.4));
+const DOCUMENTED: Duration = Duration::from_millis(3_200);
 /// Entries that a writer keeps in flight.
 const DEPTH: usize = 64;
 /// Longer than the state waits before it flushes an idle realm.
@@ -55,22 +55,15 @@ pub(crate) fn run(bench: &mut Bench) -> Result<()> {
     let (mut ours, mut theirs) = (Vec::new(), Vec::new());
     for _ in aims::rounds(bench) {
         ours.push(restart(&bench.althing)?);
-        theirs.push(bench.earlier.as_deref().map_or(Ok(RESTART_MAX.as_secs_f64()), restart)?);
+        theirs.push(bench.earlier.as_deref().map_or(Ok(DOCUMENTED.as_secs_f64()), restart)?);
     }
-    let (name, most) = match bench.earlier {
-        Some(_) => ("the earlier binary", OF_EARLIER_MAX),
-        None => ("without --earlier", 1.0),
-    };
+    let name = if bench.earlier.is_some() { "the earlier binary" } else { "the manual" };
     let (applied, entries) =
         (thousands(history.entries - history.durable), thousands(history.entries));
     let work = format!("a restart that runs {applied} of {entries} entries again");
     let ours = Figures::new("Althing", ours, aims::seconds);
-    bench.table.aim(Aim::new(
-        work,
-        ours,
-        Figures::new(name, theirs, aims::seconds),
-        Bound::AtMost(most),
-    ));
+    let theirs = Figures::new(name, theirs, aims::seconds);
+    bench.table.compare(Comparison::new(work, ours, theirs, TIMES_EARLIER));
     fs::remove_dir_all(&launch.data).context("removing a directory")
 }
 

@@ -5,7 +5,7 @@ mod servers;
 
 use crate::{
     Bench,
-    aims::{self, Aim, Bound, Rounds},
+    aims::{self, Bound, Comparison, Rounds, Target},
     capsules::stop,
     load::{self, Client as _, Sample},
     node::Node,
@@ -24,9 +24,11 @@ const SMALL_BYTES: usize = 4 << 10;
 const LARGE_BYTES: usize = 256 << 10;
 /// Objects that each client reads in turn.
 const OBJECTS: u64 = 16;
-/// The aims: gets in times the faster peer, and small puts as a part of our puts of keys.
-const GETS_MIN: f64 = 2.0;
-const PUTS_MIN: f64 = 0.33;
+/// In times the faster peer.
+const SMALL_GETS: Target = Target::Aim(Bound::AtLeast(2.0));
+const LARGE_GETS: Target = Target::Guard(Bound::AtLeast(1.0));
+/// As a part of our puts of keys.
+const SMALL_PUTS: Target = Target::Guard(Bound::AtLeast(0.1));
 
 pub(crate) fn run(bench: &mut Bench) -> Result<()> {
     say("v: S3");
@@ -34,8 +36,8 @@ pub(crate) fn run(bench: &mut Bench) -> Result<()> {
     let peers = Peers::start(bench)?;
     let servers = Vec::from_iter([&ours].into_iter().chain(&peers.servers));
     // Gets come first: the servers go on working for a while after a load of puts.
-    gets(bench, &servers, SMALL_BYTES)?;
-    gets(bench, &servers, LARGE_BYTES)?;
+    gets(bench, &servers, SMALL_BYTES, SMALL_GETS)?;
+    gets(bench, &servers, LARGE_BYTES, LARGE_GETS)?;
     small_puts(bench, &servers, &node)?;
     let mut sides = sides(&servers);
     for _ in aims::rounds(bench) {
@@ -61,7 +63,7 @@ fn add_rows(bench: &mut Bench, verb: &str, bytes: usize, sides: &[Rounds]) -> St
     work
 }
 
-fn gets(bench: &mut Bench, servers: &[&Server], bytes: usize) -> Result<()> {
+fn gets(bench: &mut Bench, servers: &[&Server], bytes: usize, target: Target) -> Result<()> {
     let objects = if bench.is_glimpse() { 1 } else { OBJECTS };
     let mut folders = Vec::new();
     for server in servers {
@@ -96,9 +98,8 @@ fn gets(bench: &mut Bench, servers: &[&Server], bytes: usize) -> Result<()> {
         }
     }
     let none = Rounds::new("SeaweedFS or Garage");
-    let faster = peers.into_iter().max_by_key(|peer| peer.middle().map(|sample| sample.count));
-    let theirs = faster.unwrap_or(&none).rates();
-    bench.table.aim(Aim::new(work, sides[0].rates(), theirs, Bound::AtLeast(GETS_MIN)));
+    let theirs = Rounds::fastest(peers).unwrap_or(&none).rates();
+    bench.table.compare(Comparison::new(work, sides[0].rates(), theirs, target));
     Ok(())
 }
 
@@ -113,7 +114,7 @@ fn small_puts(bench: &mut Bench, servers: &[&Server], node: &Node) -> Result<()>
     }
     let work = add_rows(bench, "puts", SMALL_BYTES, &sides);
     bench.table.extend(keys.row('v', "beside them, over HTTP with one token"));
-    bench.table.aim(Aim::new(work, sides[0].rates(), keys.rates(), Bound::AtLeast(PUTS_MIN)));
+    bench.table.compare(Comparison::new(work, sides[0].rates(), keys.rates(), SMALL_PUTS));
     Ok(())
 }
 

@@ -1,6 +1,6 @@
-//! The tables: the aims, and all other figures.
+//! The tables: the aims, the guards beside peers, and all other figures.
 
-use crate::{aims::Aim, load::Sample};
+use crate::{aims::Comparison, load::Sample};
 use std::time::Duration;
 
 /// A line of the table.
@@ -90,7 +90,9 @@ impl Row {
 /// All lines.
 #[derive(Default)]
 pub(crate) struct Table {
-    aims: Vec<Aim>,
+    aims: Vec<Comparison>,
+    /// The guards that are ratios to a peer. The other guards are in `rows`.
+    guards: Vec<Comparison>,
     /// The settings of the peers, and the peers that are missing.
     notes: Vec<String>,
     rows: Vec<Row>,
@@ -99,6 +101,7 @@ pub(crate) struct Table {
 }
 
 const AIMS_HEAD: [&str; 7] = ["work", "peer", "ours", "ratio", "rounds", "aim", ""];
+const GUARDS_HEAD: [&str; 7] = ["work", "peer", "ours", "ratio", "rounds", "guard", ""];
 const HEAD: [&str; 9] =
     ["", "what", "measured", "p50", "p99", "where the time goes", "limit", "ratio", ""];
 
@@ -121,13 +124,17 @@ impl Table {
         rows.into_iter().for_each(|row| self.add(row));
     }
 
-    /// Adds a line to the table of aims, and says it at once.
-    pub(crate) fn aim(&mut self, aim: Aim) {
-        crate::say(format_args!("  {}", aim.cells(!self.is_glimpse).join("  ").trim_end()));
-        self.aims.push(aim);
+    /// Adds a line to the table of aims or to that of guards, and says it at once.
+    pub(crate) fn compare(&mut self, line: Comparison) {
+        crate::say(format_args!("  {}", line.cells(!self.is_glimpse).join("  ").trim_end()));
+        if line.is_aim() {
+            self.aims.push(line);
+        } else {
+            self.guards.push(line);
+        }
     }
 
-    /// Adds a note under the table of aims, unless it is there.
+    /// Adds a note under the aims and the guards, unless it is there.
     pub(crate) fn note(&mut self, note: impl Into<String>) {
         let note = note.into();
         if !self.notes.contains(&note) {
@@ -135,21 +142,24 @@ impl Table {
         }
     }
 
-    /// Markdown: the aims, the notes, the figures, and the count of misses.
+    /// Markdown: the aims, the guards, the notes, the figures, and the count of misses.
     pub(crate) fn render(&self, scale: f64) -> String {
-        let aims: Vec<_> = self.aims.iter().map(|aim| aim.cells(!self.is_glimpse)).collect();
+        let cells = |line: &Comparison| line.cells(!self.is_glimpse);
+        let aims = markdown(AIMS_HEAD, &Vec::from_iter(self.aims.iter().map(cells)));
+        let guards = markdown(GUARDS_HEAD, &Vec::from_iter(self.guards.iter().map(cells)));
         let notes = self.notes.iter().map(|note| format!("- {note}\n")).collect();
         let mut rows: Vec<_> = self.rows.iter().map(Row::cells).collect();
         rows.sort_by(|a, b| a[0].cmp(&b[0]));
         let end = if self.is_glimpse {
             "A glimpse: every line measures. No figure is judged.".to_owned()
         } else {
-            let aims = missed(self.aims.iter().filter_map(Aim::is_met));
-            let guards = missed(self.rows.iter().filter_map(|row| row.limit.as_ref()?.is_met));
+            let aims = missed(self.aims.iter().filter_map(Comparison::is_met));
+            let of_rows = self.rows.iter().filter_map(|row| row.limit.as_ref()?.is_met);
+            let guards = missed(self.guards.iter().filter_map(Comparison::is_met).chain(of_rows));
             format!("{aims} aims missed, and {guards} guards.")
         };
-        let (aims, rows) = (markdown(AIMS_HEAD, &aims), markdown(HEAD, &rows));
-        let parts = [format!("{}\n", machine(scale)), aims, notes, rows, end];
+        let rows = markdown(HEAD, &rows);
+        let parts = [format!("{}\n", machine(scale)), aims, guards, notes, rows, end];
         Vec::from_iter(parts.into_iter().filter(|part| !part.is_empty())).join("\n")
     }
 }

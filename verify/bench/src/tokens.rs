@@ -1,11 +1,11 @@
 //! (p) Puts by token: the node signs for its callers. HTTP stands beside etcd's JSON gateway, and
 //! gRPC beside etcd's gRPC. etcd runs without authentication.
 
-mod http;
+pub(crate) mod http;
 
 use crate::{
     Bench,
-    aims::{self, Aim, Bound, Rounds},
+    aims::{self, Bound, Comparison, Rounds, Target},
     etcd::{self, Etcd},
     load::{self, Done, Sample, Window},
     node::Node,
@@ -15,16 +15,16 @@ use crate::{
 use althing_client::{Client, Endpoint, Token};
 use althing_operations::Freshness;
 use anyhow::{Context, Result};
-use futures::future::try_join_all;
 use http::{Api, Putter};
 use serde_json::{Value, json};
 use std::time::Instant;
 
 const PUT: &str = "action:kv.put.v1";
-/// For each number of clients, the aims in times etcd: with one token, and with a token each.
-const HTTP_AIMS: [[Option<f64>; 2]; 3] =
-    [[None, None], [Some(3.0), Some(2.0)], [Some(3.0), Some(2.0)]];
-const GRPC_AIMS: [[Option<f64>; 2]; 3] = [[Some(1.0), None], [Some(1.2), None], [Some(1.5), None]];
+/// For each number of clients, the guards in times etcd: with one token, and with a token each.
+const HTTP_GUARDS: [[Option<f64>; 2]; 3] =
+    [[None, None], [Some(1.5), Some(1.15)], [Some(1.75), Some(1.05)]];
+const GRPC_GUARDS: [[Option<f64>; 2]; 3] =
+    [[Some(0.4), None], [Some(0.7), None], [Some(0.7), None]];
 
 #[derive(Clone, Copy)]
 pub(crate) enum Protocol {
@@ -39,9 +39,9 @@ pub(crate) fn run(bench: &mut Bench) -> Result<()> {
         (0..bench.clients[2]).map(|at| node.token_of_role(&format!("client-{at}"), "writer"));
     let tokens = tokens.collect::<Result<_>>()?;
     let servers = Servers { node, tokens, etcd: Etcd::start::<1>(bench, "gateway")? };
-    for (protocol, aims) in [(Protocol::Http, HTTP_AIMS), (Protocol::Grpc, GRPC_AIMS)] {
-        for (clients, aims) in bench.clients.into_iter().zip(aims) {
-            servers.compare(bench, protocol, clients, aims)?;
+    for (protocol, guards) in [(Protocol::Http, HTTP_GUARDS), (Protocol::Grpc, GRPC_GUARDS)] {
+        for (clients, guards) in bench.clients.into_iter().zip(guards) {
+            servers.compare(bench, protocol, clients, guards)?;
         }
     }
     servers.node.process.stop()
@@ -65,8 +65,8 @@ impl Servers {
     ) -> Result<()> {
         let mut ways = vec![(1, one, Rounds::new("one token"))];
         ways.extend((clients > 1).then(|| (clients, each, Rounds::new("a token each"))));
-        // The lines without an aim are measured only along with the other figures of puts.
-        ways.retain(|(_, aim, _)| aim.is_some() || bench.runs('b'));
+        // The lines without a guard are measured only along with the other figures of puts.
+        ways.retain(|(_, guard, _)| guard.is_some() || bench.runs('b'));
         if ways.is_empty() {
             return Ok(());
         }
@@ -87,13 +87,14 @@ impl Servers {
             Protocol::Grpc => format!("puts over gRPC, {}", people(clients)),
         };
         bench.table.extend(theirs.row('p', &work));
-        for (_, aim, ours) in ways {
+        for (_, guard, ours) in ways {
             bench.table.extend(ours.row('p', &work));
             let lone = ours.middle().filter(|_| clients == 1);
             bench.table.extend(lone.map(|ours| etcd::switches('p', ours, theirs.middle())));
-            if let Some(aim) = aim {
+            if let Some(least) = guard {
                 let work = format!("one node, {work}, {}", ours.name);
-                bench.table.aim(Aim::new(work, ours.rates(), theirs.rates(), Bound::AtLeast(aim)));
+                let guard = Target::Guard(Bound::AtLeast(least));
+                bench.table.compare(Comparison::new(work, ours.rates(), theirs.rates(), guard));
             }
         }
         Ok(())
@@ -109,7 +110,7 @@ async fn load_etcd(
     match protocol {
         Protocol::Http => {
             let loops = (0..clients).map(|at| Putter::connect(at, etcd.url(0), Api::Etcd));
-            connect_and_run(loops, window, &etcd.ids()).await
+            load::run(load::connect(loops).await?, window, &etcd.ids()).await
         }
         Protocol::Grpc => etcd.load(0, clients, window).await,
     }
@@ -128,27 +129,13 @@ pub(crate) async fn load_node(
     match protocol {
         Protocol::Http => {
             let connect = |(at, token)| Putter::connect(at, url, Api::Althing { token });
-            connect_and_run(tokens.map(connect), window, &ids).await
+            load::run(load::connect(tokens.map(connect)).await?, window, &ids).await
         }
         Protocol::Grpc => {
             let loops = tokens.map(|(at, token)| Caller::connect(at, url, token));
-            connect_and_run(loops, window, &ids).await
+            load::run(load::connect(loops).await?, window, &ids).await
         }
     }
-}
-
-/// The first put of a token opens a session, so that put comes before the window.
-async fn connect_and_run<C: load::Client>(
-    connecting: impl Iterator<Item = impl Future<Output = Result<C>>>,
-    window: Window,
-    servers: &[u32],
-) -> Result<Sample> {
-    let mut clients = Vec::new();
-    for client in connecting {
-        clients.push(client.await?);
-    }
-    try_join_all(clients.iter_mut().map(C::next)).await?;
-    load::run(clients, window, servers).await
 }
 
 /// Key and value of a put, as text.

@@ -3,7 +3,7 @@
 use super::{data, has_restic, realm, restic, timed};
 use crate::{
     Bench,
-    aims::{self, Aim, Bound, Figures},
+    aims::{self, Bound, Comparison, Figures, Target},
     capsules::{MIB, speed, start, stop},
     node,
     process::Process,
@@ -14,7 +14,7 @@ use anyhow::Result;
 use std::{fs, time::Duration};
 
 const FULL_MEBIBYTES: u64 = 2_048;
-const TIMES_RESTIC: f64 = 2.0;
+const TIMES_RESTIC: Target = Target::Guard(Bound::AtLeast(1.3));
 const RESTORED: &str = "restored";
 
 pub(crate) fn run(bench: &mut Bench) -> Result<()> {
@@ -66,6 +66,6 @@ pub(crate) fn run(bench: &mut Bench) -> Result<()> {
     let work = format!("a restore of {} MiB, encrypted", thousands(bytes / MIB));
     let (ours, theirs) =
         (Figures::new("Althing", ours, speed), Figures::new("restic", theirs, speed));
-    bench.table.aim(Aim::new(work, ours, theirs, Bound::AtLeast(TIMES_RESTIC)));
+    bench.table.compare(Comparison::new(work, ours, theirs, TIMES_RESTIC));
     Ok(())
 }

@@ -6,7 +6,7 @@ use super::{
 };
 use crate::{
     Bench,
-    aims::{self, Aim, Bound, Rounds},
+    aims::{self, Bound, Comparison, Rounds, Target},
     cluster::members::Cluster,
     load::{self, Done, Sample, Window},
     node::Node,
@@ -25,8 +25,10 @@ use std::{
 };
 
 /// The part of their rate that writes are to keep beside a put.
-const RATE_MIN: f64 = 0.7;
-/// By this factor, copies may stretch the p99 of writes.
+const RATE: Target = Target::Aim(Bound::AtLeast(0.7));
+/// By this factor, a put may stretch the p99 of writes.
+const P99: Target = Target::Guard(Bound::AtMost(4.0));
+/// By this factor, a repair may stretch the p99 of writes.
 const STRETCH_MAX: f64 = 2.0;
 
 pub(crate) fn beside_put(bench: &mut Bench) -> Result<()> {
@@ -60,8 +62,9 @@ pub(crate) fn beside_put(bench: &mut Bench) -> Result<()> {
         aims::median(puts).map(|put| Row::new('x', "that put, with three copies", speed(put)));
     bench.table.extend(put);
     let work = "three nodes, writes of keys beside a put at full speed";
-    bench.table.aim(Aim::new(work, busy.rates(), alone.rates(), Bound::AtLeast(RATE_MIN)));
-    bench.table.aim(Aim::new("their p99", busy.p99(), alone.p99(), Bound::AtMost(STRETCH_MAX)));
+    bench.table.compare(Comparison::new(work, busy.rates(), alone.rates(), RATE));
+    let work = "the p99 of writes of keys beside a put";
+    bench.table.compare(Comparison::new(work, busy.p99(), alone.p99(), P99));
     cluster.stop()
 }
 

@@ -12,7 +12,7 @@ use super::{
 };
 use crate::{
     Bench,
-    aims::{self, Aim, Bound, Figures},
+    aims::{self, Bound, Comparison, Figures, Target},
     say,
     table::{Limit, Row, thousands},
 };
@@ -23,6 +23,7 @@ use six::Six;
 /// The argument `scheme` of the shipped placement program, and the nodes that it may lose.
 const SHARDS: [(&str, usize); 2] = [("2+1", 1), ("4+2", 2)];
 const COPIES: &str = "3 copies";
+const TIMES_SEAWEED: Target = Target::Guard(Bound::AtLeast(0.5));
 
 pub(crate) fn run(bench: &mut Bench) -> Result<()> {
     say(format_args!("w: {COPIES}"));
@@ -48,7 +49,7 @@ pub(crate) fn run(bench: &mut Bench) -> Result<()> {
     programs::run(bench, &data)
 }
 
-/// The aim for a get. Gives our speed.
+/// The guard for a get. Gives our speed.
 fn beside_seaweed(bench: &mut Bench, six: &Six, data: &Data, path: &str) -> Result<f64> {
     let filer = Filer::with(bench, data)?;
     bench.flush_disk()?;
@@ -67,7 +68,7 @@ fn beside_seaweed(bench: &mut Bench, six: &Six, data: &Data, path: &str) -> Resu
         format!("a get of {} MiB from three copies on six nodes", thousands(data.bytes / MIB));
     let (ours, theirs) =
         (Figures::new("Althing", ours, speed), Figures::new("SeaweedFS", theirs, speed));
-    bench.table.aim(Aim::new(work, ours, theirs, Bound::AtLeast(1.0)));
+    bench.table.compare(Comparison::new(work, ours, theirs, TIMES_SEAWEED));
     Ok(whole)
 }
 

@@ -11,7 +11,7 @@ use serde_json::Value;
 use std::time::Instant;
 
 /// The server, as far as requests and answers differ.
-pub(super) enum Api {
+pub(crate) enum Api {
     Althing { token: String },
     Etcd,
 }
@@ -51,7 +51,7 @@ impl Api {
 }
 
 /// One connection.
-pub(super) struct Putter {
+pub(crate) struct Putter {
     at: usize,
     api: Api,
     head: String,
@@ -61,7 +61,7 @@ pub(super) struct Putter {
 }
 
 impl Putter {
-    pub(super) async fn connect(at: usize, url: &str, api: Api) -> Result<Self> {
+    pub(crate) async fn connect(at: usize, url: &str, api: Api) -> Result<Self> {
         let host = url.trim_start_matches("http://");
         let (head, connection) = (api.head(host), Connection::open(host).await?);
         Ok(Self { at, api, head, connection, number: 0, revision: Revision::default() })

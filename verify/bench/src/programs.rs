@@ -1,0 +1,148 @@
+//! (z) Programs: a durable counter behind HTTP on one node, beside workerd and Restate. And what
+//! the callers of a slow program leave to a lone writer of keys.
+
+mod caller;
+mod ours;
+mod peers;
+
+use crate::{
+    Bench,
+    aims::{self, Bound, Comparison, Rounds, Target},
+    capsules::{start, stop},
+    load::{self, Sample, Window},
+    node::Node,
+    say,
+    tokens::http::{Api, Putter},
+    writes::people,
+};
+use anyhow::Result;
+use caller::Side;
+use ours::Program;
+use peers::Peers;
+use std::time::Duration;
+
+/// The aims for one of our programs, in times the faster peer.
+struct Aims {
+    program: Program,
+    one_client: f64,
+    many_clients: Option<f64>,
+}
+
+const AIMS: [Aims; 4] = [
+    Aims { program: Program::Rust, one_client: 1.0, many_clients: None },
+    Aims { program: Program::Actor, one_client: 1.0, many_clients: Some(4.0) },
+    Aims { program: Program::JavaScript, one_client: 0.8, many_clients: Some(3.0) },
+    Aims { program: Program::Python, one_client: 0.6, many_clients: Some(1.0) },
+];
+/// The part of its rate that a lone writer is to keep beside the callers.
+const LONE_WRITER: Target = Target::Aim(Bound::AtLeast(0.3));
+/// The peers compile their JavaScript while it runs, so their first calls are slow.
+const WARM_UP: Window = Window { warm_up: Duration::ZERO, measured: Duration::from_secs(5) };
+
+/// One of our programs on the node.
+struct Deployed {
+    aims: Aims,
+    side: Side,
+}
+
+pub(crate) fn run(bench: &mut Bench) -> Result<()> {
+    say("z: programs");
+    let many = bench.clients[1];
+    let node = start(bench, "programs", &[])?;
+    let token = node.token_of_role("callers", "operator")?;
+    let mut ours = Vec::new();
+    for aims in AIMS {
+        // A glimpse does not wait for the compiler: the section `contracts` runs these guests too.
+        if bench.is_glimpse() && aims.program.has_interpreter() {
+            continue;
+        }
+        let side = bench.runtime.block_on(aims.program.deploy(bench, &node, &token, many))?;
+        ours.push(Deployed { aims, side });
+    }
+    let peers = Peers::start(bench)?;
+    if !bench.is_glimpse() {
+        for side in ours.iter().map(|it| &it.side).chain(&peers.sides) {
+            measure(bench, side, many, WARM_UP)?;
+        }
+    }
+    for clients in [1, many] {
+        beside_peers(bench, &ours, &peers, clients)?;
+    }
+    drop(peers);
+    let python = ours.iter().find(|it| it.aims.program == Program::Python);
+    lone_writer(bench, &node, &python.unwrap_or(&ours[0]).side, many)?;
+    stop(node)
+}
+
+/// The answers to 64 callers of a slow program come in bursts. The usual window would hold so few of
+/// these that one more would change the rate by a quarter.
+fn window(bench: &Bench) -> Window {
+    let usual = aims::window(bench);
+    Window { measured: 3 * usual.measured, ..usual }
+}
+
+fn measure(bench: &Bench, side: &Side, clients: usize, window: Window) -> Result<Sample> {
+    bench.flush_disk()?;
+    let callers = bench.runtime.block_on(side.callers(clients))?;
+    bench.runtime.block_on(load::run(callers, window, &side.processes))
+}
+
+/// The lines for one number of clients.
+fn beside_peers(bench: &mut Bench, ours: &[Deployed], peers: &Peers, clients: usize) -> Result<()> {
+    let sides = Vec::from_iter(ours.iter().map(|it| &it.side).chain(&peers.sides));
+    let mut rounds = Vec::from_iter(sides.iter().map(|side| Rounds::new(side.name)));
+    for _ in aims::rounds(bench) {
+        for (side, rounds) in sides.iter().zip(&mut rounds) {
+            rounds.push(measure(bench, side, clients, window(bench))?);
+        }
+    }
+    let work = format!("a counter, {}", people(clients));
+    bench.table.extend(rounds.iter().filter_map(|side| side.row('z', &work)));
+
+    let (our_rounds, their_rounds) = rounds.split_at(ours.len());
+    let none = Rounds::new("workerd or Restate");
+    let faster = peers::faster(their_rounds).unwrap_or(&none);
+    for (Deployed { aims, side }, rounds) in ours.iter().zip(our_rounds) {
+        let least = if clients == 1 { Some(aims.one_client) } else { aims.many_clients };
+        if let Some(least) = least {
+            let work = format!("{}, {}", side.name, people(clients));
+            let aim = Target::Aim(Bound::AtLeast(least));
+            bench.table.compare(Comparison::new(work, rounds.rates(), faster.rates(), aim));
+        }
+    }
+    Ok(())
+}
+
+/// One client puts keys with a token of its own: alone, and while `clients` call `busy`.
+fn lone_writer(bench: &mut Bench, node: &Node, busy: &Side, clients: usize) -> Result<()> {
+    let token = node.token_of_role("lone-writer", "writer")?;
+    let writer = || {
+        let api = Api::Althing { token: token.clone() };
+        load::connect([Putter::connect(0, &node.endpoint().url, api)])
+    };
+    let window = window(bench);
+    let mut alone = Rounds::new("alone");
+    let mut beside = Rounds::new("beside the callers");
+    let mut calls = Rounds::new("the callers meanwhile");
+    for _ in aims::rounds(bench) {
+        bench.flush_disk()?;
+        bench.runtime.block_on(async {
+            alone.push(load::run(writer().await?, window, &busy.processes).await?);
+            // Both are connected before either begins, so that their windows are the same. The
+            // node's processor time belongs to both, and is shown for neither.
+            let writer = writer().await?;
+            let callers = busy.callers(clients).await?;
+            let (written, called) =
+                tokio::try_join!(load::run(writer, window, &[]), load::run(callers, window, &[]))?;
+            beside.push(written);
+            calls.push(called);
+            anyhow::Ok(())
+        })?;
+    }
+    // A writer that gains by starving the callers would show in their line.
+    let rows = [&alone, &beside, &calls].map(|side| side.row('z', "a lone writer of keys"));
+    bench.table.extend(rows.into_iter().flatten());
+    let work = format!("a lone writer of keys beside {clients} callers of {}", busy.name);
+    bench.table.compare(Comparison::new(work, beside.rates(), alone.rates(), LONE_WRITER));
+    Ok(())
+}

@@ -25,14 +25,17 @@ pub struct Needed {
 }
 
 impl Needed {
-    /// Each root once. Copies and versions of a file share their roots.
-    pub fn roots(&self) -> impl Iterator<Item = Root> {
-        self.roots.iter()
+    /// Hands each root to `take`, once: copies and versions of a file share their roots. Blocks.
+    ///
+    /// # Errors
+    /// When the temporary file or `take` fails.
+    pub fn each_root(&self, take: impl FnMut(Root) -> Result<()>) -> Result<()> {
+        self.roots.each(take)
     }
 
     /// Whether a record names this chunk of data itself. Lists may name it too.
     pub fn has_data_root(&self, name: Hash) -> bool {
-        self.roots.contains(Root { name, is_list: false })
+        self.roots.contains(Root::data(name))
     }
 }
 
@@ -54,13 +57,12 @@ impl Capsules {
     }
 
     /// Holds the chunks of all capsules in the view of a [`Moment`](althing_realm::Moment). A collection waits for
-    /// the moment, so it sees the hold. Blocks.
-    pub fn needed(&self, view: &View) -> Result<Needed> {
-        let mut roots = Roots::default();
+    /// the moment, so it sees the hold. A temporary file goes into the folder `scratch`. Blocks.
+    pub fn needed(&self, view: &View, scratch: &Path) -> Result<Needed> {
+        let mut roots = Roots::new(scratch)?;
         // As in a collection, seals are not checked: a key that is lost now may come back.
         each_record(view, |_, _, links| {
-            links.iter().for_each(|link| roots.insert(Root::of(link)));
-            Ok(())
+            links.iter().try_for_each(|link| roots.insert(Root::of(link)))
         })?;
         let roots = Arc::new(roots);
         Ok(Needed { _hold: self.store.ledger.hold_state(Arc::clone(&roots)), roots })

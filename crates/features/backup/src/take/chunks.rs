@@ -5,7 +5,7 @@ use crate::{
     archive::{Content, Writer},
     streams::Stream,
 };
-use althing_capsules::backup::Needed;
+use althing_capsules::backup::{Needed, Root};
 use althing_protocol::{Error, Hash, Result};
 use althing_realm::Freshness;
 use std::{
@@ -35,29 +35,31 @@ struct Copying<'a> {
 pub(super) fn add(work: &Work, writer: &mut Writer, needed: &Needed) -> Result<Option<String>> {
     let (listed, fetches, lost) = Default::default();
     let mut copying = Copying { work, writer, listed, fetches, lost };
-    for root in needed.roots() {
-        if !root.is_list {
-            copying.begin(root.name)?;
-            continue;
-        }
-        let Some(names) = work.wait(work.backups.capsules.chunks_of(root))? else {
-            copying.lost.insert(root.name);
-            continue;
-        };
-        for name in names.into_iter().filter(|name| !needed.has_data_root(*name)) {
-            if copying.listed.insert(std::array::from_fn(|at| name.0[at])) {
-                copying.begin(name)?;
-            }
-        }
-    }
+    needed.each_root(|root| copying.begin_root(root, needed))?;
     copying.end_all_but(0)?;
     if copying.lost.is_empty() {
         return Ok(None);
     }
-    work.wait(name_lost(work, needed, &copying.lost)).map(Some)
+    name_lost(work, needed, &copying.lost).map(Some)
 }
 
 impl Copying<'_> {
+    fn begin_root(&mut self, root: Root, needed: &Needed) -> Result<()> {
+        if !root.is_list {
+            return self.begin(root.name);
+        }
+        let Some(names) = self.work.wait(self.work.backups.capsules.chunks_of(root))? else {
+            self.lost.insert(root.name);
+            return Ok(());
+        };
+        for name in names.into_iter().filter(|name| !needed.has_data_root(*name)) {
+            if self.listed.insert(std::array::from_fn(|at| name.0[at])) {
+                self.begin(name)?;
+            }
+        }
+        Ok(())
+    }
+
     fn begin(&mut self, name: Hash) -> Result<()> {
         self.work.check_goes_on()?;
         if self.writer.reuse(&Stream::Chunk(name).to_string(), &[])? {
@@ -86,16 +88,17 @@ impl Copying<'_> {
     }
 }
 
-async fn name_lost(work: &Work, needed: &Needed, lost: &HashSet<Hash>) -> Result<String> {
+fn name_lost(work: &Work, needed: &Needed, lost: &HashSet<Hash>) -> Result<String> {
     let (capsules, mut roots) = (&work.backups.capsules, BTreeSet::new());
-    for root in needed.roots() {
-        let names = capsules.chunks_of(root).await?;
+    needed.each_root(|root| {
+        let names = work.wait(capsules.chunks_of(root))?;
         if names.is_none_or(|names| names.iter().any(|name| lost.contains(name))) {
             roots.insert(root);
         }
-    }
+        Ok(())
+    })?;
     let look = capsules.inspect(Freshness::Local, move |this, view| this.paths_with(view, &roots));
-    let mut paths = look.await?;
+    let mut paths = work.wait(look)?;
     let more = paths.len().saturating_sub(PATHS_NAMED_MAX);
     paths.truncate(PATHS_NAMED_MAX);
     paths.extend((more > 0).then(|| format!("and {more} more")));

@@ -164,7 +164,8 @@ impl Backups {
             Err(error) if error.kind == Kind::Conflict => gaps.push(error.message),
             Err(error) => return Err(error),
         }
-        let needed = work.request.capsules.then(|| capsules.needed(moment.view())).transpose()?;
+        let needed =
+            work.request.capsules.then(|| capsules.needed(moment.view(), &self.dir)).transpose()?;
         // Chunks may take hours. Meanwhile the log must be cut, and the state must reuse its pages.
         drop(moment);
         if let Some(needed) = needed {

@@ -33,7 +33,7 @@ mod space;
 mod step;
 mod surplus;
 
-pub(crate) use census::{Census, Name, Place};
+pub(crate) use census::{Census, Hint, Name, Place};
 pub use collect::Collected;
 pub(crate) use collect::passed_over;
 pub use health::{Affected, Drained, Health, MemberHealth, Presence, State, Warning};

@@ -146,7 +146,7 @@ impl Surplus {
         let (claims, unread) = self.claims(view, names.clone()).await?;
         *next = Some(Instant::now() + began.elapsed() * PAUSE_FACTOR);
         let mut free = names;
-        let mut held = witness.retire(&HashSet::new(), 0).into_links(|name| free.contains(name));
+        let mut held = witness.retire(&HashSet::new(), 0).links_to(&free);
         for line in lines {
             held.extend(witness::hear(line, None).await?);
         }

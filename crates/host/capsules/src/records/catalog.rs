@@ -5,7 +5,7 @@
 use super::Records;
 use crate::{
     Rule,
-    care::{Census, Name, Place, Row, each_held},
+    care::{Census, Hint, Name, Place, Row, each_held},
     halted,
     keys::Keys,
     packed::{PackedMap, packed_fields},
@@ -34,11 +34,11 @@ pub(crate) type Path = Arc<str>;
 
 /// The capsule at a path.
 struct Listed {
-    id: Uuid,
+    hint: Hint,
     size: u64,
 }
 
-packed_fields!(Listed { id, size });
+packed_fields!(Listed { hint, size });
 
 #[derive(Default)]
 pub(crate) struct Index {
@@ -80,10 +80,13 @@ impl Index {
             return self.note_trash(position, record);
         }
         let weight = u64::from(!path::is_reserved(path));
-        if let Some(Listed { id, size }) = self.paths.remove(key) {
+        if let Some(Listed { hint, size }) = self.paths.remove(key) {
             self.totals = (self.totals.0 - weight, self.totals.1 - weight * size);
             self.to_measure.remove(path);
-            self.census.remove(id, Name { path: path.into(), place: Place::Path });
+            let name = Name { path: path.into(), place: Place::Path };
+            if let Some(id) = self.census.find(hint, &name) {
+                self.census.remove(id, name);
+            }
         }
         // A record under a lost key is left out here. A read of its path names the key.
         if let Some(Ok(Some(record))) = value.map(|value| Record::open(keys, key, value)) {
@@ -92,7 +95,8 @@ impl Index {
             self.totals = (self.totals.0 + weight, self.totals.1 + weight * record.size());
             self.census.add(Name { path: Arc::clone(&path), place: Place::Path }, &record);
             self.to_measure.extend(self.is_transformed(&path).then_some(path));
-            self.paths.insert(key, &Listed { id: record.details.id, size: record.size() });
+            self.paths
+                .insert(key, &Listed { hint: Hint::of(record.details.id), size: record.size() });
         }
     }
 
@@ -271,7 +275,31 @@ mod tests {
     use crate::{chunk::Link, keys::Secret, record::Details};
 
     #[test]
-    fn a_photo_takes_at_most_135_bytes_with_the_queues_of_a_start() {
+    fn a_path_leaves_only_its_own_capsule_among_those_with_a_like_uuid() {
+        const PATHS: [&str; 5] = ["/a", "/b", "/c/a", "/c/b", "/d"];
+        let keys = Keys::of(Secret::random());
+        let ids = [0, 1, 2, u128::MAX - 1, u128::MAX].map(Uuid::from_u128);
+        let mut index = Index::default();
+        let mut plain = std::collections::BTreeMap::new();
+        for step in 0..500_u32 {
+            let [path, id, ..] = Hash::of(&step.to_le_bytes()).0;
+            let path = PATHS[usize::from(path) % PATHS.len()];
+            let id = ids.get(usize::from(id % 7)).copied();
+            let record =
+                |id| Record { links: Vec::new(), details: Details { id, ..Details::default() } };
+            let value = id.map(|id| record(id).seal(&keys, path).unwrap());
+            index.note(&keys, path.as_bytes(), value.as_deref());
+            plain.insert(path, id);
+            for id in ids {
+                let expected = plain.iter().filter(|(_, it)| **it == Some(id));
+                let expected = Vec::from_iter(expected.map(|(path, _)| Path::from(*path)));
+                assert_eq!(index.paths_of(id), expected, "step {step}");
+            }
+        }
+    }
+
+    #[test]
+    fn a_photo_takes_at_most_120_bytes_with_the_queues_of_a_start() {
         const PHOTOS: usize = 3_000;
         let keys = Keys::of(Secret::random());
         let mut index = Index::default();
@@ -285,6 +313,6 @@ mod tests {
         }
         assert_eq!(index.totals.0, PHOTOS as u64);
         let bytes = (index.paths.bytes() + index.census.memory_bytes()) / PHOTOS;
-        assert!(bytes <= 135, "{bytes} bytes");
+        assert!(bytes <= 120, "{bytes} bytes");
     }
 }

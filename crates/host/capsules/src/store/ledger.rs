@@ -8,7 +8,7 @@ use crate::{
     chunk::{Link, Print},
     packed::PackedMap,
 };
-use althing_protocol::Hash;
+use althing_protocol::{Hash, Result};
 use parking_lot::Mutex;
 use std::{
     collections::{HashMap, HashSet},
@@ -75,11 +75,25 @@ impl Held {
         self.links.contains(link) || self.states.iter().any(|it| it.contains(Root::of(link)))
     }
 
-    /// At least the links that may lead to a chunk whose name `matters`.
-    pub(crate) fn into_links(mut self, matters: impl Fn(&Hash) -> bool) -> HashSet<Link> {
-        let roots = self.states.iter().flat_map(|roots| roots.iter());
-        self.links.extend(roots.filter(|root| root.is_list || matters(&root.name)).map(Root::link));
+    /// At least the links that may lead to one of the chunks `names`.
+    pub(crate) fn links_to(mut self, names: &HashSet<Hash>) -> HashSet<Link> {
+        for roots in &self.states {
+            let data = names.iter().map(|name| Root::data(*name)).filter(|it| roots.contains(*it));
+            self.links.extend(data.chain(roots.lists()).map(Root::link));
+        }
         self.links
+    }
+
+    /// Blocks.
+    pub(crate) fn all_links(self) -> Result<Vec<Link>> {
+        let mut links = Vec::from_iter(self.links);
+        for roots in &self.states {
+            roots.each(|root| {
+                links.push(root.link());
+                Ok(())
+            })?;
+        }
+        Ok(links)
     }
 }
 
@@ -206,21 +220,24 @@ mod tests {
     }
 
     #[test]
-    fn a_backup_is_witnessed_with_its_lists_and_the_chunks_that_matter() {
-        let root = |byte, is_list| Root { name: Hash([byte; 32]), is_list };
-        let mut roots = Roots::default();
-        [root(1, false), root(2, false), root(3, true)].into_iter().for_each(|it| roots.insert(it));
+    fn a_backup_is_witnessed_with_its_lists_and_the_chunks_in_question() -> Result<()> {
+        let other = Root::data(Hash([2; 32]));
+        let list = Root { name: Hash([3; 32]), is_list: true };
+        let mut roots = Roots::new(&std::env::temp_dir())?;
+        [Root::of(&LINK), other, list].into_iter().try_for_each(|root| roots.insert(root))?;
         let ledger = Ledger::default();
         let hold = ledger.hold_state(Arc::new(roots));
-        let earlier = ledger.witness();
-        let running = ledger.witness().retire(&HashSet::new(), 0);
+        let hear = |witness: Witness| witness.retire(&HashSet::new(), 0);
+        assert_eq!(hear(ledger.witness()).all_links()?.len(), 3);
+        let (running, ending) = (hear(ledger.witness()), ledger.witness());
         drop(hold);
-        for held in [running, earlier.retire(&HashSet::new(), 0)] {
+        for held in [running, hear(ending)] {
             assert!(held.contains(&LINK));
-            let expected = [root(1, false).link(), root(3, true).link()];
-            assert_eq!(held.into_links(|name| *name == LINK.name), expected.into());
+            let links = held.links_to(&[LINK.name, Hash([4; 32])].into());
+            assert_eq!(links, [Root::of(&LINK).link(), list.link()].into());
         }
-        assert!(!ledger.witness().retire(&HashSet::new(), 0).contains(&LINK));
+        assert!(!hear(ledger.witness()).contains(&LINK));
+        Ok(())
     }
 
     #[test]

@@ -4,7 +4,7 @@ mod name;
 #[cfg(test)]
 mod tests;
 
-pub(crate) use name::{Name, Place};
+pub(crate) use name::{Hint, Name, Place};
 
 use super::{
     Fleet, Row,
@@ -351,6 +351,16 @@ impl Census {
     /// The names of a capsule, in the order of their paths.
     pub(crate) fn names(&self, id: Uuid) -> impl Iterator<Item = Name> {
         self.first_name(id).into_iter().chain(self.further_names(id))
+    }
+
+    /// The capsule that has `name`.
+    pub(crate) fn find(&self, hint: Hint, name: &Name) -> Option<Uuid> {
+        let ids = self.entries.by_uuid(hint.first_id()).map(|(id, _)| id);
+        ids.take_while(|id| Hint::of(*id) == hint).find(|&id| {
+            let key = name.key(id);
+            self.first_name(id).is_some_and(|first| first.key(id) == key)
+                || self.further_names.get(&key).is_some()
+        })
     }
 
     fn first_name(&self, id: Uuid) -> Option<Name> {

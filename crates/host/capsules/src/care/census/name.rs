@@ -39,6 +39,27 @@ impl Name {
     }
 }
 
+/// The first bits of a UUID. Few capsules share them, so a name tells which one is meant.
+#[derive(Clone, Copy, PartialEq)]
+pub(crate) struct Hint {
+    bits: u32,
+}
+
+packed_fields!(Hint { bits });
+
+impl Hint {
+    /// Leaves 21 bits, which pack into three bytes.
+    const SHIFT: u32 = 128 - 21;
+
+    pub(crate) fn of(id: Uuid) -> Self {
+        Self { bits: (id.as_u128() >> Self::SHIFT) as u32 }
+    }
+
+    pub(super) fn first_id(self) -> Uuid {
+        Uuid::from_u128(u128::from(self.bits) << Self::SHIFT)
+    }
+}
+
 /// A name with a number for its folder.
 pub(super) struct ShortName {
     folder: Number,

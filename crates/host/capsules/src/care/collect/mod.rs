@@ -156,7 +156,7 @@ impl Collector {
         let unrecorded: Vec<_> = names.iter().copied().collect();
         let found = Some((index, &unrecorded[..]));
         let held = self.testify(witness, found).await?;
-        let mut needed = held.into_links(|name| names.contains(name));
+        let mut needed = held.links_to(&names);
         for (member, line) in others {
             needed.extend(witness::hear(line, found).await.map_err(silent(member))?);
         }

@@ -10,7 +10,7 @@ use crate::{
     wire::{Line, Request},
 };
 use althing_protocol::{Error, Hash, Result};
-use althing_realm::{Freshness, blocking_with};
+use althing_realm::{Freshness, blocking, blocking_with};
 use std::{collections::HashSet, sync::Arc};
 
 /// For a collection: an entry, and the chunks that no record has at that entry. A pass over the surplus has neither.
@@ -41,11 +41,14 @@ impl Collector {
         let names = list.chunks(size_of::<Hash>()).map(Hash::try_from);
         let names = names.collect::<Result<Vec<_>>>()?;
         let held = self.testify(witness, index.zip(Some(&names[..]))).await?;
-        // A pass over the surplus does not say which chunks it is about.
-        let names = HashSet::<_>::from_iter(names);
-        let links = held.into_links(|name| index.is_none() || names.contains(name));
+        let links = blocking(move || match index {
+            Some(_) => Ok(Vec::from_iter(held.links_to(&HashSet::from_iter(names)))),
+            // A pass over the surplus does not say which chunks it is about.
+            None => held.all_links(),
+        });
+        let links = links.await?;
         line.say(&()).await?;
-        line.send_list(Link::encode_all(&Vec::from_iter(links))).await
+        line.send_list(Link::encode_all(&links)).await
     }
 
     /// The chunks that this node's work needs. In a collection, also those of its snapshots and of recent deletions.

@@ -1,4 +1,4 @@
-//! Checks the segments on opening, and distinguishes a tail torn by power loss from damage.
+//! Checks the last segment on opening, and distinguishes a tail torn by power loss from damage.
 //!
 //! Bytes are written, then flushed, then acknowledged, in batches that do not overlap. So an unreadable record at
 //! offset `at` was acknowledged if a mark lies beyond `at`: the one in the file `durable`, or the one in a later
@@ -7,13 +7,10 @@
 use super::Id;
 use super::codec::{APPEND, Change, Changes};
 use super::files;
-use super::index::Index;
 use bytes::Bytes;
 use std::fs::{self, File};
 use std::io;
 use std::path::{Path, PathBuf};
-use std::sync::mpsc;
-use std::thread;
 
 /// Where acknowledged bytes are damaged or gone.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
@@ -85,45 +82,6 @@ fn read_from_disk(file: &Path) -> io::Result<Bytes> {
     open.sync_all()?;
     rustix::fs::fadvise(&open, 0, None, rustix::fs::Advice::DontNeed)?;
     fs::read(file).map(Bytes::from)
-}
-
-/// Checks every record of every segment, and notes where the entries lie.
-pub(super) fn scan(wal: &Path) -> io::Result<Result<Index, Damage>> {
-    let starts = files::list(wal)?;
-    thread::scope(|scope| {
-        // Reading a segment takes about as long as checking one, so the two overlap.
-        let (sender, segments) = mpsc::sync_channel(0);
-        let mut read = starts.into_iter().map(|start| (start, fs::read(files::path(wal, start))));
-        thread::Builder::new()
-            .spawn_scoped(scope, move || read.try_for_each(|next| sender.send(next)))?;
-        let mut index = Index::default();
-        for (start, bytes) in segments {
-            if let Err(what) = scan_segment(&bytes?.into(), start, &mut index) {
-                let (at, last) = (index.end.saturating_sub(start), index.state.last);
-                return Ok(Err(Damage { file: files::path(wal, start), at, last, what }));
-            }
-        }
-        Ok(Ok(index))
-    })
-}
-
-fn scan_segment(bytes: &Bytes, start: u64, index: &mut Index) -> Result<(), &'static str> {
-    if index.newest().is_some() && index.end != start {
-        return Err("the segment before it is missing or has the wrong length: the log has a gap");
-    }
-    let mut changes = Changes::at(bytes, 0);
-    loop {
-        let at = changes.end;
-        let change = changes.next().ok_or("a record is damaged")?;
-        let offsets = start + at as u64..start + changes.end as u64;
-        if matches!(change, Change::Begin(_)) != (at == 0) || index.note(&change, offsets).is_err()
-        {
-            return Err("a record is out of place");
-        }
-        if changes.end == bytes.len() {
-            return Ok(());
-        }
-    }
 }
 
 fn walk(bytes: &Bytes) -> Whole {

@@ -13,7 +13,7 @@ use std::ops::Range;
 const STRETCH_BYTES_MAX: u64 = 32 << 10;
 
 /// Consecutive entries in one segment. Votes and commits may lie between them.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, PartialEq)]
 pub(super) struct Stretch {
     /// The offset at which the segment begins.
     pub(super) segment: u64,
@@ -24,7 +24,7 @@ pub(super) struct Stretch {
     is_cut: bool,
 }
 
-#[derive(Debug)]
+#[derive(Debug, PartialEq)]
 struct Segment {
     start: u64,
     /// The last entry of the log at the end of the segment.
@@ -32,13 +32,15 @@ struct Segment {
 }
 
 /// The sum of all changes that are in the files.
-#[derive(Debug, Default)]
+#[derive(Debug, Default, PartialEq)]
 pub(super) struct Index {
     pub(super) state: State,
     /// The offset behind the last change.
     pub(super) end: u64,
     segments: VecDeque<Segment>,
     stretches: VecDeque<Stretch>,
+    /// The entries that all truncations and purges so far have left alone. None if there was neither.
+    spared: Option<Range<u64>>,
 }
 
 impl Index {
@@ -56,6 +58,18 @@ impl Index {
             newest.last = self.state.last;
         }
         Ok(())
+    }
+
+    /// Goes on with the index of the segments that follow. Each segment begins with the whole state, so only
+    /// truncations and purges reach back.
+    pub(super) fn extend(&mut self, later: Self) {
+        if let Some(spared) = later.spared {
+            self.keep(spared);
+        }
+        self.state = later.state;
+        self.end = later.end;
+        self.segments.extend(later.segments);
+        self.stretches.extend(later.stretches);
     }
 
     fn add(&mut self, index: u64, bytes: Range<u64>) {
@@ -80,6 +94,8 @@ impl Index {
             *entries = entries.start.max(held.start)..entries.end.min(held.end);
             entries.start < entries.end
         });
+        let before = self.spared.take().unwrap_or(0..u64::MAX);
+        self.spared = Some(before.start.max(held.start)..before.end.min(held.end));
     }
 
     pub(super) fn find(&self, entries: &Range<u64>) -> Option<&Stretch> {

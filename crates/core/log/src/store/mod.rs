@@ -13,6 +13,7 @@ mod page;
 mod recent;
 #[cfg(test)]
 mod released;
+mod scan;
 mod segments;
 mod tail;
 mod writer;

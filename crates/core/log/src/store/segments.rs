@@ -8,6 +8,7 @@ use super::index::Index;
 use super::mark::Mark;
 use super::page::Page;
 use super::recent::Recent;
+use super::scan::scan;
 use super::tail::Tail;
 use super::writer::{Job, Writer};
 use super::{Done, FlushStats, Id, Later, Record, State, Storage, Vote};
@@ -45,7 +46,7 @@ impl Segments {
             Mark::open(&dir.durable()).map_err(|error| io_error("open", &dir.durable(), &error))?;
         let unread = |error| io_error("check", &path, &error);
         guard::repair_tail(&path, mark.offset(), dir.salt).map_err(unread)?.map_err(damaged)?;
-        let index = guard::scan(&path).map_err(unread)?.map_err(damaged)?;
+        let index = scan(&path).map_err(unread)?.map_err(damaged)?;
         check_first(&index, &path)?;
         let state = index.state;
         let files = Arc::new(Files::new(path, index));

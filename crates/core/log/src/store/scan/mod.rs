@@ -1,0 +1,121 @@
+//! Checks every record of every segment on opening, and notes where the entries lie.
+//!
+//! A start waits for this, and a log may have a gigabyte. So several threads each take a run of segments.
+
+#[cfg(test)]
+mod tests;
+
+use super::codec::{Change, Changes};
+use super::files;
+use super::guard::Damage;
+use super::index::Index;
+use bytes::Bytes;
+use rustix::fs::{Advice, fadvise};
+use std::fs::File;
+use std::io;
+use std::os::unix::fs::FileExt;
+use std::path::Path;
+use std::thread;
+
+/// More threads would only wait for the memory or the disk.
+const THREADS_MAX: usize = 4;
+/// So many bytes are still in the processor's cache when they are checked.
+const WINDOW_BYTES: u64 = 256 << 10;
+
+const GAP: &str = "the segment before it is missing or has the wrong length: the log has a gap";
+
+pub(super) fn scan(wal: &Path) -> io::Result<Result<Index, Damage>> {
+    let threads = thread::available_parallelism().map_or(1, usize::from);
+    scan_on(wal, threads.min(THREADS_MAX))
+}
+
+fn scan_on(wal: &Path, threads: usize) -> io::Result<Result<Index, Damage>> {
+    let starts = files::list(wal)?;
+    let runs = Vec::from_iter(starts.chunks(starts.len().div_ceil(threads).max(1)));
+    thread::scope(|scope| {
+        let mut scans = Vec::new();
+        for &run in &runs {
+            let scan = move || scan_run(wal, run, Index::default());
+            scans.push(thread::Builder::new().spawn_scoped(scope, scan)?);
+        }
+        let mut index = Index::default();
+        for (run, scan) in runs.iter().zip(scans) {
+            match scan.join().map_err(|_| io::Error::other("a thread panicked"))?? {
+                Ok(later) if follows(&index, run[0]) => index.extend(later),
+                // Only a scan that knows the runs before can name the last entry before the damage.
+                _ => match scan_run(wal, run, index)? {
+                    Ok(longer) => index = longer,
+                    Err(damage) => return Ok(Err(damage)),
+                },
+            }
+        }
+        Ok(Ok(index))
+    })
+}
+
+/// Whether a segment that begins at the offset `start` leaves no gap behind `index`.
+fn follows(index: &Index, start: u64) -> bool {
+    index.newest().is_none() || index.end == start
+}
+
+/// Adds the segments that begin at the offsets `run` to `index`.
+fn scan_run(wal: &Path, run: &[u64], mut index: Index) -> io::Result<Result<Index, Damage>> {
+    let mut window = Bytes::new();
+    for &start in run {
+        let file = files::path(wal, start);
+        let checked = match follows(&index, start) {
+            true => scan_segment(&File::open(&file)?, start, &mut window, &mut index)?,
+            false => Err(GAP),
+        };
+        if let Err(what) = checked {
+            let at = index.end.saturating_sub(start);
+            return Ok(Err(Damage { file, at, last: index.state.last, what }));
+        }
+    }
+    Ok(Ok(index))
+}
+
+fn scan_segment(
+    file: &File,
+    start: u64,
+    window: &mut Bytes,
+    index: &mut Index,
+) -> io::Result<Result<(), &'static str>> {
+    // Without this hint, a spinning disk would seek between the small reads of the threads.
+    let _ = fadvise(file, 0, None, Advice::WillNeed);
+    let length = file.metadata()?.len();
+    let mut window_bytes = WINDOW_BYTES;
+    // The offset in the file behind the last whole record.
+    let mut checked = 0;
+    loop {
+        let from = checked;
+        let to = length.min(from + window_bytes);
+        read(file, from, (to - from) as usize, window)?;
+        let mut changes = Changes::at(window, 0);
+        while let Some(change) = changes.next() {
+            let end = from + changes.end as u64;
+            let is_in_place = matches!(change, Change::Begin(_)) == (checked == 0);
+            if !is_in_place || index.note(&change, start + checked..start + end).is_err() {
+                return Ok(Err("a record is out of place"));
+            }
+            checked = end;
+        }
+        if to == length {
+            let is_whole = checked == length && length > 0;
+            return Ok(if is_whole { Ok(()) } else { Err("a record is damaged") });
+        }
+        // The record may be larger than the window.
+        if checked == from {
+            window_bytes *= 2;
+        }
+    }
+}
+
+/// Reads into the memory that `window` has already, because fresh pages are slow.
+fn read(file: &File, offset: u64, length: usize, window: &mut Bytes) -> io::Result<()> {
+    let mut buffer = Vec::from(std::mem::take(window));
+    buffer.resize(length, 0);
+    file.read_exact_at(&mut buffer, offset)?;
+    *window = buffer.into();
+    Ok(())
+}

@@ -10,7 +10,7 @@ use crate::{
     table::{Limit, Row, mebibytes, thousands, time},
 };
 use anyhow::Result;
-use contents::{FILES_PER_CHUNK, Size};
+use contents::Size;
 use figures::Figures;
 use std::time::Duration;
 
@@ -45,8 +45,12 @@ pub(crate) fn run(bench: &mut Bench) -> Result<()> {
 }
 
 fn rows(size: Size, small: &Figures, large: &Figures) -> Vec<Row> {
+    let dates = match large.has_dates {
+        true => "the dates of the files are read",
+        false => "no dates are read, for lack of althing-models",
+    };
     let house = format!(
-        "{} files, and {} in the trash; {FILES_PER_CHUNK} share a UUID and a chunk. {} series, a mean a day for {} days",
+        "{} files, and {} in the trash, each with its own UUID and chunk; {dates}. {} series, a mean a day for {} days",
         thousands(size.files),
         thousands(large.trash_versions),
         size.series,
@@ -71,9 +75,14 @@ fn rows(size: Size, small: &Figures, large: &Figures) -> Vec<Row> {
         timed("start, to the first answer", |it| it.first_answer, true),
         timed("start, to the first list of files", |it| it.first_list, true),
         timed("start, until all chunks are found", |it| it.settled, false),
+        timed(
+            "start, until the names are indexed: a search takes one page",
+            |it| it.indexed,
+            false,
+        ),
         timed("list of one folder", |it| it.list, true),
         timed("first screen of the page", |it| it.first_screen, true),
-        timed("search by name, in all folders", |it| it.search, true),
+        timed("search by name, in all folders, with that index", |it| it.search, true),
         timed("collection", |it| it.collection, false),
         timed("backup without changes", |it| it.backup, false),
         memory("memory after the start, resident", |it| it.resident_bytes, true),

@@ -1,18 +1,21 @@
 //! Fills a house with files, a trash and histories, by the operations of a client.
 
-use crate::node::Node;
+use crate::{http::Connection, node::Node};
 use althing_client::Client;
 use althing_operations::Freshness;
 use anyhow::{Result, ensure};
-use futures::{StreamExt, TryStreamExt, stream};
+use futures::{StreamExt, TryStreamExt, future::try_join_all, stream};
 use serde_json::json;
-use std::time::{SystemTime, UNIX_EPOCH};
+use std::{
+    cell::RefCell,
+    iter,
+    time::{SystemTime, UNIX_EPOCH},
+};
 
-/// One file of so many is put, and the others are its copies. A million puts would take too long.
-pub(super) const FILES_PER_CHUNK: u64 = 5;
 /// The trash has one version for so many files.
 const FILES_PER_DELETION: u64 = 10;
 const FOLDER_FILES: u64 = 200;
+/// A node takes so many puts at once.
 const IN_FLIGHT: usize = 64;
 /// An import takes values of at most 200 different hours.
 const DAYS_AT_ONCE: usize = 200;
@@ -41,36 +44,37 @@ pub(super) fn series(number: u64) -> String {
 /// Adds the things that a house of the size `to` has beyond one of the size `from`.
 pub(super) async fn grow(node: &Node, from: Size, to: Size) -> Result<()> {
     let client = node.client(None).await?;
-    let originals = from.files / FILES_PER_CHUNK..to.files / FILES_PER_CHUNK;
-    let files = stream::iter(originals).map(|original| add_files(node, &client, original));
-    files.buffer_unordered(IN_FLIGHT).try_collect::<()>().await?;
+    let files = RefCell::new(from.files..to.files);
+    let next_file = || files.borrow_mut().next();
+    try_join_all((0..IN_FLIGHT).map(|_| add_files(node, &client, iter::from_fn(next_file))))
+        .await?;
     let histories = stream::iter(from.series..to.series).map(|it| import(&client, it, to.days));
     histories.buffer_unordered(IN_FLIGHT).try_collect().await
 }
 
-async fn add_files(node: &Node, client: &Client, original: u64) -> Result<()> {
-    let files = original * FILES_PER_CHUNK..(original + 1) * FILES_PER_CHUNK;
-    let paths = Vec::from_iter(files.map(|file| folder(file) + &name(file)));
-    put_and_copy(node, client, &paths).await?;
-    if original.is_multiple_of(FILES_PER_DELETION) {
-        let blurred = Vec::from_iter(paths.iter().map(|path| path.replace("IMG", "DSC")));
-        put_and_copy(node, client, &blurred).await?;
-        for path in blurred {
-            client
-                .call("action:capsule.remove.v1", json!({"path": path}), Freshness::Local)
-                .await?;
+/// Puts one file after the other, each with bytes of its own. A connection for each would use up the ports.
+async fn add_files(node: &Node, client: &Client, files: impl Iterator<Item = u64>) -> Result<()> {
+    let host = node.endpoint().url.trim_start_matches("http://");
+    let token = node.endpoint().token.expose();
+    let mut connection = Connection::open(host).await?;
+    let mut put = async |path: &str| {
+        let bytes: [u8; 256] = rand::random();
+        let head = format!(
+            "PUT /v1/capsules{path} HTTP/1.1\r\nHost: {host}\r\nAuthorization: Bearer {token}\r\n\
+             Content-Length: {}\r\n\r\n",
+            bytes.len()
+        );
+        connection.ask(&head, &bytes).await.map(drop)
+    };
+    for file in files {
+        let path = folder(file) + &name(file);
+        put(&path).await?;
+        if file.is_multiple_of(FILES_PER_DELETION) {
+            let blurred = path.replace("IMG", "DSC");
+            put(&blurred).await?;
+            let input = json!({"path": blurred});
+            client.call("action:capsule.remove.v1", input, Freshness::Local).await?;
         }
-    }
-    Ok(())
-}
-
-async fn put_and_copy(node: &Node, client: &Client, paths: &[String]) -> Result<()> {
-    let bytes: [u8; 256] = rand::random();
-    let body = stream::iter([Ok(bytes.to_vec().into())]);
-    node.endpoint().put(&format!("/v1/capsules{}", paths[0]), body).await?;
-    for to in &paths[1..] {
-        let input = json!({"from": paths[0], "to": to});
-        client.call("action:capsule.copy.v1", input, Freshness::Local).await?;
     }
     Ok(())
 }

@@ -5,7 +5,7 @@ use crate::node::Node;
 use althing_client::{Client, Options};
 use althing_operations::Freshness;
 use anyhow::{Context, Result, ensure};
-use futures::future::try_join_all;
+use futures::future::{try_join, try_join_all};
 use serde_json::{Value, json};
 use std::{
     path::Path,
@@ -15,12 +15,15 @@ use std::{
 /// A short wait is the median of so many.
 const ROUNDS: usize = 11;
 const PATIENCE: Duration = Duration::from_secs(900);
+/// Between two looks at work in the background. A look for the index of names makes the node read 10,000 paths.
+const LOOK: Duration = Duration::from_millis(250);
 
-/// The first three times run from the start of the process.
+/// The first four times run from the start of the process.
 pub(super) struct Figures {
     pub(super) first_answer: Duration,
     pub(super) first_list: Duration,
     pub(super) settled: Duration,
+    pub(super) indexed: Duration,
     pub(super) list: Duration,
     pub(super) first_screen: Duration,
     pub(super) search: Duration,
@@ -30,12 +33,20 @@ pub(super) struct Figures {
     pub(super) heap_bytes: u64,
     pub(super) peak_bytes: u64,
     pub(super) trash_versions: u64,
+    /// Whether the node has the program that reads the dates of pictures.
+    pub(super) has_dates: bool,
 }
 
 impl Figures {
     pub(super) async fn after_a_restart(node: Node, backups: &Path) -> Result<Self> {
         // A list of the trash waits until all deleted files are in it.
-        call(&node.client(None).await?, "query:trash.list.v1", json!({})).await?;
+        let client = node.client(None).await?;
+        call(&client, "query:trash.list.v1", json!({})).await?;
+        let has_dates = node.launch.althing.with_file_name("althing-models").exists();
+        if has_dates {
+            wait_for_dates(&client).await?;
+        }
+        drop(client);
         let Node { process, launch, .. } = node;
         process.stop()?;
         let begun = Instant::now();
@@ -44,15 +55,18 @@ impl Figures {
         let client = Client::connect_with(node.endpoint(), None, options).await?;
         list(&client).await?;
         let first_list = begun.elapsed();
-        let trash_versions = settle(&client).await?;
-        let settled = begun.elapsed();
+        let settling = async { anyhow::Ok((settle(&client).await?, begun.elapsed())) };
+        let indexing = async { wait_for_index(&client).await.map(|()| begun.elapsed()) };
+        let ((trash_versions, settled), indexed) = try_join(settling, indexing).await?;
         let archive = format!("{}/", backups.display());
         let backup = async || node.althing(&["backup", &archive]);
         let figures = Self {
             first_answer: node.started_in,
             first_list,
             settled,
+            indexed,
             trash_versions,
+            has_dates,
             list: median(async || list(&client).await).await?,
             first_screen: median(async || first_screen(&client).await).await?,
             search: median(async || search(&client).await).await?,
@@ -83,8 +97,41 @@ async fn settle(client: &Client) -> Result<u64> {
             return report["trash_versions"].as_u64().context("the versions in the trash");
         }
         ensure!(begun.elapsed() < PATIENCE, "the node does not come to rest: {status}");
-        tokio::time::sleep(Duration::from_millis(100)).await;
+        tokio::time::sleep(LOOK).await;
     }
+}
+
+/// Waits until the leader has read the date of each photo. So the house is at rest, and its state has the dates.
+async fn wait_for_dates(client: &Client) -> Result<()> {
+    let mut input = json!({"path": "/photos", "recursive": true});
+    let mut begun = Instant::now();
+    loop {
+        let page = call(client, "query:media.list.v1", input.clone()).await?;
+        if page["pending"] != 0 {
+            ensure!(
+                begun.elapsed() < PATIENCE,
+                "the node reads no dates behind {}",
+                input["after"]
+            );
+            tokio::time::sleep(LOOK).await;
+        } else if page["next"].is_null() {
+            return Ok(());
+        } else {
+            input["after"] = page["next"].clone();
+            begun = Instant::now();
+        }
+    }
+}
+
+/// Without the index of names, a page of a search ends after 10,000 paths. So in a larger house, a search that takes
+/// one page has used the index.
+async fn wait_for_index(client: &Client) -> Result<()> {
+    let begun = Instant::now();
+    while !first_page_of_search(client).await?["next"].is_null() {
+        ensure!(begun.elapsed() < PATIENCE, "the node builds no index of names");
+        tokio::time::sleep(LOOK).await;
+    }
+    Ok(())
 }
 
 async fn list(client: &Client) -> Result<()> {
@@ -112,18 +159,16 @@ async fn first_screen(client: &Client) -> Result<()> {
     try_join_all(calls.map(|(operation, input)| call(client, operation, input))).await.map(drop)
 }
 
-/// As on the page, an empty page of results is not the end.
+async fn first_page_of_search(client: &Client) -> Result<Value> {
+    call(client, "query:vdfs.search.v1", json!({"path": "/photos", "text": name(7)})).await
+}
+
 async fn search(client: &Client) -> Result<()> {
-    let (mut input, mut found) = (json!({"path": "/photos", "text": name(7)}), 0);
-    loop {
-        let page = call(client, "query:vdfs.search.v1", input.clone()).await?;
-        found += page["entries"].as_array().map_or(0, Vec::len);
-        if page["next"].is_null() {
-            ensure!(found == 1, "the search found {found} files");
-            return Ok(());
-        }
-        input["after"] = page["next"].clone();
-    }
+    let page = first_page_of_search(client).await?;
+    ensure!(page["next"].is_null(), "the search has not used the index of names");
+    let found = page["entries"].as_array().map_or(0, Vec::len);
+    ensure!(found == 1, "the search found {found} files");
+    Ok(())
 }
 
 async fn collect(client: &Client) -> Result<()> {

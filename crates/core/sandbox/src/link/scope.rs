@@ -92,6 +92,8 @@ impl<'a> Scope<'a> {
             Payload::ComponentCanonicalSection(all) => {
                 all.into_iter().try_for_each(|function| self.canonical(function?))?;
             }
+            // Their indices would be wrong.
+            Payload::CustomSection(_) => {}
             other => {
                 let starts_code = matches!(other, Payload::ComponentInstanceSection(_));
                 self.may_have_run |= starts_code && self.linked.is_some();

@@ -178,7 +178,6 @@ fn random(seed: &str, available: Option<Vec<u8>>) -> Vec<u8> {
         export_everything: true,
         allow_start_export: false,
         // The sandbox offers these proposals only in part, or not at all.
-        compact_imports_enabled: false,
         custom_page_sizes_enabled: false,
         exceptions_enabled: false,
         gc_enabled: false,

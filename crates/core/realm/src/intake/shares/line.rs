@@ -10,10 +10,9 @@ use std::{
 };
 
 const LENGTH_MIN: Duration = Duration::from_millis(2);
-/// An election stops all entries, which says nothing about the disks.
 const LENGTH_MAX: Duration = Duration::from_millis(200);
-/// The line settles where apply works this many times as long as it idles.
-const WORK_PER_IDLE: u32 = 8;
+/// A full line settles where apply idles for this part of the time.
+const IDLE_SHARE: f64 = 0.1;
 
 #[derive(Clone, Copy, PartialEq, Eq, Hash)]
 pub(super) struct EnvelopeId {
@@ -35,8 +34,8 @@ pub(super) struct Line {
     work: Duration,
     /// The time that apply has worked since the start.
     worked: Duration,
-    /// How long apply has lately idled during one flight.
-    idle: Duration,
+    /// The length beyond [`LENGTH_MIN`].
+    extension: Duration,
 }
 
 struct Flight {
@@ -47,7 +46,7 @@ struct Flight {
 
 impl Line {
     pub(super) fn length(&self) -> Duration {
-        (self.idle * WORK_PER_IDLE).max(LENGTH_MIN)
+        LENGTH_MIN + self.extension
     }
 
     pub(super) fn has_room(&self) -> bool {
@@ -73,11 +72,21 @@ impl Line {
     /// The envelope is applied.
     pub(super) fn finish(&mut self, id: EnvelopeId, now: Instant) {
         if let Some(flight) = self.flights.get(&id) {
-            let worked = self.worked - flight.worked_before;
-            let idle = (now - flight.began).saturating_sub(worked).min(LENGTH_MAX / WORK_PER_IDLE);
-            self.idle = (self.idle * 7 + idle) / 8;
+            let busy = (self.worked - flight.worked_before).div_duration_f64(now - flight.began);
+            self.adapt(flight.cost, 1.0 - busy.min(1.0));
         }
         self.leave(id);
+    }
+
+    /// Each envelope moves the length by a part of its own cost. Larger steps would make the length swing.
+    fn adapt(&mut self, cost: Duration, idle_share: f64) {
+        let step = cost.min(self.length()).mul_f64((idle_share - IDLE_SHARE).abs());
+        if idle_share < IDLE_SHARE {
+            self.extension = self.extension.saturating_sub(step);
+        } else if !self.has_room() {
+            // Otherwise apply has idled for lack of callers.
+            self.extension = (self.extension + step).min(LENGTH_MAX - LENGTH_MIN);
+        }
     }
 
     /// The envelope is applied, or never will be.
@@ -124,7 +133,7 @@ mod tests {
         for commit in [300, 1_000, 5_000, 20_000].map(Duration::from_micros) {
             let (busy, wait) = under_load(commit);
             assert!(busy > 0.8, "{commit:?}: busy for {busy}");
-            assert!(wait <= LENGTH_MIN.max(2 * commit), "{commit:?}: waits for {wait:?}");
+            assert!(wait <= LENGTH_MIN.max(commit), "{commit:?}: waits for {wait:?}");
         }
     }
 }

@@ -24,7 +24,9 @@ pub(super) fn lint(checkers: &Path, scratch: &Path) -> Result<()> {
 
     let mut biome = page_tool("biome", &root().join("sdk/js"))?;
     run(biome.args(["lint", "--error-on-warnings"]).args(files("js", &["*.js", "*.ts"])?))?;
-    lint_probes(checkers)
+    lint_probes(checkers)?;
+    let peers = root().join("verify/bench/peers");
+    run(page_tool("biome", &peers)?.args(["lint", "--error-on-warnings", "."]))
 }
 
 /// The programs that play the table of behaviour.

@@ -10,7 +10,7 @@ use crate::{
 };
 use althing_protocol::{Error, Kind};
 use std::any::Any;
-use wasmtime::Store;
+use wasmtime::{Store, component::Instance};
 
 /// A function of the world `contract`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -85,13 +85,12 @@ impl Image {
         };
         let mut state = State::new(Box::new(host), call.memory_bytes_max);
         state.may_change = call.export != Export::Query;
-        let mut store = linked.store(state, call.deadline.as_ref());
-        let ran = run(linked, &mut store, call);
+        let (mut store, instance) = self.start(state, call.fuel, call.deadline.as_ref());
+        let ran = instance.and_then(|instance| run(linked, &mut store, &instance, call));
         let fuel_left = store.get_fuel().unwrap_or(0);
-        let mut state = store.into_data();
-        wasi::flush(&mut state);
-        let finished = finish(ran, &state, call, fuel_left);
-        let host: Box<dyn Any> = state.host;
+        wasi::flush(store.data_mut());
+        let finished = finish(ran, store.data(), call, fuel_left);
+        let host: Box<dyn Any> = self.end(store, call.deadline.as_ref());
         match host.downcast::<H>() {
             Ok(host) => (*host, finished),
             Err(_) => unreachable!("the host is the one that was put in"),
@@ -99,10 +98,11 @@ impl Image {
     }
 }
 
-/// Starts an instance and calls the export. The inner result is the guest's return value.
+/// Calls the export. The inner result is the guest's return value.
 fn run(
     linked: &Linked,
     store: &mut Store<State>,
+    instance: &Instance,
     call: Call<'_>,
 ) -> Result<Result<Vec<u8>, String>, Stop> {
     let Exports::Contract { apply, query, migrate } = &linked.exports else {
@@ -112,17 +112,15 @@ fn run(
         (Export::Apply, _) => apply,
         (Export::Query, _) => query,
         (Export::Migrate, Some(migrate)) => {
-            let instance = linked.instantiate(store, call.fuel)?;
             let returned: Result<(), String> =
-                image::call(store, &instance, migrate, (call.method,))?;
+                image::call(store, instance, migrate, (call.method,))?;
             return Ok(returned.map(|()| Vec::new()));
         }
         (Export::Migrate, None) => {
             return Err(Stop::Node(Halt::new("an image without a migration was to migrate")));
         }
     };
-    let instance = linked.instantiate(store, call.fuel)?;
-    image::call(store, &instance, function, (call.method, call.args))
+    image::call(store, instance, function, (call.method, call.args))
 }
 
 /// Converts the result of `run` to the call's output and fuel cost.

@@ -1,7 +1,7 @@
 //! The engine's configuration: every option that can change a guest's result or cost is set here, on or off, with its
 //! reason. Nothing is left to a default.
 
-use crate::{Backend, EngineOptions, Reservation, fuel, functions::Functions, limits};
+use crate::{Backend, EngineOptions, Reservation, fuel, functions::Functions, limits, spare};
 use althing_protocol::limits::GUEST_MEMORY_BYTES_MAX;
 use std::{iter, sync::Arc};
 use wasmparser::WasmFeatures as F;
@@ -200,7 +200,7 @@ pub(crate) fn config(
     // Guest frames are never unwound, and registering unwind information is slow for a large image.
     config.native_unwind_info(cfg!(windows));
     config.allocation_strategy(match layout.slots {
-        Some(slots) => InstanceAllocationStrategy::Pooling(pool(slots)),
+        Some(slots) => InstanceAllocationStrategy::Pooling(pool(slots + spare::slots(slots))),
         None => InstanceAllocationStrategy::OnDemand,
     });
     Ok(config)

@@ -9,6 +9,7 @@ use crate::{
     functions::Progress,
     image::{Exports, Image, Linked},
     imports, inspect, link, meter,
+    spare::{self, Spares},
     state::State,
     wasi,
 };
@@ -32,6 +33,7 @@ pub struct Engine {
     compiler: Compiler,
     backend: Backend,
     queries: Arc<Queries>,
+    spares: Option<Arc<Spares>>,
     linker: Linker<State>,
 }
 
@@ -46,7 +48,9 @@ impl Engine {
         imports::define(&mut linker).map_err(|error| Halt::new(format!("engine: {error:#}")))?;
         let instances = compiler.layout.slots.unwrap_or(options.instances_max);
         let queries = Arc::new(Queries::new(compiler.wasmtime().clone(), instances));
-        Ok(Self { compiler, backend: options.backend, queries, linker })
+        let spares =
+            compiler.layout.slots.filter(|it| spare::slots(*it) > 0).map(|_| Arc::default());
+        Ok(Self { compiler, backend: options.backend, queries, spares, linker })
     }
 
     /// The backend that runs guest code.
@@ -138,6 +142,10 @@ impl Engine {
             instantiation_fuel: fuel::instantiation(facts.component_bytes),
             nested_start_fuel: fuel::nested_start(facts.component_bytes),
             queries: Arc::clone(&self.queries),
+            spares: self
+                .spares
+                .clone()
+                .filter(|_| facts.component_bytes >= spare::COMPONENT_BYTES_MIN),
         }))
     }
 

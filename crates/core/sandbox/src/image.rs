@@ -1,15 +1,16 @@
 //! A component, compiled and linked, and its instances.
 
 use crate::{
-    Deadline, Halt, Kind, LoadError,
+    Deadline, Halt, Host, Kind, LoadError,
     deadline::{BEYOND_REACH, Queries},
     fault::Stop,
     host::NoHost,
     imports, interfaces, limits,
+    spare::{Spare, Spares},
     state::{Phase, State},
 };
 use althing_protocol::{Error, Hash, Kind as ErrorKind, limits::GUEST_MEMORY_BYTES_MAX};
-use std::sync::Arc;
+use std::{mem, sync::Arc};
 use wasmtime::{
     Store, Trap,
     component::{
@@ -31,6 +32,8 @@ pub(crate) struct Linked {
     pub(crate) instantiation_fuel: u64,
     pub(crate) nested_start_fuel: u64,
     pub(crate) queries: Arc<Queries>,
+    /// None if an instance starts quickly anyway.
+    pub(crate) spares: Option<Arc<Spares>>,
 }
 
 /// The functions to call, by the kind of the component.
@@ -131,6 +134,43 @@ impl Image {
     /// The fuel that a calling program pays to start an instance of this image, on top of the call itself.
     pub fn nested_start_fuel(&self) -> u64 {
         self.0.nested_start_fuel
+    }
+
+    /// A fresh instance with `state` and `fuel`. The store comes back in any case, because it has the host.
+    pub(crate) fn start(
+        &self,
+        mut state: State,
+        fuel: u64,
+        deadline: Option<&Deadline>,
+    ) -> (Store<State>, Result<Instance, Stop>) {
+        let spare = self.spares(deadline).and_then(|it| it.take(self, state.memory_bytes_max));
+        let Some(Spare { mut store, instance }) = spare else {
+            let mut store = self.0.store(state, deadline);
+            let instance = self.0.instantiate(&mut store, fuel);
+            return (store, instance);
+        };
+        state.take_over_start(store.data());
+        *store.data_mut() = state;
+        let fuelled = store.set_fuel(fuel).map_err(|error| Stop::new(&error, false));
+        (store, fuelled.map(|()| instance))
+    }
+
+    /// Ends the instance in `store`, and returns its host.
+    pub(crate) fn end(
+        &self,
+        mut store: Store<State>,
+        deadline: Option<&Deadline>,
+    ) -> Box<dyn Host> {
+        let host = mem::replace(&mut store.data_mut().host, Box::new(NoHost));
+        if let Some(spares) = self.spares(deadline) {
+            spares.wipe(store);
+        }
+        host
+    }
+
+    /// Queries have threads of their own, and hold up nobody.
+    fn spares(&self, deadline: Option<&Deadline>) -> Option<&Spares> {
+        self.0.spares.as_deref().filter(|_| deadline.is_none())
     }
 }
 

@@ -43,6 +43,7 @@ pub mod placement;
 mod report;
 mod shared;
 mod signature;
+mod spare;
 mod state;
 pub mod wasi;
 

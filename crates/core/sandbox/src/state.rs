@@ -50,6 +50,14 @@ impl State {
         }
     }
 
+    /// Goes on from an instantiation that had the state `started`. No host function runs in that phase, so only the
+    /// memories have changed.
+    pub(crate) fn take_over_start(&mut self, started: &Self) {
+        self.phase = started.phase;
+        self.memory_bytes = started.memory_bytes;
+        self.memory_refused = started.memory_refused;
+    }
+
     pub(crate) fn log_room(&self) -> usize {
         GUEST_LOG_BYTES_MAX - self.log_bytes
     }

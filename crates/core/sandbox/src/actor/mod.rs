@@ -173,7 +173,7 @@ impl Image {
                 });
             }
         };
-        let mut run = Run::new(self.linked(), exports, actor, limits);
+        let mut run = Run::new(self, exports, actor, limits);
         let ended = work(&mut run);
         run.finish(ended)
     }

@@ -2,10 +2,10 @@
 
 use super::{ActorHost, ActorLimits, Next, Turn};
 use crate::{
-    Halt,
+    Halt, Image,
     fault::Stop,
     fuel,
-    image::{self, ActorExports, Linked},
+    image::{self, ActorExports},
     state::State,
     wasi,
 };
@@ -18,7 +18,7 @@ use wasmtime::{
 
 /// A sequence of instances that share their fuel, log and sent messages.
 pub(super) struct Run<'a> {
-    image: &'a Linked,
+    image: &'a Image,
     pub(super) exports: &'a ActorExports,
     actor: &'a str,
     limits: &'a ActorLimits,
@@ -40,7 +40,7 @@ pub(super) enum End {
 
 impl<'a> Run<'a> {
     pub(super) fn new(
-        image: &'a Linked,
+        image: &'a Image,
         exports: &'a ActorExports,
         actor: &'a str,
         limits: &'a ActorLimits,
@@ -62,15 +62,16 @@ impl<'a> Run<'a> {
         &mut self,
         work: impl FnOnce(&mut Started<'_>) -> Result<T, End>,
     ) -> Result<T, End> {
-        let start = fuel::INSTANCE + self.image.nested_start_fuel;
+        let start = fuel::INSTANCE + self.image.nested_start_fuel();
         let Some(fuel) = self.fuel_left.checked_sub(start) else {
             return Err(self.stopped("its program", "", Trap::OutOfFuel.into()));
         };
         let mut state =
             State::new(Box::new(mem::take(&mut self.host)), self.limits.memory_bytes_max);
         (state.log_bytes, state.logs_dropped) = (self.log_bytes, self.logs_dropped);
-        let mut store = self.image.store(state, self.limits.deadline.as_ref());
-        let instance = match self.image.instantiate(&mut store, fuel) {
+        let deadline = self.limits.deadline.as_ref();
+        let (mut store, instance) = self.image.start(state, fuel, deadline);
+        let instance = match instance {
             Ok(instance) => instance,
             Err(stop) => {
                 self.host = mem::take(store.data_mut().actor());
@@ -84,6 +85,7 @@ impl<'a> Run<'a> {
         let state = store.data_mut();
         (self.log_bytes, self.logs_dropped) = (state.log_bytes, state.logs_dropped);
         self.host = mem::take(state.actor());
+        self.image.end(store, deadline);
         ended
     }
 

@@ -22,6 +22,11 @@ pub trait Images: Send + Sync {
     /// When the image is missing here, or cannot be read.
     fn image(&self, hash: &Hash) -> Result<Result<Arc<Image>>, Halt>;
 
+    /// The compiled image of `hash`, if it is in memory. Never waits, and so must decide no outcome.
+    fn ready(&self, _hash: &Hash) -> Option<Arc<Image>> {
+        None
+    }
+
     /// The bytes of the image `hash`. Only a stage that fails under an old number of the semantics needs
     /// them, for the error text of that number.
     ///

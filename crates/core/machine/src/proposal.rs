@@ -95,7 +95,7 @@ impl Machine {
     /// instructions that write other keys. Two writes of one key in one entry would share a revision.
     ///
     /// None if the instruction needs an entry of its own. That includes instructions that actors may be told
-    /// of, because an entry has one budget for such messages.
+    /// of, and requests to actors that may send, because an entry has one budget for such messages.
     pub fn footprint(
         &self,
         view: &View,
@@ -105,6 +105,9 @@ impl Machine {
         let Some(native) = self.newest_native(instruction) else {
             return Ok((!topics()?.watch_contracts()).then(Vec::new));
         };
+        if actor::is_quiet_request(&*self.contracts.images, view, instruction)? {
+            return Ok(Some(Vec::new()));
+        }
         match native.footprint(&instruction.method, &instruction.args) {
             Some(keys) if !topics()?.watch_keys(&keys) => Ok(Some(keys)),
             _ => Ok(None),

@@ -344,6 +344,10 @@ impl Images for NodeImages {
         self.load(hash, is_apply)
     }
 
+    fn ready(&self, hash: &Hash) -> Option<Arc<Image>> {
+        self.find(hash)?.ok()
+    }
+
     fn component(&self, hash: &Hash) -> Result<Vec<u8>, Halt> {
         component(&self.blobs, hash)
     }

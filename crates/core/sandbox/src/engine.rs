@@ -138,6 +138,7 @@ impl Engine {
             hash: *hash,
             pre,
             exports,
+            can_send: imports::has_send(component),
             memory_bytes_min: facts.memory_bytes_min,
             instantiation_fuel: fuel::instantiation(facts.component_bytes),
             nested_start_fuel: fuel::nested_start(facts.component_bytes),

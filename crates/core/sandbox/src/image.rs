@@ -28,6 +28,7 @@ pub(crate) struct Linked {
     pub(crate) hash: Hash,
     pub(crate) pre: InstancePre<State>,
     pub(crate) exports: Exports,
+    pub(crate) can_send: bool,
     pub(crate) memory_bytes_min: u64,
     pub(crate) instantiation_fuel: u64,
     pub(crate) nested_start_fuel: u64,
@@ -129,6 +130,11 @@ impl Image {
             Exports::Actor(exports) => exports.migrate.is_some(),
             Exports::Placement { .. } => false,
         }
+    }
+
+    /// Whether the image has the import with which an actor sends messages.
+    pub fn can_send(&self) -> bool {
+        self.0.can_send
     }
 
     /// The fuel that a calling program pays to start an instance of this image, on top of the call itself.

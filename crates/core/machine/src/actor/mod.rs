@@ -39,6 +39,7 @@ mod upgrade;
 pub(crate) use query::upgrading_to;
 pub use query::{ActorLetters, ActorPage, ActorState};
 pub use replay::{ActorDifference, ActorReplay};
+pub(crate) use running::is_quiet_request;
 pub(crate) use tell::Told;
 pub(crate) use topics::{TopicCache, topics_of};
 

@@ -1,9 +1,10 @@
 //! The active version of an actor's program, and its limits.
 
 use super::{Actors, records};
-use crate::{Fault, Halt, LogLine, grants::Read, natives, programs};
-use althing_protocol::{Error, Result, v1};
+use crate::{Fault, Halt, Images, LogLine, grants::Read, natives, programs};
+use althing_protocol::{ACTOR, ActorId, Error, Hash, Result, v1};
 use althing_sandbox::{ActorLimits, Image, Turn};
+use prost::Message;
 use std::sync::Arc;
 use v1::{actor_info::Status, image_info::Kind};
 
@@ -18,6 +19,24 @@ pub(crate) struct Running {
 pub(crate) fn limits_of(image: &v1::ImageInfo) -> ActorLimits {
     let (fuel, memory_bytes_max) = programs::call_limits(image);
     ActorLimits { fuel, memory_bytes_max, deadline: None }
+}
+
+/// Whether `instruction` is a request that cannot cause any mail, because the actor's program cannot send. In doubt,
+/// the answer is no.
+pub(crate) fn is_quiet_request(
+    images: &dyn Images,
+    state: &impl Read,
+    instruction: &v1::Instruction,
+) -> Result<bool, Halt> {
+    if instruction.program_id != ACTOR || instruction.method != "request" {
+        return Ok(false);
+    }
+    let Ok(request) = v1::ActorSend::decode(instruction.args.as_slice()) else { return Ok(false) };
+    let Ok(actor) = ActorId::new(request.actor) else { return Ok(false) };
+    let Some(info) = records::info(state, actor.as_str())? else { return Ok(false) };
+    let Ok(active) = programs::active(state, &info.program)? else { return Ok(false) };
+    let image = Hash::try_from(active.image.as_slice()).ok().and_then(|hash| images.ready(&hash));
+    Ok(image.is_some_and(|image| !image.can_send()))
 }
 
 impl Actors<'_> {

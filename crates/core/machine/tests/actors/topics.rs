@@ -2,7 +2,7 @@
 
 use crate::{
     common::{World, failure, founder, grant, key, output},
-    keeper::{PROGRAM, activate, count, done, info, letters, queue, settle, spawn, state, world},
+    keeper::{KEEPER, PROGRAM, activate, count, done, info, letters, queue, settle, spawn, state, world},
     relay,
 };
 use althing_protocol::{Kind, actor, limits, sys, v1};
@@ -108,6 +108,19 @@ fn a_call_that_actors_may_be_told_of_shares_no_entry() {
     assert_eq!(share(&world), [false, false, true, true]);
     subscribe(&mut world, &topic("a", "p", "t", ""));
     assert_eq!(share(&world), [false, false, true, false], "q may call p");
+}
+
+#[test]
+fn a_request_shares_an_entry_only_if_its_actor_cannot_send() {
+    let mut world = with_actor();
+    output(&activate(&mut world, "quiet", "1", &KEEPER.component_without_send()));
+    done(&mut world, actor::spawn("q", "quiet"));
+    let shares = |call| world.machine.footprint(&world.view(), &call).unwrap().is_some();
+    assert!(shares(actor::request("q", "1")));
+    for other in ["a", "unknown", ""] {
+        assert!(!shares(actor::request(other, "1")), "{other}");
+    }
+    assert!(!shares(actor::send("q", "1")), "its delivery would share a budget");
 }
 
 #[test]

@@ -22,8 +22,8 @@ pub struct TestImages {
 
 impl Images for TestImages {
     fn image(&self, hash: &Hash) -> Result<Result<Arc<Image>>, Halt> {
-        if let Some(image) = self.compiled.lock().unwrap().get(hash) {
-            return Ok(Ok(Arc::clone(image)));
+        if let Some(image) = self.ready(hash) {
+            return Ok(Ok(image));
         }
         let bytes = self.component(hash)?;
         match self.engine.load(hash, &bytes) {
@@ -35,6 +35,10 @@ impl Images for TestImages {
             Err(LoadError::Refused(error)) => Ok(Err(error)),
             Err(LoadError::Halt(halt)) => Err(halt.into()),
         }
+    }
+
+    fn ready(&self, hash: &Hash) -> Option<Arc<Image>> {
+        self.compiled.lock().unwrap().get(hash).cloned()
     }
 
     fn component(&self, hash: &Hash) -> Result<Vec<u8>, Halt> {

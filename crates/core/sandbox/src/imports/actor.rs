@@ -5,7 +5,7 @@ use crate::{fault::Broken, fuel, host::Level, state::State};
 use althing_protocol::{ActorId, Kind, json, limits};
 use wasmtime::{
     Result,
-    component::{LinkerInstance, WasmStr},
+    component::{Component, LinkerInstance, WasmStr, types::ComponentItem},
 };
 
 pub(super) const NAME: &str = "althing:actor/host@0.1.0";
@@ -20,6 +20,15 @@ pub(super) fn define(host: &mut LinkerInstance<'_, State>) -> Result<()> {
     host.func_wrap("send", |store, (to, message): (WasmStr, WasmStr)| {
         send(Entered::new(store, "host.send", fuel::SEND)?, &to, &message)
     })
+}
+
+/// Whether `component` imports `send`. A compiler leaves out the imports that a program does not call.
+pub(crate) fn has_send(component: &Component) -> bool {
+    let (engine, ty) = (component.engine(), component.component_type());
+    match ty.get_import(engine, NAME).map(|import| import.ty) {
+        Some(ComponentItem::ComponentInstance(host)) => host.get_export(engine, "send").is_some(),
+        _ => false,
+    }
 }
 
 /// A message that cannot be sent ends the call: there is no error to handle.

@@ -15,6 +15,7 @@ mod events;
 mod log;
 mod programs;
 
+pub(crate) use actor::has_send;
 pub(crate) use entered::{Entered, offer_plain};
 pub(crate) use error::shorten;
 

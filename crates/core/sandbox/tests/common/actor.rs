@@ -93,6 +93,13 @@ impl Guest<'_> {
         component_of(world, &Self { describe, ..*self }.module())
     }
 
+    /// The component of an actor that does not import `send`.
+    pub fn component_without_send(&self) -> Vec<u8> {
+        let module = self.module();
+        let lines = Vec::from_iter(module.lines().filter(|line| !line.contains(r#""send""#)));
+        component_of("actor", &lines.join("\n"))
+    }
+
     pub fn image(&self) -> Image {
         load(engine(), &self.component())
     }

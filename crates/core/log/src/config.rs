@@ -2,6 +2,7 @@
 
 use althing_protocol::Error;
 use openraft::{SnapshotPolicy, StepDownPolicy};
+use std::num::NonZeroU64;
 use std::path::PathBuf;
 use std::sync::Arc;
 
@@ -23,6 +24,9 @@ pub struct LogConfig {
     pub flush_wait_us: u64,
     /// A segment is closed when it has grown past this many bytes.
     pub segment_bytes_max: usize,
+    /// The index of the segments is saved whenever the log has grown by this many bytes, and opening the log reads only
+    /// the segments behind it. With `None`, opening checks every record.
+    pub index_interval_bytes: Option<NonZeroU64>,
     /// The newest entries that are kept in memory, in bytes; older ones are read from disk.
     pub cache_bytes_max: usize,
     /// The interval of a leader's heartbeats, in milliseconds. A heartbeat counts only if it is answered within this
@@ -50,6 +54,7 @@ impl LogConfig {
             node,
             flush_wait_us: 50,
             segment_bytes_max: 4 << 20,
+            index_interval_bytes: NonZeroU64::new(64 << 20),
             cache_bytes_max: 2 << 20,
             heartbeat_ms: 100,
             election_ms: 250,

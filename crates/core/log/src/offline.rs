@@ -61,7 +61,8 @@ pub(crate) fn fit_storage(storage: &mut dyn Storage, at: &Position) -> io::Resul
 
 pub(crate) fn open(dir: &Path) -> Result<(u64, Box<dyn Storage>)> {
     let node = Dir::owner(dir)?;
-    let config = LogConfig::new(dir, node);
+    // The commands that work on a stopped node must see any damage.
+    let config = LogConfig { index_interval_bytes: None, ..LogConfig::new(dir, node) };
     let storage = Segments::open(Dir::open(dir, node)?, &config)?;
     Ok((node, Box::new(storage)))
 }

@@ -36,6 +36,7 @@ mod gaps;
 mod key;
 mod local;
 mod merge;
+mod page_cache;
 mod past;
 mod range;
 mod scope;

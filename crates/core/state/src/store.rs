@@ -5,6 +5,7 @@ use crate::{
     disk::Disk,
     engine::Engine,
     error::guarded,
+    page_cache,
     scope::check_pair,
     tables,
     view::{Base, Layers},
@@ -285,7 +286,7 @@ fn builder(options: &Options) -> redb::Builder {
 
 pub(crate) fn open_file(path: &Path, options: &Options) -> Result<Engine> {
     if path.exists() {
-        forget_cached(path).map_err(StateError::io(path))?;
+        page_cache::forget_unless_clean(path).map_err(StateError::io(path))?;
     }
     builder(options).open(path).map(Engine::new).map_err(|error| match error {
         redb::DatabaseError::Storage(redb::StorageError::Io(error)) => match error.kind() {
@@ -295,15 +296,6 @@ pub(crate) fn open_file(path: &Path, options: &Options) -> Result<Engine> {
         },
         other => other.into(),
     })
-}
-
-/// Evicts the file from the page cache. After a failed flush, Linux marks the pages as clean, and would keep serving
-/// bytes that the disk lacks.
-fn forget_cached(path: &Path) -> io::Result<()> {
-    let file = fs::File::open(path)?;
-    // `DontNeed` does not evict dirty pages.
-    file.sync_all()?;
-    Ok(rustix::fs::fadvise(&file, 0, None, rustix::fs::Advice::DontNeed)?)
 }
 
 fn fill_genesis(db: &Database, genesis: &[u8], writes: &Writes) -> Result<()> {

@@ -56,6 +56,10 @@ impl Dir {
         self.path.join("wal")
     }
 
+    pub(crate) fn index(&self) -> PathBuf {
+        self.path.join("index")
+    }
+
     pub(crate) fn durable(&self) -> PathBuf {
         self.path.join("durable")
     }

@@ -1,7 +1,7 @@
 //! The files of the segments, as readers and the writing thread share them.
 
 use super::codec::{Change, Changes};
-use super::index::{Index, Stretch};
+use super::index::{Index, SavedIndex, Stretch};
 use super::page::Page;
 use bytes::Bytes;
 use std::fs::{self, File};
@@ -35,11 +35,20 @@ pub(super) fn list(dir: &Path) -> io::Result<Vec<u64>> {
 pub(super) struct Files {
     pub(super) dir: PathBuf,
     index: Mutex<Index>,
+    saved: Option<SavedIndex>,
 }
 
 impl Files {
-    pub(super) fn new(dir: PathBuf, index: Index) -> Self {
-        Self { dir, index: Mutex::new(index) }
+    pub(super) fn new(dir: PathBuf, index: Index, saved: Option<SavedIndex>) -> Self {
+        Self { dir, index: Mutex::new(index), saved }
+    }
+
+    /// Saves the index if that is due. The `segment` at these offsets must be the newest one, full and flushed.
+    pub(super) fn note_closed(&self, segment: Range<u64>) {
+        if let Some(saved) = self.saved.as_ref().filter(|saved| saved.is_due(segment)) {
+            let unsaved = self.index().to_save();
+            saved.save(unsaved);
+        }
     }
 
     /// No thread holds this lock while it waits for the disk.
@@ -48,7 +57,13 @@ impl Files {
     }
 
     /// Adds the entries of a range, as long as there is room. If a purge overtakes the reader, the page ends early.
-    pub(super) fn read(&self, mut range: Range<u64>, page: &mut Page) -> io::Result<()> {
+    pub(super) fn read(&self, range: Range<u64>, page: &mut Page) -> io::Result<()> {
+        // The next start must find the damage, although no program has changed the segment.
+        self.read_stretches(range, page)
+            .inspect_err(|_| self.saved.iter().for_each(SavedIndex::discard))
+    }
+
+    fn read_stretches(&self, mut range: Range<u64>, page: &mut Page) -> io::Result<()> {
         while let Some(stretch) = self.find(&range) {
             let bytes = match self.load(&stretch) {
                 Err(_) if self.index().state.held().start >= stretch.entries.end => break,

@@ -4,7 +4,7 @@ use super::codec::Change;
 use super::dir::{Dir, io_error};
 use super::files::Files;
 use super::guard::{self, Damage};
-use super::index::Index;
+use super::index::{Index, SavedIndex};
 use super::mark::Mark;
 use super::page::Page;
 use super::recent::Recent;
@@ -46,10 +46,15 @@ impl Segments {
             Mark::open(&dir.durable()).map_err(|error| io_error("open", &dir.durable(), &error))?;
         let unread = |error| io_error("check", &path, &error);
         guard::repair_tail(&path, mark.offset(), dir.salt).map_err(unread)?.map_err(damaged)?;
-        let index = scan(&path).map_err(unread)?.map_err(damaged)?;
+        let saved = config.index_interval_bytes.map(|interval| SavedIndex {
+            file: dir.index(),
+            wal: dir.wal(),
+            interval_bytes: interval.get(),
+        });
+        let index = scan(&path, saved.as_ref()).map_err(unread)?.map_err(damaged)?;
         check_first(&index, &path)?;
         let state = index.state;
-        let files = Arc::new(Files::new(path, index));
+        let files = Arc::new(Files::new(path, index, saved));
         let tail = Tail::open(Arc::clone(&files), mark, dir.salt, config.segment_bytes_max as u64)
             .map_err(|error| io_error("write in", &files.dir, &error))?;
         let writer = Writer::start(tail, Duration::from_micros(config.flush_wait_us))
@@ -186,6 +191,34 @@ mod tests {
     fn record(term: u64, index: u64, bytes: usize) -> Record {
         let body = Body::Command(vec![index as u8; bytes].into());
         Record { id: Id { term, node: 1, index }, body }
+    }
+
+    #[test]
+    fn the_index_is_saved_as_the_log_grows_and_discarded_when_a_read_finds_damage() {
+        let dir = tempfile::tempdir().unwrap();
+        let config = LogConfig {
+            cache_bytes_max: 0,
+            segment_bytes_max: 1_000,
+            index_interval_bytes: 5_000.try_into().ok(),
+            ..LogConfig::new(dir.path(), 1)
+        };
+        let open = || Segments::open(Dir::create(dir.path(), 1).unwrap(), &config).map(Box::new);
+        let records = Vec::from_iter((0..40).map(|index| record(1, index, 300)));
+        let mut log = open().unwrap();
+        log.append(records.clone()).unwrap();
+        log.close().unwrap();
+        assert!(dir.path().join("index").exists());
+
+        let log = open().unwrap();
+        assert_eq!(log.read(0..40, usize::MAX).unwrap(), records);
+        let oldest = super::super::files::path(&log.files.dir, 0);
+        let mut bytes = std::fs::read(&oldest).unwrap();
+        bytes[200] ^= 1;
+        std::fs::write(&oldest, bytes).unwrap();
+        assert!(log.read(0..40, usize::MAX).is_err());
+        assert!(!dir.path().join("index").exists());
+        log.close().unwrap();
+        assert!(open().err().unwrap().message.contains("the log is damaged"));
     }
 
     /// On a slow SD card, a flush or the creation of a segment takes seconds.

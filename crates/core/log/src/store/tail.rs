@@ -48,6 +48,7 @@ impl Tail {
     pub(super) fn push(&mut self, mut change: Change) -> io::Result<()> {
         if self.segment.end - self.segment.start > self.segment_bytes_max {
             self.flush()?;
+            self.files.note_closed(self.segment.clone());
             self.file = create(&self.files.dir, self.segment.end)?;
             self.segment.start = self.segment.end;
         }

@@ -2,7 +2,9 @@
 
 use crate::{
     common::{World, failure, founder, grant, key, output},
-    keeper::{KEEPER, PROGRAM, activate, count, done, info, letters, queue, settle, spawn, state, world},
+    keeper::{
+        KEEPER, PROGRAM, activate, count, done, info, letters, queue, settle, spawn, state, world,
+    },
     relay,
 };
 use althing_protocol::{Kind, actor, limits, sys, v1};

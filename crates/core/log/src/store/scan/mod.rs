@@ -1,6 +1,7 @@
-//! Checks every record of every segment on opening, and notes where the entries lie.
+//! Checks the records of the segments on opening, and notes where the entries lie.
 //!
-//! A start waits for this, and a log may have a gigabyte. So several threads each take a run of segments.
+//! A start waits for this, and a log may have a gigabyte. So the segments that the saved index covers are not read, and
+//! several threads each take a run of the others.
 
 #[cfg(test)]
 mod tests;
@@ -8,7 +9,7 @@ mod tests;
 use super::codec::{Change, Changes};
 use super::files;
 use super::guard::Damage;
-use super::index::Index;
+use super::index::{Index, SavedIndex};
 use bytes::Bytes;
 use rustix::fs::{Advice, fadvise};
 use std::fs::File;
@@ -24,13 +25,33 @@ const WINDOW_BYTES: u64 = 256 << 10;
 
 const GAP: &str = "the segment before it is missing or has the wrong length: the log has a gap";
 
-pub(super) fn scan(wal: &Path) -> io::Result<Result<Index, Damage>> {
-    let threads = thread::available_parallelism().map_or(1, usize::from);
-    scan_on(wal, threads.min(THREADS_MAX))
+/// Without `saved`, reads every segment.
+pub(super) fn scan(wal: &Path, saved: Option<&SavedIndex>) -> io::Result<Result<Index, Damage>> {
+    let starts = files::list(wal)?;
+    let Some((&newest, closed)) = starts.split_last() else { return Ok(Ok(Index::default())) };
+    let known = saved.and_then(|saved| saved.load(closed)).unwrap_or_default();
+    let unknown = &closed[closed.partition_point(|start| *start < known.end)..];
+    let threads = thread::available_parallelism().map_or(1, usize::from).min(THREADS_MAX);
+    let index = match scan_on(wal, unknown, known, threads)? {
+        Ok(index) => index,
+        damage => return Ok(damage),
+    };
+    // After an upgrade or a move, the next start should be quick although the log has not grown.
+    if let (Some(saved), Some(&first)) = (saved, unknown.first())
+        && saved.is_due(first..index.end)
+    {
+        saved.save(index.to_save());
+    }
+    scan_run(wal, &[newest], index)
 }
 
-fn scan_on(wal: &Path, threads: usize) -> io::Result<Result<Index, Damage>> {
-    let starts = files::list(wal)?;
+/// Adds the segments that begin at the offsets `starts` to `index`.
+fn scan_on(
+    wal: &Path,
+    starts: &[u64],
+    mut index: Index,
+    threads: usize,
+) -> io::Result<Result<Index, Damage>> {
     let runs = Vec::from_iter(starts.chunks(starts.len().div_ceil(threads).max(1)));
     thread::scope(|scope| {
         let mut scans = Vec::new();
@@ -38,7 +59,6 @@ fn scan_on(wal: &Path, threads: usize) -> io::Result<Result<Index, Damage>> {
             let scan = move || scan_run(wal, run, Index::default());
             scans.push(thread::Builder::new().spawn_scoped(scope, scan)?);
         }
-        let mut index = Index::default();
         for (run, scan) in runs.iter().zip(scans) {
             match scan.join().map_err(|_| io::Error::other("a thread panicked"))?? {
                 Ok(later) if follows(&index, run[0]) => index.extend(later),
@@ -58,7 +78,7 @@ fn follows(index: &Index, start: u64) -> bool {
     index.newest().is_none() || index.end == start
 }
 
-/// Adds the segments that begin at the offsets `run` to `index`.
+/// As [`scan_on`], on this thread.
 fn scan_run(wal: &Path, run: &[u64], mut index: Index) -> io::Result<Result<Index, Damage>> {
     let mut window = Bytes::new();
     for &start in run {

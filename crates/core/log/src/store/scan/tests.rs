@@ -61,13 +61,17 @@ fn random_log(wal: &Path, seed: u8) -> Index {
     written.index
 }
 
+fn scan_all(wal: &Path, threads: usize) -> Result<Index, Damage> {
+    scan_on(wal, &files::list(wal).unwrap(), Index::default(), threads).unwrap()
+}
+
 #[test]
 fn any_number_of_threads_finds_the_index_that_the_writer_had() {
     for seed in 0..40 {
         let wal = tempfile::tempdir().unwrap();
         let expected = random_log(wal.path(), seed);
         for threads in [1, 2, 3, 8] {
-            let found = scan_on(wal.path(), threads).unwrap().unwrap();
+            let found = scan_all(wal.path(), threads).unwrap();
             assert_eq!(found, expected, "seed {seed}, {threads} threads");
         }
     }
@@ -79,9 +83,9 @@ fn any_number_of_threads_names_the_same_damage() {
     random_log(wal.path(), 0);
     let starts = files::list(wal.path()).unwrap();
     let damage = || {
-        let alone = scan_on(wal.path(), 1).unwrap().unwrap_err();
+        let alone = scan_all(wal.path(), 1).unwrap_err();
         for threads in [2, 3, 8] {
-            assert_eq!(scan_on(wal.path(), threads).unwrap().unwrap_err(), alone);
+            assert_eq!(scan_all(wal.path(), threads).unwrap_err(), alone);
         }
         alone
     };
@@ -113,13 +117,85 @@ fn records_across_windows_and_larger_than_a_window_are_checked() {
         ends.push(written.index.end);
     }
     written.close_segment(wal.path());
-    assert_eq!(scan(wal.path()).unwrap().unwrap(), written.index);
+    assert_eq!(scan(wal.path(), None).unwrap().unwrap(), written.index);
     let file = files::path(wal.path(), 0);
     let whole = fs::read(&file).unwrap();
     for record in ends.windows(2) {
         let mut flipped = whole.clone();
         flipped[record[1] as usize - 10] ^= 1;
         fs::write(&file, flipped).unwrap();
-        assert_eq!(scan(wal.path()).unwrap().unwrap_err().at, record[0]);
+        assert_eq!(scan(wal.path(), None).unwrap().unwrap_err().at, record[0]);
     }
+}
+
+/// A random log, whose index was saved behind so many segments.
+fn saved_log(dir: &Path, seed: u8, segments: usize) -> (SavedIndex, Vec<u64>) {
+    let saved =
+        SavedIndex { file: dir.join("index"), wal: dir.join("wal"), interval_bytes: 1 << 30 };
+    fs::create_dir(&saved.wal).unwrap();
+    random_log(&saved.wal, seed);
+    let starts = files::list(&saved.wal).unwrap();
+    let index = scan_run(&saved.wal, &starts[..segments], Index::default()).unwrap().unwrap();
+    saved.save(index.to_save());
+    (saved, starts)
+}
+
+/// Everything that the log asks of an index.
+fn answers(found: Result<Index, Damage>) -> Result<impl PartialEq + std::fmt::Debug, Damage> {
+    found.map(|mut index| {
+        let places = Vec::from_iter((0..64).map(|at| index.find(&(at..at + 1)).cloned()));
+        let first = index.first_within(20_000);
+        let purged = Vec::from_iter(std::iter::from_fn(|| index.take_purged()));
+        (index.state, index.end, places, first, purged)
+    })
+}
+
+fn assert_as_if_all_were_read(saved: &SavedIndex) {
+    let [quick, full] = [Some(saved), None].map(|it| answers(scan(&saved.wal, it).unwrap()));
+    assert_eq!(quick, full);
+}
+
+#[test]
+fn a_saved_index_gives_the_same_log_also_after_its_oldest_segments_are_gone() {
+    for seed in 0..40 {
+        let dir = tempfile::tempdir().unwrap();
+        let segments = 1 + usize::from(seed % 7);
+        let (saved, starts) = saved_log(dir.path(), seed, segments);
+        for gone in 0..7 {
+            let end = saved.load(&starts[gone..7]).map(|index| index.end);
+            assert_eq!(end, (gone < segments).then_some(starts[segments]), "seed {seed}");
+            assert_as_if_all_were_read(&saved);
+            fs::remove_file(files::path(&saved.wal, starts[gone])).unwrap();
+        }
+    }
+}
+
+#[test]
+fn a_saved_index_hides_no_segment_that_was_cut_or_removed() {
+    let cut = |file: &Path| File::options().write(true).open(file)?.set_len(100);
+    for change in [cut, |file: &Path| fs::remove_file(file)] {
+        let dir = tempfile::tempdir().unwrap();
+        let (saved, starts) = saved_log(dir.path(), 0, 6);
+        change(&files::path(&saved.wal, starts[3])).unwrap();
+        assert!(scan(&saved.wal, Some(&saved)).unwrap().is_err());
+        assert_as_if_all_were_read(&saved);
+    }
+}
+
+#[test]
+fn a_damaged_saved_index_is_ignored_and_replaced() {
+    let dir = tempfile::tempdir().unwrap();
+    let (saved, starts) = saved_log(dir.path(), 0, 6);
+    let whole = fs::read(&saved.file).unwrap();
+    for at in 0..whole.len() {
+        let mut flipped = whole.clone();
+        flipped[at] ^= 1;
+        for damaged in [&flipped, &whole[..at]] {
+            fs::write(&saved.file, damaged).unwrap();
+            assert!(saved.load(&starts[..7]).is_none(), "byte {at}");
+        }
+    }
+    let saved = SavedIndex { interval_bytes: starts[2], ..saved };
+    assert_as_if_all_were_read(&saved);
+    assert_eq!(saved.load(&starts[..7]).unwrap().end, starts[7]);
 }

@@ -3,6 +3,10 @@
 //! The index notes stretches of a file, and not single entries. So a gigabyte of log takes about 2 MiB of memory,
 //! however small the entries are.
 
+mod saved;
+
+pub(super) use saved::SavedIndex;
+
 use super::codec::Change;
 use super::{Id, State};
 use std::collections::VecDeque;

@@ -58,7 +58,8 @@ impl<R: Replica> Machine<R> {
         refill: &mut Refill,
     ) -> io::Result<Pending<R::Response, T>> {
         let (mut pending, mut bytes) = (Pending { entries: Vec::new(), waiting: Vec::new() }, 0);
-        while pending.entries.len() < BATCH_ENTRIES_MAX && bytes < BATCH_BYTES_MAX {
+        let entries_max = self.replica.batch_entries_max().clamp(1, BATCH_ENTRIES_MAX);
+        while pending.entries.len() < entries_max && bytes < BATCH_BYTES_MAX {
             let Some(item) = entries.next().await else { break };
             let unread = |error: &io::Error| {
                 self.fault.set(format_args!("reading the entries to apply failed: {error}"));

@@ -70,6 +70,11 @@ pub trait Replica: Send + Sync + 'static {
         entries: Vec<Committed>,
     ) -> impl Future<Output = Result<Vec<Self::Response>, Halt>> + Send;
 
+    /// The most entries that the next call of `apply` should get. Their proposers wait for the last of them.
+    fn batch_entries_max(&self) -> usize {
+        usize::MAX
+    }
+
     /// The position up to which the state is durable: the log may be purged up to there.
     /// The state on disk is the snapshot; no file is written.
     fn snapshot(&self) -> impl Future<Output = Result<SnapshotFile, Halt>> + Send;

@@ -1,5 +1,6 @@
 //! Apply: the only writer of the state.
 
+pub(crate) mod ahead;
 mod in_place;
 mod read;
 
@@ -14,6 +15,7 @@ use crate::{
     realm::Core,
     replica::{Outcomes, Work, position},
 };
+use ahead::{Ahead, Run};
 use althing_log::{Committed, Halt, SnapshotFile};
 use althing_machine::{self as machine, EntryAt};
 use althing_protocol::{limits, next_entry_chain, next_result_chain, v1};
@@ -55,6 +57,7 @@ impl Shared {
             checked: Checked::read(&core.options.dir.join("log")),
             unflushed_since: None,
             members_changed: false,
+            ahead: None,
         }))))
     }
 }
@@ -73,6 +76,7 @@ pub(crate) fn run(core: &Core, shared: &Shared, work: &Receiver<Work>) {
                 let ran = applier.wait_for_flusher().and_then(|()| applier.batch(&entries));
                 finish(core, done, ran);
             }
+            Ok(Work::Ahead(index, bytes)) => applier.run_ahead(index, bytes),
             Ok(Work::Install(file, done)) => finish(core, done, applier.install(&file)),
             Err(RecvTimeoutError::Timeout) => applier.publish_hidden(),
             Err(RecvTimeoutError::Disconnected) => {
@@ -103,6 +107,7 @@ struct Applier {
     unflushed_since: Option<Instant>,
     /// The members may have changed since the last `publish`.
     members_changed: bool,
+    ahead: Option<Ahead>,
 }
 
 impl Applier {
@@ -222,9 +227,15 @@ impl Applier {
         }
         self.core.execution.images.kept.applies(committed.index);
         let at = EntryAt { index: committed.index, entry: &entry, is_verified };
-        let begun = Instant::now();
-        let ran = self.run(at, bytes).map_err(|e| halt("stopped", &e))?;
-        self.core.intake.shares.applied(&entry, &ran.result.outcomes, begun.elapsed());
+        let Run { effects: ran, took } = match self.take_ahead(committed, is_verified) {
+            Some(run) => run,
+            None => {
+                let begun = Instant::now();
+                let effects = self.run(at, bytes).map_err(|e| halt("stopped", &e))?;
+                Run { effects, took: begun.elapsed() }
+            }
+        };
+        self.core.intake.shares.applied(&entry, &ran.result.outcomes, took);
         if let Some(v1::entry::Kind::Checkpoint(checkpoint)) = &entry.kind
             && self.core.observer.light().is_none()
         {

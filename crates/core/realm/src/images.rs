@@ -12,7 +12,11 @@ mod kept;
 pub(crate) use fetch::Lane;
 pub(crate) use kept::KeptImages;
 
-use crate::{apply::IS_APPLY, tasks::spawn_thread, unfit::Unfit};
+use crate::{
+    apply::{IS_APPLY, ahead},
+    tasks::spawn_thread,
+    unfit::Unfit,
+};
 use althing_blobs::{Blobs, Owner};
 use althing_machine::{Halt, Images};
 use althing_protocol::{Error, Hash, Result};
@@ -254,6 +258,9 @@ impl NodeImages {
     fn load(&self, hash: &Hash, is_urgent: bool) -> Loaded {
         if let Some(found) = self.find(hash) {
             return Ok(found);
+        }
+        if ahead::give_up() {
+            return Err(Halt::new(format!("image {hash}: is not ready")));
         }
         if let Some(image) = self.engine.cached(hash) {
             let loaded = Ok(Ok(Arc::new(image)));

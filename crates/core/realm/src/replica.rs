@@ -21,6 +21,8 @@ pub(crate) type Outcomes = Vec<v1::Outcome>;
 pub(crate) enum Work {
     /// Applies committed entries.
     Entries(Vec<Committed>, oneshot::Sender<Result<Vec<Outcomes>, Halt>>),
+    /// Runs the entry with this index and these bytes, which is not committed yet.
+    Ahead(u64, Bytes),
     /// Replaces the state with a snapshot.
     Install(SnapshotFile, oneshot::Sender<Result<(), Halt>>),
 }
@@ -49,7 +51,18 @@ impl Replica for LogReplica {
         }
     }
 
-    fn appended(&self, _: u64, bytes: &Bytes) {
+    fn batch_entries_max(&self) -> usize {
+        self.core.intake.shares.entries_per_answer()
+    }
+
+    fn appended(&self, index: u64, bytes: &Bytes) {
+        if index == self.core.progress.applied() + 1
+            && self.core.intake.shares.has_short_calls()
+            && let Some(work) = self.work.load().as_ref()
+        {
+            // If apply has ended, so has the log.
+            work.send(Work::Ahead(index, bytes.clone())).ok();
+        }
         if cluster::may_stage(bytes) {
             // If the queue is full, the image is loaded only when apply needs it.
             self.staged.try_send(bytes.clone()).ok();

@@ -6,7 +6,7 @@ pub use patience::Patience;
 
 use crate::{
     Opening,
-    apply::IS_APPLY,
+    apply::{IS_APPLY, ahead},
     cluster::{Links, kind},
     realm::Core,
 };
@@ -112,6 +112,10 @@ impl NodeContents {
     }
 
     fn supply(&self) -> Result<Arc<dyn Supply>> {
+        // The supply stores chunks, and notes which entries have read them.
+        if ahead::give_up() {
+            return Err(Error::unavailable("capsules: the entry is not committed yet"));
+        }
         let supply = self.supply.get().cloned();
         supply.ok_or_else(|| Error::conflict("capsules: this node was started without them"))
     }

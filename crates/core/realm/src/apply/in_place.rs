@@ -1,6 +1,6 @@
-//! Applies one small change of one key on the log's own task.
+//! Applies one small entry on the log's own task: a change of one key, or a call that has run [ahead](super::ahead).
 //!
-//! For a lone writer, the way to the apply thread and back takes several times as long as the put. An entry that may
+//! For a lone writer, the way to the apply thread and back takes longer than such an entry. An entry that may still
 //! run a guest, or may wait for the flusher, always goes to the thread.
 
 use super::{Applier, Shared, batch_of};
@@ -9,6 +9,7 @@ use althing_log::{Committed, Halt};
 use althing_protocol::{limits, v1};
 
 const ENTRY_BYTES_MAX: usize = 4 << 10;
+const WRITES_BYTES_MAX: usize = 16 << 10;
 
 impl Shared {
     /// None if the apply thread must take the entries.
@@ -40,7 +41,14 @@ impl Applier {
             machine.handling(&instruction).has_one_key
                 && matches!(machine.footprint(&self.tip.view(), &instruction), Ok(Some(_)))
         };
-        !may_wait && only_instruction(committed).is_some_and(runs_no_guest)
+        !may_wait
+            && (self.has_run(committed) || only_instruction(committed).is_some_and(runs_no_guest))
+    }
+
+    /// Whether only a few writes of the entry remain to be merged.
+    fn has_run(&self, committed: &Committed) -> bool {
+        let ahead = self.ahead.as_ref().filter(|ahead| ahead.is_of(committed));
+        ahead.is_some_and(|ahead| ahead.run.effects.writes.bytes() <= WRITES_BYTES_MAX)
     }
 }
 

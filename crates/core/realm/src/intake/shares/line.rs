@@ -2,6 +2,7 @@
 //!
 //! A long line delays other writers. With a short one, apply idles while the next entry is flushed and replicated. So
 //! the length follows that idle time: it is a few milliseconds on a fast disk, and more on an SD card or over Wi-Fi.
+//! Each write that comes to wait behind the line shortens it. So a busy writer and busy callers meet halfway.
 
 use althing_protocol::{Batch, PublicKey};
 use std::{
@@ -9,7 +10,7 @@ use std::{
     time::{Duration, Instant},
 };
 
-const LENGTH_MIN: Duration = Duration::from_millis(2);
+const LENGTH_MIN: Duration = Duration::from_millis(1);
 const LENGTH_MAX: Duration = Duration::from_millis(200);
 /// A full line settles where apply idles for this part of the time.
 const IDLE_SHARE: f64 = 0.1;
@@ -55,6 +56,18 @@ impl Line {
 
     pub(super) fn is_empty(&self) -> bool {
         self.flights.is_empty()
+    }
+
+    /// The mean cost of the envelopes in the line, if there are any.
+    pub(super) fn mean_cost(&self) -> Option<Duration> {
+        self.work.checked_div(u32::try_from(self.flights.len()).ok()?)
+    }
+
+    /// A write enters the log behind the line. Its author's next one should find a shorter line.
+    pub(super) fn make_way(&mut self) {
+        if !self.is_empty() {
+            self.extension /= 2;
+        }
     }
 
     /// False if the envelope is in the line already. A second copy runs no guest.
@@ -126,6 +139,17 @@ mod tests {
             line.finish(id, now);
         }
         ((CALL * CALLS).div_duration_f64(now - start), longest_wait)
+    }
+
+    #[test]
+    fn a_write_shortens_only_a_line_that_it_waits_behind() {
+        let mut line = Line { extension: Duration::from_millis(16), ..Line::default() };
+        line.make_way();
+        assert_eq!(line.length(), LENGTH_MIN + Duration::from_millis(16));
+        let id = EnvelopeId { author: PublicKey([1; 32]), session: 1, sequence: 1 };
+        assert!(line.enter(id, CALL, Instant::now()));
+        line.make_way();
+        assert_eq!(line.length(), LENGTH_MIN + Duration::from_millis(8));
     }
 
     #[test]

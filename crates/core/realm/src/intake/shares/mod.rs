@@ -28,6 +28,13 @@ use std::{
 use tokio::sync::Notify;
 use turns::Turns;
 
+/// One is flushed, one applied, and one answered.
+const ENVELOPES_IN_LINE: u32 = 3;
+/// Answers go out after about this much work, and do not wait for all that is committed.
+const WORK_PER_ANSWER: Duration = Duration::from_millis(1);
+/// Longer calls gain little by running ahead, and would lose much if they had to run again.
+const SHORT_CALLS_MAX: Duration = Duration::from_millis(10);
+
 #[derive(Default)]
 pub(crate) struct Shares {
     state: Mutex<State>,
@@ -76,6 +83,7 @@ impl Shares {
         for arrival in arrivals {
             let (author, cost) = (arrival.batch.author, costs.of_batch(&arrival.batch));
             if !turns.has(&author) && (cost.is_zero() || is_node(&author)) {
+                line.make_way();
                 admitted.push(self.enter(line, arrival, cost));
             } else {
                 turns.push(author, cost, arrival);
@@ -119,16 +127,27 @@ impl Shares {
     }
 
     /// The part of an envelope that each instruction would fill. Calls of one author share an envelope up to 1, so
-    /// that one is applied while the next is flushed.
+    /// that one envelope is applied while others are flushed and answered.
     pub(crate) fn weigh<'a>(
         &self,
         author: &PublicKey,
         instructions: impl Iterator<Item = &'a v1::Instruction>,
     ) -> Vec<f64> {
         let state = self.state.lock();
-        let envelope = state.line.length() / 2;
+        let envelope = state.line.length() / ENVELOPES_IN_LINE;
         let weight = |it| state.costs.of(author, it).div_duration_f64(envelope);
         instructions.map(weight).collect()
+    }
+
+    /// How many entries apply should take at once.
+    pub(crate) fn entries_per_answer(&self) -> usize {
+        let cost = self.state.lock().line.mean_cost();
+        cost.map_or(usize::MAX, |cost| WORK_PER_ANSWER.div_duration_f64(cost) as usize)
+    }
+
+    /// Whether this node has proposed calls that are not applied yet, and take little time.
+    pub(crate) fn has_short_calls(&self) -> bool {
+        self.state.lock().line.mean_cost().is_some_and(|cost| cost <= SHORT_CALLS_MAX)
     }
 
     /// Notes that apply `took` this long for an entry. Every node does, so a new leader knows the costs.

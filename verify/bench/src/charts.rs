@@ -26,7 +26,25 @@ struct Chart {
     bars: &'static [(&'static str, Source)],
 }
 
-const CHARTS: [Chart; 2] = [
+/// A bar that has the name of its line.
+const fn compared(work: &'static str) -> (&'static str, Source) {
+    (work, Source::Compared(work))
+}
+
+const CHARTS: [Chart; 3] = [
+    Chart {
+        file: "docs/pictures/programs.svg",
+        title: "Calls of a durable counter, as a multiple of workerd's",
+        bars: &[
+            compared("an actor in Rust, 64 clients"),
+            compared("a contract in JavaScript, 64 clients"),
+            compared("a contract in Python, 64 clients"),
+            compared("a contract in Rust, 1 client"),
+            compared("an actor in Rust, 1 client"),
+            compared("a contract in JavaScript, 1 client"),
+            compared("a contract in Python, 1 client"),
+        ],
+    },
     Chart {
         file: "docs/pictures/writes.svg",
         title: "Writes a second, as a multiple of etcd's",

@@ -19,7 +19,7 @@ use anyhow::Result;
 use caller::Side;
 use ours::Program;
 use peers::Peers;
-use std::time::Duration;
+use std::{ops::Range, time::Duration};
 
 /// The aims for one of our programs, in times the faster peer.
 struct Aims {
@@ -34,6 +34,7 @@ const AIMS: [Aims; 4] = [
     Aims { program: Program::JavaScript, one_client: 0.8, many_clients: Some(3.0) },
     Aims { program: Program::Python, one_client: 0.6, many_clients: Some(1.0) },
 ];
+const ROUNDS: usize = 9;
 /// The part of its rate that a lone writer is to keep beside the callers.
 const LONE_WRITER: Target = Target::Aim(Bound::AtLeast(0.3));
 /// The peers compile their JavaScript while it runs, so their first calls are slow.
@@ -74,11 +75,9 @@ pub(crate) fn run(bench: &mut Bench) -> Result<()> {
     stop(node)
 }
 
-/// The answers to 64 callers of a slow program come in bursts. The usual window would hold so few of
-/// these that one more would change the rate by a quarter.
-fn window(bench: &Bench) -> Window {
-    let usual = aims::window(bench);
-    Window { measured: 3 * usual.measured, ..usual }
+/// A round has seven sides, and a shared machine may change its speed within it. So there are more rounds than usual.
+fn all_rounds(bench: &Bench) -> Range<usize> {
+    0..if bench.is_glimpse() { 1 } else { ROUNDS }
 }
 
 fn measure(bench: &Bench, side: &Side, clients: usize, window: Window) -> Result<Sample> {
@@ -91,9 +90,9 @@ fn measure(bench: &Bench, side: &Side, clients: usize, window: Window) -> Result
 fn beside_peers(bench: &mut Bench, ours: &[Deployed], peers: &Peers, clients: usize) -> Result<()> {
     let sides = Vec::from_iter(ours.iter().map(|it| &it.side).chain(&peers.sides));
     let mut rounds = Vec::from_iter(sides.iter().map(|side| Rounds::new(side.name)));
-    for _ in aims::rounds(bench) {
+    for _ in all_rounds(bench) {
         for (side, rounds) in sides.iter().zip(&mut rounds) {
-            rounds.push(measure(bench, side, clients, window(bench))?);
+            rounds.push(measure(bench, side, clients, aims::window(bench))?);
         }
     }
     let work = format!("a counter, {}", people(clients));
@@ -120,11 +119,11 @@ fn lone_writer(bench: &mut Bench, node: &Node, busy: &Side, clients: usize) -> R
         let api = Api::Althing { token: token.clone() };
         load::connect([Putter::connect(0, &node.endpoint().url, api)])
     };
-    let window = window(bench);
+    let window = aims::window(bench);
     let mut alone = Rounds::new("alone");
     let mut beside = Rounds::new("beside the callers");
     let mut calls = Rounds::new("the callers meanwhile");
-    for _ in aims::rounds(bench) {
+    for _ in all_rounds(bench) {
         bench.flush_disk()?;
         bench.runtime.block_on(async {
             alone.push(load::run(writer().await?, window, &busy.processes).await?);

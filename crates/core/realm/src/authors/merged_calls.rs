@@ -48,7 +48,7 @@ pub(super) fn pack(core: &Core, author: &PublicKey, calls: Vec<Call>) -> VecDequ
             _ => (None, 0),
         };
         let fits = bytes + size <= ARGS_BYTES_MAX
-            && work < 1.0
+            && (work < 1.0 || weight == 0.0)
             && keys.as_ref().is_some_and(|keys| !keys.iter().any(|key| written.contains(key)));
         match batches.back_mut() {
             Some(last) if fits && !last.is_apart && last.calls.len() < CALLS_MAX => {

@@ -114,7 +114,7 @@ has() {
 # The mail server of a page runs in another terminal.
 sh() {
     case "$1" in
-    docs/dovecot.sh) in_background sh "$@" ;;
+    docs/examples/dovecot.sh) in_background sh "$@" ;;
     *) command sh "$@" ;;
     esac
 }

@@ -17,7 +17,7 @@ use std::{
     time::{Duration, Instant},
 };
 
-const SCRIPT: &str = include_str!("../../../../docs/dovecot.sh");
+const SCRIPT: &str = include_str!("../../../../docs/examples/dovecot.sh");
 const START_WAIT: Duration = Duration::from_secs(30);
 
 pub(super) async fn rows(bench: &Bench) -> Result<Vec<Row>> {

@@ -23,7 +23,7 @@ use std::{
 use tempfile::TempDir;
 
 const FETCH: &str = "action:mail.fetch.v1";
-const SCRIPT: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs/dovecot.sh");
+const SCRIPT: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs/examples/dovecot.sh");
 /// Each machine of a test has an address of its own, where this port is free.
 const PORT: u16 = 3143;
 

@@ -1,12 +1,15 @@
 //! The data directory: where what lies, who may read it, and that one process holds it.
 
+mod lock;
+
+pub(crate) use lock::Lock;
+
 use althing_client::Keystore;
 use althing_protocol::{Error, Result, SecretKey, if_exists};
-use std::fs::{self, File, OpenOptions, TryLockError};
+use std::fs::{self, File};
 use std::io::{self, Write};
-use std::os::unix::fs::{DirBuilderExt, MetadataExt, OpenOptionsExt, PermissionsExt, fchown};
+use std::os::unix::fs::{DirBuilderExt, MetadataExt, PermissionsExt, fchown};
 use std::path::{Path, PathBuf};
-use std::time::Duration;
 
 /// `DATA/config/host.toml`.
 pub(crate) fn config_file(dir: &Path) -> PathBuf {
@@ -66,53 +69,6 @@ pub(crate) const NODE_KEY: &str = "node";
 /// `DATA/address`: where the node listens while it runs.
 pub(crate) fn address(dir: &Path) -> PathBuf {
     dir.join("address")
-}
-
-const LOCK_TRIES: u32 = 10;
-const LOCK_RETRY: Duration = Duration::from_millis(20);
-
-/// Holds the data directory for this process; the system lets go when the process ends.
-#[derive(Debug)]
-pub(crate) struct Lock(#[expect(dead_code, reason = "holding the file is holding the lock")] File);
-
-impl Lock {
-    pub(crate) fn take(dir: &Path) -> Result<Self> {
-        if !realm(dir).is_dir() && capsules(dir).exists() {
-            return Err(Error::not_found(format!(
-                "{}: is missing, but the node's capsules are there; mount its disk, or run \
-                 `althing restore` with a backup",
-                realm(dir).display()
-            )));
-        }
-        if !realm(dir).is_dir() {
-            return Err(Error::not_found(format!(
-                "data directory {}: holds no realm; make one with `althing init`, join one with \
-                 `althing join`, or restore a backup with `althing restore`",
-                dir.display()
-            )));
-        }
-        let path = dir.join("lock");
-        let file = OpenOptions::new()
-            .create(true)
-            .truncate(false)
-            .write(true)
-            .mode(0o600)
-            .open(&path)
-            .map_err(failed("lock", &path))?;
-        for _ in 0..LOCK_TRIES {
-            match file.try_lock() {
-                Ok(()) => return Ok(Self(file)),
-                // A client that looks whether a node runs holds it for a moment.
-                Err(TryLockError::WouldBlock) => std::thread::sleep(LOCK_RETRY),
-                Err(TryLockError::Error(error)) => return Err(failed("lock", &path)(error)),
-            }
-        }
-        Err(Error::unavailable(format!(
-            "data directory {}: another process holds it; stop that node first, or use another \
-             directory",
-            dir.display()
-        )))
-    }
 }
 
 /// The node's own key. A new key would be no member, and would open no capsule.

@@ -34,6 +34,7 @@ pub(crate) struct NodeFeatures {
     pub(crate) address: Arc<Address>,
     pub(crate) downloads: Arc<Downloads>,
     pub(crate) extensions: Arc<Extensions>,
+    pub(crate) workers: Arc<Workers>,
     /// The plugins of this machine, if it has a board.
     pub(crate) drivers: Option<Arc<Drivers>>,
     pub(crate) spokes: Arc<Spokes>,
@@ -71,7 +72,7 @@ impl NodeFeatures {
         all.offer(&downloads, althing_downloads::operations);
         all.add(|_| Arc::new(althing_s3::S3(Arc::clone(&capsules))));
         all.offer(&capsules, |capsules| vec![job_types::operation(capsules)]);
-        all.add(|_| Arc::new(Workers(Arc::clone(realm))));
+        let workers = all.add(|node| Arc::new(Workers(node)));
         let ai = all.try_add(|node| Ai::new(node, &capsules, &outbound, &tree, &settings.ai))?;
         all.add(|node| althing_media::Media::new(node, &tree, ai.runner()));
         all.offer(realm, althing_readings::operations);
@@ -106,6 +107,7 @@ impl NodeFeatures {
             address,
             downloads,
             extensions,
+            workers,
             drivers,
             spokes,
             installer,

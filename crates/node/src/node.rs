@@ -20,7 +20,7 @@ use althing_context::RunningNode;
 use althing_installer::Catalog;
 use althing_operations::{Operation, task::spawn};
 use althing_protocol::{Error, PublicKey, Result, prefix};
-use althing_realm::{Identity, Opening, Options, Realm, Reservation};
+use althing_realm::{Identity, Opening, Options, Realm, Reservation, blocking};
 use futures::future::{BoxFuture, OptionFuture};
 use parking_lot::Mutex;
 use std::convert::Infallible;
@@ -93,7 +93,8 @@ impl Node {
         settings.check()?;
         allow_many_files();
         althing_realm::background::set_niceness(settings.node.background_niceness);
-        let lock = Lock::take(&dir)?;
+        let to_lock = dir.clone();
+        let lock = blocking(move || Lock::take(&to_lock)).await?;
         data_dir::require_realm_id(&dir)?;
         let _last_run = last_run::begin(&dir)?;
         let secret = data_dir::node_key(&dir)?;
@@ -134,7 +135,7 @@ impl Node {
         host.features.all.start(&(Arc::downgrade(&host) as Weak<dyn RunningNode>));
         tracing::info!(%address, realm = %host.realm.id(), "listening");
         let server = spawn(server::run(listener, s3, Arc::clone(&host)));
-        let working = worker.map(|one| Working::start(one, host.realm.clone(), key.to_string()));
+        let working = worker.map(|worker| Working::start(worker, &host.features.workers.0));
         let running =
             Mutex::new(Some(Running { server, observing, working, _last_run, _lock: lock }));
         Ok(Self { address, s3_address, dir, host, running })
@@ -195,8 +196,7 @@ impl Node {
             let mut settings = self.host.settings.clone();
             settings.worker.get_or_insert_default();
             let worker = worker::prepare(&self.dir, &settings, &url_here(self.address))?;
-            let (realm, key) = (Arc::clone(self.realm()), self.key().to_string());
-            *working = worker.map(|worker| Working::start(worker, realm, key));
+            *working = worker.map(|worker| Working::start(worker, &self.host.features.workers.0));
         }
         Ok(worker::key(&self.dir)?.public())
     }

@@ -2,9 +2,9 @@
 
 use crate::config::{self, Settings, edit::with_line};
 use crate::{data_dir, house, names};
-use althing_context::{Feature, Features, ProblemKinds, Problems};
+use althing_context::{Duty, Feature, Features, NodeContext, ProblemKinds, Problems, note_error};
 use althing_drivers::{Denial, Drivers, Options};
-use althing_operations::{Operation, task::spawn};
+use althing_operations::Operation;
 use althing_protocol::{Result, SecretKey};
 use althing_readings::{Measurement, Recorder};
 use althing_realm::{Realm, blocking};
@@ -22,6 +22,7 @@ const PERMISSIONS: &str = "config/permission.toml";
 /// The plugins as a feature. A machine without a board has only their operations.
 pub(crate) struct Plugins {
     drivers: Option<Arc<Drivers>>,
+    member: u64,
     dir: PathBuf,
     settings: Arc<Settings>,
 }
@@ -38,9 +39,17 @@ impl Plugins {
         realm: &Arc<Realm>,
         secret: &SecretKey,
     ) -> Result<Option<Arc<Drivers>>> {
-        let drivers = start(dir, settings, realm, secret.clone()).await?;
-        let (dir, settings) = (dir.to_owned(), Arc::new(settings.clone()));
-        Ok(features.add(|_| Arc::new(Self { drivers, dir, settings })).drivers.clone())
+        let options = options(dir, settings, realm, secret).await?;
+        let plugins = features.try_add(|node| {
+            let drivers = options.map(|options| start(&node, options)).transpose()?;
+            Ok(Arc::new(Self {
+                drivers,
+                member: realm.me(),
+                dir: dir.to_owned(),
+                settings: Arc::new(settings.clone()),
+            }))
+        })?;
+        Ok(plugins.drivers.clone())
     }
 }
 
@@ -63,6 +72,15 @@ impl Feature for Plugins {
         Box::pin(blocking(move || Ok(Problems { present: present(), ..Problems::default() })))
     }
 
+    /// No other machine has this one's hardware.
+    fn duties(&self) -> BoxFuture<'_, Result<Vec<Duty>>> {
+        let has_plugins = self.drivers.as_deref().is_some_and(Drivers::has_plugins);
+        let duty = has_plugins.then(|| {
+            Duty::new(format!("sensors/{}", self.member), "its own sensors and displays stop")
+        });
+        Box::pin(async { Ok(Vec::from_iter(duty)) })
+    }
+
     /// Waits until the plugins have saved their state.
     fn stop(&self) -> BoxFuture<'_, Result<()>> {
         let drivers = self.drivers.clone();
@@ -73,12 +91,13 @@ impl Feature for Plugins {
     }
 }
 
-async fn start(
+/// None if this machine runs no plugins.
+async fn options(
     dir: &Path,
     settings: &Settings,
     realm: &Arc<Realm>,
-    secret: SecretKey,
-) -> Result<Option<Arc<Drivers>>> {
+    secret: &SecretKey,
+) -> Result<Option<Options>> {
     if realm.observes() {
         return Ok(None);
     }
@@ -91,19 +110,22 @@ async fn start(
     // The series begin with this name for good, whatever the machine is called later.
     let wish = names::wish(&settings.node.labels);
     let node = althing_readings::node_name(realm, &secret.public(), &wish).await?;
-    let options = Options {
+    Ok(Some(Options {
         dir: data_dir::plugins(dir),
         cache_dir: dir.join("compiled-plugins"),
-        node: node.clone(),
+        node,
         interval: Duration::from_secs(settings.polling.interval_seconds.into()),
         permission_file: dir.join(PERMISSIONS),
         settings: settings.plugins.clone(),
         board,
         board_kind: json!(settings.board.kind).as_str().unwrap_or_default().into(),
         simulated,
-    };
+    }))
+}
+
+fn start(node: &NodeContext, options: Options) -> Result<Arc<Drivers>> {
     let (cycles, measured) = mpsc::channel(CYCLES_MAX);
-    spawn(record(Recorder::open(Arc::clone(realm), secret, node), measured));
+    let recorder = Recorder::open(Arc::clone(&node.realm), node.key.clone(), options.node.clone());
     let drivers = Drivers::start(options, move |cycle| {
         if cycles.try_send(cycle).is_err() {
             tracing::warn!(
@@ -111,7 +133,8 @@ async fn start(
             );
         }
     })?;
-    Ok(Some(Arc::new(drivers)))
+    node.spawn("recording the readings", record(recorder, measured));
+    Ok(Arc::new(drivers))
 }
 
 /// Writes the lines that end these `denials` into the permissions of the node in `dir`, all or none.
@@ -134,7 +157,7 @@ async fn record(recorder: Recorder, mut measured: mpsc::Receiver<Vec<Measurement
             continue;
         }
         let recorded = recorder.record(cycle).await.and(std::mem::replace(&mut refused, Ok(())));
-        let told = recorded.err().map(|error| error.message);
+        let told = recorded.inspect_err(note_error).err().map(|error| error.message);
         // The same refusal comes again with each cycle.
         if told != was_told {
             match &told {

@@ -5,13 +5,13 @@
 
 use crate::{callers, config::Settings, data_dir, labels, names};
 use althing_client::{Endpoint, Token};
+use althing_context::{NodeContext, note_error, note_state};
 use althing_jobs::{Labels, Worker, WorkerState};
-use althing_operations::task::spawn;
 use althing_protocol::{AccessToken, BEARER_PREFIX, Error, Kind, PublicKey, Result, SecretKey};
 use althing_realm::Realm;
 use std::{fs, path::Path, sync::Arc, time::Duration};
-use tokio::sync::watch;
-use tokio_util::{sync::CancellationToken, task::AbortOnDropHandle};
+use tokio::sync::{oneshot, watch};
+use tokio_util::sync::CancellationToken;
 use zeroize::Zeroizing;
 
 /// The worker's directory, below the data directory.
@@ -21,7 +21,7 @@ const LABELS_CHECK_EVERY: Duration = Duration::from_secs(2);
 /// A worker that runs.
 pub(crate) struct Working {
     stop: CancellationToken,
-    task: AbortOnDropHandle<()>,
+    stopped: oneshot::Receiver<()>,
 }
 
 /// The key of the worker in the data directory `dir`. The first call makes it.
@@ -60,34 +60,40 @@ pub(crate) fn prepare(dir: &Path, settings: &Settings, url: &str) -> Result<Opti
 }
 
 impl Working {
-    /// Runs `worker` with the labels of the member whose key is `node`.
-    pub(crate) fn start(worker: Worker, realm: Arc<Realm>, node: String) -> Self {
+    /// Runs `worker` as a background task of `node`, with that member's labels.
+    pub(crate) fn start(worker: Worker, node: &NodeContext) -> Self {
         worker.describe().iter().for_each(|line| tracing::info!("{line}"));
         let stop = CancellationToken::new();
         let (labels, machine) = watch::channel(Labels::new());
-        let logging = log_state(worker.standing(), worker.key());
+        let reporting = report_state(worker.standing(), worker.key());
         let work = worker.run(machine, stop.clone());
-        let task = spawn(async move {
+        let realm = Arc::clone(&node.realm);
+        let member = node.key.public().to_string();
+        let (done, stopped) = oneshot::channel();
+        node.spawn("running jobs", async move {
             tokio::select! {
                 () = work => {}
-                () = logging => {}
-                () = follow_labels(&realm, &node, &labels) => {}
+                () = reporting => {}
+                () = follow_labels(&realm, &member, &labels) => {}
             }
+            let _ = done.send(());
         });
-        Self { stop, task: AbortOnDropHandle::new(task) }
+        Self { stop, stopped }
     }
 
     /// Gives the jobs back, so the node must still serve.
     pub(crate) async fn stop(self) {
         self.stop.cancel();
-        if let Err(error) = self.task.await {
-            tracing::error!(%error, "the worker had failed");
+        if self.stopped.await.is_err() {
+            tracing::error!("the worker had crashed");
         }
     }
 }
 
-async fn log_state(mut standing: watch::Receiver<WorkerState>, key: PublicKey) {
+/// Keeps the diagnostics and `althing doctor` up to date.
+async fn report_state(mut standing: watch::Receiver<WorkerState>, key: PublicKey) {
     let mut told = WorkerState::Starts;
+    note_state(&told.to_string());
     while standing.changed().await.is_ok() {
         let now = match standing.borrow_and_update().clone() {
             // Before its first grant, the realm does not even know this token.
@@ -96,10 +102,17 @@ async fn log_state(mut standing: watch::Receiver<WorkerState>, key: PublicKey) {
             }
             now => now,
         };
-        match now {
+        match &now {
             _ if now == told => {}
-            WorkerState::Waits(_) => tracing::warn!("the worker {now}"),
-            _ => tracing::info!("the worker {now}"),
+            WorkerState::Waits(cause) => {
+                tracing::warn!("the worker {now}");
+                note_state("is not accepting jobs");
+                note_error(cause);
+            }
+            _ => {
+                tracing::info!("the worker {now}");
+                note_state(&now.to_string());
+            }
         }
         told = now;
     }

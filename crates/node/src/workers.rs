@@ -1,15 +1,15 @@
 //! The job types that depend on this machine: its own worker runs them, or an `althing worker` beside the node.
 
 use crate::labels::{HOST, MEMBER_ID};
-use althing_context::{Duty, Feature};
+use althing_context::{Duty, Feature, NodeContext};
 use althing_operations::{Operation, text::on_one_line};
 use althing_protocol::{Result, limits::NAME_BYTES_MAX, v1};
-use althing_realm::{Freshness, Realm};
+use althing_realm::Freshness;
 use futures::future::BoxFuture;
 use std::{collections::BTreeMap, sync::Arc};
 
 /// The workers of the realm, as a feature.
-pub(crate) struct Workers(pub(crate) Arc<Realm>);
+pub(crate) struct Workers(pub(crate) NodeContext);
 
 impl Feature for Workers {
     fn name(&self) -> &'static str {
@@ -22,7 +22,7 @@ impl Feature for Workers {
 
     fn duties(&self) -> BoxFuture<'_, Result<Vec<Duty>>> {
         Box::pin(async move {
-            let realm = &self.0;
+            let realm = &self.0.realm;
             let offers = realm.job_offers(realm.view(Freshness::Local).await?).await?;
             let members = realm.members()?;
             let (mut here, mut outside) = (BTreeMap::new(), Vec::new());

@@ -151,7 +151,8 @@ fn accept_disk(context: &Context) -> Outcome {
 fn task_line(TaskStatus { feature, name, state, last_error, .. }: &TaskStatus) -> String {
     let error = last_error.as_ref().map(|TaskError { kind, message, time_us }| {
         let time = humantime::format_rfc3339_seconds(UNIX_EPOCH + Duration::from_micros(*time_us));
-        format!("; last error at {time}: {}", message.as_ref().unwrap_or(kind))
+        let lines = message.as_ref().unwrap_or(kind).lines().map(str::trim);
+        format!("; last error at {time}: {}", Vec::from_iter(lines).join(" "))
     });
     format!("  {feature:16}  {name:36}  {state}{}", error.unwrap_or_default())
 }

@@ -64,6 +64,9 @@ fn the_hub_shows_all_sensors_and_goes_on_when_the_leader_by_priority_dies() {
     }
     assert_eq!(first.json(&["members"])["members"].as_array().unwrap().len(), 3);
     assert_eq!(house(&hub)["machines"][1]["name"], "pi4");
+    until("the sensor counts among the losses", || {
+        first.run(&["status", "--without", "2"]).out.contains("its own sensors").then_some(())
+    });
 
     drop(pi4_node);
     until("another voter leads", || {

@@ -110,6 +110,11 @@ impl Drivers {
         }
     }
 
+    /// Whether some plugin is switched on.
+    pub fn has_plugins(&self) -> bool {
+        !self.shared.overview.lock().handles.is_empty()
+    }
+
     /// The picture on the board's display, as PNG.
     pub fn screen(&self) -> Option<Vec<u8>> {
         self.shared.options.simulated.as_ref()?.screen_png()

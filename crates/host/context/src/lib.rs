@@ -29,4 +29,4 @@ pub use duty::Duty;
 pub use feature::{Feature, Features, NamedKey, RunningNode};
 pub use follower::{Followed, Follower};
 pub use problem::{Problem, ProblemKinds, ProblemReport, Problems, ReportedProblem, Urgency};
-pub use task::{TaskError, TaskStatus, note_error};
+pub use task::{TaskError, TaskStatus, note_error, note_state};

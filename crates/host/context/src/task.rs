@@ -65,6 +65,7 @@ pub fn note_error(error: &Error) {
     let _ = CURRENT.try_with(|status| status.lock().last_error = Some(error));
 }
 
-pub(crate) fn note_state(state: &str) {
+/// Notes what the calling background task is doing. Anybody who may see the status can read `state`.
+pub fn note_state(state: &str) {
     let _ = CURRENT.try_with(|status| state.clone_into(&mut status.lock().state));
 }

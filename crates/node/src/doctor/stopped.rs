@@ -33,7 +33,7 @@ struct StoredRealm {
 /// # Errors
 /// `not-found` when `dir` has no realm, `unavailable` while the node runs.
 pub fn diagnose(dir: &Path, overrides: &Overrides) -> Result<Diagnosis> {
-    let _lock = Lock::take(dir)?;
+    let _lock = Lock::take_briefly(dir)?;
     let mut node = Notes::new("The node is stopped.");
     let settings = settings(&mut node, dir, overrides);
     let found = open(&mut node, dir);
@@ -82,7 +82,7 @@ pub fn diagnose(dir: &Path, overrides: &Overrides) -> Result<Diagnosis> {
 /// # Errors
 /// As [`diagnose`]; `conflict` when the clock is not set.
 pub fn accept_clock(dir: &Path) -> Result<ClockAccepted> {
-    let _lock = Lock::take(dir)?;
+    let _lock = Lock::take_briefly(dir)?;
     let lead_us = AtRest::open(&data_dir::realm(dir))?.accept_clock()?;
     last_run::forget(dir)?;
     Ok(ClockAccepted { lead_us })

@@ -40,3 +40,18 @@ async fn only_a_reader_of_the_log_sees_the_message_of_a_tasks_error() {
     let shown = error().await;
     assert!(shown["message"].is_string(), "{shown}");
 }
+
+#[tokio::test]
+async fn the_recorder_is_listed_and_so_is_a_worker_that_lacks_its_role() {
+    let test = TestNode::start_with(&[("board.kind", "simulated"), ("worker.tasks", "true")]).await;
+    assert_eq!(task(&test, &test.token, "recording the readings").await["state"], "runs");
+
+    let worker = althing_testing::until_some("the worker is refused", async || {
+        Some(task(&test, &test.token, "running jobs").await)
+            .filter(|it| it["last_error"]["kind"] == "denied")
+    })
+    .await;
+    assert_eq!(worker["state"], "is not accepting jobs");
+    let remedy = worker["last_error"]["message"].as_str().unwrap();
+    assert!(remedy.contains("althing role add worker"), "{remedy}");
+}

@@ -1,5 +1,6 @@
 //! Backups that lack something, are damaged, or fit other words; and single files out of a backup.
 
+use althing_backup::archive::{Archive, Place};
 use althing_harness::{House, User};
 use std::{
     fs,
@@ -212,6 +213,52 @@ fn a_restore_below_a_bare_mount_point_says_so() {
     }
     let usual = house.command("restore usb/ --words words --path /photo --to out").output();
     assert_eq!(String::from_utf8(usual.unwrap().stderr).unwrap(), "");
+}
+
+#[test]
+fn a_restore_stops_where_a_disk_should_be_mounted() {
+    let house = with_words();
+    house.put("/photo", "bytes");
+    house.says("backup usb/");
+    let disk = format!("/media/althing-test-{}", std::process::id());
+    for flags in ["--path /photo --to", "--data"] {
+        house.ends(
+            &format!("restore usb/ --words words {flags} {disk}/out"),
+            2,
+            "confirm with --yes",
+        );
+        assert!(!fs::exists(&disk).unwrap());
+    }
+}
+
+#[test]
+fn a_restored_schedule_is_a_problem_until_one_command_resumes_it() {
+    let old = with_words();
+    let resume = format!("config set backup.to {}", old.user.path("usb").display());
+    old.says("config set backup.keep_weekly 520");
+    old.says(&resume);
+    let has_backups = |count| {
+        althing_harness::until("a scheduled backup", || {
+            let archive = Archive::open(&Place::Folder(old.user.path("usb"))).ok()?;
+            (archive.list().ok()?.len() >= count).then_some(())
+        });
+    };
+    has_backups(1);
+    old.says("config unset backup.to");
+
+    let user = User::new();
+    let said = restore(&old, &user, &[]).out;
+    assert!(said.contains(&resume), "{said}");
+    let new = House::of(user, &[]);
+    has_findings(&new, &["backup-paused"]);
+    // With the default retention, the schedule would delete years of backups.
+    let settings = fs::read_to_string(new.user.path("data/config/host.toml")).unwrap();
+    assert!(settings.contains("keep_weekly = 520"), "{settings}");
+
+    new.says(&resume);
+    has_backups(2);
+    has_findings(&new, &[]);
+    assert!(!new.user.path("data/config/backup-paused").exists());
 }
 
 #[test]

@@ -2,11 +2,11 @@
 
 use crate::config::{Config, Overrides};
 use crate::data_dir;
-use althing_backup::files::without;
-use althing_protocol::{Error, Result};
+use althing_backup::{files::without, schedule::Paused};
+use althing_protocol::{Error, Result, text_of};
 use std::net::SocketAddr;
 use std::path::Path;
-use toml::Value;
+use toml::{Table, Value};
 
 /// The settings as the backup has them, if the node runs with others.
 const ORIGINAL: &str = "config/host.of-backup.toml";
@@ -15,6 +15,9 @@ const ORIGINAL: &str = "config/host.of-backup.toml";
 pub(super) fn restore(dir: &Path, original: Vec<u8>) -> Result<Option<String>> {
     let file = data_dir::config_file(dir);
     let defaults = std::fs::read(&file).map_err(data_dir::failed("read", &file))?;
+    if let Some(to) = backup_place(&original) {
+        data_dir::write_private(&dir.join(Paused::FILE), to.as_bytes())?;
+    }
     let fitted = without(original.clone(), is_of_old_machine).and_then(|(fitted, gone)| {
         data_dir::write_private(&file, &fitted)?;
         Config::load(dir, &Overrides::default()).map(|_| gone)
@@ -35,13 +38,22 @@ pub(super) fn restore(dir: &Path, original: Vec<u8>) -> Result<Option<String>> {
     Ok(Some(format!("{note}; {ORIGINAL} in the data directory has all old settings")))
 }
 
+/// Where the schedule in `settings` writes its backups.
+fn backup_place(settings: &[u8]) -> Option<String> {
+    let table: Table = text_of(ORIGINAL, settings.to_vec()).ok()?.parse().ok()?;
+    let to = table.get("backup")?.get("to")?.as_str()?;
+    (!to.is_empty()).then(|| to.to_owned())
+}
+
 fn is_of_old_machine(section: &str, key: &str, value: &Value) -> bool {
     let text = value.as_str().unwrap_or_default();
     let is_one_address =
         |address: SocketAddr| !address.ip().is_loopback() && !address.ip().is_unspecified();
     match (section, key) {
         // The old node may still run. Retention and gc of this node would delete its backups and its chunks.
-        ("backup" | "bucket", _) => true,
+        ("backup", "to") | ("bucket", _) => true,
+        // A backup of this node must not vouch for those of the old one.
+        ("backup", "heartbeat") => true,
         (_, "listen") => text.parse().is_ok_and(is_one_address),
         ("peers", "advertise") | ("http", "certificate" | "certificate_key") => !text.is_empty(),
         _ => false,

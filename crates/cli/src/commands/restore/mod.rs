@@ -12,10 +12,12 @@ use crate::prelude::*;
 use althing_backup::{
     Source,
     archive::{Archive, Backup, Place},
+    schedule::Paused,
 };
 use althing_capsules::{Wanted, is_top_of_disk, lacks_disk, path::rooted};
 use althing_node::{RestoredBackup, restore_backup};
 use althing_protocol::{MessageParts, SecretKey};
+use std::io::{IsTerminal as _, stdin};
 use std::path::{Path, PathBuf};
 
 const OLD_RIGHTS: &str = "
@@ -60,7 +62,7 @@ pub(crate) struct Args {
     /// Only read and verify the backup; change nothing
     #[arg(long)]
     dry_run: bool,
-    /// Do not ask before the realm of an existing data directory is replaced
+    /// Do not ask before replacing an existing realm, or before writing where no disk is mounted
     #[arg(long)]
     yes: bool,
     /// Restore everything that is intact in a damaged backup, and list the rest
@@ -90,13 +92,13 @@ pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
     let needs_words = backup.recipient.is_some();
     let key = || needs_words.then(|| words::read(args.words.as_deref())).transpose();
     if let Some((top, to)) = args.path.as_deref().map(rooted).zip(args.to) {
-        warn_of_missing_disk(context, &to);
+        confirm_disk(context, &to, args.yes)?;
         let wanted = if args.deleted { Wanted::Deleted } else { Wanted::Present };
         let job = files::Job { place, backup, key: key()?, top, wanted, to };
         return files::run(context, job).await;
     }
     let data = context.data()?;
-    warn_of_missing_disk(context, &data);
+    confirm_disk(context, &data, args.yes || is_dry_run)?;
     if data.join("realm").exists() && !is_dry_run {
         let (data, index) = (data.display(), backup.header.index);
         let question = format!("Replace the realm in {data} with the backup of entry {index}?");
@@ -131,16 +133,23 @@ pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
     })
 }
 
-/// Notes a `target` below a folder that has no disk of its own, and that is empty or is a usual place for disks.
-/// Nothing proves that a disk belongs there, so the restore goes on.
-fn warn_of_missing_disk(context: &Context, target: &Path) {
+/// Asks before a restore fills the system's disk because the disk of `target` is not mounted.
+fn confirm_disk(context: &Context, target: &Path, is_confirmed: bool) -> Outcome {
     let whole = std::path::absolute(target).unwrap_or_default();
     let existing = whole.ancestors().find_map(|it| it.canonicalize().ok()).unwrap_or_default();
+    let is_place_for_disks = lacks_disk(&whole) || lacks_disk(&existing);
     let is_empty = !whole.exists() && existing.read_dir().is_ok_and(|mut it| it.next().is_none());
-    if lacks_disk(&existing) || (is_empty && !is_top_of_disk(&existing)) {
-        let remedy = "if you meant a disk, press Ctrl-C, mount it, and restore again";
-        context.out.note(&format!("{}: no disk is mounted there; {remedy}", existing.display()));
+    let may_be_mount_point = is_empty && !is_top_of_disk(&existing);
+    if !is_place_for_disks && !may_be_mount_point {
+        return Ok(());
     }
+    let remedy = "if you meant a disk, mount it, and restore again";
+    context.out.note(&format!("{}: no disk is mounted there; {remedy}", whole.display()));
+    // Scripts often restore into a temporary folder, which is empty too.
+    if !is_place_for_disks && !stdin().is_terminal() {
+        return Ok(());
+    }
+    confirm(is_confirmed, &format!("Restore to {} anyway?", whole.display()))
 }
 
 /// After the loss of a disk, the newest backup lacks the very files that the person wants back.
@@ -217,6 +226,12 @@ fn next_steps(restored: &RestoredBackup, data: &Path, is_dry_run: bool) -> Strin
     }
     let recovered = &restored.unpacked.recovered;
     let mut text = format!("Start the node: {}", althing_client::start_command(data));
+    if let Some(paused) = Paused::load(data) {
+        text += &format!(
+            "\nScheduled backups are paused. Once the old machine is off for good, resume them: {}",
+            paused.resume_command()
+        );
+    }
     let others = recovered.former.iter().filter(|former| former.id != recovered.member).count();
     if others > 0 {
         text += &format!(

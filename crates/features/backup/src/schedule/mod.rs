@@ -1,10 +1,12 @@
 //! Backups on a schedule. Each member with a schedule competes for one lease when a backup is due.
 
+mod paused;
 mod problems;
 mod run;
 mod status;
 mod time_of_day;
 
+pub use paused::Paused;
 pub use problems::problems;
 pub(crate) use status::record;
 pub use status::{FLAW, Flaw, LastBackup, SCHEDULE, Scheduled, Status};
@@ -18,7 +20,7 @@ use crate::{
 use althing_context::{Duty, Feature, ProblemKinds, Problems, RunningNode, Urgency};
 use althing_operations::{Nothing, Operation, RequiredGrant, with};
 use althing_protocol::{Result, SYS};
-use althing_realm::Freshness;
+use althing_realm::{Freshness, blocking_with};
 use futures::future::BoxFuture;
 use parking_lot::Mutex;
 use std::{
@@ -114,7 +116,15 @@ impl Feature for Schedule {
     }
 
     fn problems(&self, now_us: u64) -> BoxFuture<'_, Result<Problems>> {
-        Box::pin(async move { Ok(problems(&self.status(Freshness::Local).await?, now_us)) })
+        Box::pin(async move {
+            let status = self.status(Freshness::Local).await?;
+            let mut found = problems(&status, now_us);
+            if status.schedule.is_none() {
+                let paused = blocking_with(&self.backups, |it| Ok(Paused::load(&it.dir))).await?;
+                found.present.extend(paused.as_ref().map(Paused::problem));
+            }
+            Ok(found)
+        })
     }
 
     fn duties(&self) -> BoxFuture<'_, Result<Vec<Duty>>> {

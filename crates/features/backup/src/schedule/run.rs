@@ -1,12 +1,13 @@
 //! The life of a member towards the schedule: it waits until a backup is due, takes the lease, backs up, and prunes.
 
-use super::{Options, SCHEDULE, Schedule, Scheduled, TimeOfDay, status::commit};
+use super::{Options, Paused, SCHEDULE, Schedule, Scheduled, TimeOfDay, status::commit};
 use crate::{
     Request,
     archive::{Archive, RETRY_TIME},
 };
 use althing_capsules::Change;
 use althing_context::lease::{self, Lease, LeaseTerms};
+use althing_operations::task::spawn_blocking;
 use althing_outbound::stored;
 use althing_protocol::{Backoff, Kind, Result};
 use althing_realm::{Freshness, blocking, now_us};
@@ -39,6 +40,8 @@ pub(super) async fn follow(schedule: Arc<Schedule>) {
 }
 
 async fn run(member: Member<'_>, stopping: &CancellationToken) {
+    let dir = member.schedule.backups.dir.clone();
+    let _ = spawn_blocking(move || Paused::forget(&dir)).await;
     let mut backoff = PAUSES;
     while let Some(lease) = stopping.run_until_cancelled(member.wait_for_turn()).await {
         let turn = stopping.run_until_cancelled(member.take_turn().boxed());

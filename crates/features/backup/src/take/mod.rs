@@ -35,7 +35,7 @@ pub struct Backups {
     /// The name of the credential; empty for no heartbeat.
     pub(crate) webhook: String,
     /// The data directory.
-    dir: PathBuf,
+    pub(crate) dir: PathBuf,
     reserve_bytes: u64,
     /// One backup runs on a node at a time.
     turn: Arc<Semaphore>,

@@ -1,17 +1,30 @@
 //! TLS to other systems: the certificates that a node trusts.
 
 use althing_protocol::{Error, Result};
+use parking_lot::Mutex;
 use rustls::{
     CertificateError, ClientConfig, DigitallySignedStruct,
     Error::InvalidCertificate,
     RootCertStore, SignatureScheme,
     client::danger::{HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier},
     client::{verify_server_cert_signed_by_trust_anchor, verify_server_name},
-    crypto::{WebPkiSupportedAlgorithms, verify_tls12_signature, verify_tls13_signature},
+    crypto::{
+        CryptoProvider, WebPkiSupportedAlgorithms, verify_tls12_signature, verify_tls13_signature,
+    },
     pki_types::{CertificateDer, ServerName, UnixTime, pem::PemObject},
     server::ParsedCertificate,
 };
-use std::sync::Arc;
+use std::{
+    sync::Arc,
+    time::{Duration, Instant},
+};
+
+/// A change to the machine's certificates takes effect within this time.
+const RELOAD_AFTER: Duration = Duration::from_secs(60);
+
+static MACHINE: MachineTrust = MachineTrust(Mutex::new(None));
+
+type Certificates = Vec<CertificateDer<'static>>;
 
 /// Checks the certificates that a person gives with `--ca`.
 ///
@@ -32,7 +45,7 @@ pub fn check_certificates(pem: &str, bytes_max: usize) -> Result<()> {
     )))
 }
 
-fn certificates(pem: &str) -> Vec<CertificateDer<'static>> {
+fn certificates(pem: &str) -> Certificates {
     CertificateDer::pem_slice_iter(pem.as_bytes()).map_while(Result::ok).collect()
 }
 
@@ -41,35 +54,76 @@ fn certificates(pem: &str) -> Vec<CertificateDer<'static>> {
 /// # Errors
 /// `unavailable` if there are none.
 pub fn config(ca: Option<&str>) -> Result<ClientConfig> {
-    let trusted = ca.map_or_else(|| rustls_native_certs::load_native_certs().certs, certificates);
+    match ca {
+        Some(ca) => trusting(at_least_one(certificates(ca))?),
+        None => {
+            let load = || rustls_native_certs::load_native_certs().certs;
+            verifying(MACHINE.verifier(Instant::now(), load)?)
+        }
+    }
+}
+
+pub(crate) fn trusting(trusted: Certificates) -> Result<ClientConfig> {
+    verifying(Verifier::new(trusted))
+}
+
+fn verifying(verifier: Arc<Verifier>) -> Result<ClientConfig> {
+    let builder = ClientConfig::builder_with_provider(provider().into())
+        .with_safe_default_protocol_versions();
+    let builder = builder.map_err(|error| Error::internal(format!("TLS: {error}")))?.dangerous();
+    Ok(builder.with_custom_certificate_verifier(verifier).with_no_client_auth())
+}
+
+#[expect(deprecated, reason = "the other provider needs cmake")]
+fn provider() -> CryptoProvider {
+    rustls::crypto::ring::default_provider()
+}
+
+fn at_least_one(trusted: Certificates) -> Result<Certificates> {
     if trusted.is_empty() {
         return Err(Error::unavailable(
             "this machine has no certificates for TLS; install ca-certificates",
         ));
     }
-    trusting(trusted)
+    Ok(trusted)
 }
 
-pub(crate) fn trusting(trusted: Vec<CertificateDer<'static>>) -> Result<ClientConfig> {
-    #[expect(deprecated, reason = "the other provider needs cmake")]
-    let provider = rustls::crypto::ring::default_provider();
-    let mut issuers = RootCertStore::empty();
-    issuers.add_parsable_certificates(trusted.iter().cloned());
-    let verifier =
-        Verifier { trusted, issuers, algorithms: provider.signature_verification_algorithms };
-    let builder =
-        ClientConfig::builder_with_provider(provider.into()).with_safe_default_protocol_versions();
-    let builder = builder.map_err(|error| Error::internal(format!("TLS: {error}")))?.dangerous();
-    Ok(builder.with_custom_certificate_verifier(Arc::new(verifier)).with_no_client_auth())
+/// The machine's certificates, and when they were read. They are hundreds of files, too many to read for each request.
+struct MachineTrust(Mutex<Option<(Arc<Verifier>, Instant)>>);
+
+impl MachineTrust {
+    fn verifier(&self, now: Instant, load: impl FnOnce() -> Certificates) -> Result<Arc<Verifier>> {
+        let mut cached = self.0.lock();
+        if let Some((verifier, read_at)) = &*cached
+            && now < *read_at + RELOAD_AFTER
+        {
+            return Ok(Arc::clone(verifier));
+        }
+        let verifier = Verifier::new(at_least_one(load())?);
+        *cached = Some((Arc::clone(&verifier), now));
+        Ok(verifier)
+    }
 }
 
 /// Also takes a server that shows a trusted certificate itself. openssl marks a self-signed certificate as an
 /// issuer's, and rustls takes none of these from a server.
 #[derive(Debug)]
 struct Verifier {
-    trusted: Vec<CertificateDer<'static>>,
+    trusted: Certificates,
     issuers: RootCertStore,
     algorithms: WebPkiSupportedAlgorithms,
+}
+
+impl Verifier {
+    fn new(trusted: Certificates) -> Arc<Self> {
+        let mut issuers = RootCertStore::empty();
+        issuers.add_parsable_certificates(trusted.iter().cloned());
+        Arc::new(Self {
+            trusted,
+            issuers,
+            algorithms: provider().signature_verification_algorithms,
+        })
+    }
 }
 
 impl ServerCertVerifier for Verifier {
@@ -117,5 +171,24 @@ impl ServerCertVerifier for Verifier {
 
     fn supported_verify_schemes(&self) -> Vec<SignatureScheme> {
         self.algorithms.supported_schemes()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_machines_certificates_are_read_again_only_if_they_are_old_or_missing() -> Result<()> {
+        let machine = MachineTrust(Mutex::new(None));
+        let start = Instant::now();
+        let old = || vec![CertificateDer::from(vec![1])];
+        let new = || vec![CertificateDer::from(vec![2])];
+
+        assert!(machine.verifier(start, Vec::new).is_err());
+        assert_eq!(machine.verifier(start, old)?.trusted, old());
+        assert_eq!(machine.verifier(start + RELOAD_AFTER / 2, new)?.trusted, old());
+        assert_eq!(machine.verifier(start + RELOAD_AFTER, new)?.trusted, new());
+        Ok(())
     }
 }

@@ -16,7 +16,7 @@ const NAME_BYTES_MAX: usize = 200;
 const LABEL_BYTES_MAX: usize = 127;
 
 /// The headers of a mail.
-#[derive(Default, Serialize, JsonSchema)]
+#[derive(Clone, Default, Serialize, JsonSchema)]
 pub(super) struct Head {
     /// The Message-ID, without its angle brackets.
     pub(super) message_id: Option<String>,
@@ -35,7 +35,7 @@ pub(super) struct Head {
 }
 
 /// A sender or a recipient.
-#[derive(Serialize, JsonSchema)]
+#[derive(Clone, Serialize, JsonSchema)]
 pub(super) struct Mailbox {
     /// The display name.
     pub(super) name: Option<String>,
@@ -44,7 +44,7 @@ pub(super) struct Mailbox {
 }
 
 /// A header.
-#[derive(Serialize, JsonSchema)]
+#[derive(Clone, Serialize, JsonSchema)]
 pub(super) struct Header {
     /// The name.
     pub(super) name: String,

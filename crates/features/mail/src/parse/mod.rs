@@ -4,6 +4,7 @@
 //!   message    the parts of a mail, within limits      head    the header lines
 //!   decode     transfer encodings and character sets   html    HTML as rows of text
 //!   tnef       Outlook's winmail.dat                   store   attachments as capsules
+//!   recent     the mail that was parsed last
 //! ```
 //!
 //! Only `store` and this file know the realm.
@@ -12,16 +13,18 @@ mod decode;
 pub(crate) mod head;
 mod html;
 mod message;
+mod recent;
 mod store;
 #[cfg(test)]
 mod tests;
 mod tnef;
 
-use althing_capsules::{Capsules, Upload, WHOLE, collect, path::SCRATCH};
+use althing_capsules::{Body, Capsules, Upload, WHOLE, body_of, collect, path::SCRATCH};
 use althing_operations::{Context, Operation, RequiredGrant, task::spawn_blocking, text, with};
 use althing_protocol::{Error, Hash, Result, limits};
 use head::Head;
 use message::Message;
+use recent::Recent;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
@@ -38,11 +41,28 @@ const AT_ONCE_MAX: usize = 4;
 struct Parser {
     capsules: Arc<Capsules>,
     turns: Arc<Semaphore>,
+    recent: Recent<Hashed>,
+}
+
+/// The bytes of a mail.
+struct Source {
+    /// Identifies the bytes, if they are those of a stored file.
+    version: Option<String>,
+    body: Body,
+}
+
+/// A message, and the hash of the bytes that it was read from.
+struct Hashed {
+    hash: Hash,
+    message: Message,
 }
 
 pub(crate) fn operation(capsules: &Arc<Capsules>) -> Operation {
-    let parser =
-        Parser { capsules: Arc::clone(capsules), turns: Arc::new(Semaphore::new(AT_ONCE_MAX)) };
+    let parser = Parser {
+        capsules: Arc::clone(capsules),
+        turns: Arc::new(Semaphore::new(AT_ONCE_MAX)),
+        recent: Recent::new(),
+    };
     Operation::needing(
         "query:mail.parse.v1",
         "Returns the headers, the text and the attachments of a mail.",
@@ -124,14 +144,34 @@ struct Attachment {
 async fn parse(parser: Arc<Parser>, context: Context, mut input: ParseInput) -> Result<Parsed> {
     let name = input.path.clone().unwrap_or_else(|| "mail".into());
     let turn = Arc::clone(&parser.turns).acquire_owned().await;
-    let bytes = load(&parser.capsules, &context, &name, &mut input).await?;
-    // If the caller gives up, the work goes on. So the work keeps the turn.
-    let work = spawn_blocking(move || (Hash::of(&bytes), Message::read(bytes), turn));
-    let (hash, message, _turn) =
-        work.await.map_err(|_| Error::invalid(format!("{name}: is too damaged to read")))?;
-    let Message { head, mut text, files, faults } =
-        message.map_err(|reason| Error::invalid(format!("{name}: {reason}")))?;
+    let Source { version, body } = open(&parser.capsules, &context, &mut input).await?;
+    let (mail, _turn) = match version.as_deref().and_then(|it| parser.recent.get(it)) {
+        Some(mail) => (mail, turn),
+        None => {
+            let bytes = collect(&name, body, MAIL_BYTES_MAX).await?;
+            // If the caller gives up, the work goes on. So the work keeps the turn.
+            let work = spawn_blocking(move || (Hash::of(&bytes), Message::read(bytes), turn));
+            let (hash, message, turn) = work
+                .await
+                .map_err(|_| Error::invalid(format!("{name}: is too damaged to read")))?;
+            let message = message.map_err(|reason| Error::invalid(format!("{name}: {reason}")))?;
+            (Arc::new(Hashed { hash, message }), turn)
+        }
+    };
+    if let Some(version) = version.filter(|_| input.piece.is_some()) {
+        parser.recent.keep(version, Arc::clone(&mail));
+    }
+    answer(&parser.capsules, &context, &name, &input, &mail).await
+}
 
+async fn answer(
+    capsules: &Arc<Capsules>,
+    context: &Context,
+    name: &str,
+    input: &ParseInput,
+    mail: &Hashed,
+) -> Result<Parsed> {
+    let Message { head, text, files, faults } = &mail.message;
     let numbers = input.only.iter().flatten().chain(input.piece.iter().map(|piece| &piece.number));
     if let Some(number) = numbers.into_iter().find(|n| !(1..=files.len()).contains(&(**n as usize)))
     {
@@ -157,35 +197,38 @@ async fn parse(parser: Arc<Parser>, context: Context, mut input: ParseInput) -> 
                 continue;
             }
             attachment.data_base64 = Some(text::encode_base64(piece.of(&file.bytes)?));
-            text.clear();
         }
         if let Some(folder) = &input.attachments_to
             && input.only.as_ref().is_none_or(|only| only.contains(&number))
         {
-            let path = store::path(folder, &hash, number, &file.name)?;
-            store::keep(&parser.capsules, &context, &path, file).await?;
+            let path = store::path(folder, &mail.hash, number, &file.name)?;
+            store::keep(capsules, context, &path, file).await?;
             attachment.path = Some(path);
         }
         attachments.push(attachment);
     }
-    Ok(Parsed { head, text, attachments, faults })
+    let text = if input.piece.is_some() { String::new() } else { text.clone() };
+    Ok(Parsed { head: head.clone(), text, attachments, faults: faults.clone() })
 }
 
-async fn load(
+/// Begins to read, so grants and policies are checked even if the mail is parsed already.
+async fn open(
     capsules: &Arc<Capsules>,
     context: &Context,
-    name: &str,
     input: &mut ParseInput,
-) -> Result<Vec<u8>> {
+) -> Result<Source> {
     match (&input.path, input.data_base64.take(), &input.upload) {
         (Some(path), None, None) => {
             let found = capsules.open(context, path, false).await?;
-            collect(name, capsules.read(context, &found, WHOLE).await?, MAIL_BYTES_MAX).await
+            let body = capsules.read(context, &found, WHOLE).await?;
+            Ok(Source { version: Some(found.version()), body })
         }
-        (None, Some(data), None) => text::decode_base64("data", &data),
+        (None, Some(data), None) => {
+            Ok(Source { version: None, body: body_of(text::decode_base64("data", &data)?) })
+        }
         (None, None, Some(upload)) => {
             let received = capsules.uploaded(context, SCRATCH, upload).await?;
-            collect(name, capsules.received_bytes(&received), MAIL_BYTES_MAX).await
+            Ok(Source { version: None, body: capsules.received_bytes(&received) })
         }
         _ => Err(Error::invalid("input: give exactly one of path, data_base64 and upload")),
     }

@@ -26,7 +26,7 @@ pub(super) async fn keep(
     capsules: &Arc<Capsules>,
     context: &Context,
     path: &str,
-    file: File,
+    file: &File,
 ) -> Result<()> {
     for method in ["put", "get"] {
         context.allow(&RequiredGrant::new(SYS, method).at(path)).await?;
@@ -35,9 +35,11 @@ pub(super) async fn keep(
     if is_taken(capsules, path).await? {
         return Ok(());
     }
-    let received =
-        capsules.receive(context, path, false, Announced::default(), body_of(file.bytes)).await?;
-    let attributes = Attributes { content_type: Some(file.content_type), ..Attributes::default() };
+    let received = capsules
+        .receive(context, path, false, Announced::default(), body_of(file.bytes.clone()))
+        .await?;
+    let attributes =
+        Attributes { content_type: Some(file.content_type.clone()), ..Attributes::default() };
     let change = capsules.seal(context, &received, attributes).await?;
     match capsules.commit(context, change.expect(path, Some(0))).await {
         // Another call for the same mail was faster.

@@ -241,3 +241,15 @@ fn an_export_has_each_value_of_a_second() {
     let values = exported.lines().skip(1).map(|line| line.split(',').nth(2).unwrap());
     assert_eq!(Vec::from_iter(values), ["1", "0", "1"], "{exported}");
 }
+
+#[test]
+fn an_export_merges_neither_equal_values_nor_those_at_a_whole_minute() {
+    let user = User::new();
+    let _node = user.up();
+    let rows = ["10:20:30.000,1", "10:20:30.001,1", "15:00:00.000,2", "15:00:00.100,4"];
+    let rows = rows.map(|row| format!("2026-01-01T{row}\n")).concat();
+    import(&user, "log.csv", &format!("time,bell\n{rows}"), &["--zone", "UTC"]);
+    let exported = export(&user, &["import/log/bell"]);
+    let values = exported.lines().skip(1).map(|line| line.split(',').nth(2).unwrap());
+    assert_eq!(Vec::from_iter(values), ["1", "1", "2", "4"], "{exported}");
+}

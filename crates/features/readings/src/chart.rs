@@ -69,6 +69,7 @@ impl Pen {
         self.gap_until(row.time_us);
         let step_us = self.step_us;
         let same = self.drawn.take_if(|drawn| drawn.row.time_us / step_us == row.time_us / step_us);
+        self.chart.merged |= same.is_some();
         self.lift();
         let drawn = same.map_or(*row, |drawn| both(&drawn.row, row));
         let until_us = row.time_us.saturating_add(of.width_us);

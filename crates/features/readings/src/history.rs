@@ -52,6 +52,9 @@ pub struct HistoryOutput {
     pub simulated: bool,
     /// The longest period that one value covers.
     pub step_us: u64,
+    /// Whether some row combines several stored values. Request a shorter period to get them one by one.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub merged: bool,
     /// The time of each row, in microseconds since the Unix epoch.
     pub times_us: Vec<u64>,
     /// The mean of each row.

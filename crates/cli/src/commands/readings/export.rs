@@ -90,10 +90,12 @@ pub(super) async fn run(remote: &Remote, args: Args) -> Outcome {
     Ok(())
 }
 
-/// Whether different values fell into one step. The means of expired values lie at whole minutes.
+/// Whether several values fell into one step. Released nodes do not say so. There, a range of values gives it away,
+/// except at a whole minute, where it may be the summary of expired values.
 fn has_merged_values(page: &HistoryOutput) -> bool {
     let mut rows = page.times_us.iter().zip(page.min.iter().zip(&page.max));
-    rows.any(|(time_us, (min, max))| min != max && !time_us.is_multiple_of(MINUTE_US))
+    page.merged
+        || rows.any(|(time_us, (min, max))| min != max && !time_us.is_multiple_of(MINUTE_US))
 }
 
 async fn history(

@@ -102,6 +102,8 @@ impl Context {
         // The realm's denial names only a grant, because the realm does not know how the caller came in.
         if let Err(Stop::Failed(error)) = &outcome
             && error.cause.is_some_and(Cause::is_lack_of_grant)
+            // Not even an owner gets into another person's private folder.
+            && !error.is(Cause::PrivateFolder)
             && self.globals.key.is_none()
         {
             let has_token = self.globals.token_file.is_some();

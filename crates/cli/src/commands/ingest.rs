@@ -223,7 +223,7 @@ fn tell(context: &Context, bar: &ProgressBar, event: Event<'_>) {
 fn text(summary: &Summary) -> String {
     let Summary { scanned, seconds, .. } = *summary;
     let rate = scanned as f64 / seconds.max(0.001);
-    let counts = fields(&[
+    let mut counts = fields(&[
         ("scanned", format!("{}  ({seconds:.1} s, {rate:.0} a second)", number(scanned))),
         ("added", number(summary.added)),
         ("changed", number(summary.changed)),
@@ -231,6 +231,12 @@ fn text(summary: &Summary) -> String {
         ("unchanged", number(summary.unchanged)),
         ("errors", number(summary.errors)),
     ]);
+    if summary.hidden > 0 {
+        counts += &format!(
+            "\nleft out {} that somebody has moved to a private folder",
+            counted(summary.hidden, "file")
+        );
+    }
     if summary.dry_run { counts + "\n(nothing was sent)" } else { counts }
 }
 

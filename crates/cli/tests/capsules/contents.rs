@@ -144,3 +144,58 @@ fn a_watch_takes_a_file_only_when_its_writer_is_done() {
     assert_eq!(house.says("capsule get /files/scan"), "first page");
     watch.interrupt();
 }
+
+/// Ann has the private folder `/photos/ann`, and `in` is ingested into `/photos`.
+fn with_photos(names: &[&str]) -> House {
+    let house = House::new();
+    house.says("token new ann --role household --out ann.token");
+    house.says("private add /photos/ann ann");
+    for name in names {
+        house.user.write(&format!("in/{name}"), name);
+    }
+    house.says(INGEST_PHOTOS);
+    house
+}
+
+const INGEST_PHOTOS: &str = "ingest in --contents --prefix /photos";
+
+#[test]
+fn a_hidden_file_stays_hidden_however_it_was_moved() {
+    let house = with_photos(&["moved", "detour", "copied", "deleted"]);
+    for step in [
+        "mv /photos/moved /photos/ann/",
+        "mv /photos/detour /photos/sorted/",
+        "mv /photos/sorted/detour /photos/ann/",
+        "cp /photos/copied /photos/ann/",
+        "rm /photos/copied",
+        "rm /photos/deleted",
+    ] {
+        house.says(&format!("--token-file ann.token file {step}"));
+    }
+    let said = house.says(INGEST_PHOTOS);
+    assert!(said.contains("left out 3 files"), "{said}");
+    for name in ["moved", "detour", "copied"] {
+        assert_eq!(house.run(&format!("file get /photos/{name}")).code, 3, "{name}");
+    }
+    assert_eq!(house.says("file get /photos/deleted"), "deleted");
+
+    house.user.write("in/moved", "another scan");
+    house.says("file put in/copied /photos/");
+    assert_eq!(house.json(INGEST_PHOTOS)["hidden"], 1);
+    assert_eq!(house.says("file get /photos/moved"), "another scan");
+}
+
+#[test]
+fn a_private_folder_in_the_way_stops_only_its_own_files() {
+    let house = with_photos(&["first"]);
+    house.user.write("in/ann/diary", "diary");
+    for number in 0..20 {
+        house.user.write(&format!("in/zoo/{number}"), "animal");
+    }
+    let ran = house.run(INGEST_PHOTOS);
+    assert!(ran.code == 1 && ran.err.contains("in/ann/diary"), "{ran:?}");
+    assert_eq!(house.json("file list /photos/zoo")["capsules"].as_array().unwrap().len(), 20);
+
+    let refused = house.run("file put in/first /photos/ann/");
+    assert!(refused.code == 4 && !refused.err.contains("althing own"), "{refused:?}");
+}

@@ -18,7 +18,7 @@ pub struct CompanionsInput {
     pub paths: Vec<String>,
 }
 
-/// The JSON files of Google Takeout and the XMP files that belong to some pictures and videos.
+/// The Takeout JSON files, XMP files and Live Photo videos that belong to some pictures and videos.
 #[derive(Debug, Serialize, Deserialize, JsonSchema)]
 pub struct Companions {
     /// The paths of those that the caller may read.
@@ -57,5 +57,10 @@ fn possible_paths(photo: &str) -> Vec<String> {
         return Vec::new();
     };
     let xmp = [photo, stem].into_iter().flat_map(|it| [format!("{it}.xmp"), format!("{it}.XMP")]);
-    xmp.chain(takeout::json_paths(photo)).collect()
+    // A Live Photo is a picture and a short video of the same name.
+    let is_picture = MediaKind::of_name(photo) == Some(MediaKind::Picture);
+    let videos = ["mov", "MOV", "mp4", "MP4"].into_iter().filter(|_| is_picture);
+    xmp.chain(videos.map(|ending| format!("{stem}.{ending}")))
+        .chain(takeout::json_paths(photo))
+        .collect()
 }

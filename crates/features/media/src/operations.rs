@@ -41,7 +41,7 @@ pub(crate) fn all(media: &Arc<Media>) -> Vec<Operation> {
         .example(json!({"path": "/photos/a.jpg"})),
         Operation::query(
             api::MEDIA_COMPANIONS,
-            "Names the JSON and XMP files that an export has put beside these pictures and videos.",
+            "Names the JSON files, XMP files and Live Photo videos that an export has put beside these pictures and videos.",
             GrantTemplate::new(SYS, "get").at("paths"),
             // The search checks each path.
             |_: &CompanionsInput| Ok(None::<RequiredGrant>),

@@ -89,7 +89,7 @@ pub use store::{
     BucketOptions, Content, KEEPS, LABEL, OFTEN_OFF, PASSES, accept_disk, is_other_disk,
     is_top_of_disk, lacks_disk,
 };
-pub use trash::{PathVersion, VersionId, VersionListing, Versioning};
+pub use trash::{INGEST_SOURCE, PathVersion, VersionId, VersionListing, Versioning};
 pub use uploads::UploadId;
 
 /// The error for holds and mounts that this node's state cannot give.

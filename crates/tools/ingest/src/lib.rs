@@ -39,7 +39,7 @@ use walk::{Walk, Walked};
 pub enum Event<'a> {
     /// So many files are done.
     Progress(u64),
-    /// The path of a file that is added (`+`), changed (`~`) or deleted (`-`).
+    /// The path of a file that is added (`+`), changed (`~`), deleted (`-`) or left out as hidden (`!`).
     Changed(char, &'a str),
     /// The path of a file that cannot be taken, and the reason.
     Skipped(&'a str, &'a str),

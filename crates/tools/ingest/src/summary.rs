@@ -28,6 +28,8 @@ pub struct Summary {
     pub deleted: u64,
     /// Files that the realm had as they are.
     pub unchanged: u64,
+    /// Files that were left out because somebody has moved them to a private folder.
+    pub hidden: u64,
     /// Files that could not be taken.
     pub errors: u64,
     /// The time that the pass took.

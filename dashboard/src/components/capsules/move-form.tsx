@@ -72,7 +72,9 @@ export function MoveForm({ choice, close }: { choice: Choice; close: () => void 
                 {opens && " Others will see these files there."}
               </p>
             )}
-            {hides && files && <small>A photo's JSON or XMP file moves with it.</small>}
+            {hides && files && (
+              <small>A photo's JSON, XMP and Live Photo files move with it.</small>
+            )}
           </div>
         </>
       )}

@@ -68,18 +68,21 @@ pub(super) async fn run(context: &Context, args: &Args) -> Outcome {
         Args { for_good: true, .. } => {
             context.out.say(trash::destroyed(&trash::destroy(&remote, &versions).await?))
         }
-        _ => context.out.say(fate(&remote, &path).await),
+        _ => context.out.say(fate(&remote, &path, args.recursive).await),
     }
 }
 
 /// Says whether the removed files can come back.
-async fn fate(remote: &Remote, path: &str) -> String {
+async fn fate(remote: &Remote, path: &str, is_folder: bool) -> String {
     let undelete = format!("`althing file undelete {}`", printable(&shell_word(path)));
     match policy::rule(remote, path).await.and_then(|rule| rule.policy.trash_time()) {
         Ok(time) if time.is_zero() => "The policy of this folder turns the trash off.".to_owned(),
         _ if path.starts_with("/zfs/") => {
             format!("{undelete} brings it back, unless a snapshot or a clone still has it.")
         }
+        _ if is_folder => format!(
+            "{undelete} brings it back from the trash. To leave out files that were deleted earlier, add --since."
+        ),
         _ => format!("{undelete} brings it back from the trash."),
     }
 }

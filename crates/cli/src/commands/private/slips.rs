@@ -61,22 +61,15 @@ pub(crate) async fn of_transfer(
     })
 }
 
-/// To whatever has copied a file here, the file is missing after a move. For a folder, its first files decide.
+/// To whatever has copied a file here, the file is missing after a move. Only `ingest` knows better.
+/// For a folder, its first files decide.
 async fn source_note(remote: &Remote, path: &str) -> Option<String> {
     let input = ListInput { prefix: path.into(), recursive: true, ..ListInput::default() };
     let files = remote.send(CAPSULE_LIST, &input).await.ok()?.capsules;
-    let any_has =
-        |name| files.iter().any(|it| has(path, &it.path) && it.metadata.contains_key(name));
-    let source = if any_has("ingest-source") {
-        "the next `althing ingest`"
-    } else if any_has("mtime") {
-        "another copy of its folder, by `althing file put` or an app,"
-    } else {
-        return None;
-    };
-    Some(format!(
-        "{source} puts {} back, where others see it; to prevent that, move the original out of the \
-         folder that you copy from",
+    let is_copied = files.iter().any(|it| has(path, &it.path) && it.metadata.contains_key("mtime"));
+    is_copied.then(|| format!(
+        "another copy of its folder, by `althing file put` or an app, puts {} back, where others see it; to \
+         prevent that, move the original out of the folder that you copy from",
         printable(path)
     ))
 }
@@ -87,7 +80,7 @@ async fn companion_notes(remote: &Remote, photo: &str, to: &str) -> Vec<String> 
     let note = |path: String| {
         let command = format!("althing file mv {} {folder}", shell_word(&path));
         format!(
-            "a file that describes the photo stays open to others; to hide it too, run: {}",
+            "a file that belongs to the photo stays open to others; to hide it too, run: {}",
             printable(&command)
         )
     };

@@ -2,7 +2,7 @@
 
 use super::{on_sys, with};
 use crate::{
-    Attributes, Capsule, Capsules, Concluded, Selection, Upload, UploadId,
+    Attributes, Capsule, Capsules, Concluded, INGEST_SOURCE, Received, Selection, Upload, UploadId,
     access::{SEAL, need, write_need},
     api,
     limits::PATHS_SHOWN_MAX,
@@ -209,7 +209,10 @@ async fn put(capsules: Arc<Capsules>, context: Context, input: PutInput) -> Resu
     let PutInput { path, upload: name, size, content_type, metadata, if_revision, sign } = input;
     let attributes = Attributes { content_type, metadata, etag: None };
     let (capsules, context, path) = (&capsules, &context, &path);
-    let write = |received| async move {
+    let write = |received: Received| async move {
+        if attributes.metadata.contains_key(INGEST_SOURCE) {
+            capsules.trash.refuse_hidden(path, &received.record(attributes.clone())).await?;
+        }
         let change = capsules.seal(context, &received, attributes).await?;
         capsules.conclude(context, change.expect(&rooted(path), if_revision), sign).await
     };

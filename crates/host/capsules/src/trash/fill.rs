@@ -5,7 +5,7 @@
 
 use super::{
     Fate, KEPT_US, Origin, Position, Snapshots, Trash, VERSIONS, Version, VersionId, Versioning,
-    file_of, release::Marker,
+    file_of, hidden, release::Marker,
 };
 use crate::{
     Change, Rule, attached, care::Place, chunk::Link, json, keys::Keys, mount, record::Record,
@@ -207,7 +207,7 @@ impl<'a> Entry<'a> {
         Self { records, view, keys, index, time_us: dropped.time_us, old, new, new_ids }
     }
 
-    /// Extends `change` with what the trash stores for `old`: a delete marker, the record, both or neither. Blocks.
+    /// Extends `change` with whichever apply to `old`: a delete marker, the mark of a hidden file, the record. Blocks.
     fn add_to(
         &self,
         mut change: Change,
@@ -221,13 +221,27 @@ impl<'a> Entry<'a> {
             let marker = Marker::new(position, &old.path, id, self.time_us);
             change = change.put(&marker.key(), marker.seal(self.keys)?);
         }
-        if let Some(record) = self.record_for_trash(old, successor)?
-            && let Some(version) = Version::of(position, &record)
+        let Some(record) = self.record_for_trash(old, successor)? else { return Ok(change) };
+        if let Some(key) = hidden::key(&record)
+            && self.has_become_private(&record)?
+        {
+            change = change.put(&key, Vec::new());
+        }
+        if let Some(version) = Version::of(position, &record)
             && (version.until_us > version.dropped_us || snapshots.have(&version))
         {
             change = change.put(&position.key(), record.seal(self.keys, &position.seal())?);
         }
         Ok(change)
+    }
+
+    /// Whether the file of a dropped `record` has left a shared path for a private one.
+    fn has_become_private(&self, record: &Record) -> Result<bool> {
+        let Some(Origin { path, fate: Some(Fate::MovedTo(_)), .. }) = &record.details.origin else {
+            return Ok(false);
+        };
+        let (grants, now_us) = self.records.realm.grants()?;
+        Ok(!is_private(&grants, path.as_bytes(), now_us))
     }
 
     /// If `old` was a file under versioning, the id of the capsule or delete marker that follows it. Blocks.

@@ -12,7 +12,7 @@ use althing_protocol::{Hash, Result, is_prefix};
 use std::{collections::BTreeMap, path::Path};
 
 /// Names in the metadata of a capsule. The put of another writer drops them.
-const SOURCE: &str = "ingest-source";
+const SOURCE: &str = althing_capsules::INGEST_SOURCE;
 const STAMP: &str = "ingest-stamp";
 const FOLDER: &str = "ingest-folder";
 

@@ -14,7 +14,7 @@ use std::{
 const QUIET: Duration = Duration::from_secs(2);
 
 /// A file at one moment.
-#[derive(PartialEq)]
+#[derive(Clone, PartialEq)]
 pub(super) struct Stamp {
     pub size: u64,
     modified: (i64, i64),

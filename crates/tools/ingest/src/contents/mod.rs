@@ -16,9 +16,10 @@ use althing_protocol::{Cause, Error, Kind, Result, without_subject};
 use futures::{StreamExt as _, stream};
 use held::{Marks, StoredCapsule};
 use local::Stamp;
+use parking_lot::Mutex;
 use plan::{Plan, Put};
 use std::{
-    collections::HashSet,
+    collections::{HashMap, HashSet},
     path::{Path, PathBuf},
     time::Instant,
 };
@@ -34,6 +35,8 @@ enum Done {
     Deleted,
     /// A program still writes to the file.
     Unfinished,
+    /// Somebody has moved the file to a private folder.
+    Hidden,
     Nothing,
 }
 
@@ -53,13 +56,15 @@ pub struct Contents<'a, W> {
     client: &'a Client,
     writer: &'a W,
     marks: Marks,
+    /// The stamps of the files that the node has refused as hidden. A watch would send them again at each rescan.
+    hidden: Mutex<HashMap<PathBuf, Stamp>>,
 }
 
 impl<'a, W: CapsuleWriter> Contents<'a, W> {
     /// Sends nothing yet.
     pub fn new(options: &'a Options, client: &'a Client, writer: &'a W) -> Self {
         let marks = Marks::new(&options.root, &options.prefix.to_string());
-        Self { options, client, writer, marks }
+        Self { options, client, writer, marks, hidden: Mutex::default() }
     }
 
     /// Brings the capsules of the touched files up to date.
@@ -146,6 +151,9 @@ impl<'a, W: CapsuleWriter> Contents<'a, W> {
 
     async fn put(&self, put: &Put, open: &HashSet<PathBuf>) -> Result<Done> {
         let Put { file, path, stamp, revision } = put;
+        if self.hidden.lock().get(file) == Some(stamp) {
+            return Ok(Done::Hidden);
+        }
         let has_changed = || Stamp::of(file).as_ref() != Ok(stamp);
         if open.contains(file) || has_changed() {
             return Ok(Done::Unfinished);
@@ -166,7 +174,13 @@ impl<'a, W: CapsuleWriter> Contents<'a, W> {
                 if_revision: Some(*revision),
                 ..PutInput::default()
             };
-            self.writer.put(input).await?;
+            match self.writer.put(input).await {
+                Err(error) if error.kind == Kind::Conflict && error.is(Cause::PrivateFolder) => {
+                    self.hidden.lock().insert(file.clone(), stamp.clone());
+                    return Ok(Done::Hidden);
+                }
+                stored => stored?,
+            }
         }
         Ok(if *revision == 0 { Done::Added } else { Done::Changed })
     }
@@ -215,6 +229,7 @@ impl Tally<'_> {
             Done::Added => (&mut self.summary.added, '+'),
             Done::Changed => (&mut self.summary.changed, '~'),
             Done::Deleted => (&mut self.summary.deleted, '-'),
+            Done::Hidden => (&mut self.summary.hidden, '!'),
             Done::Unfinished if self.is_whole => {
                 return self.problem(
                     file,
@@ -237,6 +252,7 @@ impl Tally<'_> {
 
 /// Whether the other files would fail too.
 fn is_of_node(file: &Path, error: &Error) -> bool {
-    let is_of_file = error.is(Cause::LocalFile) && error.mentions(&file.to_string_lossy());
+    let is_of_file = error.is(Cause::PrivateFolder)
+        || error.is(Cause::LocalFile) && error.mentions(&file.to_string_lossy());
     matches!(error.kind, Kind::Unavailable | Kind::Exhausted | Kind::Denied) && !is_of_file
 }

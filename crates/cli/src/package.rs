@@ -49,6 +49,12 @@ impl Package {
         manifest: Option<&Path>,
         program: Option<&str>,
     ) -> Result<Self> {
+        if file.is_dir() {
+            return Err(Error::invalid(format!(
+                "{}: is a folder; give the .wasm file that `althing build` makes of it",
+                file.display()
+            )));
+        }
         let image = image(file)?;
         let path = match manifest {
             Some(path) => path.to_owned(),

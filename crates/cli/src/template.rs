@@ -90,8 +90,14 @@ pub(crate) fn project(kind: Kind, name: &ProgramId, language: Language) -> Resul
         )));
     }
     let template = kind.template(language).ok_or_else(|| {
+        let or_wasi = match kind {
+            Kind::Transform | Kind::Task => {
+                ", or bring any WASI command: see docs/guides/programs/wasi.md"
+            }
+            _ => "",
+        };
         Error::invalid(format!(
-            "{language}: there is no SDK for {}s in {}; choose --lang {}",
+            "{language}: there is no SDK for {}s in {}; choose --lang {}{or_wasi}",
             kind.name(),
             language.title(),
             kind.languages()

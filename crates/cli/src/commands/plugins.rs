@@ -143,11 +143,12 @@ async fn allow(context: &Context, name: &str) -> Outcome {
     // The lines of denials keep only the permissions that are in force.
     devices.permission_error.map_or(Ok(()), |error| Err(Error::invalid(error)))?;
     let plugin = devices.plugins.iter().find(|plugin| plugin.name == name);
-    let denials = &plugin.ok_or_else(|| absent(name))?.denials;
+    let PluginShown { denials, state, .. } = plugin.ok_or_else(|| absent(name))?;
     althing_node::allow_plugin(&data, denials)?;
     context.out.show(&json!({ "allowed": denials }), || match denied(denials) {
         Some(what) => format!("{name} may now access {}", printable(&what)),
-        None => format!("{name} has all the permissions it needs"),
+        None if state == "running" => format!("{name} has all the permissions it needs"),
+        None => format!("{name} has been denied nothing so far, but its state is {state:?}; see `althing plugins`"),
     })
 }
 
@@ -328,6 +329,12 @@ async fn take(folder: &Folder, file: &Path, python: &OnceCell<()>) -> Result<Str
     }
     if ending == "py" {
         provide(folder, python).await?;
+    } else if let Ok(program) = althing_sandbox::inspect(&bytes) {
+        return Err(Error::invalid(format!(
+            "{}: is a replicated program ({}), not a plugin; install it with `althing deploy`",
+            file.display(),
+            program.kind
+        )));
     }
     folder.put(name, ending, &bytes)?;
     Ok(name.to_owned())

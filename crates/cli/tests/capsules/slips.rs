@@ -119,12 +119,12 @@ fn hiding_a_photo_names_what_stays_open() {
     let house = House::new();
     house.says("token new ann --role household --out ann.token");
     house.says("private add /home/ann ann");
-    for name in ["a.jpg", "a.jpg.json", "b.jpg"] {
+    for name in ["a.jpg", "a.jpg.json", "a.MOV", "b.jpg"] {
         house.user.write(&format!("in/{name}"), name);
     }
     house.says("ingest in --contents --prefix /photos");
     let notes = house.run("--token-file ann.token file mv /photos/a.jpg /home/ann/").err;
-    assert!(notes.contains("`althing ingest` puts /photos/a.jpg back"), "{notes}");
+    assert!(notes.contains("althing file mv /photos/a.MOV /home/ann/"), "{notes}");
     assert!(notes.contains("althing file mv /photos/a.jpg.json /home/ann/"), "{notes}");
     house.says("file put in/b.jpg /archive/");
     house.ends(
@@ -152,4 +152,14 @@ fn a_link_that_cannot_work_says_why_and_its_repair_runs_as_printed() {
     house.says(notes.lines().find_map(|line| line.split("gran: althing ").nth(1)).unwrap());
     assert_eq!(house.says("--token-file gran.token file get /Holiday/a.txt"), "a");
     house.ends("--token-file ann.token file mv /Holiday /Trip", 0, "links stay at the old path");
+}
+
+#[test]
+fn a_program_that_goes_to_the_wrong_command_is_sent_to_the_right_one() {
+    let house = House::new();
+    let counter = althing_testing::checkout().join("target/guests/counter.wasm");
+    house.ends(&format!("plugins install {}", counter.display()), 2, "althing deploy");
+    house.user.write("project/althing.toml", "");
+    house.ends("deploy project", 2, "althing build");
+    house.ends("new transform shout --lang js", 2, "any WASI command");
 }

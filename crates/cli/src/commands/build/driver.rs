@@ -55,7 +55,10 @@ pub(super) fn advice(context: &Context, name: &str, file: &Path, section: Option
     let grant = match section {
         Some(section) => {
             let lines = section.lines().map(|line| format!("\n  {}", printable(line)));
-            format!("{name} needs this section in {permissions}:{}", lines.collect::<String>())
+            format!(
+                "The project's permission.toml asks for this section in {permissions}:{}",
+                lines.collect::<String>()
+            )
         }
         None => format!("After a denial, `althing plugins allow {name}` grants the hardware."),
     };

@@ -109,7 +109,7 @@ fn report(out: Output, summary: &Summary) -> Outcome {
     if let Some(first) = overwritten.first() {
         out.note(&format!(
             "several jobs wrote {} ({} in all), and only the last result stays; give each result the \
-             name of its input, for example with {{stem}}",
+             name of its input, for example with {{name}}",
             printable(first),
             counted(overwritten.len() as u64, "such path")
         ));

@@ -54,6 +54,8 @@ test("a person gets a code for the address that a phone reaches", async () => {
   await check(page);
   await press(page, "Create the link");
   await page.getByRole("img", { name: "QR code" }).waitFor();
+  // The link is shown only once, so it must survive this.
+  await press(page, "Add a person");
   const [origin, token] = (await page.locator(".secret code").innerText()).split("/#token=");
   assert.equal(origin, "https://pi.lan:3000");
   await page.getByText(/Can view and change the files · until/).waitFor();
@@ -167,6 +169,20 @@ test("a guest sees one folder, beside the owner's tab, until the link is taken b
   await owner.reload();
   await owner.getByRole("button", { name: "Share" }).waitFor();
   await owner.context().close();
+});
+
+test("a laptop is invited without a vote, and may sleep", async () => {
+  const page = await open(home, "#/people");
+  await press(page, "Add a laptop");
+  await page.getByText(/althing join \S+ --set node\.often_off=true/).waitFor();
+  const { invites } = await home.run<{ invites: { role: string }[] }>("members");
+  assert.deepEqual(
+    invites.map(({ role }) => role),
+    ["learner"],
+  );
+  await check(page);
+  await takeBack(page, "Invitation");
+  await page.context().close();
 });
 
 test("a machine joins with the command, and an invitation can be taken back", async () => {

@@ -111,6 +111,11 @@ test("a saved automation reads as its form did", STEP, async () => {
   await field("When").selectOption("Кухня: Протечка");
   await field("Condition").selectOption("is on");
   await field("Then").selectOption("switch Hauptventil Süd off");
+  assert.equal(
+    await field("Afterwards").locator("option:checked").innerText(),
+    "switch Hauptventil Süd on",
+  );
+  assert.equal(await field("If the sensor stops reporting").inputValue(), "keep");
   await field("Afterwards").selectOption("do nothing");
   await field("Name").fill("Перекрыть воду");
   assert.equal(await field("Limit").count(), 0);

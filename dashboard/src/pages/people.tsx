@@ -27,9 +27,10 @@ export function PeoplePage() {
         holders={all.filter((holder) => !links.includes(holder))}
         automations={automations}
       />
+      {/* Only the form closes itself, because it may hold a link that is shown once. */}
       {access.mayAdmit && (
         <div class="buttons">
-          <button type="button" aria-expanded={isAdding} onClick={() => setAdding(!isAdding)}>
+          <button type="button" aria-expanded={isAdding} onClick={() => setAdding(true)}>
             Add a person…
           </button>
         </div>

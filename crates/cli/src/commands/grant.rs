@@ -1,6 +1,8 @@
 //! `althing grant`, `revoke`, `grants`: who may do what, and where.
 
-use super::{doubts, names::Names, private, programs, rights::Rights, token::lifetime};
+use super::{
+    automation::authors, doubts, names::Names, private, programs, rights::Rights, token::lifetime,
+};
 use crate::{prelude::*, values};
 use althing_node::{api::realm::GRANT_LIST, outputs::admin};
 use althing_operations::{
@@ -194,11 +196,15 @@ pub(crate) async fn revoke(context: &Context, args: Revoke) -> Outcome {
         return context.out.show(&json!(grant), || table);
     }
     let rights = Rights::if_shown(&remote).await?;
+    let mut notes = Vec::new();
     if let Some((id, grant)) = rights.grants.iter().find(|(id, _)| *id == args.id) {
         private::refuse_reservation(*id, grant)?;
         lifetime::keep_ended(&remote, &rights, &grant.subject).await?;
+        if let Some(key) = grant.subject.strip_prefix("key:") {
+            notes = authors::dependants(&remote, &[key]).await;
+        }
     }
-    let notes = private::keep(&remote, &rights, &[args.id]).await;
+    notes.extend(private::keep(&remote, &rights, &[args.id]).await);
     let output = remote.answer(GRANT_REVOKE, &RevokeInput { id: args.id }).await?;
     show_with_notes(context.out, output.json, format!("revoked grant {}", args.id), notes)
 }
@@ -237,14 +243,19 @@ pub(super) async fn left(
         each.collect::<Vec<_>>().join(between)
     };
     let ids = listed("", ", ");
-    if revokes {
+    let automations =
+        authors::dependants(remote, &Vec::from_iter(keys.iter().map(String::as_str))).await;
+    let lines = if revokes {
         let notes = revoke_all(remote, &rights, &left).await?;
-        return Ok(Some([vec![format!("revoked its grants: {ids}")], notes].concat().join("\n")));
-    }
-    let remedy = format!("to revoke them: {}", listed("althing revoke ", " && "));
-    Ok(Some(format!(
-        "its grants stay, and apply again if somebody has the key. Their numbers: {ids}\n{remedy}"
-    )))
+        [vec![format!("revoked its grants: {ids}")], automations, notes]
+    } else {
+        let fact = format!(
+            "its grants stay, and apply again if somebody has the key. Their numbers: {ids}"
+        );
+        let remedy = format!("to revoke them: {}", listed("althing revoke ", " && "));
+        [vec![fact], automations, vec![remedy]]
+    };
+    Ok(Some(lines.concat().join("\n")))
 }
 
 pub(crate) async fn grants(context: &Context) -> Outcome {

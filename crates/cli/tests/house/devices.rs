@@ -169,6 +169,19 @@ async fn a_revocation_names_the_automations_of_the_token_and_offers_to_take_them
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn revoking_a_grant_names_the_automations_that_depend_on_it() {
+    let house = House::new().await;
+    let token = house.user.json(&["token", "new", "pi"]);
+    house.user.write("pi.token", token["token"].as_str().unwrap());
+    let key = format!("key:{}", token["key"].as_str().unwrap());
+    let grant = house.user.json(&["grant", &key, "*/*"]);
+    house.says("mqtt add cellar/leak leak");
+    house.says("--token-file pi.token automation set leak --series mqtt-in/cellar/leak --above 0.5 --on 'mqtt valve OFF'");
+    let said = house.says(&format!("revoke {}", grant["id"]));
+    assert!(said.contains("althing automation adopt leak"), "{said}");
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_household_gets_neither_the_record_nor_the_title_of_a_private_series() {
     let house = House::new().await;
     crate::alarms::measure(&house.user, "bath/scales/weight", 71.5, 3_600_000);

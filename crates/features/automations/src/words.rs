@@ -115,12 +115,14 @@ pub(crate) fn sentence(rule: &AutomationRule, units: &Inputs<String>, devices: &
         text += &format!("; {}, {}", end_of_trigger(&rule.when, &units.trigger), action(off));
     }
     text += ".";
-    if matches!(rule.when, When::Limit { .. }) {
-        text += match rule.when_silent() {
-            Silent::On => " If the sensor is silent, switch on.",
-            Silent::Off => " If the sensor is silent, switch off.",
-            Silent::Keep => "",
-        };
+    // "Switch off" would mislead here: the second action of a leak sensor turns the water on.
+    let when_silent = match rule.when_silent() {
+        Silent::On => Some(action(&rule.on)),
+        Silent::Off => Some(rule.off.as_ref().map_or("treat the condition as over".into(), action)),
+        Silent::Keep => None,
+    };
+    if let (When::Limit { .. }, Some(what)) = (&rule.when, when_silent) {
+        text += &format!(" If the sensor is silent, {what}.");
     }
     text
 }

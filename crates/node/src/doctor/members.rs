@@ -57,7 +57,7 @@ fn two_voters(notes: &mut Notes, voters: u64) {
             "two-voters",
             "The realm has two voters. If either of them fails, nothing can be written.",
             "Let a third machine join, or make one of the two a learner with `althing demote`.",
-            Some("althing invite"),
+            Some("althing invite --owner"),
         );
     }
 }

@@ -128,6 +128,9 @@ fn away(facts: &Facts, quorum: Quorum, member: &MemberFacts) -> Option<Problem> 
         "Start the machine. If it is gone for good, first check what depends on it.".to_owned();
     if !member.is_voter() {
         remedy.push_str(" If it is often off, set node.often_off there.");
+    } else if quorum.voters == 4 {
+        // A fourth vote survives no more failures than three do.
+        remedy.push_str(&format!(" If it is often off, run `althing demote {}`.", member.shown.id));
     }
     if member.is_owner && !facts.answering().any(|other| other.is_owner) {
         remedy.push_str(" No other machine is an owner: `althing own` makes this one an owner, with the 24 words.");

@@ -112,9 +112,11 @@ fn schedule(facts: &Facts) -> Option<Problem> {
     let schedule = facts.schedule.as_ref()?;
     let may_run_it = |id| {
         let duties = facts.reports.get(&id).map(|report| &report.duties);
-        id == schedule.member || duties.is_none_or(|duties| duties.iter().any(|it| it.id == DUTY))
+        duties.is_none_or(|duties| duties.iter().any(|it| it.id == DUTY))
     };
-    if facts.members.iter().any(|member| may_run_it(member.shown.id)) {
+    let is_still_member = facts.members.iter().any(|member| member.shown.id == schedule.member);
+    // A machine that is off takes no backups, whatever its settings say.
+    if is_still_member || facts.answering().any(|member| may_run_it(member.shown.id)) {
         return None;
     }
     let reason = format!(

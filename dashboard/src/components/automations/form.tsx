@@ -10,6 +10,7 @@ import { count, isolated } from "../../words.ts";
 import { Failure } from "../failure.tsx";
 import { Events } from "./parts.tsx";
 import { RareParts, Sentence } from "./sentence.tsx";
+import { switchesOn } from "./step.tsx";
 
 interface Props {
   first: Draft;
@@ -23,7 +24,9 @@ export function AutomationForm({ first, taken, done }: Props) {
   const [typedTitle, setTypedTitle] = useState("");
   const [isSaving, setSaving] = useState(false);
   const offers = useOffers();
-  const draft = fitted(typed, offers.kindOf(typed.series));
+  // The node's default is the second action, with which a drowned leak sensor would turn the water on.
+  const silent = typed.silent || (switchesOn(typed.off, offers.switches) ? "keep" : "");
+  const draft = fitted({ ...typed, silent }, offers.kindOf(typed.series));
   const title = titleOf(typedTitle);
   const saving = useSender();
   const trying = useSender<"query:automation.try.v1">();

@@ -37,6 +37,10 @@ function switchingOf(step: Step, switches: Switch[]): Switching | null {
   return null;
 }
 
+export function switchesOn(step: Step, switches: Switch[]): boolean {
+  return switchingOf(step, switches)?.position === "on";
+}
+
 /** The value of a switching's option in the menu. */
 function optionValueOf({ target, position }: Switching): string {
   return `${target.series} ${position}`;

@@ -69,9 +69,14 @@ export function AddPerson({ others, close }: { others: Holder[]; close: () => vo
         {isTaken && <p class="problem">Someone else has this name.</p>}
         <Failure sending={sending} />
       </div>
-      <button type="submit" disabled={isWaiting || isTaken || title === ""}>
-        Create the link
-      </button>
+      <div class="buttons">
+        <button type="submit" disabled={isWaiting || isTaken || title === ""}>
+          Create the link
+        </button>
+        <button type="button" disabled={isWaiting} onClick={close}>
+          Cancel
+        </button>
+      </div>
     </form>
   );
 }

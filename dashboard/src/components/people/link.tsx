@@ -64,7 +64,10 @@ export function Unreachable() {
       <div aria-live="polite">
         <Failure sending={sending} />
         {sending.state === "done" && (
-          <p>Saved. Restart the node without --listen. Then create the link.</p>
+          <p>
+            Saved for this machine. Restart the node, leaving out any --listen flag, and then create
+            the link. Machines that have already joined need the same change.
+          </p>
         )}
       </div>
       {sending.state !== "done" && (

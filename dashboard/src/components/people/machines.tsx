@@ -3,7 +3,6 @@ import { call } from "../../api.ts";
 import { asError } from "../../live.ts";
 import { useMembers } from "../../members.ts";
 import { isLoopback } from "../../moving/addresses.ts";
-import type { Output } from "../../operations.ts";
 import type { Send } from "../../send.ts";
 import { useSender } from "../../send.ts";
 import { OnlyLocal } from "../allowed.tsx";
@@ -18,11 +17,20 @@ import { Revocable } from "./revocable.tsx";
 const LISTEN = { key: "peers.listen", value: "0.0.0.0:3001" };
 const LIFETIME_US = 3_600_000_000;
 
+interface MachineKind {
+  role: "voter" | "learner";
+  /** Appended to `althing join`. */
+  flags: string;
+}
+
+const ALWAYS_ON: MachineKind = { role: "voter", flags: "" };
+const OFTEN_OFF: MachineKind = { role: "learner", flags: " --set node.often_off=true" };
+
 /** The open invitations, and the button for a new one. */
 export function Invitations() {
   const { value, error } = useMembers();
   const addresses = value?.members.flatMap(({ address }) => address ?? []);
-  const { drafts, invite, isWaiting, outcome } = useInviting(addresses?.length === 0);
+  const { joins, invite, isWaiting, outcome } = useInviting(addresses?.length === 0);
   const nowMs = useNow();
   const isUnreachable =
     addresses !== undefined && addresses.length > 0 && addresses.every(isLoopback);
@@ -32,37 +40,41 @@ export function Invitations() {
       {isUnreachable && <Unreachable />}
       <ul class="list padded">
         {value?.invites.map(({ invite, expires_us }) => {
-          const token = drafts.find((draft) => draft.invite === invite)?.token;
+          const command = joins.find((join) => join.invite === invite)?.command;
           return (
             <Revocable key={invite} revoke={(send) => withdraw(invite, send)}>
               <b>Invitation for one machine</b>
               <small>
                 <End us={expires_us} isOver={expires_us < nowMs * 1_000} />
               </small>
-              {token && <Join token={token} />}
+              {command && <Join command={command} />}
             </Revocable>
           );
         })}
       </ul>
       {outcome}
       <div class="buttons">
-        <button type="button" disabled={isWaiting} onClick={invite}>
+        <button type="button" disabled={isWaiting} onClick={() => invite(ALWAYS_ON)}>
           Add a machine
+        </button>
+        <button type="button" disabled={isWaiting} onClick={() => invite(OFTEN_OFF)}>
+          Add a laptop
         </button>
       </div>
       <p class="more">
         The new machine gets all the data and a vote, and its commands have full access. With three
-        machines, the home page shows whether you can afford to lose one.
+        machines, the home page shows whether you can afford to lose one. A laptop gets no vote, so
+        it may sleep whenever it likes.
       </p>
     </>
   );
 }
 
-function Join({ token }: { token: string }) {
+function Join({ command }: { command: string }) {
   return (
     <div class="secret">
       <p>Run this on the new machine. It is a secret and is shown only once.</p>
-      <Command>{`althing join ${token}`}</Command>
+      <Command>{command}</Command>
     </div>
   );
 }
@@ -100,11 +112,11 @@ async function withdraw(invite: string, send: Send): Promise<void> {
 }
 
 function useInviting(mustListen: boolean) {
-  const [drafts, setDrafts] = useState<Output<"action:member.draft_token.v1">[]>([]);
+  const [joins, setJoins] = useState<{ invite: string; command: string }[]>([]);
   const [isWaiting, setWaiting] = useState(false);
   const [error, setError] = useState<Error | null>(null);
   const { sending, send } = useSender();
-  const invite = async () => {
+  const invite = async ({ role, flags }: MachineKind) => {
     setWaiting(true);
     setError(null);
     try {
@@ -112,12 +124,15 @@ function useInviting(mustListen: boolean) {
       const draft = await call("action:member.draft_token.v1");
       // The realm judges the end by its own clock, which may differ from this device's.
       const { clock_us } = await call("query:realm.status.v1");
-      setDrafts([...drafts, draft]);
+      setJoins([
+        ...joins,
+        { invite: draft.invite, command: `althing join ${draft.token}${flags}` },
+      ]);
       const expires_us = clock_us + LIFETIME_US;
       // With this grant, the machine that joins makes itself an owner. Then it revokes the grant.
       const subject = `key:${draft.invite}`;
       await call("action:grant.add.v1", { subject, program: "*", method: "*", expires_us });
-      await send("action:member.invite.v1", { invite: draft.invite, role: "voter", expires_us });
+      await send("action:member.invite.v1", { invite: draft.invite, role, expires_us });
     } catch (failure) {
       setError(asError(failure));
     }
@@ -128,5 +143,5 @@ function useInviting(mustListen: boolean) {
       <Failure sending={error ? { state: "failed", error, isBack: false } : sending} />
     </div>
   );
-  return { drafts, invite, isWaiting, outcome };
+  return { joins, invite, isWaiting, outcome };
 }

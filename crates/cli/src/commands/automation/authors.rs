@@ -1,6 +1,6 @@
-//! The automations of a token that is about to be revoked. Without an author, they stop switching.
+//! The automations of a key that is about to lose its rights. Without an author, they stop switching.
 
-use super::name;
+use super::{AutomationShown, name};
 use crate::{
     commands::{confirm, titles},
     prelude::*,
@@ -15,9 +15,7 @@ pub(in crate::commands) async fn offer_to_adopt(
     keys: &[&str],
     adopt: bool,
 ) -> Vec<String> {
-    let all = remote.send_if_offered(AUTOMATION_LIST).await.ok().flatten();
-    let mut own = all.map(|list| list.automations).unwrap_or_default();
-    own.retain(|automation| keys.contains(&automation.author.as_str()));
+    let own = set_by(remote, keys).await;
     let titles = titles::all(remote).await.unwrap_or_default();
 
     let mut notes = Vec::new();
@@ -39,4 +37,23 @@ pub(in crate::commands) async fn offer_to_adopt(
         });
     }
     notes
+}
+
+/// A note for each automation that depends on the grants of one of `keys`.
+pub(in crate::commands) async fn dependants(remote: &Remote, keys: &[&str]) -> Vec<String> {
+    let note = |automation: AutomationShown| {
+        let id = automation.rule.name;
+        format!(
+            "the automation {id} runs with this key's grants, and stops switching without them; to take it over: \
+             althing automation adopt {id}"
+        )
+    };
+    set_by(remote, keys).await.into_iter().map(note).collect()
+}
+
+async fn set_by(remote: &Remote, keys: &[&str]) -> Vec<AutomationShown> {
+    let all = remote.send_if_offered(AUTOMATION_LIST).await.ok().flatten();
+    let mut own = all.map(|list| list.automations).unwrap_or_default();
+    own.retain(|automation| keys.contains(&automation.author.as_str()));
+    own
 }

@@ -146,7 +146,12 @@ fn a_command_in_go_counts_a_hundred_files_although_a_worker_is_killed() {
     let mut go = Command::new(wasi_tools().join("go/bin/go"));
     go.envs([("GOOS", "wasip1"), ("GOARCH", "wasm")]).args(["build", "-o"]);
     go.env("GOCACHE", wasi_tools().join("go-cache"));
-    install(&house, "wordcount", &mut go, checkout().join("docs/examples/wordcount.go").to_str().unwrap());
+    install(
+        &house,
+        "wordcount",
+        &mut go,
+        checkout().join("docs/examples/wordcount.go").to_str().unwrap(),
+    );
     // The largest text makes Go grow its memory many times.
     let words = |file: usize| if file == 0 { 500_000 } else { file };
     for file in 0..100 {

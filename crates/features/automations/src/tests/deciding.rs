@@ -189,7 +189,7 @@ fn the_history_is_bounded_and_waits_push_out_no_switching() {
 fn a_rule_reads_as_a_sentence() {
     let send = |payload| json!({"operation": "action:mqtt.publish.v1", "input": {"topic": "p", "payload": payload}});
     let automation = dry(json!({"for_seconds": 300, "on": send("ON"), "off": send("O\nFF")}));
-    let sentence = "When a/b/c is above 65 % for 5m, send \"ON\" to \"p\"; below 55 %, send \"O\u{fffd}FF\" to \"p\". If the sensor is silent, switch off.";
+    let sentence = "When a/b/c is above 65 % for 5m, send \"ON\" to \"p\"; below 55 %, send \"O\u{fffd}FF\" to \"p\". If the sensor is silent, send \"O\u{fffd}FF\" to \"p\".";
     assert_eq!(automation.shown(&BTreeMap::new()).sentence, sentence);
 }
 

@@ -81,6 +81,19 @@ fn a_duty_stops_with_the_last_machine_that_has_it() {
 }
 
 #[test]
+fn a_sleeping_machine_does_not_hide_that_the_backup_schedule_has_lost_its_own() {
+    let mut facts = well(4);
+    facts.schedule = Some(althing_backup::schedule::Scheduled { member: 9, ..Default::default() });
+    silence(&mut facts, 4, MINUTE_US);
+    facts.reports.remove(&4);
+    let is_reported =
+        |facts: &Facts| House::of(facts).needs.iter().any(|it| it.id == "backup-orphaned");
+    assert!(is_reported(&facts));
+    facts.reports.get_mut(&2).unwrap().duties = vec![Duty::new("backup", "it stops")];
+    assert!(!is_reported(&facts));
+}
+
+#[test]
 fn the_only_owner_and_the_only_voter_are_named() {
     let mut facts = well(2);
     (facts.members[1].is_owner, facts.has_recovery_key) = (false, true);

@@ -30,7 +30,10 @@ pub(super) fn day(date: &str) -> Option<String> {
     let mut parts = date.trim_start().split(['-', ' ']);
     let (day, month, year) = (parts.next()?, parts.next()?, parts.next()?);
     let month = 1 + MONTHS.iter().position(|known| known.eq_ignore_ascii_case(month))?;
-    Some(format!("{:04}-{month:02}-{:02}", year.parse::<u16>().ok()?, day.parse::<u8>().ok()?))
+    // Days are compared as text, so each part must keep its width.
+    let year = year.parse::<u16>().ok().filter(|year| *year <= 9999)?;
+    let day = day.parse::<u8>().ok().filter(|day| (1..=31).contains(day))?;
+    Some(format!("{year:04}-{month:02}-{day:02}"))
 }
 
 pub(super) fn set(uids: &[u32]) -> String {
@@ -48,5 +51,12 @@ mod tests {
         assert_eq!(quoted(r#"a"\"#), r#""a\"\\""#);
         assert_eq!(day(" 4-Mar-2025 10:00:00 +0100").as_deref(), Some("2025-03-04"));
         assert_eq!(day("soon"), None);
+    }
+
+    #[test]
+    fn a_date_out_of_range_is_an_unknown_day() {
+        for date in ["4-Mar-20255", "104-Mar-2025", "0-Mar-2025"] {
+            assert_eq!(day(date), None, "{date}");
+        }
     }
 }

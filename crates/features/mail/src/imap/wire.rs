@@ -23,6 +23,8 @@ const COMMAND_SILENCES_MAX: u32 = 20;
 const BUFFER_BYTES: usize = 64 << 10;
 /// The server's words in an error.
 const QUOTE_CHARS_MAX: usize = 200;
+/// The beginnings of the responses that have an optional code, and then a text for people.
+const STATUSES: [&str; 5] = ["* OK", "* NO", "* BAD", "* BYE", "* PREAUTH"];
 
 pub(super) trait Stream: AsyncRead + AsyncWrite + Send + Unpin {}
 impl<T: AsyncRead + AsyncWrite + Send + Unpin> Stream for T {}
@@ -68,13 +70,24 @@ impl Frame {
 
     /// Of an unreadable response about a message, the UID stays. So only that message fails.
     fn parsed(&self) -> Option<Response<'_>> {
-        let parsed =
-            (!self.is_nested).then(|| catch_unwind(|| Response::parse(&self.bytes).ok()).ok()?);
-        parsed.flatten().map(|(_, response)| response).or_else(|| {
+        let parsed = (!self.is_nested).then(|| catch_unwind(|| self.parse()).ok()?);
+        parsed.flatten().or_else(|| {
             let uid = self.words().skip_while(|word| !word.eq_ignore_ascii_case(b"UID")).nth(1)?;
             let uid = AttributeValue::Uid(str::from_utf8(uid).ok()?.parse().ok()?);
             self.is_about_a_message().then(|| Response::Fetch(0, vec![uid]))
         })
+    }
+
+    /// The parser panics if a letter beyond ASCII follows the code of a status, as in `* OK [UIDNEXT 5]Über`. Only the
+    /// code is needed, so the parser gets a copy without such letters.
+    fn parse(&self) -> Option<Response<'_>> {
+        let is_status = STATUSES.iter().any(|status| self.starts_with(status));
+        if !is_status || self.bytes.is_ascii() {
+            return Response::parse(&self.bytes).ok().map(|(_, response)| response);
+        }
+        let to_ascii = |byte: &u8| if byte.is_ascii() { *byte } else { b'?' };
+        let copy = Vec::from_iter(self.bytes.iter().map(to_ascii));
+        Response::parse(&copy).ok().map(|(_, response)| response.into_owned())
     }
 
     fn starts_with(&self, start: &str) -> bool {
@@ -347,6 +360,12 @@ mod tests {
             let error = ask(text(answer)).await.unwrap_err();
             assert!(error.message.contains(cause), "{error}");
         }
+    }
+
+    #[tokio::test]
+    async fn a_status_is_read_even_if_a_letter_beyond_ascii_follows_its_code() {
+        let error = ask(text("* BYE [ALERT]Überlastet\r\n")).await.unwrap_err();
+        assert!(error.message.contains("(BYE [ALERT]Überlastet)"), "{error}");
     }
 
     /// The responses in `answer` that are about a message, up to the first error.

@@ -48,6 +48,11 @@ impl Value {
         Self { mean: of(self.mean), range: self.range.map(of), ..self }
     }
 
+    /// The range covers the mean.
+    fn is_finite(&self) -> bool {
+        self.range.into_iter().all(f64::is_finite)
+    }
+
     fn is_mean(&self) -> bool {
         self.range != [self.mean; 2]
     }
@@ -73,6 +78,14 @@ impl Series {
         let column = quoted(&self.column);
         if let Some(problem) = unit::fault(&self.unit) {
             return Err(format!("{column}: {problem}; use --unit {}=UNIT", self.name));
+        }
+        // Each cell is finite, but converting its unit can overflow.
+        if let Some(value) = self.values.iter().find(|value| !value.is_finite()) {
+            return Err(format!(
+                "{column} has a value for {} that is too large to convert to {}; correct or clear the cell",
+                shown::time(value.time_us),
+                self.unit
+            ));
         }
         if let Some(pair) = self.values.windows(2).find(|pair| pair[0].time_us == pair[1].time_us) {
             return Err(format!(

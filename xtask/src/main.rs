@@ -14,6 +14,7 @@ mod counts;
 mod cross;
 mod debian;
 mod dist;
+mod fuzz;
 mod guests;
 mod model;
 mod node;
@@ -52,6 +53,9 @@ Usage: cargo xtask COMMAND
   bench [ARGS]    prints the aims, and then all other figures; `bench --help` lists the sections
   bench promises  runs the tests that promise a time, one by one, and judges those times
   sim [ARGS]      runs the cluster in simulation, with faults drawn from seeds; `sim --help`
+  fuzz [TARGET]... [--seconds N]
+                  runs libFuzzer on the parsers imap, readings, s3, peers and backup, for 600 s each
+                  by default; the inputs and the finds stay in target/fuzz
   soak [--minutes N] [--seed N] [--binary FILE] [--released FILE]
                   runs three nodes under kills, full disks, clock jumps and upgrades, for an hour by
                   default, and then counts everything that was acknowledged
@@ -99,6 +103,7 @@ fn run(task: &str, args: Vec<OsString>) -> Result<ExitCode> {
         "dist" => dist::build(&args)?,
         "bench" => bench::run_bench(&args)?,
         "sim" => sim::run_seeds(&args)?,
+        "fuzz" => fuzz::run_targets(&args)?,
         "soak" => soak::run_soak(&args)?,
         "guests" if !args.is_empty() => {
             for project in &args {

@@ -6,8 +6,14 @@ use std::collections::BTreeSet;
 /// Has no dependencies.
 const BARE: &str = "xtask";
 /// Parts of the names of crates and features that only tests need.
-const FOR_TESTS: [&str; 5] =
-    ["althing-one-build", "althing-test", "althing-harness", "simulation", "test-util"];
+const FOR_TESTS: [&str; 6] = [
+    "althing-one-build",
+    "althing-fuzz",
+    "althing-test",
+    "althing-harness",
+    "simulation",
+    "test-util",
+];
 
 pub(super) fn check() -> Result<Tested> {
     let whole = crates(&["--workspace"])?;

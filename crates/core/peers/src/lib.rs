@@ -18,6 +18,8 @@ mod accept;
 mod backoff;
 mod dial;
 mod frame;
+#[cfg(test)]
+mod fuzz;
 mod greeting;
 mod handler;
 mod header;

@@ -1,6 +1,7 @@
 #![allow(clippy::unwrap_used)]
 
 mod bucket;
+mod fuzz;
 mod restore;
 mod server;
 

@@ -1,5 +1,7 @@
 //! The client of IMAP: `open` connects and logs in, and `wire` bounds each answer. This file has the commands.
 
+#[cfg(test)]
+mod fuzz;
 mod names;
 mod open;
 mod wire;

@@ -112,7 +112,7 @@ async fn secure(source: &Source, stream: Box<dyn Stream>) -> Result<Wire> {
 }
 
 /// The server's capabilities, in upper case.
-async fn offers(wire: &mut Wire) -> Result<Vec<String>> {
+pub(super) async fn offers(wire: &mut Wire) -> Result<Vec<String>> {
     let mut offers = Vec::new();
     let ending = wire.command("CAPABILITY", |response, _| {
         let Response::Capabilities(all) = response else { return Ok(()) };

@@ -1,5 +1,7 @@
 //! Uploads from the form of a web page. A form whose policy holds becomes a put.
 
+#[cfg(test)]
+mod fuzz;
 mod policy;
 mod reader;
 

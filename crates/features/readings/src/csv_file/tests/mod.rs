@@ -2,6 +2,7 @@
 
 mod dates;
 mod exports;
+mod fuzz;
 mod names;
 mod random;
 mod roles;
@@ -142,6 +143,12 @@ fn everything_that_is_left_out_is_noted() {
         notes[1..],
         ["\"state\" is left out: it contains text", "\"B\" is left out: --skip names it"]
     );
+}
+
+#[test]
+fn a_value_that_overflows_in_the_unit_of_its_series_is_refused() {
+    let fault = refused("time,power\n2026-01-20 14:00,1 W\n2026-01-20 14:01,2e307 kW\n");
+    assert!(fault.contains("too large to convert to W"), "{fault}");
 }
 
 #[test]

@@ -1,0 +1,45 @@
+//! Fuzz targets as unit tests. Only tests use this crate.
+//!
+//! A target is a test called `fuzz_target` that calls [`Target::run`]. As a unit test it reaches private parsers, and
+//! shares the build of all dependencies. cargo-fuzz would need public parsers, and would compile wasmtime once more.
+
+mod allocator;
+mod libfuzzer;
+mod trickle;
+
+pub use trickle::Trickle;
+
+/// A parser with its first inputs and its limits.
+pub struct Target {
+    /// Returns whether the parser accepted the input. Panics if a property does not hold.
+    pub check: fn(&[u8]) -> bool,
+    /// Valid inputs, from which the fuzzer derives the others.
+    pub seeds: Vec<Vec<u8>>,
+    /// The fuzzer makes no longer input.
+    pub input_bytes_max: usize,
+    /// While fuzzing, a single allocation above this size is a failure.
+    pub allocation_bytes_max: usize,
+}
+
+impl Target {
+    /// Checks the seeds. Under `cargo xtask fuzz`, then hands the process over to libFuzzer.
+    pub fn run(self) {
+        for seed in &self.seeds {
+            // Otherwise a change of the format would silently keep the fuzzer at the parser's first check.
+            assert!((self.check)(seed), "the parser rejects the seed {}", seed.escape_ascii());
+            assert!(seed.len() <= self.input_bytes_max, "the fuzzer would truncate a seed");
+        }
+        // Not `#[cfg]`, so that the usual lints see all of this crate.
+        if cfg!(feature = "libfuzzer")
+            && let Err(error) = libfuzzer::run(&self)
+        {
+            panic!("cannot start libFuzzer: {error}");
+        }
+    }
+}
+
+/// A size of pieces for `input`. It varies between inputs, and is the same when a failure is repeated.
+pub fn piece_bytes(input: &[u8]) -> usize {
+    // Thousands of tiny pieces would only cost time.
+    1 + input.len() % 13 + input.len() / 512
+}

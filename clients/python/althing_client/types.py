@@ -861,7 +861,7 @@ CommandState: TypeAlias = Literal[
 
 
 class Companions(TypedDict):
-    """The JSON files of Google Takeout and the XMP files that belong to some pictures and videos."""
+    """The Takeout JSON files, XMP files and Live Photo videos that belong to some pictures and videos."""
 
     paths: list[str]
     """The paths of those that the caller may read."""
@@ -1627,6 +1627,8 @@ class HistoryOutput(TypedDict):
     """The maximum of each row."""
     mean: list[float | None]
     """The mean of each row."""
+    merged: NotRequired[bool]
+    """Whether some row combines several stored values. Request a shorter period to get them one by one."""
     min: list[float | None]
     """The minimum of each row."""
     series: str

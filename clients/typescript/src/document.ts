@@ -1042,7 +1042,7 @@ export interface Operations {
     input: components["schemas"]["QueryMcpToolsV1Input"];
     output: components["schemas"]["QueryMcpToolsV1Output"];
   };
-  /** Names the JSON and XMP files that an export has put beside these pictures and videos. Requires the grant sys/get at the path that the input gives (paths). */
+  /** Names the JSON files, XMP files and Live Photo videos that an export has put beside these pictures and videos. Requires the grant sys/get at the path that the input gives (paths). */
   "query:media.companions.v1": {
     input: components["schemas"]["QueryMediaCompanionsV1Input"];
     output: components["schemas"]["QueryMediaCompanionsV1Output"];
@@ -2730,7 +2730,7 @@ export interface components {
             /** @description The members that have or had a board, and the spokes, by name. */
             machines: components["schemas"]["Target"][];
         };
-        /** @description The JSON files of Google Takeout and the XMP files that belong to some pictures and videos. */
+        /** @description The Takeout JSON files, XMP files and Live Photo videos that belong to some pictures and videos. */
         Companions: {
             /** @description The paths of those that the caller may read. */
             paths: string[];
@@ -3889,6 +3889,8 @@ export interface components {
             max: (number | null)[];
             /** @description The mean of each row. */
             mean: (number | null)[];
+            /** @description Whether some row combines several stored values. Request a shorter period to get them one by one. */
+            merged?: boolean;
             /** @description The minimum of each row. */
             min: (number | null)[];
             /** @description `NODE/PLUGIN/NAME`. */

@@ -306,7 +306,7 @@ class Queries:
         return self._call("query:mcp.tools.v1", input)
 
     def media_companions(self, input: types.QueryMediaCompanionsV1Input) -> types.QueryMediaCompanionsV1Output:
-        """Names the JSON and XMP files that an export has put beside these pictures and videos. Requires the grant sys/get at the path that the input gives (paths)."""
+        """Names the JSON files, XMP files and Live Photo videos that an export has put beside these pictures and videos. Requires the grant sys/get at the path that the input gives (paths)."""
         return self._call("query:media.companions.v1", input)
 
     def media_list(self, input: types.QueryMediaListV1Input | None = None) -> types.QueryMediaListV1Output:

@@ -278,7 +278,12 @@ mod tests {
     fn a_language_without_an_sdk_for_the_kind_is_told_in_words() {
         for (kind, language, words) in [
             (Kind::Placement, Language::Js, "for placements in JavaScript; choose --lang rust"),
-            (Kind::Transform, Language::Python, "for transforms in Python; choose --lang rust"),
+            (
+                Kind::Transform,
+                Language::Python,
+                "for transforms in Python; choose --lang rust, or bring any WASI command: see \
+                 docs/guides/programs/wasi.md",
+            ),
         ] {
             let error = project(kind, &ProgramId::new("a").unwrap(), language).unwrap_err();
             assert_eq!(error.kind, althing_protocol::Kind::Invalid);

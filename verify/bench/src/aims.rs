@@ -113,7 +113,7 @@ pub(crate) enum Bound {
 pub(crate) enum Target {
     /// What we want to reach.
     Aim(Bound),
-    /// What we do not want to lose: about 0.7 of the speed that the manual shows. The rest is room
+    /// What we do not want to lose: 0.5 to 0.9 of the speed that the manual shows. The rest is room
     /// for the noise of a shared machine.
     Guard(Bound),
 }

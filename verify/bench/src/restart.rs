@@ -27,7 +27,7 @@ const TO_APPLY: u64 = 100_000;
 const STATE: &str = "realm/state.redb";
 /// In times the restart of an earlier binary. Without such a binary, in times the manual's figure.
 const TIMES_EARLIER: Target = Target::Guard(Bound::AtMost(1.4));
-const DOCUMENTED: Duration = Duration::from_millis(3_200);
+const DOCUMENTED: Duration = Duration::from_millis(2_400);
 /// Entries that a writer keeps in flight.
 const DEPTH: usize = 64;
 /// Longer than the state waits before it flushes an idle realm.

@@ -314,13 +314,7 @@ impl Applier {
         };
         let newest = |decided: &mut u64| *decided = claimed.index.max(*decided);
         self.core.cluster.decided.send_modify(newest);
-        let read =
-            || self.core.store.checkpoint_get(claimed.index).map_err(|e| Halt(e.to_string()));
-        let mut own = read()?;
-        if own.is_none() && self.core.store.durable().index < claimed.index {
-            self.core.flusher.wait_idle().map_err(Halt)?;
-            own = read()?;
-        }
+        let own = self.core.flusher.checkpoint(&self.core.store, claimed.index).map_err(Halt)?;
         // A node that was restored behind that index never had the values.
         let Some(own) = own else { return Ok(()) };
         if own == claimed {

@@ -1,7 +1,7 @@
 //! The flusher thread: makes frozen state durable, records checkpoints, and closes old views.
 
 use crate::realm::Core;
-use althing_protocol::limits;
+use althing_protocol::{CheckpointValues, limits};
 use althing_state::{Flushed, Flusher, Store, View};
 use parking_lot::{Condvar, Mutex, RwLock, RwLockReadGuard};
 use std::{
@@ -64,6 +64,23 @@ impl FlusherHandle {
         self.changed
             .wait_while(&mut signals, |it| (it.has_work || it.is_busy) && it.failed.is_none());
         signals.failed.clone().map_or(Ok(()), Err)
+    }
+
+    /// This node's values at the checkpoint `index`, which apply has passed. They are recorded only after the state
+    /// has become durable, so they count as missing only once the flusher is idle.
+    ///
+    /// # Errors
+    /// Why flushing or reading failed.
+    pub(crate) fn checkpoint(
+        &self,
+        store: &Store,
+        index: u64,
+    ) -> Result<Option<CheckpointValues>, String> {
+        let read = || store.checkpoint_get(index).map_err(|error| error.to_string());
+        match read()? {
+            None => self.wait_idle().and_then(|()| read()),
+            found => Ok(found),
+        }
     }
 
     /// A view of the current state that does not expire while it is held.
@@ -161,4 +178,38 @@ fn record(core: &Core, flushed: &Flushed) -> Result<(), althing_state::StateErro
     core.store.checkpoint_put(&values)?;
     core.progress.checkpoint_found(values.index);
     Ok(())
+}
+
+#[cfg(test)]
+mod tests {
+    #![allow(clippy::unwrap_used)]
+    use super::*;
+    use althing_state::Writes;
+    use std::thread;
+
+    #[test]
+    fn a_checkpoint_that_is_durable_but_not_yet_recorded_is_waited_for() {
+        let dir = tempfile::tempdir().unwrap();
+        let store =
+            Store::create(&dir.path().join("state"), b"genesis", Writes::default()).unwrap();
+        let (durable, state_hash) = store.durable_values();
+        let values = durable.checkpoint(state_hash);
+        let flusher = FlusherHandle::default();
+        assert_eq!(flusher.checkpoint(&store, values.index), Ok(None));
+
+        // This thread plays the flusher, between its flush and its record.
+        flusher.wake();
+        assert!(flusher.next());
+        thread::scope(|scope| {
+            let apply = scope.spawn(|| flusher.checkpoint(&store, values.index));
+            let is_waiting = || flusher.changed.notify_all() > 0;
+            while !is_waiting() && !apply.is_finished() {
+                thread::yield_now();
+            }
+            store.checkpoint_put(&values).unwrap();
+            flusher.close();
+            assert!(!flusher.next());
+            assert_eq!(apply.join().unwrap(), Ok(Some(values)));
+        });
+    }
 }

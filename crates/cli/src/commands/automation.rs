@@ -117,7 +117,7 @@ pub(crate) struct Rule {
     /// The action for switching off
     #[arg(long, value_name = "ACTION", value_parser = TypedAction::parse)]
     off: Option<TypedAction>,
-    /// The state while the series has no value [default: off if --off is not a notice, else keep]
+    /// The state while the series has no value [default: keep if --off is a notice or 'switch NAME on', else off]
     #[arg(long, value_parser = one_of::<Silent>(["keep", "on", "off"]))]
     silent: Option<Silent>,
     /// The minimum time between two actions
@@ -267,6 +267,10 @@ impl Rule {
             self.zone.map_or_else(|| Zone::of_machine().map(|it| it.name.unwrap_or(it.rule)), Ok);
         let zone = Some(zone?);
         let on = self.on.ok_or_else(|| lacks("--on ACTION"))?.resolve(remote).await?;
+        // By the node's default, a drowned leak sensor would turn the water on again.
+        let ends_by_switching_on = matches!(when, When::Limit { .. })
+            && matches!(self.off, Some(TypedAction::Switch { turns_on: true, .. }));
+        let silent = silent.or(ends_by_switching_on.then_some(Silent::Keep));
         let off = match self.off {
             Some(off) => Some(off.resolve(remote).await?),
             None => None,

@@ -139,6 +139,24 @@ async fn a_switch_is_done_only_when_it_reports_its_state() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_silent_sensor_switches_no_device_on_unless_the_rule_says_so() {
+    let house = House::new().await;
+    let device = json!({"ids": "ccdd", "name": "Valve"});
+    let config = json!({"name": "Water", "cmd_t": "v/set", "stat_t": "v/state", "dev": device});
+    house.announce("switch/v/water", config).await;
+    house.says("mqtt add Valve");
+    house.says("mqtt add cellar/leak leak");
+    let acts_on_silence = |actions: &str| {
+        let line = format!("automation set leak --series cellar/leak --above 0.5 {actions}");
+        house.says(&line).contains("If the sensor is silent")
+    };
+
+    assert!(!acts_on_silence("--on 'switch valve off' --off 'switch valve on'"));
+    assert!(acts_on_silence("--on 'switch valve off' --off 'switch valve on' --silent off"));
+    assert!(acts_on_silence("--on 'switch valve on' --off 'switch valve off'"));
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_revocation_names_the_automations_of_the_token_and_offers_to_take_them_over() {
     let house = House::new().await;
     let heater = house.broker.witness().await;

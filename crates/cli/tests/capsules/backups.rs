@@ -236,14 +236,16 @@ fn a_restored_schedule_is_a_problem_until_one_command_resumes_it() {
     let old = with_words();
     let resume = format!("config set backup.to {}", old.user.path("usb").display());
     old.says("config set backup.keep_weekly 520");
+    // A backup contains the lease under which it was taken. The new machine waits for its end, one interval later.
+    old.says("config set backup.interval 10s");
     old.says(&resume);
-    let has_backups = |count| {
+    let backups = || Archive::open(&Place::Folder(old.user.path("usb"))).ok()?.list().ok();
+    let until_new_backup = |known: &[String]| {
         althing_harness::until("a scheduled backup", || {
-            let archive = Archive::open(&Place::Folder(old.user.path("usb"))).ok()?;
-            (archive.list().ok()?.len() >= count).then_some(())
+            backups()?.into_iter().find(|id| !known.contains(id))
         });
     };
-    has_backups(1);
+    until_new_backup(&[]);
     old.says("config unset backup.to");
 
     let user = User::new();
@@ -255,8 +257,9 @@ fn a_restored_schedule_is_a_problem_until_one_command_resumes_it() {
     let settings = fs::read_to_string(new.user.path("data/config/host.toml")).unwrap();
     assert!(settings.contains("keep_weekly = 520"), "{settings}");
 
+    let of_old_machine = backups().unwrap();
     new.says(&resume);
-    has_backups(2);
+    until_new_backup(&of_old_machine);
     has_findings(&new, &[]);
     assert!(!new.user.path("data/config/backup-paused").exists());
 }

@@ -50,14 +50,14 @@ fn lock_file(dir: &Path) -> Result<File> {
     if !realm(dir).is_dir() && capsules(dir).exists() {
         return Err(Error::not_found(format!(
             "{}: is missing, but the node's capsules are there; mount its disk, or run \
-                 `althing restore` with a backup",
+             `althing restore` with a backup",
             realm(dir).display()
         )));
     }
     if !realm(dir).is_dir() {
         return Err(Error::not_found(format!(
             "data directory {}: holds no realm; make one with `althing init`, join one with \
-                 `althing join`, or restore a backup with `althing restore`",
+             `althing join`, or restore a backup with `althing restore`",
             dir.display()
         )));
     }
@@ -79,7 +79,7 @@ fn lock_file(dir: &Path) -> Result<File> {
     }
     Err(Error::unavailable(format!(
         "data directory {}: another process holds it; stop that node first, or use another \
-             directory",
+         directory",
         dir.display()
     )))
 }

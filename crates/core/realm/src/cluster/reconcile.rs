@@ -1,5 +1,5 @@
 //! The leader changes Raft's membership to match the state, one step at a time. It also hands the leadership to a voter
-//! of higher priority.
+//! of higher priority, or to one that the other members can dial.
 //!
 //! The next leader can repeat any step.
 
@@ -8,6 +8,7 @@ use crate::{realm::Core, tasks::every};
 use althing_log::{Leadership, Progress};
 use althing_protocol::{Result, v1};
 use std::{
+    cmp::Ordering,
     collections::{BTreeMap, BTreeSet},
     sync::Arc,
     time::{Duration, Instant},
@@ -65,7 +66,7 @@ async fn step(core: &Arc<Core>, successor: &mut Successor) -> Result<()> {
     if let Some(to) =
         successor.after(&standing, &members, &progress, last, me, &core.cluster.successors())
     {
-        tracing::info!(to, "handing the leadership to a voter of higher priority");
+        tracing::info!(to, "handing the leadership to a better placed voter");
         log.transfer_leader(to).await?;
     }
     Ok(())
@@ -141,6 +142,18 @@ fn wanted(
     (!is_done).then_some(TargetMembers { voters, learners })
 }
 
+/// Whether the leader `me` has no address, and a member is silent. If that member has just joined or moved, the leader
+/// lacks its address too, so neither can ever dial the other.
+fn may_shut_out_a_member(
+    members: &[v1::Member],
+    progress: &BTreeMap<u64, Progress>,
+    me: u64,
+) -> bool {
+    let is_silent = |id| id != me && !progress.get(&id).is_some_and(is_heard);
+    members.iter().any(|member| member.id == me && member.address.is_empty())
+        && members.iter().any(|member| is_silent(member.id))
+}
+
 /// The candidate for the leadership, and since when it has qualified.
 struct Successor {
     /// How long a voter must qualify.
@@ -167,10 +180,17 @@ impl Successor {
         let priority = |id: u64| {
             members.iter().find(|member| member.id == id).map_or(0, |member| member.priority)
         };
+        let needs_address = may_shut_out_a_member(members, progress, me);
+        let outranks = |member: &v1::Member| match member.priority.cmp(&priority(me)) {
+            Ordering::Greater => true,
+            Ordering::Equal => needs_address && !member.address.is_empty(),
+            // It would hand the leadership back.
+            Ordering::Less => false,
+        };
         let candidates = members.iter().filter(|member| {
             member.is_voter()
                 && standing.members.voters.contains(&member.id)
-                && member.priority > priority(me)
+                && outranks(member)
                 && fit.contains(&member.id)
                 && is_near(progress, member.id, last)
         });
@@ -295,6 +315,27 @@ mod tests {
         progress.insert(3, at(9, 1));
         let done = TargetMembers { voters: BTreeSet::from([2, 3]), learners: BTreeSet::new() };
         assert_eq!(wanted(&now, &members, &progress, 9, 1), Some(done));
+    }
+
+    #[test]
+    fn a_leader_without_an_address_makes_way_only_while_a_member_is_silent() {
+        let successor = |members: &[_], heard_ms_ago| {
+            let progress = BTreeMap::from([(2, at(9, 1)), (3, at(9, heard_ms_ago))]);
+            let mut steady =
+                Successor { wait: Duration::ZERO, candidate: Some((2, Instant::now())) };
+            steady.after(&standing(&[1, 2, 3], &[]), members, &progress, 9, 1, &[2])
+        };
+        let mut members = [1, 2, 3].map(|id| member(id, v1::MemberRole::Voter));
+        assert_eq!(successor(&members, 60_000), None, "nobody has an address");
+        members[1].address = "two:3001".into();
+        assert_eq!(successor(&members, 1), None, "all answer");
+        assert_eq!(successor(&members, 60_000), Some(2));
+
+        let mut preferred = members.clone();
+        preferred[0].priority = 200;
+        assert_eq!(successor(&preferred, 60_000), None);
+        members[0].address = "one:3001".into();
+        assert_eq!(successor(&members, 60_000), None);
     }
 
     #[test]

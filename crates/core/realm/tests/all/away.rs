@@ -66,14 +66,33 @@ async fn a_learner_that_was_away_follows_a_leader_that_it_does_not_know() {
     comes_back(v1::MemberRole::Learner).await;
 }
 
+fn without_port(options: Options) -> Options {
+    let only_dials = |identity| Identity { listen: None, address: String::new(), ..identity };
+    Options { identity: options.identity.clone().map(only_dials), ..options }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_machine_joins_while_the_leader_only_dials() {
+    let dir = tempfile::tempdir().unwrap();
+    let first = found(dir.path()).await;
+    let second = join_as(&first, without_port(options(dir.path(), 2)), v1::MemberRole::Voter).await;
+    until("two voters", async || first.standing().unwrap().members.voters.len() == 2).await;
+    lead(&first, 2).await;
+
+    // Its address is not in the state until it has reported to a leader.
+    let third = join(&first, dir.path(), 3).await;
+    until("three voters", async || third.standing().unwrap().members.voters.len() == 3).await;
+    for node in [third, second, first] {
+        node.shutdown().await.unwrap();
+    }
+}
+
 #[tokio::test(flavor = "multi_thread")]
 async fn a_learner_that_only_dials_is_made_a_voter_and_leads() {
     let dir = tempfile::tempdir().unwrap();
     let first = found(dir.path()).await;
     let second = join(&first, dir.path(), 2).await;
-    let only_dials = |identity| Identity { listen: None, address: String::new(), ..identity };
-    let options = options(dir.path(), 3);
-    let options = Options { identity: options.identity.clone().map(only_dials), ..options };
+    let options = without_port(options(dir.path(), 3));
     let third = join_as(&first, options, v1::MemberRole::Learner).await;
     let set = |id, role: v1::MemberRole| {
         let role = Some(role.into());

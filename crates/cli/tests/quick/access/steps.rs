@@ -109,7 +109,8 @@ fn a_private_folder_outlasts_its_holder() {
     let home = Home::new();
     let key = home.token("ann", "");
     home.token("bob", "--role household");
-    home.does(&format!("{RESERVE} /home/ended --expires 1s; {RESERVE} /home/lost"));
+    // In the other order, the token would end with its first grant, and pass that end on to the second.
+    home.does(&format!("{RESERVE} /home/lost; {RESERVE} /home/ended --expires 1s"));
     home.does("as ann kv put /home/lost/diary old; as ann kv put /home/lost/diary dear");
     // The released commands gave such grants without a reservation.
     let [single, _] = ["/home/single", "/home/older"].map(|prefix| {

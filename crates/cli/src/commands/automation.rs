@@ -117,7 +117,7 @@ pub(crate) struct Rule {
     /// The action for switching off
     #[arg(long, value_name = "ACTION", value_parser = TypedAction::parse)]
     off: Option<TypedAction>,
-    /// The state while the series has no value [default: keep if --off is a notice or 'switch NAME on', else off]
+    /// The state while the series has no value [default: keep if --off is missing, a notice or 'switch NAME on', else off]
     #[arg(long, value_parser = one_of::<Silent>(["keep", "on", "off"]))]
     silent: Option<Silent>,
     /// The minimum time between two actions

@@ -27,6 +27,9 @@ pub enum MediaKind {
 impl MediaKind {
     /// The ending comes first, because some clients give each file the type `application/octet-stream`.
     pub(crate) fn of(path: &str, content_type: &str) -> Option<Self> {
+        if is_apple_double(path) {
+            return None;
+        }
         Self::of_name(path).or_else(|| {
             let essence = content_type.split(';').next()?.trim().to_lowercase();
             match essence.split_once('/')? {
@@ -39,6 +42,9 @@ impl MediaKind {
 
     /// The kind that the ending of a name stands for, in any letter case.
     pub fn of_name(name: &str) -> Option<Self> {
+        if is_apple_double(name) {
+            return None;
+        }
         Self::of_ending(&name.rsplit_once('.')?.1.to_lowercase())
     }
 
@@ -46,6 +52,11 @@ impl MediaKind {
         let kinds = [(Self::Picture, &PICTURES[..]), (Self::Video, &VIDEOS), (Self::Raw, &RAW)];
         kinds.into_iter().find(|(_, endings)| endings.contains(&ending)).map(|(kind, _)| kind)
     }
+}
+
+/// On memory cards and network shares, macOS keeps the attributes of `a.jpg` in a file called `._a.jpg`.
+fn is_apple_double(path: &str) -> bool {
+    path.rsplit_once('/').map_or(path, |(_, name)| name).starts_with("._")
 }
 
 #[cfg(test)]
@@ -65,5 +76,12 @@ mod tests {
         ] {
             assert_eq!(MediaKind::of(path, content_type), kind, "{path}");
         }
+    }
+
+    #[test]
+    fn the_attribute_files_of_macos_are_not_media() {
+        assert_eq!(MediaKind::of("/card/._a.jpg", "image/jpeg"), None);
+        assert_eq!(MediaKind::of_name("._a.MOV"), None);
+        assert_eq!(MediaKind::of_name("/._card/a._b.jpg"), Some(MediaKind::Picture));
     }
 }

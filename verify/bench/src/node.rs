@@ -204,14 +204,15 @@ pub(crate) async fn status(client: &Client, read: Freshness) -> Result<Value> {
     Ok(client.call("query:realm.status.v1", json!({}), read).await?)
 }
 
-/// The one setting that nodes inherit. On a busy machine, they compile no guest in time at their usual priority.
-const NICENESS: &str = "ALTHING_NODE_BACKGROUND_NICENESS";
+/// The only settings that nodes inherit. On a busy machine, the compiler and OCR starve at their usual priorities.
+const INHERITED: [&str; 2] = ["ALTHING_NODE_BACKGROUND_NICENESS", "ALTHING_AI_OCR_NICENESS"];
 
 /// The program on the directory `data`, apart from whatever this user has.
 pub(crate) fn command(althing: &Path, data: &Path) -> Command {
     let mut command = Command::new(althing);
     for (name, _) in std::env::vars_os() {
-        if name.to_string_lossy().starts_with("ALTHING_") && name != NICENESS {
+        let text = name.to_string_lossy();
+        if text.starts_with("ALTHING_") && !INHERITED.contains(&&*text) {
             command.env_remove(name);
         }
     }

@@ -109,8 +109,8 @@ pub(super) fn bench() -> Result<Tested> {
     build_programs()?;
     model::provide()?;
     let mut bench = Command::new(target_dir().join("debug/althing-bench"));
-    // Other tests run beside it, and would starve the nodes' compiler.
-    bench.env("ALTHING_NODE_BACKGROUND_NICENESS", "0");
+    // Other tests run beside it, and would starve the nodes' compiler and OCR.
+    bench.env("ALTHING_NODE_BACKGROUND_NICENESS", "0").env("ALTHING_AI_OCR_NICENESS", "0");
     untested(bench.arg("--guests").arg(guests::out()).args(["--scale", "0.002"]))
 }
 

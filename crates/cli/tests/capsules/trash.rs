@@ -33,6 +33,18 @@ fn a_folder_of_many_transactions_comes_back_at_the_first_semantics_too() {
 }
 
 #[test]
+fn the_status_counts_a_file_as_soon_as_it_is_back() {
+    let house = House::new();
+    house.put("/a", "one");
+    // In a single round, the background work might update the catalog first.
+    for _ in 0..3 {
+        house.says("capsule rm /a");
+        house.says("capsule undelete /a");
+        house.ends("status", 0, "the files have no backup");
+    }
+}
+
+#[test]
 fn an_overwrite_is_undone_only_on_request_and_that_can_be_undone() {
     let house = House::new();
     ["one", "two", "two", ""].iter().for_each(|text| house.put("/a", text));

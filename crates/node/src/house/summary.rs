@@ -14,7 +14,7 @@ pub(super) fn sentence(problems: usize, facts: &Facts, machines: &[Machine]) -> 
         format!("The sensor {} at {} has no values.", it.plugin, it.node)
     } else if facts.capsules.paths > 0 && facts.last_backup.as_ref().is_none_or(|it| !it.capsules) {
         "Nothing is broken, but the files have no backup.".to_owned()
-    } else if effects.any(|effect| effect.kind == EffectKind::Unknown) {
+    } else if facts.capsules.is_stale || effects.any(|effect| effect.kind == EffectKind::Unknown) {
         "Nothing needs you, as far as this machine can tell.".to_owned()
     } else {
         "All is well.".to_owned()

@@ -7,7 +7,11 @@ use althing_protocol::{Kind, Result};
 use althing_realm::{Freshness, View};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
-use std::sync::Arc;
+use std::{sync::Arc, time::Duration};
+use tokio::time::timeout;
+
+/// How long a report waits for the catalog. Scanning a large realm after a start can take longer.
+const CATALOG_WAIT: Duration = Duration::from_secs(2);
 
 /// The state of the capsules on one node.
 #[derive(Clone, Debug, Default, Serialize, Deserialize, JsonSchema)]
@@ -68,6 +72,9 @@ pub struct Report {
     pub needs_import: bool,
     /// Whether a former member has the newest realm key. `althing realm-keys rotate` creates a new one.
     pub needs_rotation: bool,
+    /// Whether the counts may miss entries that this node has applied.
+    #[serde(skip)]
+    pub is_stale: bool,
 }
 
 impl Capsules {
@@ -87,7 +94,10 @@ impl Capsules {
         if self.realm.observes() {
             return Ok(Report::default());
         }
-        let report = self.inspect(Freshness::Local, |this, view| {
+        // A node without the realm keys cannot catch up, and must still report that it needs them.
+        let caught_up = timeout(CATALOG_WAIT, self.records.catch_up(Freshness::Local)).await;
+        let is_stale = !matches!(caught_up, Ok(Ok(())));
+        let report = self.inspect(Freshness::Local, move |this, view| {
             let keys = this.keyring.get(view);
             let keeps = this.store.placement()?.keepers.contains(&this.realm.me());
             let needs_import = keys.as_ref().is_err_and(|error| error.kind == Kind::Conflict);
@@ -127,6 +137,7 @@ impl Capsules {
                 keys,
                 needs_import,
                 needs_rotation,
+                is_stale,
             })
         });
         report.await

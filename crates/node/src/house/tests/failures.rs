@@ -163,3 +163,9 @@ fn files_without_a_backup_are_not_well() {
     let told = told(|facts| facts.capsules.paths = 235, 1);
     assert_eq!(told[0], "Nothing is broken, but the files have no backup.");
 }
+
+#[test]
+fn a_node_that_is_still_counting_its_files_does_not_say_that_all_is_well() {
+    let told = told(|facts| facts.capsules.is_stale = true, 1);
+    assert_eq!(told[0], "Nothing needs you, as far as this machine can tell.");
+}

@@ -3884,6 +3884,8 @@ class Report(TypedDict):
     """Whether the disk is too full for new chunks."""
     is_other_disk: bool
     """Whether the folder of capsules is not the one that this node had, as when its disk is not mounted."""
+    is_stale: bool
+    """Whether the counts of capsules may be out of date, as after a start or without the realm keys."""
     keeps: bool
     """Whether this node is a keeper: it has a copy of each capsule that no placement program has placed."""
     keys: int

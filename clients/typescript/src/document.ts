@@ -7093,6 +7093,11 @@ export interface components {
              * @default false
              */
             is_other_disk: boolean;
+            /**
+             * @description Whether the counts of capsules may be out of date, as after a start or without the realm keys.
+             * @default false
+             */
+            is_stale: boolean;
             /** @description Whether this node is a keeper: it has a copy of each capsule that no placement program has placed. */
             keeps: boolean;
             /** @description The number of realm keys that this node has. */

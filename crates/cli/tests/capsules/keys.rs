@@ -23,6 +23,7 @@ fn an_export_opens_the_capsules_on_another_machine() {
     fs::write(user.path("FILE"), from_windows(&export)).unwrap();
     let new = House::of(user, &[]);
     new.ends("capsule get /letter", 5, "althing realm-keys import");
+    new.ends("doctor", 1, "cannot be counted without the realm keys");
     for (_, step) in told.lines().filter_map(|line| line.split_once(". althing ")) {
         new.says(&step.replace('\'', ""));
     }

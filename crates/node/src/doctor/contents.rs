@@ -28,6 +28,12 @@ pub(super) fn images(examined: &Examined) -> Notes {
 
 /// The problems of the house name the capsules that are degraded, damaged or lost.
 pub(super) fn capsules(report: &Report) -> Notes {
+    if report.needs_import {
+        return Notes::new("The capsules cannot be counted without the realm keys.");
+    }
+    if report.is_stale {
+        return Notes::new("Not checked yet: this machine is still counting its capsules.");
+    }
     let mut notes = Notes::new(format!("The realm has {}.", counted(report.paths, "capsule")));
     if report.left_bytes > 0 {
         notes.see(format!("This machine has yet to fetch {}.", size(report.left_bytes)));

@@ -110,6 +110,7 @@ async fn another_machine_reads_only_as_far_as_the_imported_keys_go() {
     http.get("/early").refused(409, "althing realm-keys import");
     http.put("/new", b"new").refused(409, "althing realm-keys import");
     assert!(http.needs("keys-missing"));
+    assert_eq!(http.metric("is_stale"), 1);
 
     new.user.says(&["grant", "local", "sys/put|delete", "--prefix", "/.althing"]);
     let wrong = json!({"export": {"realm": saved["realm"], "keys": ["ab".repeat(32)]}});
@@ -117,6 +118,7 @@ async fn another_machine_reads_only_as_far_as_the_imported_keys_go() {
     let [early, late] = exports;
     http.call("action:keys.import.v1", early);
     assert_eq!(http.get("/early").ok(), b"/early");
+    assert_eq!(http.metric("is_stale"), 0);
     http.get("/late").refused(409, "a later export");
     assert_eq!(http.gc(), 0);
     http.call("action:keys.import.v1", late);

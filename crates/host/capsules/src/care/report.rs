@@ -72,8 +72,8 @@ pub struct Report {
     pub needs_import: bool,
     /// Whether a former member has the newest realm key. `althing realm-keys rotate` creates a new one.
     pub needs_rotation: bool,
-    /// Whether the counts may miss entries that this node has applied.
-    #[serde(skip)]
+    /// Whether the counts of capsules may be out of date, as after a start or without the realm keys.
+    #[serde(default)]
     pub is_stale: bool,
 }
 
@@ -97,6 +97,19 @@ impl Capsules {
         // A node without the realm keys cannot catch up, and must still report that it needs them.
         let caught_up = timeout(CATALOG_WAIT, self.records.catch_up(Freshness::Local)).await;
         let is_stale = !matches!(caught_up, Ok(Ok(())));
+        self.report_from_catalog(is_stale).await
+    }
+
+    /// The same, once this node has noted the capsules up to entry `index`.
+    pub(crate) async fn report_at(self: &Arc<Self>, index: u64) -> Result<Report> {
+        let noted = self.records.catch_up(Freshness::AtLeast(index)).await;
+        let report = self.report_from_catalog(noted.is_err()).await?;
+        // A node that has not noted the capsules must not say that it lacks none.
+        if report.needs_import { Ok(report) } else { noted.map(|()| report) }
+    }
+
+    /// Counts what the catalog holds now. Only the caller knows whether that is up to date.
+    async fn report_from_catalog(self: &Arc<Self>, is_stale: bool) -> Result<Report> {
         let report = self.inspect(Freshness::Local, move |this, view| {
             let keys = this.keyring.get(view);
             let keeps = this.store.placement()?.keepers.contains(&this.realm.me());
@@ -141,14 +154,6 @@ impl Capsules {
             })
         });
         report.await
-    }
-
-    /// The same, once this node has noted the capsules up to entry `index`.
-    pub(crate) async fn report_at(self: &Arc<Self>, index: u64) -> Result<Report> {
-        let (noted, report) =
-            (self.records.catch_up(Freshness::AtLeast(index)).await, self.report().await?);
-        // A node that has not noted the capsules must not say that it lacks none.
-        if report.needs_import { Ok(report) } else { noted.map(|()| report) }
     }
 }
 

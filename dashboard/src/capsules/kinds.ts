@@ -16,6 +16,9 @@ const KINDS = [
   { kind: "pdf", ending: /\.pdf$/i, type: /^application\/pdf\b/i },
 ] as const;
 
+/** On memory cards and network shares, macOS keeps the attributes of `a.jpg` in `._a.jpg`. */
+const APPLE_DOUBLE = /(^|\/)\._[^/]*$/;
+
 export type Kind = (typeof KINDS)[number]["kind"];
 
 interface Named {
@@ -24,6 +27,7 @@ interface Named {
 }
 
 export function kindOf({ path, content_type = "" }: Named): Kind | null {
+  if (APPLE_DOUBLE.test(path)) return null;
   return (
     KINDS.find(({ ending, type }) => ending.test(path) || type.test(content_type))?.kind ?? null
   );

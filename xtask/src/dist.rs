@@ -5,6 +5,7 @@
 //! `althing-models` uses no network, so its static file serves both.
 
 mod deb;
+mod manual;
 mod sbom;
 mod trial;
 

@@ -1,6 +1,6 @@
 //! The Debian package. Its unit, its scripts and its description lie in `dist/debian`.
 
-use super::{copy, read, remove, write};
+use super::{copy, manual, read, remove, write};
 use crate::{
     Result,
     checkout::root,
@@ -63,7 +63,7 @@ fn lay_out(contents: &Contents<'_>, tree: &Path) -> Result<()> {
     let doc = tree.join("usr/share/doc/althing");
     copy(contents.sbom, &doc.join("sbom.cdx.json"))?;
     // The pages link to each other, so all of them come along.
-    run(Command::new("cp").arg("-R").arg(root().join("docs/.")).arg(&doc))?;
+    manual::install(&doc)?;
     let mit = read(&root().join("LICENSE-MIT"))?;
     let copyright = format!(
         "You may use Althing under the Apache License 2.0 (/usr/share/common-licenses/Apache-2.0), or under\n\

@@ -1,0 +1,55 @@
+//! The manual as a package installs it, without the source tree that some of its links lead to.
+
+use super::{at, copy, read, write};
+use crate::{Result, checkout::root};
+use std::{fs, path::Path};
+
+/// Copies `docs/` into the directory `to`.
+pub(super) fn install(to: &Path) -> Result<()> {
+    copy_folder(&root().join("docs"), to, "../")
+}
+
+/// `to_root` is the relative path from `from` to the root of the checkout.
+fn copy_folder(from: &Path, to: &Path, to_root: &str) -> Result<()> {
+    for entry in fs::read_dir(from).map_err(at(from))? {
+        let name = entry.map_err(at(from))?.file_name();
+        let (from, to) = (from.join(&name), to.join(&name));
+        if from.is_dir() {
+            copy_folder(&from, &to, &format!("../{to_root}"))?;
+        } else if from.extension().is_some_and(|ending| ending == "md") {
+            write(&to, &unlink_sources(&read(&from)?, to_root))?;
+        } else {
+            copy(&from, &to)?;
+        }
+    }
+    Ok(())
+}
+
+/// Replaces each link that leaves the manual with its text and the path of its file.
+fn unlink_sources(page: &str, to_root: &str) -> String {
+    let (mut done, mut rest) = (String::new(), page);
+    while let Some((before, after)) = rest.split_once(&format!("]({to_root}"))
+        && let Some((before, text)) = before.rsplit_once('[')
+        && let Some((target, after)) = after.split_once(')')
+    {
+        let path = target.split_once('#').map_or(target, |(path, _)| path);
+        done += &format!("{before}{text} (`{path}` in the source tree)");
+        rest = after;
+    }
+    done + rest
+}
+
+#[cfg(test)]
+mod tests {
+    use super::unlink_sources;
+
+    #[test]
+    fn only_links_that_leave_the_manual_become_text() {
+        let page =
+            "[Install](../install.md), [the world](../../wit/a.wit) and [tests](../../b.md#tests).";
+        assert_eq!(
+            unlink_sources(page, "../../"),
+            "[Install](../install.md), the world (`wit/a.wit` in the source tree) and tests (`b.md` in the source tree)."
+        );
+    }
+}

@@ -3,6 +3,7 @@
 //! Each setting is a list of [`Step`]s in JSON. Its name says when they run: `init`, `cleanup`, or the path or topic of an
 //! event. A resync has the empty path. With the setting `quiet`, the probe does nothing at events.
 #![cfg(target_arch = "wasm32")]
+#![allow(unreachable_pub, reason = "the generated bindings mark their private helpers `pub`")]
 
 use althing::extension::host::{self, Level};
 use exports::althing::extension::{events, start, stop};

@@ -204,8 +204,10 @@ pub(crate) async fn status(client: &Client, read: Freshness) -> Result<Value> {
     Ok(client.call("query:realm.status.v1", json!({}), read).await?)
 }
 
-/// The only settings that nodes inherit. On a busy machine, the compiler and OCR starve at their usual priorities.
-const INHERITED: [&str; 2] = ["ALTHING_NODE_BACKGROUND_NICENESS", "ALTHING_AI_OCR_NICENESS"];
+/// The only settings that nodes inherit. On a busy machine, the compiler and OCR starve at their usual priorities,
+/// and voters miss the usual election timeout.
+const INHERITED: [&str; 3] =
+    ["ALTHING_NODE_BACKGROUND_NICENESS", "ALTHING_AI_OCR_NICENESS", "ALTHING_TIMINGS_ELECTION_MS"];
 
 /// The program on the directory `data`, apart from whatever this user has.
 pub(crate) fn command(althing: &Path, data: &Path) -> Command {

@@ -111,6 +111,8 @@ pub(super) fn bench() -> Result<Tested> {
     let mut bench = Command::new(target_dir().join("debug/althing-bench"));
     // Other tests run beside it, and would starve the nodes' compiler and OCR.
     bench.env("ALTHING_NODE_BACKGROUND_NICENESS", "0").env("ALTHING_AI_OCR_NICENESS", "0");
+    // They also delay the voters. This is the timeout that `doctor` recommends on such a machine.
+    bench.env("ALTHING_TIMINGS_ELECTION_MS", "1000");
     untested(bench.arg("--guests").arg(guests::out()).args(["--scale", "0.002"]))
 }
 

@@ -15,11 +15,13 @@ use std::{
 };
 
 const FIRST_RELEASE: &str = "6f6f575ca02a289ac11febedb3f7ef1ae3d98e50";
+pub(crate) const LAST_RELEASE: &str = "5662a800f3eb12ec97ef63c731487054a44925ce";
 /// The commit of each release, and the variable that names its binary to the tests.
-const RELEASES: [(&str, &str); 3] = [
+const RELEASES: [(&str, &str); 4] = [
     (FIRST_RELEASE, "ALTHING_RELEASED"),
     ("34baeae3cf3f62c1ff35c548bd3743539e8fd51e", "ALTHING_RELEASED_34BAEAE"),
     ("5919ea28f86e4729cff78ab361ea39b88a92486f", "ALTHING_RELEASED_5919EA28"),
+    (LAST_RELEASE, "ALTHING_RELEASED_5662A800"),
 ];
 /// The digits of the commit that name its worktree.
 const NAME_DIGITS: usize = 7;

@@ -50,7 +50,7 @@ function names(): Set<string> {
 }
 
 test("no name is lost", () => {
-  const released = ["34baeae", "5919ea28"].flatMap((release) =>
+  const released = ["34baeae", "5919ea28", "5662a800"].flatMap((release) =>
     read(`verify/corpus/releases/${release}/javascript.txt`).trimEnd().split("\n"),
   );
   assert.ok(released.length > 1500);

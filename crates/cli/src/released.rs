@@ -9,6 +9,7 @@ const RELEASED: &str = concat!(
     include_str!("../../../verify/corpus/releases/6f6f575/commands.txt"),
     include_str!("../../../verify/corpus/releases/34baeae/commands.txt"),
     include_str!("../../../verify/corpus/releases/5919ea28/commands.txt"),
+    include_str!("../../../verify/corpus/releases/5662a800/commands.txt"),
 );
 
 /// A line for each command, flag and argument, as the released lists have them.

@@ -37,6 +37,8 @@ const NEEDS: [Need; 5] = [
         reason: "a network to cut needs root and `ip netns`",
         is_of_machine: false,
         tests: &[
+            "fourth_release::its_backup_restores",
+            "fourth_release::its_data_opens_whole",
             "jobs::severed::only_the_holder_on_the_side_of_the_majority_takes_effect",
             "severed::a_leader_that_is_cut_off_decides_and_shows_nothing",
             "severed::links_that_carry_one_way_only_stop_nobody_else",

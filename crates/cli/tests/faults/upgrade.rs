@@ -4,9 +4,9 @@
 //! Here, that is the first release, 6f6f575.
 
 mod contents;
+mod later_releases;
 mod rolling;
 mod second_release;
-mod third_release;
 
 use crate::load::{Load, Writer, brisk};
 use althing_client::{Client, Endpoint};

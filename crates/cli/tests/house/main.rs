@@ -11,6 +11,7 @@ mod alarms;
 mod authors;
 mod automations;
 mod devices;
+mod fourth_release;
 mod import;
 mod mayhem;
 mod neighbours;

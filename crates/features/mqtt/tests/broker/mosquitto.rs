@@ -49,6 +49,11 @@ impl Mosquitto {
     /// A broker that does not run yet. In `settings`, `DIR` stands for its folder.
     pub(crate) fn configured(scheme: &'static str, settings: &str) -> Self {
         let port = TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap().port();
+        Self::configured_at(port, scheme, settings)
+    }
+
+    /// As [`Self::configured`], on a given port.
+    pub(crate) fn configured_at(port: u16, scheme: &'static str, settings: &str) -> Self {
         let broker = Self { dir: TempDir::new().unwrap(), port, scheme, child: None };
         // Started as root, the broker would become a user that cannot read the folder.
         let config =
@@ -96,7 +101,7 @@ impl Mosquitto {
         fs::read_to_string(self.path("log")).unwrap().matches(" as althing").count()
     }
 
-    fn client(&self, program: &str) -> Command {
+    pub(crate) fn client(&self, program: &str) -> Command {
         let mut command = Command::new(program);
         command.args(["-h", "127.0.0.1", "-p", &self.port.to_string()]).kill_on_drop(true);
         command

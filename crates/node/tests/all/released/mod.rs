@@ -3,13 +3,14 @@
 
 pub mod names;
 mod operations;
+mod program;
 mod sources;
 
 use crate::common::TestNode;
 use std::{fs, path::Path};
 
 const ROOT: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../..");
-const RELEASES: [&str; 2] = ["34baeae", "5919ea28"];
+const RELEASES: [&str; 3] = ["34baeae", "5919ea28", "5662a800"];
 
 fn read(file: &str) -> String {
     fs::read_to_string(Path::new(ROOT).join(file)).unwrap_or_else(|error| panic!("{file}: {error}"))

@@ -4,8 +4,8 @@
 pub mod client {
     pub use althing_client::{
         Body, Bytes, Client, Descriptor, Download, Endpoint, EventAt, KeyChange, KeyInfo, Keystore,
-        LogEntry, Options, Pending, RetryPolicy, SubmitStream, Token, Upload, Watch, generate,
-        read_key, shell_word, start_command, write_key, write_secret,
+        LogEntry, Options, Pending, RetryPolicy, SubmitStream, Token, Upload, Watch, authority_id,
+        generate, is_authority_id, read_key, shell_word, start_command, write_key, write_secret,
     };
 }
 /// `althing_client::outbox`
@@ -35,7 +35,7 @@ pub mod admin {
 pub mod alarms {
     pub use althing_node::outputs::alarms::{
         AlarmDetails, AlarmList, AlarmNotice, AlarmRemoved, AlarmShown, AlarmState, AlarmTrial,
-        DeliveryShown, DeliveryState, Hindrance, INSTALL,
+        Blocker, DeliveryShown, DeliveryState, Hindrance, INSTALL,
     };
 }
 /// `althing_node::outputs::audit`
@@ -56,7 +56,9 @@ pub mod doctor {
 }
 /// `althing_node::outputs::house`
 pub mod house {
-    pub use althing_node::outputs::house::{House, Machine, Need, Reads, State};
+    pub use althing_node::outputs::house::{
+        Effect, EffectKind, House, Machine, Need, Outlook, Problem, Reads, State,
+    };
 }
 /// `althing_node::outputs::kv`
 pub mod kv {
@@ -82,7 +84,9 @@ pub mod members {
 }
 /// `althing_node::outputs::node`
 pub mod node {
-    pub use althing_node::outputs::node::{Identity, JoinDraft, Left, Named, Names, Pong};
+    pub use althing_node::outputs::node::{
+        Identity, IdentityMember, JoinDraft, Left, Named, Names, Pong,
+    };
 }
 /// `althing_node::outputs::programs`
 pub mod programs {

@@ -1,0 +1,91 @@
+//! Realms of 5919ea28 and of each later release move over to the present binary, and back.
+
+use super::rolling::{
+    self, add_automation_and_private_folder, as_token, delete_files, exchange, exchange_all,
+    measure, old_realm, undelete,
+};
+use althing_harness::{Cluster, present_binary};
+use althing_testing::until;
+use std::{
+    env,
+    path::{Path, PathBuf},
+};
+
+/// The tests of one release. `cargo xtask test-upgrade` names its binary in `$variable`.
+macro_rules! release {
+    ($module:ident, $variable:literal) => {
+        mod $module {
+            use super::*;
+
+            fn old() -> PathBuf {
+                let binary = env::var_os($variable);
+                binary.expect("`cargo xtask test-upgrade` runs this test").into()
+            }
+
+            #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+            #[ignore = "needs the released binary: cargo xtask test-upgrade"]
+            async fn three_nodes_move_over_and_one_goes_back_while_clients_write() {
+                rolling::move_over_and_back(&old()).await;
+            }
+
+            #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+            #[ignore = "needs the released binary: cargo xtask test-upgrade"]
+            async fn each_binary_catches_up_by_a_snapshot_of_the_other() {
+                rolling::catch_up_by_snapshots(&old()).await;
+            }
+
+            #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+            #[ignore = "needs the released binary: cargo xtask test-upgrade"]
+            async fn each_binary_continues_and_restores_the_backups_of_the_other() {
+                rolling::exchange_backups(&old()).await;
+            }
+
+            #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+            #[ignore = "needs the released binary: cargo xtask test-upgrade"]
+            async fn an_automation_a_private_folder_and_the_trash_work_under_each_binary() {
+                use_features_under_each_binary(&old()).await;
+            }
+        }
+    };
+}
+
+release!(from_5919ea28, "ALTHING_RELEASED_5919EA28");
+release!(from_5662a800, "ALTHING_RELEASED_5662A800");
+
+async fn until_plug_is(cluster: &Cluster, state: &str) {
+    let plug = || cluster.machines[2].user.says(&["kv", "get", "/plug"]);
+    until("the automation switches", async || plug() == state).await;
+}
+
+fn check_private_folder(cluster: &Cluster) {
+    for machine in &cluster.machines {
+        let run = |name, args: &[&str]| as_token(name, &cluster.machines[0], machine, args);
+        assert_eq!(run("ann", &["kv", "get", "/home/ann/diary"]).out.trim(), "secret");
+        let listed = run("guest", &["kv", "list", "/home/"]);
+        assert!(listed.code == 0 && !listed.out.contains("diary"), "{listed:?}");
+    }
+}
+
+async fn use_features_under_each_binary(old: &Path) {
+    let (mut cluster, contents) = old_realm(old, &[]).await;
+    add_automation_and_private_folder(&cluster.machines[0]);
+    until_plug_is(&cluster, "on").await;
+
+    // Each leader goes on with the record that a leader with the other binary has written.
+    exchange(&mut cluster, 0, present_binary()).await;
+    for (leader, percent, plug) in [(0, 50, "off"), (1, 70, "on"), (0, 50, "off")] {
+        cluster.hand_over(leader).await;
+        measure(&cluster.machines[0], percent);
+        until_plug_is(&cluster, plug).await;
+        check_private_folder(&cluster);
+    }
+
+    for binary in [present_binary(), old.to_owned()] {
+        delete_files(&cluster.machines[2], "old");
+        exchange_all(&mut cluster, binary).await;
+        undelete(&cluster.machines[1], "old");
+        contents.check(&cluster.machines, &["old"]);
+        check_private_folder(&cluster);
+    }
+    cluster.agree().await;
+}

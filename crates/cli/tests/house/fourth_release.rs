@@ -1,0 +1,119 @@
+//! The data of the release 5662a800 opens whole, and its backup restores. The README in the archive describes both.
+
+use crate::mosquitto::{Mosquitto, Witness};
+use althing_harness::{
+    House, User,
+    network::{Network, address},
+};
+use althing_testing::checkout;
+use std::{fs, process::Command};
+
+const ARCHIVE: &str = "verify/corpus/releases/5662a800/data.tar.gz";
+const BROKER_PORT: u16 = 1883;
+/// 48° 51′, as the Exif of `camera.jpg` has it.
+const LATITUDE: &[u8] = b"\0\0\0\x30\0\0\0\x01\0\0\0\x33\0\0\0\x01";
+
+fn unpacked() -> User {
+    let user = User::new();
+    let mut tar = Command::new("tar");
+    tar.arg("-xzf").arg(checkout().join(ARCHIVE)).arg("-C").arg(user.path(""));
+    assert!(tar.arg("--no-same-owner").status().unwrap().success());
+    user
+}
+
+/// A broker that has queued a message for the session of the released node.
+async fn broker_with_a_leak(user: &User) -> Mosquitto {
+    let mut broker = Mosquitto::configured_at(BROKER_PORT, "mqtt", "allow_anonymous true");
+    broker.start().await;
+    let session = fs::read_to_string(user.path("expected/client-id")).unwrap();
+    let mut subscribe = broker.client("mosquitto_sub");
+    subscribe.args(["-c", "-i", session.trim(), "-q", "1", "-t", "leak", "-t", "bell", "-E"]);
+    assert!(subscribe.status().await.unwrap().success());
+    broker.publish("leak", &["-m", "ON"]).await;
+    broker
+}
+
+async fn check_automations(house: &House, broker: &Mosquitto, witness: &Witness) {
+    witness.sees("valve/set", "OFF").await;
+    assert!(house.says("automation show leak").contains("2027-01-01T11:48:46"), "its old history");
+    broker.publish("bell", &["-m", "single"]).await;
+    house.soon("kv get /bell", "rang");
+}
+
+fn check_authority(house: &House) {
+    let mut curl = Command::new("curl");
+    curl.args(["--silent", "--show-error", "--fail", "--noproxy", "*"]);
+    curl.arg("--cacert").arg(house.user.path("expected/authority.crt"));
+    curl.args(["--resolve", &format!("attic.local:3000:{}", address(0))]);
+    curl.arg("https://attic.local:3000/healthz");
+    althing_harness::until("the node has a certificate of the old authority", || {
+        curl.output().unwrap().status.success().then_some(())
+    });
+}
+
+fn check_titles(house: &House) {
+    let titles = house.says("ops call query:title.list.v1");
+    for title in ["Waschküche", "Вода", "おばあちゃん"] {
+        assert!(titles.contains(title), "{title}: {titles}");
+    }
+}
+
+fn check_photos(house: &House) {
+    for (day, photo) in
+        [("2019-07-01", "camera.jpg"), ("2008-01-10", "takeout.jpg"), ("1965-06-01", "scan.jpg")]
+    {
+        house.soon(&format!("media list /photos --taken {day}"), photo);
+    }
+    let thumbnail = house.bytes("media thumbnail /photos/scan.jpg");
+    assert_eq!(thumbnail, house.read("expected/thumbnail.jpg"));
+}
+
+fn check_access(house: &House) {
+    let by = |token: &str, line: &str| format!("--token-file tokens/{token}.token {line}");
+    for guest in ["gran", "uncle", "link"] {
+        let photo = house.bytes(&by(guest, "file get /photos/camera.jpg"));
+        let has_position = photo.windows(LATITUDE.len()).any(|bytes| bytes == LATITUDE);
+        assert_eq!(has_position, guest == "uncle", "{guest}");
+    }
+    house.ends(&by("uncle", "file get /photos/scan.jpg"), 4, "");
+    house.ends(&by("ben", "file undelete /album --snapshot before"), 3, "nothing here");
+
+    house.says("file rm /photos/takeout.jpg");
+    let trash = "file list /photos --deleted";
+    assert!(house.says(trash).contains("takeout.jpg"));
+    assert!(!house.run(&by("link", trash)).out.contains("takeout.jpg"));
+}
+
+/// The data names a broker on the standard port. A network namespace keeps the node away from this machine's broker.
+fn check_everything(user: User) {
+    let checks = async || {
+        let broker = broker_with_a_leak(&user).await;
+        let witness = broker.witness().await;
+        let mut node = user.start(&["up", "--listen", "0.0.0.0:3000"]);
+        node.line();
+        let house = House::with_node(user, node);
+        check_automations(&house, &broker, &witness).await;
+        check_authority(&house);
+        check_titles(&house);
+        check_photos(&house);
+        check_access(&house);
+        assert_eq!(house.says("file get /shout/a.txt"), "TEA");
+        assert_eq!(house.says("file get /shout/a.txt --raw"), "tea");
+        assert_eq!(house.json("log verify")["agrees"], true);
+    };
+    Network::of(1).within(0, || tokio::runtime::Runtime::new().unwrap().block_on(checks()));
+}
+
+#[test]
+fn its_data_opens_whole() {
+    check_everything(unpacked());
+}
+
+#[test]
+fn its_backup_restores() {
+    let user = unpacked();
+    fs::remove_dir_all(user.path("data")).unwrap();
+    let [backup, words] = ["backup/", "words.txt"].map(|name| user.path(name));
+    user.says(&["restore", backup.to_str().unwrap(), "--words", words.to_str().unwrap()]);
+    check_everything(user);
+}

@@ -51,6 +51,10 @@ pub(crate) struct NodeImages {
     descriptions: Descriptions,
 }
 
+crate::prove_send_sync! { NodeImages {
+    blobs, engine, image_cache, changed, source, claims, kept, descriptions,
+} }
+
 /// The state of an image on this node.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct ImageStatus {

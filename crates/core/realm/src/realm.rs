@@ -62,6 +62,11 @@ pub(crate) struct Core {
     pub(crate) intake: Intake,
 }
 
+crate::prove_send_sync! { Core {
+    options, genesis, id, store, machine, execution, blobs, verified, observer, stop, flusher, disk,
+    clock, trusted_clock, progress, cluster, intake,
+} }
+
 impl Core {
     /// Why the realm stopped on this node, with all that is known by now.
     pub(crate) fn why_stopped(&self) -> Option<String> {

@@ -37,6 +37,8 @@ pub(crate) struct LogReplica {
     pub(crate) staged: mpsc::Sender<Bytes>,
 }
 
+crate::prove_send_sync!(LogReplica { core, applier, work, staged });
+
 impl Replica for LogReplica {
     type Response = Outcomes;
 

@@ -31,13 +31,9 @@ mod values;
 use althing_protocol::Build;
 use std::process::ExitCode;
 
-/// Empty outside a checkout. With `--exclude`, git names no tag in the place of the commit.
-const COMMIT: &str =
-    git_version::git_version!(args = ["--always", "--abbrev=8", "--exclude=*"], fallback = "");
-
 fn main() -> ExitCode {
     allocator::configure();
-    Build::set_commit(COMMIT);
+    Build::set_commit(althing_commit::commit!());
     service::resolver::confine();
     compiler::serve_if_child();
     compiler::share_if_asked();

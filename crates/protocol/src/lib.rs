@@ -34,7 +34,7 @@ mod tls;
 /// The messages of `proto/althing/v1`.
 #[allow(missing_docs, clippy::doc_markdown, unreachable_pub)]
 pub mod v1 {
-    include!(concat!(env!("OUT_DIR"), "/althing.v1.rs"));
+    include!("generated/althing.v1.rs");
 }
 
 pub use access_token::{AccessToken, BEARER_PREFIX, TOKEN_ROLE, TokenRole};

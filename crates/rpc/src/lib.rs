@@ -6,7 +6,7 @@ mod status;
 /// The messages and stubs of `proto/althing/rpc/v1`.
 #[allow(missing_docs, clippy::doc_markdown, clippy::default_trait_access, unreachable_pub)]
 pub mod v1 {
-    tonic::include_proto!("althing.rpc.v1");
+    include!("generated/althing.rpc.v1.rs");
 }
 
 pub use status::{from_status, to_status};

@@ -1,8 +1,9 @@
-//! The bindings that ship with the SDK for Rust are those that wit-bindgen generates from `wit/`.
+//! The generated Rust code in the repository matches `wit/` and the `.proto` files. So no build needs a generator.
 //!
-//! After a change of a world or of wit-bindgen, `ALTHING_BLESS=1 cargo test -p althing-bindings` writes them anew.
+//! After a change to these or to a generator, `ALTHING_BLESS=1 cargo test -p althing-bindings` regenerates the code.
 #![allow(clippy::unwrap_used, missing_docs)]
 
+mod protobuf;
 mod worlds;
 
 use std::{
@@ -48,18 +49,20 @@ fn generate(bindings: &Bindings) -> String {
     String::from_utf8(code.to_vec()).unwrap()
 }
 
+fn assert_current(file: &str, generated: &str) {
+    let path = checkout().join(file);
+    if fs::read_to_string(&path).is_ok_and(|shipped| shipped == generated) {
+        return;
+    }
+    let may_write = env::var_os("ALTHING_BLESS").is_some_and(|value| value == "1");
+    assert!(may_write, "{file} is stale; run `ALTHING_BLESS=1 cargo test -p althing-bindings`");
+    fs::write(path, generated).unwrap();
+}
+
 #[test]
 fn the_shipped_bindings_are_current() {
-    let may_write = env::var_os("ALTHING_BLESS").is_some_and(|value| value == "1");
     for bindings in &worlds::ALL {
-        let file = checkout().join(bindings.file);
-        let generated = generate(bindings);
-        if fs::read_to_string(&file).is_ok_and(|shipped| shipped == generated) {
-            continue;
-        }
-        let bless = "ALTHING_BLESS=1 cargo test -p althing-bindings";
-        assert!(may_write, "{}: is stale; run `{bless}`", bindings.file);
-        fs::write(file, generated).unwrap();
+        assert_current(bindings.file, &generate(bindings));
     }
 }
 

@@ -8,7 +8,7 @@ use althing_node::{
     api::{HOUSE_SHOW, realm::REALM_STATUS},
     outputs::{
         admin::Status,
-        house::{House, Reads},
+        house::{House, Machine, Reads, State},
     },
 };
 
@@ -46,14 +46,10 @@ pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
     }
     let remote = context.remote().await?;
     let Report { status, house: answer } = fetch(&remote).await?;
-    let overview =
-        answer.and_then(|answer| answer.inspect_err(|e| context.out.note(&e.message)).ok());
+    let house = answer.and_then(|answer| answer.inspect_err(|e| context.out.note(&e.message)).ok());
     let mail = super::mail::status_lines(&remote).await;
-    context.out.show(&status, || match &overview {
-        Some(overview) => {
-            format!("{}\n\n{}", house(overview), shown(&status, overview.reads.as_ref(), mail))
-        }
-        None => shown(&status, None, mail),
+    context.out.show(&status, || {
+        format!("{}\n\n{}", overview(&status, house.as_ref(), mail), hashes(&status))
     })
 }
 
@@ -64,6 +60,12 @@ async fn fetch(remote: &Remote) -> Result<Report> {
         HOUSE_SHOW.decode(&json)
     });
     Ok(Report { status, house })
+}
+
+/// The verdict, the problems, the machines, and then this node.
+fn overview(status: &Status, whole: Option<&House>, mail: Vec<(&str, String)>) -> String {
+    let Some(whole) = whole else { return shown(status, None, mail) };
+    [house(whole), machines(whole), shown(status, whole.reads.as_ref(), mail)].join("\n\n")
 }
 
 /// Whether anything needs a person, and what to do about it.
@@ -80,22 +82,32 @@ fn house(house: &House) -> String {
     lines.join("\n")
 }
 
+fn machines(house: &House) -> String {
+    let row = |machine: &Machine| {
+        let state = match machine.state {
+            State::Well => "healthy",
+            State::CatchingUp => "catching up",
+            State::Away => "OFFLINE",
+            State::Unfit => "UNFIT",
+        };
+        let name = format!("{}{}", machine.name, if machine.here { " (here)" } else { "" });
+        let behind = or_blank(machine.behind.map(number));
+        vec![machine.id.to_string(), name, state.to_owned(), behind, machine.says.clone()]
+    };
+    table(&["ID", "MACHINE", "STATE", "BEHIND", "PART"], house.machines.iter().map(row), "")
+}
+
 fn shown(status: &Status, reads: Option<&Reads>, mail: Vec<(&str, String)>) -> String {
     let disk = status.disk_free_bytes.map_or("unknown".into(), |it| format!("{} free", size(it)));
     let (instructions, failures) = (number(status.instructions), number(status.failures));
     let too_little = if status.is_disk_low { ": too little, writes are refused" } else { "" };
     let mut pairs = vec![
         ("realm", status.name.clone()),
-        ("id", status.realm.clone()),
-        ("founder", status.founder.clone()),
         ("member", member(status, reads)),
         ("applied", format!("entry {}", status.index)),
         ("on disk", format!("state up to entry {}, and the whole log", status.durable_index)),
         ("log", format!("kept from entry {}", status.first_kept)),
         ("clock", clock(status)),
-        ("entry chain", status.entry_chain.clone()),
-        ("result chain", status.result_chain.clone()),
-        ("state hash", format!("{} at entry {}", status.state_hash, status.durable_index)),
         ("waiting", number(status.queued)),
         ("instructions", format!("{instructions} since the start, {failures} failed")),
         ("disk", disk + too_little),
@@ -116,6 +128,16 @@ fn shown(status: &Status, reads: Option<&Reads>, mail: Vec<(&str, String)>) -> S
     let alerts = [("STOPPED", &status.stopped), ("WAITS FOR", &status.waits_for)].into_iter();
     let alerts = alerts.filter_map(|(title, reason)| Some((title, reason.clone()?)));
     fields(&Vec::from_iter(alerts.chain(pairs)))
+}
+
+fn hashes(status: &Status) -> String {
+    fields(&[
+        ("id", status.realm.clone()),
+        ("founder", status.founder.clone()),
+        ("entry chain", status.entry_chain.clone()),
+        ("result chain", status.result_chain.clone()),
+        ("state hash", format!("{} at entry {}", status.state_hash, status.durable_index)),
+    ])
 }
 
 /// The log's clock. Timers, grants and invitations follow it.

@@ -2,7 +2,6 @@
 
 use super::{Report, fetch};
 use crate::{commands::up::Signals, prelude::*};
-use althing_node::outputs::house::{House, Machine, State};
 use std::{
     io::{self, IsTerminal as _},
     time::Duration,
@@ -77,35 +76,10 @@ fn gist(report: &Report) -> String {
     }
 }
 
-/// The most important lines come first, because a small terminal cuts the rest off.
+/// Leaves out hashes and keys, which change too fast to be read, or never.
 fn whole(report: &Report) -> String {
-    let Some(Ok(house)) = &report.house else {
-        return super::shown(&report.status, None, Vec::new());
-    };
-    let fields = super::shown(&report.status, house.reads.as_ref(), Vec::new());
-    // Hashes and keys change too fast to be read, or never.
-    let is_still = |line: &&str| {
-        !["id ", "founder ", "entry chain ", "result chain ", "state hash "]
-            .iter()
-            .any(|name| line.starts_with(name))
-    };
-    let fields = Vec::from_iter(fields.lines().filter(is_still)).join("\n");
-    format!("{}\n\n{}\n\n{fields}", super::house(house), machines(house))
-}
-
-fn machines(house: &House) -> String {
-    let row = |machine: &Machine| {
-        let state = match machine.state {
-            State::Well => "healthy",
-            State::CatchingUp => "catching up",
-            State::Away => "OFFLINE",
-            State::Unfit => "UNFIT",
-        };
-        let name = format!("{}{}", machine.name, if machine.here { " (here)" } else { "" });
-        let behind = or_blank(machine.behind.map(number));
-        vec![machine.id.to_string(), name, state.to_owned(), behind, machine.says.clone()]
-    };
-    table(&["ID", "MACHINE", "STATE", "BEHIND", "PART"], house.machines.iter().map(row), "")
+    let house = report.house.as_ref().and_then(|house| house.as_ref().ok());
+    super::overview(&report.status, house, Vec::new())
 }
 
 fn now() -> String {

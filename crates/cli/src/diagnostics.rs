@@ -1,5 +1,9 @@
 //! Diagnostics on stderr: lines for people, or one JSON object a line for programs that collect logs.
 
+mod log_file;
+
+pub(crate) use log_file::LogFile;
+
 use althing_protocol::{Error, Result};
 use serde_json::{Map, Value, json};
 use std::{env, fmt, io, time::SystemTime};
@@ -15,6 +19,11 @@ use tracing_subscriber::{
 
 /// Not `ALTHING_LOG_FORMAT`: a node takes that for a key of the section `[log]`.
 const FORMAT: &str = "ALTHING_DIAGNOSTICS";
+
+/// Whether the environment asks for a format or a filter.
+pub(crate) fn are_configured() -> bool {
+    [FORMAT, "ALTHING_LOG"].iter().any(|variable| env::var_os(variable).is_some())
+}
 
 /// How diagnostics are written.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -41,7 +50,8 @@ impl Format {
 
     /// From now on, the events that pass `filter` go to stderr.
     pub(crate) fn start(self, filter: EnvFilter) {
-        let builder = tracing_subscriber::fmt().with_env_filter(filter).with_writer(io::stderr);
+        let builder =
+            tracing_subscriber::fmt().with_env_filter(filter).with_writer(log_file::Stderr);
         match self {
             Self::Text => builder.with_ansi(io::IsTerminal::is_terminal(&io::stderr())).init(),
             Self::Json => {

@@ -3,6 +3,7 @@
 mod allocator;
 mod answer;
 mod bundle;
+mod checkout;
 mod cli;
 mod commands;
 mod compiler;

@@ -1,10 +1,10 @@
 //! Builds the program `althing-models`, from the checkout that this binary was built from.
 
+use crate::checkout::{self, is_of_cargo, own_folder};
 use althing_ocr::Program;
 use althing_protocol::{Error, Result};
 use std::{
     env, io,
-    os::unix::fs::MetadataExt as _,
     path::{Path, PathBuf},
     process::Stdio,
 };
@@ -21,7 +21,7 @@ pub(crate) async fn provide() -> Result<PathBuf> {
     if let (Ok(path), false) = (&found, is_of_cargo(&folder)) {
         return Ok(path.clone());
     }
-    let Some(mut cargo) = checkout().and_then(|checkout| cargo(checkout, &folder)) else {
+    let Some(mut cargo) = checkout::root().and_then(|checkout| cargo(checkout, &folder)) else {
         return found.map_err(|_| refusal(&folder, "this binary cannot build it"));
     };
     if found.is_err() {
@@ -46,23 +46,6 @@ pub(crate) async fn find_or_build() -> Result<PathBuf> {
         Ok(path) => Ok(path),
         Err(_) => provide().await,
     }
-}
-
-fn own_folder() -> PathBuf {
-    let mut folder = env::current_exe().unwrap_or_default();
-    folder.pop();
-    folder
-}
-
-fn is_of_cargo(folder: &Path) -> bool {
-    folder.join(".cargo-lock").exists()
-}
-
-/// On another machine, a stranger may have put files at the same path. So only the user's own checkout counts.
-fn checkout() -> Option<&'static Path> {
-    let checkout = Path::new(env!("CARGO_MANIFEST_DIR")).parent()?.parent()?;
-    let manifest = checkout.join("crates/models/Cargo.toml").metadata().ok()?;
-    (manifest.uid() == rustix::process::geteuid().as_raw()).then_some(checkout)
 }
 
 /// The command that puts the program into `folder`. None if cargo writes to no such folder.

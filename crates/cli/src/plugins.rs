@@ -1,19 +1,15 @@
 //! The plugins that we ship, as sources in this binary, and the folder of a machine's plugins.
 
 use crate::{
-    shipped,
+    shipped::sources::PLUGINS,
     values::{file_error, unless_missing, write_with_folders},
 };
-use althing_packaging::Project;
 use althing_protocol::{Error, Hash, Result};
-use include_dir::{Dir, include_dir};
 use std::{
     fs,
     path::{Path, PathBuf},
     time::SystemTime,
 };
-
-static SOURCES: Dir<'_> = include_dir!("$CARGO_MANIFEST_DIR/../../packages/plugins");
 
 /// The project of the interpreter that all plugins in Python share.
 pub(crate) const INTERPRETER: &str = "python";
@@ -35,13 +31,13 @@ pub(crate) struct Shipped {
 
 /// All shipped plugins: scripts first, since the first of them are ready within a moment.
 pub(crate) fn all() -> Vec<Shipped> {
-    let scripts = SOURCES.files().filter_map(|file| {
+    let scripts = PLUGINS.files().filter_map(|file| {
         let path = file.path();
         let name = path.file_stem()?.to_str()?;
         let is_script = path.extension().is_some_and(|ending| ending == "py");
         is_script.then_some(Shipped { name, script: Some(file.contents()) })
     });
-    let projects = SOURCES.dirs().filter_map(|dir| {
+    let projects = PLUGINS.dirs().filter_map(|dir| {
         let name = dir.path().to_str()?;
         let is_plugin = name != INTERPRETER && dir.contains(dir.path().join("althing.toml"));
         is_plugin.then_some(Shipped { name, script: None })
@@ -55,12 +51,6 @@ pub(crate) fn all() -> Vec<Shipped> {
 pub(crate) fn projects() -> Vec<&'static str> {
     let projects = all().into_iter().filter(|plugin| plugin.script.is_none());
     projects.map(|plugin| plugin.name).chain([INTERPRETER]).collect()
-}
-
-/// Lays the sources of the project `name` out below `dir`, as in the checkout that this binary was built
-/// from, and opens it.
-pub(crate) fn open(name: &str, dir: &Path) -> Result<Project> {
-    Project::open(&shipped::lay_out(&SOURCES, "plugins", dir)?.join(name))
 }
 
 /// The folder of the plugins of one machine, `DATA/plugins`.
@@ -93,6 +83,13 @@ impl Folder {
         let path = self.0.join(INSTALLED);
         let names = unless_missing(&path, fs::read_to_string(&path))?.unwrap_or_default();
         Ok(names.lines().map(str::to_owned).collect())
+    }
+
+    /// The shipped plugins that this machine never had. One that its owner removed is not among them.
+    pub(crate) fn never_installed(&self) -> Result<Vec<Shipped>> {
+        let known = self.noted()?;
+        let is_new = |it: &Shipped| !self.has(it.name) && !known.iter().any(|name| name == it.name);
+        Ok(all().into_iter().filter(is_new).collect())
     }
 
     /// Notes that the shipped plugin `name` was installed.
@@ -157,7 +154,11 @@ mod tests {
             assert!(names.contains(&name), "{name}: {names:?}");
         }
         assert!(!names.contains(&INTERPRETER));
-        assert_eq!(open(INTERPRETER, dir.path()).unwrap().name(), INTERPRETER);
+        let plugins = crate::shipped::sources::lay_out(dir.path()).unwrap().join("plugins");
+        assert_eq!(
+            althing_packaging::Project::open(&plugins.join(INTERPRETER)).unwrap().name(),
+            INTERPRETER
+        );
     }
 
     #[test]

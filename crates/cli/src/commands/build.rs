@@ -2,14 +2,19 @@
 
 pub(super) mod driver;
 
-use super::{
-    inspect::{self, Inspected},
-    packages::FOLDER,
+use super::inspect::{self, Inspected};
+use crate::{
+    bundle, checkout,
+    prelude::*,
+    shipped::{self, ShippedPackages},
+    values::file_error,
 };
-use crate::{bundle, prelude::*, service::machine::is_root, shipped::ShippedPackages};
 use althing_operations::task::spawn_blocking;
 use althing_packaging::{Built, Project, Tools, read_manifest};
-use std::path::{Path, PathBuf};
+use std::{
+    fs,
+    path::{Path, PathBuf},
+};
 
 /// Build a project: a package for `althing deploy`, an extension, a task, a plugin or a transform
 #[derive(Debug, clap::Args)]
@@ -17,7 +22,8 @@ use std::path::{Path, PathBuf};
 The package is DIR/build/NAME.wasm with its manifest NAME.toml. A plugin in Python becomes
 DIR/build/NAME.py. The output of the compiler goes to stderr. The command installs missing tools:
 system packages if it has permission, other tools into the directory named by the environment
-variable ALTHING_TOOLS [default: althing/tools in the user's cache directory].
+variable ALTHING_TOOLS [default: althing/tools in the user's cache directory, or target/tools for a
+binary in its checkout].
 
 Examples:
   althing build
@@ -81,19 +87,12 @@ pub(super) async fn component(
     collection: ShippedPackages,
     source: &Path,
 ) -> Result<PathBuf> {
-    let ShippedPackages { kind, folder, names: shipped, open } = collection;
+    let ShippedPackages { kind, folder, names: shipped } = collection;
     if let Some(name) = shipped.iter().find(|name| source.as_os_str() == **name) {
         if Project::open(source).is_ok() {
             out.note(&format!("{name} is the shipped {kind}; for your project, write ./{name}"));
         }
-        let tools = tools()?.locked();
-        let dir = tools.dir().join(FOLDER);
-        if let Some(component) = bundle::unpack(folder, name, &dir)? {
-            return Ok(component);
-        }
-        out.note(&format!("{name}: building; the first build takes a few minutes"));
-        let project = open(name, &dir)?;
-        return Ok(build_into(&project, tools, dir.join("built")).await?.component);
+        return shipped_package(out, folder, name).await;
     }
     if source.is_dir() {
         return Ok(build(&Project::open(source)?).await?.component);
@@ -106,6 +105,32 @@ pub(super) async fn component(
         )));
     }
     Ok(source.to_owned())
+}
+
+/// The component of a shipped package, with its manifest beside it. Without a bundle, builds the package.
+pub(super) async fn shipped_package(out: Output, folder: &str, name: &str) -> Result<PathBuf> {
+    if let Some(component) = bundle::unpack(folder, name, &shipped::build_folder(&tools()?))? {
+        return Ok(component);
+    }
+    out.note(&format!("{name}: building; the first build can take a few minutes"));
+    build_shipped(folder, name).await
+}
+
+/// The bytes of a shipped plugin or transform. Without a bundle, builds it.
+pub(super) async fn shipped_image(folder: &'static str, name: &'static str) -> Result<Vec<u8>> {
+    if let Some(image) = blocking(move || bundle::component(folder, name)).await? {
+        return Ok(image);
+    }
+    let file = build_shipped(folder, name).await?;
+    fs::read(&file).map_err(|e| file_error(&file, &e))
+}
+
+/// Builds a shipped package from its sources, and returns the path of its component.
+pub(super) async fn build_shipped(folder: &str, name: &str) -> Result<PathBuf> {
+    let tools = tools()?.locked();
+    let folder = folder.to_owned();
+    let name = name.to_owned();
+    blocking(move || shipped::build(&folder, &name, &tools)).await
 }
 
 /// Builds `project` into its own directory for packages.
@@ -148,20 +173,9 @@ pub(super) fn out(project: &Project) -> PathBuf {
     project.dir().join("build")
 }
 
-/// Warns root before the node builds its shipped packages unasked.
-pub(super) fn warn_of_apt(out: Output) -> Outcome {
-    if !is_root() || bundle::exists() {
-        return Ok(());
-    }
-    out.say(
-        "As root on Debian, the build installs missing compilers with apt-get. To avoid that, \
-         press Ctrl-C, and run the node as another user.",
-    )
-}
-
 /// The user's tools; what is done to them is said on stderr.
 pub(super) fn tools() -> Result<Tools> {
-    Tools::of_user(|text| eprintln!("{text}"))
+    Tools::of_user(checkout::tools(), |text| eprintln!("{text}"))
 }
 
 fn shown(built: &Built, inspected: &Inspected) -> String {

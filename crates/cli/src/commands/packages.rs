@@ -1,7 +1,7 @@
 //! `althing packages`: the sample programs and the transforms that ship with this binary.
 
 use super::{
-    build::{blocking, build_into, tools},
+    build::{build_shipped, shipped_image, shipped_package},
     deploy::{Deployed, deploy_package},
 };
 use crate::{
@@ -9,14 +9,15 @@ use crate::{
     package::Package,
     prelude::*,
     shipped::{self, Shipped},
-    values::file_error,
+    values::{file_error, unless_missing},
 };
 use althing_node::{api::realm::PROGRAM_LIST, outputs::programs::Program};
 use althing_packaging::write_if_changed;
-use std::{collections::BTreeMap, fs, path::PathBuf};
-
-/// The folder among the user's tools in which all packages are built, so that they share the compiled SDK.
-pub(super) const FOLDER: &str = "packages";
+use std::{
+    collections::BTreeMap,
+    fs,
+    path::{Path, PathBuf},
+};
 
 /// Install the sample programs and build the transforms that ship with althing
 #[derive(Debug, clap::Args)]
@@ -64,7 +65,8 @@ Examples:
 /// Build transforms, each as NAME.wasm; no node is needed
 #[derive(Debug, clap::Args)]
 struct Build {
-    /// Names of the transforms, like resize, redact, gzip or gunzip
+    /// Names of the transforms, like resize, redact, gzip or gunzip. FOLDER/NAME builds any shipped
+    /// package from its sources, like guests/counter or extensions/vault
     #[arg(required_unless_present = "all")]
     names: Vec<String>,
     /// Build every transform
@@ -157,21 +159,37 @@ async fn install(remote: &Remote, args: Install) -> Outcome {
 }
 
 async fn build(context: &Context, args: Build) -> Outcome {
-    let transforms = chosen(shipped::transforms()?, &args.names, args.all)?;
+    let (projects, names): (Vec<_>, Vec<_>) = args.names.into_iter().partition(|name| {
+        name.split_once('/')
+            .is_some_and(|(folder, name)| shipped::sources::has_project(folder, name))
+    });
+    let transforms = chosen(shipped::transforms()?, &names, args.all)?;
     fs::create_dir_all(&args.out).map_err(|e| file_error(&args.out, &e))?;
     let mut built = Vec::new();
+    let mut save = |kind: &str, name: &str, image: &[u8]| {
+        let file = args.out.join(format!("{name}.wasm"));
+        write_if_changed(&file, image)?;
+        let sha256 = althing_transforms::sha256(image);
+        built.push(json!({ kind: name, "file": file.to_string_lossy(), "sha256": sha256 }));
+        context.out.say(format!("{}: {} bytes", file.display(), image.len()))
+    };
     for Shipped { name, .. } in transforms {
         eprintln!("{name}: building");
-        let tools = tools()?.locked();
-        let dir = tools.dir().join(FOLDER);
-        let image = blocking(move || shipped::build_transform(name, &tools, &dir)).await?;
-        let file = args.out.join(format!("{name}.wasm"));
-        write_if_changed(&file, &image)?;
-        context.out.say(format!("{}: {} bytes", file.display(), image.len()))?;
-        let sha256 = althing_transforms::sha256(&image);
-        built.push(json!({ "transform": name, "file": file.to_string_lossy(), "sha256": sha256 }));
+        save("transform", name, &shipped_image("transforms", name).await?)?;
+    }
+    for (folder, name) in projects.iter().filter_map(|project| project.split_once('/')) {
+        let component = build_shipped(folder, name).await?;
+        copy_manifest(&component, &args.out)?;
+        save("package", name, &fs::read(&component).map_err(|e| file_error(&component, &e))?)?;
     }
     context.out.show(&json!({ "built": built }), String::new)
+}
+
+/// Copies the manifest beside `component` into the folder `out`. A transform from a single file has none.
+fn copy_manifest(component: &Path, out: &Path) -> Result<()> {
+    let manifest = component.with_extension("toml");
+    let Some(text) = unless_missing(&manifest, fs::read(&manifest))? else { return Ok(()) };
+    write_if_changed(&out.join(manifest.file_name().unwrap_or_default()), &text)
 }
 
 fn chosen(offered: Vec<Shipped>, wanted: &[String], all: bool) -> Result<Vec<Shipped>> {
@@ -211,31 +229,10 @@ fn stays(name: &str, version: &str) -> String {
     )
 }
 
-/// Deploys the samples whose names no program of the realm has. The node serves meanwhile, so a sample
-/// that cannot be built is reported and skipped.
-pub(super) async fn install_missing(remote: &Remote) -> Outcome {
+/// The samples whose names no program of the realm has.
+pub(super) async fn missing(remote: &Remote) -> Result<Vec<&'static str>> {
     let active = active(remote).await?;
-    let missing: Vec<_> =
-        shipped::all()?.into_iter().filter(|package| !active.contains_key(package.name)).collect();
-    if missing.is_empty() {
-        return Ok(());
-    }
-    let count = missing.len();
-    remote.out.say(format!(
-        "\nBuilding {count} sample programs; you can use the node in the meantime."
-    ))?;
-    super::build::warn_of_apt(remote.out)?;
-    for (at, package) in missing.iter().enumerate() {
-        let name = package.name;
-        match bring(remote, package).await {
-            Ok(_) => remote.out.say(format!("  {}/{count} {name} is running", at + 1))?,
-            Err(error) => {
-                let again = format!("`althing packages install {name}` tries again");
-                eprintln!("  {}/{count} {name} was skipped: {}; {again}", at + 1, error.message);
-            }
-        }
-    }
-    remote.out.say("The samples are built. `althing programs` lists them.")
+    Ok(names(&shipped::all()?).into_iter().filter(|name| !active.contains_key(*name)).collect())
 }
 
 /// Deploys the sample `name`, unless a program of the realm has this name.
@@ -248,16 +245,7 @@ pub(super) async fn install_if_missing(remote: &Remote, name: &str) -> Result<()
 
 /// Deploys a sample. Without a bundle, builds the sample in the directory of the user's tools.
 async fn bring(remote: &Remote, package: &Shipped) -> Result<Deployed> {
-    let tools = tools()?.locked();
-    let dir = tools.dir().join(FOLDER);
-    let component = match bundle::unpack("guests", package.name, &dir)? {
-        Some(component) => component,
-        None => {
-            let project = shipped::open_program(package.name, &dir)?;
-            eprintln!("{}: building, in {}", package.name, project.language().title());
-            build_into(&project, tools, dir.join("built")).await?.component
-        }
-    };
+    let component = shipped_package(remote.out, "guests", package.name).await?;
     let package = Package::unsigned(&component, None, None)?;
     deploy_package(remote, &package).await
 }

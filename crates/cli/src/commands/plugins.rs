@@ -1,6 +1,6 @@
 //! `althing plugins`: what measures and shows on this machine.
 
-use super::build::{blocking, build_into, tools, warn_of_apt};
+use super::build::shipped_image;
 use crate::{
     bundle,
     commands::poll,
@@ -257,42 +257,13 @@ async fn forget(remote: &Remote, names: &[String]) -> Result<()> {
     Ok(())
 }
 
-/// Installs the shipped plugins that this machine never had, while the node serves: one that its owner
-/// removed stays away. One that cannot be built is reported and skipped.
-pub(super) async fn install_missing(context: &Context, data: &Path) -> Outcome {
-    let folder = Folder::of(data)?;
-    let known = folder.noted()?;
-    let is_new = |it: &Shipped| !folder.has(it.name) && !known.iter().any(|name| name == it.name);
-    let missing: Vec<_> = plugins::all().into_iter().filter(is_new).collect();
-    if missing.is_empty() {
-        return Ok(());
-    }
-    let out = context.out;
-    out.say(
-        "\nInstalling the plugins of the simulated board; you can use the node in the meantime.",
-    )?;
-    warn_of_apt(out)?;
-    let interpreter = OnceCell::new();
-    for plugin in missing {
-        let name = plugin.name;
-        match bring(&folder, plugin, &interpreter).await {
-            Ok(()) => out.say(format!("  {name} is installed"))?,
-            Err(error) => {
-                let again = format!("`althing plugins install {name}` tries again");
-                eprintln!("  {name} was skipped: {}; {again}", error.message);
-            }
-        }
-    }
-    Ok(())
-}
-
-async fn bring(folder: &Folder, plugin: Shipped, python: &OnceCell<()>) -> Result<()> {
+pub(super) async fn bring(folder: &Folder, plugin: Shipped, python: &OnceCell<()>) -> Result<()> {
     match plugin.script {
         Some(source) => {
             provide(folder, python).await?;
             folder.put(plugin.name, "py", source)?;
         }
-        None => folder.put(plugin.name, "wasm", &build(plugin.name).await?)?,
+        None => folder.put(plugin.name, "wasm", &shipped_image("plugins", plugin.name).await?)?,
     }
     folder.note(plugin.name)
 }
@@ -351,19 +322,6 @@ pub(super) async fn renew_interpreter(data: &Path) -> Result<()> {
 
 /// Puts the interpreter for Python in. A command builds it once at most, and notes that in `python`.
 async fn provide(folder: &Folder, python: &OnceCell<()>) -> Result<()> {
-    let put = async || folder.put_interpreter(&build(INTERPRETER).await?);
+    let put = async || folder.put_interpreter(&shipped_image("plugins", INTERPRETER).await?);
     python.get_or_try_init(put).await.copied()
-}
-
-/// The component of a shipped project. Without a bundle, builds it in the directory of the user's tools.
-async fn build(name: &'static str) -> Result<Vec<u8>> {
-    if let Some(component) = blocking(move || bundle::component("plugins", name)).await? {
-        return Ok(component);
-    }
-    let tools = tools()?.locked();
-    let dir = tools.dir().join("packages");
-    let project = plugins::open(name, &dir)?;
-    // The samples are built in this folder too, so cargo compiles the SDK's dependencies once.
-    let built = build_into(&project, tools, dir.join("built")).await?;
-    fs::read(&built.component).map_err(|e| file_error(&built.component, &e))
 }

@@ -1,26 +1,28 @@
 //! The sample files and rules of `althing up --samples`. The page removes them, in `samples.ts`.
 
 use super::{capsule::upload, packages, poll, readings};
-use crate::prelude::*;
+use crate::{plugins::Folder, prelude::*};
 use althing_capsules::Upload;
 use althing_capsules::api::{CAPSULE_PUT, PutInput};
 use althing_node::{Node, outputs::readings::Reading};
 use include_dir::{Dir, include_dir};
-use std::time::Duration;
+use std::{path::Path, time::Duration};
 
 static FILES: Dir<'_> = include_dir!("$CARGO_MANIFEST_DIR/samples");
 
 /// Each part that had its turn has a key below this one. The key outlasts the samples, so they come only once.
 const MARKS: &str = "/page/samples";
+/// The plugin whose readings the rules use.
+const PLUGIN: &str = "dht22";
 const SENSOR: &str = "/dht22/humidity";
 /// The time for the sensor's first reading. A first start compiles the plugins.
 const WAIT: Duration = Duration::from_secs(180);
 
 /// Fills `/photos` and `/receipts`, if they are empty: invented receipts would spoil real totals.
-pub(super) async fn add_files(context: &Context) {
+pub(super) async fn add_files(remote: &Remote) -> Result<()> {
     for folder in FILES.dirs() {
         let part = folder.path().display().to_string();
-        let add = async |remote: &Remote| -> Result<bool> {
+        let add = async || -> Result<bool> {
             if has_keys(remote, &format!("/{part}/")).await? {
                 return Ok(false);
             }
@@ -34,13 +36,17 @@ pub(super) async fn add_files(context: &Context) {
             }
             Ok(true)
         };
-        once(context, &part, add).await;
+        once(remote, &part, add).await?;
     }
+    Ok(())
 }
 
 /// Sets an alarm and an automation on the simulated board of `node`.
-pub(super) async fn add_rules(context: &Context, node: &Node) {
-    let add = async |remote: &Remote| -> Result<bool> {
+pub(super) async fn add_rules(remote: &Remote, node: &Node, data: &Path) -> Result<()> {
+    let add = async || -> Result<bool> {
+        if Folder::of(data)?.never_installed()?.iter().any(|plugin| plugin.name == PLUGIN) {
+            return Err(Error::not_found(format!("it needs the plugin {PLUGIN}")));
+        }
         let read = async || readings::read(remote, None).await;
         let has_sensor = |all: &[Reading]| all.iter().any(|it| it.series.ends_with(SENSOR));
         poll(Duration::from_secs(1), WAIT, read, |it| has_sensor(&it.readings)).await?;
@@ -56,23 +62,17 @@ pub(super) async fn add_rules(context: &Context, node: &Node) {
         let rule = json!({"name": "sample-fan", "when": when, "on": on, "off": off});
         remote.call("action:automation.set.v1", rule).await.map(|_| true)
     };
-    once(context, "rules", add).await;
+    once(remote, "rules", add).await
 }
 
-/// `add` gives whether it has added samples. The node serves without them, so a failure is only reported.
-async fn once(context: &Context, part: &str, add: impl AsyncFnOnce(&Remote) -> Result<bool>) {
+/// Runs `add` once per realm. `add` returns whether it has added samples.
+async fn once(remote: &Remote, part: &str, add: impl AsyncFnOnce() -> Result<bool>) -> Result<()> {
     let key = format!("{MARKS}/{part}");
-    let added = async {
-        let remote = context.own_remote().await?;
-        if !has_keys(&remote, &key).await? {
-            let value = if add(&remote).await? { "added" } else { "skipped" };
-            remote.call("action:kv.put.v1", json!({"key": key, "value": value})).await?;
-        }
-        Ok::<_, Error>(())
-    };
-    if let Err(error) = added.await {
-        context.out.note(&format!("the sample {part} were skipped: {}", error.message));
+    if !has_keys(remote, &key).await? {
+        let value = if add().await? { "added" } else { "skipped" };
+        remote.call("action:kv.put.v1", json!({"key": key, "value": value})).await?;
     }
+    Ok(())
 }
 
 async fn has_keys(remote: &Remote, prefix: &str) -> Result<bool> {

@@ -1,19 +1,24 @@
 //! `althing up`.
 
+mod progress;
+mod setup;
+
 use super::{
-    deploy, init, installer, observe, packages, page, plugins, samples, semantics::unless_too_new,
-    settings::Settings,
+    deploy, init, installer, observe, page, plugins, semantics::unless_too_new, settings::Settings,
 };
 use crate::{
-    allocator, models_program,
+    allocator,
+    diagnostics::{self, LogFile},
     package::Package,
     prelude::*,
     service::{self, machine::is_vacant, share::Share, supervision},
 };
 use althing_client::{Endpoint, shell_word};
 use althing_node::{BoardKind, Config, Elsewhere, Node, Overrides};
+use setup::{Board, Setup};
 use std::{
     future,
+    io::{self, IsTerminal as _},
     path::{Path, PathBuf},
     time::Duration,
 };
@@ -24,6 +29,9 @@ use tokio::signal::unix::{Signal, SignalKind, signal};
 #[command(after_help = "\
 What is set here when the realm is made is kept in DATA/config/host.toml; later it holds for one
 run. With the Debian package, `sudo althing up` starts the machine's node and shows its page.
+
+With --samples, or with a simulated board in a terminal, only progress and warnings are shown, and
+the details go to DATA/up.log. -v shows them instead.
 
 Examples:
   althing up
@@ -66,8 +74,9 @@ pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
         let has_settings = !(is_new || args.settings.pairs().is_empty());
         service::start::up(context, has_files || has_settings || !args.meet.is_empty()).await?;
         if args.samples {
-            samples::add_files(context).await;
-            packages::install_missing(&context.own_remote().await?).await?;
+            let setup =
+                Setup { samples: true, board: None, models_program: false, log: None, page: None };
+            setup.run(context).await?;
         }
         return Ok(());
     }
@@ -79,6 +88,8 @@ pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
     if let Err(error) = plugins::renew_interpreter(&data).await {
         context.out.note(&format!("could not update the Python interpreter: {}", error.message));
     }
+    let shows_progress = args.samples || (is_simulated && io::stderr().is_terminal());
+    let log = if shows_progress { hide_details(context, &data) } else { None };
     let node = start(context, &mut signals, config).await?;
     let _share = match &args.share {
         Some(dir) => Some(Share::open(&data, dir).await?),
@@ -93,25 +104,27 @@ pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
         tell_refusal(context, &node).await?;
         tell_clock(context, &node)?;
         tell_grants(context, &node)?;
-        if args.samples {
-            samples::add_files(context).await;
-        }
-        if is_simulated {
-            plugins::install_missing(context, &data).await?;
-            if args.samples {
-                samples::add_rules(context, &node).await;
-            }
-        }
-        if args.samples {
-            packages::install_missing(&context.own_remote().await?).await?;
-            // This build is the longest, and no sample needs it.
-            if needs_program && let Err(error) = models_program::provide().await {
-                context.out.note(&error.message);
-            }
-        }
+        let setup = Setup {
+            samples: args.samples,
+            board: is_simulated.then_some(Board { node: &node, data: &data }),
+            models_program: args.samples && needs_program,
+            log: log.as_ref().map(LogFile::path),
+            page: page::for_welcome(&node, &Endpoint::discover(&data)?)?,
+        };
+        setup.run(context).await?;
         future::pending().await
     };
     serve(context, &node, signals, life).await
+}
+
+/// Keeps builds and routine diagnostics from burying the page's address, unless somebody has asked for them. If the
+/// file cannot be opened, they stay on stderr.
+fn hide_details(context: &Context, data: &Path) -> Option<LogFile> {
+    let are_wanted = context.globals.verbose > 0
+        || context.out.json()
+        || diagnostics::are_configured()
+        || supervision::prints_to_journal();
+    if are_wanted { None } else { LogFile::capture_stderr(data.join("up.log")).ok() }
 }
 
 /// What tells a node to stop.
@@ -248,14 +261,20 @@ async fn welcome(context: &Context, data: &Path, node: &Node, packages: Option<&
             return fields(&pairs);
         }
         let althing = command(context, data);
-        let open = "Open the page of this house. The address signs you in, so keep it to yourself:";
-        let page = page.as_ref().map_or_else(String::new, |page| format!("\n\n{open}\n  {page}"));
+        let page = page.as_deref().map(invitation).unwrap_or_default();
         format!(
             "{}{page}\n\nTry, in another terminal:\n  {althing} kv put /notes/first hello\n  \
              {althing} status\n\nCtrl-C stops the node.",
             fields(&pairs)
         )
     })
+}
+
+/// A paragraph with the address of the page, to append to another one.
+fn invitation(page: &str) -> String {
+    format!(
+        "\n\nOpen the page of this house. The address signs you in, so keep it to yourself:\n  {page}"
+    )
 }
 
 /// A machine may have been removed while it was off.

@@ -39,7 +39,7 @@ fn project(user: &User) -> PathBuf {
     fs::write(dir.join("src/lib.rs"), include_str!("tourist/lib.rs")).unwrap();
     fs::write(dir.join("src/tour.rs"), include_str!("tourist/tour.rs")).unwrap();
     fs::write(dir.join("src/filing.rs"), filing()).unwrap();
-    fs::copy(checkout().join("packages/extensions/Cargo.lock"), dir.join("Cargo.lock")).unwrap();
+    fs::copy(checkout().join("packages/Cargo.lock"), dir.join("Cargo.lock")).unwrap();
     // Not in the folder of the guests: they have other compiler flags, and would all be built anew.
     share_rust_builds(&dir);
     dir

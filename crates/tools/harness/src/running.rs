@@ -14,7 +14,7 @@ pub struct Running {
 
 impl Running {
     /// `child` must have its stdout piped.
-    pub(crate) fn of(mut child: Child) -> Self {
+    pub fn of(mut child: Child) -> Self {
         let lines = BufReader::new(child.stdout.take().unwrap());
         Self { child, lines }
     }

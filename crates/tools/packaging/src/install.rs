@@ -32,13 +32,16 @@ impl Tools {
         Self { dir, is_locked: false, notify: Box::new(notify), toolchain: OnceLock::new() }
     }
 
-    /// The user's tools: in `$ALTHING_TOOLS`, else in the user's cache directory.
+    /// The user's tools: in `$ALTHING_TOOLS`, else in `preferred`, else in the user's cache directory.
     ///
     /// # Errors
     /// `invalid` when the user has no home.
-    pub fn of_user(notify: impl Fn(&str) + Send + Sync + 'static) -> Result<Self> {
-        if let Some(dir) = env::var_os(VARIABLE) {
-            return Ok(Self::at(dir.into(), notify));
+    pub fn of_user(
+        preferred: Option<PathBuf>,
+        notify: impl Fn(&str) + Send + Sync + 'static,
+    ) -> Result<Self> {
+        if let Some(dir) = env::var_os(VARIABLE).map(PathBuf::from).or(preferred) {
+            return Ok(Self::at(dir, notify));
         }
         let home = etcetera::choose_base_strategy().map_err(|e| {
             Error::invalid(format!(

@@ -4,11 +4,14 @@
 
 // The names of a component's exports mean nothing to a native linker.
 #![cfg(target_arch = "wasm32")]
+#![allow(unreachable_pub, reason = "the generated bindings mark their private helpers `pub`")]
 
 use exports::althing::transform::transformer::{Error, Guest};
 use std::sync::atomic::{AtomicU8, Ordering::Relaxed};
 
-wit_bindgen::generate!({ path: "../../../wit/transform", world: "transform" });
+// The output of `wit_bindgen::generate!({ path: "wit/transform", world: "transform" })`. That macro takes a minute
+// to compile, so `verify/bindings` writes the file.
+include!("bindings.rs");
 
 const LETTERS: u8 = 26;
 

@@ -68,8 +68,8 @@ fn the_shipped_bindings_are_current() {
 
 /// One dependency on the macro would bring back a minute of compiling for each new project.
 #[test]
-fn no_guest_that_uses_the_sdk_alone_compiles_the_generator() {
-    let lock = fs::read_to_string(checkout().join("packages/guests/Cargo.lock")).unwrap();
+fn no_shipped_guest_compiles_the_generator() {
+    let lock = fs::read_to_string(checkout().join("packages/Cargo.lock")).unwrap();
     assert!(lock.contains(r#"name = "wit-bindgen""#));
     assert!(!lock.contains("wit-bindgen-rust") && !lock.contains("wasmparser"));
 }

@@ -26,7 +26,7 @@ pub(crate) enum Exporter {
 const CONTRACT_TYPES: (&str, &str) =
     ("althing:contract/types@0.1.0", "crate::bindings::althing::contract::types");
 
-pub(crate) const ALL: [Bindings; 11] = [
+pub(crate) const ALL: [Bindings; 12] = [
     Bindings {
         file: "sdk/rust/src/bindings/contract.rs",
         folder: Some("contract"),
@@ -195,6 +195,14 @@ pub(crate) const ALL: [Bindings; 11] = [
         folder: Some("extension"),
         inline: None,
         world: "extension",
+        exporter: Exporter::Own,
+        with: &[],
+    },
+    Bindings {
+        file: "packages/transforms/rotate/src/bindings.rs",
+        folder: Some("transform"),
+        inline: None,
+        world: "transform",
         exporter: Exporter::Own,
         with: &[],
     },

@@ -1,0 +1,50 @@
+//! What a newcomer reads in the first minutes.
+
+use althing_harness::{House, User, until};
+use std::fs::{self, File};
+
+const UP: [&str; 8] = [
+    "up",
+    "--samples",
+    "--board",
+    "simulated",
+    "--listen",
+    "127.0.0.1:0",
+    "--set",
+    "ai.run_models=false",
+];
+
+#[test]
+fn without_compilers_up_names_the_missing_samples_and_ends_with_the_address() {
+    let user = User::new();
+    let mut up = user.command(&UP);
+    up.env("PATH", "").env_remove("CARGO").env_remove("RUSTC");
+    up.env("ALTHING_TOOLS", user.path("tools")).stderr(File::create(user.path("stderr")).unwrap());
+    let mut node = althing_harness::Running::of(up.spawn().unwrap());
+    let mut shown = String::new();
+    while shown.matches("/#token=").count() < 2 {
+        shown += &node.text();
+    }
+    assert!(shown.contains("MISSING: counter, ledger, bme280,"), "{shown}");
+    assert!(shown.contains("`althing packages install counter-js` tries again"), "{shown}");
+    assert!(!shown.contains("are built"), "{shown}");
+
+    let read = |file| fs::read_to_string(user.path(file)).unwrap();
+    until("the log has the details", || read("data/up.log").contains("INFO").then_some(()));
+    assert!(!read("stderr").contains("INFO"), "{}", read("stderr"));
+
+    let second = user.run(&UP);
+    assert!(second.code != 0 && second.err.contains("data"), "the error stays visible: {second:?}");
+    node.interrupt();
+}
+
+#[test]
+fn status_begins_with_the_verdict_and_the_machines_and_ends_with_hashes() {
+    let house = House::new();
+    let status = house.says("status");
+    let parts: Vec<_> = status.split("\n\n").collect();
+    let [_verdict, machines, node, hashes] = parts[..] else { panic!("{status}") };
+    assert!(machines.contains("(here)") && node.starts_with("realm"), "{status}");
+    let has_hash = |part: &str| part.split_whitespace().any(|word| word.len() == 64);
+    assert!(has_hash(hashes) && !has_hash(node), "{status}");
+}

@@ -1,6 +1,7 @@
 // One address for the house: the page and other programs outlive each machine, in a real network.
 
 import assert from "node:assert/strict";
+import { spawnSync } from "node:child_process";
 import { randomBytes } from "node:crypto";
 import { mkdtempSync, readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
@@ -26,7 +27,9 @@ let programs: Programs;
 /** Of a person who may share folders. */
 let token: string;
 
-const skip = process.getuid?.() !== 0 && !process.env.CI && "a network of its own takes root";
+// In a container, even root may be unable to make namespaces.
+const hasNamespaces = spawnSync("unshare", ["--net", "--mount", "--uts", "true"]).status === 0;
+const skip = !hasNamespaces && !process.env.CI && "a network of its own needs root and namespaces";
 
 describe("a house of three machines", { skip }, () => {
   before(async () => {

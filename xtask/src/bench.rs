@@ -4,8 +4,9 @@ use crate::{
     Result,
     checkout::{cargo, root, target_dir},
     command::run,
-    guests, model, node,
+    guests,
     test::promises,
+    tools::{self, model},
 };
 use std::{
     ffi::OsString,
@@ -62,7 +63,7 @@ fn install_peers() -> Result<()> {
     let mut npm = Command::new("npm");
     // The binaries need no script, and one of Restate's would report the installation.
     npm.args(["install", "--ignore-scripts", "--no-audit", "--no-fund", "--loglevel=error"]);
-    run(npm.arg("--prefix").arg(dir).env("PATH", node::path()).stdout(Stdio::null()))
+    run(npm.arg("--prefix").arg(dir).env("PATH", tools::path()).stdout(Stdio::null()))
 }
 
 /// Whether `args` have one of the `names` of a section, or ask for all sections.

@@ -7,7 +7,8 @@ use crate::{
     checkout::{debug_althing, root, target_dir},
     command::{run, step},
     cross::AARCH64,
-    debian, dist, plugins,
+    dist, plugins,
+    tools::debian,
 };
 use std::{
     ffi::OsString,

@@ -4,7 +4,8 @@ use crate::{
     Result,
     checkout::{build_programs, debug_althing, root},
     command::{run, works},
-    debian, guests, node,
+    guests,
+    tools::{self, debian, node},
 };
 use std::{
     env,
@@ -60,7 +61,7 @@ pub(crate) fn screenshot() -> Result<()> {
 
 fn npm() -> Command {
     let mut npm = Command::new("npm");
-    npm.current_dir(page()).env("PATH", node::path());
+    npm.current_dir(page()).env("PATH", tools::path());
     npm
 }
 

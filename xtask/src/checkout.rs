@@ -1,9 +1,11 @@
 //! The checkout, and the files that cargo builds of it.
 
-use crate::{Result, command::run, node};
+use crate::{Result, command::run, tools};
 use std::{
     env,
     ffi::OsStr,
+    fs::{self, File},
+    io,
     path::{Path, PathBuf},
     process::Command,
     sync::OnceLock,
@@ -38,7 +40,7 @@ pub(crate) fn cargo() -> Command {
 /// As [`cargo`], with the cargo of another toolchain.
 pub(crate) fn cargo_at(program: impl AsRef<OsStr>) -> Command {
     let mut cargo = Command::new(program);
-    cargo.current_dir(root()).env("PATH", node::path());
+    cargo.current_dir(root()).env("PATH", tools::path());
     // These describe `xtask`, or a test. The build script of ring watches them, so a change between `cargo xtask` and
     // plain `cargo` would compile ring anew, and everything above it.
     for (name, _) in env::vars_os() {
@@ -72,4 +74,24 @@ pub(crate) fn debug_althing() -> Result<PathBuf> {
         None => run(cargo().args(["build", "--locked", "--workspace", "--bin", "althing"])),
     };
     BUILT.get_or_init(build).clone().map(|()| target_dir().join("debug/althing"))
+}
+
+/// Git, in the checkout.
+pub(crate) fn git() -> Command {
+    let mut git = Command::new("git");
+    git.current_dir(root());
+    git
+}
+
+/// Waits for the lock `file`, and holds it until the result is dropped.
+pub(crate) fn lock(file: &Path) -> Result<File> {
+    file.parent().map_or(Ok(()), fs::create_dir_all).map_err(at(file))?;
+    let held = File::create(file).map_err(at(file))?;
+    held.lock().map_err(at(file))?;
+    Ok(held)
+}
+
+/// Adds `path` to an error of the file system.
+pub(crate) fn at(path: &Path) -> impl Fn(io::Error) -> String {
+    move |error| format!("{}: {error}", path.display())
 }

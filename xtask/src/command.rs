@@ -21,6 +21,17 @@ pub(crate) fn run(command: &mut Command) -> Result<()> {
     if status.success() { Ok(()) } else { Err(format!("{}: {status}", line(command))) }
 }
 
+/// Runs `command` without showing its output. If it fails, the error has its last message.
+pub(crate) fn quietly(command: &mut Command) -> Result<()> {
+    let output = command.output().map_err(|error| unstarted(command, &error))?;
+    if output.status.success() {
+        return Ok(());
+    }
+    let messages = String::from_utf8_lossy(&output.stderr);
+    let last = messages.trim().lines().last().unwrap_or_default();
+    Err(format!("{}: {}: {last}", command.get_program().display(), output.status))
+}
+
 /// Whether `command` can be run and succeeds. Its output is not shown.
 pub(crate) fn works(command: &mut Command) -> bool {
     let command = command.stdin(Stdio::null()).stdout(Stdio::null()).stderr(Stdio::null());

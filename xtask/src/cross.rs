@@ -10,7 +10,7 @@ use crate::{
     Result,
     checkout::{cargo, cargo_at, root},
     command::{run, works},
-    debian,
+    tools::debian,
 };
 use std::{
     env, fs,

@@ -11,10 +11,11 @@ mod trial;
 
 use crate::{
     Result,
-    checkout::{cargo, debug_althing, root, target_dir},
+    checkout::{at, cargo, debug_althing, root, target_dir},
     command::{output, run, step, unstarted},
     cross::{AARCH64, Processor, X86_64},
-    guests, node,
+    guests,
+    tools::node,
 };
 use std::{
     ffi::OsString,
@@ -256,10 +257,6 @@ fn remove(dir: &Path) -> Result<()> {
         Err(error) if error.kind() != io::ErrorKind::NotFound => Err(at(dir)(error)),
         _ => Ok(()),
     }
-}
-
-fn at(path: &Path) -> impl Fn(io::Error) -> String {
-    move |error| format!("{}: {error}", path.display())
 }
 
 #[cfg(test)]

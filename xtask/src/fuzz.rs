@@ -6,7 +6,7 @@ use crate::{
     Result,
     checkout::{cargo, target_dir},
     command::{output, run, step},
-    debian,
+    tools::debian,
 };
 use std::{
     env,

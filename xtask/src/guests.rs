@@ -1,55 +1,74 @@
-//! The guests: `althing build` makes the package `target/guests/NAME.wasm` of `packages/guests/NAME`.
+//! The guests: `target/FOLDER/NAME.wasm` is built from the project `packages/FOLDER/NAME`.
+//!
+//! `althing packages build` does the work, from the sources in the binary. So the tests, `up` and the user's own
+//! commands share one build.
 
 use crate::{
     Result,
-    checkout::{cargo, package_source, root},
+    checkout::{at, cargo, lock, package_source, root},
     command::run,
     counts::Runner,
-    node, transforms,
+    tools::{self, Tool},
 };
 use std::{
-    fs,
-    io::ErrorKind,
+    fs::{self, File},
     os::unix::fs::symlink,
     path::{Path, PathBuf},
     process::{Command, Stdio},
+    time::SystemTime,
 };
 
-/// Builds all guests, plugins, transforms, extensions and tasks with the binary `althing`. A package that has
-/// not changed is not built again.
+/// The folders of `packages/`.
+pub(crate) const ALL: &[&str] = &["guests", "transforms", "plugins", "extensions", "tasks"];
+
+/// Builds all guests with the binary `althing`.
 pub(crate) fn build(althing: &Path) -> Result<Vec<PathBuf>> {
-    let mut packages = Vec::new();
-    for project in projects()? {
-        packages.push(package(althing, &project, &out())?);
-    }
-    packages.extend(transforms::build(althing)?);
-    // These lie apart from the guests, because nodes deploy that whole folder.
-    for folder in ["plugins", "extensions", "tasks"] {
-        let out = out_beside(folder)?;
-        for project in projects_in(folder)? {
-            packages.push(package(althing, &project, &out)?);
+    expand(ALL)?.iter().map(|project| build_one(althing, project)).collect()
+}
+
+/// Replaces each folder among `names`, such as `guests`, with its projects, such as `guests/counter`.
+pub(crate) fn expand(names: &[&str]) -> Result<Vec<String>> {
+    let mut projects = Vec::new();
+    for name in names {
+        if !ALL.contains(name) {
+            projects.push((*name).to_owned());
+            continue;
+        }
+        for dir in projects_in(name)? {
+            projects.push(format!("{name}/{}", dir.file_name().unwrap_or_default().display()));
         }
     }
-    Ok(packages)
+    Ok(projects)
 }
 
 /// Builds one project, such as `guests/counter`.
 pub(crate) fn build_one(althing: &Path, project: &str) -> Result<PathBuf> {
-    let dir = package_source(project);
-    match project.split_once('/').filter(|_| dir.join("althing.toml").is_file()) {
-        Some(("guests", _)) => package(althing, &dir, &out()),
-        Some(("transforms", _)) => transforms::build_one(althing, &dir),
-        Some((folder, _)) => package(althing, &dir, &out_beside(folder)?),
-        None => Err(format!("{project}: is no project; name a folder like guests/counter")),
+    let project = project.trim_end_matches('/');
+    if !package_source(project).join("althing.toml").is_file() {
+        return Err(format!("{project} is not a project; name a folder like guests/counter"));
     }
+    let package = root().join("target").join(project).with_extension("wasm");
+    // Steps and tests run side by side, and may want the same guest.
+    let _turn = lock(&root().join("target/tmp/locks").join(project))?;
+    // The binary holds the sources and the builder, so a newer package is current.
+    let modified = |file: &Path| file.metadata().and_then(|it| it.modified()).ok();
+    if modified(&package) <= modified(althing) {
+        eprintln!("building {project}");
+        let mut build = tool(althing);
+        build.args(["packages", "build", project, "--out"]).args(package.parent());
+        run(build.stdout(Stdio::null()))?;
+        let touched = File::open(&package).and_then(|file| file.set_modified(SystemTime::now()));
+        touched.map_err(at(&package))?;
+    }
+    Ok(package)
 }
 
-/// Builds `project` into the directory `out`.
-pub(crate) fn package(althing: &Path, project: &Path, out: &Path) -> Result<PathBuf> {
-    let mut build = tool(althing);
-    build.args(["build", "--locked", "--out"]).arg(out).arg(project);
-    run(build.stdout(Stdio::null()))?;
-    Ok(component(project, out))
+/// The compiler for the language of `project`.
+pub(crate) fn compiler(project: &str) -> &'static Tool {
+    let marks =
+        [("Cargo.toml", &tools::RUST_WASM), ("app.py", &tools::PYTHON), ("app.js", &tools::NODE)];
+    let found = marks.into_iter().find(|(file, _)| package_source(project).join(file).is_file());
+    found.map_or(&tools::CLANG, |(_, tool)| tool)
 }
 
 /// The unit tests of the guests that are not in Rust. Cargo runs those of the others.
@@ -108,36 +127,22 @@ pub(crate) fn out() -> PathBuf {
     root().join("target/guests")
 }
 
-/// Makes `target/FOLDER` for other packages. Cargo works for them where it works for the guests: most of
-/// the time would go into the SDK and its dependencies, and those are there already.
-pub(crate) fn out_beside(folder: &str) -> Result<PathBuf> {
-    let out = root().join("target").join(folder);
-    let made =
-        fs::create_dir_all(self::out().join("cargo")).and_then(|()| fs::create_dir_all(&out));
-    match made.and_then(|()| symlink("../guests/cargo", out.join("cargo"))) {
-        Err(error) if error.kind() != ErrorKind::AlreadyExists => {
-            Err(format!("{}: {error}", out.display()))
-        }
-        _ => Ok(out),
-    }
-}
-
-/// Cargo in a workspace of guests, for this machine. All such workspaces share their compiled dependencies.
-pub(crate) fn cargo_in(workspace: &str) -> Command {
+/// Cargo in the workspace of the guests, building for this machine.
+pub(crate) fn native_cargo() -> Command {
     let mut cargo = cargo();
-    cargo.current_dir(package_source(workspace)).env("CARGO_TARGET_DIR", out().join("native"));
+    cargo.current_dir(root().join("packages")).env("CARGO_TARGET_DIR", out().join("native"));
     cargo
 }
 
 /// The component of `project` in the directory `out`.
-pub(crate) fn component(project: &Path, out: &Path) -> PathBuf {
+fn component(project: &Path, out: &Path) -> PathBuf {
     out.join(project.file_name().unwrap_or_default()).with_extension("wasm")
 }
 
 /// `althing`, which keeps the tools of the guests and their compiled code in the checkout.
 pub(crate) fn tool(althing: &Path) -> Command {
     let mut command = Command::new(althing);
-    command.env("ALTHING_TOOLS", root().join("target/tools")).env("PATH", node::path());
+    command.env("ALTHING_TOOLS", tools::folder()).env("PATH", tools::path());
     command.env("ALTHING_CACHE", root().join("target")).current_dir(root());
     command
 }

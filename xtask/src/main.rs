@@ -1,8 +1,8 @@
 //! Builds, runs and measures Althing: `cargo xtask`.
 //!
 //! This crate uses the standard library only, so cargo compiles it within seconds. Whatever needs more
-//! is a command of `althing`, which `xtask` builds once and then runs: `althing build` makes the
-//! guests, for instance.
+//! is a command of `althing`, which `xtask` builds once and then runs: `althing packages build` makes
+//! the guests, for instance.
 
 mod arm;
 mod bench;
@@ -12,17 +12,14 @@ mod checkout;
 mod command;
 mod counts;
 mod cross;
-mod debian;
 mod dist;
 mod fuzz;
 mod guests;
-mod model;
-mod node;
 mod plugins;
 mod sim;
 mod soak;
 mod test;
-mod transforms;
+mod tools;
 mod up;
 mod upgrade;
 
@@ -41,7 +38,10 @@ Usage: cargo xtask COMMAND
   lint            checks the format, and lints the crates, the guests and the templates
   test            the quick tier: the tests of each crate, and the main uses once
   test --slow     the slow tier: faults, the manual, the page, real clients, OCR, other languages
-  test NAME...    only the steps whose names contain a NAME
+  test --slow --minutes N
+                  the core of the slow tier, and then the groups that fit into N minutes
+  test NAME...    only the steps whose names contain a NAME, and what they need
+  test --list     the names of all steps
   guests [PROJECT]...
                   builds althing-models and all sample programs, plugins, transforms, extensions and
                   tasks, or only a PROJECT: guests/counter becomes target/guests/counter.wasm

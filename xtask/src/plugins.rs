@@ -3,38 +3,23 @@
 mod sdks;
 mod templates;
 
-use crate::{
-    Result,
-    checkout::root,
-    command::{run, works},
-    counts::Runner,
-    guests,
-};
+use crate::{Result, checkout::root, command::run, counts::Runner, guests, tools::python};
 use std::{fs, path::PathBuf, process::Command};
 
 /// Checks types and style of sources in Python.
 const CHECKERS: [&str; 2] = ["mypy==2.5.0", "ruff==0.17.8"];
 
-/// The tests, each with its runner. They need no component.
-pub(crate) fn tests() -> Vec<(Runner, Command)> {
+/// The tests of the plugins in Python. They need no component.
+pub(crate) fn tests() -> (Runner, Command) {
     let plugins = root().join("packages/plugins");
     let mut python = Command::new("python3");
     python.args(["-m", "unittest"]).current_dir(&plugins).env("PYTHONDONTWRITEBYTECODE", "1");
-    let mut rust = in_rust();
-    rust.args(["test", "--locked"]);
-    vec![(Runner::Python, python), (Runner::Cargo, rust)]
-}
-
-/// Cargo for the plugin in Rust, whose files stay out of `packages/plugins/`: the binary embeds that folder.
-pub(crate) fn in_rust() -> Command {
-    guests::cargo_in("plugins/bme280")
+    (Runner::Python, python)
 }
 
 /// Checks the sources.
 pub(crate) fn lint() -> Result<()> {
-    run(in_rust().args(["clippy", "--locked", "--all-targets", "--", "-D", "warnings"]))?;
-
-    let bin = checkers()?;
+    let bin = python::environment(&CHECKERS)?;
     let plugins = root().join("packages/plugins");
     let cache = root().join("target/tmp/checks");
     let scripts = scripts()?;
@@ -73,17 +58,4 @@ fn scripts() -> Result<Vec<PathBuf>> {
     }
     scripts.sort();
     Ok(scripts)
-}
-
-/// The folder with the checkers. They are installed into the checkout.
-fn checkers() -> Result<PathBuf> {
-    let dir = root().join("target/tools").join(CHECKERS.join("+"));
-    let bin = dir.join("bin");
-    if works(Command::new(bin.join("ruff")).arg("--version")) {
-        return Ok(bin);
-    }
-    run(Command::new("python3").args(["-m", "venv", "--clear"]).arg(&dir))?;
-    let mut pip = Command::new(bin.join("python"));
-    run(pip.args(["-m", "pip", "install", "--quiet"]).args(CHECKERS))?;
-    Ok(bin)
 }

@@ -1,14 +1,16 @@
-//! `cargo xtask test` and `cargo xtask lint`. `steps.rs` lists their work, and `queue.rs` runs it.
+//! `cargo xtask test` and `cargo xtask lint`. `steps.rs` and `groups.rs` list their work, and `queue.rs` runs it.
 
+mod budget;
 mod clients;
 mod error_texts;
 mod features;
+mod groups;
 mod ignored;
 mod layers;
 mod lints;
-pub(crate) mod mail;
 mod mcp;
 pub(crate) mod neighbours;
+mod not_run;
 mod packages;
 mod privileges;
 mod process;
@@ -17,39 +19,95 @@ mod queue;
 mod report;
 mod runner;
 mod s3;
+mod semver;
 mod sources;
 mod steps;
-mod wasi;
+mod suite;
 mod workspace;
 
-use crate::{Result, counts::Tested};
+use crate::{
+    Result,
+    counts::Tested,
+    tools::{self, Missing},
+};
+use budget::Budget;
+use not_run::MissingGuests;
 use runner::{tested, untested};
-use std::{process::ExitCode, time::Instant};
-use steps::{Step, Tier};
+use std::{env, process::ExitCode, time::Instant};
+use steps::Step;
 
 /// Runs a tier, or the steps whose names contain one of `args`.
 pub(crate) fn run(args: &[String]) -> Result<ExitCode> {
-    match args {
-        [] => run_tier(&steps::QUICK),
-        [flag] if flag == "--slow" => run_tier(&steps::SLOW),
-        [flag, name] if flag == process::FLAG => {
+    match args.iter().map(String::as_str).collect::<Vec<_>>()[..] {
+        [] => reported("quick", || run_steps(steps::QUICK, None)),
+        ["--slow"] => run_slow(groups::ALL, None),
+        ["--slow", "--minutes", minutes] => {
+            let minutes =
+                minutes.parse().map_err(|error| format!("--minutes {minutes}: {error}"))?;
+            run_slow(&budget::by_urgency(groups::ALL), Some(Budget::from_now(minutes)))
+        }
+        ["--list"] => {
+            steps::all().iter().for_each(|step| println!("{}", step.name));
+            Ok(ExitCode::SUCCESS)
+        }
+        [process::FLAG, name] => {
             let step = steps::all().into_iter().find(|step| step.name == name);
             Ok(conclude(run_step(step.ok_or_else(|| format!("{name:?} is no step"))?)))
         }
-        parts => {
-            let steps = chosen(parts)?;
-            reported("these steps", || Ok(run_in_turn(&steps)))
+        _ => {
+            let steps = chosen(args)?;
+            reported("these steps", || run_steps(&steps, None))
         }
     }
 }
 
 /// Checks the format, and lints all sources.
 pub(crate) fn lint() -> Result<ExitCode> {
-    run_tier(&steps::LINTS)
+    reported("lints", || run_steps(steps::LINTS, None))
 }
 
-fn run_tier(tier: &Tier) -> Result<ExitCode> {
-    reported(tier.name, || queue::run(tier.steps))
+fn is_ci() -> bool {
+    env::var_os("CI").is_some()
+}
+
+fn run_slow(groups: &[&'static Step], budget: Option<Budget>) -> Result<ExitCode> {
+    reported("slow", || {
+        ignored::report()?;
+        run_steps(groups, budget)
+    })
+}
+
+/// Runs those of `steps` that have their tools, with their prerequisites.
+fn run_steps(steps: &[&'static Step], budget: Option<Budget>) -> Result<Tested> {
+    let missing = provide_tools(steps, budget)?;
+    if is_ci() && !missing.is_empty() {
+        return Err("CI may skip no test; install the missing tools above".into());
+    }
+    let mut runnable = Vec::new();
+    for step in steps {
+        match step.required_tools()?.iter().find_map(|tool| missing.remedy(tool)) {
+            Some(remedy) => report::not_run(step.name, remedy),
+            None => runnable.push(*step),
+        }
+    }
+    if runnable.is_empty() {
+        return Err("nothing can run; install the missing tools above".into());
+    }
+    queue::run(&steps::with_prerequisites(&runnable), budget, &MissingGuests::without(&missing)?)
+}
+
+fn provide_tools(steps: &[&'static Step], budget: Option<Budget>) -> Result<Missing> {
+    let mut wanted = Vec::new();
+    for step in steps::with_prerequisites(steps) {
+        if budget.is_none_or(|budget| budget.admits(step)) {
+            wanted.extend(step.required_tools()?);
+            wanted.extend(step.wants);
+        }
+    }
+    if !wanted.is_empty() {
+        eprintln!("== tools");
+    }
+    Ok(tools::provide(wanted))
 }
 
 fn reported(name: &str, work: impl FnOnce() -> Result<Tested>) -> Result<ExitCode> {
@@ -77,24 +135,9 @@ fn chosen(args: &[String]) -> Result<Vec<&'static Step>> {
     Ok(all)
 }
 
-/// Runs `steps` in this process, without their prerequisites. A step that fails ends the run.
-fn run_in_turn(steps: &[&Step]) -> Tested {
-    let mut sum = Tested::default();
-    for step in steps {
-        let begun = Instant::now();
-        let tested = run_step(step);
-        report::step(step.name, tested, begun.elapsed());
-        sum += tested;
-        if sum.failed > 0 {
-            break;
-        }
-    }
-    sum
-}
-
 fn run_step(step: &Step) -> Tested {
     eprintln!("\n== {}", step.name);
-    (step.run)().unwrap_or_else(|error| {
+    step.run().unwrap_or_else(|error| {
         eprintln!("{error}");
         // A step that fails without a test to blame is one failure.
         Tested { passed: 0, failed: 1 }

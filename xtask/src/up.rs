@@ -3,7 +3,7 @@
 use crate::{
     Result,
     checkout::{debug_althing, release_althing, root, target_dir},
-    node,
+    tools,
 };
 use std::{
     env,
@@ -16,7 +16,7 @@ use std::{
 
 const STEPS: &str = "\
 Althing, from its sources, in three steps:
-  1. tools that build the page (Node.js)
+  1. tools for the page and the samples
   2. althing: a long build the first time (docs/install.md has its time), seconds from then on
   3. the node, which prints the address of its page, and then builds the samples and althing-models
 ";
@@ -27,19 +27,22 @@ pub(crate) fn run_node(mut args: Vec<OsString>) -> Result<()> {
         args.remove(0);
     }
     eprintln!("{STEPS}");
-    eprintln!("1/3 tools that build the page");
-    if let Err(reason) = node::provide() {
-        eprintln!("    {reason}");
-        eprintln!("    Until then the node serves a plain page. Everything else works.");
+    eprintln!("1/3 checking the tools");
+    let missing = tools::provide(&[tools::RUST_WASM, tools::PYTHON, tools::NODE]);
+    if !missing.is_empty() {
+        eprintln!("    The node runs without them, and skips the samples that need them.");
     }
     eprintln!("2/3 building althing");
     let binary = build()?;
     eprintln!("3/3 starting the node");
+    if let Some(remedy) = missing.remedy(&tools::NODE) {
+        eprintln!("    It serves only a plain page, because {remedy}");
+    }
     let bin = target_dir().join("release");
     eprintln!("    in other terminals, first: export PATH=\"{}:$PATH\"\n", bin.display());
 
     let mut althing = Command::new(&binary);
-    althing.arg("up").arg("--samples").env("PATH", node::path());
+    althing.arg("up").arg("--samples").env("PATH", tools::path());
     args.retain(|arg| arg != "--samples");
     // The samples' tools and the compiled guests stay in the checkout, where the tests find them too.
     for (variable, folder) in [("ALTHING_TOOLS", "target/tools"), ("ALTHING_CACHE", "target")] {

@@ -5,14 +5,11 @@
 
 use crate::{
     Result,
-    checkout::{cargo, debug_althing, root},
+    checkout::{cargo, debug_althing, git, root},
     command::{run, works},
     guests,
 };
-use std::{
-    path::{Path, PathBuf},
-    process::Command,
-};
+use std::path::{Path, PathBuf};
 
 const FIRST_RELEASE: &str = "6f6f575ca02a289ac11febedb3f7ef1ae3d98e50";
 pub(crate) const LAST_RELEASE: &str = "5662a800f3eb12ec97ef63c731487054a44925ce";
@@ -39,12 +36,7 @@ pub(crate) fn built_release() -> Option<PathBuf> {
 pub(crate) fn test() -> Result<()> {
     let mut binaries = Vec::new();
     for (commit, variable) in RELEASES {
-        let worktree = worktree(commit);
-        if !worktree.join(".git").exists() {
-            check_out(commit, &worktree)?;
-        }
-        check_unchanged(commit, &worktree)?;
-        binaries.push((variable, build(&worktree)?));
+        binaries.push((variable, build(&sources(commit)?)?));
     }
     guests::build(&debug_althing()?)?;
     run(cargo()
@@ -53,26 +45,30 @@ pub(crate) fn test() -> Result<()> {
         .envs(binaries))
 }
 
-fn git(dir: &Path) -> Command {
-    let mut git = Command::new("git");
-    git.current_dir(dir);
-    git
+/// A worktree of the release `commit`.
+pub(crate) fn sources(commit: &str) -> Result<PathBuf> {
+    let worktree = worktree(commit);
+    if !worktree.join(".git").exists() {
+        check_out(commit, &worktree)?;
+    }
+    check_unchanged(commit, &worktree)?;
+    Ok(worktree)
 }
 
 fn check_out(commit: &str, worktree: &Path) -> Result<()> {
-    if !works(git(&root()).args(["cat-file", "-e", commit])) {
+    if !works(git().args(["cat-file", "-e", commit])) {
         return Err(format!(
             "released commit {commit}: git does not find it in this checkout; in a shallow clone, \
              run `git fetch --unshallow`; otherwise install git and clone the repository"
         ));
     }
     // If `target` was deleted, git still lists the worktree, and adds it again only by force.
-    run(git(&root()).args(["worktree", "add", "--force", "--detach"]).arg(worktree).arg(commit))
+    run(git().args(["worktree", "add", "--force", "--detach"]).arg(worktree).arg(commit))
 }
 
 /// If the worktree has other sources than the release, the tests prove nothing.
 fn check_unchanged(commit: &str, worktree: &Path) -> Result<()> {
-    if works(git(worktree).args(["diff", "--quiet", commit, "--"])) {
+    if works(git().current_dir(worktree).args(["diff", "--quiet", commit, "--"])) {
         return Ok(());
     }
     Err(format!(

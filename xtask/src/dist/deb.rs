@@ -6,7 +6,7 @@ use crate::{
     checkout::root,
     command::{output, run},
     cross::Processor,
-    debian,
+    tools::debian,
 };
 use std::{io, path::Path, process::Command};
 

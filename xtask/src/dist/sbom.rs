@@ -9,7 +9,6 @@ use crate::{
     checkout::{cargo, root},
     command::output,
     cross::Processor,
-    guests,
 };
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -50,13 +49,7 @@ pub(super) fn write_list(processor: Processor, version: &str, file: &Path) -> Re
         &processor.target(),
         &["--package", "althing-cli", "--package", "althing-models"],
     )?;
-    let workspaces =
-        ["guests", "transforms", "extensions", "tasks"].map(crate::checkout::package_source);
-    for dir in workspaces.into_iter().chain(guests::projects_in("plugins")?) {
-        if dir.join("Cargo.lock").is_file() {
-            parts.add_crates(&dir, "wasm32-unknown-unknown", &["--workspace"])?;
-        }
-    }
+    parts.add_crates(&root().join("packages"), "wasm32-unknown-unknown", &["--workspace"])?;
     let lock = read(&root().join("dashboard/package-lock.json"))?;
     for name in PAGE {
         let entry = lock.split_once(&format!("\"node_modules/{name}\"")).unwrap_or_default().1;

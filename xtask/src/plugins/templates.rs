@@ -1,12 +1,12 @@
 //! Checks the templates of drivers, extensions, tasks and actors as authors get them. So the checks also show that the
 //! settings of a new project find the types of the SDK.
 
-use super::in_rust;
 use crate::{
     Result, browser,
     checkout::{debug_althing, root},
     command::run,
-    node,
+    guests::native_cargo,
+    tools::{self, node},
 };
 use std::{
     fs,
@@ -22,8 +22,11 @@ pub(super) fn lint(checkers: &Path, scratch: &Path) -> Result<()> {
     javascript(&projects("actor", scratch)?.join("js"))?;
     let rust = scripts("driver", checkers, scratch)?.join("rust");
     let style = root().join("rustfmt.toml");
-    run(in_rust().current_dir(&rust).args(["fmt", "--check", "--", "--config-path"]).arg(style))?;
-    run(in_rust().current_dir(&rust).args(["clippy", "--all-targets", "--", "-D", "warnings"]))
+    run(native_cargo()
+        .current_dir(&rust)
+        .args(["fmt", "--check", "--", "--config-path"])
+        .arg(style))?;
+    run(native_cargo().current_dir(&rust).args(["clippy", "--all-targets", "--", "-D", "warnings"]))
 }
 
 /// Makes a project of `kind` in each language, and gives the folder of all.
@@ -61,7 +64,7 @@ pub(super) fn page_tool(name: &str, dir: &Path) -> Result<Command> {
         browser::install()?;
     }
     let mut tool = Command::new(program);
-    tool.env("PATH", node::path()).current_dir(dir);
+    tool.env("PATH", tools::path()).current_dir(dir);
     Ok(tool)
 }
 

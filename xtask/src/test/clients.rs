@@ -7,9 +7,10 @@ use super::{tested, untested};
 use crate::{
     Result,
     checkout::{debug_althing, root},
-    command::{self, run, works},
+    command::{self, run},
     counts::{Runner, Tested},
-    guests, node,
+    guests,
+    tools::{self, python},
 };
 use std::{
     env,
@@ -39,7 +40,7 @@ pub(super) fn test() -> Result<Tested> {
     let typescript = root().join("clients/typescript");
     let npm = |args: &[&str]| {
         let mut npm = Command::new("npm");
-        npm.args(args).current_dir(&typescript).env("PATH", node::path());
+        npm.args(args).current_dir(&typescript).env("PATH", tools::path());
         npm
     };
     let install = ["ci", "--ignore-scripts", "--no-audit", "--no-fund", "--loglevel=error"];
@@ -68,16 +69,7 @@ pub(super) fn test() -> Result<Tested> {
 
 /// Installs what checks and makes the sources in Python, and gives its folder of programs.
 pub(super) fn python_tools() -> Result<PathBuf> {
-    let dir = root().join("target/tools").join(PYTHON.join("+"));
-    let bin = dir.join("bin");
-    if works(Command::new(bin.join("schemathesis")).arg("--version")) {
-        return Ok(bin);
-    }
-    eprintln!("installing {} with pip", PYTHON.join(", "));
-    run(Command::new("python3").args(["-m", "venv", "--clear"]).arg(&dir))?;
-    let mut pip = Command::new(bin.join("python"));
-    run(pip.args(["-m", "pip", "install", "--quiet"]).args(PYTHON))?;
-    Ok(bin)
+    python::environment(&PYTHON)
 }
 
 fn check_python(bin: &Path) -> Result<()> {
@@ -161,7 +153,7 @@ impl Node {
             .env("ALTHING_CACHE", root().join("target"))
             .env("ALTHING_NODE_BACKGROUND_NICENESS", "0")
             .env("ALTHING_LOG", "warn")
-            .env("PATH", node::path())
+            .env("PATH", tools::path())
             .env("PYTHONDONTWRITEBYTECODE", "1");
         command
     }

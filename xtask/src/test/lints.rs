@@ -3,6 +3,7 @@
 use super::{
     report,
     runner::{has, untested},
+    workspace,
 };
 use crate::{
     Result,
@@ -11,11 +12,9 @@ use crate::{
     command::{output, works},
     counts::Tested,
     guests, plugins,
+    tools::{conda, rust},
 };
-use std::process::Command;
-
-/// The cargo workspaces beside the main one.
-const GUEST_WORKSPACES: [&str; 4] = ["guests", "transforms", "extensions", "tasks"];
+use std::{env, path::PathBuf, process::Command};
 
 /// What the deterministic core must not reach, whatever brings it along.
 const IMPURE: &[(&str, &str)] = &[
@@ -36,15 +35,18 @@ const IMPURE: &[(&str, &str)] = &[
 
 pub(super) fn format() -> Result<Tested> {
     untested(cargo().args(["fmt", "--all", "--check"]))?;
-    for workspace in GUEST_WORKSPACES {
-        untested(guests::cargo_in(workspace).args(["fmt", "--all", "--check"]))?;
-    }
-    untested(cargo().args(["fmt", "--check", "--manifest-path", EXTISM]))?;
-    untested(plugins::in_rust().args(["fmt", "--check"]))
+    untested(guests::native_cargo().args(["fmt", "--check"]))?;
+    untested(cargo().args(["fmt", "--check", "--manifest-path", EXTISM]))
 }
 
-/// Clippy on the main workspace. `--all-targets` leaves out the tests of the slow tier, even beside `--test`.
+/// Clippy on the main workspace. In CI, clippy is the compiler, so it is enough to build what the tests will run.
 pub(super) fn workspace() -> Result<Tested> {
+    if env::var_os("RUSTC_WORKSPACE_WRAPPER").is_some_and(|it| it == root().join(".ci/clippy")) {
+        untested(cargo().args(["build", "--locked", "--workspace"]))?;
+        workspace::build_quick()?;
+        return workspace::build_slow();
+    }
+    // `--all-targets` leaves out the tests of the slow tier, even beside `--test`.
     for targets in ["--all-targets", "--test=*"] {
         untested(cargo().args(["clippy", "--locked", "--workspace", targets, "--", "-Dwarnings"]))?;
     }
@@ -53,14 +55,17 @@ pub(super) fn workspace() -> Result<Tested> {
 
 pub(super) fn guests() -> Result<Tested> {
     let clippy = ["clippy", "--locked", "--workspace", "--all-targets", "--", "-D", "warnings"];
-    for workspace in GUEST_WORKSPACES {
-        untested(guests::cargo_in(workspace).args(clippy))?;
-    }
+    untested(guests::native_cargo().args(clippy))?;
     plugins::lint().map(|()| Tested::default())
 }
 
 pub(super) fn deny() -> Result<Tested> {
-    let deny = cargo_deny()?;
+    let program = cargo_deny()?;
+    let deny = || {
+        let mut deny = Command::new(&program);
+        deny.current_dir(root());
+        deny
+    };
     untested(deny().args(["--locked", "check", "bans", "licenses", "sources"]))?;
     if !works(deny().args(["fetch", "db"])) {
         report::not_run("advisories", "this machine does not reach their database");
@@ -70,30 +75,13 @@ pub(super) fn deny() -> Result<Tested> {
 }
 
 /// The user's cargo-deny, else one in the checkout. The build of conda-forge spares minutes of compiling.
-fn cargo_deny() -> Result<impl Fn() -> Command> {
-    let (is_users, prefix) = (has("deny"), root().join("target/tools/cargo-deny"));
-    let own = prefix.join("bin/cargo-deny");
-    if !is_users && !own.is_file() {
-        let mut conda = Command::new("micromamba");
-        conda.args([
-            "create",
-            "--yes",
-            "--channel",
-            "conda-forge",
-            "cargo-deny=0.19.0",
-            "--prefix",
-        ]);
-        if !works(conda.arg(&prefix)) {
-            untested(
-                cargo().args(["install", "--locked", "cargo-deny@0.19.0", "--root"]).arg(&prefix),
-            )?;
-        }
+fn cargo_deny() -> Result<PathBuf> {
+    if has("deny") {
+        return Ok("cargo-deny".into());
     }
-    Ok(move || {
-        let mut deny = Command::new(if is_users { "cargo-deny".as_ref() } else { own.as_path() });
-        deny.current_dir(root());
-        deny
-    })
+    let bin = conda::environment(&["cargo-deny=0.19.0"])
+        .or_else(|_| rust::install("cargo-deny@0.19.0"))?;
+    Ok(bin.join("cargo-deny"))
 }
 
 /// Patch releases of the engine mend what guests could use against a node. That one is missing fails no

@@ -1,11 +1,11 @@
-//! The programs that live beside a node in the tests: Debian's mosquitto and Avahi, and Home Assistant's own code.
+//! The programs that live beside a node in the tests: Debian's Avahi, and Home Assistant's own code.
 
 use super::s3::lint;
 use crate::{
     Result,
     checkout::{debug_althing, root},
     command::{output, run, works},
-    debian,
+    tools::{self, debian},
 };
 use std::{fs, path::PathBuf, process::Command};
 
@@ -20,26 +20,17 @@ const AVAHI: [&str; 5] =
 const OF_PHONE: [&str; 6] =
     ["libcap2", "libdbus-1-3", "libexpat1", "libnss3-tools", "openssl", "rclone"];
 
-pub(super) fn provide_broker() -> Result<()> {
-    let has = |program: &str| Command::new(program).arg("--help").output().is_ok();
-    if has("mosquitto_sub") && (has("mosquitto") || has("/usr/sbin/mosquitto")) {
-        return Ok(());
-    }
-    let otherwise = "the tests of MQTT need mosquitto and its clients; install them";
-    debian::provide(&["mosquitto", "mosquitto-clients"], otherwise)
-}
-
 /// Provides the programs of the phone in the page's tests. Avahi is only unpacked: an installation would
 /// start it in this machine's real network, and change how the machine resolves names.
-pub(super) fn provide_phone() -> Result<()> {
-    let otherwise = format!("the page's tests need Debian's {}", OF_PHONE.join(", "));
+pub(crate) fn provide_phone() -> Result<()> {
+    let otherwise = format!("the page's tests need `apt-get install {}`", OF_PHONE.join(" "));
     debian::provide(&OF_PHONE, &otherwise)?;
     let dir = root().join("target/tools/avahi");
     let done = dir.join(AVAHI.join("+"));
     if done.exists() {
         return Ok(());
     }
-    eprintln!("unpacking {}", AVAHI.join(", "));
+    eprintln!("    unpacking {}", AVAHI.join(", "));
     let failed = |error| format!("{}: {error}", dir.display());
     fs::create_dir_all(&dir).map_err(failed)?;
     let mut download = Command::new("apt-get");
@@ -60,7 +51,7 @@ pub(super) fn provide_phone() -> Result<()> {
 
 /// `cargo xtask test-assistant`. The installation takes too long for each run of `test`.
 pub(crate) fn home_assistant() -> Result<()> {
-    provide_broker()?;
+    (tools::MOSQUITTO.provide)()?;
     let tests = root().join("crates/features/mqtt/tests/home_assistant");
     lint(&tests)?;
     let mut unittest = Command::new(install()?);

@@ -1,11 +1,11 @@
 //! The steps for the guests and the SDKs.
 
-use super::{tested, untested};
+use super::{not_run::MissingGuests, tested, untested};
 use crate::{
     Result,
     checkout::{debug_althing, root},
     counts::{Runner, Tested},
-    guests, plugins, transforms,
+    guests, plugins,
 };
 use std::{fs, process::Command};
 
@@ -30,27 +30,23 @@ const OF_QUICK_TESTS: [&str; 15] = [
 
 pub(super) fn build_for_quick_tests() -> Result<Tested> {
     let althing = debug_althing()?;
-    for project in OF_QUICK_TESTS {
+    let missing = MissingGuests::from_environment();
+    for project in OF_QUICK_TESTS.iter().filter(|project| !missing.contains(project)) {
         guests::build_one(&althing, project)?;
     }
     Ok(Tested::default())
-}
-
-pub(super) fn build() -> Result<Tested> {
-    guests::build(&debug_althing()?).map(|_| Tested::default())
 }
 
 /// The guests are libraries as well: their tests run without a node, on this machine. Then the
 /// components of actors play their scenarios.
 pub(super) fn test() -> Result<Tested> {
     let althing = debug_althing()?;
-    let mut sum = Tested::default();
-    for workspace in ["guests", "extensions", "tasks"] {
-        let mut cargo = guests::cargo_in(workspace);
-        sum += tested(Runner::Cargo, cargo.args(["test", "--locked", "--workspace"]))?;
-    }
-    let others = guests::other_tests(&althing)?.into_iter().chain(plugins::tests());
-    for (runner, mut command) in others.chain(transforms::tests()) {
+    let mut sum =
+        tested(Runner::Cargo, guests::native_cargo().args(["test", "--locked", "--workspace"]))?;
+    let mut transforms = Command::new("node");
+    transforms.arg("--test").arg(root().join("packages/transforms/tests/modules.mjs"));
+    let others = [plugins::tests(), (Runner::Node, transforms)];
+    for (runner, mut command) in guests::other_tests(&althing)?.into_iter().chain(others) {
         sum += tested(runner, &mut command)?;
     }
     for (scenario, component) in guests::scenarios()? {
@@ -61,8 +57,7 @@ pub(super) fn test() -> Result<Tested> {
     Ok(sum)
 }
 
-/// The SDK for Rust is a crate of the workspace. The step `all guests` has installed the tools of the
-/// others.
+/// The SDK for Rust is a crate of the workspace. Building the counters has installed the tools of the others.
 pub(super) fn test_sdks() -> Result<Tested> {
     let sdk = root().join("sdk");
     let mut python = Command::new("python3");

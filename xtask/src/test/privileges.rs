@@ -4,7 +4,7 @@
 
 use super::report;
 use crate::{Result, command::works};
-use std::{env, process::Command};
+use std::process::Command;
 
 struct Need {
     /// A script that succeeds if the machine has the thing. It leaves nothing behind.
@@ -78,15 +78,19 @@ const NEEDS: [Need; 5] = [
     },
 ];
 
-/// The names of the tests that this machine cannot run.
-pub(super) fn excused() -> Result<Vec<&'static str>> {
-    let mut excused = Vec::new();
-    for need in NEEDS.iter().filter(|need| !works(Command::new("sh").args(["-c", need.probe]))) {
-        if !need.is_of_machine && env::var_os("CI").is_some() {
+/// Removes the tests that this machine cannot run from `tests`, and reports them.
+pub(super) fn remove_excused(tests: &mut Vec<String>) -> Result<()> {
+    for need in &NEEDS {
+        let has_need = |test: &String| need.tests.contains(&test.as_str());
+        if !tests.iter().any(has_need) || works(Command::new("sh").args(["-c", need.probe])) {
+            continue;
+        }
+        if !need.is_of_machine && super::is_ci() {
             return Err(format!("{}, and CI must run these tests: {:?}", need.reason, need.tests));
         }
-        need.tests.iter().for_each(|test| report::not_run(test, need.reason));
-        excused.extend(need.tests);
+        for test in tests.extract_if(.., |test| has_need(test)) {
+            report::not_run(&test, need.reason);
+        }
     }
-    Ok(excused)
+    Ok(())
 }

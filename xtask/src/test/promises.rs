@@ -1,16 +1,17 @@
 //! `cargo xtask bench promises`: judges the times that the tiers only print. See `althing_testing::promise`.
 
-use super::{neighbours, runner::tested, sources};
+use super::{runner::tested, sources};
 use crate::{
     Result, browser,
     checkout::{cargo, debug_althing},
     command::run,
     counts::Runner,
+    tools,
 };
 
 /// Runs each test that makes a promise, one at a time, and then times the first paint of the page.
 pub(crate) fn judge() -> Result<()> {
-    neighbours::provide_broker()?;
+    (tools::MOSQUITTO.provide)()?;
     browser::provide()?;
     browser::install()?;
     let sources = sources::all()?;

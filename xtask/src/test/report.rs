@@ -22,9 +22,9 @@ pub(super) fn begin() -> Result<()> {
     fs::write(path(), "").map_err(|error| format!("{}: {error}", path().display()))
 }
 
-pub(super) fn step(name: &str, tested: Tested, time: Duration) {
+pub(super) fn step(name: &str, tested: Tested, time: Duration, processor_time: Duration) {
     let verdict = if tested.failed > 0 { "FAILED" } else { "fine" };
-    add("step", time, &format!("{name}: {verdict}"));
+    add("step", time, &format!("{name}: {verdict} ({} of processor time)", shown(processor_time)));
 }
 
 pub(super) fn test(name: &str, time: Duration) {
@@ -33,6 +33,10 @@ pub(super) fn test(name: &str, time: Duration) {
 
 pub(super) fn not_run(name: &str, reason: &str) {
     add("not run", Duration::ZERO, &format!("{name}: {reason}"));
+}
+
+pub(super) fn left_out(group: &str) {
+    not_run(group, &format!("LEFT OUT for lack of time; run `cargo xtask test '{group}'`"));
 }
 
 fn add(kind: &str, time: Duration, text: &str) {

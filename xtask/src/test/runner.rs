@@ -1,6 +1,6 @@
 //! Runs the commands of a step, and counts their tests.
 
-use super::report;
+use super::{not_run, report};
 use crate::{
     Result,
     checkout::cargo,
@@ -29,26 +29,38 @@ pub(super) fn tested(runner: Runner, command: &mut Command) -> Result<Tested> {
         .spawn()
         .map_err(|error| command::unstarted(command, &error))?;
     let (out, err) = (child.stdout.take(), child.stderr.take());
-    let reader = thread::spawn(move || relay(runner, err, |line| eprintln!("{line}")));
-    let mut sum = relay(runner, out, |line| println!("{line}"));
-    sum += reader.join().unwrap_or_default();
+    let reader = thread::spawn(move || relay(err, |line| eprintln!("{line}")));
+    let output = relay(out, |line| println!("{line}")) + &reader.join().unwrap_or_default();
     let status = child.wait().map_err(|error| command::unstarted(command, &error))?;
+    let mut sum = Tested::default();
+    for line in output.lines() {
+        sum += runner.counts(line).unwrap_or_default();
+    }
     if status.success() {
         return Ok(sum);
     }
-    eprintln!("{}: {status}", command::line(command));
-    Ok(Tested { failed: sum.failed.max(1), ..sum })
+    eprintln!("{}: {status}", command.get_program().display());
+    let not_run = not_run::among_failures(&output);
+    not_run.iter().for_each(|it| report::not_run(it.test, it.remedy));
+    if !not_run.is_empty() {
+        eprintln!("{} of these failures only lack a compiler, and count as not run", not_run.len());
+    }
+    // Under plain cargo, a binary that crashes counts none of its tests.
+    let has_crashed = output.contains("process didn't exit successfully");
+    let failed_min = i64::from(not_run.is_empty() || has_crashed);
+    Ok(Tested { failed: failed_min.max(sum.failed - not_run.len() as i64), ..sum })
 }
 
-fn relay(runner: Runner, from: Option<impl Read>, show: impl Fn(&str)) -> Tested {
-    let mut sum = Tested::default();
+/// Shows each line as it comes, and returns all of them.
+fn relay(from: Option<impl Read>, show: impl Fn(&str)) -> String {
+    let mut output = String::new();
     for line in from.into_iter().flat_map(|from| BufReader::new(from).split(b'\n')).flatten() {
         let line = String::from_utf8_lossy(&line);
         show(&line);
         if let Some((test, time)) = nextest_time(&line) {
             report::test(test, time);
         }
-        sum += runner.counts(&line).unwrap_or_default();
+        output.extend([&line, "\n"]);
     }
-    sum
+    output
 }

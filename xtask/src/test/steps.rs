@@ -1,109 +1,144 @@
-//! The steps of `cargo xtask lint` and of the two tiers of tests.
+//! The steps of `cargo xtask lint` and of the quick tier. `groups.rs` has those of the slow tier.
 
-use super::{clients, error_texts, features, layers, lints, mcp, packages, s3, workspace};
-use crate::{Result, counts::Tested};
+use super::{
+    budget::Optional,
+    error_texts, features, groups, layers, lints, packages, semver,
+    suite::{self, Part},
+    workspace,
+};
+use crate::{
+    Result,
+    checkout::debug_althing,
+    counts::Tested,
+    guests,
+    tools::{NEXTEST, NODE, PYTHON, RUST_WASM, Tool},
+};
 
 pub(super) struct Step {
     pub(super) name: &'static str,
-    pub(super) kind: Kind,
+    pub(super) work: Work,
     /// The steps that must have passed before this one begins.
     pub(super) after: &'static [&'static Step],
-    /// Does the work, and says how many tests it ran.
-    pub(super) run: fn() -> Result<Tested>,
+    /// The projects or folders of `packages/` that the step builds first.
+    pub(super) guests: &'static [&'static str],
+    /// The step cannot run without these tools, or without the compilers of its guests.
+    pub(super) needs: &'static [Tool],
+    /// Without these tools, the step does what it can.
+    pub(super) wants: &'static [Tool],
+    /// Present if a run with a time budget may leave the step out.
+    pub(super) optional: Option<Optional>,
 }
 
-#[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) enum Kind {
+#[derive(Clone, Copy)]
+pub(super) enum Work {
     /// Compiles or installs, and may be silent for long.
-    Build,
-    Tests,
-    /// Has no deadline, and takes only the time that other steps leave.
-    Background,
+    Build(fn() -> Result<Tested>),
+    Tests(fn() -> Result<Tested>),
+    /// Slow tests in Rust.
+    Suite(&'static [Part]),
 }
 
-pub(super) struct Tier {
-    pub(super) name: &'static str,
-    /// Of the steps that are ready, the first one begins. So the longest stand first.
-    pub(super) steps: &'static [&'static Step],
+impl Step {
+    pub(super) const fn new(name: &'static str, work: Work) -> Self {
+        Self { name, work, after: &[], guests: &[], needs: &[], wants: &[], optional: None }
+    }
+
+    pub(super) const fn after(self, after: &'static [&'static Step]) -> Self {
+        Self { after, ..self }
+    }
+
+    pub(super) const fn guests(self, guests: &'static [&'static str]) -> Self {
+        Self { guests, ..self }
+    }
+
+    pub(super) const fn needs(self, needs: &'static [Tool]) -> Self {
+        Self { needs, ..self }
+    }
+
+    pub(super) const fn wants(self, wants: &'static [Tool]) -> Self {
+        Self { wants, ..self }
+    }
+
+    pub(super) const fn optional(self, minutes: u64, paths: &'static [&'static str]) -> Self {
+        Self { optional: Some(Optional { minutes, paths }), ..self }
+    }
+
+    pub(super) fn is_suite(&self) -> bool {
+        matches!(self.work, Work::Suite(_))
+    }
+
+    /// The step's name, for use in file names.
+    pub(super) fn slug(&self) -> String {
+        self.name.replace([':', ','], "").replace(' ', "-")
+    }
+
+    pub(super) fn required_tools(&self) -> Result<Vec<&'static Tool>> {
+        let projects = guests::expand(self.guests)?;
+        Ok(projects.iter().map(|project| guests::compiler(project)).chain(self.needs).collect())
+    }
+
+    pub(super) fn run(&self) -> Result<Tested> {
+        for project in guests::expand(self.guests)? {
+            guests::build_one(&debug_althing()?, &project)?;
+        }
+        match self.work {
+            Work::Build(run) | Work::Tests(run) => run(),
+            Work::Suite(parts) => suite::run(parts),
+        }
+    }
 }
 
-pub(super) const TIERS: [Tier; 3] = [LINTS, QUICK, SLOW];
+pub(super) const LINTS: &[&Step] = &[
+    &build("format", lints::format),
+    &build("lints", lints::workspace).after(&[&BUILD_ALTHING]),
+    &build("lints of the guests", lints::guests).after(&[&BUILD_ALTHING]).needs(&[PYTHON, NODE]),
+];
 
-pub(super) const LINTS: Tier = Tier {
-    name: "lints",
-    steps: &[
-        &build("format", &[], lints::format),
-        &BUILD_ALTHING,
-        &build("lints", &[], lints::workspace),
-        &build("lints of the guests", &[&BUILD_ALTHING], lints::guests),
-    ],
-};
+pub(super) const QUICK: &[&Step] = &[
+    &tests("quick tests", workspace::quick).after(&[&BUILD_QUICK, &QUICK_GUESTS]).wants(&[NEXTEST]),
+    &tests("documentation tests", workspace::docs).after(&[&BUILD_QUICK]),
+    &tests("purity of the machine", lints::purity),
+    &tests("layers", layers::check),
+    &tests("no decision by the text of an error", error_texts::check),
+    &tests("one build for all commands", features::check),
+];
 
-pub(super) const QUICK: Tier = Tier {
-    name: "quick",
-    steps: &[
-        &BUILD_ALTHING,
-        &BUILD_QUICK,
-        &QUICK_GUESTS,
-        &tests("quick tests", &[&BUILD_QUICK, &QUICK_GUESTS], workspace::quick),
-        &tests("documentation tests", &[&BUILD_QUICK], workspace::docs),
-        &tests("purity of the machine", &[], lints::purity),
-        &tests("layers", &[], layers::check),
-        &tests("no decision by the text of an error", &[], error_texts::check),
-        &tests("one build for all commands", &[], features::check),
-    ],
-};
+/// These belong to no tier. The last three prepare a checkout for running slow tests with plain `cargo test`.
+const BY_NAME: &[&Step] = &[
+    &build("semver", semver::check),
+    &build("build of the slow tests", workspace::build_slow).after(&[&BUILD_PROGRAMS]),
+    &build("all guests", || Ok(Tested::default())).after(&[&BUILD_ALTHING]).guests(guests::ALL),
+    &build("servers and models", groups::provide_tools),
+];
 
-pub(super) const SLOW: Tier = Tier {
-    name: "slow",
-    steps: &[
-        &BUILD_ALTHING,
-        &BUILD_SLOW,
-        &GUESTS,
-        &TOOLS,
-        &tests("slow tests", BUILT, workspace::slow),
-        &tests("page", BUILT, workspace::page),
-        &tests("s3", BUILT, s3::test),
-        &tests("bench, a glimpse", BUILT, workspace::bench),
-        &tests("clients", BUILT, clients::test),
-        &tests("mcp", BUILT, mcp::test),
-        &background("tests of the guests", BUILT, packages::test),
-        &background("tests of the SDKs", BUILT, packages::test_sdks),
-        &background("licences and advisories", &[], lints::deny),
-        &background("patches of the engine", &[], lints::patches),
-    ],
-};
-
-pub(super) const BUILD_ALTHING: Step = build("build of althing", &[], workspace::build_althing);
+/// Without Node.js, the binary gets a plain page.
+pub(super) const BUILD_ALTHING: Step =
+    build("build of althing", workspace::build_althing).wants(&[NODE]);
+pub(super) const BUILD_PROGRAMS: Step =
+    build("build of the other programs", workspace::build_other_programs).after(&[&BUILD_ALTHING]);
 const BUILD_QUICK: Step =
-    build("build of the quick tests", &[&BUILD_ALTHING], workspace::build_quick);
-const QUICK_GUESTS: Step =
-    build("guests of the quick tests", &[&BUILD_ALTHING], packages::build_for_quick_tests);
-const BUILD_SLOW: Step = build("build of the slow tests", &[&BUILD_ALTHING], workspace::build_slow);
-const GUESTS: Step = build("all guests", &[&BUILD_ALTHING], packages::build);
-/// The guests may install packages of Debian too, and only one `apt-get` can run.
-const TOOLS: Step = build("servers and models", &[&GUESTS], workspace::provide_tools);
-/// All that the slow tests need.
-const BUILT: &[&Step] = &[&BUILD_SLOW, &GUESTS, &TOOLS];
+    build("build of the quick tests", workspace::build_quick).after(&[&BUILD_ALTHING]);
+const QUICK_GUESTS: Step = build("guests of the quick tests", packages::build_for_quick_tests)
+    .after(&[&BUILD_ALTHING])
+    .wants(&[RUST_WASM, PYTHON, NODE]);
 
-type After = &'static [&'static Step];
-
-const fn build(name: &'static str, after: After, run: fn() -> Result<Tested>) -> Step {
-    Step { name, kind: Kind::Build, after, run }
+pub(super) const fn build(name: &'static str, run: fn() -> Result<Tested>) -> Step {
+    Step::new(name, Work::Build(run))
 }
 
-const fn tests(name: &'static str, after: After, run: fn() -> Result<Tested>) -> Step {
-    Step { name, kind: Kind::Tests, after, run }
+pub(super) const fn tests(name: &'static str, run: fn() -> Result<Tested>) -> Step {
+    Step::new(name, Work::Tests(run))
 }
 
-const fn background(name: &'static str, after: After, run: fn() -> Result<Tested>) -> Step {
-    Step { name, kind: Kind::Background, after, run }
-}
-
-/// The steps of all tiers, each once.
 pub(super) fn all() -> Vec<&'static Step> {
+    with_prerequisites(&[LINTS, QUICK, groups::ALL, BY_NAME].concat())
+}
+
+/// `steps`, each after the steps that it waits for, and none twice.
+pub(super) fn with_prerequisites(steps: &[&'static Step]) -> Vec<&'static Step> {
     let mut all = Vec::<&Step>::new();
-    for step in TIERS.iter().flat_map(|tier| tier.steps) {
+    for step in steps.iter().flat_map(|step| [with_prerequisites(step.after), vec![step]].concat())
+    {
         if !all.iter().any(|known| known.name == step.name) {
             all.push(step);
         }

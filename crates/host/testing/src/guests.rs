@@ -2,11 +2,10 @@
 
 use crate::checkout;
 use std::{
-    env,
-    fs::{self, File},
-    io,
+    env, fs, io,
     path::{Path, PathBuf},
     process::Command,
+    thread,
 };
 
 /// The path of the package that is built of `project`, such as `guests/counter`. Builds the package if it is missing.
@@ -15,6 +14,7 @@ use std::{
 /// # Panics
 /// If the build fails.
 pub fn built(project: &str) -> PathBuf {
+    fail_without_compiler(project);
     let checkout = checkout();
     let package = checkout.join("target").join(project).with_extension("wasm");
     if !package.exists()
@@ -43,11 +43,17 @@ pub fn compiled() -> PathBuf {
     folder
 }
 
+/// `cargo xtask test` names the guests that this machine cannot build, and lists a test that fails here as not run.
+fn fail_without_compiler(project: &str) {
+    let missing = env::var("XTASK_MISSING_GUESTS").unwrap_or_default();
+    if let Some(remedy) =
+        missing.lines().find_map(|it| it.strip_prefix(project)?.strip_prefix(": "))
+    {
+        panic!("NOT RUN {}: {remedy}", thread::current().name().unwrap_or_default());
+    }
+}
+
 fn build(checkout: &Path, project: &str) -> io::Result<()> {
-    // Tests run side by side, and two builds would install the same tools.
-    fs::create_dir_all(checkout.join("target"))?;
-    let turn = File::create(checkout.join("target/guests.lock"))?;
-    turn.lock()?;
     let mut cargo = Command::new(env::var_os("CARGO").unwrap_or_else(|| "cargo".into()));
     let built = cargo.args(["xtask", "guests", project]).current_dir(checkout).output()?;
     match built.status.success() {

@@ -27,5 +27,7 @@ pub use house::{House, words};
 pub use machine::{HTTP_PORT, Machine, launched};
 pub use network::Network;
 pub use running::Running;
-pub use user::{Ran, User, package, present_binary, share_rust_builds, wasi_tools};
+pub use user::{
+    Ran, User, installed_programs, package, present_binary, share_rust_builds, wasi_tools,
+};
 pub use wait::{until, until_within};

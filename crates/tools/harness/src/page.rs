@@ -5,7 +5,7 @@
 //! until then. A command gets the words behind `# answer` as lines on stdin. `# press Ctrl-C` ends the command
 //! that was started last. `page.sh` comes first.
 
-use crate::{User, present_binary, wasi_tools};
+use crate::{User, installed_programs, present_binary, user::claim_rust_builds, wasi_tools};
 use althing_testing::checkout;
 use std::{
     collections::BTreeMap,
@@ -57,9 +57,20 @@ pub fn follow_as(user: &User, page: &str) {
     let mut ports = BTreeMap::new();
     let script = with_free_ports(&format!("{}\n{commands}\n", include_str!("page.sh")), &mut ports);
     user.write("page.sh", &script);
-    let ran = shell(user).arg("page.sh").output().unwrap();
+    let mut shell = shell(user);
+    // The SDK's dependencies are most of a first build in Rust, and are the same for all new projects.
+    if builds_rust(&commands) {
+        shell.env("CARGO_BUILD_BUILD_DIR", claim_rust_builds());
+    }
+    let ran = shell.arg("page.sh").output().unwrap();
     let (out, err) = (String::from_utf8_lossy(&ran.stdout), String::from_utf8_lossy(&ran.stderr));
     assert!(ran.status.success(), "{page}: {}\n{out}\n{err}", ran.status);
+}
+
+fn builds_rust(commands: &str) -> bool {
+    let mut code = commands.lines().filter_map(|line| line.split('#').next());
+    commands.contains("althing build")
+        && !code.any(|line| line.contains("--lang js") || line.contains("--lang python"))
 }
 
 /// A shell with the environment of `user`, that finds the `althing` under test.
@@ -73,11 +84,9 @@ fn shell(user: &User) -> Command {
     }
     let own = present_binary().parent().unwrap().to_owned();
     let others = env::var_os("PATH").unwrap();
-    let ours = [own, wasi_tools().join("go/bin")];
+    let ours = [own, installed_programs()];
     let path = env::join_paths(ours.into_iter().chain(env::split_paths(&others))).unwrap();
     shell.env("GOCACHE", wasi_tools().join("go-cache"));
-    // The SDK's dependencies are most of a first build in Rust, and are the same for all new projects.
-    shell.env("CARGO_BUILD_BUILD_DIR", checkout().join("target/guests/authors"));
     shell.env("PATH", path).current_dir(user.path(""));
     shell
 }

@@ -4,7 +4,9 @@ use crate::Running;
 use althing_testing::checkout;
 use serde_json::Value;
 use std::{
-    env, fs,
+    cell::OnceCell,
+    env,
+    fs::{self, File},
     io::Write as _,
     os::unix::fs::symlink,
     path::{Path, PathBuf},
@@ -181,17 +183,34 @@ pub fn present_binary() -> PathBuf {
     env::current_exe().unwrap().ancestors().nth(2).unwrap().join("althing")
 }
 
-/// The folder where `cargo xtask test` puts Go, and a WASI command from crates.io.
+/// The programs that `cargo xtask test` has installed, such as Go.
+pub fn installed_programs() -> PathBuf {
+    checkout().join("target/tools/bin")
+}
+
+/// The folder where `cargo xtask test` puts Go's cache, and a WASI command from crates.io.
 pub fn wasi_tools() -> PathBuf {
     checkout().join("target/tools/wasi")
 }
 
 /// Lets cargo build `project` in the folder that all new projects share. The SDK's dependencies are the same for all.
 pub fn share_rust_builds(project: &Path) {
-    let shared = checkout().join("target/guests/authors");
-    fs::create_dir_all(&shared).unwrap();
+    if !project.join("Cargo.toml").exists() {
+        return;
+    }
+    let shared = claim_rust_builds();
     fs::create_dir_all(project.join("build")).unwrap();
     symlink(shared.canonicalize().unwrap(), project.join("build/cargo")).unwrap();
+}
+
+/// Waits for that folder, and holds it until this test ends. The projects of different tests have equal names, and
+/// would replace each other's files.
+pub(crate) fn claim_rust_builds() -> PathBuf {
+    thread_local!(static CLAIM: OnceCell<File> = const { OnceCell::new() });
+    let shared = checkout().join("target/guests/authors");
+    fs::create_dir_all(&shared).unwrap();
+    CLAIM.with(|claim| claim.get_or_init(|| File::open(&shared).unwrap()).lock().unwrap());
+    shared
 }
 
 /// Where the toolchains of who runs the tests are: another home would hide them. Tools that builds

@@ -69,6 +69,7 @@ fn every_scenario_of_texts() {
 
 #[test]
 fn every_scenario_of_built_guests() {
+    crate::common::build_guests();
     check(&logs(false), &cached(EngineOptions::default()), interpreter());
 }
 

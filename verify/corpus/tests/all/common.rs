@@ -4,10 +4,13 @@ use althing_corpus::Corpus;
 use althing_sandbox::EngineOptions;
 
 pub fn corpus() -> Corpus {
+    Corpus::at(concat!(env!("CARGO_MANIFEST_DIR"), "/../.."))
+}
+
+pub fn build_guests() {
     for guest in ["counter", "counter-js", "counter-python", "tagger", "token"] {
         althing_testing::built(&format!("guests/{guest}"));
     }
-    Corpus::at(concat!(env!("CARGO_MANIFEST_DIR"), "/../.."))
 }
 
 /// With images kept between runs: to compile Python takes most of a minute here.

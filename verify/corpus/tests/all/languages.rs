@@ -37,6 +37,7 @@ fn every_language_gives_the_state_that_rust_gives() {
 }
 
 fn compare_counters(runner: &Runner, number: u32) {
+    crate::common::build_guests();
     let corpus = corpus();
     let mut all: Vec<(String, Seen)> = Vec::new();
     for (name, scenario) in corpus.scenarios(number).unwrap() {

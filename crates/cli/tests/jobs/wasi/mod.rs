@@ -1,7 +1,7 @@
 //! Commands that no SDK of ours has built: in C, in Go, and from crates.io.
 
 use crate::tasks::with_worker;
-use althing_harness::{House, until, wasi_tools};
+use althing_harness::{House, installed_programs, until, wasi_tools};
 use althing_testing::checkout;
 use rustix::process::{Pid, Signal, kill_process};
 use std::{io::ErrorKind, net::TcpListener, process::Command};
@@ -143,7 +143,7 @@ fn a_tool_from_crates_io_changes_the_files_of_a_folder() {
 #[test]
 fn a_command_in_go_counts_a_hundred_files_although_a_worker_is_killed() {
     let house = House::new();
-    let mut go = Command::new(wasi_tools().join("go/bin/go"));
+    let mut go = Command::new(installed_programs().join("go"));
     go.envs([("GOOS", "wasip1"), ("GOARCH", "wasm")]).args(["build", "-o"]);
     go.env("GOCACHE", wasi_tools().join("go-cache"));
     install(

@@ -5,6 +5,7 @@ use crate::{
     command::{run, works},
 };
 use std::{
+    env,
     ffi::OsStr,
     process::{Command, Stdio},
 };
@@ -17,11 +18,20 @@ pub(crate) fn provide(packages: &[&str], otherwise: &str) -> Result<()> {
     if !may_install() {
         return Err(otherwise.to_owned());
     }
-    eprintln!("installing {} with apt-get", packages.join(", "));
+    eprintln!("    installing {} with apt-get", packages.join(", "));
     // A fresh machine has no list of packages, and an old list names files that are gone.
     run(apt_get(["update"]).stdout(Stdio::null()))?;
     let mut install = apt_get(["install", "--yes", "--no-install-recommends"]);
     run(install.args(packages).stdout(Stdio::null()))
+}
+
+/// Installs `packages` unless all `programs` are there, from whatever source.
+pub(super) fn provide_programs(programs: &[&str], packages: &[&str]) -> Result<()> {
+    let folders: Vec<_> = env::split_paths(&super::path()).chain(["/usr/sbin".into()]).collect();
+    let is_missing = |program: &&&str| !folders.iter().any(|dir| dir.join(program).is_file());
+    let Some(program) = programs.iter().find(is_missing) else { return Ok(()) };
+    let install = format!("apt-get install {}", packages.join(" "));
+    provide(packages, &format!("{program} is missing; install it (on Debian: `{install}`)"))
 }
 
 fn has(package: &str) -> bool {

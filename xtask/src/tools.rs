@@ -1,0 +1,167 @@
+//! The tools that builds and tests need. `xtask` installs a missing one into `target/tools` if that works without
+//! root, and otherwise from Debian's packages.
+
+pub(crate) mod conda;
+pub(crate) mod debian;
+pub(crate) mod model;
+pub(crate) mod node;
+pub(crate) mod python;
+pub(crate) mod rust;
+mod wasi;
+
+use crate::{
+    Result, browser,
+    checkout::{at, lock, root},
+    test::neighbours,
+};
+use std::{
+    collections::BTreeMap,
+    env,
+    ffi::OsString,
+    fs,
+    os::unix::fs::symlink,
+    path::{Path, PathBuf},
+    process::Command,
+};
+
+pub(crate) struct Tool {
+    pub(crate) name: &'static str,
+    /// Installs the tool unless it is there. An error names the remedy.
+    pub(crate) provide: fn() -> Result<()>,
+}
+
+pub(crate) const NODE: Tool = Tool { name: "Node.js", provide: node::provide };
+pub(crate) const PYTHON: Tool = Tool { name: "Python", provide: python::provide };
+pub(crate) const RUST_WASM: Tool =
+    Tool { name: "Rust for WebAssembly", provide: rust::provide_wasm };
+pub(crate) const NEXTEST: Tool = Tool { name: "nextest", provide: rust::provide_nextest };
+pub(crate) const MICROMAMBA: Tool = Tool { name: "micromamba", provide: conda::provide };
+pub(crate) const WASI: Tool = Tool { name: "Go, C and Rust for WASI", provide: wasi::provide };
+pub(crate) const MODELS: Tool = Tool { name: "the models", provide: model::provide };
+pub(crate) const CHROMIUM: Tool = Tool { name: "Chromium", provide: browser::provide };
+pub(crate) const PHONE: Tool =
+    Tool { name: "the test phone's programs", provide: neighbours::provide_phone };
+pub(crate) const CLANG: Tool = Tool {
+    name: "clang and wabt",
+    provide: || {
+        debian::provide_programs(&["clang", "wasm-ld", "wat2wasm"], &["clang", "lld", "wabt"])
+    },
+};
+pub(crate) const UTILITIES: Tool = Tool {
+    name: "curl, pgrep and script",
+    provide: || {
+        debian::provide_programs(&["curl", "pgrep", "script"], &["curl", "procps", "bsdutils"])
+    },
+};
+pub(crate) const IP: Tool =
+    Tool { name: "ip", provide: || debian::provide_programs(&["ip"], &["iproute2"]) };
+pub(crate) const MOSQUITTO: Tool = Tool {
+    name: "Mosquitto",
+    provide: || {
+        debian::provide_programs(
+            &["mosquitto", "mosquitto_sub"],
+            &["mosquitto", "mosquitto-clients"],
+        )
+    },
+};
+pub(crate) const DOVECOT: Tool = Tool {
+    name: "Dovecot",
+    provide: || debian::provide_programs(&["/usr/lib/dovecot/imap-login"], &["dovecot-imapd"]),
+};
+pub(crate) const PROMETHEUS: Tool = Tool {
+    name: "Prometheus",
+    provide: || debian::provide_programs(&["prometheus"], &["prometheus"]),
+};
+/// Many users have Debian's versions of rclone and restic, which are years old.
+pub(crate) const S3_CLIENTS: Tool = Tool {
+    name: "S3 clients",
+    provide: || {
+        let programs = ["curl", "fusermount3", "rclone", "restic", "s3cmd"];
+        debian::provide_programs(&programs, &["curl", "fuse3", "rclone", "restic", "s3cmd"])
+    },
+};
+
+/// The tools that could not be installed, each with the remedy.
+#[derive(Default)]
+pub(crate) struct Missing(BTreeMap<&'static str, String>);
+
+impl Missing {
+    pub(crate) fn remedy(&self, tool: &Tool) -> Option<&str> {
+        self.0.get(tool.name).map(String::as_str)
+    }
+
+    pub(crate) fn is_empty(&self) -> bool {
+        self.0.is_empty()
+    }
+}
+
+/// Checks each of `tools` once, installs what it can, and prints the results.
+pub(crate) fn provide<'a>(tools: impl IntoIterator<Item = &'a Tool>) -> Missing {
+    let mut checked = Vec::new();
+    let mut missing = Missing::default();
+    for tool in tools {
+        if checked.contains(&tool.name) {
+            continue;
+        }
+        checked.push(tool.name);
+        match (tool.provide)() {
+            Ok(()) => eprintln!("    ready    {}", tool.name),
+            Err(remedy) => {
+                eprintln!("    MISSING  {remedy}");
+                missing.0.insert(tool.name, remedy);
+            }
+        }
+    }
+    missing
+}
+
+/// `PATH`, with the programs that `xtask` has installed in front.
+pub(crate) fn path() -> OsString {
+    let path = env::var_os("PATH").unwrap_or_default();
+    let own = folder().join("bin");
+    let others = env::split_paths(&path).filter(|dir| *dir != own);
+    env::join_paths([own.clone()].into_iter().chain(others)).unwrap_or_else(|_| path.clone())
+}
+
+/// A command that finds `program` on [`path`].
+pub(crate) fn command(program: &str) -> Command {
+    let mut command = Command::new(program);
+    command.env("PATH", path());
+    command
+}
+
+pub(crate) fn folder() -> PathBuf {
+    root().join("target/tools")
+}
+
+/// Returns the folder `name` among the tools. Calls `install` unless an earlier call has completed it.
+pub(crate) fn install_once(
+    name: &str,
+    install: impl FnOnce(&Path) -> Result<()>,
+) -> Result<PathBuf> {
+    let dir = folder().join(name);
+    let complete = dir.join(".complete");
+    let _turn = lock(&folder().join(format!("{name}.lock")))?;
+    if !complete.exists() {
+        if dir.exists() {
+            fs::remove_dir_all(&dir).map_err(at(&dir))?;
+        }
+        install(&dir)?;
+        fs::write(&complete, "").map_err(at(&complete))?;
+    }
+    Ok(dir)
+}
+
+/// Puts `programs` on [`path`]. The rest of the folder `from` must not hide the user's own programs.
+fn link(from: &Path, programs: &[&str]) -> Result<()> {
+    let bin = folder().join("bin");
+    fs::create_dir_all(&bin).map_err(at(&bin))?;
+    for program in programs {
+        let link = bin.join(program);
+        if link.is_symlink() {
+            fs::remove_file(&link).map_err(at(&link))?;
+        }
+        symlink(from.join(program), &link).map_err(at(&link))?;
+    }
+    Ok(())
+}

@@ -1,0 +1,63 @@
+//! Additions to the user's Rust toolchain.
+
+use super::{conda, debian, install_once};
+use crate::{
+    Result,
+    checkout::cargo,
+    command::{output, quietly, run, works},
+};
+use std::{fs, path::PathBuf, process::Command};
+
+const NEXTEST: &str = "cargo-nextest=0.9.132";
+/// `althing build` falls back on these, which have the standard library as source.
+const DEBIAN_TOOLCHAIN: [&str; 4] = ["rustc-web", "cargo-web", "rust-web-src", "lld-19"];
+
+pub(super) fn provide_wasm() -> Result<()> {
+    provide_target("wasm32-unknown-unknown")
+        .or_else(|remedy| debian::provide(&DEBIAN_TOOLCHAIN, &remedy))
+}
+
+pub(super) fn provide_target(target: &str) -> Result<()> {
+    if has_target(target) {
+        return Ok(());
+    }
+    eprintln!("    adding the target {target} with rustup");
+    if let Err(error) = quietly(Command::new("rustup").args(["target", "add", target])) {
+        eprintln!("    {error}");
+    }
+    if has_target(target) {
+        return Ok(());
+    }
+    Err(format!(
+        "Rust's target {target} is missing; run `rustup target add {target}`, or install it from your distribution"
+    ))
+}
+
+fn has_target(target: &str) -> bool {
+    let folder =
+        output(Command::new("rustc").args(["--print", "target-libdir", "--target", target]));
+    let mut files = fs::read_dir(folder.unwrap_or_default().trim()).into_iter().flatten().flatten();
+    files.any(|file| file.file_name().to_string_lossy().starts_with("libstd-"))
+}
+
+pub(super) fn provide_nextest() -> Result<()> {
+    if works(cargo().args(["nextest", "--version"])) {
+        return Ok(());
+    }
+    conda::install(NEXTEST, &["cargo-nextest"]).map_err(|error| {
+        eprintln!("    {error}");
+        "nextest is missing, so the tests take longer; run `cargo install --locked cargo-nextest`"
+            .into()
+    })
+}
+
+/// Compiles `package` (`NAME@VERSION`) unless it is there, and returns its folder of programs. These programs run too
+/// briefly to pay for an optimised build.
+pub(crate) fn install(package: &str) -> Result<PathBuf> {
+    let dir = install_once(package, |dir| {
+        let mut install = cargo();
+        install.args(["install", "--locked", "--debug", package, "--root"]).arg(dir);
+        run(install.env("CARGO_PROFILE_DEV_DEBUG", "false"))
+    })?;
+    Ok(dir.join("bin"))
+}

@@ -81,6 +81,23 @@ fn a_file_that_s3_moved_into_a_private_folder_stays_there() {
     }
 }
 
+/// The catalog's first scan begins up to half a second after a realm's first file. Several realms make it very likely
+/// that one move comes before it.
+#[test]
+fn a_move_before_the_first_scan_of_the_catalog_is_private_too() {
+    for _ in 0..3 {
+        let home = Home::new();
+        let ann = home.s3_token("ann", "--role household");
+        home.token("ben", "--role household");
+        home.does("private add /photos/ann ann");
+        home.file("/photos/a", "secret");
+        home.move_by_s3(&ann, "/photos/a", "/photos/ann/a");
+        assert_eq!(home.trashed("ann", ""), ["/photos/a"]);
+        home.does("as ann capsule rm /photos/ann/a; capsule empty-trash /photos/ann/a --yes");
+        assert!(home.trashed("ben", "").is_empty());
+    }
+}
+
 #[test]
 fn a_move_that_stores_the_bytes_again_is_private_too() {
     let Family { home, .. } = family();

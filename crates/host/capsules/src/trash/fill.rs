@@ -44,8 +44,15 @@ impl Trash {
     /// Returns once the trash contains every record that was dropped up to a state as fresh as `read`.
     pub(crate) async fn fill(self: &Arc<Self>, read: Freshness) -> Result<()> {
         let last = self.records.realm.view(read).await?.applied().index;
-        // The catalog tells where a deleted file lives on. The trash must be filled even if the catalog fails.
-        if let Err(error) = self.records.try_catch_up(Freshness::Local).await {
+        // The catalog tells where a deleted file lives on. Before its first scan, a file that went to a private folder
+        // would be recorded as plainly deleted. But the trash must be filled even if the catalog fails.
+        let caught_up =
+            if self.records.inspect_with(self, Freshness::Local, Self::has_pending).await? {
+                self.records.catch_up(Freshness::Local).await
+            } else {
+                self.records.try_catch_up(Freshness::Local).await.map(drop)
+            };
+        if let Err(error) = caught_up {
             tracing::debug!(%error, "trash: the catalog is behind");
         }
         let _guard = self.filling.lock().await;
@@ -64,6 +71,12 @@ impl Trash {
             read = Freshness::Linearizable;
         }
         Ok(())
+    }
+
+    /// Whether dropped records are waiting to enter the trash. Blocks.
+    fn has_pending(&self, view: &View) -> Result<bool> {
+        let next = self.cursor(view)?.next;
+        Ok(self.records.realm.dropped_from(view, next.index)?.is_some())
     }
 
     /// Blocks.

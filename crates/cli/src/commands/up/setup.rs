@@ -3,7 +3,7 @@
 use super::{invitation, progress};
 use crate::{
     bundle,
-    commands::{packages, plugins, samples},
+    commands::{build::build_shipped, packages, plugins, samples},
     models_program,
     plugins::{Folder, Shipped},
     prelude::*,
@@ -40,6 +40,11 @@ enum Item<'a> {
     Plugin(Folder, Shipped),
     Rules(&'a Board<'a>),
     Program(&'static str),
+    /// A package that README has its reader install. It is only built, so that the reader need not wait.
+    Prebuilt {
+        folder: &'static str,
+        name: &'static str,
+    },
 }
 
 impl Setup<'_> {
@@ -75,6 +80,10 @@ impl Setup<'_> {
             items.push(Item::Files);
             items.extend(self.board.as_ref().map(Item::Rules));
             let missing = packages::missing(&context.own_remote().await?).await?;
+            if !missing.is_empty() && !bundle::exists() {
+                items.push(Item::Prebuilt { folder: "transforms", name: "redact" });
+                items.push(Item::Prebuilt { folder: "extensions", name: "vault" });
+            }
             items.extend(missing.into_iter().map(Item::Program));
             items.sort_by_key(Item::turn);
         }
@@ -109,7 +118,7 @@ impl Setup<'_> {
             let installed = item.install(context, &interpreter).await;
             drop(line);
             match installed {
-                Ok(()) => tracing::info!("{name} is installed"),
+                Ok(()) => tracing::info!("{name} is ready"),
                 Err(error) => {
                     self.report_skipped(context.out, name, &error, &item.command())?;
                     skipped.push(name);
@@ -153,7 +162,7 @@ impl Item<'_> {
             Self::Files => "the set of sample files",
             Self::Plugin(_, plugin) => plugin.name,
             Self::Rules(_) => "the set of sample rules",
-            Self::Program(name) => name,
+            Self::Program(name) | Self::Prebuilt { name, .. } => name,
         }
     }
 
@@ -162,6 +171,7 @@ impl Item<'_> {
         match self {
             Self::Plugin(_, plugin) => format!("althing plugins install {}", plugin.name),
             Self::Program(name) => format!("althing packages install {name}"),
+            Self::Prebuilt { folder, name } => format!("althing packages build {folder}/{name}"),
             Self::Files | Self::Rules(_) => "althing up --samples".to_owned(),
         }
     }
@@ -175,7 +185,7 @@ impl Item<'_> {
             Self::Plugin(..) => 3,
             Self::Program(name) if WITH_INTERPRETER.contains(name) => 6,
             // These build while the node compiles the plugins that the rules wait for.
-            Self::Program(_) => 4,
+            Self::Program(_) | Self::Prebuilt { .. } => 4,
             Self::Rules(_) => 5,
         }
     }
@@ -184,6 +194,7 @@ impl Item<'_> {
         match self {
             Self::Files => samples::add_files(&context.own_remote().await?).await,
             Self::Plugin(folder, plugin) => plugins::bring(folder, *plugin, interpreter).await,
+            Self::Prebuilt { folder, name } => build_shipped(folder, name).await.map(drop),
             Self::Rules(board) => {
                 samples::add_rules(&context.own_remote().await?, board.node, board.data).await
             }

@@ -72,7 +72,7 @@ fn remove_outdated(dir: &Path, current: &[File]) -> Result<()> {
         let name = entry.file_name().to_string_lossy();
         !name.starts_with('.') && !SKIPPED.contains(&name.as_ref())
     };
-    for folder in [PACKAGES, "sdk", "wit"] {
+    for folder in [PACKAGES, "sdk/js", "sdk/python", "sdk/rust", "wit"] {
         let entries = WalkDir::new(dir.join(folder)).follow_root_links(false).into_iter();
         for entry in entries.filter_entry(is_source).flatten() {
             if entry.file_type().is_file() && !current.contains(entry.path()) {

@@ -97,6 +97,9 @@ impl Missing {
 
 /// Checks each of `tools` once, installs what it can, and prints the results.
 pub(crate) fn provide<'a>(tools: impl IntoIterator<Item = &'a Tool>) -> Missing {
+    // A build without Node.js watches the existing folders of the path, to notice when it arrives. If this folder
+    // cannot be made, installing into it reports that.
+    let _ = fs::create_dir_all(folder().join("bin"));
     let mut checked = Vec::new();
     let mut missing = Missing::default();
     for tool in tools {

@@ -9,7 +9,7 @@ use crate::{
 use std::{
     fs,
     path::PathBuf,
-    time::{Duration, Instant},
+    time::{Duration, Instant, SystemTime},
 };
 
 /// A group that still runs this long after the end of the budget is ended, and fails.
@@ -48,18 +48,36 @@ impl Budget {
 /// passed longest ago is first. Those that never passed on this machine take turns, commit by commit.
 pub(super) fn by_urgency(groups: &[&'static Step]) -> Vec<&'static Step> {
     let commits = output(git().args(["rev-list", "--count", "HEAD"])).unwrap_or_default();
+    order(groups, commits.trim().parse().unwrap_or(0), standing)
+}
+
+/// What is known of an optional group. A smaller value is more urgent.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+struct Standing {
+    is_unchanged: bool,
+    passed_at: Option<SystemTime>,
+}
+
+fn order(
+    groups: &[&'static Step],
+    turn: usize,
+    standing: impl Fn(&Step, Optional) -> Standing,
+) -> Vec<&'static Step> {
     let mut ordered = groups.to_vec();
-    ordered.rotate_left(commits.trim().parse().unwrap_or(0) % groups.len());
-    ordered.sort_by_cached_key(|group| {
-        let passed_at = record(group).metadata().and_then(|file| file.modified()).ok();
-        group.optional.map(|it| (is_unchanged(group, it.paths), passed_at))
-    });
+    ordered.rotate_left(turn % groups.len());
+    ordered.sort_by_cached_key(|group| group.optional.map(|optional| standing(group, optional)));
     ordered
 }
 
-fn is_unchanged(group: &Step, paths: &[&str]) -> bool {
-    let commit = fs::read_to_string(record(group)).unwrap_or_else(|_| RECENT_COMMIT.into());
-    works(git().args(["diff", "--quiet", commit.trim(), "--"]).args(paths))
+fn standing(group: &Step, optional: Optional) -> Standing {
+    let record = record(group);
+    let commit = fs::read_to_string(&record).unwrap_or_else(|_| RECENT_COMMIT.into());
+    Standing {
+        is_unchanged: works(
+            git().args(["diff", "--quiet", commit.trim(), "--"]).args(optional.paths),
+        ),
+        passed_at: record.metadata().and_then(|file| file.modified()).ok(),
+    }
 }
 
 pub(super) fn record_pass(group: &Step) -> Result<()> {
@@ -75,32 +93,41 @@ fn record(group: &Step) -> PathBuf {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::test::{groups, steps::Work};
+    use crate::{
+        checkout::root,
+        test::{groups, steps::Work},
+    };
 
-    #[test]
-    fn required_groups_come_first_and_changed_areas_next() -> Result<()> {
-        const fn group(name: &'static str) -> Step {
-            Step::new(name, Work::Suite(&[]))
-        }
-        const REQUIRED: Step = group("trial required");
-        const CHANGED: Step = group("trial changed").optional(1, &["xtask"]);
-        const UNCHANGED: Step = group("trial unchanged").optional(1, &["no such folder"]);
-        let empty_tree = output(git().args(["hash-object", "-t", "tree", "/dev/null"]))?;
-        let logs = target_dir().join("test-logs");
-        fs::create_dir_all(&logs).map_err(at(&logs))?;
-        record_pass(&UNCHANGED)?;
-        fs::write(record(&CHANGED), empty_tree).map_err(at(&logs))?;
+    const REQUIRED: Step = Step::new("required", Work::Suite(&[]));
 
-        let ordered = by_urgency(&[&UNCHANGED, &CHANGED, &REQUIRED]);
-        let names: Vec<_> = ordered.iter().map(|group| group.name).collect();
-        assert_eq!(names, [REQUIRED.name, CHANGED.name, UNCHANGED.name]);
-        Ok(())
+    const fn optional(name: &'static str) -> Step {
+        Step { name, ..REQUIRED }.optional(1, &[])
     }
 
     #[test]
-    fn each_path_of_an_area_exists() {
-        for path in groups::ALL.iter().filter_map(|group| group.optional).flat_map(|it| it.paths) {
-            assert!(works(git().args(["ls-files", "--error-unmatch", path])), "{path}");
+    fn required_groups_come_first_then_changed_ones_then_those_that_waited_longest() {
+        const GROUPS: &[&Step] = &[
+            &optional("new a"),
+            &optional("new b"),
+            &optional("passed"),
+            &optional("changed"),
+            &REQUIRED,
+        ];
+        let standing = |group: &Step, _| Standing {
+            is_unchanged: group.name != "changed",
+            passed_at: (!group.name.starts_with("new")).then_some(SystemTime::UNIX_EPOCH),
+        };
+        let names =
+            |turn| order(GROUPS, turn, standing).iter().map(|it| it.name).collect::<Vec<_>>();
+        assert_eq!(names(0), ["required", "changed", "new a", "new b", "passed"]);
+        assert_eq!(names(1), ["required", "changed", "new b", "new a", "passed"]);
+    }
+
+    #[test]
+    fn each_plain_path_of_an_area_exists() {
+        let paths = groups::ALL.iter().filter_map(|group| group.optional).flat_map(|it| it.paths);
+        for path in paths.filter(|path| !path.contains('*')) {
+            assert!(root().join(path).exists(), "{path}");
         }
     }
 }

@@ -57,7 +57,7 @@ pub(super) fn test() -> Result<Tested> {
     Ok(sum)
 }
 
-/// The SDK for Rust is a crate of the workspace. Building the counters has installed the tools of the others.
+/// The SDK for Rust is a crate of the workspace. The others use the tools that built the sample counters.
 pub(super) fn test_sdks() -> Result<Tested> {
     let sdk = root().join("sdk");
     let mut python = Command::new("python3");

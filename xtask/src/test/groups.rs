@@ -79,7 +79,7 @@ const CLUSTER: Step = suite("slow tests: cluster", &[rest("faults")])
     ])
     .needs(&[UTILITIES])
     .optional(
-        10,
+        5,
         &[
             "crates/core",
             "crates/features/address",
@@ -93,7 +93,7 @@ const OPERATION: Step = suite("slow tests: operation", &[part("faults", "care::"
     .guests(guests::ALL)
     .needs(&[UTILITIES])
     .optional(
-        8,
+        4,
         &["crates/features/backup", "crates/node", "dist", "crates/cli/tests/faults/care"],
     );
 
@@ -102,7 +102,7 @@ const FILES: Step = suite("slow tests: files", &[rest("capsules"), part("faults"
     .guests(&["guests", "transforms"])
     .needs(&[UTILITIES])
     .optional(
-        10,
+        7,
         &[
             "crates/host/capsules",
             "crates/host/vdfs",
@@ -118,7 +118,7 @@ const EXTENSIONS: Step =
         .guests(&["extensions", "guests/zfs", "transforms/redact"])
         .needs(&[UTILITIES, PYTHON, NODE, MODELS])
         .optional(
-            8,
+            4,
             &[
                 "*/extensions/*",
                 "crates/features/ai",
@@ -137,7 +137,7 @@ const MAIL: Step =
 const JOBS: Step = suite("slow tests: jobs", &[rest("jobs"), part("faults", "jobs::")])
     .guests(&["tasks", "extensions/probe", "guests/counter"])
     .needs(&[UTILITIES])
-    .optional(8, &["*/jobs/*", "*/tasks/*"]);
+    .optional(4, &["*/jobs/*", "*/tasks/*"]);
 
 const WASI_COMMANDS: Step =
     suite("slow tests: wasi", &[part("jobs", "wasi::"), part("manual", "wasi")])
@@ -149,7 +149,7 @@ const SENSORS: Step =
         .guests(&["guests/alarm", "plugins"])
         .needs(&[UTILITIES, MOSQUITTO, PROMETHEUS])
         .optional(
-            8,
+            5,
             &[
                 "crates/features/alarms",
                 "crates/features/automations",
@@ -166,19 +166,19 @@ const COMMANDS: Step = suite("slow tests: commands", &[rest("commands")])
     .after(&[&BUILD_PROGRAMS])
     .guests(&["guests", "plugins/python", "extensions/receipts"])
     .needs(&[UTILITIES, MODELS])
-    .optional(10, &["crates/cli/src", "crates/cli/templates", "crates/cli/tests/commands"]);
+    .optional(9, &["crates/cli/src", "crates/cli/templates", "crates/cli/tests/commands"]);
 
 const MANUAL: Step = suite("slow tests: manual", &[rest("manual")])
     .after(&[&BUILD_PROGRAMS])
     .guests(guests::ALL)
     .needs(&[UTILITIES, MODELS])
-    .optional(8, &["docs"]);
+    .optional(5, &["docs"]);
 
 const LANGUAGES: Step = suite("slow tests: languages", &[rest("sdk")])
     .after(&[&BUILD_PROGRAMS])
     .guests(&["plugins/python"])
     .needs(&[tools::RUST_WASM, NODE])
-    .optional(12, &["sdk", "wit", "crates/tools/packaging", "crates/cli/tests/sdk"]);
+    .optional(13, &["sdk", "wit", "crates/tools/packaging", "crates/cli/tests/sdk"]);
 
 const OCR: Step = suite("slow tests: ocr", &[rest("ocr")])
     .after(&[&BUILD_PROGRAMS])
@@ -191,25 +191,25 @@ const PAGE: Step = tests("page", workspace::page)
     .guests(guests::ALL)
     .needs(&[UTILITIES, CHROMIUM, PHONE, MOSQUITTO, MODELS])
     .wants(&[IP])
-    .optional(25, &["dashboard"]);
+    .optional(35, &["dashboard"]);
 
 const S3: Step = tests("s3", s3::test)
     .after(&[&BUILD_ALTHING])
     .guests(&["guests/zfs", "transforms"])
     .needs(&[PYTHON, NODE, S3_CLIENTS, MICROMAMBA])
-    .optional(10, &["crates/features/s3"]);
+    .optional(6, &["crates/features/s3"]);
 
 const BENCH: Step = tests("bench, a glimpse", workspace::bench)
     .after(&[&BUILD_PROGRAMS])
     .guests(guests::ALL)
     .needs(&[UTILITIES, MODELS, DOVECOT, S3_CLIENTS])
-    .optional(10, &["verify/bench"]);
+    .optional(9, &["verify/bench"]);
 
 const CLIENTS: Step = tests("clients", clients::test)
     .after(&[&BUILD_ALTHING])
     .guests(&["guests/counter", "guests/ledger"])
     .needs(&[PYTHON, NODE])
-    .optional(6, &["clients", "crates/operations", "crates/*/api.rs"]);
+    .optional(5, &["clients", "crates/operations", "crates/*/api.rs"]);
 
 const MCP: Step = tests("mcp", mcp::test)
     .after(&[&BUILD_ALTHING])
@@ -219,7 +219,7 @@ const MCP: Step = tests("mcp", mcp::test)
 const GUESTS: Step = tests("tests of the guests", packages::test)
     .after(&[&BUILD_ALTHING])
     .guests(&["guests", "transforms"])
-    .optional(8, &["packages", "sdk"]);
+    .optional(6, &["packages", "sdk"]);
 
 const SDKS: Step = tests("tests of the SDKs", packages::test_sdks)
     .after(&[&BUILD_ALTHING])

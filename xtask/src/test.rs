@@ -129,7 +129,10 @@ fn chosen(args: &[String]) -> Result<Vec<&'static Step>> {
     let parts = Vec::from_iter(args.iter().filter(|arg| *arg != "--slow"));
     if let Some(part) = parts.iter().find(|part| !all.iter().any(|it| it.name.contains(**part))) {
         let names = Vec::from_iter(all.iter().map(|step| step.name));
-        return Err(format!("no step has {part:?} in its name; there are: {}", names.join("; ")));
+        return Err(format!(
+            "no step has {part:?} in its name; there are:\n  {}",
+            names.join("\n  ")
+        ));
     }
     all.retain(|step| parts.iter().any(|part| step.name.contains(*part)));
     Ok(all)

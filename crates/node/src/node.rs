@@ -303,7 +303,7 @@ async fn open_realm(
 async fn bind(listen: SocketAddr, setting: &str) -> Result<(TcpListener, SocketAddr)> {
     let failed = |error: std::io::Error| {
         Error::unavailable(format!(
-            "address {listen}: {error}; stop the program that listens there, or set {setting}"
+            "address {listen}: {error}; stop the program that listens there, or add `--set {setting}=ADDRESS`"
         ))
     };
     let listener = TcpListener::bind(listen).await.map_err(failed)?;

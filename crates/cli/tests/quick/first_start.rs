@@ -25,8 +25,10 @@ fn without_compilers_up_names_the_missing_samples_and_ends_with_the_address() {
     while shown.matches("/#token=").count() < 2 {
         shown += &node.text();
     }
-    assert!(shown.contains("MISSING: counter, ledger, bme280,"), "{shown}");
-    assert!(shown.contains("`althing packages install counter-js` tries again"), "{shown}");
+    assert!(shown.contains("SKIPPED:\n- counter, ledger, bme280,"), "{shown}");
+    for remedy in ["install Rust", "install Python", "install Node.js"] {
+        assert_eq!(shown.matches(remedy).count(), 1, "{remedy}: {shown}");
+    }
     assert!(!shown.contains("are built"), "{shown}");
 
     let read = |file| fs::read_to_string(user.path(file)).unwrap();

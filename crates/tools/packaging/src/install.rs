@@ -148,11 +148,11 @@ pub(crate) fn venv(tools: &Tools, name: &str, packages: &[&str]) -> Result<PathB
             make.args(["-m", "venv"]).arg(dir);
             make
         };
-        tools.notify(&format!("installing {} with pip", packages.join(", ")));
         if !works(&mut make()) {
             debian_install(tools, &["python3", "python3-venv"], ADVICE)?;
             run(make().arg("--clear"), ADVICE)?;
         }
+        tools.notify(&format!("installing {} with pip", packages.join(", ")));
         let mut pip = Command::new(dir.join("bin/python"));
         pip.args(["-m", "pip", "install", "--quiet", "--disable-pip-version-check"]).args(packages);
         run(&mut pip, "is the Python package index reachable?")

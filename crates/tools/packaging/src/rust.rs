@@ -211,9 +211,11 @@ impl Toolchain {
         }
         if !debian_has(&DEBIAN_PACKAGES) {
             let target = Target::Bare.name();
+            let has_rustup = works(Command::new("rustup").arg("--version"));
+            let first = if has_rustup { "" } else { "install Rust with rustup, then run " };
             let advice = format!(
-                "guests in Rust need a standard library for {target}: `rustup target add \
-                 {target}`, or on Debian `apt-get install {}`",
+                "guests in Rust need a standard library for {target}: {first}`rustup target add \
+                 {target}`, or as root on Debian `apt-get install {}`",
                 DEBIAN_PACKAGES.join(" ")
             );
             debian_install(tools, &DEBIAN_PACKAGES, &advice)?;

@@ -47,6 +47,12 @@ enum Item<'a> {
     },
 }
 
+/// The items that were skipped for one reason, such as a missing compiler.
+struct Skipped {
+    names: Vec<&'static str>,
+    reason: String,
+}
+
 impl Setup<'_> {
     /// The node serves without these things, so each one that fails is reported and skipped.
     pub(super) async fn run(&self, context: &Context) -> Outcome {
@@ -59,12 +65,12 @@ impl Setup<'_> {
         if items.iter().any(|item| matches!(item, Item::Plugin(..) | Item::Program(_))) {
             self.announce(out, what)?;
         }
-        let skipped = self.install(context, &items).await?;
+        let skipped = self.install(context, &items).await;
         let mut ending = summary(what, &skipped);
         // This build is the longest, and no sample needs it.
         if self.models_program {
             out.say(ending)?;
-            ending = self.build_models_program(out).await?.to_owned();
+            ending = self.build_models_program().await;
         }
         out.say(ending + &self.page.as_deref().map(invitation).unwrap_or_default())
     }
@@ -104,56 +110,51 @@ impl Setup<'_> {
         Ok(())
     }
 
-    /// Returns the names of the items that were skipped.
-    async fn install(
-        &self,
-        context: &Context,
-        items: &[Item<'_>],
-    ) -> Result<Vec<&'static str>, Stop> {
+    async fn install(&self, context: &Context, items: &[Item<'_>]) -> Vec<Skipped> {
         let interpreter = OnceCell::new();
-        let mut skipped = Vec::new();
+        let mut skipped = Vec::<Skipped>::new();
         for (done, item) in items.iter().enumerate() {
             let name = item.name();
-            let line = self.progress(format!("{} of {}: {name}", done + 1, items.len()));
-            let installed = item.install(context, &interpreter).await;
-            drop(line);
-            match installed {
-                Ok(()) => tracing::info!("{name} is ready"),
-                Err(error) => {
-                    self.report_skipped(context.out, name, &error, &item.command())?;
-                    skipped.push(name);
-                }
+            let _line = self.progress(format!("{} of {}: {name}", done + 1, items.len()));
+            let Err(Error { message: reason, .. }) = item.install(context, &interpreter).await
+            else {
+                tracing::info!("{name} is ready");
+                continue;
+            };
+            eprintln!("{name} was skipped: {reason}");
+            match skipped.iter_mut().find(|others| others.reason == reason) {
+                Some(others) => others.names.push(name),
+                None => skipped.push(Skipped { names: vec![name], reason }),
             }
         }
-        Ok(skipped)
+        skipped
     }
 
-    async fn build_models_program(&self, out: Output) -> Result<&'static str, Stop> {
-        let line = self.progress("althing-models, which reads pictures and PDFs".to_owned());
-        let built = models_program::provide().await;
-        drop(line);
-        let Err(error) = built else { return Ok("althing-models is built.") };
-        self.report_skipped(out, "althing-models", &error, "althing up --samples")?;
-        Ok("Without althing-models, this machine cannot read pictures and PDFs.")
+    /// Returns a sentence with the result.
+    async fn build_models_program(&self) -> String {
+        let _line = self.progress("althing-models, which reads pictures and PDFs".to_owned());
+        let Err(error) = models_program::provide().await else {
+            return "althing-models is built.".to_owned();
+        };
+        eprintln!("{}", error.message);
+        format!("This machine cannot read pictures and PDFs yet: {}", error.message)
     }
 
     /// Without a log, the output of the builds shows their progress.
     fn progress(&self, text: String) -> Option<ProgressBar> {
         self.log.map(|_| progress::line(text))
     }
-
-    fn report_skipped(&self, out: Output, name: &str, error: &Error, command: &str) -> Outcome {
-        let report = format!("  {name} was skipped: {}; `{command}` tries again", error.message);
-        eprintln!("{report}");
-        if self.log.is_some() { out.say(report) } else { Ok(()) }
-    }
 }
 
-fn summary(what: &str, skipped: &[&str]) -> String {
-    match skipped {
-        [] => format!("\nThe {what} are built."),
-        _ => format!("\nThese {what} are MISSING: {}.", skipped.join(", ")),
+fn summary(what: &str, skipped: &[Skipped]) -> String {
+    if skipped.is_empty() {
+        return format!("\nThe {what} are built.");
     }
+    let mut text = format!("\nThese {what} were SKIPPED:\n");
+    for Skipped { names, reason } in skipped {
+        text += &format!("- {}\n    {reason}\n", names.join(", "));
+    }
+    text + "After fixing that, start the node again with the same command. It adds what is missing."
 }
 
 impl Item<'_> {
@@ -163,16 +164,6 @@ impl Item<'_> {
             Self::Plugin(_, plugin) => plugin.name,
             Self::Rules(_) => "the set of sample rules",
             Self::Program(name) | Self::Prebuilt { name, .. } => name,
-        }
-    }
-
-    /// The command that installs this item.
-    fn command(&self) -> String {
-        match self {
-            Self::Plugin(_, plugin) => format!("althing plugins install {}", plugin.name),
-            Self::Program(name) => format!("althing packages install {name}"),
-            Self::Prebuilt { folder, name } => format!("althing packages build {folder}/{name}"),
-            Self::Files | Self::Rules(_) => "althing up --samples".to_owned(),
         }
     }
 

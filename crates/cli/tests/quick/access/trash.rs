@@ -98,6 +98,20 @@ fn a_move_before_the_first_scan_of_the_catalog_is_private_too() {
     }
 }
 
+/// The trash is filled every half second, so most of these rounds lose both copies between two fills.
+#[test]
+fn a_move_is_private_even_if_the_private_copy_is_deleted_at_once() {
+    let Family { home, ann, .. } = family();
+    for name in ["a", "b", "c", "d"] {
+        home.file(&format!("/photos/{name}"), name);
+        home.move_by_s3(&ann, &format!("/photos/{name}"), &format!("/home/ann/{name}"));
+        home.s3(&ann, &format!("DELETE /home/ann/{name}"), "").unwrap();
+    }
+    home.does("capsule empty-trash /home/ann --yes");
+    assert_eq!(home.trashed("ann", "").len(), 4);
+    assert!(home.trashed("ben", "").is_empty());
+}
+
 #[test]
 fn a_move_that_stores_the_bytes_again_is_private_too() {
     let Family { home, .. } = family();

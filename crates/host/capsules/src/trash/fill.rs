@@ -5,7 +5,7 @@
 
 use super::{
     Fate, KEPT_US, Origin, Position, Snapshots, Trash, VERSIONS, Version, VersionId, Versioning,
-    file_of, hidden, release::Marker,
+    file_of, hidden, private_drops::PrivateDrops, release::Marker,
 };
 use crate::{
     Change, Rule, attached, care::Place, chunk::Link, json, keys::Keys, mount, record::Record,
@@ -16,6 +16,7 @@ use althing_operations::text::encode_base64;
 use althing_protocol::{Kind, Result};
 use althing_realm::{Freshness, View, access::is_private, kv};
 use althing_transforms::TRASH_TIME_DEFAULT;
+use parking_lot::Mutex;
 use std::{
     collections::{BTreeMap, HashMap, HashSet},
     ops::ControlFlow,
@@ -58,8 +59,9 @@ impl Trash {
         let _guard = self.filling.lock().await;
         let mut read = Freshness::Local;
         let mut conflict_revision = None;
-        let next_batch = move |this: &Self, view: &View| this.next_batch(view, last);
-        while let Some(batch) = self.records.inspect_with(self, read, next_batch).await? {
+        let later = Arc::new(Mutex::default());
+        let next_batch = move |this: &Self, view: &View| this.next_batch(view, last, &later);
+        while let Some(batch) = self.records.inspect_with(self, read, next_batch.clone()).await? {
             let is_retry = conflict_revision == Some(batch.cursor_revision);
             match self.records.commit(batch.change).await {
                 // Another node advanced the cursor first. A second conflict at one revision has some other cause.
@@ -96,7 +98,12 @@ impl Trash {
     }
 
     /// The next transaction for the entries up to `last`, or None if all are processed. Blocks.
-    fn next_batch(&self, view: &View, last: u64) -> Result<Option<Batch>> {
+    fn next_batch(
+        &self,
+        view: &View,
+        last: u64,
+        later: &Mutex<PrivateDrops>,
+    ) -> Result<Option<Batch>> {
         let realm = &self.records.realm;
         let Cursor { mut next, revision } = self.cursor(view)?;
         realm.forget_dropped(next.index);
@@ -117,7 +124,7 @@ impl Trash {
             && let Some((index, dropped)) = pending_from(next.index)?
         {
             next = next.max(Position { index, number: 0 });
-            let entry = Entry::new(&self.records, view, &keys, index, &dropped);
+            let entry = Entry::new(&self.records, view, &keys, index, &dropped, later);
             while !change.is_full()
                 && let Some(old) = dropped.old.get(next.number as usize)
             {
@@ -200,6 +207,7 @@ struct Entry<'a> {
     old: HashMap<&'a str, Vec<&'a AtPath>>,
     new: HashMap<&'a str, Record>,
     new_ids: HashSet<Uuid>,
+    later: &'a Mutex<PrivateDrops>,
 }
 
 impl<'a> Entry<'a> {
@@ -209,6 +217,7 @@ impl<'a> Entry<'a> {
         keys: &'a Keys,
         index: u64,
         dropped: &'a Dropped,
+        later: &'a Mutex<PrivateDrops>,
     ) -> Self {
         let mut old = HashMap::<_, Vec<_>>::new();
         for value in &dropped.old {
@@ -217,7 +226,7 @@ impl<'a> Entry<'a> {
         let new: HashMap<_, _> =
             dropped.new.iter().filter_map(|it| Some((it.path.as_str(), open(keys, it)?))).collect();
         let new_ids = new.values().map(|record| record.details.id).collect();
-        Self { records, view, keys, index, time_us: dropped.time_us, old, new, new_ids }
+        Self { records, view, keys, index, time_us: dropped.time_us, old, new, new_ids, later }
     }
 
     /// Extends `change` with whichever apply to `old`: a delete marker, the mark of a hidden file, the record. Blocks.
@@ -336,6 +345,8 @@ impl<'a> Entry<'a> {
                 paths.push(name.path.to_string());
             }
         }
+        let realm = &self.records.realm;
+        paths.extend(self.later.lock().after(realm, self.keys, self.index, file.details.id)?);
         let private = paths.into_iter().find(|path| is_private(&grants, path.as_bytes(), now_us));
         Ok(private.map(Fate::MovedTo))
     }
@@ -368,6 +379,6 @@ pub(super) fn trash_time_us(view: &View, path: &str) -> u64 {
     time.unwrap_or(TRASH_TIME_DEFAULT).as_micros().try_into().unwrap_or(u64::MAX)
 }
 
-fn open(keys: &Keys, at: &AtPath) -> Option<Record> {
+pub(super) fn open(keys: &Keys, at: &AtPath) -> Option<Record> {
     Record::open(keys, at.path.as_bytes(), &at.value).ok()?
 }

@@ -17,6 +17,7 @@ mod expire;
 mod fill;
 mod hidden;
 mod history;
+mod private_drops;
 mod release;
 mod select;
 mod snapshots;

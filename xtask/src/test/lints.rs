@@ -1,10 +1,6 @@
 //! The checks that run no test.
 
-use super::{
-    report,
-    runner::{has, untested},
-    workspace,
-};
+use super::{report, runner::untested, workspace};
 use crate::{
     Result,
     bench::EXTISM,
@@ -76,7 +72,7 @@ pub(super) fn deny() -> Result<Tested> {
 
 /// The user's cargo-deny, else one in the checkout. The build of conda-forge spares minutes of compiling.
 fn cargo_deny() -> Result<PathBuf> {
-    if has("deny") {
+    if rust::cargo_has("deny") {
         return Ok("cargo-deny".into());
     }
     let bin = conda::environment(&["cargo-deny=0.19.0"])

@@ -2,9 +2,7 @@
 
 use super::{not_run, report};
 use crate::{
-    Result,
-    checkout::cargo,
-    command::{self, works},
+    Result, command,
     counts::{Runner, Tested, nextest_time},
 };
 use std::{
@@ -12,10 +10,6 @@ use std::{
     process::{Command, Stdio},
     thread,
 };
-
-pub(super) fn has(subcommand: &str) -> bool {
-    works(cargo().args([subcommand, "--version"]))
-}
 
 pub(super) fn untested(command: &mut Command) -> Result<Tested> {
     command::run(command).map(|()| Tested::default())

@@ -91,7 +91,8 @@ impl Step {
 pub(super) const LINTS: &[&Step] = &[
     &build("format", lints::format),
     &build("lints", lints::workspace).after(&[&BUILD_ALTHING]),
-    &build("lints of the guests", lints::guests).after(&[&BUILD_ALTHING]).needs(&[PYTHON, NODE]),
+    // A lint is never skipped: without its tools, this step fails.
+    &build("lints of the guests", lints::guests).after(&[&BUILD_ALTHING]).wants(&[PYTHON, NODE]),
 ];
 
 pub(super) const QUICK: &[&Step] = &[

@@ -1,11 +1,12 @@
 //! The steps for the main workspace and the page.
 
-use super::runner::{has, tested, untested};
+use super::runner::{tested, untested};
 use crate::{
     Result, browser,
     checkout::{build_programs, cargo, debug_althing, target_dir},
     counts::{Runner, Tested},
     guests,
+    tools::rust,
 };
 use std::{process::Command, thread};
 
@@ -39,7 +40,7 @@ pub(super) fn quick() -> Result<Tested> {
 /// Runs the tests of `targets`: all of them if `names` is empty.
 pub(super) fn run(targets: &[&str], names: &[String]) -> Result<Tested> {
     let mut cargo = cargo();
-    let runner = if has("nextest") { Runner::Nextest } else { Runner::Cargo };
+    let runner = if rust::cargo_has("nextest") { Runner::Nextest } else { Runner::Cargo };
     if runner == Runner::Nextest {
         // Many tests wait for elections and leases. Two tests more than there are cores fill these gaps.
         let threads = thread::available_parallelism().map_or(1, usize::from) + 2;

@@ -40,8 +40,12 @@ fn has_target(target: &str) -> bool {
     files.any(|file| file.file_name().to_string_lossy().starts_with("libstd-"))
 }
 
+pub(crate) fn cargo_has(subcommand: &str) -> bool {
+    works(cargo().args([subcommand, "--version"]))
+}
+
 pub(super) fn provide_nextest() -> Result<()> {
-    if works(cargo().args(["nextest", "--version"])) {
+    if cargo_has("nextest") {
         return Ok(());
     }
     conda::install(NEXTEST, &["cargo-nextest"]).map_err(|error| {

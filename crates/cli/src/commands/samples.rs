@@ -20,6 +20,7 @@ const WAIT: Duration = Duration::from_secs(180);
 
 /// Fills `/photos` and `/receipts`, if they are empty: invented receipts would spoil real totals.
 pub(super) async fn add_files(remote: &Remote) -> Result<()> {
+    let mut result = Ok(());
     for folder in FILES.dirs() {
         let part = folder.path().display().to_string();
         let add = async || -> Result<bool> {
@@ -36,9 +37,10 @@ pub(super) async fn add_files(remote: &Remote) -> Result<()> {
             }
             Ok(true)
         };
-        once(remote, &part, add).await?;
+        // One folder that refuses its samples must not hold back the other.
+        result = result.and(once(remote, &part, add).await);
     }
-    Ok(())
+    result
 }
 
 /// Sets an alarm and an automation on the simulated board of `node`.

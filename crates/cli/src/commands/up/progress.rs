@@ -1,15 +1,15 @@
 //! The line of progress that `up` shows while it builds.
 
-use indicatif::{ProgressBar, ProgressDrawTarget, ProgressFinish, ProgressStyle};
+use crate::output::bar_style;
+use indicatif::{ProgressBar, ProgressDrawTarget, ProgressFinish};
 use std::time::Duration;
 
 const TICK: Duration = Duration::from_millis(200);
 
 /// A line on a terminal's stdout, which disappears when it is dropped. Pipes and files get nothing.
 pub(super) fn line(text: String) -> ProgressBar {
-    let style = ProgressStyle::with_template("{spinner} {elapsed:>3} {wide_msg}");
     let line = ProgressBar::with_draw_target(None, ProgressDrawTarget::stdout())
-        .with_style(style.unwrap_or_else(|_| ProgressStyle::default_spinner()))
+        .with_style(bar_style("{spinner} {elapsed:>3} {wide_msg}"))
         .with_finish(ProgressFinish::AndClear)
         .with_message(text);
     line.enable_steady_tick(TICK);

@@ -52,11 +52,14 @@ impl Home {
             self.call("action:kv.put.v1", filler.clone());
         }
         until("the log is cut", || (self.first_kept() > last?).then_some(()));
-        until("the roles are recorded", || {
-            let ran = self.run("kv get /.althing/nodes/role-joins --json");
-            (serde_json::from_str::<Value>(&ran.out).ok()?["modify"].as_u64() > last).then_some(())
-        });
         let next = self.json("kv put /filler 0")["modify"].as_u64().unwrap();
+        // A record from just before the cut is renewed only after a few more entries, which any real log has.
+        until("the record of the roles reaches the log", || {
+            self.does("kv put /filler 0");
+            let record = self.run("kv get /.althing/nodes/role-joins").out;
+            let searched = serde_json::from_str::<Value>(&record).ok()?["search"]["next"].as_u64()?;
+            (searched >= self.first_kept()).then_some(())
+        });
         self.restart();
         self.does(&look);
         next

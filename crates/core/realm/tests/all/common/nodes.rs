@@ -80,6 +80,11 @@ pub async fn three(dir: &Path) -> [Arc<Realm>; 3] {
         members.voters.len() == 3 && !members.is_joint && members.is_decided
     })
     .await;
+    // A member may get its vote before its own report of its address.
+    until("three addresses", async || {
+        first.members().unwrap().iter().all(|member| !member.address.is_empty())
+    })
+    .await;
     [first, second, third]
 }
 

@@ -6,6 +6,7 @@ import ssl
 from collections.abc import Callable, Iterable, Iterator
 from contextlib import contextmanager, suppress
 from http.client import HTTPConnection, HTTPException, HTTPResponse, HTTPSConnection
+from ipaddress import ip_address
 from selectors import EVENT_READ, DefaultSelector
 from typing import Any
 from urllib.parse import urlsplit
@@ -46,6 +47,12 @@ class Connection:
                 if self._tls:
                     plain, host = self._http.sock, self._http.host
                     self._http.sock = self._tls.wrap_socket(plain, server_hostname=host)
+                elif not stays_on_this_machine(self._http.sock):
+                    self.close()
+                    raise denied(
+                        f"node at {self.url}: is on another machine, and the connection is not "
+                        "encrypted, so the token was not sent; use https"
+                    )
             if isinstance(self._http.sock, WatchedSocket):
                 self._http.sock.unwatch()
             self._http.sock.settimeout(timeout_s)
@@ -175,6 +182,12 @@ class Connection:
             return refused(json.loads(answer))
         except (ValueError, KeyError, TypeError):
             return unavailable(f"node at {self.url}: answered with the HTTP status {status}")
+
+
+def stays_on_this_machine(sock: socket.socket) -> bool:
+    """The node applies the same rule, but only once the token has crossed the network."""
+    peer: str = sock.getpeername()[0]
+    return peer == sock.getsockname()[0] or ip_address(peer.removeprefix("::ffff:")).is_loopback
 
 
 def dial(host: str, port: int, peer: tuple[Any, ...] | None, timeout_s: float) -> socket.socket:

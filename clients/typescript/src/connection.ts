@@ -141,12 +141,15 @@ export class Connection {
 
   /** Notes when `sent` leaves, and ends it if the machine at the other end dies. */
   private follow(sent: http.ClientRequest, socket: Socket): void {
+    const leave = () => {
+      this.hasSent = socket instanceof TLSSocket || staysOnThisMachine(socket);
+      if (!this.hasSent) sent.destroy(unencrypted(this.url));
+    };
     if (socket.connecting) {
-      socket.once(socket instanceof TLSSocket ? "secureConnect" : "connect", () => {
-        this.hasSent = true;
-      });
+      // This must run before the listener that writes the request.
+      socket.prependOnceListener(socket instanceof TLSSocket ? "secureConnect" : "connect", leave);
     } else {
-      this.hasSent = true;
+      leave();
     }
     if (!this.learn) return;
     const stop = watchSocket(
@@ -213,12 +216,26 @@ function identityIn(answer: string): Identity {
 }
 
 function failure(url: string, error: Error, socket: Socket | null): AlthingError {
+  if (error instanceof AlthingError) return error;
   const message = `node at ${url}: ${error.message || error}`;
   if (!(socket instanceof TLSSocket && socket.authorizationError)) {
     return unavailable(message, error);
   }
   const remedy = `${message}; name its certificate in caFile`;
   return new AlthingError({ kind: "denied", message: remedy }, { cause: error });
+}
+
+/** The node applies the same rule, but only once the token has crossed the network. */
+function staysOnThisMachine({ remoteAddress, localAddress }: Socket): boolean {
+  // A socket that has already closed carries nothing, and fails with its own error.
+  if (remoteAddress === undefined) return true;
+  return remoteAddress === localAddress || /^(::ffff:)?127\./.test(remoteAddress);
+}
+
+function unencrypted(url: string): AlthingError {
+  const reason = "is on another machine, and the connection is not encrypted";
+  const message = `node at ${url}: ${reason}, so the token was not sent; use https`;
+  return new AlthingError({ kind: "denied", message });
 }
 
 /** The error in an answer or an event, if it has one. */

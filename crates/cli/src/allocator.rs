@@ -4,11 +4,16 @@
 
 use althing_operations::memory;
 use mimalloc::MiMalloc;
-use rustix::mm::{Advice, madvise};
+use rustix::{
+    fs::{FallocateFlags, fallocate},
+    mm::{Advice, MapFlags, ProtFlags, madvise, mmap},
+};
 use std::{
     convert::Infallible,
-    ffi::{c_int, c_long},
-    fs, ptr,
+    ffi::{c_int, c_long, c_void},
+    fs, io,
+    path::Path,
+    ptr,
     time::Duration,
 };
 
@@ -17,19 +22,59 @@ static ALLOCATOR: MiMalloc = MiMalloc;
 
 /// `mi_option_purge_delay` of `mimalloc.h`: the milliseconds after which freed memory goes back to the system.
 const PURGE_DELAY: c_int = 15;
+/// The allocator reserves 1 GiB of addresses at the start. These blocks use them up, with a wide margin.
+const FILLER_BYTES: usize = 2 << 20;
+const FILLERS_MAX: usize = 2_048;
 /// By then, the features of a node have started.
 const SETTLED: Duration = Duration::from_secs(10);
 
-// SAFETY: these are the declarations of `mimalloc.h`, and the functions take any argument.
+// SAFETY: these are the declarations of `mimalloc.h`, and the safe functions take any argument.
 unsafe extern "C" {
     safe fn mi_option_set_default(option: c_int, value: c_long);
     safe fn mi_collect(force: bool);
+    safe fn mi_malloc(size: usize) -> *mut c_void;
+    fn mi_manage_os_memory(
+        start: *mut c_void,
+        size: usize,
+        is_committed: bool,
+        is_pinned: bool,
+        is_zero: bool,
+        numa_node: c_int,
+    ) -> bool;
 }
 
 /// The allocator's own delay of a second adds half to the peak of a backup. With a shorter delay, a get spends
 /// its time on fresh pages.
 pub(crate) fn configure() {
     mi_option_set_default(PURGE_DELAY, if memory::is_scarce() { 0 } else { 100 });
+}
+
+/// Puts the next `bytes` of the heap into a nameless file in `dir`. The kernel can then page them out, even without
+/// swap. That suits a compiler, which writes each function once, and reads it again only at the end.
+pub(crate) fn spill_into(dir: &Path, bytes: u64) -> io::Result<()> {
+    let file = tempfile::tempfile_in(dir)?;
+    let disk = rustix::fs::fstatvfs(&file)?;
+    // The node's log is on the same disk.
+    if disk.f_bavail.saturating_mul(disk.f_frsize) / 2 < bytes {
+        return Err(io::Error::other("it would take more than half of the free space"));
+    }
+    // A page without room on the disk would kill the process.
+    fallocate(&file, FallocateFlags::empty(), 0, bytes).or_else(|_| file.set_len(bytes))?;
+    let (size, access) =
+        (usize::try_from(bytes).map_err(io::Error::other)?, ProtFlags::READ | ProtFlags::WRITE);
+    // SAFETY: the mapping is new and full of zeros, no other process has its file, and it is never unmapped.
+    let heap = unsafe {
+        let start = mmap(ptr::null_mut(), size, access, MapFlags::SHARED, &file, 0)?;
+        // Reading ahead would push out the pages that are in use.
+        madvise(start, size, Advice::Random)?;
+        mi_manage_os_memory(start, size, true, true, true, -1)
+            .then(|| start.addr()..start.addr() + size)
+    };
+    // The allocator prefers its own addresses. Blocks that nobody writes to cost next to no memory.
+    let is_in_use = heap.is_some_and(|heap| {
+        (0..FILLERS_MAX).any(|_| heap.contains(&mi_malloc(FILLER_BYTES).addr()))
+    });
+    if is_in_use { Ok(()) } else { Err(io::Error::other("the allocator does not use the file")) }
 }
 
 /// Gives back the code that only the start of a node has run, and from then on the memory that is free.

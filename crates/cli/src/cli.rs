@@ -7,8 +7,8 @@ use crate::{
         extension, grant, ingest, init, inspect, invite, job, join, key, keys, kv, leases, leave,
         lifecycle, lock, log, mail, man, mcp, media, members, models, mqtt, new, observe, ocr, ops,
         outbox, own, packages, page, placement, plugins, policy, private, program, programs,
-        readings, receipts, recover, repair, role, search, semantics, service, sidecar, sign,
-        snapshot, spokes, status, test, token, transform, trust, up, worker, zfs,
+        readings, receipts, recover, repair, role, salvage, search, semantics, service, sidecar,
+        sign, snapshot, spokes, status, test, token, transform, trust, up, worker, zfs,
     },
     context::{Context, Globals},
     diagnostics::Format,
@@ -174,6 +174,7 @@ enum Command {
     Snapshot(snapshot::Command),
     Repair(repair::Args),
     Recover(recover::Args),
+    Salvage(salvage::Args),
     #[command(subcommand)]
     Key(key::Command),
     #[command(subcommand)]
@@ -305,6 +306,7 @@ async fn run(cli: Cli) -> Outcome {
         Command::Restore(args) => crate::commands::restore::run(&context, args).await,
         Command::Snapshot(command) => snapshot::run(&context, command).await,
         Command::Repair(args) => repair::run(&context, args).await,
+        Command::Salvage(args) => salvage::run(&context, args).await,
         Command::Recover(args) => recover::run(&context, args).await,
         Command::Key(command) => key::run(&context, command).await,
         Command::Outbox(command) => outbox::run(&context, command).await,

@@ -1,6 +1,6 @@
 //! How this binary compiles guests: where it keeps them, and as the child that compiles a large one for a node.
 
-use crate::bundle;
+use crate::{allocator, bundle};
 use althing_operations::memory::Memory;
 use althing_protocol::{Error, Hash, Result};
 use althing_sandbox::Compilation;
@@ -35,5 +35,6 @@ fn serve(compilation: &Compilation) -> Result<()> {
         drop(guest);
         return bundle::copy_image(&mut io::stdout());
     }
-    compilation.run(&guest, Memory::now().map_or(u64::MAX, |memory| memory.free_bytes))
+    let free_bytes = Memory::now().map_or(u64::MAX, |memory| memory.free_bytes);
+    compilation.run(&guest, free_bytes, allocator::spill_into)
 }

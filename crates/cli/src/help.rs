@@ -10,7 +10,7 @@ const GROUPS: [(&str, &str); 12] = [
     ),
     ("Sensors", "readings alarm automation plugins board command spokes"),
     ("Access", "token address private access grant revoke grants role own key realm-keys"),
-    ("Backups", "backup restore snapshot repair recover"),
+    ("Backups", "backup restore snapshot repair recover salvage"),
     (
         "Cluster",
         "invite uninvite join observe members member promote demote transfer-leader leave semantics",

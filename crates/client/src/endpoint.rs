@@ -170,6 +170,13 @@ impl Endpoint {
                     self.url
                 ))
             })?;
+            if !stays_on_this_machine(&stream) {
+                return Err(Error::denied(format!(
+                    "node at {}: is on another machine, and the connection is not encrypted, so the token was not \
+                     sent; use https://{address}",
+                    self.url
+                )));
+            }
             let _ = stream.set_nodelay(true);
             return Ok(Either::Left(stream));
         }
@@ -201,6 +208,13 @@ impl Endpoint {
         let host = host.strip_prefix('[').and_then(|host| host.strip_suffix(']')).unwrap_or(host);
         if host.is_empty() { Err(refused()) } else { Ok((host, port)) }
     }
+}
+
+/// The node applies the same rule, but only once the token has crossed the network.
+fn stays_on_this_machine(stream: &TcpStream) -> bool {
+    // A connection that has already ended carries nothing, and fails with its own error.
+    let (Ok(peer), Ok(local)) = (stream.peer_addr(), stream.local_addr()) else { return true };
+    peer.ip().to_canonical().is_loopback() || peer.ip() == local.ip()
 }
 
 /// Whether `dir` exists, and this user may not look into it.

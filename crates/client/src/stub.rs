@@ -61,19 +61,15 @@ pub(crate) async fn open(endpoint: &Endpoint, options: &Options) -> Result<Stub>
         .http2_keep_alive_interval(ping)
         .keep_alive_timeout(ping_wait)
         // A stream that has outlived its client counts as idle.
-        .keep_alive_while_idle(endpoint.is_encrypted())
-        .tcp_nodelay(true);
-    let channel = match endpoint.is_encrypted() {
-        true => channel.connect_with_connector(connector(endpoint.clone())).await,
-        false => channel.connect().await,
-    };
+        .keep_alive_while_idle(endpoint.is_encrypted());
+    let channel = channel.connect_with_connector(connector(endpoint.clone())).await;
     let channel = channel.map_err(|e| no_node(url, &e))?;
     Ok(NodeClient::with_interceptor(channel, Bearer(bearer))
         .max_encoding_message_size(REQUEST_BYTES_MAX)
         .max_decoding_message_size(REPLY_BYTES_MAX))
 }
 
-/// Makes encrypted connections to the node at `endpoint`.
+/// Makes connections to the node at `endpoint`.
 fn connector(
     endpoint: Endpoint,
 ) -> impl Service<Uri, Response = impl Read + Write + Send + Unpin, Future: Send, Error = Error> {

@@ -1,6 +1,7 @@
 //! The data directory: where what lies, who may read it, and that one process holds it.
 
 mod lock;
+pub(crate) mod mounts;
 
 pub(crate) use lock::Lock;
 

@@ -1,6 +1,7 @@
 //! The one list of a node's features, and the grants with which they found a realm.
 
 use crate::config::{Config, operations::Live};
+use crate::house::DutyRecorder;
 use crate::plugins::Plugins;
 use crate::titles::TitleStore;
 use crate::workers::Workers;
@@ -99,6 +100,8 @@ impl NodeFeatures {
         let live =
             Arc::new(Live { realm: Arc::clone(realm), schedule, config: config.clone().into() });
         all.offer(&live, Live::operations);
+        let features = all.clone();
+        all.add(|node| Arc::new(DutyRecorder { node, capsules: Arc::clone(&capsules), features }));
         let own_pages = dir.join("pages");
         Ok(Self {
             all,

@@ -13,6 +13,8 @@ use crate::names;
 use crate::observer::Observer;
 use crate::ping;
 use crate::reach::Reach;
+use crate::removal::Removals;
+use crate::safeguards::Safeguard;
 use crate::server::board::{self, Tickets};
 use crate::tokens;
 use crate::visitors::{Visitors, by_name};
@@ -20,7 +22,7 @@ use crate::watch;
 use althing_context::{ProblemReport, RunningNode};
 use althing_extensions::api::EVENTS_SUBSCRIBE;
 use althing_operations::{
-    Authority, Caller, Context, Freshness, Operation, Registry, RequiredGrant,
+    Authority, Caller, Context, Freshness, Operation, Registry, RequiredGrant, api::MEMBER_REMOVE,
 };
 use althing_protocol::{AccessToken, Error, PublicKey, Result, SYS, v1};
 use althing_realm::{Realm, access::ReadCheck};
@@ -85,11 +87,13 @@ impl Host {
         let mut operations = althing_realm_api::operations(&realm);
         operations.extend(more);
         operations.extend(tokens::operations(&callers, &realm));
-        operations.extend(membership::operations(&realm));
+        operations.extend(membership::operations(&features.capsules));
         operations.push(names::query(realm.clone(), callers.clone(), features.all.clone()));
-        let house = house::Reader::new(Arc::clone(&realm), features.clone(), observer);
+        let doctor = doctor::Doctor::new(&realm, &features, &settings, node, &reach);
+        let house =
+            house::Reader::new(Arc::clone(&realm), features.clone(), Arc::clone(&doctor), observer);
         operations.extend(house::operations(&house));
-        operations.extend(doctor::operations(&realm, &features, &house, &settings, (node, &reach)));
+        operations.extend(doctor::operations(&doctor, &house));
         operations.extend(features.all.operations());
         operations.push(ping::operation());
         let tickets = Arc::default();
@@ -161,14 +165,27 @@ impl Host {
                 _ => (self.admission.requests.take()?, false),
             };
             self.rate(caller, &caller.key, 1)?;
+            let output = async {
+                match Safeguard::of(name, &input) {
+                    Some(it) => {
+                        it.around(&self.realm, &context, operation.run(context.clone(), input))
+                            .boxed()
+                            .await
+                    }
+                    None => operation.run(context.clone(), input).await,
+                }
+            };
             let output = tokio::select! {
                 biased;
                 () = self.stopping.cancelled(), if is_poll => Err(stopping()),
-                output = operation.run(context.clone(), input) => output,
+                output = output => output,
             };
             let output = output.map_err(|error| by_name(caller, error))?;
             if ROTATIONS.contains(&name) && output["index"].is_u64() {
                 self.features.extensions.rekey(&context).boxed().await?;
+            } else if name == MEMBER_REMOVE.name() {
+                // The removal stands in any case, and an extension with an old key is shown as a problem.
+                let _ = self.features.extensions.rekey(&context).boxed().await;
             }
             Ok(output)
         };
@@ -212,7 +229,12 @@ impl Host {
             if grants.token_end_us(&author).is_some_and(|end_us| end_us <= now_us) {
                 return Err(revoked(&author.to_string()));
             }
-            self.realm.submit(envelope).await
+            match Removals::in_envelope(&envelope) {
+                Some(it) => {
+                    it.around(&self.features.capsules, self.realm.submit(envelope)).boxed().await
+                }
+                None => self.realm.submit(envelope).await,
+            }
         };
         self.metrics.observe("submit", run).await
     }
@@ -348,7 +370,13 @@ impl Authority for Host {
                 Some(secret) => secret,
                 None => self.callers.secret(caller)?,
             };
-            self.realm.submit_as(&secret, instructions).await
+            match Removals::among(caller.key, &instructions) {
+                Some(it) => {
+                    let submit = self.realm.submit_as(&secret, instructions);
+                    it.around(&self.features.capsules, submit).boxed().await
+                }
+                None => self.realm.submit_as(&secret, instructions).await,
+            }
         })
     }
 }

@@ -80,6 +80,7 @@ pub(crate) fn make_directory<T>(
     if !is_vacant(&dir)? {
         return Err(exists(&dir));
     }
+    data_dir::mounts::check_disk_is_mounted(&dir)?;
     let parent = dir.parent().ok_or_else(|| {
         Error::invalid(format!(
             "data directory {}: is the root directory; choose another one",

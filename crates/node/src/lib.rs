@@ -40,8 +40,11 @@ mod plugins;
 mod reach;
 mod records;
 mod recover;
+mod removal;
 mod repair;
 mod restore;
+mod safeguards;
+mod salvage;
 mod server;
 mod spokes;
 mod titles;
@@ -59,6 +62,7 @@ pub use config::{
     Listen, Log, Machine, Name, Names, Observe, Overrides, Peers, Plugin, Polling, S3, Sandbox,
     Settings, Timings,
 };
+pub use data_dir::mounts::check_disk_is_mounted;
 pub use doctor::{accept_clock, accept_disk, diagnose};
 pub use init::{InitOptions, Initialised, init, init_at};
 pub use join::{JoinOptions, Joined, join};
@@ -70,4 +74,5 @@ pub use plugins::allow_plugin;
 pub use recover::Recovery;
 pub use repair::repair;
 pub use restore::backup::{RestoredBackup, restore_backup};
-pub use restore::{Restored, restore};
+pub use restore::{Purpose, Restored, restore};
+pub use salvage::Salvage;

@@ -1,6 +1,7 @@
 //! The node's own operations as a member: to leave, and to make the token of an invitation.
 
-use crate::{api, tokens::PROGRAM};
+use crate::{api, removal, tokens::PROGRAM};
+use althing_capsules::Capsules;
 use althing_operations::{Context, Nothing, Operation, RequiredGrant, task::spawn, with};
 use althing_protocol::{Contact, Error, JoinToken, Result, SYS, limits, v1};
 use althing_realm::{MemberShown, Realm};
@@ -25,21 +26,21 @@ pub struct JoinDraft {
     pub invite: String,
 }
 
-pub(crate) fn operations(realm: &Arc<Realm>) -> Vec<Operation> {
-    let ends = "Ends this node's membership, and stops the realm on this node.";
+pub(crate) fn operations(capsules: &Arc<Capsules>) -> Vec<Operation> {
+    let ends = "Ends this node's membership, once the others have its files. Repeat it while the cause is `handing-over`.";
     let drafts = "Makes a join token. It becomes valid once action:member.invite.v1 has its key.";
     vec![
         Operation::needing(
             api::NODE_LEAVE,
             ends,
             RequiredGrant::new(PROGRAM, "leave"),
-            with(realm, leave),
+            with(capsules, leave),
         ),
         Operation::needing(
             api::JOIN_DRAFT,
             drafts,
             RequiredGrant::new(SYS, "member_invite"),
-            with(realm, draft),
+            with(capsules.realm(), draft),
         ),
     ]
 }
@@ -67,9 +68,10 @@ pub fn join_contacts(members: &[MemberShown]) -> Result<Vec<Contact>> {
     reached.into_iter().take(limits::JOIN_CONTACTS_MAX).map(contact).collect()
 }
 
-/// A client that goes away must not leave it half done.
-async fn leave(realm: Arc<Realm>, _: Context, _: Nothing) -> Result<Left> {
-    let left = spawn(async move { realm.leave().await }).await;
+async fn leave(capsules: Arc<Capsules>, _: Context, _: Nothing) -> Result<Left> {
+    removal::hand_over(&capsules, capsules.realm().me()).await?;
+    // A client that goes away must not leave it half done.
+    let left = spawn(async move { capsules.realm().leave().await }).await;
     let index = left.map_err(|error| Error::internal(format!("leaving: {error}")))??;
     Ok(Left { index })
 }

@@ -142,6 +142,7 @@ fn register_care(registry: &mut Registry, house: Option<Arc<House>>, backups: Op
     };
     if let Some(house) = house {
         gauge("needs", "Problems that need attention", house.needs.len() as u64);
+        gauge("warnings", "Other findings of the doctor", house.warnings.len() as u64);
         gauge("voters_spare", "Voters that may fail before writes stop", house.spare);
     }
     if let Some(backups) = backups {

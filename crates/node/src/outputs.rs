@@ -36,6 +36,8 @@ pub mod schedule {
 pub mod house {
     pub use crate::house::{Effect, EffectKind, House, Machine, Outlook, Problem, Reads, State};
 
+    pub use althing_realm::{Comparison, Fork, ForkSide};
+
     /// The earlier name of [`Problem`].
     pub type Need = Problem;
 }

@@ -32,7 +32,7 @@ pub struct Recovery {
 
 /// The folder of the new realm. It goes unless it has got another name.
 #[derive(Debug)]
-struct Building {
+pub(crate) struct Building {
     data: PathBuf,
     realm: PathBuf,
     _lock: Lock,
@@ -64,9 +64,24 @@ impl Recovery {
     }
 }
 
-async fn prepare(Config { dir, settings, .. }: Config) -> Result<Recovery> {
-    let lock = Lock::take(&dir)?;
-    if data_dir::observed(&dir).exists() {
+async fn prepare(config: Config) -> Result<Recovery> {
+    let (building, opening) = open_copy(&config).await?;
+    let capsules = config.settings.for_capsules(&config.dir)?;
+    let operator = Keystore::open(data_dir::callers(&config.dir))?.show(LOCAL)?;
+    let snapshot = building.realm.join("recovered.snapshot");
+    let survived = opening.recover(operator, &snapshot).await?;
+    let member = survived.recovered.member;
+    let incomplete = althing_capsules::incomplete(&capsules, &snapshot, member).await?;
+    data_dir::remove(&snapshot)?;
+    Ok(Recovery { survived, incomplete, building })
+}
+
+/// Opens a copy of the stopped node's realm.
+pub(crate) async fn open_copy(
+    Config { dir, settings, .. }: &Config,
+) -> Result<(Building, Opening)> {
+    let lock = Lock::take(dir)?;
+    if data_dir::observed(dir).exists() {
         return Err(Error::conflict(format!(
             "data directory {}: belongs to an observer, which is not a member; recover on a member, or run \
              `althing restore`",
@@ -75,23 +90,17 @@ async fn prepare(Config { dir, settings, .. }: Config) -> Result<Recovery> {
     }
     let building = Building { data: dir.clone(), realm: dir.join("realm.recovering"), _lock: lock };
     remove_leftover(&building.realm)?;
-    let (from, to) = (data_dir::realm(&dir), building.realm.clone());
+    let (from, to) = (data_dir::realm(dir), building.realm.clone());
     let copying = move || copy(&from, &to, false).map_err(data_dir::failed("copy", &from));
     blocking(copying).await?;
 
-    let options = Options { dir: building.realm.clone(), ..realm_options(&dir, &settings, None)? };
-    let capsules = settings.for_capsules(&dir)?;
-    let operator = Keystore::open(data_dir::callers(&dir))?.show(LOCAL)?;
-    let node = Keystore::open(&dir)?.load(data_dir::NODE_KEY)?;
+    let options = Options { dir: building.realm.clone(), ..realm_options(dir, settings, None)? };
+    let capsules = settings.for_capsules(dir)?;
+    let node = Keystore::open(dir)?.load(data_dir::NODE_KEY)?;
     let opening = Opening::begin(options).await?;
     // The last entries may call contracts that read capsules.
     Supplier::open(&opening, node, &capsules, None);
-    let snapshot = building.realm.join("recovered.snapshot");
-    let survived = opening.recover(operator, &snapshot).await?;
-    let member = survived.recovered.member;
-    let incomplete = althing_capsules::incomplete(&capsules, &snapshot, member).await?;
-    data_dir::remove(&snapshot)?;
-    Ok(Recovery { survived, incomplete, building })
+    Ok((building, opening))
 }
 
 /// Copies a folder of a realm durably. If `is_shared`, its files get second names where the disk allows that.

@@ -7,7 +7,9 @@ use crate::config::{Config, Overrides};
 use crate::data_dir::{self, Lock};
 use crate::init::{build_machine, is_vacant, make_directory, sync};
 use althing_protocol::{Error, Result};
-use althing_realm::{FormerMember, Options, Owner, Realm, Restoration, RestoredSnapshot, blocking};
+use althing_realm::{
+    FormerMember, Options, Owner, Realm, Restoration, RestoredSnapshot, RollCall, blocking,
+};
 use rustix::fs::{CWD, RenameFlags, renameat_with};
 use rustix::io::Errno;
 use std::fs;
@@ -16,6 +18,35 @@ use std::path::{Path, PathBuf};
 
 /// The realm's folder until it is whole.
 const RESTORING: &str = "realm.restoring";
+
+/// What a restore is for.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Purpose {
+    /// To bring back a realm that no longer runs anywhere.
+    Real,
+    /// To make a separate copy of a realm that may still be running.
+    Drill,
+    /// To verify the source, and change nothing.
+    DryRun,
+}
+
+impl Purpose {
+    /// Blocks.
+    fn check(self, members: &RollCall) -> Result<()> {
+        if self == Self::Real { members.check_realm_is_lost() } else { Ok(()) }
+    }
+
+    /// For the data directory `dir`, whose node knows the members better than the source does. Blocks.
+    fn check_replacing(self, dir: &Path) -> Result<()> {
+        if self == Self::Drill {
+            return Err(Error::conflict(format!(
+                "data directory {}: is not empty, and a drill replaces nothing; name an empty one with --data DIR",
+                dir.display()
+            )));
+        }
+        RollCall::of_node(&data_dir::realm(dir)).map_or(Ok(()), |members| self.check(&members))
+    }
+}
 
 /// What a restore did, or would do.
 #[derive(Clone, Debug)]
@@ -39,10 +70,11 @@ pub struct Restored {
 /// place, and its caller `local` may do everything.
 ///
 /// # Errors
-/// `unavailable` while the node runs, `invalid` for a snapshot that is broken.
-pub async fn restore(dir: &Path, file: &Path, is_dry_run: bool) -> Result<Restored> {
+/// `unavailable` while the node runs, `conflict` while other members keep the realm running, `invalid`
+/// for a snapshot that is broken.
+pub async fn restore(dir: &Path, file: &Path, purpose: Purpose) -> Result<Restored> {
     if !is_vacant(dir)? {
-        return replace(dir, file, is_dry_run).await;
+        return replace(dir, file, purpose).await;
     }
     let (runtime, dir, file) = (tokio::runtime::Handle::current(), dir.to_owned(), file.to_owned());
     blocking(move || {
@@ -51,9 +83,9 @@ pub async fn restore(dir: &Path, file: &Path, is_dry_run: bool) -> Result<Restor
             let options = Options::new(data_dir::realm(building));
             let owner = Some(Owner { node, operator });
             let restore = Realm::restore(options, &file, None, owner);
-            runtime.block_on(with_capsules(building, &file, restore))
+            runtime.block_on(with_capsules(building, &file, purpose, restore))
         };
-        if is_dry_run {
+        if purpose == Purpose::DryRun {
             return build(for_a_try(&dir)?.path());
         }
         make_directory(&dir, build).map(|(_, restored)| restored)
@@ -71,17 +103,21 @@ fn for_a_try(dir: &Path) -> Result<tempfile::TempDir> {
 async fn with_capsules(
     dir: &Path,
     file: &Path,
+    purpose: Purpose,
     restore: impl Future<Output = Result<Restoration>>,
 ) -> Result<Restored> {
-    let Restoration { snapshot, is_elsewhere, member, former } = restore.await?;
+    let Restoration { snapshot, is_elsewhere, member, former, roll_call } = restore.await?;
+    blocking(move || purpose.check(&roll_call)).await?;
     let options = Config::load(dir, &Overrides::from_environment())?.settings.for_capsules(dir)?;
     let incomplete = althing_capsules::incomplete(&options, file, member).await?;
     Ok(Restored { snapshot, previous: None, is_elsewhere, incomplete, former })
 }
 
 /// Puts the realm of a snapshot in the place of the one in `dir`.
-async fn replace(dir: &Path, file: &Path, is_dry_run: bool) -> Result<Restored> {
+async fn replace(dir: &Path, file: &Path, purpose: Purpose) -> Result<Restored> {
     let _lock = Lock::take(dir)?;
+    let data = dir.to_owned();
+    blocking(move || purpose.check_replacing(&data)).await?;
     let realm = data_dir::realm(dir);
     let building = dir.join(RESTORING);
     remove_leftover(&building)?;
@@ -91,8 +127,8 @@ async fn replace(dir: &Path, file: &Path, is_dry_run: bool) -> Result<Restored> 
     let is_own = !is_unused || Realm::found_in(&realm)? == Some(Realm::of_snapshot(file)?);
     let replaced = is_own.then_some(realm.as_path());
     let restore = Realm::restore(options, file, replaced, Some(backup::owner(dir)?));
-    let restored = with_capsules(dir, file, restore).await;
-    if is_dry_run || restored.is_err() {
+    let restored = with_capsules(dir, file, purpose, restore).await;
+    if purpose == Purpose::DryRun || restored.is_err() {
         remove_leftover(&building)?;
         return restored;
     }

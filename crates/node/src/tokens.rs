@@ -208,7 +208,7 @@ async fn guest_grants(
 }
 
 /// Takes all grants and roles from `key`. Its private folders stay closed.
-async fn end(realm: &Arc<Realm>, context: &Context, key: &PublicKey) -> Result<()> {
+pub(crate) async fn end(realm: &Arc<Realm>, context: &Context, key: &PublicKey) -> Result<()> {
     let view = realm.view(Freshness::Linearizable).await?;
     let grants = blocking_with(realm, move |realm| realm.grant_list(&view)).await?;
     let ((table, now_us), subject) = (realm.grants()?, format!("key:{key}"));

@@ -53,6 +53,8 @@ pub const MEMBER_UNINVITE: Op<sys::UninviteInput, Done> = Op::new("action:member
 pub const MEMBER_SET: Op<sys::SetInput, Done> = Op::new("action:member.set.v1");
 /// Ends a membership.
 pub const MEMBER_REMOVE: Op<sys::RemoveInput, Done> = Op::new("action:member.remove.v1");
+/// [`MEMBER_REMOVE`], with all of its input.
+pub const MEMBER_REMOVAL: Op<sys::RemovalInput, Done> = Op::new(MEMBER_REMOVE.name());
 /// Switches to a higher number of the semantics.
 pub const SEMANTICS_RAISE: Op<sys::SwitchInput, Done> = Op::new("action:semantics.raise.v1");
 /// Runs instructions in one entry.

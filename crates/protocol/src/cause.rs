@@ -38,6 +38,10 @@ pub enum Cause {
     ModelsProgramMissing,
     /// A file could not be read or written on the machine that reports the error.
     LocalFile,
+    /// The member stays, because it may have the only good copy of some files.
+    WouldLoseFiles,
+    /// The member stays until the others have its files. The work goes on while the request is repeated.
+    HandingOver,
 }
 
 impl Cause {
@@ -58,6 +62,8 @@ impl Cause {
         Self::UnknownMember,
         Self::ModelsProgramMissing,
         Self::LocalFile,
+        Self::WouldLoseFiles,
+        Self::HandingOver,
     ];
 
     /// Its name in JSON, in gRPC metadata and between nodes.
@@ -78,6 +84,8 @@ impl Cause {
             Self::UnknownMember => "unknown-member",
             Self::ModelsProgramMissing => "models-program-missing",
             Self::LocalFile => "local-file",
+            Self::WouldLoseFiles => "would-lose-files",
+            Self::HandingOver => "handing-over",
         }
     }
 

@@ -264,6 +264,13 @@ pub mod sys {
         instruction("member_remove", &v1::MemberId { id })
     }
 
+    /// Gives a member the label `lose_files`, in place of those that it was given. A node lets a removal in the same
+    /// batch pass without checking the member's files, and the log shows who asked for that.
+    pub fn member_lose_files(id: u64) -> v1::Instruction {
+        let labels = vec![v1::Label { name: "lose_files".into(), value: "true".into() }];
+        member_set(&v1::MemberSet { id, given: Some(v1::Labels { labels }), ..Default::default() })
+    }
+
     /// Ends the membership of the author.
     pub fn member_leave() -> v1::Instruction {
         instruction("member_leave", &v1::MemberLeave {})

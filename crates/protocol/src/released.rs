@@ -2,7 +2,7 @@
 //!
 //! Two kinds of error have only words: outcomes in the log, which are frozen, and the answers of released nodes.
 //! Released nodes and command lines also search our answers for these phrases, so the code that writes one keeps it.
-//! A new cause needs no entry here.
+//! A new cause needs an entry only if it refuses a signed envelope, because that answer has the form of an outcome.
 
 use crate::{Cause, Error, Kind, PublicKey, UnfitCause};
 
@@ -23,6 +23,8 @@ pub fn cause(kind: Kind, message: &str) -> Option<Cause> {
         Kind::NotFound if method_in(message).is_some() => Cause::UnknownMethod,
         Kind::NotFound if begins("session ") && has(": not open") => Cause::SessionClosed,
         Kind::Invalid if is_unknown_field(message) => Cause::UnknownField,
+        Kind::Conflict if begins("member ") && has(": stays until ") => Cause::HandingOver,
+        Kind::Conflict if begins("member ") && has(": stays, because ") => Cause::WouldLoseFiles,
         Kind::Conflict if begins("lease ") => Cause::LeaseConflict,
         Kind::Conflict if has(" of session ") && has(": already decided") => Cause::AlreadyDecided,
         Kind::Conflict if has(": this realm runs semantics ") && has("` switches it") => {

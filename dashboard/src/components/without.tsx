@@ -2,8 +2,6 @@ import type { Effect, Machine } from "../types.ts";
 import { capital, plain } from "../words.ts";
 
 const ALL_CLEAR = "Everything keeps working, and nothing is lost.";
-const OFFLINE =
-  "Writes and files keep working, and nothing is lost. While it is offline, it cannot report other work, like backups.";
 
 /** What would stop, and what would be lost, without each machine. */
 export function Without({ machines }: { machines: Machine[] }) {
@@ -13,10 +11,10 @@ export function Without({ machines }: { machines: Machine[] }) {
     <details class="without">
       <summary>If a machine dies</summary>
       <dl>
-        {assessed.map(({ id, name, state, without }) => (
+        {assessed.map(({ id, name, without }) => (
           <div key={id}>
             <dt>Without {plain(name)}</dt>
-            {without?.length === 0 && <dd>{state === "away" ? OFFLINE : ALL_CLEAR}</dd>}
+            {without?.length === 0 && <dd>{ALL_CLEAR}</dd>}
             {without?.map((effect) => (
               <dd key={effect.text} class={effect.kind === "unknown" ? "soft" : "attention"}>
                 {sentence(effect)}
@@ -29,6 +27,6 @@ export function Without({ machines }: { machines: Machine[] }) {
   );
 }
 
-function sentence({ kind, text }: Effect): string {
+export function sentence({ kind, text }: Effect): string {
   return kind === "unknown" ? `Unknown: ${plain(text)}.` : `${capital(plain(text))}.`;
 }

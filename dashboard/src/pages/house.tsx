@@ -42,6 +42,7 @@ export function HousePage() {
           ))}
         </ul>
       )}
+      <Warnings now={now} />
       {isMember && <Everyday />}
       <div class="house">
         <ChosenSensors />
@@ -56,6 +57,24 @@ export function HousePage() {
       {isMember && <Samples />}
       {readsLog && <RecentChanges />}
     </>
+  );
+}
+
+/** The doctor's findings that have broken nothing yet. */
+function Warnings({ now: { warnings = [] } }: { now: House }) {
+  if (warnings.length === 0) return null;
+  return (
+    <details class="warnings">
+      <summary>{warnings.length === 1 ? "1 warning" : `${warnings.length} warnings`}</summary>
+      {warnings.map(({ id, finding, remedy, command }) => (
+        <div key={id} class="remedy">
+          <p>
+            <b>{plain(finding)}</b> {plain(remedy)}
+          </p>
+          {command && <Command>{plain(command)}</Command>}
+        </div>
+      ))}
+    </details>
   );
 }
 

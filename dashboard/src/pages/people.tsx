@@ -4,6 +4,7 @@ import { useAnswer } from "../answer.ts";
 import { AddPerson } from "../components/people/add-person.tsx";
 import { Holders } from "../components/people/holders.tsx";
 import { Invitations } from "../components/people/machines.tsx";
+import { RemovableMachines } from "../components/people/removal.tsx";
 import { Problem } from "../components/problem.tsx";
 import { Title } from "../components/title.tsx";
 import { sharedFolder, useHolders } from "../people.ts";
@@ -44,6 +45,7 @@ export function PeoplePage() {
       {access.may("member_invite") && (
         <>
           <h2>Machines</h2>
+          <RemovableMachines />
           <Invitations />
         </>
       )}

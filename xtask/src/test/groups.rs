@@ -49,6 +49,7 @@ const CORE_FAULTS: Step = suite(
         part("faults", "killed::"),
         part("faults", "linearizable::"),
         part("faults", "severed::"),
+        part("faults", "survival::old_copies::"),
         part("faults", "capsules::power::"),
         part("faults", "disks::"),
         part("faults", "care::backup::"),

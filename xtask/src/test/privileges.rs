@@ -46,7 +46,9 @@ const NEEDS: [Need; 5] = [
             "spokes::two_hosts_need_one_grant",
             "survival::address::a_second_realm_leaves_the_name_to_the_first_and_both_say_so",
             "survival::address::a_token_and_an_authority_outlive_the_machine_that_made_them",
+            "survival::address::an_empty_realm_or_an_old_image_at_the_address_of_a_member_is_a_rival",
             "survival::address::each_authority_vouches_for_what_it_should_and_no_more",
+            "survival::address::no_token_goes_to_another_machine_unencrypted",
             "survival::houses::the_prediction_holds_in_a_first_house",
             "survival::houses::the_prediction_holds_in_a_second_house",
             "survival::houses::the_prediction_holds_in_a_third_house",
@@ -60,9 +62,7 @@ const NEEDS: [Need; 5] = [
             || { test -w /sys/fs/cgroup && grep -qw memory /sys/fs/cgroup/cgroup.subtree_control; }",
         reason: "a limit of memory needs root and the cgroups' controller of memory",
         is_of_machine: true,
-        tests: &[
-            "care::memory::all_plugins_measure_under_a_hard_limit_and_too_large_a_program_is_refused",
-        ],
+        tests: &["care::memory::a_small_voter_measures_compiles_python_and_stays_in_the_realm"],
     },
     Need {
         probe: "modprobe --first-time gpio-sim && modprobe -r gpio-sim",

@@ -165,6 +165,10 @@ fn shown(diagnosis: &Diagnosis) -> String {
         let own = findings.iter().filter(|it| it.check == *check);
         // The facts of a check may all be good, and still belong to a finding.
         match Vec::from_iter(own.map(|it| it.id.as_str())).join(", ").as_str() {
+            // This line has the verdict on the whole house.
+            "" if check == "house" && !findings.is_empty() => {
+                format!("{check:width$}  PROBLEM  {seen}")
+            }
             "" => format!("{check:width$}  ok       {seen}"),
             ids => format!("{check:width$}  PROBLEM  See {ids} below. {seen}"),
         }

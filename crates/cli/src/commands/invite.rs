@@ -149,6 +149,7 @@ pub(crate) async fn uninvite(context: &Context, args: Uninvite) -> Outcome {
     let invite = find(&list.invites, &args.invite)?;
     let output = remote.send(MEMBER_UNINVITE, &UninviteInput { invite: invite.clone() }).await?;
     let key = invite.parse()?;
+    // The node does this, unless it is older or cannot sign for the caller.
     if Rights::if_shown(&remote).await?.names(&key) {
         rights::take(&remote, &key).await?;
     }

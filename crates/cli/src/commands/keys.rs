@@ -2,7 +2,7 @@
 
 use crate::{prelude::*, values::Source};
 use althing_capsules::api::{
-    Export, ImportInput, KEYS_EXPORT, KEYS_IMPORT, KEYS_ROTATE, RotateInput,
+    CAPSULE_STATUS, Export, ImportInput, KEYS_EXPORT, KEYS_IMPORT, KEYS_ROTATE, RotateInput,
 };
 use althing_client::write_secret;
 use althing_extensions::api::{EXTENSION_LIST, EXTENSION_REKEY, ListInput};
@@ -41,7 +41,9 @@ pub(crate) async fn run(context: &Context, command: Command) -> Outcome {
     let remote = context.remote().await?;
     let (index, done) = match command {
         Command::Export { file } => return export(&remote, &file).await,
-        Command::Rotate => (rotate(&remote).await?, "rotated"),
+        Command::Rotate => {
+            (remote.transact(KEYS_ROTATE, &RotateInput::default()).await?, "rotated")
+        }
         Command::Import { file } => {
             let input = ImportInput { export: read(&file)?, sign: false };
             (remote.transact(KEYS_IMPORT, &input).await?, "imported and rotated")
@@ -55,10 +57,6 @@ pub(crate) async fn run(context: &Context, command: Command) -> Outcome {
         Some(index) => changed(done, index, failure),
         None => "realm keys: there are none yet; they are created with the first file".to_owned(),
     })
-}
-
-async fn rotate(remote: &Remote) -> Result<Option<u64>> {
-    remote.transact(KEYS_ROTATE, &RotateInput::default()).await
 }
 
 /// If the node signs a rotation, the node moves the grants of extensions. With `--key`, the client must ask for that.
@@ -82,17 +80,24 @@ fn changed(done: &str, index: u64, failure: Option<String>) -> String {
     format!("realm keys: {done}, by entry {index}\n{EXPORT_IS_DUE}{failure}")
 }
 
-/// Rotates the keys after a member was removed. Gives whether that happened, and a note for the user. The removal
-/// stands in any case, so a failure is only a note.
-pub(super) async fn rotate_after_removal(remote: &Remote) -> (bool, Option<String>) {
-    match rotate(remote).await {
-        Ok(Some(index)) => (true, Some(changed("rotated", index, rekey(remote).await))),
-        Ok(None) => (false, None),
-        Err(error) => {
-            let remedy = "If the realm has files, its owner must run: althing realm-keys rotate";
-            (false, Some(format!("realm keys: not rotated ({})\n{remedy}", error.message)))
+/// Whether the node has rotated the keys after a removal, and a note for the user.
+pub(super) async fn rotation_after_removal(remote: &Remote) -> (bool, Option<String>) {
+    let status = remote.send(CAPSULE_STATUS, &Nothing {}).await.ok();
+    let reports = status.into_iter().flat_map(|all| all.members).filter_map(|it| it.answer);
+    match reports.max_by_key(|report| report.keys) {
+        Some(report) if report.keys == 0 => (false, None),
+        Some(report) if !report.needs_rotation => {
+            let failure = or_blank(rekey(remote).await.map(|note| format!("\n{note}")));
+            (true, Some(format!("realm keys: rotated\n{EXPORT_IS_DUE}{failure}")))
         }
+        _ => (false, Some(rotation_by_others())),
     }
+}
+
+pub(super) fn rotation_by_others() -> String {
+    format!(
+        "realm keys: the remaining members rotate them, and `althing status` there says if that fails\n{EXPORT_IS_DUE}"
+    )
 }
 
 async fn export(remote: &Remote, file: &Path) -> Outcome {

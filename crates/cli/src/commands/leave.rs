@@ -25,8 +25,7 @@ Then the node stops, and its data directory can no longer be used. The machine c
 new member: it needs a new invitation and an empty data directory. If a machine is lost, run
 `althing member remove MEMBER` on another one.
 
-The machine still knows the realm keys. If the realm has files, run `althing realm-keys rotate`
-on a remaining member afterwards.
+The remaining members rotate the realm keys, so that this machine cannot decrypt later files.
 
 Examples:
   althing leave --dry-run
@@ -76,21 +75,22 @@ pub(crate) async fn leave(context: &Context, args: Leave) -> Outcome {
             format!("{}\n{warning}", fields(&pairs)).trim_end().to_owned()
         });
     }
+    let leave = async || remote.send(NODE_LEAVE, &Nothing {}).await;
     // The last voter is refused by the realm, which says what to do: nobody need be asked.
-    if voters > 0 {
+    let Left { index } = if voters > 0 {
         let realm = &status.name;
         let question = format!(
             "{warning}Permanently leave realm {realm} as member {id}, {role}? Then {then}."
         );
         confirm(args.yes, &question)?;
-        hand_over(&remote, None).await?;
-    }
-    let Left { index } = remote.send(NODE_LEAVE, &Nothing {}).await?;
+        hand_over(&remote, None, leave).await?
+    } else {
+        leave().await?
+    };
     let document = json!({ "member": id, "index": index });
     let by = or_blank(index.map(|index| format!(", by entry {index}")));
     context.out.show(&document, || format!("member {id}: left{by}; the node is shutting down"))?;
-    let advice = "If the realm has files, run on a remaining member: althing realm-keys rotate";
-    context.out.say(advice)
+    context.out.say(super::keys::rotation_by_others())
 }
 
 pub(crate) async fn transfer_leader(context: &Context, args: TransferLeader) -> Outcome {

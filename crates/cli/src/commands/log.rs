@@ -237,7 +237,13 @@ fn verified(verdict: &Verified) -> String {
         ("state on disk", format!("entry {}", verdict.state_index)),
         ("its hash", verdict.state_hash.clone()),
     ];
-    fields(&pairs) + "\n\neverything matches"
+    let list = |ids: &[u64]| Vec::from_iter(ids.iter().map(|id| format!("member {id}"))).join(", ");
+    let same = (!verdict.same_as.is_empty()).then(|| ("same as", list(&verdict.same_as)));
+    let conclusion = match verdict.not_compared.as_slice() {
+        [] => "everything matches".to_owned(),
+        others => format!("everything matches on this node; not compared with {}", list(others)),
+    };
+    format!("{}\n\n{conclusion}", fields(&Vec::from_iter(pairs.into_iter().chain(same))))
 }
 
 #[cfg(test)]

@@ -3,7 +3,7 @@
 use super::{
     capsule::hand_over,
     confirm, grant,
-    keys::rotate_after_removal,
+    keys::rotation_after_removal,
     names::Names,
     status::without::{self, lasting_effects},
 };
@@ -11,14 +11,14 @@ use crate::prelude::*;
 use althing_node::{
     api::HOUSE_SHOW,
     api::realm::{MEMBER_LIST, MemberListInput},
-    outputs::house::{Effect, EffectKind},
+    outputs::house::{Comparison, Effect},
     outputs::members::{InviteShown, MemberList, MemberNow, MemberShown},
 };
 use althing_operations::{
-    api::{MEMBER_REMOVE, MEMBER_SET},
-    sys::{RemoveInput, Role, SetInput},
+    api::{MEMBER_REMOVAL, MEMBER_SET},
+    sys::{RemovalInput, Role, SetInput},
 };
-use althing_protocol::{Build, v1};
+use althing_protocol::{Build, Cause, v1};
 use std::io::{IsTerminal as _, stdout};
 
 /// List the members of the realm and the invitations that are open
@@ -43,8 +43,8 @@ Its node gets no more entries, and its key can never join again. The machine can
 member: it needs a new invitation and an empty data directory. The command also rotates the realm
 keys, so that the machine cannot decrypt later files.
 
-A running machine hands its files over first. If the machine is offline and may have the only copy
-of a file, the command refuses.
+First the other machines fetch what they lack, and read their copies back, which takes about an hour
+for 100 GiB. If the machine may have the only good copy of a file, the node refuses.
 
 Example:
   althing member remove 3")]
@@ -60,7 +60,7 @@ pub(crate) struct Remove {
     /// Revoke the grants of its keys too
     #[arg(long)]
     pub(super) grants: bool,
-    /// Remove an offline machine even if it may have the only copy of some files
+    /// Remove it even if it may have the only good copy of some files
     #[arg(long)]
     pub(super) lose_files: bool,
 }
@@ -134,7 +134,11 @@ fn listed(members: &[MemberShown], names: &Names, has_labels: bool) -> String {
             Some(index) => format!("removed at entry {index}"),
         })
         .column("NOW", |it| or_blank(it.live.as_ref().map(state)))
-        .column("BEHIND", |it| or_blank(it.live.as_ref().and_then(|live| live.behind)))
+        .column("BEHIND", |it| {
+            or_blank(
+                it.live.as_ref().filter(|live| live.fork.is_none()).and_then(|live| live.behind),
+            )
+        })
         .column("HEARD", |it| or_blank(it.live.as_ref().map(heard)))
         .column("PRIORITY", |it| it.priority)
         .column("ADDRESS", |it| or_blank(it.address.as_ref()));
@@ -144,6 +148,7 @@ fn listed(members: &[MemberShown], names: &Names, has_labels: bool) -> String {
     let text = columns
         .column("KEY", |it| short(&it.key))
         .column("VERSION", |it| or_blank(it.live.as_ref().and_then(version)))
+        .column("HISTORY", |it| or_blank(it.live.as_ref().map(history)))
         .or("no members");
     let unfit = Vec::from_iter(members.iter().filter_map(|member| {
         let why = member.live.as_ref()?.unfit.as_ref()?;
@@ -154,6 +159,9 @@ fn listed(members: &[MemberShown], names: &Names, has_labels: bool) -> String {
 
 /// What a member does now; its role says what it is to do.
 fn state(live: &MemberNow) -> String {
+    if live.fork.is_some() {
+        return "split off".to_owned();
+    }
     if let Some(ms) = live.silent_ms {
         return format!("silent for {} s", ms / 1_000);
     }
@@ -165,6 +173,16 @@ fn state(live: &MemberNow) -> String {
         _ => "",
     }
     .to_owned()
+}
+
+fn history(live: &MemberNow) -> String {
+    match (live.history, live.fork) {
+        (_, Some(fork)) => format!("DIFFERS after entry {}", fork.shared),
+        (Comparison::Same, _) => "same".to_owned(),
+        (Comparison::WentBack, _) => "went back".to_owned(),
+        (Comparison::OtherResults, _) => "OTHER RESULTS".to_owned(),
+        _ => "not compared".to_owned(),
+    }
 }
 
 fn version(live: &MemberNow) -> Option<String> {
@@ -251,20 +269,30 @@ pub(crate) async fn remove(context: &Context, args: &Remove) -> Outcome {
             format!("{}\n{warning}", fields(&pairs)).trim_end().to_owned()
         });
     }
-    // The last voter is refused by the realm, which says what to do: nobody need be asked.
-    if voters > 0 {
-        if is_away && !args.lose_files {
-            refuse_loss(id, effects.iter().find(|it| it.loses_files()).map(|it| it.text.clone()))?;
-        }
+    let remove = async |lose_files| {
+        let mut input = RemovalInput::new(id);
+        input.lose_files = lose_files;
+        remote.send(MEMBER_REMOVAL, &input).await
+    };
+    let removed = if voters == 0 {
+        // The realm refuses, and says what to do: nobody need be asked.
+        remove(false).await
+    } else {
         let then = consequence(voters);
         confirm(args.yes, &format!("{warning}Remove {}? Then {then}.", named(member)))?;
-        // The member may have fallen silent since the question.
-        if let Some(health) = hand_over(&remote, Some(id)).await?.filter(|_| !args.lose_files) {
-            let effects = lasting_effects(&remote, id).await?;
-            refuse_loss(id, loss(effects.as_deref(), health.lost.count))?;
+        if args.lose_files && is_away {
+            remove(true).await
+        } else {
+            // A running machine still hands over all that it can.
+            match hand_over(&remote, Some(id), async || remove(false).await).await {
+                Err(error) if args.lose_files && error.is(Cause::WouldLoseFiles) => {
+                    remove(true).await
+                }
+                removed => removed,
+            }
         }
-    }
-    end_membership(&remote, member, args.grants).await
+    };
+    report_removal(&remote, member, removed?.index, args.grants).await
 }
 
 /// The `effects` of a departure, as lines before a question. A machine that answers hands its files over.
@@ -282,34 +310,19 @@ pub(super) fn warning(effects: &[Effect], is_away: bool) -> String {
     text
 }
 
-/// What the removal of a silent member would lose. If the node gives no `effects`, or does not know them all, the
-/// number of files that are `unreadable` without the member decides.
-fn loss(effects: Option<&[Effect]>, unreadable: u64) -> Option<String> {
-    if let Some(effect) = effects.into_iter().flatten().find(|it| it.loses_files()) {
-        return Some(effect.text.clone());
-    }
-    let is_known = effects.is_some_and(|all| all.iter().all(|it| it.kind != EffectKind::Unknown));
-    (!is_known && unreadable > 0).then(|| "files cannot be read".to_owned())
-}
-
-fn refuse_loss(member: u64, loss: Option<String>) -> Result<()> {
-    let Some(loss) = loss else { return Ok(()) };
-    Err(Error::conflict(format!(
-        "member {member}: not removed, because it is offline, and without it {loss}; start it \
-         again. If it is gone for good, keep its disk, and run `althing member remove {member} \
-         --lose-files`. docs/operate/repair.md explains how to recover the files from that disk"
-    )))
-}
-
-async fn end_membership(remote: &Remote, member: &MemberShown, with_grants: bool) -> Outcome {
+async fn report_removal(
+    remote: &Remote,
+    member: &MemberShown,
+    index: u64,
+    with_grants: bool,
+) -> Outcome {
     let id = member.id;
-    let output = remote.send(MEMBER_REMOVE, &RemoveInput { id }).await?;
     // Callers on that machine sign with a key of their own.
     let local = member.labels.get("local").cloned();
     let keys: Vec<String> = [Some(member.key.clone()), local].into_iter().flatten().collect();
     let left = grant::left(remote, &keys, with_grants).await;
-    let (rotated, rotation) = rotate_after_removal(remote).await;
-    let (index, left) = (output.index, left?);
+    let (rotated, rotation) = rotation_after_removal(remote).await;
+    let left = left?;
     let document = json!({
         "id": id, "index": index, "note": left, "keys_rotated": rotated, "keys_note": rotation,
     });
@@ -370,14 +383,6 @@ pub(super) mod tests {
     }
 
     #[test]
-    fn an_unknown_outlook_lets_no_removal_lose_unreadable_files() {
-        let (kind, part) = (EffectKind::Unknown, "members".to_owned());
-        let unknown = [Effect { kind, part, text: String::new(), files: None }];
-        assert!(loss(Some(&unknown), 3).is_some() && loss(None, 3).is_some());
-        assert_eq!([loss(Some(&unknown), 0), loss(Some(&[]), 3)], [None, None]);
-    }
-
-    #[test]
     fn members_and_labels_in_a_table() {
         let voter = |id, priority, live: serde_json::Value| MemberShown {
             priority,
@@ -391,7 +396,7 @@ pub(super) mod tests {
             ..voter(
                 2,
                 100,
-                json!({"is": "leader", "behind": 0, "heard_ms_ago": 0, "version": "0.1.1+1a2b3c4d"}),
+                json!({"is": "leader", "behind": 0, "heard_ms_ago": 0, "history": "same", "version": "0.1.1+1a2b3c4d"}),
             )
         };
         let silence = json!({
@@ -404,11 +409,11 @@ pub(super) mod tests {
         assert_eq!(
             listed(&[leader, gone, silent, unheard], &Names::default(), true),
             "\
-ID  NAME  ROLE                NOW              BEHIND  HEARD               PRIORITY  ADDRESS  LABELS              KEY           VERSION
-2         voter               leads            0       now                 100       pi:1     arch=arm64 gpu=yes  abababababab  0.1.1 (1a2b3c4d)
+ID  NAME  ROLE                NOW              BEHIND  HEARD               PRIORITY  ADDRESS  LABELS              KEY           VERSION           HISTORY
+2         voter               leads            0       now                 100       pi:1     arch=arm64 gpu=yes  abababababab  0.1.1 (1a2b3c4d)  same
 3         removed at entry 9                                               100
-4         voter               silent for 61 s  7       61 s ago            90
-5         voter               silent for 51 s          not heard for 51 s  90
+4         voter               silent for 61 s  7       61 s ago            90                                                                     not compared
+5         voter               silent for 51 s          not heard for 51 s  90                                                                     not compared
 
 member 4 cannot lead: no disk"
         );

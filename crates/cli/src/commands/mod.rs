@@ -72,6 +72,7 @@ pub(crate) mod repair;
 pub(crate) mod restore;
 mod rights;
 pub(crate) mod role;
+pub(crate) mod salvage;
 mod samples;
 pub(crate) mod search;
 pub(crate) mod semantics;

@@ -44,6 +44,9 @@ pub(crate) struct Restore {
     /// Only check the snapshot; change nothing
     #[arg(long)]
     dry_run: bool,
+    /// Practise: restore into an empty data directory, although the realm is running elsewhere
+    #[arg(long, conflicts_with = "dry_run")]
+    drill: bool,
     /// Do not ask
     #[arg(long)]
     yes: bool,
@@ -60,9 +63,9 @@ async fn save(context: &Context, name: Option<String>) -> Outcome {
     let remote = context.patient_remote().await?;
     let saved = remote.answer(SNAPSHOT_SAVE, &SaveInput { name }).await?;
     let status = remote.send(REALM_STATUS, &Nothing {}).await;
-    if status.is_ok_and(|status| status.voters > 1) {
+    if status.is_ok_and(|status| status.voters + status.learners > 1) {
         context.out.note(
-            "several members vote, so after `snapshot restore` of this file the other machines \
+            "there are several members, so after `snapshot restore` of this file the other machines \
              must join again; `althing backup` also keeps the log and the files",
         );
     }
@@ -89,7 +92,8 @@ async fn restore(context: &Context, mut args: Restore) -> Outcome {
     }
     let question = format!("Replace the state in {} with {}?", data.display(), args.file.display());
     confirm(args.yes || args.dry_run, &question)?;
-    let restored = althing_node::restore(&data, &args.file, args.dry_run).await?;
+    let purpose = super::restore::purpose(args.dry_run, args.drill);
+    let restored = althing_node::restore(&data, &args.file, purpose).await?;
     let document = json!({
         "realm": restored.snapshot.realm, "index": restored.snapshot.index,
         "pairs": restored.snapshot.pairs, "state_hash": restored.snapshot.state_hash,

@@ -8,6 +8,7 @@ use althing_node::{
     api::{HOUSE_SHOW, realm::REALM_STATUS},
     outputs::{
         admin::Status,
+        doctor::Finding,
         house::{House, Machine, Reads, State},
     },
 };
@@ -78,6 +79,10 @@ fn house(house: &House) -> String {
         let (title, reason) = (&problem.title, &problem.reason);
         let text = format!("{title}. {reason} {}{command}", problem.remedy);
         lines.push(format!("- {}", output::printable(&text)));
+    }
+    for Finding { finding, remedy, command, .. } in &house.warnings {
+        let command = or_blank(command.as_ref().map(|command| format!(" Try: {command}")));
+        lines.push(format!("- Warning: {}", printable(&format!("{finding} {remedy}{command}"))));
     }
     lines.join("\n")
 }

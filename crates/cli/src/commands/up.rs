@@ -15,11 +15,14 @@ use crate::{
 };
 use althing_client::{Endpoint, shell_word};
 use althing_node::{BoardKind, Config, Elsewhere, Node, Overrides};
+use clap::builder::FalseyValueParser;
 use setup::{Board, Setup};
 use std::{
-    future,
+    env, future,
     io::{self, IsTerminal as _},
+    os::unix::process::CommandExt as _,
     path::{Path, PathBuf},
+    process::Command,
     time::Duration,
 };
 use tokio::signal::unix::{Signal, SignalKind, signal};
@@ -60,12 +63,23 @@ pub(crate) struct Args {
     /// Name of the realm, if this command creates it
     #[arg(long, default_value = "home")]
     name: String,
+    /// Fail if the data directory holds no realm, instead of creating one. Use it in services, where that
+    /// means a missing disk
+    #[arg(long, env = "ALTHING_EXISTING", hide_env_values = true, value_parser = FalseyValueParser::new())]
+    existing: bool,
 }
 
 pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
     let mut signals = Signals::new()?;
     let data = context.data()?;
     let is_new = is_vacant(&data);
+    if is_new && args.existing {
+        return Err(Error::unavailable(format!(
+            "data directory {}: holds no realm, and --existing creates none; mount its disk, or correct --data",
+            data.display()
+        ))
+        .into());
+    }
     if is_new {
         init::for_up(context, &data, &args.name, &args.settings)?;
     }
@@ -114,7 +128,20 @@ pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
         setup.run(context).await?;
         future::pending().await
     };
-    serve(context, &node, signals, life).await
+    let served = serve(context, &node, signals, life).await;
+    // systemd has been told that the node is stopping, and starts it again itself.
+    if node.realm().needs_restart() && env::var_os("NOTIFY_SOCKET").is_none() {
+        drop(log);
+        let error = restart();
+        context.out.note(&format!("could not start again: {error}"));
+    }
+    served
+}
+
+/// Replaces this process with the same command. Returns only if that fails.
+fn restart() -> io::Error {
+    env::current_exe()
+        .map_or_else(|error| error, |exe| Command::new(exe).args(env::args_os().skip(1)).exec())
 }
 
 /// Keeps builds and routine diagnostics from burying the page's address, unless somebody has asked for them. If the

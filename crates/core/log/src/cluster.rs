@@ -241,6 +241,14 @@ impl<R: Replica, T: AsyncRuntime> Log<R, T> {
         self.engine.runtime_config().elect(on);
     }
 
+    /// Lets this leader resend entries that `follower` has acknowledged and then lost, once. This is safe only if the
+    /// follower helps to elect no leader that lacks them, which the caller must ensure.
+    pub async fn allow_reversion(&self, follower: u64) -> Result<()> {
+        let allowed = self.engine.trigger().allow_next_revert(&follower, true).await;
+        // The engine refuses only if it has no progress of that follower to forget.
+        allowed.map(drop).map_err(|fatal| self.fault.error(fatal))
+    }
+
     /// The index that a state must reach to show every write acknowledged before this call. Works only on the leader.
     /// Waits until a quorum confirms the leadership after the call began, so it trusts no clock. It does not wait for
     /// the local state.

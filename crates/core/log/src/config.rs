@@ -88,9 +88,6 @@ impl LogConfig {
             // A restarted leader must be elected again. Its saved commit index, and so its state, may lack writes that
             // it had acknowledged.
             enable_leader_restore: Some(false),
-            // A follower that was started on an old copy of its data gets the missing entries again. The leader has
-            // all that the follower had acknowledged, and each new leader would send them anyway.
-            allow_log_reversion: Some(true),
             // The store also bounds an append in bytes: see `limited_get_log_entries`.
             max_payload_entries: APPEND_ENTRIES_MAX,
             // The pauses between attempts to reach a lost node.

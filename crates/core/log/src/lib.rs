@@ -67,7 +67,7 @@ pub use copy::LogCopy;
 pub use log::Log;
 pub use membership::voters;
 pub use metrics::Metrics;
-pub use offline::{LogExtent, fit};
+pub use offline::{LogExtent, StoppedLog, fit};
 pub use recover::{Rest, go_on_alone, owner};
 pub use refusal::Refusal;
 pub use replica::{Committed, Halt, Position, Replica, SnapshotFile};

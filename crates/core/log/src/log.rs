@@ -6,7 +6,7 @@ use crate::machine::{Machine, committed};
 use crate::metrics::Metrics;
 use crate::refusal::Refusal;
 use crate::replica::{Committed, Replica};
-use crate::store::{Record, State, Store, entry};
+use crate::store::{Id, Record, State, Store, entry, id_of};
 use crate::types::{Command, Types};
 use crate::{ENTRY_BYTES_MAX, LogConfig};
 use althing_protocol::{Error, Result};
@@ -135,6 +135,21 @@ impl<R: Replica, T: AsyncRuntime> Log<R, T> {
         records.and_then(|records| records).map_err(unreadable)
     }
 
+    /// Like [`written`](Self::written), but blocks.
+    pub fn written_blocking(&self, range: Range<u64>, bytes_max: usize) -> Result<Vec<Record>> {
+        self.store.read_page(range, bytes_max.min(READ_BYTES_MAX)).map_err(unreadable)
+    }
+
+    /// Waits until all that was written is on disk.
+    pub async fn flush(&self) -> Result<()> {
+        self.store.durably(|_| Ok(())).await.map_err(|error| self.fault.error(error))
+    }
+
+    /// The last entry known to be on disk.
+    pub fn flushed(&self) -> Option<Id> {
+        self.engine.watch_log_progress().get()?.last_log_id.as_ref().map(id_of)
+    }
+
     /// The index of the first entry that is not purged. If no entry is kept, the next index.
     pub fn first_kept(&self) -> Result<u64> {
         let state = self.state()?;
@@ -212,7 +227,8 @@ impl<R: Replica, T: AsyncRuntime> Log<R, T> {
         self.engine.metrics().borrow_watched().clone()
     }
 
-    pub(crate) fn state(&self) -> Result<State> {
+    /// The vote and the ends of the log, flushed or not.
+    pub fn state(&self) -> Result<State> {
         self.store.state().map_err(|error| self.fault.error(error))
     }
 

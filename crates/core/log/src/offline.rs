@@ -1,11 +1,13 @@
-//! Inspects the log of a stopped node, and fits it to a state from another node.
+//! Inspects the log of a stopped node, and fits it to the state or the entries of another node.
 
 use crate::config::LogConfig;
+use crate::copy::append_durably;
 use crate::replica::Position;
-use crate::store::{Dir, Id, Segments, State, Storage, Vote, go_on_behind};
+use crate::store::{Dir, Id, Record, Segments, State, Storage, Vote, go_on_behind};
 use althing_protocol::{Error, Result};
 use std::io;
-use std::path::Path;
+use std::ops::Range;
+use std::path::{Path, PathBuf};
 
 /// The extent of a log. A successful read shows that the log lacks nothing that its node had acknowledged.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -48,10 +50,52 @@ pub fn fit(dir: &Path, at: &Position) -> Result<()> {
     closed
 }
 
+/// A log that takes entries from another node before its engine starts. All functions block.
+pub struct StoppedLog {
+    dir: PathBuf,
+    storage: Box<dyn Storage>,
+}
+
+impl StoppedLog {
+    /// Opens the existing log of `config`.
+    pub fn open(config: &LogConfig) -> Result<Self> {
+        let storage = Segments::open(Dir::open(&config.dir, config.node)?, config)?;
+        Ok(Self { dir: config.dir.clone(), storage: Box::new(storage) })
+    }
+
+    /// The last entry.
+    pub fn last(&self) -> Option<Id> {
+        self.storage.state().last
+    }
+
+    /// See [`Storage::read`].
+    pub fn read(&self, range: Range<u64>, bytes_max: usize) -> Result<Vec<Record>> {
+        self.storage.read(range, bytes_max).map_err(|error| failed(&self.dir, &error))
+    }
+
+    /// Adds entries after the last one, and waits until they are on disk. They do not count as committed.
+    pub fn append(&mut self, records: Vec<Record>) -> Result<()> {
+        let Some(last) = records.last().map(|record| record.id) else { return Ok(()) };
+        hear_of_leader(&mut *self.storage, last)
+            .and_then(|()| append_durably(&mut *self.storage, records))
+            .map_err(|error| failed(&self.dir, &error))
+    }
+
+    /// Flushes, and unlocks the directory.
+    pub fn close(self) -> Result<()> {
+        self.storage.close().map_err(|error| failed(&self.dir, &error))
+    }
+}
+
 pub(crate) fn fit_storage(storage: &mut dyn Storage, at: &Position) -> io::Result<()> {
-    go_on_behind(storage, Id { term: at.term, node: at.node, index: at.index })?;
-    // A node that has a leader's entries has heard of its term.
-    let heard = Vote { term: at.term, node: at.node, committed: false };
+    let at = Id { term: at.term, node: at.node, index: at.index };
+    go_on_behind(storage, at)?;
+    hear_of_leader(storage, at)
+}
+
+/// A node that has a leader's entries has heard of its term.
+fn hear_of_leader(storage: &mut dyn Storage, entry: Id) -> io::Result<()> {
+    let heard = Vote { term: entry.term, node: entry.node, committed: false };
     let vote = storage.state().vote;
     if vote.is_none_or(|vote| (vote.term, vote.node) < (heard.term, heard.node)) {
         storage.save_vote(heard)?;

@@ -169,6 +169,11 @@ impl Peers {
         self.shared.table.lock().remove(key);
     }
 
+    /// When the current connection with `key` began, if there is one.
+    pub fn connected_since(&self, key: &PublicKey) -> Option<Instant> {
+        self.shared.table.lock().connected_since(key)
+    }
+
     /// Statistics of every known peer, connected or not, in the order of keys.
     pub fn stats(&self) -> Vec<PeerStats> {
         self.shared.table.lock().stats()

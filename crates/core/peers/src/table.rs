@@ -245,6 +245,13 @@ impl Table {
         }
     }
 
+    pub(crate) fn connected_since(&self, key: &PublicKey) -> Option<Instant> {
+        match &self.slots.get(key)?.state {
+            State::Connected(link) => Some(link.since),
+            State::Idle | State::Dialling(_) => None,
+        }
+    }
+
     /// Forgets a peer.
     pub(crate) fn remove(&mut self, key: &PublicKey) {
         let Some(slot) = self.slots.remove(key) else { return };

@@ -24,10 +24,15 @@ pub(crate) fn voter_keys(machine: &Machine, view: &View) -> Result<BTreeSet<Publ
     keys.collect::<Result<_>>().map_err(|error| Halt::new(format!("state: {error}")))
 }
 
+/// The entry at which this node last took another node's state.
+pub(crate) fn copied_at(store: &Store) -> Result<Option<u64>> {
+    let copied = store.meta_get(COPIED).map_err(internal)?;
+    Ok(copied.and_then(|bytes| bytes.try_into().ok()).map(u64::from_le_bytes))
+}
+
 /// Whether the values at `index` are another node's.
 pub(crate) fn is_copied(store: &Store, index: u64) -> Result<bool> {
-    let copied = store.meta_get(COPIED).map_err(internal)?;
-    Ok(copied.is_some_and(|copied| copied == index.to_le_bytes()))
+    Ok(copied_at(store)? == Some(index))
 }
 
 /// This node's values at `index`, signed with `node`. `None` if they are not computed yet, were pruned, or were

@@ -4,7 +4,7 @@
 //! start there. Checkpoints are such entries. They lie far apart, so a node whose log grows keeps the
 //! chains of some states that it flushed as well.
 
-use crate::{blocking_with, halt::internal, realm::Core, replica::RealmLog};
+use crate::{blocking_with, cluster::history, halt::internal, realm::Core, replica::RealmLog};
 use althing_operations::task::spawn_blocking;
 use althing_protocol::Result;
 use std::sync::Arc;
@@ -59,6 +59,10 @@ pub(crate) async fn compact(core: &Arc<Core>, log: &RealmLog) -> Result<()> {
     let known = blocking_with(core, move |core| note_state(core, newest_part)).await?;
     let first = log.first_kept()?;
     let Some(cut) = keep.cut(&known).filter(|cut| *cut > first) else { return Ok(()) };
+    // A full disk needs the cut more than its summary.
+    if let Err(error) = history::note_cut(core, log, first..=cut).await {
+        tracing::warn!(%error, "summarising the oldest entries failed");
+    }
     let first_kept = log.compact(cut).await?;
     if first_kept == first {
         return Ok(());

@@ -1,6 +1,6 @@
 //! The report that a node saves when it differs from a signed checkpoint.
 
-use crate::{Realm, blocking, fingerprint::Difference};
+use crate::{Realm, blocking, disk::write_whole, fingerprint::Difference};
 use althing_protocol::{CheckpointValues, Error, PublicKey, Result, if_exists};
 use althing_state::Fingerprint;
 use schemars::JsonSchema;
@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 use std::{
     collections::BTreeSet,
     fs::{self, File},
-    io::{self, Read, Write},
+    io::{self, Read},
     path::{Path, PathBuf},
     sync::Arc,
 };
@@ -168,11 +168,7 @@ impl Divergence {
             }
             bytes = self.encode(&path)?;
         }
-        let mut file = tempfile::NamedTempFile::new_in(dir).map_err(at(&path))?;
-        file.write_all(&bytes).map_err(at(&path))?;
-        file.as_file().sync_all().map_err(at(&path))?;
-        file.persist(&path).map_err(|error| at(&path)(error.error))?;
-        File::open(dir).and_then(|dir| dir.sync_all()).map_err(at(&path))
+        write_whole(&path, &bytes)
     }
 
     /// Removes the report from the realm directory `dir`, after a repair.

@@ -1,7 +1,7 @@
 //! The facts that `althing doctor` judges, of a running realm and of a realm's folder.
 
 use crate::{
-    MemberShown, Realm, View, cluster, disk,
+    Fork, MemberShown, Realm, View, cluster, disk,
     divergence::Divergence,
     halt::internal,
     identity,
@@ -43,6 +43,12 @@ pub struct AtRest {
 }
 
 impl Realm {
+    /// As [`examine`](Self::examine), but leaves out the programs, and so takes no time. Blocks.
+    pub fn examine_briefly(&self) -> Result<Examined> {
+        let found = without_programs(&self.core.options.dir, &self.core.store.view())?;
+        Ok(Examined { lead: self.clock_lead()?, ..found })
+    }
+
     /// Reads and hashes each active image. Blocks.
     pub fn examine(&self) -> Result<Examined> {
         let core = &self.core;
@@ -107,6 +113,11 @@ impl AtRest {
         Ok(Examined { lead: log_clock::lead_at_rest(&self.store)?, ..found })
     }
 
+    /// The forks that the node knew of when it last ran.
+    pub fn forks(&self) -> Result<Vec<Fork>> {
+        Ok(cluster::History::open(&self.dir)?.forks())
+    }
+
     /// The current members.
     pub fn members(&self) -> Result<Vec<MemberShown>> {
         let members = self.machine.members(&self.view()).map_err(internal)?;
@@ -124,18 +135,22 @@ impl AtRest {
     }
 }
 
+fn without_programs(dir: &Path, view: &View) -> Result<Examined> {
+    Ok(Examined {
+        dir: dir.to_owned(),
+        semantics: view.semantics().map_err(internal)?,
+        free_bytes: disk::free_bytes(dir),
+        ..Examined::default()
+    })
+}
+
 fn examine(
     dir: &Path,
     machine: &Machine,
     view: &View,
     is_there: impl Fn(&Hash) -> bool,
 ) -> Result<Examined> {
-    let mut found = Examined {
-        dir: dir.to_owned(),
-        semantics: view.semantics().map_err(internal)?,
-        free_bytes: disk::free_bytes(dir),
-        ..Examined::default()
-    };
+    let mut found = without_programs(dir, view)?;
     for info in machine.programs(view).map_err(internal)? {
         let Some(active) = info.active else { continue };
         found.programs += 1;

@@ -1,10 +1,10 @@
 //! The file `id` names the realm of a directory. It exposes a state file of another realm before the log is replayed
 //! into that state.
 
+use crate::disk::write_whole;
 use althing_protocol::{Error, RealmId, Result};
 use std::{
-    fs::{self, File},
-    io::Write,
+    fs,
     path::{Path, PathBuf},
 };
 
@@ -16,12 +16,7 @@ fn path(dir: &Path) -> PathBuf {
 
 /// Writes the id, durably.
 pub(crate) fn write(dir: &Path, id: &RealmId) -> Result<()> {
-    let at = |e: std::io::Error| Error::unavailable(format!("{}: {e}", path(dir).display()));
-    let mut file = tempfile::NamedTempFile::new_in(dir).map_err(at)?;
-    write!(file, "{FIRST_LINE}\n{id}\n").map_err(at)?;
-    file.as_file().sync_all().map_err(at)?;
-    file.persist(path(dir)).map_err(|e| at(e.error))?;
-    File::open(dir).and_then(|dir| dir.sync_all()).map_err(at)
+    write_whole(&path(dir), format!("{FIRST_LINE}\n{id}\n").as_bytes())
 }
 
 /// Reads the id of the directory's realm.

@@ -78,7 +78,10 @@ pub use althing_sandbox::{Backend, Reservation};
 pub use althing_state::View;
 pub use backup::{Moment, Rebuild};
 pub use changed::{ChangedKey, all_changes, changed_keys};
-pub use cluster::{Bulk, CatchUp, Elections, Identity, MemberSemantics, OtherHistory, PeerService};
+pub use cluster::{
+    Bulk, CatchUp, Comparison, Elections, Fork, ForkSide, Identity, MemberSemantics, OtherHistory,
+    PeerService,
+};
 pub use divergence::{Beginning, ChainsShown, Divergence, ValuesShown};
 pub use examine::{AtRest, Examined};
 pub use explain::{Explanation, ShowExplanation};
@@ -91,7 +94,7 @@ pub use observe::{FetchImage, FetchResults, Guide};
 pub use options::{Elsewhere, Founding, Options};
 pub use reads::{Freshness, LogEntry};
 pub use realm::Realm;
-pub use recover::{FormerMember, Recovered, Stuck, Survived};
+pub use recover::{FormerMember, Recovered, Replayed, RollCall, Stuck, Survived};
 pub use repair::Repaired;
 pub use snapshot::{Owner, Restoration, RestoredSnapshot};
 pub use start::Opening;

@@ -2,7 +2,7 @@
 
 use crate::{
     Realm, View, blocking,
-    cluster::{InLog, Live, LiveMember, SILENT_MS_MAX},
+    cluster::{Comparison, Fork, InLog, Live, LiveMember, SILENT_MS_MAX},
     halt::internal,
 };
 use althing_protocol::{PublicKey, Result, UnfitCause, v1};
@@ -98,6 +98,13 @@ pub struct MemberNow {
     /// The members that have not answered its last five polls.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub misses: Vec<u64>,
+    /// How its history compared with the reporting member's in the last poll. `went-back`: it was started from an old
+    /// copy of its data, and has not caught up. `other-results`: the same entries gave different results.
+    #[serde(default)]
+    pub history: Comparison,
+    /// If its history has forked: which member has which entries.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub fork: Option<Fork>,
 }
 
 /// An open invitation.
@@ -155,7 +162,7 @@ impl Realm {
 }
 
 fn now(live: &Live, id: u64) -> Option<MemberNow> {
-    let LiveMember { behind, heard_ms_ago, health, clock_us, stalled_ms, .. } =
+    let LiveMember { behind, heard_ms_ago, health, clock_us, stalled_ms, fork, .. } =
         live.members.get(&id)?;
     let is = match live.members[&id].in_log() {
         _ if live.leader == Some(id) => "leader",
@@ -183,6 +190,8 @@ fn now(live: &Live, id: u64) -> Option<MemberNow> {
         stalled_ms: *stalled_ms,
         reaches: reach.map(|reach| reach.reached.clone()),
         misses: reach.map(|reach| reach.missed.clone()).unwrap_or_default(),
+        history: live.members[&id].history(),
+        fork: *fork,
     })
 }
 

@@ -88,18 +88,7 @@ impl Realm {
         let end = view.as_ref().map_or(u64::MAX, |view| view.applied().index + 1);
         let range = from..from.saturating_add(limit).min(end);
         let records = self.log.records(range, bytes_max).await?;
-        let decided = records.into_iter().map(|Record { id, body }| v1::LogRecord {
-            index: id.index,
-            term: id.term,
-            node: id.node,
-            body: match body {
-                Body::Blank => None,
-                Body::Command(bytes) => Some(DecidedBody::Entry(bytes.to_vec())),
-                Body::Membership(bytes) => Some(DecidedBody::Membership(bytes.to_vec())),
-            },
-            result: Vec::new(),
-        });
-        let mut decided: Vec<_> = decided.collect();
+        let mut decided: Vec<_> = records.into_iter().map(to_wire).collect();
         let Some(view) = view else { return Ok(decided) };
         let attach = move || {
             for record in &mut decided {
@@ -132,15 +121,7 @@ impl Realm {
         if let Some(light) = self.core.observer.light().filter(|_| has_results) {
             light.told(&mut decided);
         }
-        let record = |decided: v1::LogRecord| Record {
-            id: Id { term: decided.term, node: decided.node, index: decided.index },
-            body: match decided.body {
-                None => Body::Blank,
-                Some(DecidedBody::Entry(bytes)) => Body::Command(bytes.into()),
-                Some(DecidedBody::Membership(bytes)) => Body::Membership(bytes.into()),
-            },
-        };
-        self.log.follow(decided.into_iter().map(record).collect()).await
+        self.log.follow(decided.into_iter().map(from_wire).collect()).await
     }
 
     /// Both chains after the newest entry here.
@@ -276,4 +257,22 @@ impl Cluster {
             "realm: this node is only an observer and cannot make changes; send this to a member of the realm",
         ))
     }
+}
+
+pub(crate) fn to_wire(Record { id, body }: Record) -> v1::LogRecord {
+    let body = match body {
+        Body::Blank => None,
+        Body::Command(bytes) => Some(DecidedBody::Entry(bytes.to_vec())),
+        Body::Membership(bytes) => Some(DecidedBody::Membership(bytes.to_vec())),
+    };
+    v1::LogRecord { index: id.index, term: id.term, node: id.node, body, result: Vec::new() }
+}
+
+pub(crate) fn from_wire(record: v1::LogRecord) -> Record {
+    let body = match record.body {
+        None => Body::Blank,
+        Some(DecidedBody::Entry(bytes)) => Body::Command(bytes.into()),
+        Some(DecidedBody::Membership(bytes)) => Body::Membership(bytes.into()),
+    };
+    Record { id: Id { term: record.term, node: record.node, index: record.index }, body }
 }

@@ -4,7 +4,7 @@ use crate::{
     Founding, Opening, Options,
     access::JoinCache,
     blocking,
-    cluster::Cluster,
+    cluster::{Cluster, history},
     disk::Disk,
     execution::Execution,
     flusher::FlusherHandle,
@@ -259,6 +259,7 @@ impl Realm {
         }
         // Only now, because deciding the proposals needed the other nodes.
         self.core.cluster.close().await;
+        history::save(&self.core).await;
         running.housekeeping.abort();
         // The task holds the log and the store until it has ended.
         let _ = running.housekeeping.await;

@@ -8,11 +8,13 @@
 //!
 //! Nothing here survives a crash half way. Callers work on a copy of the realm's directory, and swap it in.
 
+mod roll_call;
 mod survivor;
 #[cfg(test)]
 mod tests;
 
-pub use survivor::{Stuck, Survived};
+pub use roll_call::RollCall;
+pub use survivor::{Replayed, Stuck, Survived};
 
 use crate::{
     Owner, Realm, cluster,
@@ -26,7 +28,7 @@ use crate::{
 use althing_blobs::Blobs;
 use althing_machine::{Recovery, SoleMember};
 use althing_protocol::{Error, RealmId, Result, realm_id, v1};
-use althing_state::{Applied, Store};
+use althing_state::{Applied, Store, View};
 use data_encoding::HEXLOWER;
 use serde::Serialize;
 use std::{fs, path::Path};
@@ -75,6 +77,13 @@ impl Realm {
         let store =
             Store::open(&state).map_err(|error| crate::start::open_error(&state, &error))?;
         alone(dir, &store, owner)
+    }
+
+    /// Whether a member has left or was removed since the last recovery. Blocks.
+    pub fn has_removed_a_member(&self, view: &View) -> Result<bool> {
+        let since = Recovery::of(view).map_err(internal)?.map_or(0, |recovery| recovery.index);
+        let members = self.core.machine.members(view).map_err(internal)?;
+        Ok(members.iter().any(|member| member.removed > since))
     }
 
     /// The first entry that an observer may run. It needs a snapshot for the entries before.

@@ -1,7 +1,7 @@
 //! Snapshots in files: saved from a running realm, restored into an empty directory.
 
 use crate::{
-    Options, Realm, blocking, blocking_with, cluster,
+    Options, Realm, RollCall, blocking, blocking_with, cluster,
     halt::internal,
     realm::{Core, state_path},
     recover::{self, FormerMember, Recovered},
@@ -63,7 +63,7 @@ impl Realm {
     /// a log that begins behind it. `replaced` is the directory of a realm that this is to take the
     /// place of: the snapshot must be of that realm, and the blobs, which no snapshot holds, are
     /// copied from there. If the one voter of the snapshot has another key than `owner`, the node of
-    /// `owner` takes its place, and the operator of `owner` may do everything. If several members vote, `owner` is
+    /// `owner` takes its place, and the operator of `owner` may do everything. If it has several members, `owner` is
     /// required, and its node becomes the only member, as in [`Realm::recover`].
     ///
     /// # Errors
@@ -162,8 +162,10 @@ pub struct Restoration {
     pub is_elsewhere: bool,
     /// The number of the restored node among the members.
     pub member: u64,
-    /// If several members voted: the nodes that lost their membership.
+    /// The nodes that lost their membership.
     pub former: Vec<FormerMember>,
+    /// The members in the snapshot, who may still be running.
+    pub roll_call: RollCall,
 }
 
 /// The keys of the machine on which a realm is restored or recovered.
@@ -198,15 +200,20 @@ fn restore_state(
     let voter = only_voter(&header)?;
     let store = snapshot::restore(&state, open(file)?, None, &althing_state::Options::default());
     let store = store.map_err(|e| broken(file, &e))?;
+    let realm = realm_id(&header.genesis);
+    let roll_call = RollCall::of_state(realm, &store.view())?;
+    // A learner has the entries after the snapshot, so it cannot stay either.
+    let voter = voter.filter(|_| roll_call.members.len() <= 1);
     if let Some(replaced) = replaced {
         copy_dir(&replaced.join("blobs"), &dir.join("blobs")).map_err(|e| at(&e))?;
         sync(dir).map_err(|e| at(&e))?;
     }
     let snapshot = RestoredSnapshot::new(&header);
     let Some(voter) = voter else {
-        let owner = owner.ok_or_else(|| internal("a multi-voter realm needs this node's key"))?;
+        let owner =
+            owner.ok_or_else(|| internal("a realm of several members needs this node's key"))?;
         let Recovered { is_elsewhere, member, former, .. } = recover::alone(dir, &store, owner)?;
-        return Ok(Restoration { snapshot, is_elsewhere, member, former });
+        return Ok(Restoration { snapshot, is_elsewhere, member, former, roll_call });
     };
     let blobs = Blobs::open(dir.join("blobs")).map_err(Error::from)?;
     let has_image = &|image: &[u8]| has_image(&blobs, image);
@@ -225,8 +232,8 @@ fn restore_state(
     store.checkpoint_put(&values).map_err(internal)?;
     cluster::is_member(&store, voter, Default::default())?;
     store.meta_put(RESTORED, b"yes").map_err(internal)?;
-    crate::identity::write(dir, &realm_id(&header.genesis))?;
-    Ok(Restoration { snapshot, is_elsewhere, member: voter, former: Vec::new() })
+    crate::identity::write(dir, &realm)?;
+    Ok(Restoration { snapshot, is_elsewhere, member: voter, former: Vec::new(), roll_call })
 }
 
 fn open(file: &Path) -> Result<File> {

@@ -2,7 +2,7 @@
 
 use crate::{
     Options, apply,
-    cluster::{self, Cluster},
+    cluster::{self, Cluster, history},
     disk::Disk,
     divergence::Divergence,
     execution::Execution,
@@ -21,7 +21,6 @@ use crate::{
     snapshot,
     supply::NodeContents,
     tasks::spawn_thread,
-    transfer::Outbox,
     trusted_clock::TrustedClock,
     verified::Verified,
 };
@@ -83,9 +82,8 @@ impl Opening {
         let view = store.view();
         images.kept.update(view.applied().index, &images_in_use(&machine, &view)?, 0);
         images.start(images_to_run(&machine, &store)?)?;
-        let outbox = Outbox::open(dir)?;
         cluster::meet_elsewhere(&store, &machine, &options.meet)?;
-        let cluster = Cluster::open(id, &store, &machine, options.identity.clone(), outbox)?;
+        let cluster = Cluster::open(id, &store, &machine, &options)?;
         let light = Light::open(&store, options.light.clone().filter(|_| cluster.observes()))?;
         let election_ms = u64::try_from(options.election_timeout.as_millis()).unwrap_or(u64::MAX);
         let log = LogConfig {
@@ -156,6 +154,7 @@ impl Opening {
         };
         core.progress.replay_ends_at(replayed);
         core.verified.check_after(log.last()?.unwrap_or(0));
+        history::begin_run(&core, &log).await?;
         core.cluster.log.store(Some(Arc::new(log.clone())));
         let passed = intake::passed(Arc::clone(&core), self.arrivals);
         let proposer = task::spawn(proposer::run(log.clone(), passed, self.proposals));
@@ -221,8 +220,11 @@ async fn open_log(config: LogConfig, replica: Arc<LogReplica>) -> Result<RealmLo
         true if replica.applied().is_start() && !begun => Start::Create,
         true => Start::Open,
     };
-    let links = replica.core.cluster.links.clone();
-    let log = RealmLog::start_in_dir(config, Arc::clone(&replica), links, start).await?;
+    if begun && !restored {
+        history::refill(&replica, &config).await?;
+    }
+    let gate = history::Gate(Arc::clone(&replica.core));
+    let log = RealmLog::start_in_dir(config, Arc::clone(&replica), gate, start).await?;
     if restored {
         store.meta_put(snapshot::RESTORED, b"").map_err(internal)?;
     }

@@ -10,6 +10,9 @@ fn waits_for(core: &Core, standing: &Leadership) -> Option<String> {
     if let Some((have, all)) = *core.cluster.received.borrow() {
         return Some(format!("a snapshot, {have} of {all} bytes received"));
     }
+    if core.cluster.history.has_gone_back() {
+        return Some("the writes that its old copy of the data lacks".into());
+    }
     if !core.cluster.observes() && core.cluster.leader_in_reach(standing).is_none() {
         return Some(match core.cluster.pulse.refusal() {
             Some(refusal) => format!("a leader; another member says: {refusal}"),

@@ -8,6 +8,8 @@ use std::fmt;
 pub(crate) enum Unfit {
     /// Its realm has stopped, for this reason.
     Stopped(String),
+    /// It is behind its own past.
+    WentBack,
     DiskLow,
     /// Apply is waiting for an image that the node lacks.
     AwaitsImage(Hash),
@@ -26,7 +28,7 @@ impl Unfit {
             Self::DiskLow => UnfitCause::DiskLow,
             Self::AwaitsImage(_) => UnfitCause::AwaitsImage,
             Self::Compiling(_) => UnfitCause::Compiling,
-            Self::AwaitsContents(_) => UnfitCause::Other,
+            Self::WentBack | Self::AwaitsContents(_) => UnfitCause::Other,
             Self::WrongClock(_) => UnfitCause::WrongClock,
         }
     }
@@ -37,6 +39,7 @@ impl fmt::Display for Unfit {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Stopped(reason) => write!(f, "its realm stopped: {reason}"),
+            Self::WentBack => f.write_str("it was started from an old copy of its data"),
             Self::DiskLow => f.write_str("too little of its disk is free"),
             Self::AwaitsImage(hash) => write!(f, "it waits for image {hash}"),
             Self::Compiling(hash) => write!(f, "it compiles image {hash}"),

@@ -1,6 +1,6 @@
 //! Recomputes the chains of the log, and checks its signatures (`althing log verify`).
 
-use crate::{Realm, blocking, halt::internal};
+use crate::{Comparison, Realm, blocking, blocking_with, checkpoint::copied_at, halt::internal};
 use althing_operations::task::spawn_blocking;
 use althing_protocol::{
     Batch, CheckpointValues, Error, Hash, RealmId, Result, decode, next_entry_chain,
@@ -48,6 +48,12 @@ pub struct Verified {
     pub state_index: u64,
     /// Hash of that state, recomputed from every pair.
     pub state_hash: String,
+    /// The other members whose chains were compared with this node's, and are the same.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub same_as: Vec<u64>,
+    /// The other members that could not be compared: they are offline, catching up, or of an older release.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub not_compared: Vec<u64>,
 }
 
 /// The walk so far.
@@ -63,7 +69,8 @@ pub(crate) struct Walk {
 
 impl Realm {
     /// Recomputes both chains and checks all signatures up to the last applied entry, and recomputes the hash of the
-    /// state on disk. `progress` gets the last index of each page, and the target index.
+    /// state on disk. Then compares the chains with the other members.
+    /// `progress` gets the last index of each page, and the target index.
     ///
     /// # Errors
     /// `internal`, naming the first entry that does not agree.
@@ -92,13 +99,33 @@ impl Realm {
         let report = report.map_err(|e| Error::internal(format!("state on disk: {e}")))?;
         walk.done.state_index = report.applied.index;
         walk.done.state_hash = report.state_hash.to_string();
-        Ok(walk.done)
+        self.verify_against_members(walk.done).await
     }
 
-    /// The checkpoint that the log was cut behind, if it was cut.
+    /// A log can be sound in itself, and still differ from the others.
+    async fn verify_against_members(&self, mut verified: Verified) -> Result<Verified> {
+        for (member, comparison) in self.compare_histories().await {
+            let same_side = self.core.cluster.history.check_same_side(member);
+            same_side.map_err(|forked| Error::internal(forked.message))?;
+            match comparison {
+                Comparison::Same => verified.same_as.push(member),
+                Comparison::OtherResults => {
+                    return Err(Error::internal(format!(
+                        "member {member}: got other results from the same entries; see `althing status`"
+                    )));
+                }
+                _ => verified.not_compared.push(member),
+            }
+        }
+        Ok(verified)
+    }
+
+    /// The checkpoint that the log was cut behind, if it was cut. After a repair, the state has no results of the entries
+    /// before its own.
     async fn verify_start(&self) -> Result<Option<CheckpointValues>> {
-        let first = self.log.first_kept()?;
-        let Some(cut) = first.checked_sub(1) else { return Ok(None) };
+        let copied = blocking_with(&self.core, |core| copied_at(&core.store)).await?;
+        let Some(cut) = self.log.first_kept()?.checked_sub(1).max(copied) else { return Ok(None) };
+        let first = cut + 1;
         let store = self.core.store.clone();
         let values = blocking(move || store.checkpoint_get(cut).map_err(internal)).await?;
         values.map(Some).ok_or_else(|| {

@@ -91,6 +91,9 @@ pub(crate) fn compile(
     })
 }
 
+/// Only the program knows its allocator.
+type Spill = fn(&Path, u64) -> io::Result<()>;
+
 /// The order that this process got as a child.
 pub struct Compilation {
     cache_dir: PathBuf,
@@ -113,26 +116,34 @@ impl Compilation {
         self.flags.is_empty()
     }
 
-    /// Writes the image of `guest` to stdout, if `free_bytes` of memory suffice. Then ends the process.
-    pub fn run(&self, guest: &[u8], free_bytes: u64) -> ! {
+    /// Writes the image of `guest` to stdout, and ends the process. If `free_bytes` of memory are too few, `spill` must
+    /// give the process a heap of the given size in a file of the given folder.
+    pub fn run(&self, guest: &[u8], free_bytes: u64, spill: Spill) -> ! {
         // Without this file, the kernel chooses its victim by size alone.
         fs::write("/proc/self/oom_score_adj", "1000").ok();
-        let Err(error) = self.write_image(guest, free_bytes) else { process::exit(0) };
+        let Err(error) = self.write_image(guest, free_bytes, spill) else { process::exit(0) };
         eprintln!("{error:#}");
         process::exit(if fault::is_node(&error) { 1 } else { REFUSED })
     }
 
-    fn write_image(&self, guest: &[u8], free_bytes: u64) -> wasmtime::Result<()> {
+    fn write_image(&self, guest: &[u8], free_bytes: u64, spill: Spill) -> wasmtime::Result<()> {
         let needed_bytes = MEMORY_BYTES_MIN + Size::of(guest).code_bytes * MEMORY_PER_CODE_BYTE;
-        let Some(spare_bytes) = free_bytes.checked_sub(needed_bytes) else {
+        // The node needs some memory too, and the estimate may be low.
+        let roomy_bytes = needed_bytes + needed_bytes / 2;
+        if free_bytes < roomy_bytes
+            && let Err(error) = spill(&self.cache_dir, roomy_bytes)
+            && free_bytes < needed_bytes
+        {
             return Err(io::Error::other(format!(
-                "needs about {} MiB of memory to compile, and {} MiB are free; free memory or add \
-                 swap, or keep programs of this size off this machine",
+                "needs about {} MiB of memory to compile, and {} MiB are free. {} MiB on disk would do too ({error}); \
+                 free some memory or disk space, or add swap",
                 needed_bytes >> 20,
-                free_bytes >> 20
+                free_bytes >> 20,
+                roomy_bytes >> 20
             ))
             .into());
-        };
+        }
+        let spare_bytes = free_bytes.saturating_sub(roomy_bytes);
         let (functions, progress) = (Arc::<Functions>::default(), Arc::<Progress>::default());
         let engine = self.engine(&functions).map_err(io::Error::other)?;
         // The compiled functions are in memory twice while they are written.

@@ -265,7 +265,8 @@ impl Feature for Address {
                 TAKEN,
                 format!("Another machine is also called {}", directory.names.local),
                 format!("{rival} answers for that name, and is not in this realm. Phones may end up there."),
-                "Give one of the two another name. Links and bookmarks with the old name then stop working.",
+                "If one of the two started without its disk or from an old image, stop that node and put its data back. \
+                 Otherwise give one of them another name. Links and bookmarks with the old name then stop working.",
             )
             .command("althing address set NAME")
         });

@@ -7,7 +7,7 @@ use crate::{
 };
 use althing_capsules::backup::{CHUNK_BYTES_MAX, Refill, leave_keys};
 use althing_protocol::{Error, Kind, Result, SecretKey, limits::IMAGE_BYTES_MAX};
-use althing_realm::{Owner, Rebuild, Recovered, Verified};
+use althing_realm::{Owner, Rebuild, Recovered, RollCall, Verified};
 use bytes::{Buf, Bytes};
 use std::{
     io::{self, Read},
@@ -111,7 +111,7 @@ impl Source {
     }
 
     /// Makes the folder `realm`, with the node of `owner` as the only member. Adds chunks and realm keys to the folder
-    /// `capsules`; without that folder, they are only read.
+    /// `capsules`; without that folder, they are only read. `ask` gets the members in the backup, before the long part.
     ///
     /// # Errors
     /// When the backup is damaged, or the disk fails. The caller removes `realm` then.
@@ -120,12 +120,14 @@ impl Source {
         realm: &Path,
         capsules: Option<&Path>,
         owner: Owner,
+        ask: impl FnOnce(&RollCall) -> Result<()>,
     ) -> Result<Unpacked> {
         let rebuild = self.state(realm)?;
         let id = rebuild.realm();
         if id.to_string() != self.backup.header.realm {
             return Err(damaged(&format!("its state belongs to realm {id}")));
         }
+        ask(&RollCall::of_state(id, &rebuild.view())?)?;
         let verified = self.read(&Stream::Log, |log| rebuild.log(log))?;
         let refill = capsules.filter(|_| self.backup.header.capsules).map(Refill::begin);
         let (mut refill, mut keys, mut images, mut chunks) = (refill.transpose()?, None, 0, 0);

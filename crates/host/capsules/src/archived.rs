@@ -81,7 +81,7 @@ impl Archived {
         Ok(newest.into_values().collect())
     }
 
-    fn new(path: &str, record: Record, keys: &Arc<Keys>) -> Self {
+    pub(crate) fn new(path: &str, record: Record, keys: &Arc<Keys>) -> Self {
         Self {
             path: path.to_owned(),
             modified_us: record.details.modified_us,

@@ -59,6 +59,7 @@ mod secrets;
 mod serve;
 pub mod share;
 mod store;
+mod stranded;
 mod tasks;
 mod trash;
 mod uploads;
@@ -89,6 +90,7 @@ pub use store::{
     BucketOptions, Content, KEEPS, LABEL, OFTEN_OFF, PASSES, accept_disk, is_other_disk,
     is_top_of_disk, lacks_disk,
 };
+pub use stranded::{Stranded, StrandedContent, StrandedFile};
 pub use trash::{INGEST_SOURCE, PathVersion, VersionId, VersionListing, Versioning};
 pub use uploads::UploadId;
 

@@ -8,9 +8,15 @@ use althing_backup::{
 use althing_protocol::Result;
 use std::path::Path;
 
-/// A realm without a schedule has no finding: its owner may back it up in another way. `to` is this node's setting.
-/// Blocks.
-pub(super) fn check(status: Result<Status>, to: &str, is_running: bool, now_us: u64) -> Notes {
+/// A realm without a schedule has no finding: its owner may take backups by hand. The realm has so many `files`, and `to`
+/// is this node's setting. Blocks.
+pub(super) fn check(
+    status: Result<Status>,
+    files: u64,
+    to: &str,
+    is_running: bool,
+    now_us: u64,
+) -> Notes {
     let mut notes = Notes::default();
     let status = match status {
         Ok(status) => status,
@@ -23,6 +29,12 @@ pub(super) fn check(status: Result<Status>, to: &str, is_running: bool, now_us: 
     };
     let none = || "The realm knows of no backup. `althing backup DIR` takes one.".to_owned();
     notes.see(status.last.as_ref().map_or_else(none, |last| last_good(last, now_us)));
+    if files > 0 && status.last.as_ref().is_none_or(|last| !last.capsules) {
+        let finding =
+            "The files have no backup. Copies in the house do not survive a fire or a theft.";
+        let remedy = "Back up to a disk or a bucket, and set backup.to for a schedule.";
+        notes.find("backup-none", finding, remedy, Some("althing backup PLACE"));
+    }
     if status.recovery_key.is_none() {
         notes.see("The realm has no recovery key, so backups are not encrypted. `althing key recovery` makes one.");
     }

@@ -47,7 +47,7 @@ pub struct Finding {
 }
 
 /// The notes of one check while it runs.
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default)]
 pub(super) struct Notes {
     seen: Vec<String>,
     findings: Vec<Finding>,

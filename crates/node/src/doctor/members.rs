@@ -1,9 +1,12 @@
 //! The margin of the quorum, and the versions of the members.
 
 use super::{counted, diagnosis::Notes};
-use crate::{house::House, names};
+use crate::{
+    house::{House, history},
+    names,
+};
 use althing_protocol::{Build, SEMANTICS};
-use althing_realm::MemberShown;
+use althing_realm::{Comparison, Fork, MemberShown, now_us};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The members, with their names for people. A stopped node does not know how they are.
@@ -30,21 +33,36 @@ impl Members {
 }
 
 /// The problems of the house name the members that are away.
-pub(super) fn quorum(house: &House) -> Notes {
+pub(super) fn quorum(house: &House, members: &Members) -> Notes {
     let House { voters, answering, spare, .. } = *house;
     let mut notes = Notes::new(format!(
         "Voters responding: {answering} of {voters}. Voters that may fail before writes stop: {spare}."
     ));
+    for (wanted, title) in
+        [(Comparison::Same, "Same history"), (Comparison::NotCompared, "Not compared")]
+    {
+        let history =
+            |it: &MemberShown| it.live.as_ref().map(|live| live.history).unwrap_or_default();
+        let found = members.all.iter().filter(|it| history(it) == wanted);
+        let names = Vec::from_iter(found.map(|it| members.name(it.id)));
+        // The reporting member is always the same as itself.
+        if names.len() > usize::from(wanted == Comparison::Same) {
+            notes.see(format!("{title}: {}.", names.join(", ")));
+        }
+    }
     two_voters(&mut notes, voters);
     notes
 }
 
-pub(super) fn quorum_at_rest(members: &Members) -> Notes {
+pub(super) fn quorum_at_rest(members: &Members, forks: &[Fork]) -> Notes {
     let voters = members.all.iter().filter(|member| member.role == "voter").count() as u64;
     let (all, needed) = (counted(voters, "voter"), voters / 2 + 1);
     let mut notes = Notes::new(format!("The realm has {all}, and writes need {needed}."));
-    if voters > 1 {
-        notes.see("A stopped node does not ask the other members.");
+    if members.all.len() > 1 {
+        notes.see("A stopped node does not ask the other members, so histories were not compared.");
+    }
+    for fork in forks {
+        notes.add_problem(&history::forked(fork, |id| members.names.get(&id).cloned(), now_us()));
     }
     two_voters(&mut notes, voters);
     notes

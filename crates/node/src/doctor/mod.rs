@@ -6,7 +6,8 @@
 //!   last_run            keeps a node from starting with a clock that has leapt ahead
 //! ```
 //!
-//! A finding is a problem, and has a remedy. A check only notes all other facts as seen.
+//! A finding is a problem, and has a remedy. A check only notes all other facts as seen. The house shows the same
+//! findings as its problems and warnings, so that all clients give one verdict.
 
 mod backup;
 mod clocks;
@@ -21,7 +22,7 @@ mod stopped;
 
 pub use diagnosis::{Checked, Diagnosis, Finding};
 pub use running::ClockAccepted;
-pub(crate) use running::operations;
+pub(crate) use running::{Doctor, operations};
 pub use stopped::{accept_clock, accept_disk, diagnose};
 
 use althing_context::words;

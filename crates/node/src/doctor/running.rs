@@ -1,7 +1,7 @@
 //! The checks of a running node, as operations.
 
 use super::{
-    Diagnosis, backup,
+    Diagnosis, Finding, as_sentence, backup,
     clocks::{self, Clocks},
     contents,
     diagnosis::Notes,
@@ -13,14 +13,15 @@ use crate::{
     api,
     config::Settings,
     features::NodeFeatures,
-    house::{self, House, Reader},
+    house::{self, House, Problem, Reader},
     reach::{Reach, Tls},
     tokens::PROGRAM,
 };
 use althing_backup::schedule::Status;
-use althing_operations::{Context, Nothing, Operation, RequiredGrant, with};
-use althing_protocol::{PublicKey, Result, SYS};
-use althing_realm::{Examined, Freshness, Realm, blocking, now_us};
+use althing_capsules::Report;
+use althing_operations::{Context, Nothing, Operation, RequiredGrant, task::spawn, with};
+use althing_protocol::{Error, PublicKey, Result, SYS};
+use althing_realm::{Examined, Freshness, MemberShown, Realm, blocking, blocking_with, now_us};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use std::{
@@ -32,6 +33,8 @@ use tokio::sync::Mutex;
 const ACCEPT: &str = "clock_accept";
 /// A probe of the disk serves all callers for so long. A caller that may only read must not wear the disk out.
 const PROBE_SHARED: Duration = Duration::from_secs(10);
+/// While the house shows the findings of a thorough run, the run is repeated this often.
+const RECHECK: Duration = Duration::from_secs(60);
 
 /// A clock that a person has accepted.
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
@@ -40,47 +43,51 @@ pub struct ClockAccepted {
     pub lead_us: u64,
 }
 
-struct Doctor {
+/// How much a run of the checks may cost.
+#[derive(Clone, Copy, PartialEq)]
+enum Depth {
+    /// For each reading of the house.
+    Quick,
+    /// Also writes to the disk, hashes images, dials ports and looks at the place of the backups.
+    Thorough,
+}
+
+/// The findings of the last thorough run that a quick one cannot see.
+struct Hidden {
+    findings: Vec<Finding>,
+    since: Instant,
+}
+
+type Checks = Vec<(&'static str, Notes)>;
+
+pub(crate) struct Doctor {
     realm: Arc<Realm>,
     features: NodeFeatures,
-    house: Arc<Reader>,
     settings: Settings,
     node: PublicKey,
     port: u16,
     tls: Option<Arc<Tls>>,
     /// The last probe. Its lock lets one examination read the disk at a time.
     probed: Arc<Mutex<Option<(Instant, Probe)>>>,
+    hidden: parking_lot::Mutex<Hidden>,
 }
 
-pub(crate) fn operations(
-    realm: &Arc<Realm>,
-    features: &NodeFeatures,
-    house: &Arc<Reader>,
-    settings: &Settings,
-    (node, reach): (PublicKey, &Reach),
-) -> Vec<Operation> {
-    let doctor = Arc::new(Doctor {
-        realm: Arc::clone(realm),
-        features: features.clone(),
-        house: Arc::clone(house),
-        settings: settings.clone(),
-        node,
-        port: reach.port,
-        tls: reach.tls.clone(),
-        probed: Arc::default(),
-    });
+pub(crate) fn operations(doctor: &Arc<Doctor>, house: &Arc<Reader>) -> Vec<Operation> {
+    let house = Arc::clone(house);
     vec![
         Operation::needing(
             api::DOCTOR_CHECK,
             "Checks quorum, clocks, disk, versions, ports, certificates, images, capsules and backup.",
             house::required_grant(),
-            with(&doctor, Doctor::diagnose),
+            with(doctor, move |doctor, context, _: Nothing| {
+                doctor.diagnose(Arc::clone(&house), context)
+            }),
         ),
         Operation::needing(
             api::NODE_ACCEPT_CLOCK,
             "Records that this machine's clock is right, though the log's clock is ahead of it.",
             RequiredGrant::new(PROGRAM, ACCEPT),
-            with(realm, |realm: Arc<Realm>, _, _: Nothing| {
+            with(&doctor.realm, |realm: Arc<Realm>, _, _: Nothing| {
                 blocking(move || Ok(ClockAccepted { lead_us: realm.accept_clock()? }))
             }),
         ),
@@ -88,60 +95,121 @@ pub(crate) fn operations(
 }
 
 impl Doctor {
-    async fn diagnose(self: Arc<Self>, context: Context, _: Nothing) -> Result<Diagnosis> {
-        let house = self.house.now().await?;
-        let mut node = Notes::new("The node is running.");
-        let mut tasks = self.features.all.tasks();
-        for task in tasks.iter().filter(|task| task.has_crashed) {
-            let finding =
-                format!("The task \"{}\" of the {} has crashed.", task.name, task.feature);
-            let remedy = "Start the node again. Its diagnostics have the cause; please report it.";
-            node.find("task-crashed", finding, remedy, None);
+    pub(crate) fn new(
+        realm: &Arc<Realm>,
+        features: &NodeFeatures,
+        settings: &Settings,
+        node: PublicKey,
+        reach: &Reach,
+    ) -> Arc<Self> {
+        Arc::new(Self {
+            realm: Arc::clone(realm),
+            features: features.clone(),
+            settings: settings.clone(),
+            node,
+            port: reach.port,
+            tls: reach.tls.clone(),
+            probed: Arc::default(),
+            hidden: Hidden { findings: Vec::new(), since: Instant::now() }.into(),
+        })
+    }
+
+    /// The findings that are not among the problems of `house`.
+    pub(crate) async fn warnings(
+        self: &Arc<Self>,
+        house: &House,
+        members: Vec<MemberShown>,
+        capsules: &Report,
+    ) -> Vec<Finding> {
+        let members = Members::new(self.realm.me(), members);
+        let checks = self.checks(house, &members, capsules, Depth::Quick).await;
+        let mut found = findings(checks.unwrap_or_else(|error| unchecked(&error)));
+        let mut hidden = self.hidden.lock();
+        found.extend(hidden.findings.iter().cloned());
+        if !hidden.findings.is_empty() && hidden.since.elapsed() >= RECHECK {
+            hidden.since = Instant::now();
+            let (this, house) = (Arc::clone(self), house.clone());
+            spawn(async move { this.check_thoroughly(&house).await });
         }
+        found.retain(|it| house.needs.iter().all(|problem| finding_id(house, problem) != it.id));
+        found
+    }
+
+    async fn diagnose(self: Arc<Self>, house: Arc<Reader>, context: Context) -> Result<Diagnosis> {
+        // All else that a stopped realm could say is a consequence, or old.
+        let checks = match self.realm.stopped() {
+            None => self.check_thoroughly(&house.now().await?).await?,
+            Some(_) => vec![("node", self.tasks())],
+        };
+        let mut tasks = self.features.all.tasks();
         if context.allow(&RequiredGrant::new(SYS, "log_read")).await.is_err() {
             let errors = tasks.iter_mut().filter_map(|task| task.last_error.as_mut());
             errors.for_each(|error| error.message = None);
         }
-        let mut checks = vec![("node", node)];
-        // All else that a stopped realm could say is a consequence, or old.
-        if self.realm.stopped().is_none() {
-            checks.extend(self.checks(&house).await?);
-        }
-        Ok(Diagnosis { tasks, ..with_problems(checks, &house) })
+        // Read again, because the verdict now includes these checks.
+        Ok(Diagnosis { tasks, ..with_problems(checks, &house.now().await?) })
     }
 
-    async fn checks(&self, house: &House) -> Result<Vec<(&'static str, Notes)>> {
+    async fn check_thoroughly(&self, house: &House) -> Result<Checks> {
         let members = Members::new(self.realm.me(), self.realm.members_now().await?.members);
-        let (found, mut ports) = tokio::join!(self.examine(), ports::running(self.port, &members));
+        let capsules = match self.realm.observes() {
+            true => Report::default(),
+            false => self.features.capsules.report().await?,
+        };
+        let checks = self.checks(house, &members, &capsules, Depth::Thorough).await?;
+        let quick = findings(self.checks(house, &members, &capsules, Depth::Quick).await?);
+        let mut findings = findings(checks.clone());
+        findings.retain(|finding| quick.iter().all(|it| it.id != finding.id));
+        *self.hidden.lock() = Hidden { findings, since: Instant::now() };
+        Ok(checks)
+    }
+
+    fn tasks(&self) -> Notes {
+        let mut notes = Notes::new("The node is running.");
+        for task in self.features.all.tasks().iter().filter(|task| task.has_crashed) {
+            let finding =
+                format!("The task \"{}\" of the {} has crashed.", task.name, task.feature);
+            let remedy = "Start the node again. Its diagnostics have the cause; please report it.";
+            notes.find("task-crashed", finding, remedy, None);
+        }
+        notes
+    }
+
+    async fn checks(
+        &self,
+        house: &House,
+        members: &Members,
+        capsules: &Report,
+        depth: Depth,
+    ) -> Result<Checks> {
+        let (found, mut ports) = match depth {
+            Depth::Thorough => tokio::join!(self.examine(), ports::running(self.port, members)),
+            Depth::Quick => {
+                let examined = blocking_with(&self.realm, Realm::examine_briefly).await;
+                (examined.map(|it| (it, Ok(Vec::new()))), Notes::default())
+            }
+        };
         let ((examined, probe), now_us) = (found?, now_us());
         let clocks =
-            Clocks { now_us, last_run_us: None, lead: examined.lead, members: Some(&members) };
+            Clocks { now_us, last_run_us: None, lead: examined.lead, members: Some(members) };
         let low_water_bytes = self.settings.data.disk_low_water_bytes;
         let validity = self.tls.as_deref().map(Tls::validity).transpose();
         let maker = Maker::of(&self.settings, Maker::RunningNode);
-        let mut versions = members::versions(examined.semantics, &members);
+        let mut versions = members::versions(examined.semantics, members);
         let mut of_member = Vec::new();
         if !self.realm.observes() {
             let missing = althing_capsules::missing_grants(&self.realm, &self.node);
             members::grants(&mut versions, &missing);
-            let status = self.features.capsules.inspect(Freshness::Local, |capsules, view| {
-                Status::of(view, &capsules.realm().grant_list(view)?)
-            });
-            let (status, to) =
-                (status.await, self.features.live.config.lock().settings.backup.to.clone());
-            let is_orphaned = house.needs.iter().any(|problem| problem.id == "backup-orphaned");
-            let status =
-                status.map(|it| Status { schedule: it.schedule.filter(|_| !is_orphaned), ..it });
-            let backup = blocking(move || Ok(backup::check(status, &to, true, now_us)));
             of_member = vec![
                 ("images", contents::images(&examined)),
-                ("capsules", contents::capsules(&self.features.capsules.report().await?)),
-                ("backup", backup.await?),
+                ("capsules", contents::capsules(capsules)),
+                ("backup", self.backup(house, capsules.paths, depth).await?),
             ];
         }
         ports::name(&mut ports, &self.features.address);
         let of_each_node = [
-            ("quorum", members::quorum(house)),
+            ("node", self.tasks()),
+            ("quorum", members::quorum(house, members)),
             ("clocks", clocks::check(&clocks)),
             ("disk", disk::check(examined.free_bytes, low_water_bytes, &probe)),
             ("versions", versions),
@@ -149,6 +217,19 @@ impl Doctor {
             ("certificates", ports::certificate(validity, maker, now_us)),
         ];
         Ok(of_each_node.into_iter().chain(of_member).collect())
+    }
+
+    async fn backup(&self, house: &House, files: u64, depth: Depth) -> Result<Notes> {
+        let is_orphaned = house.needs.iter().any(|problem| problem.id == "backup-orphaned");
+        let status = self.features.live.schedule.status(Freshness::Local).await;
+        let status =
+            status.map(|it| Status { schedule: it.schedule.filter(|_| !is_orphaned), ..it });
+        // A look at the place may wake its disk.
+        let to = match depth {
+            Depth::Thorough => self.features.live.config.lock().settings.backup.to.clone(),
+            Depth::Quick => String::new(),
+        };
+        blocking(move || Ok(backup::check(status, files, &to, true, now_us()))).await
     }
 
     async fn examine(&self) -> Result<(Examined, Probe)> {
@@ -168,14 +249,31 @@ impl Doctor {
     }
 }
 
+fn findings(checks: Checks) -> Vec<Finding> {
+    let mut diagnosis = Diagnosis::default();
+    checks.into_iter().for_each(|(name, notes)| diagnosis.add(name, notes));
+    diagnosis.findings
+}
+
+fn unchecked(error: &Error) -> Checks {
+    let (mut notes, finding) =
+        (Notes::default(), format!("The checks failed: {}", as_sentence(error)));
+    notes.find("unchecked", finding, "Fix the cause.", Some("althing doctor"));
+    vec![("node", notes)]
+}
+
+/// The id under which a check finds the same thing.
+fn finding_id<'a>(house: &House, problem: &'a Problem) -> &'a str {
+    if problem.id == format!("member-{}-disk", house.member) { "disk-full" } else { &problem.id }
+}
+
 /// Adds each problem of the house to its check, unless that check has said the same.
-pub(super) fn with_problems(mut checks: Vec<(&'static str, Notes)>, house: &House) -> Diagnosis {
+pub(super) fn with_problems(mut checks: Checks, house: &House) -> Diagnosis {
     let mut rest = Notes::new(format!("{} {}", house.sentence, house.rest));
-    let own_disk = format!("member-{}-disk", house.member);
     for problem in &house.needs {
         let check = checks.iter_mut().find(|(name, _)| *name == check_of(&problem.id));
         let notes = check.map_or(&mut rest, |(_, notes)| notes);
-        if !notes.has(if problem.id == own_disk { "disk-full" } else { &problem.id }) {
+        if !notes.has(finding_id(house, problem)) {
             notes.add_problem(problem);
         }
     }

@@ -15,6 +15,7 @@ use crate::{
     reach::Validity,
 };
 use althing_backup::schedule::Status;
+use althing_capsules::Inventory;
 use althing_protocol::{Error, Result};
 use althing_realm::{AtRest, Examined, now_us};
 use std::path::Path;
@@ -41,7 +42,7 @@ pub fn diagnose(dir: &Path, overrides: &Overrides) -> Result<Diagnosis> {
     let mut diagnosis = Diagnosis::default();
     diagnosis.add("node", node);
     if let Some(found) = &found {
-        diagnosis.add("quorum", members::quorum_at_rest(&found.members));
+        diagnosis.add("quorum", members::quorum_at_rest(&found.members, &found.realm.forks()?));
     }
     let lead = examined.map(|examined| examined.lead).unwrap_or_default();
     let clocks = Clocks { now_us, last_run_us: last_run::read(dir), lead, members: None };
@@ -61,9 +62,12 @@ pub fn diagnose(dir: &Path, overrides: &Overrides) -> Result<Diagnosis> {
     if let Some(found) = found.filter(|_| !data_dir::observed(dir).exists()) {
         diagnosis.add("images", contents::images(&found.examined));
         let status = found.realm.grant_list().and_then(|it| Status::of(&found.realm.view(), &it));
-        let backup = backup::check(status, &settings.backup.to, false, now_us);
+        let inventory = althing_capsules::inventory(&data_dir::capsules(dir), &found.realm.view());
+        let files =
+            inventory.as_ref().ok().filter(|_| !found.is_behind).map_or(0, |it| it.capsules);
+        let backup = backup::check(status, files, &settings.backup.to, false, now_us);
         for (check, mut notes) in
-            [("capsules", capsules(dir, &settings, &found)), ("backup", backup)]
+            [("capsules", capsules(dir, &settings, &found, inventory)), ("backup", backup)]
         {
             // After a crash, an old "0 capsules" or "no backup" would read like a loss.
             if found.is_behind {
@@ -138,11 +142,15 @@ fn open(notes: &mut Notes, dir: &Path) -> Option<StoredRealm> {
     Some(StoredRealm { realm, examined, members, is_behind })
 }
 
-fn capsules(dir: &Path, settings: &Settings, found: &StoredRealm) -> Notes {
+fn capsules(
+    dir: &Path,
+    settings: &Settings,
+    found: &StoredRealm,
+    inventory: Result<Inventory>,
+) -> Notes {
     let counted = settings.for_capsules(dir).and_then(|options| {
         let is_only_place = found.members.all.len() == 1 && options.bucket.is_none();
-        let inventory = althing_capsules::inventory(&options.dir, &found.realm.view())?;
-        let mut notes = contents::capsules_at_rest(&inventory, is_only_place);
+        let mut notes = contents::capsules_at_rest(&inventory?, is_only_place);
         if althing_capsules::is_other_disk(&options.dir) {
             notes.add_problem(&crate::house::capsules::other_disk());
         }

@@ -1,6 +1,7 @@
 //! The condition of each machine, and its part in the realm.
 
 use super::{Facts, Machine, MemberFacts, State, outlook};
+use althing_realm::Comparison;
 
 /// Entries that a follower may lack without anybody calling that catching up: under load there are
 /// always some on their way.
@@ -39,11 +40,18 @@ fn condition<'a>(facts: &Facts, member: &'a MemberFacts, leads: bool) -> (State,
     let is_stalled = live.is_some_and(|live| live.stalled_ms.is_some());
     let is_new = is == "none" || (is == "learner" && member.is_voter());
     match member.unfit() {
+        _ if member.fork().is_some() => (State::Unfit, "has different writes"),
         // For how long, the time says: words about that would be old a second later.
         _ if member.silent_since_us.is_some() && member.is_often_off() => (State::Away, "off"),
         _ if member.silent_since_us.is_some() => (State::Away, "away"),
         _ if facts.me == member.shown.id && facts.stopped.is_some() => {
             (State::Unfit, "has stopped")
+        }
+        _ if member.history() == Comparison::OtherResults => {
+            (State::Unfit, "gets different results")
+        }
+        _ if member.history() == Comparison::WentBack && !member.has_stopped() => {
+            (State::CatchingUp, "started from an old copy")
         }
         Some(why) => (State::Unfit, why),
         None if is_new || is_behind || is_stalled => (State::CatchingUp, "catching up"),

@@ -6,6 +6,8 @@
 mod along;
 pub(crate) mod board;
 pub(crate) mod capsules;
+mod duties;
+pub(crate) mod history;
 mod jobs;
 mod machines;
 mod outlook;
@@ -26,14 +28,16 @@ mod without;
 
 pub(crate) use along::ReadAlong;
 pub use althing_context::Problem;
+pub(crate) use duties::DutyRecorder;
 pub use outlook::{Effect, EffectKind};
 pub(crate) use read::{Reader, operations, required_grant};
 pub use without::{Outlook, WithoutInput};
 
-use althing_context::{Problems, Urgency, words};
+use crate::doctor::Finding;
+use althing_context::{Duty, Problems, Urgency, words};
 use althing_protocol::UnfitCause;
 use althing_readings::Silence;
-use althing_realm::MemberShown;
+use althing_realm::{Comparison, Fork, MemberShown};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
@@ -55,6 +59,9 @@ pub struct House {
     pub rest: String,
     /// Problems that need attention, the most urgent first.
     pub needs: Vec<Problem>,
+    /// The other findings of `althing doctor`. Nothing is broken yet, so they cause no notice.
+    #[serde(default)]
+    pub warnings: Vec<Finding>,
     /// Machines that vote.
     pub voters: u64,
     /// Those of them that are responding.
@@ -169,12 +176,16 @@ pub(crate) struct Facts {
     pub(crate) has_recovery_key: bool,
     pub(crate) of_features: Vec<(Urgency, Problems)>,
     pub(crate) histories: Vec<althing_realm::OtherHistory>,
+    /// At most one for each member.
+    pub(crate) forks: Vec<Fork>,
     pub(crate) unknown: unknown::Unknown,
     pub(crate) leader: Option<u64>,
     pub(crate) leaderless_since_us: Option<u64>,
     pub(crate) members: Vec<MemberFacts>,
     /// By member, as far as the members have answered.
     pub(crate) reports: BTreeMap<u64, survey::MemberReport>,
+    /// By member: the duties that it last wrote down. They count while it cannot be asked.
+    pub(crate) recorded_duties: BTreeMap<u64, Vec<Duty>>,
 }
 
 impl Facts {
@@ -238,6 +249,14 @@ impl MemberFacts {
         !self.is_voter() && self.shown.labels.contains_key(althing_capsules::OFTEN_OFF)
     }
 
+    fn history(&self) -> Comparison {
+        self.shown.live.as_ref().map(|live| live.history).unwrap_or_default()
+    }
+
+    fn fork(&self) -> Option<Fork> {
+        self.shown.live.as_ref()?.fork
+    }
+
     fn has_stopped(&self) -> bool {
         self.unfit_cause() == Some(UnfitCause::Stopped)
     }
@@ -265,9 +284,10 @@ impl House {
             realm: facts.realm.clone(),
             member: facts.me,
             index: facts.index,
-            sentence: summary::sentence(problems.len(), facts, &machines),
+            sentence: summary::sentence(problems.len(), &[], facts, &machines),
             rest: summary::rest(quorum, facts, &machines, may_fail),
             needs: problems,
+            warnings: Vec::new(),
             voters: quorum.voters,
             answering: quorum.answering,
             spare: votes::Votes::of(facts).spare(),
@@ -276,6 +296,11 @@ impl House {
             reads: None,
             last_backup: facts.last_backup.clone(),
         }
+    }
+
+    fn warn(&mut self, facts: &Facts, warnings: Vec<Finding>) {
+        self.sentence = summary::sentence(self.needs.len(), &warnings, facts, &self.machines);
+        self.warnings = warnings;
     }
 
     /// The house without the numbers that change all the time and tell a person nothing.

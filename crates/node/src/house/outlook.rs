@@ -5,6 +5,7 @@
 use super::{Facts, MemberFacts, votes::Votes};
 use althing_address::HTTPS_LABEL;
 use althing_capsules::Exposure;
+use althing_realm::Comparison;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
@@ -79,9 +80,10 @@ pub(super) fn without(facts: &Facts, absent: &BTreeSet<u64>) -> Vec<Effect> {
     effects.extend(files(exposure(facts, absent)));
     effects.extend(owner(facts, &gone, &left));
     effects.extend(phones(&gone, &left));
-    effects.extend(duties(facts, &gone, &left));
+    effects.extend(duties(facts, absent, &left));
+    effects.extend(forks(facts, absent));
     effects.extend(apart(&left));
-    effects.extend(unreported(facts));
+    effects.extend(unreported(facts).or_else(|| uncompared(facts)));
     effects.sort_by_key(|effect| (!effect.is_vital(), effect.kind));
     effects
 }
@@ -174,14 +176,15 @@ fn phones(gone: &[&MemberFacts], left: &[&MemberFacts]) -> Option<Effect> {
 }
 
 /// The duties that only the machines that go have.
-fn duties(facts: &Facts, gone: &[&MemberFacts], left: &[&MemberFacts]) -> Vec<Effect> {
-    let of = |members: &[&MemberFacts]| -> BTreeMap<&str, &str> {
-        let reports = members.iter().filter_map(|member| facts.reports.get(&member.shown.id));
-        let duties = reports.flat_map(|report| &report.duties);
-        duties.map(|duty| (duty.id.as_str(), duty.loss.as_str())).collect()
+fn duties(facts: &Facts, absent: &BTreeSet<u64>, left: &[&MemberFacts]) -> Vec<Effect> {
+    let of = |member: &u64| {
+        let reported = facts.reports.get(member).map(|report| &report.duties);
+        let duties = reported.or_else(|| facts.recorded_duties.get(member)).into_iter().flatten();
+        duties.map(|duty| (duty.id.as_str(), duty.loss.as_str()))
     };
-    let remaining = of(left);
-    let ending = of(gone).into_iter().filter(|(id, _)| !remaining.contains_key(id));
+    let remaining = BTreeMap::from_iter(left.iter().flat_map(|member| of(&member.shown.id)));
+    let ending = BTreeMap::from_iter(absent.iter().flat_map(of));
+    let ending = ending.into_iter().filter(|(id, _)| !remaining.contains_key(id));
     ending.map(|(id, loss)| Effect::new(EffectKind::Stops, id, loss)).collect()
 }
 
@@ -189,6 +192,29 @@ fn duties(facts: &Facts, gone: &[&MemberFacts], left: &[&MemberFacts]) -> Vec<Ef
 fn apart(left: &[&MemberFacts]) -> Option<Effect> {
     let [one, other] = super::votes::apart(left).next()?;
     let text = format!("{} and {} may fail to get each other's files", one.name, other.name);
+    Some(Effect::new(EffectKind::Unknown, Effect::MEMBERS, text))
+}
+
+/// Only the other side of a fork has its writes.
+fn forks(facts: &Facts, absent: &BTreeSet<u64>) -> Option<Effect> {
+    let fork = facts
+        .members
+        .iter()
+        .filter(|it| absent.contains(&it.shown.id))
+        .find_map(MemberFacts::fork)?;
+    let text = format!(
+        "its writes after entry {} are lost, unless you keep its data directory for `althing salvage`",
+        fork.shared
+    );
+    Some(Effect::new(EffectKind::AtRisk, Effect::MEMBERS, text))
+}
+
+fn uncompared(facts: &Facts) -> Option<Effect> {
+    let member = facts.answering().find(|member| member.history() == Comparison::NotCompared)?;
+    let text = format!(
+        "{} may be busy, unreachable, or too old a version to compare histories",
+        member.name
+    );
     Some(Effect::new(EffectKind::Unknown, Effect::MEMBERS, text))
 }
 

@@ -1,10 +1,13 @@
 //! Problems that need attention. A fault that ends by itself is not on this list.
 
-use super::{Facts, MemberFacts, Problem, Quorum, capsules, counted, jobs, outlook, safety, words};
+use super::{
+    Facts, MemberFacts, Problem, Quorum, capsules, counted, history, jobs, outlook, safety, words,
+};
 use althing_capsules::Report;
 use althing_context::Urgency;
 use althing_protocol::UnfitCause;
 use althing_readings::Silence;
+use althing_realm::Comparison;
 use std::collections::BTreeSet;
 
 /// An election takes a second or two, and nobody has to do anything about it.
@@ -34,6 +37,7 @@ pub(super) fn all(facts: &Facts, quorum: Quorum) -> Vec<Problem> {
     };
     let mut problems = Vec::new();
     problems.extend(facts.histories.iter().map(super::recover::problem));
+    problems.extend(history::problems(facts));
     problems.extend(no_leader(facts, quorum));
     problems.extend(of_features(Urgency::Requested));
     problems.extend(facts.members.iter().filter_map(|member| away(facts, quorum, member)));
@@ -43,6 +47,8 @@ pub(super) fn all(facts: &Facts, quorum: Quorum) -> Vec<Problem> {
     let lost = facts.capsules.lost.max(now.unreadable - now.damaged);
     problems.extend(capsules::problems(&Report { lost, ..facts.capsules.clone() }));
     problems.extend(of_other_machines(facts));
+    // Usually one of the problems above is the cause, and has the better remedy.
+    problems.extend((now.refuses_puts && problems.is_empty()).then(no_room));
     problems.extend(safety::problems(facts));
     problems.extend(of_features(Urgency::Data));
     problems.extend(letters(facts));
@@ -69,6 +75,13 @@ fn stopped(facts: &Facts, reason: &str) -> Problem {
     problem(format!("{here} has stopped"), "Fix the cause, then start its node as before.")
 }
 
+fn no_room() -> Problem {
+    let reason = "Too few of the machines that keep files are running and have room.";
+    let remedy = "Make room on them, or start those that are off.";
+    Problem::new("capsules-refused", "No file can be stored", reason, remedy)
+        .command("althing file status")
+}
+
 fn refused(words: &str) -> Problem {
     let reason = format!("One of them says: {}.", words.trim_end_matches('.'));
     let remedy = "Stop this node, and keep this disk: it may have the only copy of some files. \
@@ -90,6 +103,10 @@ fn of_other_machines(facts: &Facts) -> impl Iterator<Item = Problem> {
 }
 
 fn no_leader(facts: &Facts, quorum: Quorum) -> Option<Problem> {
+    // The usual remedy, a recovery, would discard the other side.
+    if !facts.forks.is_empty() {
+        return None;
+    }
     let since_us = facts.leaderless_since_us;
     let lasts = since_us.is_some_and(|us| facts.now_us.saturating_sub(us) >= ELECTION_US_MAX);
     let since = since_us.map(|us| words::time(us, facts.now_us));
@@ -109,7 +126,7 @@ fn no_leader(facts: &Facts, quorum: Quorum) -> Option<Problem> {
         let waits = facts.waits_for.as_deref().unwrap_or("a leader");
         let reason =
             format!("There has been no leader{since}. This machine is waiting for {waits}.");
-        (reason, "Check that the machines can reach each other.")
+        (reason, "Check that all machines are running, and can reach each other.")
     } else {
         return None;
     };
@@ -119,7 +136,8 @@ fn no_leader(facts: &Facts, quorum: Quorum) -> Option<Problem> {
 
 /// Nobody can tell a dead machine from one that is off, so the problem offers no removal.
 fn away(facts: &Facts, quorum: Quorum, member: &MemberFacts) -> Option<Problem> {
-    let since_us = member.silent_since_us.filter(|_| !member.is_often_off())?;
+    let since_us =
+        member.silent_since_us.filter(|_| !member.is_often_off() && member.fork().is_none())?;
     let mut reason = format!("It has not responded since {}.", words::time(since_us, facts.now_us));
     if member.is_voter() && quorum.answering == quorum.needed {
         reason.push_str(" If one more machine fails, nothing can be written.");
@@ -141,7 +159,8 @@ fn away(facts: &Facts, quorum: Quorum, member: &MemberFacts) -> Option<Problem> 
 }
 
 fn unfit(facts: &Facts, member: &MemberFacts) -> Option<Problem> {
-    if member.silent_since_us.is_some() {
+    let only_went_back = member.history() == Comparison::WentBack && !member.has_stopped();
+    if member.silent_since_us.is_some() || only_went_back {
         return None;
     }
     let (id, name) = (member.shown.id, &member.name);

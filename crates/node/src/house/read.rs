@@ -2,9 +2,11 @@
 
 use super::survey::{self, Reporter, Survey};
 use super::{
-    Facts, House, MemberFacts, Outlook, WithoutInput, private, report, stars, unknown::Unknown,
+    Facts, House, MemberFacts, Outlook, WithoutInput, duties, private, report, stars,
+    unknown::Unknown,
 };
 use crate::api;
+use crate::doctor::Doctor;
 use crate::features::NodeFeatures;
 use crate::observer::Observer;
 use crate::{labels, names};
@@ -60,6 +62,7 @@ pub(crate) fn operations(reader: &Arc<Reader>) -> Vec<Operation> {
 pub(crate) struct Reader {
     realm: Arc<Realm>,
     features: NodeFeatures,
+    doctor: Arc<Doctor>,
     /// If this node only reads along, it knows the machines by the word of others.
     observer: Option<Arc<Observer>>,
     last: Mutex<Last>,
@@ -93,11 +96,12 @@ impl Reader {
     pub(crate) fn new(
         realm: Arc<Realm>,
         features: NodeFeatures,
+        doctor: Arc<Doctor>,
         observer: Option<Arc<Observer>>,
     ) -> Arc<Self> {
         let (last, started) = (Mutex::default(), Instant::now());
         let _reporter = Reporter::start(&realm, features.clone());
-        Arc::new(Self { realm, features, observer, last, started, _reporter })
+        Arc::new(Self { realm, features, doctor, observer, last, started, _reporter })
     }
 
     pub(crate) async fn now(&self) -> Result<House> {
@@ -141,7 +145,13 @@ impl Reader {
                 let mut facts = self.facts(last, self.realm.members_now().await?).await?;
                 let work = last.repairs.work(&self.features.capsules, &mut facts).await;
                 facts.reports = last.survey.lately(&self.realm, &facts).await;
-                work.add_to(House::of(&facts))
+                let mut house = House::of(&facts);
+                if facts.is_in_touch() {
+                    let members = facts.members.iter().map(|member| member.shown.clone()).collect();
+                    let warnings = self.doctor.warnings(&house, members, &facts.capsules).await;
+                    house.warn(&facts, warnings);
+                }
+                work.add_to(house)
             }
         };
         let revision = match &last.seen {
@@ -166,6 +176,8 @@ impl Reader {
         last.date(&mut silences);
         let has_diverged = self.realm.has_diverged();
         let NodeFeatures { all, capsules, spokes, live, .. } = &self.features;
+        let recorded = capsules.inspect(local, |_, view| duties::recorded(view)).await;
+        let recorded_duties = unknown.unless("duties", recorded, &[]);
         let of_capsules = async { Ok((capsules.report().await?, capsules.redundancy().await?)) };
         let (capsules, redundancy) =
             unknown.unless("capsules", of_capsules.await, &["capsules-*", "keys-*", "trash-*"]);
@@ -202,6 +214,7 @@ impl Reader {
             schedule: backups.schedule,
             has_recovery_key: backups.recovery_key.is_some(),
             of_features,
+            recorded_duties,
             unknown,
             ..last.facts(status, members)
         };
@@ -211,6 +224,14 @@ impl Reader {
                 self.realm.allow(&key, &RequiredGrant::new(SYS, "grant")).is_ok()
             });
         }
+        // The leader's word comes last, and so counts.
+        let forks = self
+            .realm
+            .forks()
+            .into_iter()
+            .chain(facts.members.iter().filter_map(MemberFacts::fork));
+        facts.forks =
+            BTreeMap::from_iter(forks.map(|it| (it.theirs.member, it))).into_values().collect();
         private::hide(&mut facts, &self.realm)?;
         Ok(facts)
     }

@@ -5,7 +5,8 @@ use super::{Facts, Problem, Quorum, problems};
 use althing_context::{ProblemReport, ReportedProblem};
 
 /// Each machine may have these problems for itself, and their words name no machine.
-pub(super) const OF_ONE_MACHINE: [&str; 4] = ["board", "capsules-disk", "capsules-full", "hub"];
+pub(super) const OF_ONE_MACHINE: [&str; 5] =
+    ["backup-paused", "board", "capsules-disk", "capsules-full", "hub"];
 /// A node keeps these problems in its memory, and finds them again a while after its start.
 pub(super) const FOUND_AFTER_START: [&str; 2] = ["capsules-*", "history-*"];
 
@@ -44,7 +45,9 @@ fn unknown(facts: &Facts) -> Vec<String> {
             ]);
         } else if member.unfit().is_some() {
             // A member names only one of its faults.
-            ids.extend(["disk", "clock", "unfit"].map(|fault| format!("member-{id}-{fault}")));
+            ids.extend(
+                ["disk", "clock", "unfit", "went-back"].map(|fault| format!("member-{id}-{fault}")),
+            );
         }
     }
     for silence in &facts.silences {

@@ -1,11 +1,18 @@
 //! The two sentences at the top of the house.
 
 use super::{EffectKind, Facts, Machine, Quorum, counted, outlook};
+use crate::doctor::Finding;
 use althing_context::words::{capital, count};
+use althing_realm::Comparison;
 use std::collections::BTreeSet;
 
 /// Whether anything needs a person. Some things are no problem, and yet the house is not well with them.
-pub(super) fn sentence(problems: usize, facts: &Facts, machines: &[Machine]) -> String {
+pub(super) fn sentence(
+    problems: usize,
+    warnings: &[Finding],
+    facts: &Facts,
+    machines: &[Machine],
+) -> String {
     if let Some(some) = counted(problems as u64, "thing needs", "things need") {
         return format!("{some} you.");
     }
@@ -14,6 +21,10 @@ pub(super) fn sentence(problems: usize, facts: &Facts, machines: &[Machine]) -> 
         format!("The sensor {} at {} has no values.", it.plugin, it.node)
     } else if facts.capsules.paths > 0 && facts.last_backup.as_ref().is_none_or(|it| !it.capsules) {
         "Nothing is broken, but the files have no backup.".to_owned()
+    } else if let Some(some) = counted(warnings.len() as u64, "thing deserves", "things deserve") {
+        format!("Nothing is broken, but {} a look.", some.to_lowercase())
+    } else if let Some(it) = facts.answering().find(|it| it.history() == Comparison::WentBack) {
+        format!("{} was started from an old copy of its data, and is catching up.", it.name)
     } else if facts.capsules.is_stale || effects.any(|effect| effect.kind == EffectKind::Unknown) {
         "Nothing needs you, as far as this machine can tell.".to_owned()
     } else {
@@ -27,6 +38,10 @@ pub(super) fn rest(quorum: Quorum, facts: &Facts, machines: &[Machine], may_fail
     if !facts.is_in_touch() {
         return "This machine shows the last state that it knew.".to_owned();
     }
+    if !facts.forks.is_empty() {
+        let writes = if facts.leader.is_some() { "accepts writes" } else { "cannot write" };
+        return format!("The realm has split, and this machine's side {writes}.");
+    }
     if !quorum.is_there() {
         let verb = if answering == 1 { "is" } else { "are" };
         return format!(
@@ -37,11 +52,10 @@ pub(super) fn rest(quorum: Quorum, facts: &Facts, machines: &[Machine], may_fail
         return "One machine has everything. With three, one may fail, and nothing is lost."
             .to_owned();
     }
-    let agree = match (voters, answering) {
-        (1, _) => "One machine votes.".to_owned(),
-        (all, some) if all == some => format!("{all} machines agree."),
-        (all, some) => format!("{some} of {all} machines agree."),
-    };
+    let agree = agreement(facts, voters);
+    if facts.leader.is_none() {
+        return format!("{agree} None of them leads at the moment.");
+    }
     let now = outlook::exposure(facts, &BTreeSet::new());
     if let Some(some) = counted(now.unreadable, "file", "files") {
         return format!("{agree} {some} cannot be read now.");
@@ -62,6 +76,23 @@ pub(super) fn rest(quorum: Quorum, facts: &Facts, machines: &[Machine], may_fail
     match worst.filter(|worst| !worst.is_only_of_writes) {
         Some(worst) => format!("{agree} {then} {}", worst.sentence),
         None => format!("{agree} {then}"),
+    }
+}
+
+/// Only a machine whose history was compared counts as agreeing.
+fn agreement(facts: &Facts, voters: u64) -> String {
+    let with = |wanted| facts.answering().filter(move |member| member.history() == wanted);
+    let agreeing = with(Comparison::Same).filter(|member| member.is_voter()).count() as u64;
+    let agree = match agreeing {
+        _ if voters == 1 => "One machine votes.".to_owned(),
+        0 | 1 => format!("{voters} machines vote."),
+        _ if agreeing == voters => format!("{voters} machines agree."),
+        _ => format!("{agreeing} of {voters} machines agree."),
+    };
+    match Vec::from_iter(with(Comparison::NotCompared).map(|it| it.name.as_str())).as_slice() {
+        [] => agree,
+        [one] => format!("{agree} The history of {one} was not compared."),
+        several => format!("{agree} The histories of {} were not compared.", several.join(", ")),
     }
 }
 

@@ -1,6 +1,6 @@
 //! Asks each member for the facts that only it knows: its store, its duties, and the problems of its own machine.
 
-use super::{Facts, Problem, capsules, report::OF_ONE_MACHINE, votes};
+use super::{Facts, Problem, capsules, duties, report::OF_ONE_MACHINE, votes};
 use crate::features::NodeFeatures;
 use althing_capsules::Holding;
 use althing_context::Duty;
@@ -49,9 +49,8 @@ impl Reporter {
         let NodeFeatures { all, capsules, .. } = &self.0;
         let holding = capsules.holding(index).await?;
         let mut problems = Vec::from_iter(capsules::problems(&capsules.report().await?));
-        let mut duties = Vec::new();
+        let duties = duties::of(all).await?;
         for feature in all.iter() {
-            duties.extend(feature.duties().await?);
             if feature.problem_kinds().ids.iter().any(|id| id.ends_with("@*")) {
                 problems.extend(feature.problems(now_us()).await?.present);
             }

@@ -2,6 +2,7 @@
 //! entries, and reach the one that would lead.
 
 use super::{Facts, MemberFacts, machines::BEHIND_MAX};
+use althing_realm::Comparison;
 use std::collections::BTreeSet;
 
 /// The members that vote in the log. A member that is to vote counts only once it has caught up.
@@ -86,5 +87,6 @@ pub(super) fn takes_entries(member: &MemberFacts) -> bool {
     let keeps_up = member.shown.live.as_ref().is_some_and(|live| {
         live.stalled_ms.is_none() && live.behind.is_none_or(|behind| behind <= BEHIND_MAX)
     });
-    member.silent_since_us.is_none() && keeps_up && !member.has_stopped()
+    let is_sound = matches!(member.history(), Comparison::Same | Comparison::NotCompared);
+    member.silent_since_us.is_none() && keeps_up && is_sound && !member.has_stopped()
 }

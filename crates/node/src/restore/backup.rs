@@ -1,6 +1,6 @@
 //! Making a data directory of a backup, or putting a backup in the place of a node's realm. All functions block.
 
-use super::{RESTORING, for_a_try, remove_leftover, settings, swap};
+use super::{Purpose, RESTORING, for_a_try, remove_leftover, settings, swap};
 use crate::callers::LOCAL;
 use crate::data_dir::{self, Lock, NODE_KEY};
 use crate::init::{build_machine, is_vacant, make_directory, remove_abandoned, sync};
@@ -27,23 +27,23 @@ pub struct RestoredBackup {
 /// keys and callers, and its realm is moved aside. A dry run reads and verifies everything in a temporary directory.
 ///
 /// # Errors
-/// `unavailable` while the node runs, `conflict` for a directory of another realm, `invalid` for a damaged backup.
-/// The realm in `dir` is untouched then.
-pub fn restore_backup(dir: &Path, source: Source, is_dry_run: bool) -> Result<RestoredBackup> {
+/// `unavailable` while the node runs, `conflict` for a directory of another realm or while other members keep the realm
+/// running, `invalid` for a damaged backup. The realm in `dir` is untouched then.
+pub fn restore_backup(dir: &Path, source: Source, purpose: Purpose) -> Result<RestoredBackup> {
     let is_new = is_vacant(dir)?;
     if !is_new {
         check_fits(dir, &source.backup.header.realm)?;
     }
-    if is_dry_run {
-        let tried = build(for_a_try(dir)?.path(), source, false)?;
+    if purpose == Purpose::DryRun {
+        let tried = build(for_a_try(dir)?.path(), source, purpose)?;
         let notes = if is_new { tried.notes } else { Vec::new() };
         return Ok(RestoredBackup { is_new, notes, ..tried });
     }
     if !is_new {
-        return replace(dir, source);
+        return replace(dir, source, purpose);
     }
     remove_abandoned(dir);
-    make_directory(dir, |building| build(building, source, true)).map(|(_, restored)| restored)
+    make_directory(dir, |building| build(building, source, purpose)).map(|(_, restored)| restored)
 }
 
 /// A realm that was used is never replaced by another realm.
@@ -65,7 +65,7 @@ fn check_fits(dir: &Path, realm: &str) -> Result<()> {
 }
 
 /// Fills the empty directory `dir`. The keys in the backup, if there are any, take the place of the new ones.
-fn build(dir: &Path, mut source: Source, keeps_chunks: bool) -> Result<RestoredBackup> {
+fn build(dir: &Path, mut source: Source, purpose: Purpose) -> Result<RestoredBackup> {
     build_machine(dir, &[])?;
     let mut notes = Vec::new();
     while let Some((path, bytes)) = source.next_file()? {
@@ -74,8 +74,11 @@ fn build(dir: &Path, mut source: Source, keeps_chunks: bool) -> Result<RestoredB
             _ => write_below(dir, Path::new(&path), &bytes)?,
         }
     }
-    let capsules = keeps_chunks.then(|| data_dir::capsules(dir));
-    let unpacked = source.unpack(&data_dir::realm(dir), capsules.as_deref(), owner(dir)?)?;
+    let capsules = (purpose != Purpose::DryRun).then(|| data_dir::capsules(dir));
+    let unpacked =
+        source.unpack(&data_dir::realm(dir), capsules.as_deref(), owner(dir)?, |it| {
+            purpose.check(it)
+        })?;
     Ok(RestoredBackup { unpacked, previous: None, is_new: true, notes })
 }
 
@@ -86,13 +89,15 @@ fn write_below(dir: &Path, path: &Path, bytes: &[u8]) -> Result<()> {
     folders().skip(1).try_for_each(|folder| sync(&folder))
 }
 
-fn replace(dir: &Path, source: Source) -> Result<RestoredBackup> {
+fn replace(dir: &Path, source: Source, purpose: Purpose) -> Result<RestoredBackup> {
     // The realm's folder may be the thing that was lost.
     data_dir::make_private(&data_dir::realm(dir))?;
     let _lock = Lock::take(dir)?;
+    purpose.check_replacing(dir)?;
     let building = dir.join(RESTORING);
     remove_leftover(&building)?;
-    let unpacked = source.unpack(&building, Some(&data_dir::capsules(dir)), owner(dir)?);
+    let unpacked = source
+        .unpack(&building, Some(&data_dir::capsules(dir)), owner(dir)?, |it| purpose.check(it));
     let unpacked = unpacked.inspect_err(|_| drop(remove_leftover(&building)))?;
     let previous = Some(swap(dir, &building, "restore")?);
     Ok(RestoredBackup { unpacked, previous, is_new: false, notes: Vec::new() })

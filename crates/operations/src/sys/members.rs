@@ -39,11 +39,14 @@ pub(super) fn actions() -> Vec<Operation> {
         )
         .example(json!({"id": 2, "role": "learner", "priority": 50, "given": {"rack": "2"}})),
         Operation::action(
-            api::MEMBER_REMOVE,
-            "Removes a member permanently; to rejoin, the machine needs a new invitation and a new key.",
+            api::MEMBER_REMOVAL,
+            "Removes a member permanently, once the others have its files. Repeat it while the cause is `handing-over`.",
             GrantTemplate::new(SYS, "member_remove"),
-            |input: RemoveInput| Ok(vec![sys::member_remove(input.id)]),
-            done,
+            |RemovalInput { id, lose_files }| {
+                let consent = lose_files.then(|| sys::member_lose_files(id));
+                Ok(consent.into_iter().chain([sys::member_remove(id)]).collect())
+            },
+            |outcomes| done(&outcomes[outcomes.len().saturating_sub(1)..]),
         )
         .example(json!({"id": 2})),
     ]
@@ -94,6 +97,26 @@ pub struct SetInput {
 pub struct RemoveInput {
     /// The member's number, as query:member.list.v1 shows it.
     pub id: u64,
+}
+
+/// The member to remove.
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+#[schemars(rename = "RemoveInput")]
+#[non_exhaustive]
+pub struct RemovalInput {
+    /// The member's number, as query:member.list.v1 shows it.
+    pub id: u64,
+    /// Remove it at once, even if it may have the only good copy of some files. Also requires sys/member_set.
+    #[serde(default)]
+    pub lose_files: bool,
+}
+
+impl RemovalInput {
+    /// The removal of member `id` that loses no file.
+    pub fn new(id: u64) -> Self {
+        Self { id, lose_files: false }
+    }
 }
 
 /// The role of a member.

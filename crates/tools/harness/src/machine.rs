@@ -114,6 +114,17 @@ impl Machine {
         self.until_it_answers().await;
     }
 
+    /// Starts the node, and waits until it answers or ends. Says whether it runs.
+    pub async fn tries_to_start(&mut self) -> bool {
+        // The data directory may be another one, with another token.
+        self.watcher = None;
+        self.begin(&["up"]);
+        let is_decided = async || self.has_ended().is_some() || self.status().await.is_some();
+        until("the node answers or ends", is_decided).await;
+        self.watcher = None;
+        self.runs()
+    }
+
     /// Makes it a member of the token's realm, and waits until it answers.
     pub async fn join(&mut self, token: &str) {
         self.begin(&["join", token]);

@@ -115,6 +115,22 @@ impl User {
         (ran.code, text("kind"), text("message"))
     }
 
+    /// Runs `althing ARGS` on a terminal, where the user has `typed` ahead. All output counts as stdout.
+    pub fn run_on_terminal(&self, args: &str, typed: &str) -> Ran {
+        let plain = self.command(&[]);
+        let mut script = Command::new("script");
+        script.args(["-qec", &format!("'{}' {args}", self.binary.display()), "/dev/null"]);
+        script.envs(plain.get_envs().filter_map(|(name, value)| Some((name, value?))));
+        let mut child = script
+            .stdin(Stdio::piped())
+            .stdout(Stdio::piped())
+            .spawn()
+            .expect("the test needs `script`");
+        let mut keyboard = child.stdin.take().unwrap();
+        keyboard.write_all(typed.as_bytes()).unwrap();
+        child.wait_with_output().unwrap().into()
+    }
+
     /// Runs a command whose stdout nobody reads.
     pub fn run_unheard(&self, args: &[&str]) -> Ran {
         let (reader, writer) = std::io::pipe().unwrap();

@@ -3,7 +3,6 @@ import { call } from "../../api.ts";
 import { asError } from "../../live.ts";
 import { useMembers } from "../../members.ts";
 import { isLoopback } from "../../moving/addresses.ts";
-import type { Send } from "../../send.ts";
 import { useSender } from "../../send.ts";
 import { OnlyLocal } from "../allowed.tsx";
 import { Command } from "../command.tsx";
@@ -42,7 +41,7 @@ export function Invitations() {
         {value?.invites.map(({ invite, expires_us }) => {
           const command = joins.find((join) => join.invite === invite)?.command;
           return (
-            <Revocable key={invite} revoke={(send) => withdraw(invite, send)}>
+            <Revocable key={invite} revoke={(send) => send("action:member.uninvite.v1", { invite })}>
               <b>Invitation for one machine</b>
               <small>
                 <End us={expires_us} isOver={expires_us < nowMs * 1_000} />
@@ -100,15 +99,6 @@ function Unreachable() {
       </OnlyLocal>
     </div>
   );
-}
-
-/** Revokes the grants of an invitation's key, and then the invitation. */
-async function withdraw(invite: string, send: Send): Promise<void> {
-  const { grants } = await call("query:grant.list.v1");
-  for (const { id } of grants.filter(({ subject }) => subject === `key:${invite}`)) {
-    if ((await send("action:grant.revoke.v1", { id })) === null) return;
-  }
-  await send("action:member.uninvite.v1", { invite });
 }
 
 function useInviting(mustListen: boolean) {

@@ -5,19 +5,20 @@ use super::{
     select::{Item, Selected, name, placed, select},
     sink,
 };
-use crate::{prelude::*, values::file_error};
+use crate::{commands::confirm, prelude::*, values::file_error};
 use althing_client::Download;
 use std::{
     fs,
-    io::{IsTerminal as _, stdout},
-    path::Path,
+    io::{IsTerminal as _, stdin, stdout},
+    path::{Path, PathBuf},
+    time::{Duration, UNIX_EPOCH},
 };
 
 /// Read a file or a folder, through the transforms of its policy
 #[derive(Debug, clap::Args)]
 #[command(after_help = "\
-A file appears whole or not at all, and replaces a file of the same name. On stdout, only the exit
-code says whether the bytes are complete.
+A file appears whole or not at all, and replaces a file of the same name. In a terminal, the command
+asks first if that file is newer. On stdout, only the exit code says whether the bytes are complete.
 
 Examples:
   althing file get /photos/beach.jpg small.jpg
@@ -36,6 +37,9 @@ pub(crate) struct Args {
     /// Only these bytes: 0-99 are the first hundred, 100- the rest, -100 the last hundred
     #[arg(long, value_name = "FIRST-LAST", allow_hyphen_values = true, value_parser = range)]
     range: Option<String>,
+    /// Do not ask before replacing a newer local file
+    #[arg(long)]
+    yes: bool,
 }
 
 /// A node answers a malformed range with all bytes, as HTTP says. So the command checks the form.
@@ -52,8 +56,12 @@ fn range(text: &str) -> Result<String, &'static str> {
 
 pub(super) async fn run(context: &Context, args: &Args) -> Outcome {
     let get = Get { context, args, remote: context.remote().await? };
+    let selected = select(&get.remote, &args.path).await?;
+    if !args.yes && args.file != "-" && stdin().is_terminal() {
+        confirm_replacing(args, &selected)?;
+    }
     let all = async {
-        match select(&get.remote, &args.path).await? {
+        match selected {
             Selected::One(item) if args.file == "-" => get.print(&item).await,
             Selected::One(item) => get.one(&item).await,
             Selected::Folder(folder, items) => get.folder(&folder, &items).await,
@@ -66,6 +74,40 @@ pub(super) async fn run(context: &Context, args: &Args) -> Outcome {
             Err(Error::unavailable("download: was interrupted; run the command again").into())
         }
     }
+}
+
+/// No trash keeps a local file, and a newer one may hold edits that were never put.
+fn confirm_replacing(args: &Args, selected: &Selected) -> Outcome {
+    let target = Path::new(&args.file);
+    let files = match selected {
+        Selected::One(item) if target.is_dir() => vec![(item, target.join(name(&item.path)))],
+        Selected::One(item) => vec![(item, target.to_owned())],
+        Selected::Folder(folder, items) => {
+            let root = PathBuf::from(placed(&args.path, &args.file));
+            let file = |item: &Item| Some(root.join(item.path.strip_prefix(folder)?));
+            items.iter().filter_map(|item| Some((item, file(item)?))).collect()
+        }
+    };
+    let mut newer = files.iter().filter(|(item, file)| has_newer_content(file, item));
+    let Some((_, first)) = newer.next() else { return Ok(()) };
+    let question = match newer.count() as u64 {
+        0 => format!("{first:?} is newer than the file in the realm. Replace it?"),
+        more => format!(
+            "{first:?} and {more} more are newer than the files in the realm. Replace them?"
+        ),
+    };
+    confirm(false, &question)
+}
+
+/// Each earlier download is newer too, so the bytes decide.
+fn has_newer_content(file: &Path, item: &Item) -> bool {
+    let stored = UNIX_EPOCH + Duration::from_micros(item.modified_us);
+    let is_newer = |it: fs::Metadata| it.is_file() && it.modified().is_ok_and(|at| at > stored);
+    let hash = || {
+        let mut hasher = blake3::Hasher::new();
+        Some(*hasher.update_reader(fs::File::open(file).ok()?).ok()?.finalize().as_bytes())
+    };
+    fs::metadata(file).is_ok_and(is_newer) && item.hash.is_none_or(|it| hash() != Some(it.0))
 }
 
 struct Get<'a> {
@@ -118,7 +160,7 @@ impl Get<'_> {
     }
 
     async fn folder(&self, folder: &str, items: &[Item]) -> Outcome {
-        let Args { path, file, raw, range } = self.args;
+        let Args { path, file, raw, range, .. } = self.args;
         if file == "-" || range.is_some() {
             let remedy = match range {
                 Some(_) => "--range only works on a single file",

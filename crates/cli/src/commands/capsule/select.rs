@@ -7,11 +7,15 @@ use althing_capsules::{
     limits::PAGE_ITEMS_MAX,
     path::rooted,
 };
+use althing_protocol::Hash;
 
 /// The facts about a capsule that the work on a folder needs. A folder may have millions of capsules.
 pub(crate) struct Item {
     pub path: String,
     pub size: u64,
+    pub modified_us: u64,
+    /// BLAKE3 of the original, if the caller may know it.
+    pub hash: Option<Hash>,
     /// Bytes after the `on-read` transforms, if the node knows them.
     pub read_size: Option<u64>,
     pub is_transformed: bool,
@@ -21,9 +25,18 @@ pub(crate) struct Item {
 
 impl From<Capsule> for Item {
     fn from(capsule: Capsule) -> Self {
-        let Capsule { path, size, result, transforms, policy, .. } = capsule;
+        let Capsule { path, size, modified_us, hash, result, transforms, policy, .. } = capsule;
         let read_size = result.map(|result| result.size);
-        Self { path, size, read_size, is_transformed: !transforms.is_empty(), policy }
+        let hash = hash.and_then(|hash| hash.parse().ok());
+        Self {
+            path,
+            size,
+            modified_us,
+            hash,
+            read_size,
+            is_transformed: !transforms.is_empty(),
+            policy,
+        }
     }
 }
 

@@ -14,8 +14,8 @@ use althing_backup::{
     archive::{Archive, Backup, Place},
     schedule::Paused,
 };
-use althing_capsules::{Wanted, is_top_of_disk, lacks_disk, path::rooted};
-use althing_node::{RestoredBackup, restore_backup};
+use althing_capsules::{Wanted, is_top_of_disk, path::rooted};
+use althing_node::{Purpose, RestoredBackup, check_disk_is_mounted, restore_backup};
 use althing_protocol::{MessageParts, SecretKey};
 use std::io::{IsTerminal as _, stdin};
 use std::path::{Path, PathBuf};
@@ -38,7 +38,8 @@ All other tokens, and the old keys, keep their rights. If a stranger may have th
 #[derive(Debug, clap::Args)]
 #[command(after_help = "\
 The command verifies the state and the chains of the log. Then this machine is the only member of
-the realm, and you may do everything here. The other members must join again.
+the realm, and you may do everything here. The other members must join again. If they are
+still running the realm, the command refuses.
 
 On a new machine, restore into an empty data directory. An existing data directory keeps its
 settings, keys and callers. Stop its node first. Its old realm is moved aside.
@@ -62,7 +63,10 @@ pub(crate) struct Args {
     /// Only read and verify the backup; change nothing
     #[arg(long)]
     dry_run: bool,
-    /// Do not ask before replacing an existing realm, or before writing where no disk is mounted
+    /// Practise: restore into an empty data directory, although the realm is running elsewhere
+    #[arg(long, conflicts_with = "dry_run")]
+    drill: bool,
+    /// Do not ask before replacing an existing realm
     #[arg(long)]
     yes: bool,
     /// Restore everything that is intact in a damaged backup, and list the rest
@@ -98,7 +102,9 @@ pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
         return files::run(context, job).await;
     }
     let data = context.data()?;
-    confirm_disk(context, &data, args.yes || is_dry_run)?;
+    if !is_dry_run {
+        confirm_disk(context, &data, args.yes)?;
+    }
     if data.join("realm").exists() && !is_dry_run {
         let (data, index) = (data.display(), backup.header.index);
         let question = format!("Replace the realm in {data} with the backup of entry {index}?");
@@ -107,7 +113,8 @@ pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
     let (at, opened, dir, key) = (place.clone(), backup.clone(), data.clone(), key()?);
     let restore = move || {
         let source = Source::open(&at, opened.clone(), key.as_ref(), args.partial);
-        let restored = source.and_then(|source| restore_backup(&dir, source, is_dry_run));
+        let restored =
+            source.and_then(|source| restore_backup(&dir, source, purpose(is_dry_run, args.drill)));
         restored.map_err(|error| with_way_out(error, &at, &opened, key.as_ref()))
     };
     let restored = blocking(restore).await;
@@ -133,22 +140,28 @@ pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
     })
 }
 
-/// Asks before a restore fills the system's disk because the disk of `target` is not mounted.
+pub(super) fn purpose(is_dry_run: bool, is_drill: bool) -> Purpose {
+    match (is_dry_run, is_drill) {
+        (true, _) => Purpose::DryRun,
+        (_, true) => Purpose::Drill,
+        _ => Purpose::Real,
+    }
+}
+
+/// Keeps a restore from filling the system's disk because the disk of `target` is not mounted. Any empty folder may be
+/// a mount point, so a person is asked about those.
 fn confirm_disk(context: &Context, target: &Path, is_confirmed: bool) -> Outcome {
     let whole = std::path::absolute(target).unwrap_or_default();
+    check_disk_is_mounted(&whole)?;
     let existing = whole.ancestors().find_map(|it| it.canonicalize().ok()).unwrap_or_default();
-    let is_place_for_disks = lacks_disk(&whole) || lacks_disk(&existing);
     let is_empty = !whole.exists() && existing.read_dir().is_ok_and(|mut it| it.next().is_none());
-    let may_be_mount_point = is_empty && !is_top_of_disk(&existing);
-    if !is_place_for_disks && !may_be_mount_point {
+    if !is_empty || is_top_of_disk(&existing) {
         return Ok(());
     }
     let remedy = "if you meant a disk, mount it, and restore again";
     context.out.note(&format!("{}: no disk is mounted there; {remedy}", whole.display()));
     // Scripts often restore into a temporary folder, which is empty too.
-    if !is_place_for_disks && !stdin().is_terminal() {
-        return Ok(());
-    }
+    let is_confirmed = is_confirmed || !stdin().is_terminal();
     confirm(is_confirmed, &format!("Restore to {} anyway?", whole.display()))
 }
 

@@ -27,10 +27,6 @@ fn shown(outlook: &Outlook, away: &[u64]) -> String {
         [] => format!("Without {names}, everything keeps working, and nothing is lost."),
         _ => format!("Without {names}:{}", lines(effects)),
     };
-    if is_away {
-        text += "\n\nA machine that is offline cannot report its work, so this does not cover backup schedules, \
-            workers or automations that depend on it.";
-    }
     let is_harmless = |it: &Effect| it.kind == EffectKind::Stops && it.part != Effect::WRITES;
     match members[..] {
         [id] if away.contains(&id) && effects.iter().any(Effect::loses_files) => {

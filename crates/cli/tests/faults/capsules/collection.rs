@@ -25,8 +25,13 @@ async fn chunks_stay_for_a_second_path_and_a_snapshot_and_a_restore_names_those_
     assert!(http.gc() as usize > 16 * MIB);
     assert_eq!(node.stored(), 0);
     node.terminate();
-    let restored =
-        althing_node::restore(&node.data(), &node.user.path("moved"), true).await.unwrap();
+    let restored = althing_node::restore(
+        &node.data(),
+        &node.user.path("moved"),
+        althing_node::Purpose::DryRun,
+    )
+    .await
+    .unwrap();
     assert_eq!(restored.incomplete, ["/b"]);
 }
 

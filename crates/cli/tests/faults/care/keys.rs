@@ -2,11 +2,7 @@
 
 use althing_harness::User;
 use serde_json::{Value, json};
-use std::{
-    fs,
-    io::Write as _,
-    process::{Command, Stdio},
-};
+use std::fs;
 
 /// Runs a command that must succeed. No argument has a blank.
 fn does(user: &User, line: &str) -> Value {
@@ -34,23 +30,11 @@ fn grants_of(user: &User, key: &str) -> Vec<Value> {
         .collect()
 }
 
-/// Runs `althing ARGS` on a terminal, and gives all that the terminal shows.
+/// What the terminal shows of a command that must succeed.
 fn on_terminal(user: &User, args: &str, typed: &str) -> String {
-    let plain = user.command(&[]);
-    let mut script = Command::new("script");
-    script.args(["-qec", &format!("'{}' {args}", user.binary.display()), "/dev/null"]);
-    script.envs(plain.get_envs().filter_map(|(name, value)| Some((name, value?))));
-    let mut child = script
-        .stdin(Stdio::piped())
-        .stdout(Stdio::piped())
-        .spawn()
-        .expect("the test needs `script`");
-    let mut keyboard = child.stdin.take().unwrap();
-    keyboard.write_all(typed.as_bytes()).unwrap();
-    let output = child.wait_with_output().unwrap();
-    let shown = String::from_utf8(output.stdout).unwrap();
-    assert!(output.status.success(), "{args}: {shown}");
-    shown
+    let ran = user.run_on_terminal(args, typed);
+    assert_eq!(ran.code, 0, "{args}: {ran:?}");
+    ran.out
 }
 
 #[test]

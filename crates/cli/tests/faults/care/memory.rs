@@ -1,7 +1,7 @@
 //! A node under a hard limit of memory, as on a small board.
 
 use super::package::few_built_packages;
-use althing_harness::{Machine, User, package, until};
+use althing_harness::{Machine, User, until};
 use std::{
     fs::{self, File},
     path::{Path, PathBuf},
@@ -65,7 +65,7 @@ fn distributed(user: &User) -> PathBuf {
 }
 
 #[tokio::test]
-async fn all_plugins_measure_under_a_hard_limit_and_too_large_a_program_is_refused() {
+async fn a_small_voter_measures_compiles_python_and_stays_in_the_realm() {
     let cgroup = Cgroup::new();
     let machine = Machine::new(&[
         "board.kind=simulated",
@@ -86,13 +86,18 @@ async fn all_plugins_measure_under_a_hard_limit_and_too_large_a_program_is_refus
     };
     until("readings of all plugins", || all_measure(&machine.user));
 
-    let (component, manifest) = package("counter-python");
-    let [component, manifest] = [&component, &manifest].map(|path| path.to_str().unwrap());
-    let (.., message) = machine.user.fails(&["deploy", component, "--manifest", manifest]);
-    assert!(message.contains("MiB of memory to compile") && message.contains("swap"), "{message}");
-    machine.user.deploy("counter");
+    // The larger machine leads, and the small one must still run each call.
+    let mut large = Machine::new(&[]);
+    large.join(machine.user.json(&["invite", "--owner"])["token"].as_str().unwrap()).await;
+    until("the large machine leads", || {
+        (machine.user.run(&["transfer-leader", "2"]).code == 0).then_some(())
+    });
+    machine.user.deploy("counter-python");
+    large.user.says(&["call", "counter-python", "increment", "{}"]);
+    machine.user.says(&["kv", "put", "/after", "the call"]);
+    assert_eq!(machine.user.says(&["kv", "get", "/after"]), "the call");
 
-    // An earlier package has left another interpreter, which this node could not compile.
+    // An earlier package has left another interpreter.
     machine.terminate();
     let interpreter = machine.data().join("plugins/interpreters/python.wasm");
     let empty_section = [0, 2, 1, b'x'];

@@ -3,6 +3,7 @@
 mod audit;
 mod backup;
 mod doctor;
+mod download;
 mod keys;
 mod memory;
 mod metrics;

@@ -3,7 +3,7 @@
 use althing_harness::{Network, User, network::address, until};
 use serde_json::Value;
 use std::io::{BufRead as _, BufReader};
-use std::net::{IpAddr, UdpSocket};
+use std::net::{IpAddr, TcpListener, UdpSocket};
 use std::process::{Child, Command, Output, Stdio};
 use std::time::Duration;
 
@@ -258,4 +258,46 @@ fn a_second_realm_leaves_the_name_to_the_first_and_both_say_so() {
     let _without_multicast = second.start("up --listen 0.0.0.0:3000");
     second.until_it_says("doctor", "no IPv4 network with multicast");
     assert_eq!(second.json("address")["url"], format!("https://{}:3000", address(1)));
+}
+
+#[test]
+fn an_empty_realm_or_an_old_image_at_the_address_of_a_member_is_a_rival() {
+    let network = Network::of(3);
+    let [first, second, laptop] = [0, 1, 2].map(|place| Host::new(&network, place));
+    drop(first.found());
+    super::copy(&first.user.path("data"), &second.user.path("image"));
+    let _first = first.found();
+    let invitation = first.json("invite --role learner");
+    let member = second
+        .start(&format!("join {} --listen 0.0.0.0:3000", invitation["token"].as_str().unwrap()));
+    first.until_it_says("address", &address(1).to_string());
+    drop(member);
+
+    // An image from before the first invitation has no port on which a member could tell it.
+    let on_old_image = second.start("--data image up --listen 0.0.0.0:3000");
+    second.until_it_says("--data image status", "also called");
+    drop(on_old_image);
+
+    network.cut(0);
+    let _without_its_disk = second.start("--data empty up --listen 0.0.0.0:3000");
+    second.until_it_says("--data empty address", ", answers");
+    network.plug_in(0);
+    until("the house notices", || {
+        laptop.socket(5353).send_to(QUESTION, GROUP).unwrap();
+        first.says("status").contains("also called").then_some(())
+    });
+}
+
+#[test]
+fn no_token_goes_to_another_machine_unencrypted() {
+    let network = Network::of(2);
+    let laptop = Host::new(&network, 1);
+    laptop.user.write("token", "secret");
+    let mut listener = None;
+    network.within(0, || listener = Some(TcpListener::bind("0.0.0.0:3000").unwrap()));
+    let refusal =
+        laptop.says(&format!("--url http://{}:3000 --token-file token status", address(0)));
+    assert!(refusal.contains("the token was not sent; use https://"), "{refusal}");
+    let (connection, _) = listener.unwrap().accept().unwrap();
+    assert_eq!(std::io::read_to_string(connection).unwrap(), "");
 }

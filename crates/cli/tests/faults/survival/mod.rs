@@ -6,13 +6,20 @@ mod clocks;
 mod houses;
 mod joining;
 mod members;
+mod mishaps;
+mod old_copies;
+mod removal;
+mod second_house;
+mod verdict;
 
-use althing_harness::Machine;
+use althing_harness::{Machine, words};
 use althing_testing::until;
 use serde_json::Value;
 use std::{fs, path::Path, process::Command};
 
 const MAY_FAIL: &str = "One of them may fail, and nothing is lost.";
+const SPLIT: &str = "have different writes";
+const WENT_BACK: &str = "was started from an old copy of its data";
 const FULL: &str = "capsules.reserve_bytes=1000000000000000000";
 const NO_COPIES: &str = "capsules.keep=false";
 const OFTEN_OFF: &str = "node.often_off=true";
@@ -37,15 +44,40 @@ fn copy(from: &Path, to: &Path) {
     assert!(Command::new("cp").arg("-a").arg(from.join(".")).arg(to).status().unwrap().success());
 }
 
+/// Copies the data of a machine, whose node is stopped or paused.
+fn take_image(machine: &Machine) {
+    copy(&machine.data(), &machine.user.path("image"));
+}
+
+/// Stops the node for [`take_image`], and starts it again.
+async fn take_cold_image(machine: &mut Machine) {
+    machine.terminate();
+    take_image(machine);
+    machine.start().await;
+}
+
+fn put_image_back(machine: &Machine) {
+    fs::remove_dir_all(machine.data()).unwrap();
+    fs::rename(machine.user.path("image"), machine.data()).unwrap();
+}
+
 /// Starts the node of `machine` on a copy of its data from before `meanwhile`.
 async fn roll_back(machine: &mut Machine, meanwhile: impl FnOnce(&Machine)) {
-    let card = machine.user.path("card");
-    machine.terminate();
-    copy(&machine.data(), &card);
-    machine.start().await;
+    take_cold_image(machine).await;
     meanwhile(machine);
     machine.kill();
-    fs::remove_dir_all(machine.data()).unwrap();
-    fs::rename(card, machine.data()).unwrap();
+    put_image_back(machine);
     machine.start().await;
+}
+
+/// The output of a command that must succeed.
+fn says(machine: &Machine, line: &str) -> String {
+    machine.user.says(&words(line))
+}
+
+/// Kills all nodes at the same moment.
+fn cut_power(machines: &mut [Machine]) {
+    let mut running = Vec::from_iter(machines.iter_mut().filter(|machine| machine.runs()));
+    running.iter_mut().for_each(|machine| machine.pause());
+    running.iter_mut().for_each(|machine| machine.kill());
 }

@@ -57,6 +57,20 @@ async fn until_plug_is(cluster: &Cluster, state: &str) {
     until("the automation switches", async || plug() == state).await;
 }
 
+/// The first machine has the present binary. An older one refuses a report with a field that it does not know.
+async fn until_only_the_comparison_is_missing(cluster: &Cluster) {
+    let [new, old] = [0, 2].map(|place| &cluster.machines[place].user);
+    assert!(new.says(&["log", "verify"]).contains("not compared with member 2, member 3"));
+    until("each binary reads the reports of the other", async || {
+        let (status, members) = (new.says(&["status"]), old.json(&["members"]));
+        assert!(!status.contains("machines agree"), "{status}");
+        status.contains("were not compared")
+            && members["seen_by"] == members["leader"]
+            && members["members"][0]["live"]["version"].is_string()
+    })
+    .await;
+}
+
 fn check_private_folder(cluster: &Cluster) {
     for machine in &cluster.machines {
         let run = |name, args: &[&str]| as_token(name, &cluster.machines[0], machine, args);
@@ -78,6 +92,7 @@ async fn use_features_under_each_binary(old: &Path) {
         measure(&cluster.machines[0], percent);
         until_plug_is(&cluster, plug).await;
         check_private_folder(&cluster);
+        until_only_the_comparison_is_missing(&cluster).await;
     }
 
     for binary in [present_binary(), old.to_owned()] {

@@ -5,6 +5,7 @@ mod leaks;
 mod links;
 mod probe;
 mod rules;
+mod safeguards;
 mod steps;
 mod summaries;
 mod trash;
@@ -57,7 +58,8 @@ impl Home {
         until("the record of the roles reaches the log", || {
             self.does("kv put /filler 0");
             let record = self.run("kv get /.althing/nodes/role-joins").out;
-            let searched = serde_json::from_str::<Value>(&record).ok()?["search"]["next"].as_u64()?;
+            let searched =
+                serde_json::from_str::<Value>(&record).ok()?["search"]["next"].as_u64()?;
             (searched >= self.first_kept()).then_some(())
         });
         self.restart();

@@ -212,7 +212,7 @@ async fn what_a_snapshot_contradicts_is_cut_at_the_start() {
 
 /// A node returns under its old id without its acknowledged entries. The same leader sends them again.
 #[tokio::test(start_paused = true)]
-async fn who_lost_what_it_acknowledged_catches_up_and_votes_again() {
+async fn a_follower_that_lost_entries_catches_up_if_the_leader_allows_it() {
     let mut cluster = Cluster::of(3).await;
     let leader = cluster.leader().await;
     let reverted = leader % 3 + 1;
@@ -223,6 +223,7 @@ async fn who_lost_what_it_acknowledged_catches_up_and_votes_again() {
     let machine = cluster.machines.get_mut(&reverted).unwrap();
     machine.disk = Disk::default();
     machine.toy = Toy::new();
+    cluster.node(leader).allow_reversion(reverted).await.unwrap();
     cluster.start(reverted, Begin::Join).await;
     assert_eq!(cluster.agreed().await.len(), 20, "no write is needed");
     assert_eq!((cluster.node(leader).fault(), cluster.node(leader).standing().term), (None, term));

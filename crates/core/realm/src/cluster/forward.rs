@@ -5,7 +5,7 @@
 //! as `unavailable`.
 
 use super::{
-    Cluster, kind,
+    Cluster, history, kind,
     live::{InLog, LiveMember},
     message::Outcomes,
     semantics::name_old_leader,
@@ -181,7 +181,7 @@ impl Cluster {
         let Leadership { leads, leader, .. } = self.standing()?;
         Ok(match leader {
             _ if leads => Leader::Here,
-            Some(id) if id != self.me => Leader::At(id),
+            Some(id) if id != self.me && self.history.fork(id).is_none() => Leader::At(id),
             _ => Leader::Nowhere,
         })
     }
@@ -209,6 +209,7 @@ impl Cluster {
             // A read that waits for the last other voter fails when that voter goes. The next try needs nobody.
             let was_alone = self.is_alone();
             let tried = match self.leader()? {
+                _ if self.history.has_gone_back() => Err(history::not_caught_up()),
                 Leader::Here => {
                     let log = self.log()?;
                     let asked = self.while_quorum_answers(log.read_index()).await;
@@ -233,6 +234,10 @@ impl Cluster {
     }
 
     async fn read_index_of(&self, id: u64) -> Result<u64> {
+        // An index of another history would make this node's state look current.
+        if !self.is_compared(id) {
+            return Err(no_leader());
+        }
         let ask = self.links.ask(id, kind::READ_INDEX, Bytes::new(), READ_WAIT);
         let index = <[u8; 8]>::try_from(&ask.await?[..]);
         index.map(u64::from_le_bytes).map_err(|_| Error::internal("read index: not 8 bytes"))
@@ -276,8 +281,12 @@ impl Cluster {
             _ => id.to_string(),
         };
         let silent = live.members.iter().filter(|(_, it)| votes(it) && it.silence().is_some());
+        let forked = silent.clone().find_map(|(id, _)| self.history.check_same_side(*id).err());
         let silent: Vec<String> = silent.map(|(id, _)| name(*id)).collect();
         (silent.len() * 2 >= voters && !silent.is_empty()).then(|| {
+            if let Some(forked) = forked {
+                return forked.retry_after_ms(AWAY_RETRY_MS);
+            }
             Error::unavailable(format!(
                 "{} of {voters} voters are not responding: {}; start their nodes, or give their new addresses \
                  with `althing up --meet`; what this node has applied can be read with the freshness `local`; if \

@@ -4,13 +4,16 @@
 //! Polling also makes a node without an address reachable: the others use the connection that it opened.
 //!
 //! An unfit node hands over the leadership, and does not stand for election until it is fit again. A node is unfit if
-//! its realm stopped, its disk is low, or its apply waits for an image or a capsule. It is also unfit if the majority
-//! has another clock, because entries get the leader's time.
+//! its realm stopped, it has gone back, its disk is low, or its apply waits for an image or a capsule. It is also unfit
+//! if the majority has another clock, because entries get the leader's time.
 
-use super::{Cluster, clock, kind, reach::Reach};
+use super::{
+    Cluster, clock, history, kind,
+    message::{Poll, read},
+    reach::Reach,
+};
 use crate::{intake::now_us, log_clock::Reading, realm::Core, tasks::every, unfit::Unfit};
-use althing_protocol::{Build, Error, Kind, Result, SEMANTICS, decode, v1};
-use bytes::Bytes;
+use althing_protocol::{Build, Error, Kind, Result, SEMANTICS, v1};
 use futures::future::join_all;
 use parking_lot::Mutex;
 use prost::Message;
@@ -52,6 +55,22 @@ pub(crate) struct Health {
     /// The name of the cause of `unfit`. An older node does not say.
     #[prost(string, tag = "7")]
     pub(crate) unfit_cause: String,
+    /// It was started from an old copy of its data, and has not caught up.
+    #[prost(bool, tag = "8")]
+    pub(crate) has_gone_back: bool,
+    /// The addresses of members that have no leader.
+    #[prost(btree_map = "uint64, string", tag = "9")]
+    pub(crate) hints: BTreeMap<u64, String>,
+}
+
+impl Health {
+    /// Leaves out the fields that the node behind `poll` would refuse.
+    pub(super) fn fitted_to(self, poll: &Poll) -> Self {
+        match poll.takes_any_field {
+            true => self,
+            false => Self { has_gone_back: false, hints: BTreeMap::new(), ..self },
+        }
+    }
 }
 
 /// A health report, and the time of its arrival.
@@ -169,6 +188,9 @@ impl Core {
         if let Some(reason) = self.why_stopped().or_else(fault) {
             return Some(Unfit::Stopped(reason));
         }
+        if self.cluster.history.has_gone_back() {
+            return Some(Unfit::WentBack);
+        }
         if self.disk.is_low() {
             return Some(Unfit::DiskLow);
         }
@@ -185,6 +207,8 @@ impl Core {
             semantics: SEMANTICS,
             version: Build::current().to_semver(),
             reach: Some(self.cluster.polls.reach()),
+            has_gone_back: self.cluster.history.has_gone_back(),
+            hints: self.cluster.links.hints.to_pass_on(),
         }
     }
 }
@@ -199,7 +223,8 @@ pub(crate) async fn run(core: Arc<Core>) {
         let Ok(log) = core.cluster.log() else { continue };
         let standing = log.standing();
         let is_leaderless = core.cluster.leader_in_reach(&standing).is_none();
-        let asks = standing.leads || is_leaderless || !campaigns;
+        let asks =
+            standing.leads || is_leaderless || !campaigns || core.cluster.history.has_gone_back();
         note_since(&core.cluster.pulse.asks_since, asks);
         note_since(&core.cluster.pulse.leaderless_since, is_leaderless);
         core.cluster.elections.term_is(standing.term);
@@ -207,6 +232,7 @@ pub(crate) async fn run(core: Arc<Core>) {
         let mut polled = core.cluster.others();
         polled.retain(|id| asks || voters.contains(id));
         let errors = poll(&core, polled).await;
+        history::after_poll(&core).await;
         core.cluster.note_witness(voters);
         if asks {
             core.cluster.pulse.refused_with(&errors);
@@ -236,30 +262,35 @@ pub(crate) async fn run(core: Arc<Core>) {
 }
 
 /// Polls `members` at once. Gives the errors of those that did not answer.
-async fn poll(core: &Core, members: Vec<u64>) -> Vec<Error> {
+async fn poll(core: &Arc<Core>, members: Vec<u64>) -> Vec<Error> {
     let (cluster, own) = (&core.cluster, core.progress.applied());
-    let answers = join_all(members.iter().map(|id| ask(cluster, *id))).await;
+    let answers = join_all(members.iter().map(|id| ask(core, *id))).await;
     let applied = answers.iter().map(|answer| Some(answer.as_ref().ok()?.health.applied));
     cluster.polls.note(members.into_iter().zip(applied), own);
     answers.into_iter().filter_map(Result::err).collect()
 }
 
-async fn ask(cluster: &Cluster, id: u64) -> Result<HealthReport> {
-    let heard = hear(cluster, id).await;
+async fn ask(core: &Arc<Core>, id: u64) -> Result<HealthReport> {
+    let cluster = &core.cluster;
+    // A comparison that fails shows as one that was not made.
+    let (heard, _) = tokio::join!(hear(cluster, id), history::compare(core, id));
+    let is_forked = cluster.history.fork(id).is_some();
     if let Some(member) = cluster.links.directory().current().find(|member| member.id == id) {
-        cluster.lines.answered(member, heard.as_ref().err());
+        cluster.lines.answered(member, heard.as_ref().err().filter(|_| !is_forked));
     }
     heard
 }
 
 pub(super) async fn of(cluster: &Cluster, id: u64, wait: Duration) -> Result<Health> {
-    decode("health", &cluster.links.ask(id, kind::HEALTH, Bytes::new(), wait).await?)
+    let address = cluster.pulse.leaderless_ms().map(|_| cluster.address());
+    read("health", &cluster.links.ask(id, kind::HEALTH, Poll::body(address), wait).await?)
 }
 
 /// Polls member `id` and records its health.
 pub(super) async fn hear(cluster: &Cluster, id: u64) -> Result<HealthReport> {
     let (begun, before_us) = (Instant::now(), now_us());
     let health = of(cluster, id, ANSWER_WAIT).await?;
+    cluster.links.hints.receive(&health.hints);
     cluster.elections.answered(id, begun.elapsed());
     let half_us = u64::try_from(begun.elapsed().as_micros() / 2).unwrap_or(0);
     let (theirs, ours) = (health.now_us, before_us.saturating_add(half_us));

@@ -14,7 +14,7 @@ pub(crate) const SUBMIT: Kind = Kind(4);
 pub(crate) const READ_INDEX: Kind = Kind(5);
 /// A part of a blob.
 pub(crate) const BLOB: Kind = Kind(6);
-/// The node's health.
+/// The node's health. The question may carry the address of the asking node.
 pub(crate) const HEALTH: Kind = Kind(7);
 /// The chains after an entry.
 pub(crate) const FINGERPRINT: Kind = Kind(8);
@@ -47,9 +47,15 @@ pub(crate) const SERVICE: Kind = Kind(18);
 
 /// A pipe: the chunks and keys that entries need. The realm does not read it.
 pub(crate) const SUPPLY: Kind = Kind(19);
+/// A comparison of histories.
+pub(crate) const HISTORY: Kind = Kind(20);
+/// Entries of the log, for a sole voter that has lost them.
+pub(crate) const ENTRIES: Kind = Kind(21);
+/// The list of members, for a node whose data is too old to know the sender.
+pub(crate) const INTRODUCE: Kind = Kind(22);
 
 /// The kinds that carry Raft's traffic.
 pub(crate) const OF_THE_LOG: [Kind; 3] = [RAFT, APPENDS, SNAPSHOT];
 
 /// The kinds that a non-member may send.
-pub(crate) const FOR_STRANGERS: [Kind; 1] = [JOIN];
+pub(crate) const FOR_STRANGERS: [Kind; 2] = [JOIN, INTRODUCE];

@@ -4,13 +4,18 @@
 //! module lets both sides say so. A recovered node refuses its former members with the reason. It also probes
 //! their addresses, because two survivors that have removed each other would never meet.
 
-use super::{health::Health, kind, peer, service::UNKNOWN};
+use super::{
+    health::Health,
+    kind,
+    message::{Poll, read},
+    peer,
+    service::UNKNOWN,
+};
 use crate::{Realm, intake::now_us, realm::Core};
 use althing_machine::Recovery;
 use althing_peers::Peers;
-use althing_protocol::{Cause, Error, Kind, PublicKey, RealmId, Result, SecretKey, decode, v1};
+use althing_protocol::{Cause, Error, Kind, PublicKey, RealmId, Result, SecretKey, v1};
 use arc_swap::ArcSwapOption;
-use bytes::Bytes;
 use futures::future::join_all;
 use parking_lot::{Mutex, MutexGuard};
 use std::{
@@ -45,10 +50,10 @@ pub struct OtherHistory {
 }
 
 pub(crate) enum Answer {
-    /// It takes this node for a member, and has applied this entry.
-    Applied(u64),
-    /// It runs, and refuses this node with these words.
-    Refusal(String),
+    /// It takes this node for a member.
+    Member(Box<Health>),
+    /// It runs, and refuses this node.
+    Refusal(Error),
     /// It was not reached.
     Silence,
 }
@@ -137,7 +142,11 @@ fn parted(Recovery { index, line, member, .. }: &Recovery) -> String {
 impl Realm {
     /// The nodes that run with another history of this realm, as far as this node has met them lately.
     pub fn other_histories(&self) -> Vec<OtherHistory> {
-        self.core.cluster.lines.others().values().map(|(other, _)| other.clone()).collect()
+        let cluster = &self.core.cluster;
+        let mut others = Vec::from_iter(cluster.lines.others().values().map(|(it, _)| it.clone()));
+        // The other side of a fork refuses this node in the same way, and is shown among the members.
+        others.retain(|other| other.is_former || cluster.history.fork(other.member).is_none());
+        others
     }
 }
 
@@ -150,8 +159,8 @@ pub(crate) async fn run(core: Arc<Core>) {
             Ok(answers) => {
                 for (member, answer) in former.iter().zip(answers) {
                     match answer {
-                        Answer::Applied(_) => lines.note(member, None, true),
-                        Answer::Refusal(says) => lines.note(member, Some(says), true),
+                        Answer::Member(_) => lines.note(member, None, true),
+                        Answer::Refusal(error) => lines.note(member, Some(error.message), true),
                         Answer::Silence => {}
                     }
                 }
@@ -199,10 +208,11 @@ fn refuses_this_node(error: &Error) -> bool {
 
 async fn ask(peers: &Peers, realm: &RealmId, node: &v1::Member) -> Answer {
     let Some(peer) = peer(node) else { return Answer::Silence };
-    let asked = Box::pin(peers.call(&peer, realm, kind::HEALTH, Bytes::new(), ANSWER_WAIT)).await;
-    match asked.and_then(|bytes| decode::<Health>("health", &bytes)) {
-        Ok(health) => Answer::Applied(health.applied),
-        Err(error) if refuses_this_node(&error) => Answer::Refusal(error.message),
+    let asked =
+        Box::pin(peers.call(&peer, realm, kind::HEALTH, Poll::body(None), ANSWER_WAIT)).await;
+    match asked.and_then(|bytes| read::<Health>("health", &bytes)) {
+        Ok(health) => Answer::Member(Box::new(health)),
+        Err(error) if refuses_this_node(&error) => Answer::Refusal(error),
         Err(_) => Answer::Silence,
     }
 }

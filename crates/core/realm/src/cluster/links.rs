@@ -1,8 +1,8 @@
-//! How this node reaches the others of its realm: the log's transport, and questions by member id.
+//! How this node reaches the others of its realm: questions and pipes by member id.
 
-use super::{directory::MemberDirectory, kind, snapshots};
+use super::{directory::MemberDirectory, hints::Hints, history::Gate, kind, snapshots};
 use crate::{replica::RealmLog, transfer::Outbox};
-use althing_log::{SnapshotFile, Transport};
+use althing_log::SnapshotFile;
 use althing_peers::{Kind, Peer, Peers, Pipe};
 use althing_protocol::{Error, RealmId, Result};
 use arc_swap::{ArcSwap, ArcSwapOption};
@@ -11,7 +11,11 @@ use futures::{
     FutureExt, StreamExt,
     stream::{self, BoxStream},
 };
-use std::{io, sync::Arc, time::Duration};
+use std::{
+    future,
+    sync::Arc,
+    time::{Duration, Instant},
+};
 use tokio::sync::Mutex;
 
 /// Timeout for a pipe to be accepted.
@@ -26,12 +30,13 @@ pub(crate) struct Links {
     peers: Arc<ArcSwapOption<Peers>>,
     /// Snapshots in files for other nodes.
     pub(crate) outbox: Arc<Outbox>,
+    pub(super) hints: Arc<Hints>,
 }
 
 impl Links {
     pub(crate) fn new(realm: RealmId, directory: MemberDirectory, outbox: Outbox) -> Self {
         let directory = Arc::new(ArcSwap::from_pointee(directory));
-        Self { realm, directory, peers: Arc::default(), outbox: Arc::new(outbox) }
+        Self { realm, directory, outbox: Arc::new(outbox), ..Self::default() }
     }
 
     pub(crate) fn directory(&self) -> arc_swap::Guard<Arc<MemberDirectory>> {
@@ -62,8 +67,13 @@ impl Links {
 
     /// Whether there is a connection with member `id`.
     pub(crate) fn is_connected(&self, id: u64) -> bool {
-        let Ok((peers, peer)) = self.to(id) else { return false };
-        peers.stats().iter().any(|stats| stats.key == peer.key && stats.connected)
+        self.connected_since(id).is_some()
+    }
+
+    /// When the current connection with member `id` began.
+    pub(super) fn connected_since(&self, id: u64) -> Option<Instant> {
+        let (peers, peer) = self.to(id).ok()?;
+        peers.connected_since(&peer.key)
     }
 
     pub(crate) async fn close(&self) {
@@ -72,13 +82,14 @@ impl Links {
         }
     }
 
-    fn to(&self, id: u64) -> Result<(Arc<Peers>, Peer)> {
+    pub(crate) fn to(&self, id: u64) -> Result<(Arc<Peers>, Peer)> {
         let peers = self.peers().ok_or_else(|| {
             Error::unavailable(format!(
                 "member {id}: cannot be reached because this node has no connections to other nodes"
             ))
         })?;
-        Ok((peers, self.directory().peer(id)?))
+        let Peer { key, address } = self.directory().peer(id)?;
+        Ok((peers, Peer { key, address: self.hints.address_of(id).unwrap_or(address) }))
     }
 
     /// Asks member `id`.
@@ -101,33 +112,19 @@ impl Links {
         let (peers, peer) = self.to(id)?;
         peers.pipe(&peer, &self.realm, kind, PIPE_WAIT).await
     }
-}
 
-impl Transport for Links {
-    async fn call(&self, to: u64, message: Bytes, deadline: Duration) -> io::Result<Bytes> {
-        self.ask(to, kind::RAFT, message, deadline).await.map_err(io::Error::other)
-    }
-
-    async fn exchange(
+    pub(super) async fn send_snapshot(
         &self,
         to: u64,
-        frames: BoxStream<'static, Bytes>,
-    ) -> io::Result<BoxStream<'static, io::Result<Bytes>>> {
-        let pipe = self.pipe(to, kind::APPENDS).await.map_err(io::Error::other)?;
-        Ok(exchange(pipe, frames).map(|answer| answer.map_err(io::Error::other)).boxed())
-    }
-
-    async fn snapshot(&self, to: u64, offer: Bytes, file: SnapshotFile) -> io::Result<Bytes> {
-        let sent = async {
-            let outgoing = self.outbox.of(&file).ok_or_else(|| {
-                Error::unavailable(
-                    "the snapshot was removed before it was sent; it will be created again",
-                )
-            })?;
-            let pipe = self.pipe(to, kind::SNAPSHOT).await?;
-            snapshots::send(pipe, offer, &outgoing).await
-        };
-        sent.await.map_err(io::Error::other)
+        offer: Bytes,
+        file: SnapshotFile,
+    ) -> Result<Bytes> {
+        let outgoing = self.outbox.of(&file).ok_or_else(|| {
+            Error::unavailable(
+                "the snapshot was removed before it was sent; it will be created again",
+            )
+        })?;
+        snapshots::send(self.pipe(to, kind::SNAPSHOT).await?, offer, &outgoing).await
     }
 }
 
@@ -164,8 +161,8 @@ pub(crate) fn exchange(
     })
 }
 
-/// Answers the appends of member `from` until either side ends.
-pub(crate) async fn exchange_here(log: &RealmLog, from: u64, pipe: Pipe) {
+/// Answers the appends of member `from` until either side ends, or the gate closes.
+pub(crate) async fn exchange_here(log: &RealmLog, gate: Gate, from: u64, pipe: Pipe) {
     let (mut sender, receiver) = pipe.split();
     // Dropping the receiver early would close the pipe while the last answer is in flight. That answer tells the leader
     // where the logs differ. Without it, the leader retries for ever.
@@ -175,6 +172,7 @@ pub(crate) async fn exchange_here(log: &RealmLog, from: u64, pipe: Pipe) {
         let frame = receiver.lock().await.recv().await?.ok()?;
         Some((frame, receiver))
     });
+    let frames = frames.take_while(move |_| future::ready(gate.check_in(from).is_ok()));
     let mut answers = log.handle_exchange(from, frames.boxed());
     while let Some(answer) = answers.next().await {
         if sender.send(answer).await.is_err() {

@@ -1,10 +1,14 @@
 //! The liveness of the members, as one node sees it. The leader has the best view, because it hears from all.
 
-use super::{Cluster, health::Health, kind};
+use super::{
+    Cluster, Comparison, Fork,
+    health::Health,
+    kind,
+    message::{Poll, read},
+};
 use crate::Realm;
 use althing_log::Leadership;
-use althing_protocol::{Result, decode};
-use bytes::Bytes;
+use althing_protocol::Result;
 use prost::Message;
 use std::{collections::BTreeMap, time::Duration};
 
@@ -46,6 +50,11 @@ pub(crate) struct LiveMember {
     /// For how long the member has lacked entries and applied none, once that is unusual.
     #[prost(uint64, optional, tag = "6")]
     pub(crate) stalled_ms: Option<u64>,
+    /// How the member's history compares with the reporting node's. An older node does not say.
+    #[prost(enumeration = "Comparison", tag = "7")]
+    pub(crate) history: i32,
+    #[prost(message, optional, tag = "8")]
+    pub(crate) fork: Option<Fork>,
 }
 
 /// A member's current role in Raft. The state has the intended role.
@@ -55,6 +64,17 @@ pub(crate) enum InLog {
     Not = 0,
     Learner = 1,
     Voter = 2,
+}
+
+impl Live {
+    /// Leaves out the fields that the node behind `poll` would refuse.
+    pub(super) fn fitted_to(mut self, poll: &Poll) -> Self {
+        for member in self.members.values_mut().filter(|_| !poll.takes_any_field) {
+            member.health = member.health.take().map(|health| health.fitted_to(poll));
+            (member.history, member.fork) = Default::default();
+        }
+        self
+    }
 }
 
 impl LiveMember {
@@ -80,12 +100,22 @@ impl Cluster {
     pub(crate) async fn live(&self, own: Option<Health>) -> Result<Live> {
         let here = self.live_report(own)?;
         let Some(leader) = here.leader.filter(|id| *id != self.me) else { return Ok(here) };
-        let asked = self.links.ask(leader, kind::LIVE, Bytes::new(), ANSWER_WAIT).await;
-        let told = asked.and_then(|bytes| decode("status of the members", &bytes));
-        Ok(told.unwrap_or_else(|error| {
-            tracing::debug!(leader, %error, "the leader did not report the status of the members");
-            here
-        }))
+        let asked = self.links.ask(leader, kind::LIVE, Poll::body(None), ANSWER_WAIT).await;
+        let told = asked.and_then(|bytes| read("status of the members", &bytes));
+        let mut told: Live = match told {
+            Ok(told) => told,
+            Err(error) => {
+                tracing::debug!(leader, %error, "the leader did not report the status of the members");
+                return Ok(here);
+            }
+        };
+        // The leader may be of an older release, or may not have met the other side.
+        for (id, member) in told.members.iter_mut().filter(|(_, member)| member.fork.is_none()) {
+            if let Some(fork) = self.history.fork(*id) {
+                (member.history, member.fork) = (Comparison::Forked.into(), Some(fork));
+            }
+        }
+        Ok(told)
     }
 
     /// The report for users and other nodes. A member that has not answered since this node began to poll counts as
@@ -134,6 +164,8 @@ impl Cluster {
                 _ => InLog::Not,
             };
             if id == self.me {
+                let has_gone_back = self.history.has_gone_back();
+                let history = if has_gone_back { Comparison::WentBack } else { Comparison::Same };
                 return LiveMember {
                     in_log: in_log.into(),
                     behind: standing.leads.then_some(0),
@@ -141,6 +173,8 @@ impl Cluster {
                     health: own.clone(),
                     clock_us: Some(0),
                     stalled_ms: None,
+                    history: history.into(),
+                    fork: None,
                 };
             }
             let (said, progress) = (heard.get(&id), progress.get(&id));
@@ -152,6 +186,8 @@ impl Cluster {
                 health: said.map(|said| said.health.clone()),
                 clock_us: said.map(|said| said.offset_us),
                 stalled_ms: self.polls.stalled_ms(id),
+                history: self.comparison(id).into(),
+                fork: self.history.fork(id),
             }
         };
         let directory = self.links.directory();

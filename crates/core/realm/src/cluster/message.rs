@@ -1,7 +1,30 @@
 //! Messages that only nodes exchange.
 
-use althing_protocol::v1;
+use althing_protocol::{Error, Result, v1};
+use bytes::Bytes;
 use prost::Message;
+
+/// Decodes a message to which later versions may add fields.
+pub(crate) fn read<M: Message + Default>(what: &str, bytes: &[u8]) -> Result<M> {
+    M::decode(bytes).map_err(|error| Error::internal(format!("{what}: {error}")))
+}
+
+/// The question for a node's health, or for that of all members.
+#[derive(Clone, PartialEq, Message)]
+pub(crate) struct Poll {
+    /// An older release sends no question, and refuses an answer with a field that it does not know.
+    #[prost(bool, tag = "1")]
+    pub(crate) takes_any_field: bool,
+    /// The address of the asking node, while it has no leader to report it to.
+    #[prost(string, tag = "2")]
+    pub(crate) address: String,
+}
+
+impl Poll {
+    pub(crate) fn body(address: Option<String>) -> Bytes {
+        Self { takes_any_field: true, address: address.unwrap_or_default() }.encode_to_vec().into()
+    }
+}
 
 /// All members there ever were, as one node tells another.
 #[derive(Clone, PartialEq, Message)]

@@ -16,6 +16,8 @@
 //!   readiness  checks before a leader proposes     clock      compares the voters' clocks
 //!   address    where the others reach this node    reach      which members this node reaches
 //!   elections  how often the leader has changed lately
+//!   history    compares the members' histories, and recognises a node that was started from an old copy
+//!   hints      the addresses of members that the state does not have yet
 //! ```
 
 mod address;
@@ -28,6 +30,8 @@ pub(crate) mod divergence;
 mod elections;
 mod forward;
 mod health;
+mod hints;
+pub(crate) mod history;
 mod images;
 mod join;
 pub(crate) mod kind;
@@ -56,6 +60,8 @@ pub use catch_up::CatchUp;
 pub(crate) use depart::check as check_is_member;
 pub(crate) use directory::peer;
 pub use elections::Elections;
+pub(crate) use history::History;
+pub use history::{Comparison, Fork, ForkSide};
 pub(crate) use images::{PartRequest, distribute, fetch_blob, fetch_images, quorum_has};
 pub(crate) use join::begin;
 pub use lines::OtherHistory;
@@ -69,7 +75,7 @@ pub use semantics::MemberSemantics;
 pub(crate) use semantics::left_behind;
 
 use crate::{
-    Elsewhere, Guide, Realm, divergence::Divergence, halt::internal, observe::OBSERVER,
+    Elsewhere, Guide, Options, Realm, divergence::Divergence, halt::internal, observe::OBSERVER,
     realm::Core, replica::RealmLog, transfer::Outbox,
 };
 use althing_log::Leadership;
@@ -124,6 +130,7 @@ pub(crate) struct Cluster {
     /// Labels that features set while the node runs. None takes a label away.
     changing: parking_lot::Mutex<BTreeMap<String, Option<String>>>,
     pub(crate) links: Links,
+    pub(crate) history: History,
     lines: lines::Lines,
     /// Signalled when an entry may have changed the members, or another member sent a newer list.
     pub(crate) members_changed: watch::Sender<()>,
@@ -165,15 +172,15 @@ impl Cluster {
         realm: RealmId,
         store: &Store,
         machine: &Machine,
-        identity: Option<Identity>,
-        outbox: Outbox,
+        options: &Options,
     ) -> Result<Self> {
         let me = member_of(store)?;
         let directory = directory(store, machine, BTreeSet::new())?;
         let lines = lines::Lines::default();
         lines.own_is(Recovery::of(&store.view()).map_err(internal)?);
-        let links = Links::new(realm, directory, outbox);
-        Ok(Self { me, identity, links, lines, ..Self::default() })
+        let links = Links::new(realm, directory, Outbox::open(&options.dir)?);
+        let (identity, history) = (options.identity.clone(), History::open(&options.dir)?);
+        Ok(Self { me, identity, links, history, lines, ..Self::default() })
     }
 
     /// Whether this node led when it was last looked at; late by half a second at most.

@@ -85,6 +85,7 @@ impl Cluster {
         if !leads {
             return Err(no_leader());
         }
+        self.history.check_current()?;
         self.check_clock_verdict()?;
         let (readiness, asked) = (&self.readiness, PassedCheck::now(term));
         if readiness.is_taken(&asked) {

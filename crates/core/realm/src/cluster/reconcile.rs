@@ -143,7 +143,7 @@ fn wanted(
 }
 
 /// Whether the leader `me` has no address, and a member is silent. If that member has just joined or moved, the leader
-/// lacks its address too, so neither can ever dial the other.
+/// lacks its address too, and members of older releases do not pass it on.
 fn may_shut_out_a_member(
     members: &[v1::Member],
     progress: &BTreeMap<u64, Progress>,

@@ -1,9 +1,12 @@
 //! Dispatches the requests of other nodes.
 
 use super::{
-    Cluster, body_of, bulk, divergence, images, join,
+    Cluster, body_of, bulk, divergence,
+    history::{self, Gate},
+    images, join,
     kind::{self, FOR_STRANGERS, OF_THE_LOG},
     links::exchange_here,
+    message::{Poll, read},
     peer_service, repair_source, roster, signing, snapshots,
 };
 use crate::realm::Core;
@@ -36,7 +39,11 @@ impl Handler for Service {
             )));
         }
         match self.standing(from)? {
-            PeerRole::Member => Ok(()),
+            PeerRole::Member if kind == kind::HISTORY => Ok(()),
+            // Neither side of a fork may write to the other, or have it delete anything.
+            PeerRole::Member => {
+                self.0.cluster.history.check_same_side(member(&self.0.cluster, from)?)
+            }
             PeerRole::Stranger if FOR_STRANGERS.contains(&kind) => Ok(()),
             // The key may be a member that joined while this node was away. Only removed members are refused for good.
             PeerRole::Stranger => {
@@ -75,8 +82,12 @@ impl Handler for Service {
             }
             let Ok(log) = core.cluster.log() else { return };
 let Ok(id) = member(&core.cluster, &from) else { return };
+            let gate = Gate(Arc::clone(&core));
+            if OF_THE_LOG.contains(&kind) && gate.let_in(id).await.is_err() {
+                return;
+            }
             match kind {
-                kind::APPENDS => exchange_here(&log, id, pipe).await,
+                kind::APPENDS => exchange_here(&log, gate, id, pipe).await,
                 kind::SNAPSHOT => snapshots::receive(&core, &log, id, pipe).await,
                 kind::BULK => bulk::serve(&core.cluster, pipe).await,
                 _ => tracing::warn!(?kind, from = id, "a member opened a connection of an unknown kind; run the same version on all nodes"),
@@ -101,19 +112,34 @@ async fn answer(core: &Arc<Core>, from: PublicKey, kind: Kind, body: Bytes) -> R
     match kind {
         kind::RAFT => {
             let id = member(&core.cluster, &from)?;
+            let log = core.cluster.log()?;
+            Gate(Arc::clone(core)).let_in(id).await?;
             core.cluster.pulse.speaks(id);
-            core.cluster.log()?.handle_call(id, body).await
+            log.handle_call(id, body).await
         }
         kind::SUBMIT => core.answer_forwarded(&body).await,
-        kind::READ_INDEX => Ok(body_of(core.cluster.log()?.read_index().await?)),
+        kind::READ_INDEX => {
+            core.cluster.history.check_current()?;
+            Ok(body_of(core.cluster.log()?.read_index().await?))
+        }
+        kind::HISTORY => history::answer(core, member(&core.cluster, &from)?, &body).await,
+        kind::INTRODUCE => history::accept_introduction(core, &from, &body).await,
+        kind::ENTRIES => history::entries(core, &body).await,
         kind::BLOB => images::part(core, &body).await,
         kind::READINESS => images::readiness(core, &body).await,
         kind::FINGERPRINT => divergence::chains(core, &body),
         kind::VOUCH => signing::vote(core, &from, &body),
         kind::SEED => repair_source::seed(core).await,
         kind::SEED_PART => repair_source::part(core, &body).await,
-        kind::HEALTH => Ok(core.health().encode_to_vec().into()),
-        kind::LIVE => Ok(core.cluster.live_report(Some(core.health()))?.encode_to_vec().into()),
+        kind::HEALTH => {
+            let poll: Poll = read("poll", &body)?;
+            core.cluster.links.hints.told_by(member(&core.cluster, &from)?, &poll.address);
+            Ok(core.health().fitted_to(&poll).encode_to_vec().into())
+        }
+        kind::LIVE => {
+            let live = core.cluster.live_report(Some(core.health()))?;
+            Ok(live.fitted_to(&read("poll", &body)?).encode_to_vec().into())
+        }
         kind::TRANSFER => core.cluster.hand_over_for(&body).await,
         kind::MEMBERS => roster::answer_members(core, &body),
         kind::SERVICE => peer_service::answer(&core.cluster, body).await,

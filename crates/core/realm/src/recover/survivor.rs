@@ -2,7 +2,7 @@
 
 use super::{Recovered, alone};
 use crate::{
-    Opening, Owner, apply,
+    GrantTable, Opening, Owner, View, apply,
     cluster::{self, Answer},
     divergence::Divergence,
     flusher,
@@ -12,7 +12,7 @@ use crate::{
     start::spawn,
 };
 use althing_log::Rest;
-use althing_protocol::{Error, PublicKey, Result, v1};
+use althing_protocol::{Error, PublicKey, RealmId, Result, v1};
 use althing_sandbox::limits::THREAD_STACK_BYTES;
 use serde::Serialize;
 use std::{
@@ -53,7 +53,41 @@ pub struct Stuck {
     pub why: String,
 }
 
+/// The state of a stopped node after all entries of its log, committed or not.
+pub struct Replayed {
+    /// The realm.
+    pub realm: RealmId,
+    /// The state.
+    pub view: View,
+    /// The grants in it.
+    pub grants: Arc<GrantTable>,
+    /// The last entry that the node shares with the other side, if it knows of a fork.
+    pub forked_after: Option<u64>,
+    /// Entries of the log that this node could not run.
+    pub stuck: Option<Stuck>,
+    /// The view lasts only while its store is open.
+    _core: Arc<Core>,
+}
+
 impl Opening {
+    /// Runs all entries of the log, and meets no other node. The directory must be a copy. Blocks.
+    ///
+    /// # Errors
+    /// Those of the disk.
+    pub fn replay_all(self) -> Result<Replayed> {
+        let core = Arc::new(self.core);
+        let stuck = run_rest(&core)?;
+        let view = core.store.view();
+        Ok(Replayed {
+            realm: core.id,
+            grants: core.machine.grants(&view).map_err(internal)?,
+            view,
+            forked_after: core.cluster.history.forked_after(),
+            stuck,
+            _core: core,
+        })
+    }
+
     /// Runs all entries of the log, and then does [`Realm::recover`](crate::Realm::recover). The directory must be
     /// a copy: after an error, it is of no use. The new state is also saved in the file `snapshot`.
     ///
@@ -95,10 +129,16 @@ fn check_lost(
     answers: Vec<Answer>,
 ) -> Result<BTreeMap<u64, u64>> {
     let mut answering = BTreeMap::new();
+    // A voter that has gone back may be waiting for the very machine that is lost.
+    let mut gone_back =
+        Vec::from_iter(core.cluster.history.has_gone_back().then_some(core.cluster.me));
     for (v1::Member { id, address, .. }, answer) in others.iter().zip(answers) {
         match answer {
-            Answer::Applied(index) => drop(answering.insert(*id, index)),
-            Answer::Refusal(says) => {
+            Answer::Member(health) => {
+                answering.insert(*id, health.applied);
+                gone_back.extend(health.has_gone_back.then_some(*id));
+            }
+            Answer::Refusal(Error { message: says, .. }) => {
                 return Err(Error::conflict(format!(
                     "member {id} ({address}) is running without this machine, so a recovery would create a \
                      second realm; join that member with an empty data directory, or stop it first. It says: \
@@ -110,7 +150,7 @@ fn check_lost(
     }
     let voters = althing_log::voters(&core.store.durable().membership).map_err(internal)?;
     let is_there = |id: &&u64| **id == core.cluster.me || answering.contains_key(*id);
-    let there = voters.iter().filter(is_there).count();
+    let there = voters.iter().filter(is_there).filter(|id| !gone_back.contains(id)).count();
     if there * 2 > voters.len() {
         return Err(Error::conflict(format!(
             "the realm needs no recovery: with this machine, {there} of {} voters are available; start this node \

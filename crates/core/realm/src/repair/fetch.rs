@@ -9,6 +9,7 @@ use crate::{
         kind, peer,
         repair_source::Seed,
     },
+    realm::Core,
     transfer::{Offer, Receiver},
 };
 use althing_log::SnapshotFile;
@@ -16,7 +17,7 @@ use althing_peers::{Peer, Peers};
 use althing_protocol::{Contact, Error, PublicKey, Result, decode, realm_id, v1};
 use bytes::Bytes;
 use prost::Message;
-use std::{collections::BTreeSet, time::Duration};
+use std::{collections::BTreeSet, path::PathBuf, time::Duration};
 
 /// Timeout for a member's offer. The member may have to write the snapshot first.
 const OFFER_WAIT: Duration = Duration::from_secs(600);
@@ -122,28 +123,43 @@ impl<'a> Source<'a> {
 
     /// Fetches the file, from where an earlier try ended.
     pub(super) async fn fetch(&self, progress: impl Fn(u64, u64) + Send) -> Result<SnapshotFile> {
-        let (dir, genesis, offer) =
-            (self.own.dir.clone(), self.genesis.clone(), self.offer.clone());
-        let (file, bytes) = (offer.file_hash.0.to_vec(), offer.bytes);
-        let free = crate::disk::free_bytes(&dir).unwrap_or(u64::MAX);
-        let open = move || Receiver::open(&dir, &genesis, offer, free);
-        let mut receiver = blocking(open).await?;
-        while !receiver.is_complete() {
-            progress(receiver.have(), bytes);
-            let wanted = PartRequest { hash: file.clone(), offset: receiver.have() };
-            let wanted = wanted.encode_to_vec().into();
-            let part =
-                self.peers.call(&self.peer, &self.own.realm, kind::SEED_PART, wanted, PART_WAIT);
-            let part = part.await?;
-            if part.is_empty() {
-                return Err(Error::invalid("the other node sent an incomplete state"));
-            }
-            receiver =
-                blocking(move || receiver.put(receiver.have(), &part).map(|_| receiver)).await?;
-        }
-        progress(bytes, bytes);
-        blocking(move || receiver.finish()).await
+        let (genesis, offer) = (self.genesis.clone(), self.offer.clone());
+        download(self.peers, &self.peer, self.own.dir.clone(), genesis, offer, progress).await
     }
+}
+
+/// Fetches the state of `member` for a node that is starting.
+pub(crate) async fn fetch_state(core: &Core, member: u64) -> Result<SnapshotFile> {
+    let (peers, peer) = core.cluster.links.to(member)?;
+    let answer = peers.call(&peer, &core.id, kind::SEED, Bytes::new(), OFFER_WAIT).await?;
+    let offer = Offer::decode(&decode::<Seed>("offer of a state", &answer)?.offer)?;
+    let (dir, genesis) = (core.options.dir.clone(), core.store.genesis().to_vec());
+    download(&peers, &peer, dir, genesis, offer, |_, _| {}).await
+}
+
+async fn download(
+    peers: &Peers,
+    from: &Peer,
+    dir: PathBuf,
+    genesis: Vec<u8>,
+    offer: Offer,
+    progress: impl Fn(u64, u64) + Send,
+) -> Result<SnapshotFile> {
+    let (realm, file, bytes) = (realm_id(&genesis), offer.file_hash.0.to_vec(), offer.bytes);
+    let free = crate::disk::free_bytes(&dir).unwrap_or(u64::MAX);
+    let mut receiver = blocking(move || Receiver::open(&dir, &genesis, offer, free)).await?;
+    while !receiver.is_complete() {
+        progress(receiver.have(), bytes);
+        let wanted = PartRequest { hash: file.clone(), offset: receiver.have() };
+        let wanted = wanted.encode_to_vec().into();
+        let part = peers.call(from, &realm, kind::SEED_PART, wanted, PART_WAIT).await?;
+        if part.is_empty() {
+            return Err(Error::invalid("the other node sent an incomplete state"));
+        }
+        receiver = blocking(move || receiver.put(receiver.have(), &part).map(|_| receiver)).await?;
+    }
+    progress(bytes, bytes);
+    blocking(move || receiver.finish()).await
 }
 
 /// The peers to ask: `contacts` if given, or else the known members, with the checkpoint's signers first.

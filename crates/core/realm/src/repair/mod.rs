@@ -30,6 +30,7 @@
 mod fetch;
 mod own;
 
+pub(crate) use fetch::fetch_state;
 pub(crate) use own::machine;
 
 use crate::{

@@ -29,6 +29,12 @@ impl Own {
     /// Looks into the realm directory `dir` of the node with `key`.
     pub(super) fn inspect(dir: &Path, key: &PublicKey) -> Result<Self> {
         let realm = identity::read(dir)?;
+        if let Some(shared) = cluster::History::open(dir)?.forked_after() {
+            return Err(Error::conflict(format!(
+                "this node and another member have different writes after entry {shared}, and a repair would discard \
+                 those of this node; see `althing salvage --help`"
+            )));
+        }
         let state = State::read(dir, &realm)?;
         let log = LogExtent::read(&dir.join("log"));
         let log = log.map_err(|error| lost(error, state.member))?;

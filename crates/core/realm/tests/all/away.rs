@@ -77,6 +77,9 @@ async fn a_machine_joins_while_the_leader_only_dials() {
     let first = found(dir.path()).await;
     let second = join_as(&first, without_port(options(dir.path(), 2)), v1::MemberRole::Voter).await;
     until("two voters", async || first.standing().unwrap().members.voters.len() == 2).await;
+    // With the highest priority, it hands over to nobody.
+    let highest = v1::MemberSet { id: 2, priority: Some(200), ..v1::MemberSet::default() };
+    run(&first, sys::member_set(&highest)).await;
     lead(&first, 2).await;
 
     // Its address is not in the state until it has reported to a leader.

@@ -19,7 +19,7 @@ mod turns;
 use crate::{Address, Directory, Listener, Silence, Standing};
 use althing_realm::blocking_with;
 use claim::Claim;
-use packet::{Heard, Subject};
+use packet::{Heard, Mark, Subject};
 use socket::{Link, Socket};
 use std::{convert::Infallible, io, net::SocketAddrV4, time::Duration};
 use tokio::time::{Instant, sleep, sleep_until};
@@ -197,13 +197,21 @@ impl<'a> Responder<'a> {
                 self.turns.plan(link, reply, turn, now);
             }
             Heard::Answer { .. } if !is_from_responder => {}
-            Heard::Answer { is_of_realm, address } => {
+            Heard::Answer { mark, address } => {
                 // A router that repeats mDNS between networks may leave out the mark of the realm.
                 let directory = self.address.directory();
                 let hosts = || directory.members.iter().flat_map(|member| member.hosts());
-                if is_of_realm
-                    || address.is_some_and(|it| hosts().any(|host| *host == it.to_string()))
-                {
+                let is_member =
+                    address.is_some_and(|it| hosts().any(|host| *host == it.to_string()));
+                // A realm of one that hears itself from elsewhere is an old image, or was restored twice.
+                let is_twin = self.links.iter().all(|link| Some(link.address) != address)
+                    && self
+                        .address
+                        .node
+                        .realm
+                        .standing()
+                        .is_ok_and(|it| it.leads && it.members.all().len() == 1);
+                if (mark == Mark::Ours && !is_twin) || (mark == Mark::Missing && is_member) {
                     self.claim.note_member();
                     self.turns.note_answer(link, now);
                 } else {

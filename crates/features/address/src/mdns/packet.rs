@@ -31,9 +31,17 @@ pub(super) enum Heard {
     Question(Asked),
     /// Somebody has given an address for the name. `address` is none if that is one of IPv6.
     Answer {
-        is_of_realm: bool,
+        mark: Mark,
         address: Option<Ipv4Addr>,
     },
+}
+
+/// The realm that an answer names.
+#[derive(Clone, Copy, Debug, PartialEq)]
+pub(super) enum Mark {
+    Ours,
+    OtherRealm,
+    Missing,
 }
 
 impl Subject {
@@ -55,7 +63,7 @@ impl Subject {
             let question = packet.questions.iter().find(|question| self.is(&question.qname))?;
             return Some(Heard::Question(Asked { id: packet.id(), kind: question.qtype }));
         }
-        let (mut has_address, mut address, mut is_of_realm) = (false, None, false);
+        let (mut has_address, mut address, mut mark) = (false, None, Mark::Missing);
         let records = packet.answers.iter().chain(&packet.additional_records);
         // A record without a lifetime says goodbye.
         for record in records.filter(|record| record.ttl > 0 && self.is(&record.name)) {
@@ -63,13 +71,17 @@ impl Subject {
                 RData::A(a) => (has_address, address) = (true, Some(a.address.into())),
                 RData::AAAA(_) => has_address = true,
                 RData::TXT(text) => {
-                    let mark = (MARK.as_bytes(), Some(self.realm.as_bytes()));
-                    is_of_realm |= text.iter_raw().any(|attribute| attribute == mark);
+                    if let Some((_, realm)) =
+                        text.iter_raw().find(|(key, _)| *key == MARK.as_bytes())
+                    {
+                        let is_ours = realm == Some(self.realm.as_bytes());
+                        mark = if is_ours { Mark::Ours } else { Mark::OtherRealm };
+                    }
                 }
                 _ => {}
             }
         }
-        has_address.then_some(Heard::Answer { is_of_realm, address })
+        has_address.then_some(Heard::Answer { mark, address })
     }
 
     fn is(&self, name: &Name<'_>) -> bool {
@@ -142,9 +154,9 @@ mod tests {
     fn a_member_is_told_from_another_realm_and_from_another_name() {
         let own = subject("home.local", 1);
         let heard = |from: Subject| own.read(&from.answer(ADDRESS).unwrap());
-        let answer = |is_of_realm| Some(Heard::Answer { is_of_realm, address: Some(ADDRESS) });
-        assert_eq!(heard(subject("HOME.local", 1)), answer(true));
-        assert_eq!(heard(subject("home.local", 2)), answer(false));
+        let answer = |mark| Some(Heard::Answer { mark, address: Some(ADDRESS) });
+        assert_eq!(heard(subject("HOME.local", 1)), answer(Mark::Ours));
+        assert_eq!(heard(subject("home.local", 2)), answer(Mark::OtherRealm));
         assert_eq!(heard(subject("homeassistant.local", 2)), None);
         assert_eq!(own.read(&subject("home.home.local", 1).question().unwrap()), None);
     }

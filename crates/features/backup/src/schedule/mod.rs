@@ -112,7 +112,11 @@ impl Feature for Schedule {
     }
 
     fn problem_kinds(&self) -> ProblemKinds {
-        ProblemKinds { ids: &["backup-*"], urgency: Urgency::Data, are_found_late: false }
+        ProblemKinds {
+            ids: &["backup-*", "backup-paused@*"],
+            urgency: Urgency::Data,
+            are_found_late: false,
+        }
     }
 
     fn problems(&self, now_us: u64) -> BoxFuture<'_, Result<Problems>> {

@@ -39,7 +39,7 @@ impl Paused {
         let reason =
             format!("This realm was restored. The old machine wrote its backups to {}.", self.to);
         let remedy = format!(
-            "Once the old machine is off for good, run the command on this one. If you want no schedule, delete {} \
+            "Once the old machine is off for good, run the command on the restored one. If you want no schedule, delete {} \
              in the data directory.",
             Self::FILE
         );

@@ -95,6 +95,10 @@ impl Fleet {
         self.willing.contains(&member) && !self.roster.leaving.contains_key(&member)
     }
 
+    pub(super) fn is_keeper_leaving(&self) -> bool {
+        self.roster.leaving.keys().any(|member| self.willing.contains(member))
+    }
+
     /// Whether `member` is a member, and is not gone.
     pub(super) fn is_there(&self, member: u64) -> bool {
         self.members.contains(&member) && !self.roster.gone.contains(&member)
@@ -159,8 +163,16 @@ impl Records {
                 *until_us = now_us() + LEAVING_US;
             }
         });
-        // The command line takes a conflict for a node that cannot drain, and would let the member go.
+        // A released command line takes a conflict for a node that cannot drain, and would let the member go.
         mark.await.map_err(|error| Error::unavailable(error.message))
+    }
+
+    /// Lets `member` take data again at once.
+    pub(super) async fn unmark_leaving(self: &Arc<Self>, member: u64) -> Result<()> {
+        self.change_roster(move |roster| {
+            roster.returning.extend(roster.leaving.remove(&member).map(|_| member));
+        })
+        .await
     }
 
     pub(super) async fn change_roster(

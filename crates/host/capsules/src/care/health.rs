@@ -134,4 +134,7 @@ pub struct Drained {
     pub dependent: u64,
     /// The health of all capsules.
     pub health: Health,
+    /// Whether this node itself refuses a removal that would lose files. An older node does not.
+    #[serde(default)]
+    pub is_guarded: bool,
 }

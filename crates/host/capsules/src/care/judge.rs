@@ -42,7 +42,7 @@ impl Care {
             health.is_settled &= !was_moving;
             health.bytes_per_second_max = this.pace.bytes_per_second;
             let dependent = leaving.map_or(0, |member| dependent(census, &backlogs, member));
-            Ok(Drained { dependent, health })
+            Ok(Drained { dependent, health, is_guarded: true })
         })
         .await
     }
@@ -212,10 +212,10 @@ fn warnings(census: &Census) -> Vec<Warning> {
 /// The capsules that are readable with the member `leaving`, and perhaps not without it. A member with work left
 /// counts as empty, because it does not name all capsules that it lacks.
 fn dependent(census: &Census, backlogs: &Backlogs, leaving: u64) -> u64 {
-    let answers = |member| backlogs.get(&member).is_some_and(Result::is_ok);
     let is_done = |member| {
         let backlog = backlogs.get(&member).and_then(|backlog| backlog.as_ref().ok());
-        member != leaving && backlog.is_some_and(|it| it.to_check + it.to_obtain == 0)
+        let stays = member != leaving && !census.fleet.roster.leaving.contains_key(&member);
+        stays && backlog.is_some_and(|it| it.to_check + it.to_obtain == 0)
     };
     let depends = |shape: &Shape| {
         // The default has left the member out already, and its other members may not have the data yet.
@@ -223,11 +223,15 @@ fn dependent(census: &Census, backlogs: &Backlogs, leaving: u64) -> u64 {
             layout.as_ref().is_none_or(|it| it.members.contains(&leaving))
         };
         let from = shape.moving_from.as_ref().map(|from| &from.layout);
+        let is_member = |member| census.fleet.members.contains(&member);
         let is_readable =
-            shape.layout.is_none() || state(&census.fleet, shape, &answers) != State::Lost;
+            shape.layout.is_none() || state(&census.fleet, shape, &is_member) != State::Lost;
         (was_there(&shape.layout) || from.is_some_and(was_there))
             && is_readable
             && spare(&census.fleet.resolve(shape.layout.as_ref()), is_done) < 0
     };
-    census.count(|shape| answers(leaving) && depends(shape))
+    // During a put, a silent member may have stood in for one of the layout.
+    let is_silent = backlogs.get(&leaving).is_some_and(Result::is_err);
+    let missing = backlogs.values().flatten().filter(|_| is_silent).map(|it| it.unreadable.count());
+    missing.fold(census.count(depends), u64::max)
 }

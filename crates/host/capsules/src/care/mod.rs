@@ -7,6 +7,7 @@
 //!                space     free space; reads: the reads of a day
 //!   the leader   fleet     writes down the members that are gone
 //!                review/   decides again, begins moves and records their end; step: whether data moves now
+//!   on request   departure  whether a member may go without taking a file along
 //!   state        row       the layout in force; census, queue, known: all capsules, and their work
 //!   reports      judge     makes the health of the realm out of each member's repair backlog
 //!                report    says how this node's store is
@@ -15,6 +16,7 @@
 
 mod census;
 mod collect;
+mod departure;
 mod fleet;
 mod health;
 mod inventory;
@@ -117,7 +119,8 @@ pub(crate) fn start(capsules: &Arc<Capsules>) {
     repeat(tasks, capsules, "sharing the realm keys", LOOK, |this| async move {
         this.uploads.expire();
         this.pending.expire();
-        this.keyring.share().await
+        this.keyring.share().await?;
+        this.keyring.rotate_after_removal(Freshness::Local).await
     });
     repeat(tasks, &care.repair, "looking for chunks", LOOK, Repair::check_backlog);
     repeat(tasks, &care.repair, "fetching chunks", LOOK, Repair::obtain_backlog);

@@ -117,6 +117,21 @@ impl Keyring {
         self.offer(change.await?).await
     }
 
+    /// Rotates the keys if a removed member knows the newest one. Each remaining member tries, because one that leaves
+    /// cannot. After a restore or a recovery, the owner decides: the old keys may be the only ones exported.
+    pub(crate) async fn rotate_after_removal(self: &Arc<Self>, read: Freshness) -> Result<()> {
+        let view = self.realm.view(read).await?;
+        let change = blocking_with(self, move |this| {
+            let is_member = this.members()?.contains(&this.node.public());
+            let is_due = is_member
+                && this.get(&view).is_ok()
+                && this.needs_rotation(&view)?
+                && this.realm.has_removed_a_member(&view)?;
+            if is_due { this.rotate(&view, Vec::new()) } else { Ok(None) }
+        });
+        self.offer(change.await?.unwrap_or_default()).await
+    }
+
     /// All nodes may try the same change. The first one wins.
     async fn offer(&self, change: Change) -> Result<()> {
         match change.submit_as(&self.realm, &self.node).await {

@@ -27,7 +27,7 @@ impl Keys {
     }
 
     /// The keys in the output of [`wrap`](Self::wrap), if they are wrapped for `node`.
-    pub(super) fn from_wrapped(wrapped: &[u8], realm: &RealmId, node: &SecretKey) -> Option<Self> {
+    pub(crate) fn from_wrapped(wrapped: &[u8], realm: &RealmId, node: &SecretKey) -> Option<Self> {
         serde_json::from_slice::<Wrapped>(wrapped).ok()?.open(realm, node)
     }
 }

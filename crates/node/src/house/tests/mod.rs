@@ -24,6 +24,7 @@ fn well(voters: u64) -> Facts {
             behind: Some(0),
             heard_ms_ago: Some(shown.id * 100),
             reaches: Some((1..=voters).collect()),
+            history: Comparison::Same,
             ..MemberNow::default()
         });
         let name = names[&shown.id].clone();
@@ -88,6 +89,21 @@ fn a_house_that_is_well_needs_nobody() {
         (5, "5 machines agree. Two of them may fail, and nothing is lost."),
     ] {
         assert_eq!(told(|_| {}, voters), ["All is well.", rest]);
+    }
+}
+
+#[test]
+fn a_machine_agrees_only_if_its_history_was_found_to_be_the_same() {
+    let with = |history| {
+        told(|facts| facts.members[2].shown.live.as_mut().unwrap().history = history, 3).join(" ")
+    };
+    for (history, words) in [
+        (Comparison::NotCompared, "The history of attic was not compared."),
+        (Comparison::WentBack, "attic was started from an old copy of its data"),
+        (Comparison::OtherResults, "attic gets different results"),
+    ] {
+        let said = with(history);
+        assert!(said.contains("2 of 3 machines agree.") && said.contains(words), "{said}");
     }
 }
 

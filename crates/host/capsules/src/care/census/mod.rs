@@ -223,9 +223,11 @@ impl Census {
         }
     }
 
-    /// With other members, this node may have become a keeper, or may be one no longer.
+    /// With other members, this node may have become a keeper, or may be one no longer. While a member leaves, the
+    /// check reads the copies back.
     pub(crate) fn set_fleet(&mut self, fleet: Fleet) {
-        let is_new = self.fleet.resolve(None) != fleet.resolve(None);
+        let is_new = self.fleet.resolve(None) != fleet.resolve(None)
+            || self.fleet.is_keeper_leaving() != fleet.is_keeper_leaving();
         self.fleet = fleet;
         if is_new {
             self.check_where(|shape| shape.layout.is_none());

@@ -95,7 +95,10 @@ impl Repair {
     }
 
     async fn check_one(&self, known: &Known) -> Option<Job> {
-        let is_move = !known.row.is_settled();
+        // The default has no row that records a move, but its copies must be read back all the same.
+        let is_move = !known.row.is_settled()
+            || (known.row.layout().is_none()
+                && self.records.index().census.fleet.is_keeper_leaving());
         let job = Job { is_move, ..Job::default() };
         // A capsule that fails holds up no other one. Its job tries again, and tells the reason.
         let Ok(survey) = self.survey(known, is_move).await else { return Some(job) };

@@ -1,0 +1,251 @@
+//! `althing salvage`.
+
+use super::{
+    build::blocking,
+    capsule::{select::stat, send_part},
+    recover::paragraph,
+};
+use crate::{prelude::*, values::file_error};
+use althing_capsules::{
+    Attributes, Stranded, StrandedContent, StrandedFile,
+    api::{CAPSULE_PUT, PutInput},
+};
+use althing_client::{Bytes, Upload};
+use althing_node::{
+    Salvage, Stuck,
+    api::realm::{KV_GET, KvGetInput, REALM_STATUS},
+};
+use althing_operations::{
+    api::KV_CAS,
+    sys::{CasInput, Expected},
+    text::text_or_base64,
+};
+use serde::Serialize;
+use std::{ops::ControlFlow, path::PathBuf};
+use tokio::sync::mpsc;
+
+/// Copy the files and keys from the other side of a split into the realm
+#[derive(Debug, clap::Args)]
+#[command(after_help = "\
+If `althing status` says that two machines have different writes:
+
+  1. Stop the node that cannot write, and rename its data directory: mv DATA DATA.old
+  2. On a machine that can write, run `althing member remove MEMBER` and `althing invite --owner`.
+  3. On the first machine, run the `althing join` that the invitation shows.
+  4. There, run `althing salvage DATA.old`.
+
+The command copies each file and key that was written after the split. If both sides wrote a path,
+both versions stay: the second one gets `.salvaged` in its name. Nothing is deleted, the old
+directory stays as it is, and the command can be repeated.
+
+It does not copy deletions, readings, sidecars, grants, policies, rules, programs or their data. To
+keep those of the side that cannot write instead, see docs/operate/old-copies.md.
+
+Examples:
+  althing salvage ~/.local/share/althing.old --dry-run
+  althing salvage ~/.local/share/althing.old")]
+pub(crate) struct Args {
+    /// The data directory of the stopped node
+    dir: PathBuf,
+    /// The last entry that both sides share [default: the one that the node has found]
+    #[arg(long, value_name = "INDEX")]
+    after: Option<u64>,
+    /// Also copy what was in private folders. Check first that `althing private list` still shows them
+    #[arg(long)]
+    private: bool,
+    /// Only list what would be copied
+    #[arg(long)]
+    dry_run: bool,
+}
+
+/// The paths, by what became of them.
+#[derive(Default, Serialize)]
+struct Summary {
+    after: u64,
+    dry_run: bool,
+    copied: Vec<String>,
+    /// The new paths of the versions that conflict with the realm's.
+    conflicts: Vec<String>,
+    /// The number of paths that have the same content already.
+    unchanged: u64,
+    /// Each with its reason.
+    failures: Vec<String>,
+}
+
+pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
+    let remote = context.remote().await?;
+    let (salvage, after) = open(&remote, &args).await?;
+    let mut summary = Summary { after, dry_run: args.dry_run, ..Summary::default() };
+    if let Some(Stuck { first, last, why }) = &salvage.replayed.stuck {
+        summary.failures.push(format!("entries {first} to {last}: cannot run, because {why}"));
+    }
+    let (found, mut stranded) = mpsc::channel(1);
+    let read = blocking(move || {
+        salvage.each(after, |it| {
+            found.blocking_send(it).map_or(ControlFlow::Break(()), ControlFlow::Continue)
+        })
+    });
+    let copier = Copier { remote: &remote, args: &args, after };
+    let copy = async {
+        while let Some(it) = stranded.recv().await {
+            let path = text(&it.path);
+            if let Err(error) = copier.copy(it, &mut summary).await {
+                summary.failures.push(format!("{path}: {}", error.message));
+                // The rest would fail in the same way, each after a wait.
+                if matches!(error.kind, Kind::Unavailable | Kind::Exhausted) {
+                    summary.failures.push("any later paths: run the command again".to_owned());
+                    break;
+                }
+            }
+        }
+        stranded.close();
+    };
+    tokio::join!(read, copy).0?;
+    context.out.show(&summary, || shown(&summary))?;
+    verdict(summary.failures.is_empty())
+}
+
+/// Also gives the last shared entry.
+async fn open(remote: &Remote, args: &Args) -> Result<(Salvage, u64)> {
+    let dir = args.dir.canonicalize().map_err(|error| file_error(&args.dir, &error))?;
+    let refusal = |why: &str| Error::conflict(format!("{}: {why}", args.dir.display()));
+    if !dir.join("realm").is_dir() {
+        return Err(refusal("is not a data directory; name the folder that holds `realm`"));
+    }
+    let salvage = Salvage::open(dir).await?;
+    if salvage.replayed.realm.to_string() != remote.send(REALM_STATUS, &Nothing {}).await?.realm {
+        return Err(refusal("belongs to another realm than the running node; check --data"));
+    }
+    let after = args.after.or(salvage.replayed.forked_after).ok_or_else(|| {
+        refusal("its node knew of no split; name the last entry that both sides share with --after")
+    })?;
+    Ok((salvage, after))
+}
+
+/// What the realm has at a path, compared with the stranded content.
+enum Present {
+    Nothing,
+    Same,
+    Other { revision: u64 },
+}
+
+struct Copier<'a> {
+    remote: &'a Remote,
+    args: &'a Args,
+    after: u64,
+}
+
+impl Copier<'_> {
+    async fn copy(&self, stranded: Stranded, summary: &mut Summary) -> Result<()> {
+        // The folder may have been made private only on that side.
+        if stranded.is_private && !self.args.private {
+            return Err(Error::denied(
+                "was private; add --private, with a token that may write there",
+            ));
+        }
+        let (content, mut path) = (stranded.content?, stranded.path.clone());
+        let revision = loop {
+            match self.present(&path, &content).await? {
+                Present::Nothing => break 0,
+                Present::Same => {
+                    summary.unchanged += 1;
+                    return Ok(());
+                }
+                Present::Other { revision } if revision <= self.after && path == stranded.path => {
+                    break revision;
+                }
+                Present::Other { .. } => path = beside(&path),
+            }
+        };
+        match content {
+            _ if self.args.dry_run => {}
+            StrandedContent::Value(value) => self.put_key(&path, value, revision).await?,
+            StrandedContent::File(file) => self.put_file(&text(&path), &file, revision).await?,
+        }
+        let list = if path == stranded.path { &mut summary.copied } else { &mut summary.conflicts };
+        list.push(text(&path));
+        Ok(())
+    }
+
+    async fn present(&self, path: &[u8], content: &StrandedContent) -> Result<Present> {
+        let (key, key_base64) = text_or_base64(path.to_vec());
+        let found = self.remote.send(KV_GET, &KvGetInput { key, key_base64 }).await;
+        let Some(found) = none_if(&[Kind::NotFound], found)? else { return Ok(Present::Nothing) };
+        let is_same = match content {
+            StrandedContent::Value(value) => found.value_bytes()? == *value,
+            StrandedContent::File(file) => {
+                found.capsule_bytes.is_some()
+                    && stat(self.remote, &text(path)).await?.capsule.hash.as_ref()
+                        == Some(&file.hash)
+            }
+        };
+        Ok(if is_same { Present::Same } else { Present::Other { revision: found.modify } })
+    }
+
+    async fn put_key(&self, path: &[u8], value: Vec<u8>, revision: u64) -> Result<()> {
+        let (key, key_base64) = text_or_base64(path.to_vec());
+        let (value, value_base64) = text_or_base64(value);
+        let expected = match revision {
+            0 => Expected { absent: Some(true), ..Expected::default() },
+            _ => Expected { modify: Some(revision), ..Expected::default() },
+        };
+        let input = CasInput { key, key_base64, expected, value, value_base64 };
+        self.remote.send(KV_CAS, &input).await.map(drop)
+    }
+
+    async fn put_file(&self, path: &str, file: &StrandedFile, revision: u64) -> Result<()> {
+        let (client, upload) = (&self.remote.client, Upload::new(path, file.is_transformed));
+        let mut chunks = file.read();
+        // Even an empty file needs one request.
+        let mut size =
+            send_part(client, &upload, 0, chunks.next().unwrap_or(Ok(Bytes::new()))?).await?;
+        for chunk in chunks {
+            size = send_part(client, &upload, size, chunk?).await?;
+        }
+        let Attributes { content_type, metadata, .. } = file.attributes.clone();
+        let (path, upload, if_revision) = (upload.path, upload.name, Some(revision));
+        let input =
+            PutInput { path, upload, size, content_type, metadata, if_revision, sign: false };
+        self.remote.transact(CAPSULE_PUT, &input).await.map(drop)
+    }
+}
+
+/// A path in the same folder, with the same extension.
+fn beside(path: &[u8]) -> Vec<u8> {
+    let name = path.iter().rposition(|byte| *byte == b'/').map_or(0, |slash| slash + 1);
+    let extension = path.iter().rposition(|byte| *byte == b'.').filter(|dot| *dot > name);
+    let (stem, extension) = path.split_at(extension.unwrap_or(path.len()));
+    [stem, b".salvaged", extension].concat()
+}
+
+fn text(path: &[u8]) -> String {
+    String::from_utf8_lossy(path).into_owned()
+}
+
+fn shown(Summary { after, dry_run, copied, conflicts, unchanged, failures }: &Summary) -> String {
+    let verb = if *dry_run { "Would copy" } else { "Copied" };
+    let count = counted((copied.len() + conflicts.len()) as u64, "path");
+    format!("{verb} {count} written after entry {after}. Already in the realm: {unchanged}.")
+        + &paragraph(verb, copied)
+        + &paragraph(
+            "Both sides wrote these, so compare each with the version beside it",
+            conflicts,
+        )
+        + &paragraph("NOT copied, so keep the old directory", failures)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_second_version_keeps_its_folder_and_its_extension() {
+        for (path, second) in [
+            ("/photos/a.b.jpg", "/photos/a.b.salvaged.jpg"),
+            ("/v1.2/notes", "/v1.2/notes.salvaged"),
+            ("/home/.profile", "/home/.profile.salvaged"),
+        ] {
+            assert_eq!(text(&beside(path.as_bytes())), second);
+        }
+    }
+}

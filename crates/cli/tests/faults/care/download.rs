@@ -1,0 +1,32 @@
+//! `althing file get` beside a local file.
+
+use althing_harness::House;
+
+#[test]
+fn a_terminal_is_asked_before_a_local_edit_is_replaced() {
+    let house = House::new();
+    house.put("/docs/letter.txt", "stored");
+    let local = house.user.path("docs").display().to_string();
+    let forms = [
+        format!("file get /docs {local}"),
+        format!("file get /docs/letter.txt {local}"),
+        format!("file get /docs/letter.txt {local}/letter.txt"),
+    ];
+    // A file's time is coarser than the node's clock.
+    let edit = || {
+        house.user.write("docs/letter.txt", "edited");
+        let file = std::fs::File::open(house.user.path("docs/letter.txt")).unwrap();
+        file.set_modified(std::time::SystemTime::now()).unwrap();
+    };
+    for get in forms {
+        edit();
+        let asks = |typed| house.user.run_on_terminal(&get, typed).out.contains("is newer");
+        assert!(asks("n\n") && house.read("docs/letter.txt") == b"edited", "{get}");
+        assert!(asks("y\n") && house.read("docs/letter.txt") == b"stored", "{get}");
+        assert!(!asks("n\n"), "an earlier download is no edit: {get}");
+
+        edit();
+        house.says(&get);
+        assert_eq!(house.read("docs/letter.txt"), b"stored", "scripts work as before");
+    }
+}

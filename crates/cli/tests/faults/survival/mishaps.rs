@@ -1,0 +1,227 @@
+//! Random houses and the mishaps of their owners: each acknowledged write is on all members, or `althing status` names
+//! the split.
+//!
+//! `ALTHING_FAULT_SEED=N` draws the mishaps from that seed in place of the usual ones.
+
+use super::{SPLIT, copy, cut_power, put_image_back, says, take_cold_image, take_image};
+use crate::{
+    capsules::HttpClients as _,
+    lots::{self, Lots},
+};
+use althing_harness::{Cluster, Machine};
+use althing_testing::until;
+use serde_json::json;
+use std::{collections::BTreeSet, fs};
+
+#[derive(Clone, Copy, Debug)]
+enum Mishap {
+    OldImage,
+    Clone,
+    Restore,
+    MissingDisk,
+    PowerCut,
+}
+
+struct House {
+    /// The voters come first.
+    cluster: Cluster,
+    voters: usize,
+    lots: Lots,
+    attempts: usize,
+    acknowledged: BTreeSet<String>,
+}
+
+impl House {
+    async fn build(voters: usize, seed: u64) -> Self {
+        let (mut cluster, mut lots) = (Cluster::of(voters).await, Lots::of(seed));
+        // No software can bring back what only one overwritten disk had.
+        if voters == 1 || (voters < 5 && lots.once_in(3)) {
+            cluster.add_as("learner", Machine::new(&[])).await;
+        }
+        Self { cluster, voters, lots, attempts: 0, acknowledged: BTreeSet::new() }
+    }
+
+    /// Tries some writes, if a majority is running. A realm that protects itself may refuse them.
+    fn write(&mut self) {
+        let running = self.cluster.machines[..self.voters].iter().filter(|it| it.runs());
+        if running.count() * 2 > self.voters {
+            let http = self.cluster.running().http();
+            self.write_with(|input| http.try_call("action:kv.put.v1", input).success().is_some());
+        }
+    }
+
+    fn write_with(&mut self, put: impl Fn(serde_json::Value) -> bool) {
+        for _ in 0..=self.lots.below(4) {
+            self.attempts += 1;
+            let key = format!("/writes/{}", self.attempts);
+            if !put(json!({"key": key, "value": "1"})) {
+                return;
+            }
+            self.acknowledged.insert(key);
+        }
+    }
+
+    /// Starts the stopped machines one by one, and writes in between.
+    async fn start_all(&mut self) {
+        let mut stopped = Vec::from_iter(0..self.cluster.machines.len());
+        self.lots.shuffle(&mut stopped);
+        stopped.retain(|place| !self.cluster.machines[*place].runs());
+        eprintln!("  starting {stopped:?}");
+        for place in stopped {
+            self.cluster.machines[place].start().await;
+            self.write();
+        }
+    }
+
+    /// Switches off as many voters as the realm can spare, but not `victim`.
+    fn switch_off_minority(&mut self, victim: usize) {
+        let mut others = Vec::from_iter((0..self.voters).filter(|place| *place != victim));
+        self.lots.shuffle(&mut others);
+        others.truncate((self.voters - 1) / 2);
+        eprintln!("  switching off {others:?}");
+        others.into_iter().for_each(|place| self.cluster.machines[place].terminate());
+    }
+
+    async fn suffer(&mut self, mishap: Mishap) {
+        let victim = self.lots.below(self.voters);
+        eprintln!("{mishap:?} at {victim}");
+        match mishap {
+            Mishap::OldImage => self.old_image(victim).await,
+            Mishap::Clone => self.clone(victim).await,
+            Mishap::Restore => self.restore(victim),
+            Mishap::MissingDisk => self.missing_disk(victim).await,
+            Mishap::PowerCut => {
+                self.write();
+                cut_power(&mut self.cluster.machines);
+            }
+        }
+        self.start_all().await;
+    }
+
+    async fn old_image(&mut self, victim: usize) {
+        let others_miss_the_image = self.lots.once_in(3);
+        if others_miss_the_image {
+            self.switch_off_minority(victim);
+        }
+        let machine = &mut self.cluster.machines[victim];
+        if self.lots.once_in(3) {
+            eprintln!("  an image of the running machine");
+            machine.pause();
+            take_image(machine);
+            machine.resume();
+        } else {
+            take_cold_image(machine).await;
+        }
+        self.write();
+        if !others_miss_the_image {
+            self.switch_off_minority(victim);
+        }
+        self.write();
+        // A sole voter acknowledges a write before its learner has it.
+        self.cluster.agree().await;
+        if self.lots.once_in(3) {
+            self.cluster.machines[victim].kill();
+        } else {
+            cut_power(&mut self.cluster.machines);
+        }
+        put_image_back(&self.cluster.machines[victim]);
+    }
+
+    async fn clone(&mut self, victim: usize) {
+        let (original, mut clone) = (&mut self.cluster.machines[victim], Machine::new(&[]));
+        original.terminate();
+        copy(&original.data(), &clone.data());
+        self.start_all().await;
+        self.cluster.agree().await;
+        if clone.tries_to_start().await {
+            self.write_with(|input| {
+                clone.http().try_call("action:kv.put.v1", input).success().is_some()
+            });
+        }
+        self.write();
+    }
+
+    fn restore(&mut self, victim: usize) {
+        let place = format!("{}/", self.cluster.machines[victim].user.path("usb").display());
+        says(&self.cluster.machines[victim], &format!("backup {place}"));
+        self.write();
+        self.cluster.machines[victim].terminate();
+        self.cluster.machines[victim].user.run(&["restore", &place, "--yes"]);
+    }
+
+    async fn missing_disk(&mut self, victim: usize) {
+        let machine = &mut self.cluster.machines[victim];
+        let (data, unmounted) = (machine.data(), machine.user.path("unmounted"));
+        machine.kill();
+        fs::rename(&data, &unmounted).unwrap();
+        fs::create_dir(&data).unwrap();
+        machine.set_variable("ALTHING_EXISTING", "1".as_ref());
+        if machine.tries_to_start().await {
+            let http = machine.http();
+            self.write_with(|input| http.try_call("action:kv.put.v1", input).success().is_some());
+            self.cluster.machines[victim].kill();
+        }
+        fs::remove_dir_all(&data).unwrap();
+        fs::rename(unmounted, data).unwrap();
+    }
+
+    fn has_all_writes(&self, machine: &Machine) -> bool {
+        let listed =
+            machine.user.run(&["--json", "kv", "list", "/writes/", "--all", "--read", "local"]).out;
+        self.acknowledged.iter().all(|key| listed.contains(&format!("{key:?}")))
+    }
+
+    /// Waits until the property holds, and says whether it does because of a split.
+    async fn is_split(&self) -> bool {
+        let (machines, mut is_split) = (&self.cluster.machines, false);
+        until("each write is on all members, or each names the split", async || {
+            let statuses = Vec::from_iter(machines.iter().map(|it| it.user.run(&["status"]).out));
+            is_split = statuses.iter().all(|said| said.contains(SPLIT));
+            let is_settled =
+                statuses.iter().all(|it| !it.contains("WAITS FOR") && !it.contains(SPLIT));
+            is_split || (is_settled && machines.iter().all(|it| self.has_all_writes(it)))
+        })
+        .await;
+        is_split
+    }
+}
+
+async fn live_through_mishaps(voters: usize, usual_seed: u64) {
+    use Mishap::{Clone, MissingDisk, OldImage, PowerCut, Restore};
+    let mut house = House::build(voters, lots::seed().unwrap_or(usual_seed)).await;
+    let mut mishaps = [OldImage, OldImage, Clone, Restore, MissingDisk, PowerCut];
+    house.lots.shuffle(&mut mishaps);
+    for mishap in mishaps {
+        house.suffer(mishap).await;
+        if house.is_split().await {
+            assert!(matches!(mishap, OldImage), "{mishap:?} has split the realm");
+            eprintln!("the realm has split, so a new one takes the other mishaps");
+            let seed = house.lots.below(1 << 30) as u64;
+            drop(house);
+            house = House::build(voters, seed).await;
+        } else {
+            // Standing still would satisfy the property too.
+            says(house.cluster.running(), "kv put /alive 1");
+        }
+    }
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn no_write_is_lost_in_silence_with_one_voter() {
+    live_through_mishaps(1, 1).await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn no_write_is_lost_in_silence_with_two_voters() {
+    live_through_mishaps(2, 2).await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn no_write_is_lost_in_silence_with_three_voters() {
+    live_through_mishaps(3, 3).await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn no_write_is_lost_in_silence_with_five_voters() {
+    live_through_mishaps(5, 5).await;
+}

@@ -1,0 +1,297 @@
+//! A machine starts from an old copy of its data: it catches up, or the split is named and nothing is lost.
+
+use super::{
+    MAY_FAIL, SPLIT, WENT_BACK, copy, cut_power, put_image_back, says, take_cold_image, take_image,
+    until_status_says,
+};
+use crate::capsules::{HttpClients as _, noise};
+use althing_harness::{Cluster, Machine, SHORT_LOG};
+use althing_testing::until;
+use serde_json::json;
+use std::fs;
+
+async fn voter_and_learner(settings: &[&str]) -> Cluster {
+    let mut cluster = Cluster::with(1, settings).await;
+    cluster.add_as("learner", Machine::new(settings)).await;
+    cluster
+}
+
+/// Has each running machine compare its history with the others, and so remember them.
+async fn compare(cluster: &Cluster) {
+    let running = || cluster.machines.iter().filter(|machine| machine.runs());
+    for machine in running() {
+        until("the histories are the same", async || {
+            let same = &machine.user.json(&["log", "verify"])["same_as"];
+            same.as_array().map_or(0, Vec::len) == running().count() - 1
+        })
+        .await;
+    }
+}
+
+/// Follows the steps of `althing salvage --help` for the machine at `place`. Gives the output of the last one.
+async fn salvage(cluster: &mut Cluster, place: usize) -> String {
+    let mut old = cluster.machines.remove(place);
+    let id = old.number("member").await;
+    old.terminate();
+    assert!(old.user.run(&["doctor"]).out.contains(SPLIT));
+    assert!(old.user.fails(&["repair", "--yes"]).2.contains("would discard"));
+    says(cluster.running(), &format!("member remove {id} --yes"));
+    let new = cluster.add(Machine::new(&[])).await;
+    let (new, line) = (&cluster.machines[new], format!("salvage {}", old.data().display()));
+    assert!(says(new, &format!("{line} --dry-run")).starts_with("Would copy"));
+    let said = says(new, &line);
+    assert!(says(new, &line).starts_with("Copied 0 paths"));
+    assert!(!says(new, "status").contains(SPLIT));
+    said
+}
+
+async fn sole_voter_goes_back(is_log_cut: bool) {
+    let mut cluster = voter_and_learner(SHORT_LOG).await;
+    let photo = noise(1, 300_000);
+    says(&cluster.machines[0], "kv put /key old");
+    take_cold_image(&mut cluster.machines[0]).await;
+    says(&cluster.machines[0], "kv put /key new");
+    cluster.machines[0].http().put("/photo", &photo).ok();
+    if is_log_cut {
+        cluster.cut_logs().await;
+    }
+    cluster.agree().await;
+    cluster.machines[0].kill();
+    put_image_back(&cluster.machines[0]);
+    cluster.machines[0].start().await;
+    says(&cluster.machines[0], "kv put /after 1");
+    for machine in &cluster.machines {
+        assert_eq!(says(machine, "kv get /key"), "new");
+        assert!(machine.http().get("/photo").ok() == photo);
+    }
+    compare(&cluster).await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_sole_voter_fetches_its_lost_writes_from_the_learner() {
+    sole_voter_goes_back(false).await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_sole_voter_fetches_the_state_if_the_learner_has_cut_its_log() {
+    sole_voter_goes_back(true).await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_voter_on_an_old_image_elects_nobody_until_the_machine_with_the_write_is_back() {
+    let mut cluster = Cluster::of(3).await;
+    take_cold_image(&mut cluster.machines[1]).await;
+    compare(&cluster).await;
+    cluster.machines[2].kill();
+    says(&cluster.machines[0], "kv put /key acknowledged");
+    cut_power(&mut cluster.machines);
+    put_image_back(&cluster.machines[1]);
+    for place in [1, 2] {
+        cluster.machines[place].start().await;
+    }
+    let said =
+        until_status_says(&cluster.machines[2], &format!("{WENT_BACK}. It has forgotten")).await;
+    assert!(!said.contains("agree"), "{said}");
+    assert!(says(&cluster.machines[2], "members").contains("went back"));
+    for machine in &cluster.machines[1..] {
+        machine.http().try_call("query:kv.get.v1", json!({"key": "/key"})).refused(503, "");
+    }
+
+    cluster.machines[0].start().await;
+    until_status_says(&cluster.machines[1], &format!("3 machines agree. {MAY_FAIL}")).await;
+    cluster.machines[0].kill();
+    assert_eq!(says(&cluster.machines[1], "kv get /key"), "acknowledged");
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_fork_that_no_running_machine_could_know_of_keeps_even_the_last_write() {
+    let mut cluster = Cluster::of(3).await;
+    cluster.machines[2].terminate();
+    take_cold_image(&mut cluster.machines[1]).await;
+    compare(&cluster).await;
+    // After the power cut, the first machine does not know that this write was committed.
+    says(&cluster.machines[0], "kv put /key acknowledged");
+    cut_power(&mut cluster.machines);
+    put_image_back(&cluster.machines[1]);
+    for place in [1, 2] {
+        cluster.machines[place].start().await;
+    }
+    says(&cluster.machines[1], "kv put /other side");
+    // Nothing about this leader looks wrong to the first machine.
+    cluster.hand_over(2).await;
+    cluster.machines[0].start().await;
+    for machine in &cluster.machines {
+        let said = until_status_says(machine, SPLIT).await;
+        assert!(!said.contains("agree") && !said.contains("recover --alone"), "{said}");
+    }
+    salvage(&mut cluster, 0).await;
+    assert_eq!(says(cluster.running(), "kv get /key"), "acknowledged");
+    assert_eq!(says(cluster.running(), "kv get /other"), "side");
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_fork_is_named_everywhere_even_after_the_log_was_cut_and_both_sides_are_kept() {
+    let mut cluster = voter_and_learner(SHORT_LOG).await;
+    let [film, ours, theirs] = [5 << 20, 1_000, 2_000].map(|size| noise(size as u64, size));
+    says(&cluster.machines[0], "kv put /changed old");
+    take_cold_image(&mut cluster.machines[0]).await;
+    let http = cluster.machines[0].http();
+    says(&cluster.machines[0], "kv put /changed new");
+    says(&cluster.machines[0], "kv put /both theirs");
+    for (path, bytes) in [("/film", &film), ("/both.txt", &theirs), ("/empty", &Vec::new())] {
+        http.put(path, bytes).ok();
+    }
+    http.settle().await;
+    cluster.machines.iter_mut().for_each(Machine::terminate);
+
+    put_image_back(&cluster.machines[0]);
+    cluster.machines[0].start().await;
+    says(&cluster.machines[0], "kv put /both ours");
+    until("a put", async || http.put("/both.txt", &ours).success().is_some()).await;
+    cluster.cut_logs().await;
+    cluster.machines[1].start().await;
+    for machine in &cluster.machines {
+        assert!(until_status_says(machine, SPLIT).await.contains("has its own entries"));
+        for (command, words) in [(&["doctor"][..], SPLIT), (&["log", "verify"], SPLIT)] {
+            let ran = machine.user.run(command);
+            assert!(ran.code == 1 && ran.out.contains(words), "{ran:?}");
+        }
+        assert!(says(machine, "members").contains("DIFFERS after entry"));
+    }
+    let learner = &cluster.machines[1];
+    learner.http().try_call("query:kv.get.v1", json!({"key": "/both"})).refused(503, SPLIT);
+    assert_eq!(says(learner, "kv get /both --read local"), "theirs");
+
+    // Only the file on disk tells this start of the fork.
+    cut_power(&mut cluster.machines);
+    cluster.machines[0].start().await;
+    until_status_says(&cluster.machines[0], SPLIT).await;
+    cluster.machines[1].start().await;
+
+    let said = salvage(&mut cluster, 1).await;
+    for (key, value) in [("/changed", "new"), ("/both", "ours"), ("/both.salvaged", "theirs")] {
+        assert_eq!(says(cluster.running(), &format!("kv get {key}")), value, "{said}");
+    }
+    let files = [
+        ("/film", film),
+        ("/both.txt", ours),
+        ("/both.salvaged.txt", theirs),
+        ("/empty", Vec::new()),
+    ];
+    for (path, bytes) in files {
+        assert!(http.get(path).ok() == bytes, "{path}: {said}");
+    }
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn salvage_opens_no_folder_that_was_private_only_on_the_other_side() {
+    let mut machine = crate::capsules::alone(&[]).await;
+    take_cold_image(&mut machine).await;
+    says(&machine, "private add /diary local");
+    says(&machine, "kv put /diary/monday secret");
+    machine.terminate();
+    let old = machine.user.path("old");
+    copy(&machine.data(), &old);
+    put_image_back(&machine);
+    machine.start().await;
+    let salvage = ["salvage", old.to_str().unwrap(), "--after", "1"];
+    assert!(machine.user.fails(&salvage[..2]).2.contains("knew of no split"));
+    let ran = machine.user.run(&salvage);
+    assert!(ran.code == 1 && ran.out.contains("/diary/monday: was private"), "{ran:?}");
+    assert_eq!(machine.user.fails(&["kv", "get", "/diary/monday"]).1, "not-found");
+    machine.user.says(&[&salvage[..], &["--private"]].concat());
+    assert_eq!(says(&machine, "kv get /diary/monday"), "secret");
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_clone_of_the_sole_voter_does_not_start_beside_it() {
+    let mut cluster = voter_and_learner(&[]).await;
+    take_cold_image(&mut cluster.machines[0]).await;
+    compare(&cluster).await;
+    let mut clone = Machine::new(&[]);
+    copy(&cluster.machines[0].user.path("image"), &clone.data());
+    assert!(clone.refuses_to_start().await.contains("was a data directory copied?"));
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_whole_house_on_images_of_different_ages_goes_on_from_the_newest() {
+    let mut cluster = Cluster::of(3).await;
+    for place in 0..3 {
+        says(&cluster.machines[place], &format!("kv put /key {place}"));
+        cluster.agree().await;
+        compare(&cluster).await;
+        take_cold_image(&mut cluster.machines[place]).await;
+    }
+    cut_power(&mut cluster.machines);
+    for machine in &mut cluster.machines {
+        put_image_back(machine);
+        machine.start().await;
+    }
+    until_status_says(&cluster.machines[0], "3 machines agree.").await;
+    assert_eq!(says(&cluster.machines[0], "kv get /key"), "2");
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn no_restart_power_cut_snapshot_or_repair_counts_as_going_back() {
+    let mut cluster = Cluster::with(3, SHORT_LOG).await;
+    cluster.machines[2].kill();
+    cluster.cut_logs().await;
+    cluster.machines[2].start().await;
+    cluster.agree().await;
+    cluster.machines[1].terminate();
+    says(&cluster.machines[1], "repair --yes");
+    // A move to a new disk.
+    take_image(&cluster.machines[1]);
+    put_image_back(&cluster.machines[1]);
+    cluster.machines[1].start().await;
+    cluster.overfill_logs().await;
+    cut_power(&mut cluster.machines);
+    for machine in &mut cluster.machines {
+        machine.start().await;
+    }
+    compare(&cluster).await;
+    for machine in &cluster.machines {
+        assert!(!fs::read_to_string(machine.log_path()).unwrap().contains(WENT_BACK));
+    }
+}
+
+/// The first machine starts on an image from before the second joined, while the second is off.
+async fn image_from_before_the_join() -> Cluster {
+    let mut cluster = Cluster::of(1).await;
+    take_cold_image(&mut cluster.machines[0]).await;
+    cluster.add_as("learner", Machine::new(&[])).await;
+    says(&cluster.machines[0], "kv put /key acknowledged");
+    cluster.agree().await;
+    compare(&cluster).await;
+    cut_power(&mut cluster.machines);
+    put_image_back(&cluster.machines[0]);
+    cluster.machines[0].start().await;
+    cluster
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_founder_that_has_forgotten_the_others_catches_up_when_one_turns_up() {
+    let mut cluster = image_from_before_the_join().await;
+    cluster.machines[1].start().await;
+    let founder = &cluster.machines[0].user;
+    until("the write is back", async || founder.run(&["kv", "get", "/key"]).out == "acknowledged")
+        .await;
+    compare(&cluster).await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_founder_that_has_forgotten_the_others_and_written_alone_names_the_split() {
+    let mut cluster = image_from_before_the_join().await;
+    says(&cluster.machines[0], "kv put /other side");
+    cluster.machines[1].start().await;
+    for machine in &cluster.machines {
+        until_status_says(machine, SPLIT).await;
+    }
+    // The founder has no member to remove, so the other side goes on.
+    cluster.machines.iter_mut().for_each(Machine::terminate);
+    says(&cluster.machines[1], "recover --alone --yes");
+    cluster.machines[1].start().await;
+    says(&cluster.machines[1], &format!("salvage {}", cluster.machines[0].data().display()));
+    assert_eq!(says(&cluster.machines[1], "kv get /key"), "acknowledged");
+    assert_eq!(says(&cluster.machines[1], "kv get /other"), "side");
+}

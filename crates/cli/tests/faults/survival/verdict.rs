@@ -1,0 +1,63 @@
+//! All clients and all members give one verdict.
+
+use super::{FULL, says, until_status_says};
+use crate::capsules::HttpClients as _;
+use althing_harness::{Cluster, Machine};
+use althing_testing::until;
+use serde_json::Value;
+use std::collections::BTreeSet;
+
+/// Waits until `doctor`, `status` and the metrics all have `id`, and the same findings. The page shows the house.
+async fn until_all_find(machine: &Machine, id: &str) {
+    let ids = |list: &Value| {
+        BTreeSet::from_iter(list.as_array().unwrap().iter().map(|it| it["id"].to_string()))
+    };
+    until(&format!("one verdict, with {id}"), async || {
+        let doctor = machine.user.run(&["--json", "doctor"]);
+        let findings = ids(&serde_json::from_str::<Value>(&doctor.out).unwrap()["findings"]);
+        let house = &machine.user.json(&["status"])["house"];
+        let (needs, warnings) = (ids(&house["needs"]), ids(&house["warnings"]));
+        let metrics = String::from_utf8(machine.http().send("/metrics", &[]).ok()).unwrap();
+        findings.contains(&format!("{id:?}"))
+            && findings == &needs | &warnings
+            && doctor.code == 1
+            && house["sentence"] != "All is well."
+            && metrics.contains(&format!("althing_needs {}\n", needs.len()))
+            && metrics.contains(&format!("althing_warnings {}\n", warnings.len()))
+    })
+    .await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn two_voters_a_missing_backup_and_full_disks_show_everywhere() {
+    let mut cluster = Cluster::of(2).await;
+    assert!(!says(&cluster.machines[0], "status").contains("All is well"));
+    until_all_find(&cluster.machines[0], "two-voters").await;
+    cluster.machines[0].http().put("/photo", b"photo").ok();
+    until_all_find(&cluster.machines[0], "backup-none").await;
+    cluster.machines[1].terminate();
+    cluster.machines[1].set(FULL);
+    cluster.machines[1].start().await;
+    until_all_find(&cluster.machines[0], "capsules-full@2").await;
+    let said = cluster.machines[0].user.run(&["doctor"]).out;
+    let house = said.lines().find(|line| line.starts_with("house")).unwrap();
+    assert!(house.contains("PROBLEM"), "{said}");
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn each_member_knows_of_a_paused_schedule_and_of_the_duties_of_an_absent_one() {
+    let mut cluster = Cluster::of(1).await;
+    cluster.add_as("learner", Machine::new(&["node.labels.name=nas"])).await;
+    let [home, nas] = &mut cluster.machines[..] else { panic!("two machines") };
+    nas.user.write("data/config/backup-paused", "/mnt/usb");
+    until_status_says(home, "At nas: Scheduled backups are paused").await;
+
+    says(nas, &format!("config set backup.to {}", nas.user.path("usb").display()));
+    until("the duty is recorded", async || {
+        home.user.run(&["kv", "get", "/.althing/nodes/duties/2"]).out.contains("backup")
+    })
+    .await;
+    nas.kill();
+    until_status_says(home, "nas is offline").await;
+    assert!(says(home, "status --without nas").contains("no backups are taken on schedule"));
+}

@@ -1,0 +1,160 @@
+//! What identifies a history at an entry: the entry's id, and the hash chains. An id is not enough, because a term may
+//! have been used twice. The chains are not enough, because they skip the log's own entries.
+
+use super::Comparison;
+use crate::{halt::internal, realm::Core, replica::RealmLog};
+use althing_log::{Body, Id, Record, StoppedLog};
+use althing_protocol::{Result, next_entry_chain};
+use althing_state::{Applied, Fingerprint, View};
+use prost::Message;
+use std::ops::Range;
+
+pub(super) const PAGE_BYTES: usize = 1 << 20;
+
+/// One node's history up to an entry.
+#[derive(Clone, PartialEq, Message)]
+pub(super) struct Point {
+    #[prost(message, required, tag = "1")]
+    pub(super) id: Id,
+    /// The chains after this entry. If it was cut off the log, after an earlier one of the same leader.
+    #[prost(message, optional, tag = "2")]
+    pub(super) chains: Option<ChainsAt>,
+}
+
+#[derive(Clone, PartialEq, Message)]
+pub(super) struct ChainsAt {
+    #[prost(uint64, tag = "1")]
+    pub(super) index: u64,
+    #[prost(bytes = "vec", tag = "2")]
+    entries: Vec<u8>,
+    /// An entry that has not run has no result.
+    #[prost(bytes = "vec", optional, tag = "3")]
+    results: Option<Vec<u8>>,
+}
+
+impl ChainsAt {
+    fn new(index: u64, chains: Fingerprint) -> Self {
+        let Fingerprint { entry_chain, result_chain } = chains;
+        Self { index, entries: entry_chain.0.to_vec(), results: Some(result_chain.0.to_vec()) }
+    }
+}
+
+/// A log, running or stopped. All functions block.
+pub(super) trait Records {
+    fn page(&self, range: Range<u64>) -> Result<Vec<Record>>;
+
+    fn record(&self, index: u64) -> Result<Option<Record>> {
+        Ok(self.page(index..index.saturating_add(1))?.pop())
+    }
+}
+
+impl Records for RealmLog {
+    fn page(&self, range: Range<u64>) -> Result<Vec<Record>> {
+        self.written_blocking(range, PAGE_BYTES)
+    }
+}
+
+impl Records for StoppedLog {
+    fn page(&self, range: Range<u64>) -> Result<Vec<Record>> {
+        self.read(range, PAGE_BYTES)
+    }
+}
+
+/// This node's history. All functions block.
+pub(super) struct Chain<'a> {
+    core: &'a Core,
+    log: &'a dyn Records,
+    view: View,
+}
+
+impl<'a> Chain<'a> {
+    pub(super) fn new(core: &'a Core, log: &'a dyn Records) -> Self {
+        Self { core, log, view: core.store.view() }
+    }
+
+    /// None if this node does not have the entry, and remembers nothing of it.
+    pub(super) fn point(&self, index: u64) -> Result<Option<Point>> {
+        let applied = self.view.applied();
+        let Some(id) = id_of(applied) else { return Ok(None) };
+        if index == id.index {
+            return Ok(Some(Point { id, chains: Some(ChainsAt::new(index, applied.into())) }));
+        }
+        if index > id.index {
+            return self.unapplied(index);
+        }
+        let Some(Record { id, .. }) = self.log.record(index)? else {
+            let memory = self.core.cluster.history.memory.get();
+            return Ok(memory.spans.iter().find_map(|span| span.point(index)));
+        };
+        let chains = self.view.fingerprint(index).map_err(internal)?;
+        Ok(Some(Point { id, chains: chains.map(|chains| ChainsAt::new(index, chains)) }))
+    }
+
+    pub(super) fn compare(&self, theirs: &Point) -> Result<Comparison> {
+        let Some(own) = self.point(theirs.id.index)? else { return Ok(Comparison::NotCompared) };
+        if own.id != theirs.id {
+            return Ok(Comparison::Forked);
+        }
+        let Some(theirs) = &theirs.chains else { return Ok(Comparison::NotCompared) };
+        let own = if theirs.index == own.id.index { Some(own) } else { self.point(theirs.index)? };
+        let Some(own) = own.and_then(|own| own.chains).filter(|own| own.index == theirs.index)
+        else {
+            return Ok(Comparison::NotCompared);
+        };
+        Ok(match (&own.results, &theirs.results) {
+            _ if own.entries != theirs.entries => Comparison::Forked,
+            (Some(own), Some(theirs)) if own != theirs => Comparison::OtherResults,
+            _ => Comparison::Same,
+        })
+    }
+
+    /// The last write in the log up to the entry `last`, if it has not been applied.
+    pub(super) fn last_unapplied_write(&self, last: u64) -> Result<Option<u64>> {
+        first_write(self.log, (self.view.applied().index + 1..=last).rev())
+    }
+
+    /// Extends the state's chain of entries through the log.
+    fn unapplied(&self, index: u64) -> Result<Option<Point>> {
+        let applied = self.view.applied();
+        let (mut chain, mut next) = (applied.entry_chain, applied.index + 1);
+        loop {
+            let page = self.log.page(next..index.saturating_add(1))?;
+            if page.first().is_none_or(|first| first.id.index != next) {
+                return Ok(None);
+            }
+            for Record { id, body } in page {
+                if let Body::Command(bytes) = body {
+                    chain = next_entry_chain(&chain, id.index, &bytes);
+                }
+                if id.index == index {
+                    let chains = ChainsAt { index, entries: chain.0.to_vec(), results: None };
+                    return Ok(Some(Point { id, chains: Some(chains) }));
+                }
+                next += 1;
+            }
+        }
+    }
+}
+
+/// The first of `indices` that is not one of the log's own entries. Blocks.
+pub(super) fn first_write(
+    log: &dyn Records,
+    indices: impl Iterator<Item = u64>,
+) -> Result<Option<u64>> {
+    for index in indices {
+        if let Some(Record { body: Body::Command(_), .. }) = log.record(index)? {
+            return Ok(Some(index));
+        }
+    }
+    Ok(None)
+}
+
+/// None before the first entry.
+pub(super) fn id_of(applied: &Applied) -> Option<Id> {
+    let Applied { term, node, index, .. } = *applied;
+    (!applied.membership.is_empty()).then_some(Id { term, node, index })
+}
+
+pub(super) fn have_one_leader(one: Id, other: Id) -> bool {
+    (one.term, one.node) == (other.term, other.node)
+}

@@ -1,0 +1,86 @@
+//! A copy from before the other members joined takes them for strangers, and would go on as a realm of its own.
+//!
+//! So each node gives each member a pass that only its own key can make. With it, a member that has become a stranger
+//! may tell the node who the members are.
+
+use crate::{
+    cluster::{MEET_ENTRIES, kind, members, message, roster::hear_of_members},
+    halt::internal,
+    realm::Core,
+};
+use althing_protocol::{Error, PublicKey, Result};
+use bytes::Bytes;
+use prost::Message;
+use std::{sync::Arc, time::Duration};
+
+const ANSWER_WAIT: Duration = Duration::from_secs(1);
+
+#[derive(Clone, PartialEq, Message)]
+struct Introduction {
+    #[prost(bytes = "vec", tag = "1")]
+    pass: Vec<u8>,
+    #[prost(message, required, tag = "2")]
+    members: message::Members,
+}
+
+/// This node's pass for the member with `key`.
+pub(super) fn pass(core: &Core, key: &PublicKey) -> Result<blake3::Hash> {
+    let identity =
+        core.cluster.identity.as_ref().ok_or_else(|| internal("this node has no key"))?;
+    let mut hasher = blake3::Hasher::new_derive_key("althing member pass v1");
+    Ok(hasher.update(&*identity.key.seed()).update(&core.id.0).update(&key.0).finalize())
+}
+
+/// Does nothing unless `member` has known this node before.
+pub(super) async fn introduce(core: &Core, member: u64) -> Result<()> {
+    let pass = core.cluster.history.memory.get().passes.get(&member).cloned();
+    let Some(pass) = pass else { return Ok(()) };
+    let body = Introduction { pass, members: members(&core.store, &core.machine)? }.encode_to_vec();
+    core.cluster.links.ask(member, kind::INTRODUCE, body.into(), ANSWER_WAIT).await.map(drop)
+}
+
+pub(crate) async fn accept_introduction(
+    core: &Arc<Core>,
+    from: &PublicKey,
+    body: &[u8],
+) -> Result<Bytes> {
+    let Introduction { pass: shown, members: mut told } = message::read("introduction", body)?;
+    // Comparing a `blake3::Hash` takes constant time.
+    if pass(core, from)? != shown[..] {
+        return Err(Error::denied(format!("key {from}: was never a member that this node knew")));
+    }
+    // This node may have written more entries alone than the others have, and given their numbers to new members.
+    let own = members(&core.store, &core.machine)?;
+    told.members.retain(|it| own.members.iter().all(|known| known.id != it.id));
+    told.as_of = told.as_of.max(own.as_of + MEET_ENTRIES);
+    hear_of_members(core, told).await.map(|()| Bytes::new())
+}
+
+#[cfg(test)]
+mod tests {
+    #![allow(clippy::unwrap_used)]
+    use super::*;
+    use crate::testing::{
+        key,
+        three::{end, found},
+    };
+    use althing_protocol::Kind;
+
+    #[tokio::test(flavor = "multi_thread")]
+    async fn a_pass_works_only_for_the_key_that_got_it() {
+        let dir = tempfile::tempdir().unwrap();
+        let realm = found(dir.path()).await;
+        let [member, stranger] = [2, 3].map(|seed| key(seed).public());
+        let genuine = pass(&realm.core, &member).unwrap().as_bytes().to_vec();
+        for (from, pass, refusal) in [
+            (member, genuine.clone(), None),
+            (stranger, genuine, Some(Kind::Denied)),
+            (stranger, Vec::new(), Some(Kind::Denied)),
+        ] {
+            let body = Introduction { pass, ..Introduction::default() }.encode_to_vec();
+            let answer = accept_introduction(&realm.core, &from, &body).await;
+            assert_eq!(answer.err().map(|error| error.kind), refusal);
+        }
+        end(realm).await;
+    }
+}

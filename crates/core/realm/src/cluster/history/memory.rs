@@ -1,0 +1,150 @@
+//! The file `log/history`. It lives with the log, so it outlasts a repair, and a recovery or a restore begins a new one.
+//!
+//! ```text
+//! "althing history 1\n" ‖ Memory, as protobuf ‖ BLAKE3 of both (32)
+//! ```
+
+use super::{
+    Fork,
+    past::{Mark, Past},
+    spans::Span,
+};
+use crate::disk::write_whole;
+use althing_protocol::{Error, Result, if_exists};
+use parking_lot::Mutex;
+use prost::Message;
+use std::{
+    collections::BTreeMap,
+    fs,
+    ops::Deref,
+    path::{Path, PathBuf},
+    time::{Duration, Instant},
+};
+
+const HEADER: &[u8] = b"althing history 1\n";
+/// The members' progress changes with each write. Saving it no more often than this spares SD cards.
+const SAVE_EVERY: Duration = Duration::from_secs(30);
+
+#[derive(Clone, PartialEq, Message)]
+pub(super) struct Memory {
+    #[prost(message, required, tag = "1")]
+    pub(super) past: Past,
+    /// By member.
+    #[prost(btree_map = "uint64, message", tag = "2")]
+    pub(super) marks: BTreeMap<u64, Mark>,
+    /// By the member on the other side.
+    #[prost(btree_map = "uint64, message", tag = "3")]
+    pub(super) forks: BTreeMap<u64, KnownFork>,
+    #[prost(message, repeated, tag = "4")]
+    pub(super) spans: Vec<Span>,
+    /// By the member that gave it. See [`introduction`](super::introduction).
+    #[prost(btree_map = "uint64, bytes", tag = "5")]
+    pub(super) passes: BTreeMap<u64, Vec<u8>>,
+}
+
+#[derive(Clone, Copy, PartialEq, Message)]
+pub(super) struct KnownFork {
+    #[prost(message, required, tag = "1")]
+    pub(super) fork: Fork,
+    /// Only the other member has the evidence. Telling it back would keep the fork alive for ever.
+    #[prost(bool, tag = "2")]
+    pub(super) is_hearsay: bool,
+}
+
+#[derive(Default)]
+pub(super) struct MemoryFile {
+    path: PathBuf,
+    /// Never locked during a disk write, because each Raft message reads it.
+    current: Mutex<Memory>,
+    saved: Mutex<Memory>,
+    last_try: Mutex<Option<Instant>>,
+}
+
+impl MemoryFile {
+    /// Without a readable file, the others take this node for one that has gone back, which is safe.
+    pub(super) fn open(realm_dir: &Path) -> Result<Self> {
+        let path = realm_dir.join("log").join("history");
+        let bytes = if_exists(fs::read(&path))
+            .map_err(|error| Error::unavailable(format!("{}: {error}", path.display())))?;
+        let memory = bytes.as_deref().and_then(decode);
+        if bytes.is_some() && memory.is_none() {
+            tracing::warn!(file = %path.display(), "the file is damaged, and will be replaced");
+        }
+        let memory = memory.unwrap_or_default();
+        Ok(Self { path, current: memory.clone().into(), saved: memory.into(), ..Self::default() })
+    }
+
+    pub(super) fn get(&self) -> impl Deref<Target = Memory> {
+        self.current.lock()
+    }
+
+    /// Makes a change that takes effect at once, and reaches the disk with the next save.
+    pub(super) fn update<T>(&self, change: impl FnOnce(&mut Memory) -> T) -> T {
+        change(&mut self.current.lock())
+    }
+
+    /// Makes a change that takes effect only once it is on disk, so that no member remembers what a power cut could
+    /// undo. `change` runs twice, and must do the same both times. Blocks.
+    pub(super) fn commit(&self, change: impl Fn(&mut Memory)) -> Result<()> {
+        let mut saved = self.saved.lock();
+        let mut next = self.current.lock().clone();
+        change(&mut next);
+        if next != *saved {
+            *self.last_try.lock() = Some(Instant::now());
+            write_whole(&self.path, &encode(&next))?;
+            *saved = next;
+        }
+        self.update(change);
+        Ok(())
+    }
+
+    /// Blocks.
+    pub(super) fn save(&self) -> Result<()> {
+        self.commit(|_| {})
+    }
+
+    pub(super) fn is_due(&self) -> bool {
+        let has_rested = self.last_try.lock().is_none_or(|at| at.elapsed() >= SAVE_EVERY);
+        has_rested && self.saved.try_lock().is_some_and(|saved| *saved != *self.get())
+    }
+}
+
+fn encode(memory: &Memory) -> Vec<u8> {
+    let mut bytes = [HEADER, &memory.encode_to_vec()].concat();
+    bytes.extend(blake3::hash(&bytes).as_bytes());
+    bytes
+}
+
+fn decode(bytes: &[u8]) -> Option<Memory> {
+    let (content, hash) = bytes.split_last_chunk::<32>()?;
+    let message = content.strip_prefix(HEADER).filter(|_| blake3::hash(content) == *hash)?;
+    Memory::decode(message).ok()
+}
+
+#[cfg(test)]
+mod tests {
+    #![allow(clippy::unwrap_used)]
+    use super::*;
+
+    #[test]
+    fn any_damage_is_noticed() {
+        let mut memory = Memory::default();
+        memory.past.begin_run(7, 40);
+        memory.marks.insert(2, memory.past.mark(39));
+        let bytes = encode(&memory);
+        assert_eq!(decode(&bytes), Some(memory));
+        for at in 0..bytes.len() {
+            let mut flipped = bytes.clone();
+            flipped[at] ^= 1;
+            assert_eq!((decode(&flipped), decode(&bytes[..at])), (None, None));
+        }
+    }
+
+    #[test]
+    fn a_start_that_cannot_be_saved_is_told_to_nobody() {
+        let without_log = tempfile::tempdir().unwrap();
+        let file = MemoryFile::open(without_log.path()).unwrap();
+        assert!(file.commit(|memory| memory.past.begin_run(7, 40)).is_err());
+        assert_eq!(*file.get(), Memory::default());
+    }
+}

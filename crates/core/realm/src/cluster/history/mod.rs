@@ -1,0 +1,256 @@
+//! Keeps the members on one history, although a machine may start from an old copy of its data.
+//!
+//! Raft assumes that a node never forgets. A node that does can help to elect a leader that lacks acknowledged writes,
+//! or reuse a term, after which Raft takes different entries for equal ones. So members check each other first.
+//!
+//! ```text
+//!   compare  the question that members ask each other   chain   what identifies a history at an entry
+//!   gate     no Raft traffic before a comparison        spans   the same for entries that were cut off
+//!   past     whether this node has gone back            memory  the file that holds all of this
+//!   rejoin   when such a node may take part again       refill  a sole voter fetches what it lost
+//!   introduction  a copy that is older than the other members learns of them
+//! ```
+
+mod chain;
+mod compare;
+mod gate;
+mod introduction;
+mod memory;
+mod past;
+mod refill;
+mod rejoin;
+mod spans;
+
+pub(super) use compare::{answer, compare};
+pub(crate) use gate::Gate;
+pub(super) use introduction::accept_introduction;
+pub(super) use refill::entries;
+pub(crate) use refill::refill;
+pub(crate) use spans::note_cut;
+
+use super::Cluster;
+use crate::{Realm, blocking_with, realm::Core, replica::RealmLog};
+use althing_log::Id;
+use althing_protocol::{Cause, Error, Result};
+use compare::Account;
+use futures::future::join_all;
+use memory::MemoryFile;
+use parking_lot::Mutex;
+use prost::Message;
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+use std::{
+    collections::BTreeMap,
+    path::Path,
+    sync::{
+        Arc,
+        atomic::{AtomicBool, Ordering},
+    },
+    time::{Duration, Instant},
+};
+use tokio::sync::watch;
+
+/// For how long a comparison describes the present. Members compare every second.
+const FRESH: Duration = Duration::from_secs(5);
+
+/// How a member's history compares with that of the reporting member.
+#[derive(
+    Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema, prost::Enumeration,
+)]
+#[serde(rename_all = "kebab-case")]
+#[schemars(rename = "HistoryComparison")]
+#[repr(i32)]
+#[allow(missing_docs, reason = "with comments on the variants, the schema is no plain enum")]
+pub enum Comparison {
+    NotCompared = 0,
+    Same = 1,
+    WentBack = 2,
+    OtherResults = 3,
+    Forked = 4,
+}
+
+/// Two members have different entries at the same place in the log.
+#[derive(Clone, Copy, PartialEq, Eq, Message, Serialize, Deserialize, JsonSchema)]
+pub struct Fork {
+    /// The last entry that both are known to share.
+    #[prost(uint64, tag = "1")]
+    pub shared: u64,
+    /// The side of the reporting member.
+    #[prost(message, required, tag = "2")]
+    pub ours: ForkSide,
+    /// The side of the other member.
+    #[prost(message, required, tag = "3")]
+    pub theirs: ForkSide,
+}
+
+/// One member's side of a fork, as of the last comparison.
+#[derive(Clone, Copy, PartialEq, Eq, Message, Serialize, Deserialize, JsonSchema)]
+pub struct ForkSide {
+    /// The member.
+    #[prost(uint64, tag = "1")]
+    pub member: u64,
+    /// Its last entry.
+    #[prost(uint64, tag = "2")]
+    pub last: u64,
+    /// The time of the last write that it has applied, in microseconds since the Unix epoch.
+    #[prost(uint64, tag = "3")]
+    pub last_us: u64,
+}
+
+impl Fork {
+    /// The same fork, as the other member reports it.
+    fn mirrored(self) -> Self {
+        Self { ours: self.theirs, theirs: self.ours, ..self }
+    }
+}
+
+/// What this node knows about its own history and those of the other members.
+#[derive(Default)]
+pub(crate) struct History {
+    memory: MemoryFile,
+    /// The last comparison with each member.
+    compared: Mutex<BTreeMap<u64, Compared>>,
+    /// While this node has gone back: an entry that is at least as new as all that the realm has acknowledged.
+    floor: Mutex<Option<Id>>,
+    /// Whether each member has had its chance to say that this node has gone back.
+    has_asked_all: watch::Sender<bool>,
+    needs_restart: AtomicBool,
+}
+
+#[derive(Clone)]
+struct Compared {
+    answered: Instant,
+    /// The last entry of this node that was offered for comparison.
+    upto: u64,
+    comparison: Comparison,
+    /// A member of an older release gives none.
+    account: Option<Account>,
+}
+
+impl History {
+    pub(crate) fn open(realm_dir: &Path) -> Result<Self> {
+        Ok(Self { memory: MemoryFile::open(realm_dir)?, ..Self::default() })
+    }
+
+    /// Whether this node is behind its own past, and has not caught up yet.
+    pub(crate) fn has_gone_back(&self) -> bool {
+        self.memory.get().past.setback.is_some()
+    }
+
+    /// # Errors
+    /// `unavailable` while this node cannot speak for the realm.
+    pub(super) fn check_current(&self) -> Result<()> {
+        if self.has_gone_back() { Err(not_caught_up()) } else { Ok(()) }
+    }
+
+    /// # Errors
+    /// `unavailable` if `member` is on the other side of a fork.
+    pub(crate) fn check_same_side(&self, member: u64) -> Result<()> {
+        let Some(Fork { shared, ours, .. }) = self.fork(member) else { return Ok(()) };
+        Err(Error::unavailable(format!(
+            "members {} and {member} have different writes after entry {shared}; see `althing status`",
+            ours.member
+        ))
+        .because(Cause::OtherHistory))
+    }
+
+    pub(crate) fn fork(&self, member: u64) -> Option<Fork> {
+        self.memory.get().forks.get(&member).map(|known| known.fork)
+    }
+
+    pub(crate) fn forks(&self) -> Vec<Fork> {
+        self.memory.get().forks.values().map(|known| known.fork).collect()
+    }
+
+    /// The last entry that this node shares with all members on the other side of a fork.
+    pub(crate) fn forked_after(&self) -> Option<u64> {
+        self.forks().iter().map(|fork| fork.shared).min()
+    }
+
+    fn recent(&self, member: u64) -> Option<Compared> {
+        self.compared.lock().get(&member).filter(|it| it.answered.elapsed() <= FRESH).cloned()
+    }
+}
+
+impl Cluster {
+    /// The result of a recent comparison with a connected member. A fork counts even while the other side is off.
+    pub(super) fn comparison(&self, member: u64) -> Comparison {
+        if self.history.fork(member).is_some() {
+            return Comparison::Forked;
+        }
+        let recent = self.history.recent(member).filter(|_| self.is_compared(member));
+        recent.map_or(Comparison::NotCompared, |it| it.comparison)
+    }
+}
+
+pub(super) fn not_caught_up() -> Error {
+    Error::unavailable(
+        "this node was started from an old copy of its data, and has not caught up yet; try again, or see `althing \
+         status`",
+    )
+    .retry_after_ms(500)
+}
+
+/// Records a start of this node, before it tells any member about its log.
+pub(crate) async fn begin_run(core: &Arc<Core>, log: &RealmLog) -> Result<()> {
+    if core.cluster.identity.is_none() {
+        return Ok(());
+    }
+    let (nonce, reached) = (rand::random(), log.last()?.unwrap_or(0));
+    let begin = move |core: &Core| {
+        core.cluster.history.memory.commit(|memory| memory.past.begin_run(nonce, reached))
+    };
+    // A node must start on a full disk too. The others then take this run for a part of the last one.
+    if let Err(error) = blocking_with(core, begin).await {
+        tracing::warn!(%error, "recording this start failed");
+    }
+    Ok(())
+}
+
+/// Writes what this node has learnt to disk. After a failure it still holds until the node stops.
+pub(crate) async fn save(core: &Arc<Core>) {
+    if let Err(error) = blocking_with(core, |core| core.cluster.history.memory.save()).await {
+        tracing::warn!(%error, "recording how far the other members have come failed");
+    }
+}
+
+/// Draws the conclusions from a round of comparisons. The first round is with all members, and opens the gate.
+pub(super) async fn after_poll(core: &Arc<Core>) {
+    let History { memory, has_asked_all, .. } = &core.cluster.history;
+    if let Err(error) = rejoin::rejoin(core).await {
+        tracing::warn!(%error, "recording that this node has caught up failed");
+    }
+    has_asked_all.send_replace(true);
+    let is_member = |id: u64| core.cluster.links.directory().removed_at(id).is_none();
+    memory.update(|memory| {
+        memory.marks.retain(|id, _| is_member(*id));
+        memory.passes.retain(|id, _| is_member(*id));
+        memory.forks.retain(|id, _| is_member(*id));
+    });
+    if memory.is_due() {
+        save(core).await;
+    }
+}
+
+impl Realm {
+    /// The forks between this node and others. Its state may be too old to list those as members.
+    pub fn forks(&self) -> Vec<Fork> {
+        self.core.cluster.history.forks()
+    }
+
+    /// Whether the realm has stopped here only in order to fetch lost entries at its next start.
+    pub fn needs_restart(&self) -> bool {
+        self.core.cluster.history.needs_restart.load(Ordering::Relaxed)
+    }
+
+    /// Compares this node's history with that of each other member now.
+    pub(crate) async fn compare_histories(&self) -> BTreeMap<u64, Comparison> {
+        let cluster = &self.core.cluster;
+        let with = |id| async move {
+            let is_known =
+                compare(&self.core, id).await.is_ok() || cluster.history.fork(id).is_some();
+            (id, if is_known { cluster.comparison(id) } else { Comparison::NotCompared })
+        };
+        join_all(cluster.others().into_iter().map(with)).await.into_iter().collect()
+    }
+}

@@ -1,0 +1,172 @@
+//! Decides whether this node has gone back, from its own records and another member's memory of it.
+//!
+//! A copy of a stopped node lacks its later starts. A copy of a running node lacks entries that it had flushed. A
+//! restart, a power cut or a snapshot loses neither.
+
+use prost::Message;
+
+/// A memory of an earlier run than these proves nothing.
+const RUNS_MAX: usize = 64;
+
+/// How far a member had come when it was last heard.
+#[derive(Clone, Copy, PartialEq, Eq, Message)]
+pub(super) struct Mark {
+    /// How often it had caught up after going back.
+    #[prost(uint64, tag = "1")]
+    pub(super) returns: u64,
+    #[prost(message, required, tag = "2")]
+    pub(super) run: Run,
+    /// A committed entry that was on its disk.
+    #[prost(uint64, tag = "3")]
+    pub(super) held: u64,
+}
+
+/// The time from one start of a node to the next.
+#[derive(Clone, Copy, PartialEq, Eq, Message)]
+pub(super) struct Run {
+    /// Counts from 1.
+    #[prost(uint64, tag = "1")]
+    number: u64,
+    /// Random, because a copy uses the same numbers again.
+    #[prost(fixed64, tag = "2")]
+    nonce: u64,
+    /// The last entry of the log at the start.
+    #[prost(uint64, tag = "3")]
+    began_at: u64,
+}
+
+/// What the others remember of a node that has gone back.
+#[derive(Clone, Copy, PartialEq, Eq, Message)]
+pub(super) struct Setback {
+    #[prost(uint64, tag = "1")]
+    returns: u64,
+    #[prost(uint64, tag = "2")]
+    pub(super) held: u64,
+}
+
+/// This node's record of itself.
+#[derive(Clone, PartialEq, Message)]
+pub(super) struct Past {
+    #[prost(uint64, tag = "1")]
+    returns: u64,
+    /// The oldest comes first.
+    #[prost(message, repeated, tag = "2")]
+    runs: Vec<Run>,
+    /// Set from the moment that this node is known to have gone back until it has caught up.
+    #[prost(message, optional, tag = "3")]
+    pub(super) setback: Option<Setback>,
+    /// The members whose memory revealed the latest setback.
+    #[prost(uint64, repeated, tag = "4")]
+    revealed_by: Vec<u64>,
+}
+
+impl Past {
+    pub(super) fn begin_run(&mut self, nonce: u64, began_at: u64) {
+        self.runs.push(Run { number: self.run().number + 1, nonce, began_at });
+        self.runs.drain(..self.runs.len().saturating_sub(RUNS_MAX));
+    }
+
+    pub(super) fn mark(&self, held: u64) -> Mark {
+        Mark { returns: self.returns, run: self.run(), held }
+    }
+
+    /// Takes in what `member` has `seen` of this node, whose log ends at `reached`. Returns whether that memory shows
+    /// a setback, or has shown the last one.
+    pub(super) fn hear(&mut self, member: u64, seen: Mark, reached: u64) -> bool {
+        if seen.returns < self.returns {
+            // This node has caught up since, so a member that was away all the time has nothing to add.
+            return self.revealed_by.contains(&member);
+        }
+        if seen.returns == self.returns && self.includes(seen, reached) {
+            return false;
+        }
+        if self.setback.is_none() {
+            self.revealed_by.clear();
+        }
+        if !self.revealed_by.contains(&member) {
+            self.revealed_by.push(member);
+        }
+        let setback = self.setback.get_or_insert_default();
+        setback.returns = setback.returns.max(seen.returns);
+        setback.held = setback.held.max(seen.held);
+        true
+    }
+
+    pub(super) fn end_setback(&mut self) {
+        if let Some(setback) = self.setback.take() {
+            self.returns = self.returns.max(setback.returns).saturating_add(1);
+        }
+    }
+
+    fn run(&self) -> Run {
+        self.runs.last().copied().unwrap_or_default()
+    }
+
+    fn includes(&self, seen: Mark, reached: u64) -> bool {
+        let Some(at) = self.runs.iter().position(|run| run.number == seen.run.number) else {
+            return seen.run.number <= self.run().number && seen.held <= reached;
+        };
+        // The log may have grown again since, with other entries.
+        let run_ended_at = self.runs.get(at + 1).map_or(reached, |next| next.began_at);
+        self.runs[at] == seen.run && seen.held <= run_ended_at
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn restarted(past: &Past, nonce: u64, began_at: u64) -> Past {
+        let mut past = past.clone();
+        past.begin_run(nonce, began_at);
+        past
+    }
+
+    #[test]
+    fn no_number_of_restarts_is_a_setback() {
+        let mut past = restarted(&Past::default(), 0, 0);
+        let seen = past.mark(10);
+        for nonce in 1..200 {
+            past.begin_run(nonce, 10);
+            assert!(!past.hear(2, seen, 10));
+        }
+        assert_eq!((past.setback, past.runs.len()), (None, RUNS_MAX));
+    }
+
+    #[test]
+    fn a_copy_of_a_stopped_node_is_recognised_even_if_it_lacks_no_entry() {
+        let copy = restarted(&Past::default(), 1, 0);
+        let seen = restarted(&copy, 2, 10).mark(10);
+        let started_once = restarted(&copy, 3, 10);
+        let started_twice = restarted(&started_once, 4, 10);
+        for mut past in [copy, started_once, started_twice] {
+            assert!(past.hear(2, seen, 10));
+            assert!(past.setback.is_some());
+        }
+    }
+
+    #[test]
+    fn a_copy_of_a_running_node_is_recognised_even_after_its_log_has_grown() {
+        let mut resumed = restarted(&Past::default(), 1, 0);
+        let seen = resumed.mark(20);
+        assert!(restarted(&resumed, 2, 19).hear(2, seen, 500));
+        assert!(resumed.hear(2, seen, 19));
+    }
+
+    #[test]
+    fn catching_up_settles_old_memories_but_not_a_second_use_of_the_copy() {
+        let copy = restarted(&Past::default(), 1, 0);
+        let seen = restarted(&copy, 2, 10).mark(20);
+        let mut past = restarted(&copy, 3, 10);
+        past.hear(2, seen, 10);
+        past.end_setback();
+        assert!(!past.hear(3, seen, 30));
+        assert!(past.hear(2, seen, 30), "member 2 must still learn what its memory showed");
+        assert_eq!(past.setback, None);
+
+        let mut again = restarted(&copy, 4, 10);
+        assert!(again.hear(2, past.mark(30), 10));
+        again.end_setback();
+        assert!(!again.hear(3, past.mark(30), 40));
+    }
+}

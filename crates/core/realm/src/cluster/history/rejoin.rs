@@ -1,0 +1,178 @@
+//! When a node that has gone back may take part again.
+//!
+//! It does not know which entries it acknowledged. But each committed one is on a majority. So once the node has heard
+//! from another voter of every possible majority, the newest of their logs has them all. The end of that log is the
+//! *floor*. The node listens only to members that have reached the floor, and has caught up when it reaches it too.
+
+use super::{History, compare::Account};
+use crate::{blocking_with, realm::Core};
+use althing_log::Id;
+use althing_protocol::Result;
+use std::{
+    collections::BTreeMap,
+    sync::{Arc, atomic::Ordering},
+};
+
+/// What this node knows about another member.
+enum Witness {
+    Silent,
+    /// It answers, but its release cannot describe its log.
+    Older,
+    /// Its writes can no longer be caught up with.
+    Forked,
+    Told(Box<Account>),
+}
+
+impl History {
+    /// Whether this node, which has gone back, may take entries from `member`, or help to elect it. With two voters,
+    /// there would otherwise be no leader to catch up from.
+    pub(super) fn may_follow(&self, member: u64) -> bool {
+        let Some(floor) = *self.floor.lock() else { return false };
+        let has_all = |account: &Account| account.last >= Some(floor);
+        self.compared.lock().get(&member).is_some_and(|it| it.account.as_ref().is_none_or(has_all))
+    }
+
+    fn witnesses(&self, members: Vec<u64>) -> BTreeMap<u64, Witness> {
+        let witness = |id| match self.recent(id).map(|compared| compared.account) {
+            _ if self.fork(id).is_some() => (id, Witness::Forked),
+            Some(Some(account)) => (id, Witness::Told(Box::new(account))),
+            Some(None) => (id, Witness::Older),
+            None => (id, Witness::Silent),
+        };
+        members.into_iter().map(witness).collect()
+    }
+}
+
+/// Ends this node's setback, if it has one and has caught up. Runs after each poll.
+pub(super) async fn rejoin(core: &Arc<Core>) -> Result<()> {
+    let (cluster, history) = (&core.cluster, &core.cluster.history);
+    let Some(setback) = history.memory.get().past.setback else { return Ok(()) };
+    let log = cluster.log()?;
+    let own = Account::own(core, &log)?;
+    let found = floor(&own, setback.held, &history.witnesses(cluster.others()));
+    let floor = {
+        // The lowest one counts, or a node would never catch up with a busy realm.
+        let mut floor = history.floor.lock();
+        *floor = floor.take().into_iter().chain(found).min();
+        *floor
+    };
+    if floor.is_none() {
+        return Ok(());
+    }
+    if own.last < floor {
+        if own.voters == [cluster.me] && core.stop.reason().is_none() {
+            history.needs_restart.store(true, Ordering::Relaxed);
+            core.stop.end(
+                "this node was started from an old copy of its data, and another member has the later writes; \
+                 it fetches them when it starts again",
+            );
+        }
+        return Ok(());
+    }
+    log.flush().await?;
+    let end = |core: &Core| core.cluster.history.memory.commit(|it| it.past.end_setback());
+    blocking_with(core, end).await?;
+    *history.floor.lock() = None;
+    tracing::warn!("this node has caught up, and takes part again");
+    Ok(())
+}
+
+/// None while too few `others` have answered. This node is known to have `held` that entry.
+fn floor(own: &Account, held: u64, others: &BTreeMap<u64, Witness>) -> Option<Id> {
+    let me = own.side.member;
+    let accounts = others.values().filter_map(|witness| match witness {
+        Witness::Told(account) => Some(&**account),
+        _ => None,
+    });
+    let accounts = Vec::from_iter(accounts.chain([own]));
+    // The voters may have changed since the copy was made.
+    let voters = &accounts.iter().max_by_key(|account| account.last)?.voters;
+
+    let witness = |id| others.get(id).unwrap_or(&Witness::Silent);
+    let follows = |id| accounts.iter().any(|it| !it.has_gone_back && it.followers.contains(id));
+    let other_voters = || voters.iter().filter(|id| **id != me);
+    let remembering = other_voters().filter(|id| match witness(id) {
+        Witness::Told(account) => !account.has_gone_back,
+        Witness::Silent => follows(id),
+        Witness::Older | Witness::Forked => true,
+    });
+    let meets_each_majority = remembering.count() * 2 >= voters.len();
+    if !meets_each_majority && other_voters().any(|id| matches!(witness(id), Witness::Silent)) {
+        return None;
+    }
+
+    // A learner's log may end with entries that no voter will ever commit. But a sole voter commits each one.
+    let end = |it: &&Account| match voters.contains(&it.side.member) || *voters == [me] {
+        true => it.last,
+        false => it.applied,
+    };
+    let floor = accounts.iter().filter_map(end).max()?;
+    let may_turn_up = others.values().any(|it| matches!(it, Witness::Silent))
+        && !others.values().any(|it| matches!(it, Witness::Forked));
+    (floor.index >= held || !may_turn_up).then_some(floor)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn account(member: u64, index: u64, voters: u64) -> Account {
+        let last = Some(Id { term: 1, node: 1, index });
+        let mut account =
+            Account { last, applied: last, voters: (1..=voters).collect(), ..Account::default() };
+        account.side.member = member;
+        account
+    }
+
+    /// The floor of member 1, which has gone back from entry 15 to entry 10.
+    fn floor_among(members: u64, voters: u64, told: Vec<Account>) -> Option<u64> {
+        let mut others = BTreeMap::from_iter((2..=members).map(|id| (id, Witness::Silent)));
+        others.extend(told.into_iter().map(|it| (it.side.member, Witness::Told(Box::new(it)))));
+        let own = Account { has_gone_back: true, ..account(1, 10, voters) };
+        floor(&own, 15, &others).map(|floor| floor.index)
+    }
+
+    #[test]
+    fn the_floor_covers_a_write_that_any_majority_may_have_acknowledged() {
+        for voters in 2..=5_u64 {
+            let has = |set: u32, id: u64| set >> (id - 1) & 1 == 1;
+            let sets = || 0..1_u32 << voters;
+            for holders in sets().filter(|set| u64::from(set.count_ones()) * 2 > voters) {
+                for answering in sets() {
+                    let told = (2..=voters).filter(|id| has(answering, *id));
+                    let told =
+                        told.map(|id| account(id, if has(holders, id) { 30 } else { 20 }, voters));
+                    let told = Vec::from_iter(told);
+                    let all_answer = told.len() as u64 == voters - 1;
+                    let floor = floor_among(voters, voters, told);
+                    assert!(floor == Some(30) || (floor.is_none() && !all_answer));
+                }
+            }
+        }
+    }
+
+    #[test]
+    fn a_leader_speaks_for_its_followers() {
+        let leader = Account { followers: vec![3], ..account(2, 30, 3) };
+        assert_eq!(floor_among(3, 3, vec![leader]), Some(30));
+    }
+
+    #[test]
+    fn voters_that_went_back_too_count_only_once_all_have_answered() {
+        let back = |id, voters| Account { has_gone_back: true, ..account(id, 12, voters) };
+        assert_eq!(floor_among(5, 5, vec![back(2, 5), account(3, 20, 5), account(4, 20, 5)]), None);
+        assert_eq!(floor_among(3, 3, vec![back(2, 3), back(3, 3)]), Some(12));
+    }
+
+    #[test]
+    fn a_voter_that_was_replaced_since_the_copy_is_not_awaited() {
+        let told = [2, 4].map(|id| Account { voters: vec![1, 2, 4], ..account(id, 30, 3) });
+        assert_eq!(floor_among(4, 3, told.into()), Some(30));
+    }
+
+    #[test]
+    fn a_sole_voter_waits_for_the_learner_that_has_its_writes() {
+        assert_eq!(floor_among(2, 1, Vec::new()), None);
+        assert_eq!(floor_among(2, 1, vec![account(2, 30, 1)]), Some(30));
+    }
+}

@@ -1,0 +1,96 @@
+//! Whether a membership may end. The mark of a leaving member makes the others fetch its parts and read theirs back.
+//! That can take hours, so each request waits only for a while, and renews the mark.
+
+use super::{Drained, Presence};
+use crate::Capsules;
+use althing_context::words::size;
+use althing_protocol::{Cause, Error, Result};
+use althing_realm::Freshness;
+use std::time::Duration;
+use tokio::time::{Instant, sleep};
+
+/// How long one request waits.
+const ANSWER_WAIT: Duration = Duration::from_secs(10);
+/// Work that has made no progress for this long is stuck.
+const STANDSTILL: Duration = Duration::from_secs(5);
+const ASK_AGAIN: Duration = Duration::from_millis(250);
+
+impl Capsules {
+    /// Returns once no file depends on `member`.
+    ///
+    /// # Errors
+    /// `conflict`, with the cause [`Cause::HandingOver`] or [`Cause::WouldLoseFiles`].
+    pub async fn hand_over(&self, member: u64) -> Result<()> {
+        self.records.mark_leaving(member).await?;
+        if self.records.index().census.is_empty() {
+            return Ok(());
+        }
+        let begun = Instant::now();
+        let (mut last_work, mut changed) = (None, begun);
+        loop {
+            let drained = self.care.survey_members(Freshness::Linearizable, Some(member)).await?;
+            let health = &drained.health;
+            let work = [health.moving, health.to_check, health.to_decide, health.left_bytes];
+            if last_work.replace(work) != Some(work) {
+                changed = Instant::now();
+            }
+            let (is_done, stands_still) = (work == [0; 4], changed.elapsed() >= STANDSTILL);
+            // One good copy is enough if the others cannot be made now.
+            if drained.dependent == 0 && (is_done || stands_still) {
+                return Ok(());
+            }
+            if stands_still && (is_done || obstacle(member, &drained).is_some()) {
+                self.records.unmark_leaving(member).await?;
+                return Err(refusal(member, &drained));
+            }
+            if begun.elapsed() >= ANSWER_WAIT {
+                return Err(progress(member, &drained));
+            }
+            sleep(ASK_AGAIN).await;
+        }
+    }
+
+    /// Makes a new realm key, if a removed member knows the newest one.
+    pub async fn rotate_after_removal(&self) -> Result<()> {
+        self.keyring.rotate_after_removal(Freshness::Linearizable).await
+    }
+}
+
+fn obstacle(leaving: u64, drained: &Drained) -> Option<String> {
+    let mut others = drained.health.members.iter().filter(|it| it.member != leaving);
+    others.find_map(|it| Some(format!("member {}: {}", it.member, it.obstacle.as_ref()?)))
+}
+
+fn refusal(member: u64, drained: &Drained) -> Error {
+    let files = match drained.dependent {
+        1 => "1 file".to_owned(),
+        count => format!("up to {count} files"),
+    };
+    let own = drained.health.members.iter().find(|it| it.member == member);
+    let message = if own.is_some_and(|it| matches!(it.state, Presence::Silent | Presence::Gone)) {
+        format!(
+            "member {member}: stays, because it is offline, and may have the only good copy of {files}; start \
+             it again. If it is gone for good, keep its disk, and run `althing member remove {member} --lose-files`. \
+             docs/operate/repair.md explains how to recover the files from that disk"
+        )
+    } else {
+        let reason = obstacle(member, drained);
+        let reason = reason.as_deref().unwrap_or("no other member offers to store files");
+        format!(
+            "member {member}: stays, because no other member has a complete copy of {files} ({reason}); fix that, or \
+             let another machine join, and try again"
+        )
+    };
+    Error::conflict(message).because(Cause::WouldLoseFiles)
+}
+
+fn progress(member: u64, drained: &Drained) -> Error {
+    let (done, left) = (drained.health.done_bytes, drained.health.left_bytes);
+    Error::conflict(format!(
+        "member {member}: stays until the others have read their copies back ({} of {} so far); repeat the request \
+         within a minute, or the work ends",
+        size(done),
+        size(done + left)
+    ))
+    .because(Cause::HandingOver)
+}

@@ -1,0 +1,114 @@
+//! Reads the files and keys that a stopped node wrote on its side of a fork. All functions block.
+
+use crate::{
+    Archived, Attributes, attached,
+    keys::Keys,
+    path::{KEYS, is_reserved},
+    record::{Record, claimed_size},
+    store::{Disk, Part},
+};
+use althing_protocol::{Error, Hash, Result, SecretKey};
+use althing_realm::{Replayed, access::is_private, kv};
+use bytes::Bytes;
+use std::{fs, ops::ControlFlow, path::Path, sync::Arc};
+
+/// A path that was written after the fork.
+pub struct Stranded {
+    /// The path. That of a key may be any bytes.
+    pub path: Vec<u8>,
+    /// Whether it lay in a private folder.
+    pub is_private: bool,
+    /// What it holds. An error if that is a file whose record cannot be opened.
+    pub content: Result<StrandedContent>,
+}
+
+/// The value at a stranded path.
+pub enum StrandedContent {
+    /// Plain bytes.
+    Value(Vec<u8>),
+    /// A file.
+    File(Box<StrandedFile>),
+}
+
+/// A file whose chunks are on the stopped node's disk.
+pub struct StrandedFile {
+    /// BLAKE3 of its bytes.
+    pub hash: String,
+    /// Its type and metadata.
+    pub attributes: Attributes,
+    /// Whether `on-write` transforms made these bytes, and so must not run again.
+    pub is_transformed: bool,
+    capsule: Archived,
+    disk: Arc<Disk>,
+}
+
+impl Stranded {
+    /// Hands each path that an entry after `shared` wrote to `take`. Sidecars and the realm's own keys are left out.
+    /// `node` is the stopped node's key, and `dir` its folder of capsules.
+    pub fn each(
+        replayed: &Replayed,
+        shared: u64,
+        node: &SecretKey,
+        dir: &Path,
+        mut take: impl FnMut(Self) -> ControlFlow<()>,
+    ) -> Result<()> {
+        let Replayed { realm, view, grants, .. } = replayed;
+        let disk = Arc::new(Disk::new(dir.to_owned(), 0));
+        let wrapped = [kv::get(view, KEYS)?.map(|it| it.value), fs::read(disk.spare_keys()).ok()];
+        let keys = wrapped.iter().flatten().find_map(|it| Keys::from_wrapped(it, realm, node));
+        let keys = keys.map(Arc::new);
+        kv::each(view, "", None, |path, stored| {
+            let text = String::from_utf8_lossy(&path);
+            if stored.modify <= shared || is_reserved(&text) || attached::split(&text).is_some() {
+                return Ok(ControlFlow::Continue(()));
+            }
+            let content = open(&text, stored.value, keys.as_ref(), &disk);
+            let is_private = is_private(grants, &path, view.applied().timestamp_us);
+            Ok(take(Self { path, is_private, content }))
+        })
+    }
+}
+
+fn open(
+    path: &str,
+    value: Vec<u8>,
+    keys: Option<&Arc<Keys>>,
+    disk: &Arc<Disk>,
+) -> Result<StrandedContent> {
+    if claimed_size(&value).is_none() {
+        return Ok(StrandedContent::Value(value));
+    }
+    let keys = keys.ok_or_else(|| Error::not_found("that node never got the realm keys"))?;
+    let Some(record) = Record::open(keys, path.as_bytes(), &value)? else {
+        return Ok(StrandedContent::Value(value));
+    };
+    let details = record.details.clone();
+    let mut capsule = Archived::new(path, record, keys);
+    capsule.open_lists(|name| chunk(disk, name))?;
+    Ok(StrandedContent::File(Box::new(StrandedFile {
+        hash: details.hash,
+        attributes: Attributes {
+            content_type: Some(details.content_type),
+            metadata: details.metadata,
+            etag: None,
+        },
+        is_transformed: details.written_by.is_some(),
+        capsule,
+        disk: Arc::clone(disk),
+    })))
+}
+
+impl StrandedFile {
+    /// Its bytes, chunk by chunk.
+    pub fn read(&self) -> impl Iterator<Item = Result<Bytes>> {
+        self.capsule.read(|name| chunk(&self.disk, name))
+    }
+}
+
+fn chunk(disk: &Disk, name: Hash) -> Result<Vec<u8>> {
+    disk.get(Part::copy(name))?.ok_or_else(|| {
+        Error::not_found(
+            "that directory has no whole copy of it; copy capsules/chunks from the other machines into it, and try again",
+        )
+    })
+}

@@ -1,0 +1,59 @@
+//! Recognises a place whose disk is not mounted. Whatever is made there fills the system's disk, and vanishes from
+//! sight with the next mount.
+
+use althing_capsules::lacks_disk;
+use althing_protocol::{Error, Result};
+use std::{
+    env, fs,
+    path::{Path, PathBuf},
+};
+
+/// For people who keep plain folders below `/mnt`.
+const OVERRIDE: &str = "ALTHING_ALLOW_UNMOUNTED";
+
+/// Checks the absolute path `dir`, which is about to be made or filled. Blocks.
+///
+/// # Errors
+/// `unavailable` if it lies below a usual place for disks or a mount point of `/etc/fstab`, and nothing is mounted there.
+pub fn check_disk_is_mounted(dir: &Path) -> Result<()> {
+    // A node that is there already shows that the place is meant.
+    if super::realm(dir).exists() || env::var_os(OVERRIDE).is_some_and(|it| !it.is_empty()) {
+        return Ok(());
+    }
+    let existing = dir.ancestors().find_map(|it| it.canonicalize().ok()).unwrap_or_default();
+    let read = |table| fs::read_to_string(table).unwrap_or_default();
+    let (wanted, mounted) = (read("/etc/fstab"), read("/proc/self/mounts"));
+    let (wanted, mounted) = (mount_point(&wanted, &existing), mount_point(&mounted, &existing));
+    // A bind mount, as in a container, has no device of its own to show.
+    let is_in_empty_bay = lacks_disk(&existing) && !mounted.as_deref().is_some_and(lacks_disk);
+    if !is_in_empty_bay && (mounted.is_none() || wanted <= mounted) {
+        return Ok(());
+    }
+    Err(Error::unavailable(format!(
+        "{}: no disk is mounted there, so nothing was written; mount the disk, and try again. If the folder is meant \
+         to be on the system's disk, set {OVERRIDE}=1",
+        dir.display()
+    )))
+}
+
+/// The innermost mount point of `dir` in a `table` with the format of `/etc/fstab`.
+fn mount_point(table: &str, dir: &Path) -> Option<PathBuf> {
+    let lines = table.lines().filter(|line| !line.trim_start().starts_with('#'));
+    let points = lines.filter_map(|line| line.split_whitespace().nth(1));
+    points.map(|it| PathBuf::from(it.replace("\\040", " "))).filter(|it| dir.starts_with(it)).max()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_innermost_mount_point_counts() {
+        let table = " #UUID=0 /srv/old ext4\n\nUUID=1\t/srv/my\\040disk/ ext4 nofail\r\n/dev/a / ext4\n/swap none swap";
+        for (dir, point) in
+            [("/srv/my disk/althing", "/srv/my disk"), ("/srv/my disk2", "/"), ("/srv/old", "/")]
+        {
+            assert_eq!(mount_point(table, Path::new(dir)), Some(point.into()));
+        }
+    }
+}

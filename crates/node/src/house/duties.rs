@@ -1,0 +1,92 @@
+//! Each member writes its duties into the realm, so that the others can say what stops while it is off.
+
+use althing_capsules::{Capsules, Change};
+use althing_context::{Duty, Feature, Features, NodeContext, RunningNode, note_error};
+use althing_operations::Operation;
+use althing_protocol::{Error, Result};
+use althing_realm::{Freshness, View, kv};
+use serde::{Deserialize, Serialize};
+use std::{
+    collections::BTreeMap,
+    sync::{Arc, Weak},
+    time::Duration,
+};
+
+/// The member's number follows.
+const PREFIX: &str = "/.althing/nodes/duties/";
+const VERSION: u32 = 1;
+/// Also lets the features find their duties after a start.
+const LOOK: Duration = Duration::from_secs(10);
+
+#[derive(Serialize, Deserialize)]
+struct Record {
+    version: u32,
+    duties: Vec<Duty>,
+}
+
+/// The duties by member. Blocks.
+pub(super) fn recorded(view: &View) -> Result<BTreeMap<u64, Vec<Duty>>> {
+    let read = |(member, stored): (String, kv::Stored)| {
+        let record: Record = serde_json::from_slice(&stored.value).ok()?;
+        (record.version == VERSION).then_some((member.parse().ok()?, record.duties))
+    };
+    Ok(kv::below(view, PREFIX)?.into_iter().filter_map(read).collect())
+}
+
+pub(super) async fn of(features: &Features) -> Result<Vec<Duty>> {
+    let mut duties = Vec::new();
+    for feature in features.iter() {
+        duties.extend(feature.duties().await?);
+    }
+    duties.sort_by(|one, other| one.id.cmp(&other.id));
+    Ok(duties)
+}
+
+/// Keeps this member's record up to date.
+pub(crate) struct DutyRecorder {
+    pub(crate) node: NodeContext,
+    pub(crate) capsules: Arc<Capsules>,
+    /// All the other features.
+    pub(crate) features: Features,
+}
+
+impl DutyRecorder {
+    async fn record(&self) -> Result<()> {
+        let realm = &self.node.realm;
+        if realm.observes() || realm.members()?.len() < 2 {
+            return Ok(());
+        }
+        let duties = of(&self.features).await?;
+        let mut known = self.capsules.inspect(Freshness::Local, |_, view| recorded(view)).await?;
+        if known.remove(&realm.me()).unwrap_or_default() == duties {
+            return Ok(());
+        }
+        let record = serde_json::to_vec(&Record { version: VERSION, duties });
+        let record = record.map_err(|error| Error::internal(format!("duties: {error}")))?;
+        self.capsules
+            .commit_as_node(Change::default().put(&format!("{PREFIX}{}", realm.me()), record))
+            .await
+    }
+}
+
+impl Feature for DutyRecorder {
+    fn name(&self) -> &'static str {
+        "house"
+    }
+
+    fn operations(self: Arc<Self>) -> Vec<Operation> {
+        Vec::new()
+    }
+
+    fn start(self: Arc<Self>, _: Weak<dyn RunningNode>) {
+        let this = Arc::clone(&self);
+        self.node.spawn("recording this machine's duties", async move {
+            loop {
+                tokio::time::sleep(LOOK).await;
+                if let Err(error) = this.record().await {
+                    note_error(&error);
+                }
+            }
+        });
+    }
+}

@@ -1,0 +1,63 @@
+//! Members whose histories are not the same.
+
+use super::{Facts, MemberFacts, Problem, words};
+use althing_realm::{Comparison, Fork, ForkSide};
+
+/// With enough members around, a machine is back within this time, and needs nobody.
+const CATCH_UP_US: u64 = 60_000_000;
+
+pub(super) fn problems(facts: &Facts) -> impl Iterator<Item = Problem> {
+    let name = |id| Some(facts.members.iter().find(|it| it.shown.id == id)?.name.clone());
+    let forks = facts.forks.iter().map(move |fork| forked(fork, name, facts.now_us));
+    forks.chain(facts.members.iter().filter_map(|member| match member.history() {
+        Comparison::WentBack => went_back(facts, member),
+        Comparison::OtherResults => Some(other_results(member)),
+        _ => None,
+    }))
+}
+
+/// An old copy may not know the `name` of the other member.
+pub(crate) fn forked(fork: &Fork, name: impl Fn(u64) -> Option<String>, now_us: u64) -> Problem {
+    let name = |id| name(id).unwrap_or_else(|| format!("member {id}"));
+    let Fork { shared, ours, theirs } = *fork;
+    let side = |ForkSide { member, last, last_us }| {
+        let (name, until) = (name(member), words::time(last_us, now_us));
+        format!("{name} has its own entries {} to {last}, written until {until}", shared + 1)
+    };
+    let title = format!("{} and {} have different writes", name(ours.member), name(theirs.member));
+    let reason = format!(
+        "A machine was started from an old copy of its data, and the realm split after entry {shared}. {}; {}. Both \
+         keep what they have, and exchange nothing.",
+        side(ours),
+        side(theirs)
+    );
+    let remedy = "Keep both data directories. Let the machine that cannot write join again, and bring its files and \
+                  keys over. The command lists the steps.";
+    Problem::new(format!("member-{}-forked", theirs.member), title, reason, remedy)
+        .command("althing salvage --help")
+}
+
+fn went_back(facts: &Facts, member: &MemberFacts) -> Option<Problem> {
+    let since_us = member.unfit_since_us.unwrap_or(facts.now_us);
+    let all_answer = facts.answering().count() == facts.members.len();
+    if all_answer && facts.now_us.saturating_sub(since_us) < CATCH_UP_US {
+        return None;
+    }
+    let title = format!("{} was started from an old copy of its data", member.name);
+    let reason = "It has forgotten writes that it had acknowledged, so its vote does not count until it has caught up.";
+    let remedy = "Start the other machines: one of them may have the only copy of those writes. It then catches up by \
+                  itself. If they are gone for good, stop all nodes, and run `althing recover --alone` on the machine \
+                  with the most entries.";
+    let problem =
+        Problem::new(format!("member-{}-went-back", member.shown.id), title, reason, remedy);
+    Some(problem.since(since_us).command("althing members"))
+}
+
+fn other_results(member: &MemberFacts) -> Problem {
+    let title = format!("{} gets different results from the same entries", member.name);
+    let reason = "Its state or the leader's is wrong, perhaps through faulty memory.";
+    let remedy = "If only this machine differs, stop its node and run the command there. If all others differ from \
+                  the leader, do that on the leader.";
+    Problem::new(format!("member-{}-results", member.shown.id), title, reason, remedy)
+        .command("althing repair")
+}

@@ -1,0 +1,67 @@
+//! The guard around the end of a membership. It goes by the instructions, so it holds for every operation and for
+//! clients that sign for themselves.
+
+use althing_capsules::Capsules;
+use althing_protocol::{Batch, PublicKey, RequiredGrant, Result, SYS, decode, sys, v1, verify};
+use althing_realm::Freshness;
+
+const METHOD: &str = "member_remove";
+
+/// The removals among the instructions of one author.
+pub(crate) struct Removals {
+    author: PublicKey,
+    /// The members whose files the author has not given up.
+    guarded: Vec<u64>,
+}
+
+impl Removals {
+    pub(crate) fn among(author: PublicKey, instructions: &[v1::Instruction]) -> Option<Self> {
+        let removals = instructions.iter().filter(|it| it.program_id == SYS && it.method == METHOD);
+        let ids = removals.filter_map(|it| decode::<v1::MemberId>(METHOD, &it.args).ok());
+        let mut ids = ids.map(|member| member.id).peekable();
+        ids.peek()?;
+        let guarded =
+            ids.filter(|id| !instructions.contains(&sys::member_lose_files(*id))).collect();
+        Some(Self { author, guarded })
+    }
+
+    /// None also for an envelope that the realm will refuse as malformed or forged.
+    pub(crate) fn in_envelope(envelope: &v1::Envelope) -> Option<Self> {
+        // Nearly all envelopes end here, without being decoded.
+        memchr::memmem::find(&envelope.body, METHOD.as_bytes())?;
+        let batch = Batch::decode(envelope).ok()?;
+        Self::among(batch.author, &batch.instructions)
+            .filter(|it| verify(envelope, &it.author).is_ok())
+    }
+
+    /// Has the files handed over, runs `submit`, and rotates the realm keys.
+    pub(crate) async fn around<T>(
+        self,
+        capsules: &Capsules,
+        submit: impl Future<Output = Result<T>>,
+    ) -> Result<T> {
+        let realm = capsules.realm();
+        if realm.observes() {
+            return submit.await;
+        }
+        realm.view(Freshness::Linearizable).await?;
+        realm.allow(&self.author, &RequiredGrant::new(SYS, METHOD))?;
+        for member in self.guarded {
+            hand_over(capsules, member).await?;
+        }
+        let outcomes = submit.await?;
+        // The removal stands in any case, and the remaining members keep trying.
+        if let Err(error) = capsules.rotate_after_removal().await {
+            tracing::debug!(%error, "the realm keys are not rotated yet");
+        }
+        Ok(outcomes)
+    }
+}
+
+/// Returns once no file depends on `member`, or if the realm will refuse to remove it anyway.
+pub(crate) async fn hand_over(capsules: &Capsules, member: u64) -> Result<()> {
+    let members = capsules.realm().members()?;
+    let can_go = members.iter().any(|it| it.id == member)
+        && members.iter().any(|it| it.id != member && it.is_voter());
+    if can_go { capsules.hand_over(member).await } else { Ok(()) }
+}

@@ -1,0 +1,49 @@
+//! Opens the data directory of a node that was on the other side of a fork. The work is done on a copy of its realm, so
+//! the directory stays as it is.
+
+use crate::{
+    config::{Config, Overrides},
+    data_dir,
+    recover::{Building, open_copy},
+};
+use althing_capsules::Stranded;
+use althing_protocol::{Result, is_prefix};
+use althing_realm::{Replayed, blocking};
+use futures::future::BoxFuture;
+use std::{ops::ControlFlow, path::PathBuf};
+
+/// Everything that a stopped node has written.
+pub struct Salvage {
+    /// Its state, with the last entries of its log.
+    pub replayed: Replayed,
+    dir: PathBuf,
+    _copy: Building,
+}
+
+impl Salvage {
+    /// Opens the data directory `dir`.
+    ///
+    /// # Errors
+    /// `unavailable` while its node runs; the errors of the disk.
+    pub fn open(dir: PathBuf) -> BoxFuture<'static, Result<Self>> {
+        Box::pin(async move {
+            let (_copy, opening) = open_copy(&Config::load(&dir, &Overrides::default())?).await?;
+            Ok(Self { replayed: blocking(|| opening.replay_all()).await?, dir, _copy })
+        })
+    }
+
+    /// Hands each file and key that was written after the entry `shared` to `take`, apart from readings. Blocks.
+    pub fn each(
+        &self,
+        shared: u64,
+        mut take: impl FnMut(Stranded) -> ControlFlow<()>,
+    ) -> Result<()> {
+        let (node, capsules) = (data_dir::node_key(&self.dir)?, data_dir::capsules(&self.dir));
+        // An old reading or command would pass for a new one, and could switch a device.
+        let of_devices = [althing_readings::grants(), althing_spokes::grants()].concat();
+        Stranded::each(&self.replayed, shared, &node, &capsules, |it| {
+            let is_of_devices = of_devices.iter().any(|grant| is_prefix(&grant.prefix, &it.path));
+            if is_of_devices { ControlFlow::Continue(()) } else { take(it) }
+        })
+    }
+}

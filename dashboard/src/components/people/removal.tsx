@@ -1,0 +1,117 @@
+// The machines of the house, each with a button that removes it. The node decides whether that is safe.
+
+import { useEffect, useState } from "preact/hooks";
+import { refreshAll, useAnswer } from "../../answer.ts";
+import { hasCause } from "../../api.ts";
+import { useCell } from "../../cell.ts";
+import { asError, house } from "../../live.ts";
+import { change } from "../../send.ts";
+import type { Machine } from "../../types.ts";
+import { plain } from "../../words.ts";
+import { Allowed } from "../allowed.tsx";
+import { Failure } from "../failure.tsx";
+import { sentence } from "../without.tsx";
+
+type Step =
+  | { is: "closed" | "asking" }
+  | { is: "removing"; losesFiles: boolean }
+  | { is: "refused"; error: Error };
+
+/** The effects of a machine's death that an orderly removal does not have. */
+const HANDED_OVER = ["writes", "files", "puts"];
+
+export function RemovableMachines() {
+  const machines = useCell(house)?.machines ?? [];
+  if (machines.length < 2) return null;
+  return (
+    <ul class="list padded" aria-label="Machines">
+      {machines.map((machine) => (
+        <Removable key={machine.id} machine={machine} />
+      ))}
+    </ul>
+  );
+}
+
+function Removable({ machine }: { machine: Machine }) {
+  const [step, setStep] = useRemoval(machine.id);
+  const losesFiles = step.is === "refused" && hasCause(step.error, "would-lose-files");
+  return (
+    <li class="apart wraps">
+      <div>
+        <b>{plain(machine.name)}</b>
+        <small>
+          {plain(machine.says)}
+          {machine.here && "; to remove it, open the page on another machine"}
+        </small>
+        <div aria-live="polite">
+          {step.is === "asking" && <Consequences machine={machine} />}
+          {step.is === "removing" && !step.losesFiles && <Progress />}
+          {step.is === "refused" && (
+            <Failure sending={{ state: "failed", error: step.error, isBack: false }} />
+          )}
+        </div>
+      </div>
+      {!machine.here && step.is !== "removing" && (
+        <div class="buttons">
+          <Allowed to="member_remove">
+            <button
+              type="button"
+              onClick={() => setStep({ is: step.is === "closed" ? "asking" : "closed" })}
+            >
+              {step.is === "closed" ? "Remove…" : "Keep it"}
+            </button>
+          </Allowed>
+          {step.is !== "closed" && (
+            <button
+              type="button"
+              class="problem"
+              onClick={() => setStep({ is: "removing", losesFiles })}
+            >
+              {losesFiles ? "Remove it and lose files" : "Remove it"}
+            </button>
+          )}
+        </div>
+      )}
+    </li>
+  );
+}
+
+function Consequences({ machine }: { machine: Machine }) {
+  const effects = machine.without?.filter(({ part }) => !HANDED_OVER.includes(part));
+  return (
+    <>
+      <p>The other machines take over its files first. It can come back only as a new machine.</p>
+      {effects?.map((effect) => (
+        <p key={effect.text} class="attention">
+          {sentence(effect)}
+        </p>
+      ))}
+    </>
+  );
+}
+
+function Progress() {
+  const { done_bytes = 0, left_bytes = 0 } = useAnswer("query:capsule.health.v1").value ?? {};
+  const percent = Math.floor((100 * done_bytes) / (done_bytes + left_bytes));
+  return (
+    <p>
+      The other machines are checking their copies{left_bytes > 0 && `: ${percent}%`}. Keep this
+      page open.
+    </p>
+  );
+}
+
+/** While the step is `removing`, repeats the request for as long as the node is handing files over. */
+function useRemoval(id: number): [Step, (step: Step) => void] {
+  const [step, setStep] = useState<Step>({ is: "closed" });
+  useEffect(() => {
+    if (step.is !== "removing") return;
+    change("action:member.remove.v1", { id, lose_files: step.losesFiles })
+      .catch((error) => {
+        const goesOn = hasCause(error, "handing-over");
+        setStep(goesOn ? { ...step } : { is: "refused", error: asError(error) });
+      })
+      .finally(refreshAll);
+  }, [id, step]);
+  return [step, setStep];
+}

@@ -1471,6 +1471,17 @@ class FolderTakeInput(TypedDict):
     """Return the transaction for the client to sign."""
 
 
+class ForkSide(TypedDict):
+    """One member's side of a fork, as of the last comparison."""
+
+    last: int
+    """Its last entry."""
+    last_us: int
+    """The time of the last write that it has applied, in microseconds since the Unix epoch."""
+    member: int
+    """The member."""
+
+
 class Gap(TypedDict):
     """A period in which values may have been lost. Times are in microseconds since the Unix epoch."""
 
@@ -1616,6 +1627,12 @@ class Hindrance(TypedDict):
     """The command that fixes it."""
     reason: str
     """What is missing."""
+
+
+HistoryComparison: TypeAlias = Literal[
+    'not-compared', 'same', 'went-back', 'other-results', 'forked'
+]
+"""How a member's history compares with that of the reporting member."""
 
 
 class HistoryOutput(TypedDict):
@@ -2645,34 +2662,17 @@ class MemberListInput(TypedDict):
     """Also list former members."""
 
 
-MemberNow = TypedDict(
-    'MemberNow',
-    {
-        'behind': NotRequired[int | None],
-        'clock_us': NotRequired[int | None],
-        'heard_ms_ago': NotRequired[int | None],
-        'is': str,
-        'misses': NotRequired[list[int]],
-        'reaches': NotRequired[list[int] | None],
-        'semantics': NotRequired[int | None],
-        'silent_ms': NotRequired[int | None],
-        'stalled_ms': NotRequired[int | None],
-        'unfit': NotRequired[str | None],
-        'unfit_cause': NotRequired[str | None],
-        'version': NotRequired[str | None],
-    },
-)
-
-
 MemberPresence: TypeAlias = Literal['answers', 'silent', 'gone', 'leaving']
 """Whether a member takes part."""
 
 
 class MemberRemoveInput(TypedDict):
-    """Identifies a member."""
+    """The member to remove."""
 
     id: int
     """The member's number, as query:member.list.v1 shows it."""
+    lose_files: NotRequired[bool]
+    """Remove it at once, even if it may have the only good copy of some files. Also requires sys/member_set."""
 
 
 MemberRoleInput: TypeAlias = Literal['voter', 'learner']
@@ -2713,29 +2713,6 @@ class MemberSetInput(TypedDict):
     """Leader priority. Of the voters that can lead, the voter with the highest number leads."""
     role: NotRequired[MemberRoleInput | None]
     """Whether the member votes."""
-
-
-class MemberShown(TypedDict):
-    """A member's configuration and current status."""
-
-    address: NotRequired[str | None]
-    """`HOST:PORT` at which other members reach it."""
-    id: int
-    """Its number, which no other member ever has."""
-    joined: int
-    """Index of the entry that made it a member; 0 for the first one."""
-    key: str
-    """The node's public key, in hexadecimal."""
-    labels: dict[str, str]
-    """Its own labels and those that others have set for it, which take precedence."""
-    live: NotRequired[MemberNow | None]
-    """Its current status."""
-    priority: int
-    """The voter with the highest priority becomes the leader, if it is able to."""
-    removed: NotRequired[int | None]
-    """Index of the entry that ended its membership."""
-    role: str
-    """`voter` or `learner`."""
 
 
 class MessageInput(TypedDict):
@@ -6060,7 +6037,7 @@ class Error(TypedDict):
     """Why a request failed."""
 
     cause: NotRequired[str]
-    """A more exact cause than the kind, if there is one. Later versions add to these: `missing-grant`, `owners-only`, `private-folder`, `semantics-too-old`, `disk-full`, `unknown-operation`, `unknown-field`, `unknown-method`, `session-closed`, `already-decided`, `lease-conflict`, `other-history`, `unknown-member`, `models-program-missing`, `local-file`."""
+    """A more exact cause than the kind, if there is one. Later versions add to these: `missing-grant`, `owners-only`, `private-folder`, `semantics-too-old`, `disk-full`, `unknown-operation`, `unknown-field`, `unknown-method`, `session-closed`, `already-decided`, `lease-conflict`, `other-history`, `unknown-member`, `models-program-missing`, `local-file`, `would-lose-files`, `handing-over`."""
     grant: NotRequired[MissingGrant]
     kind: Literal[
         'invalid',
@@ -6150,6 +6127,17 @@ class FolderSnapshots(TypedDict):
     """The schedules."""
     snapshots: list[FolderSnapshot]
     """The snapshots, the oldest of a folder first."""
+
+
+class Fork(TypedDict):
+    """Two members have different entries at the same place in the log."""
+
+    ours: ForkSide
+    """The side of the reporting member."""
+    shared: int
+    """The last entry that both are known to share."""
+    theirs: ForkSide
+    """The side of the other member."""
 
 
 class Found(TypedDict):
@@ -6609,23 +6597,48 @@ class MemberHealth(TypedDict):
     """Whether the member takes part."""
 
 
-class MemberList(TypedDict):
-    """The members of a realm, as one of them knows them."""
+MemberNow = TypedDict(
+    'MemberNow',
+    {
+        'behind': NotRequired[int | None],
+        'clock_us': NotRequired[int | None],
+        'fork': NotRequired[Fork | None],
+        'heard_ms_ago': NotRequired[int | None],
+        'history': HistoryComparison,
+        'is': str,
+        'misses': NotRequired[list[int]],
+        'reaches': NotRequired[list[int] | None],
+        'semantics': NotRequired[int | None],
+        'silent_ms': NotRequired[int | None],
+        'stalled_ms': NotRequired[int | None],
+        'unfit': NotRequired[str | None],
+        'unfit_cause': NotRequired[str | None],
+        'version': NotRequired[str | None],
+    },
+)
 
-    invites: list[InviteShown]
-    """Invitations that have been neither used nor revoked. Some may have expired."""
-    leader: NotRequired[int | None]
-    """The current leader."""
-    leaderless_ms: NotRequired[int | None]
-    """How long this node has been unable to reach a leader, in milliseconds. Absent while it can."""
-    members: list[MemberShown]
-    """The members, sorted by id."""
-    realm: str
-    """Id of the realm."""
-    seen_by: NotRequired[int | None]
-    """The member that reported the status of the others: the leader, if it is reachable."""
-    unsettled: NotRequired[str | None]
-    """Why the list is only the last one known to this node, and may be out of date."""
+
+class MemberShown(TypedDict):
+    """A member's configuration and current status."""
+
+    address: NotRequired[str | None]
+    """`HOST:PORT` at which other members reach it."""
+    id: int
+    """Its number, which no other member ever has."""
+    joined: int
+    """Index of the entry that made it a member; 0 for the first one."""
+    key: str
+    """The node's public key, in hexadecimal."""
+    labels: dict[str, str]
+    """Its own labels and those that others have set for it, which take precedence."""
+    live: NotRequired[MemberNow | None]
+    """Its current status."""
+    priority: int
+    """The voter with the highest priority becomes the leader, if it is able to."""
+    removed: NotRequired[int | None]
+    """Index of the entry that ended its membership."""
+    role: str
+    """`voter` or `learner`."""
 
 
 class MoveInput(TypedDict):
@@ -7188,6 +7201,8 @@ class Drained(TypedDict):
     """Capsules that would be lost without the member."""
     health: CapsuleHealth
     """The health of all capsules."""
+    is_guarded: bool
+    """Whether this node itself refuses a removal that would lose files. An older node does not."""
 
 
 class Extension(TypedDict):
@@ -7323,6 +7338,27 @@ class House(TypedDict):
     """Voters that may still fail before nothing can be written."""
     voters: int
     """Machines that vote."""
+    warnings: list[DoctorFinding]
+    """The other findings of `althing doctor`. Nothing is broken yet, so they cause no notice."""
+
+
+class MemberList(TypedDict):
+    """The members of a realm, as one of them knows them."""
+
+    invites: list[InviteShown]
+    """Invitations that have been neither used nor revoked. Some may have expired."""
+    leader: NotRequired[int | None]
+    """The current leader."""
+    leaderless_ms: NotRequired[int | None]
+    """How long this node has been unable to reach a leader, in milliseconds. Absent while it can."""
+    members: list[MemberShown]
+    """The members, sorted by id."""
+    realm: str
+    """Id of the realm."""
+    seen_by: NotRequired[int | None]
+    """The member that reported the status of the others: the leader, if it is reachable."""
+    unsettled: NotRequired[str | None]
+    """Why the list is only the last one known to this node, and may be out of date."""
 
 
 class MqttDevices(TypedDict):
@@ -7537,7 +7573,9 @@ Verified = TypedDict(
         'entries': int,
         'entry_chain': str,
         'from': VerifyRange,
+        'not_compared': NotRequired[list[int]],
         'result_chain': str,
+        'same_as': NotRequired[list[int]],
         'signatures': int,
         'state_hash': str,
         'state_index': int,

@@ -8,7 +8,7 @@ from althing_client import AlthingError, Node
 
 
 class Unencrypted(unittest.TestCase):
-    def test_nothing_is_sent_to_another_machine(self):
+    def test_nothing_is_sent_to_another_machine(self) -> None:
         with socket.create_server(("127.0.0.1", 0)) as server:
             node = Node(f"http://127.0.0.1:{server.getsockname()[1]}", "secret")
             # The connection is local, but looks as if it left the machine.

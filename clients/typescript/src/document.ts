@@ -447,7 +447,7 @@ export interface Operations {
     input: components["schemas"]["ActionMemberInviteV1Input"];
     output: components["schemas"]["ActionMemberInviteV1Output"];
   };
-  /** Removes a member permanently; to rejoin, the machine needs a new invitation and a new key. Requires the grant sys/member_remove. */
+  /** Removes a member permanently, once the others have its files. Repeat it while the cause is `handing-over`. Requires the grant sys/member_remove. */
   "action:member.remove.v1": {
     input: components["schemas"]["ActionMemberRemoveV1Input"];
     output: components["schemas"]["ActionMemberRemoveV1Output"];
@@ -502,7 +502,7 @@ export interface Operations {
     input: components["schemas"]["ActionNodeAcceptClockV1Input"];
     output: components["schemas"]["ActionNodeAcceptClockV1Output"];
   };
-  /** Ends this node's membership, and stops the realm on this node. Requires the grant node/leave. */
+  /** Ends this node's membership, once the others have its files. Repeat it while the cause is `handing-over`. Requires the grant node/leave. */
   "action:node.leave.v1": {
     input: components["schemas"]["ActionNodeLeaveV1Input"];
     output: components["schemas"]["ActionNodeLeaveV1Output"];
@@ -3266,6 +3266,11 @@ export interface components {
             dependent: number;
             /** @description The health of all capsules. */
             health: components["schemas"]["CapsuleHealth"];
+            /**
+             * @description Whether this node itself refuses a removal that would lose files. An older node does not.
+             * @default false
+             */
+            is_guarded: boolean;
         };
         /** @description A text. */
         EmbedInput: {
@@ -3358,7 +3363,7 @@ export interface components {
         };
         /** @description Why a request failed. */
         Error: {
-            /** @description A more exact cause than the kind, if there is one. Later versions add to these: `missing-grant`, `owners-only`, `private-folder`, `semantics-too-old`, `disk-full`, `unknown-operation`, `unknown-field`, `unknown-method`, `session-closed`, `already-decided`, `lease-conflict`, `other-history`, `unknown-member`, `models-program-missing`, `local-file`. */
+            /** @description A more exact cause than the kind, if there is one. Later versions add to these: `missing-grant`, `owners-only`, `private-folder`, `semantics-too-old`, `disk-full`, `unknown-operation`, `unknown-field`, `unknown-method`, `session-closed`, `already-decided`, `lease-conflict`, `other-history`, `unknown-member`, `models-program-missing`, `local-file`, `would-lose-files`, `handing-over`. */
             cause?: string;
             grant?: components["schemas"]["MissingGrant"];
             /**
@@ -3733,6 +3738,24 @@ export interface components {
             /** @description The `after` value for the next page, if there is one. */
             next?: string | null;
         };
+        /** @description Two members have different entries at the same place in the log. */
+        Fork: {
+            /** @description The side of the reporting member. */
+            ours: components["schemas"]["ForkSide"];
+            /** @description The last entry that both are known to share. */
+            shared: number;
+            /** @description The side of the other member. */
+            theirs: components["schemas"]["ForkSide"];
+        };
+        /** @description One member's side of a fork, as of the last comparison. */
+        ForkSide: {
+            /** @description Its last entry. */
+            last: number;
+            /** @description The time of the last write that it has applied, in microseconds since the Unix epoch. */
+            last_us: number;
+            /** @description The member. */
+            member: number;
+        };
         /** @description The lease on one name. */
         Found: {
             /** @description Null if the name is free. */
@@ -3881,6 +3904,11 @@ export interface components {
             /** @description What is missing. */
             reason: string;
         };
+        /**
+         * @description How a member's history compares with that of the reporting member.
+         * @enum {string}
+         */
+        HistoryComparison: "not-compared" | "same" | "went-back" | "other-results" | "forked";
         /** @description Values of a series over time. The four lists have the same length. A row of nulls marks the start of a gap. */
         HistoryOutput: {
             /** @description The periods in which no node was listening, so that messages of the device may have been lost. */
@@ -3950,6 +3978,11 @@ export interface components {
             spare: number;
             /** @description Machines that vote. */
             voters: number;
+            /**
+             * @description The other findings of `althing doctor`. Nothing is broken yet, so they cause no notice.
+             * @default []
+             */
+            warnings: components["schemas"]["DoctorFinding"][];
         };
         /** @description One consequence of the loss of machines. */
         HouseEffect: {
@@ -5393,8 +5426,16 @@ export interface components {
             behind?: number | null;
             /** @description Its clock minus that of the reporting member, in microseconds. */
             clock_us?: number | null;
+            /** @description If its history has forked: which member has which entries. */
+            fork?: components["schemas"]["Fork"] | null;
             /** @description Time since it last responded, in milliseconds. Absent if it never has. */
             heard_ms_ago?: number | null;
+            /**
+             * @description How its history compared with the reporting member's in the last poll. `went-back`: it was started from an old
+             *     copy of its data, and has not caught up. `other-results`: the same entries gave different results.
+             * @default not-compared
+             */
+            history: components["schemas"]["HistoryComparison"];
             /** @description Its role in the log: `leader`, `voter`, `learner`, or `none` before it is added. */
             is: string;
             /** @description The members that have not answered its last five polls. */
@@ -5416,10 +5457,15 @@ export interface components {
         };
         /** @description Whether a member takes part. */
         MemberPresence: "answers" | "silent" | "gone" | "leaving";
-        /** @description Identifies a member. */
+        /** @description The member to remove. */
         MemberRemoveInput: {
             /** @description The member's number, as query:member.list.v1 shows it. */
             id: number;
+            /**
+             * @description Remove it at once, even if it may have the only good copy of some files. Also requires sys/member_set.
+             * @default false
+             */
+            lose_files?: boolean;
         };
         /**
          * @description The role of a member.
@@ -8867,8 +8913,12 @@ export interface components {
             entry_chain: string;
             /** @description Where the verified part of the log starts. */
             from: components["schemas"]["VerifyRange"];
+            /** @description The other members that could not be compared: they are offline, catching up, or of an older release. */
+            not_compared?: number[];
             /** @description Hash chain over results at `to`. The recomputed chain and the state agree on it. */
             result_chain: string;
+            /** @description The other members whose chains were compared with this node's, and are the same. */
+            same_as?: number[];
             /** @description Signatures checked. */
             signatures: number;
             /** @description Hash of that state, recomputed from every pair. */

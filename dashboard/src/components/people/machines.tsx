@@ -41,7 +41,10 @@ export function Invitations() {
         {value?.invites.map(({ invite, expires_us }) => {
           const command = joins.find((join) => join.invite === invite)?.command;
           return (
-            <Revocable key={invite} revoke={(send) => send("action:member.uninvite.v1", { invite })}>
+            <Revocable
+              key={invite}
+              revoke={(send) => send("action:member.uninvite.v1", { invite })}
+            >
               <b>Invitation for one machine</b>
               <small>
                 <End us={expires_us} isOver={expires_us < nowMs * 1_000} />

@@ -833,7 +833,7 @@ class Actions:
         return self._call("action:member.invite.v1", input)
 
     def member_remove(self, input: types.ActionMemberRemoveV1Input) -> types.ActionMemberRemoveV1Output:
-        """Removes a member permanently; to rejoin, the machine needs a new invitation and a new key. Requires the grant sys/member_remove."""
+        """Removes a member permanently, once the others have its files. Repeat it while the cause is `handing-over`. Requires the grant sys/member_remove."""
         return self._call("action:member.remove.v1", input)
 
     def member_set(self, input: types.ActionMemberSetV1Input) -> types.ActionMemberSetV1Output:
@@ -877,7 +877,7 @@ class Actions:
         return self._call("action:node.accept_clock.v1", input)
 
     def node_leave(self, input: types.ActionNodeLeaveV1Input | None = None) -> types.ActionNodeLeaveV1Output:
-        """Ends this node's membership, and stops the realm on this node. Requires the grant node/leave."""
+        """Ends this node's membership, once the others have its files. Repeat it while the cause is `handing-over`. Requires the grant node/leave."""
         return self._call("action:node.leave.v1", input)
 
     def package_install(self, input: types.ActionPackageInstallV1Input) -> types.ActionPackageInstallV1Output:

@@ -74,7 +74,6 @@ async fn a_chain_runs_at_the_keeper_and_only_its_result_travels() {
 
     assert!(!keeper.needs("keys-rotate"));
     cluster.machines[1].user.says(&["leave", "--yes"]);
-    until("the house asks for a rotation", async || keeper.needs("keys-rotate")).await;
-    cluster.machines[0].user.says(&["keys", "rotate"]);
+    until("the keys are rotated", async || keeper.metric("keys") == 2).await;
     assert!(!keeper.needs("keys-rotate"));
 }

@@ -11,6 +11,9 @@ use althing_testing::until;
 use serde_json::Value;
 use std::{fs, net::TcpListener, path::Path, process::Command};
 
+/// On a busy machine, the disk may really be slow. And no test here takes a backup.
+const DOCTOR: &[&str] = &["doctor", "--ignore", "disk-slow", "--ignore", "backup-none"];
+
 /// The ids of the findings. Each must have a remedy, and lead to exit code 1.
 fn ids(mut doctor: Command) -> Vec<String> {
     let ran = Ran::from(doctor.output().unwrap());
@@ -21,9 +24,8 @@ fn ids(mut doctor: Command) -> Vec<String> {
     findings.iter().map(|finding| finding["id"].as_str().unwrap().to_owned()).collect()
 }
 
-/// On a busy machine, the disk may really be slow.
 fn doctor(machine: &Machine) -> Command {
-    machine.user.command(&["doctor", "--json", "--ignore", "disk-slow"])
+    machine.user.command(&[DOCTOR, &["--json"]].concat())
 }
 
 fn found(machine: &Machine) -> Vec<String> {
@@ -37,7 +39,7 @@ fn found_with(machine: &Machine, name: &str, value: impl AsRef<std::ffi::OsStr>)
 }
 
 fn checks(machine: &Machine) -> String {
-    let diagnosis = machine.user.json(&["doctor", "--ignore", "disk-slow"]);
+    let diagnosis = machine.user.json(DOCTOR);
     let checks = diagnosis["checks"].as_array().unwrap().iter();
     Vec::from_iter(checks.map(|checked| checked["check"].as_str().unwrap())).join(" ")
 }

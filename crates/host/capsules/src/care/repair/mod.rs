@@ -208,12 +208,11 @@ impl Repair {
                 return Err(error);
             }
         };
-        self.update_job(ticket, |job| {
-            (job.is_stuck, job.is_unreadable) = (false, false);
-            job.left_bytes = job.left_bytes.saturating_sub(bytes);
-        });
-        self.progress.lock().done_bytes += bytes;
+        self.update_job(ticket, |job| (job.is_stuck, job.is_unreadable) = (false, false));
+        // The pause is part of the work. A removal would take a job with no bytes left for one that is stuck.
         self.pace.spend(spent.unwrap_or(0)).await;
+        self.update_job(ticket, |job| job.left_bytes = job.left_bytes.saturating_sub(bytes));
+        self.progress.lock().done_bytes += bytes;
         Ok(spent.is_none().then_some(part.name))
     }
 

@@ -6,7 +6,7 @@ use crate::{
     retry::{is_passing, pause, retry, was_not_begun},
 };
 use althing_operations::Freshness;
-use althing_protocol::{Error, Kind, Result};
+use althing_protocol::{Cause, Error, Kind, Result};
 use futures::{Stream, TryStreamExt as _};
 use hyper::body::Bytes;
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
@@ -95,7 +95,9 @@ impl Client {
                 Ok(end) => return Ok(end),
                 Err(error) => error,
             };
-            if source_failed || !(is_passing(&error) || error.kind == Kind::Conflict) {
+            let may_pass = is_passing(&error) || error.kind == Kind::Conflict;
+            // Only a person can end a split.
+            if source_failed || !may_pass || error.is(Cause::OtherHistory) {
                 return Err(error);
             }
             sleep(pause(&mut backoff, &error)).await;

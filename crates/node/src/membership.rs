@@ -69,9 +69,12 @@ pub fn join_contacts(members: &[MemberShown]) -> Result<Vec<Contact>> {
 }
 
 async fn leave(capsules: Arc<Capsules>, _: Context, _: Nothing) -> Result<Left> {
-    removal::hand_over(&capsules, capsules.realm().me()).await?;
-    // A client that goes away must not leave it half done.
-    let left = spawn(async move { capsules.realm().leave().await }).await;
-    let index = left.map_err(|error| Error::internal(format!("leaving: {error}")))??;
+    let realm = Arc::clone(capsules.realm());
+    let leave = async {
+        // A client that goes away must not leave it half done.
+        let left = spawn(async move { realm.leave().await }).await;
+        left.map_err(|error| Error::internal(format!("leaving: {error}")))?
+    };
+    let index = removal::after_hand_over(&capsules, &[capsules.realm().me()], leave).await?;
     Ok(Left { index })
 }

@@ -2,7 +2,9 @@
 //! clients that sign for themselves.
 
 use althing_capsules::Capsules;
-use althing_protocol::{Batch, PublicKey, RequiredGrant, Result, SYS, decode, sys, v1, verify};
+use althing_protocol::{
+    Batch, Kind, PublicKey, RequiredGrant, Result, SYS, decode, sys, v1, verify,
+};
 use althing_realm::Freshness;
 
 const METHOD: &str = "member_remove";
@@ -46,10 +48,7 @@ impl Removals {
         }
         realm.view(Freshness::Linearizable).await?;
         realm.allow(&self.author, &RequiredGrant::new(SYS, METHOD))?;
-        for member in self.guarded {
-            hand_over(capsules, member).await?;
-        }
-        let outcomes = submit.await?;
+        let outcomes = after_hand_over(capsules, &self.guarded, submit).await?;
         // The removal stands in any case, and the remaining members keep trying.
         if let Err(error) = capsules.rotate_after_removal().await {
             tracing::debug!(%error, "the realm keys are not rotated yet");
@@ -58,10 +57,26 @@ impl Removals {
     }
 }
 
-/// Returns once no file depends on `member`, or if the realm will refuse to remove it anyway.
-pub(crate) async fn hand_over(capsules: &Capsules, member: u64) -> Result<()> {
+/// Runs `end_membership` once no file depends on the `leaving` members.
+pub(crate) async fn after_hand_over<T>(
+    capsules: &Capsules,
+    leaving: &[u64],
+    end_membership: impl Future<Output = Result<T>>,
+) -> Result<T> {
     let members = capsules.realm().members()?;
-    let can_go = members.iter().any(|it| it.id == member)
-        && members.iter().any(|it| it.id != member && it.is_voter());
-    if can_go { capsules.hand_over(member).await } else { Ok(()) }
+    for &member in leaving {
+        // Otherwise the realm refuses, with a better reason.
+        let can_go = members.iter().any(|it| it.id == member)
+            && members.iter().any(|it| it.id != member && it.is_voter());
+        if can_go {
+            capsules.hand_over(member).await?;
+        }
+    }
+    let ended = end_membership.await;
+    if ended.as_ref().is_err_and(|error| error.kind != Kind::Unavailable) {
+        for &member in leaving {
+            capsules.cancel_hand_over(member).await;
+        }
+    }
+    ended
 }

@@ -280,6 +280,12 @@ pub(crate) async fn remove(context: &Context, args: &Remove) -> Outcome {
     } else {
         let then = consequence(voters);
         confirm(args.yes, &format!("{warning}Remove {}? Then {then}.", named(member)))?;
+        if args.yes {
+            // No question has shown these. The node looks after the files.
+            for effect in effects.iter().filter(|it| it.part != Effect::FILES) {
+                context.out.note(&format!("without it, {}", effect.text));
+            }
+        }
         if args.lose_files && is_away {
             remove(true).await
         } else {

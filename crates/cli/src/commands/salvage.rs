@@ -35,8 +35,8 @@ If `althing status` says that two machines have different writes:
   4. There, run `althing salvage DATA.old`.
 
 The command copies each file and key that was written after the split. If both sides wrote a path,
-both versions stay: the second one gets `.salvaged` in its name. Nothing is deleted, the old
-directory stays as it is, and the command can be repeated.
+both versions stay: the second one gets `.salvaged` in its name. Nothing is deleted, and the old
+directory stays as it is. A second run copies whatever is missing, even if you have deleted it since.
 
 It does not copy deletions, readings, sidecars, grants, policies, rules, programs or their data. To
 keep those of the side that cannot write instead, see docs/operate/old-copies.md.
@@ -232,6 +232,8 @@ fn shown(Summary { after, dry_run, copied, conflicts, unchanged, failures }: &Su
             conflicts,
         )
         + &paragraph("NOT copied, so keep the old directory", failures)
+        + "\n\nDeletions, readings, grants, rules and the data of programs are not copied. What that side deleted or \
+           moved may still be at its old path."
 }
 
 #[cfg(test)]

@@ -223,9 +223,9 @@ fn a_restore_stops_where_a_disk_should_be_mounted() {
     let disk = format!("/media/althing-test-{}", std::process::id());
     for flags in ["--path /photo --to", "--data"] {
         house.ends(
-            &format!("restore usb/ --words words {flags} {disk}/out"),
-            2,
-            "confirm with --yes",
+            &format!("restore usb/ --words words --yes {flags} {disk}/out"),
+            9,
+            "no disk is mounted there, so nothing was written",
         );
         assert!(!fs::exists(&disk).unwrap());
     }

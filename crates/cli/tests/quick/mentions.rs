@@ -5,12 +5,13 @@ use althing_harness::{User, page};
 use std::collections::HashMap;
 
 /// These texts stand behind `althing` in stored or hashed bytes. They only look like commands.
-const MAGIC: [&str; 8] = [
+const MAGIC: [&str; 9] = [
     "blobs 1",
     "capsule id v1",
     "capsule writer v1",
     "durable1",
     "funcs 1\\n",
+    "history 1",
     "image 2\\n",
     "key v1",
     "outbox v1",

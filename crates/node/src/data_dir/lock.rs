@@ -56,8 +56,8 @@ fn lock_file(dir: &Path) -> Result<File> {
     }
     if !realm(dir).is_dir() {
         return Err(Error::not_found(format!(
-            "data directory {}: holds no realm; make one with `althing init`, join one with \
-             `althing join`, or restore a backup with `althing restore`",
+            "data directory {}: holds no realm; if its disk is missing, mount it. Otherwise make one with \
+             `althing init`, join one with `althing join`, or restore a backup with `althing restore`",
             dir.display()
         )));
     }

@@ -64,8 +64,8 @@ pub(super) async fn running(port: u16, members: &Members) -> Notes {
             Err(why) => notes.find(
                 format!("member-{id}-port"),
                 format!("This machine cannot reach {name} at {address}: {why}."),
-                "Open the port in the firewall. If the address has changed, set peers.listen to 0.0.0.0:PORT on that \
-                 machine, and unset peers.advertise.",
+                "If its node is running, open the port in the firewall. If the address has changed, set peers.listen \
+                 to 0.0.0.0:PORT on that machine, and unset peers.advertise.",
                 None,
             ),
         }

@@ -71,10 +71,7 @@ mod tests {
             "Without nas, everything keeps working, and nothing is lost."
         );
         let offline = shown(&outlook, &[3]);
-        assert!(
-            !offline.contains("everything") && offline.contains("backup schedules"),
-            "{offline}"
-        );
+        assert!(offline.starts_with("Without nas, writes and files keep working"), "{offline}");
     }
 
     #[test]

@@ -85,3 +85,19 @@ async fn no_route_removes_the_only_keeper_unless_the_caller_asks_for_the_loss() 
     pi.call(REMOVE, json!({"id": 2, "lose_files": true}));
     assert_eq!(realm_keys(&cluster.machines[0]), 2);
 }
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_member_whose_vote_is_still_needed_does_not_count_as_leaving() {
+    let mut cluster = Cluster::of(3).await;
+    let http = cluster.machines[0].http();
+    http.put("/photo", &noise(1, 1_000)).ok();
+    http.settle().await;
+    cluster.machines[2].kill();
+    until_status_says(&cluster.machines[0], "is offline").await;
+    let second = cluster.machines[1].http();
+    for (operation, input) in [(REMOVE, json!({"id": 2})), ("action:node.leave.v1", json!({}))] {
+        second.try_call(operation, input).refused(409, "its vote is still needed");
+        let health = http.call("query:capsule.health.v1", json!({}));
+        assert_eq!(health["members"][1]["state"], "answers", "{operation}");
+    }
+}

@@ -52,7 +52,11 @@ impl Realm {
         outcome.into_output()?;
         let mut ended = core.cluster.ended.subscribe();
         // The node has left even on timeout. It only takes part in Raft a little longer.
-        let _ = timeout(LET_GO_WAIT, ended.wait_for(Option::is_some)).await;
+        let has_ended = timeout(LET_GO_WAIT, ended.wait_for(Option::is_some)).await.is_ok();
+        // The others may have let it go before it could apply that entry, and then it never will.
+        if !has_ended && is_refused(&core.cluster).await {
+            end(core, index)?;
+        }
         Ok(Some(index))
     }
 

@@ -284,8 +284,14 @@ impl Cluster {
         let forked = silent.clone().find_map(|(id, _)| self.history.check_same_side(*id).err());
         let silent: Vec<String> = silent.map(|(id, _)| name(*id)).collect();
         (silent.len() * 2 >= voters && !silent.is_empty()).then(|| {
-            if let Some(forked) = forked {
+            if let Some(mut forked) = forked {
+                forked.message += "; what this node has can be read with the freshness `local`";
                 return forked.retry_after_ms(AWAY_RETRY_MS);
+            }
+            // The others are running, so a recovery would split the realm.
+            if let Some(refusal) = self.pulse.refusal_as_copy().or_else(|| self.pulse.refusal()) {
+                return Error::unavailable(format!("the other members refuse this node: {refusal}"))
+                    .retry_after_ms(AWAY_RETRY_MS);
             }
             Error::unavailable(format!(
                 "{} of {voters} voters are not responding: {}; start their nodes, or give their new addresses \

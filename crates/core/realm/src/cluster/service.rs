@@ -184,7 +184,8 @@ mod tests {
             assert_eq!(says(2, kind), Err(ErrorKind::Denied), "{kind:?}");
             assert_eq!(says(3, kind), Ok(()), "{kind:?}");
             assert!(!heard_unknown(), "{kind:?}");
-            let to_stranger = if kind == kind::JOIN { Ok(()) } else { Err(ErrorKind::Unavailable) };
+            let is_open = [kind::JOIN, kind::INTRODUCE].contains(&kind);
+            let to_stranger = if is_open { Ok(()) } else { Err(ErrorKind::Unavailable) };
             assert_eq!(says(4, kind), to_stranger, "{kind:?}");
             assert_eq!(heard_unknown(), OF_THE_LOG.contains(&kind), "{kind:?}");
         }

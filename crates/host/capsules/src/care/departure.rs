@@ -40,13 +40,21 @@ impl Capsules {
                 return Ok(());
             }
             if stands_still && (is_done || obstacle(member, &drained).is_some()) {
-                self.records.unmark_leaving(member).await?;
+                self.cancel_hand_over(member).await;
                 return Err(refusal(member, &drained));
             }
             if begun.elapsed() >= ANSWER_WAIT {
                 return Err(progress(member, &drained));
             }
             sleep(ASK_AGAIN).await;
+        }
+    }
+
+    /// Lets `member` take data again, because it stays after all.
+    pub async fn cancel_hand_over(&self, member: u64) {
+        // The mark also ends by itself.
+        if let Err(error) = self.records.unmark_leaving(member).await {
+            tracing::debug!(%error, member, "the member still counts as leaving");
         }
     }
 

@@ -17,7 +17,7 @@ async fn members_and_invitations_are_listed() {
         "labels": {}, "joined": 0,
         "live": {
             "is": "leader", "behind": 0, "heard_ms_ago": 0, "clock_us": 0, "semantics": SEMANTICS,
-            "reaches": [],
+            "reaches": [], "history": "same",
             "version": concat!(env!("CARGO_PKG_VERSION"), "+unoptimised"),
         },
     });

@@ -167,7 +167,7 @@ fn an_election_needs_nobody_until_it_lasts() {
     assert_eq!(
         told(since(MINUTE_US), 3)[2],
         "no-leader: Nothing can be written. There has been no leader since 16:59 UTC. This machine is waiting for a \
-         leader; too few voters reach each other. Check that the machines can reach each other. \
+         leader; too few voters reach each other. Check that all machines are running, and can reach each other. \
          [althing members]"
     );
 }

@@ -6604,7 +6604,7 @@ MemberNow = TypedDict(
         'clock_us': NotRequired[int | None],
         'fork': NotRequired[Fork | None],
         'heard_ms_ago': NotRequired[int | None],
-        'history': HistoryComparison,
+        'history': NotRequired[HistoryComparison],
         'is': str,
         'misses': NotRequired[list[int]],
         'reaches': NotRequired[list[int] | None],
@@ -7201,7 +7201,7 @@ class Drained(TypedDict):
     """Capsules that would be lost without the member."""
     health: CapsuleHealth
     """The health of all capsules."""
-    is_guarded: bool
+    is_guarded: NotRequired[bool]
     """Whether this node itself refuses a removal that would lose files. An older node does not."""
 
 
@@ -7338,7 +7338,7 @@ class House(TypedDict):
     """Voters that may still fail before nothing can be written."""
     voters: int
     """Machines that vote."""
-    warnings: list[DoctorFinding]
+    warnings: NotRequired[list[DoctorFinding]]
     """The other findings of `althing doctor`. Nothing is broken yet, so they cause no notice."""
 
 

@@ -3266,11 +3266,8 @@ export interface components {
             dependent: number;
             /** @description The health of all capsules. */
             health: components["schemas"]["CapsuleHealth"];
-            /**
-             * @description Whether this node itself refuses a removal that would lose files. An older node does not.
-             * @default false
-             */
-            is_guarded: boolean;
+            /** @description Whether this node itself refuses a removal that would lose files. An older node does not. */
+            is_guarded?: boolean;
         };
         /** @description A text. */
         EmbedInput: {
@@ -3978,11 +3975,8 @@ export interface components {
             spare: number;
             /** @description Machines that vote. */
             voters: number;
-            /**
-             * @description The other findings of `althing doctor`. Nothing is broken yet, so they cause no notice.
-             * @default []
-             */
-            warnings: components["schemas"]["DoctorFinding"][];
+            /** @description The other findings of `althing doctor`. Nothing is broken yet, so they cause no notice. */
+            warnings?: components["schemas"]["DoctorFinding"][];
         };
         /** @description One consequence of the loss of machines. */
         HouseEffect: {
@@ -5433,9 +5427,9 @@ export interface components {
             /**
              * @description How its history compared with the reporting member's in the last poll. `went-back`: it was started from an old
              *     copy of its data, and has not caught up. `other-results`: the same entries gave different results.
-             * @default not-compared
+             *     Absent if it was not compared.
              */
-            history: components["schemas"]["HistoryComparison"];
+            history?: components["schemas"]["HistoryComparison"];
             /** @description Its role in the log: `leader`, `voter`, `learner`, or `none` before it is added. */
             is: string;
             /** @description The members that have not answered its last five polls. */

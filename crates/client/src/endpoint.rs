@@ -170,7 +170,8 @@ impl Endpoint {
                     self.url
                 ))
             })?;
-            if !stays_on_this_machine(&stream) {
+            // A spoke has no token, and signs its messages instead.
+            if !self.token.expose().is_empty() && !stays_on_this_machine(&stream) {
                 return Err(Error::denied(format!(
                     "node at {}: is on another machine, and the connection is not encrypted, so the token was not \
                      sent; use https://{address}",

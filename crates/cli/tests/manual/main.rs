@@ -65,6 +65,7 @@ pages! {
     doctor: "docs/operate/doctor.md",
     log: "docs/operate/log.md",
     observer: "docs/operate/observer.md",
+    old_copies: "docs/operate/old-copies.md",
     recover: "docs/operate/recover.md",
     repair: "docs/operate/repair.md",
     upgrade: "docs/operate/upgrade.md",

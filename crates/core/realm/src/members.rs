@@ -100,7 +100,8 @@ pub struct MemberNow {
     pub misses: Vec<u64>,
     /// How its history compared with the reporting member's in the last poll. `went-back`: it was started from an old
     /// copy of its data, and has not caught up. `other-results`: the same entries gave different results.
-    #[serde(default)]
+    /// Absent if it was not compared.
+    #[serde(default, skip_serializing_if = "Comparison::is_missing")]
     pub history: Comparison,
     /// If its history has forked: which member has which entries.
     #[serde(skip_serializing_if = "Option::is_none")]

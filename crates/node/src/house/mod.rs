@@ -60,7 +60,7 @@ pub struct House {
     /// Problems that need attention, the most urgent first.
     pub needs: Vec<Problem>,
     /// The other findings of `althing doctor`. Nothing is broken yet, so they cause no notice.
-    #[serde(default)]
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub warnings: Vec<Finding>,
     /// Machines that vote.
     pub voters: u64,

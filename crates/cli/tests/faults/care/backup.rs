@@ -187,7 +187,7 @@ async fn a_cut_log_settings_and_secrets_survive_a_full_disk_and_a_killed_restore
     warns(&old.user.json(&["backup", text(&file), "--secrets"]), "/lost");
 
     let mut new = Machine::new(&[]);
-    let mut killed = new.user.command(&["restore", text(&file)]).spawn().unwrap();
+    let mut killed = new.user.command(&["restore", text(&file), "--drill"]).spawn().unwrap();
     let has_begun = |name: &String| new.user.path(name).join("node.key").exists();
     while !data_directories(&new).iter().any(has_begun) {
         assert!(killed.try_wait().unwrap().is_none_or(|ended| ended.success()));
@@ -197,7 +197,7 @@ async fn a_cut_log_settings_and_secrets_survive_a_full_disk_and_a_killed_restore
     killed.wait().unwrap();
     // On a busy machine, the restore may have ended before the kill.
     let _ = fs::remove_dir_all(new.data());
-    let restored = new.user.json(&["restore", text(&file)]);
+    let restored = new.user.json(&["restore", text(&file), "--drill"]);
     assert_eq!(data_directories(&new), ["data"]);
     assert!(restored["verified"]["from"]["checkpoint"].is_number(), "{restored}");
     warns(&restored, "/lost");

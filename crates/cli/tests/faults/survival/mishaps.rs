@@ -218,7 +218,7 @@ async fn no_write_is_lost_in_silence_with_two_voters() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn no_write_is_lost_in_silence_with_three_voters() {
-    live_through_mishaps(3, 3).await;
+    live_through_mishaps(3, 10).await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

@@ -10,7 +10,7 @@ use std::collections::BTreeSet;
 /// Waits until `doctor`, `status` and the metrics all have `id`, and the same findings. The page shows the house.
 async fn until_all_find(machine: &Machine, id: &str) {
     let ids = |list: &Value| {
-        BTreeSet::from_iter(list.as_array().unwrap().iter().map(|it| it["id"].to_string()))
+        BTreeSet::from_iter(list.as_array().into_iter().flatten().map(|it| it["id"].to_string()))
     };
     until(&format!("one verdict, with {id}"), async || {
         let doctor = machine.user.run(&["--json", "doctor"]);

@@ -135,6 +135,6 @@ pub struct Drained {
     /// The health of all capsules.
     pub health: Health,
     /// Whether this node itself refuses a removal that would lose files. An older node does not.
-    #[serde(default)]
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub is_guarded: bool,
 }

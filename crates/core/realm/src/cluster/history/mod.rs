@@ -69,6 +69,12 @@ pub enum Comparison {
     Forked = 4,
 }
 
+impl Comparison {
+    pub(crate) fn is_missing(&self) -> bool {
+        *self == Self::NotCompared
+    }
+}
+
 /// Two members have different entries at the same place in the log.
 #[derive(Clone, Copy, PartialEq, Eq, Message, Serialize, Deserialize, JsonSchema)]
 pub struct Fork {

@@ -22,7 +22,6 @@ after(async () => {
 async function check(page: Page): Promise<void> {
   await checkWidth(page, page.url());
   await checkAccess(page, page.url());
-  await page.screenshot({ path: `/tmp/shot-${Date.now()}.png`, fullPage: true });
 }
 
 test("the home page shows the doctor's warnings", async () => {

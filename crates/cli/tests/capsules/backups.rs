@@ -71,7 +71,7 @@ fn a_backup_with_gaps_is_a_need_and_never_the_last_good_one() {
         (restore(&house, &User::new(), &[]), complete["backup"]["id"].as_str().unwrap());
     assert!(refused.code == 5 && refused.err.contains(&format!("--id {id}")), "{refused:?}");
     house.says("backup other/ --no-capsules");
-    has_findings(&house, &["backup-incomplete"]);
+    has_findings(&house, &["backup-none", "backup-incomplete"]);
 
     fs::rename(disk, chunks).unwrap();
     assert!(house.json("backup usb/")["backup"]["added_bytes"].as_u64().unwrap() < MIB as u64);

@@ -30,8 +30,11 @@ pub(super) fn check(
     let none = || "The realm knows of no backup. `althing backup DIR` takes one.".to_owned();
     notes.see(status.last.as_ref().map_or_else(none, |last| last_good(last, now_us)));
     if files > 0 && status.last.as_ref().is_none_or(|last| !last.capsules) {
-        let finding =
-            "The files have no backup. Copies in the house do not survive a fire or a theft.";
+        let lack = match status.last {
+            Some(_) => "The last backup leaves out the files",
+            None => "The files have no backup",
+        };
+        let finding = format!("{lack}. Copies in the house do not survive a fire or a theft.");
         let remedy = "Back up to a disk or a bucket, and set backup.to for a schedule.";
         notes.find("backup-none", finding, remedy, Some("althing backup PLACE"));
     }

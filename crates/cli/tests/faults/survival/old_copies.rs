@@ -103,8 +103,8 @@ async fn a_voter_on_an_old_image_elects_nobody_until_the_machine_with_the_write_
     assert_eq!(says(&cluster.machines[1], "kv get /key"), "acknowledged");
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_fork_that_no_running_machine_could_know_of_keeps_even_the_last_write() {
+/// The first machine is off, and alone has `/key`. The second has gone back, and has gone on with the third.
+async fn fork_over_the_last_write() -> Cluster {
     let mut cluster = Cluster::of(3).await;
     cluster.machines[2].terminate();
     take_cold_image(&mut cluster.machines[1]).await;
@@ -119,6 +119,24 @@ async fn a_fork_that_no_running_machine_could_know_of_keeps_even_the_last_write(
     says(&cluster.machines[1], "kv put /other side");
     // Nothing about this leader looks wrong to the first machine.
     cluster.hand_over(2).await;
+    cluster
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn the_last_write_is_kept_even_if_the_machine_that_went_back_is_off_again() {
+    let mut cluster = fork_over_the_last_write().await;
+    cluster.machines[1].kill();
+    cluster.machines[0].start().await;
+    until_status_says(&cluster.machines[0], SPLIT).await;
+    cluster.machines[1].start().await;
+    until_status_says(&cluster.machines[1], "side accepts writes").await;
+    salvage(&mut cluster, 0).await;
+    assert_eq!(says(cluster.running(), "kv get /key"), "acknowledged");
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_fork_that_no_running_machine_could_know_of_keeps_even_the_last_write() {
+    let mut cluster = fork_over_the_last_write().await;
     cluster.machines[0].start().await;
     for machine in &cluster.machines {
         let said = until_status_says(machine, SPLIT).await;

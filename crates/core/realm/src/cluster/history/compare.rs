@@ -5,7 +5,7 @@ use super::{
     chain::{Chain, Point, have_one_leader, id_of},
     introduction,
     memory::KnownFork,
-    past::Mark,
+    past::{Mark, Past},
     save,
 };
 use crate::{
@@ -20,6 +20,7 @@ use bytes::Bytes;
 use futures::{FutureExt, future::BoxFuture};
 use prost::Message;
 use std::{
+    collections::BTreeMap,
     sync::Arc,
     time::{Duration, Instant},
 };
@@ -34,6 +35,9 @@ pub(super) struct Question {
     /// The asking member's memory of the other.
     #[prost(message, optional, tag = "2")]
     pub(super) seen: Option<Mark>,
+    /// Asks for the other's memory of all members.
+    #[prost(bool, tag = "3")]
+    pub(super) wants_pasts: bool,
 }
 
 #[derive(Clone, PartialEq, Message)]
@@ -55,6 +59,12 @@ pub(super) struct Answer {
     /// Proves the asking member to an older copy of the other.
     #[prost(bytes = "vec", tag = "6")]
     pass: Vec<u8>,
+    /// The answering member's record of itself, if the memory in the question is of another run.
+    #[prost(message, optional, tag = "7")]
+    past: Option<Past>,
+    /// Its memory of the other members, on request.
+    #[prost(btree_map = "uint64, message", tag = "8")]
+    pasts: BTreeMap<u64, Past>,
 }
 
 /// A member's description of itself.
@@ -114,9 +124,10 @@ impl Account {
 
 /// Answers member `from`, also after the realm has stopped.
 pub(crate) async fn answer(core: &Arc<Core>, from: u64, body: &[u8]) -> Result<Bytes> {
-    let Question { index, seen } = message::read("question about the history", body)?;
+    let Question { index, seen: our_mark, wants_pasts } =
+        message::read("question about the history", body)?;
     let log = core.cluster.log()?;
-    let confirms_setback = hear(core, from, seen, reached(core, &log)?).await;
+    let confirms_setback = hear(core, from, our_mark, reached(core, &log)?).await;
     let (account, seen) = (Account::own(core, &log)?, remembered(core, &log, from));
     let index = index.min(account.side.last);
     let point = with_chain(core, move |chain| chain.point(index)).await?;
@@ -125,7 +136,13 @@ pub(crate) async fn answer(core: &Arc<Core>, from: u64, body: &[u8]) -> Result<B
     let pass = introduction::pass(core, &core.cluster.links.directory().peer(from)?.key)?
         .as_bytes()
         .to_vec();
-    Ok(Answer { account, point, seen, confirms_setback, fork, pass }.encode_to_vec().into())
+    let memory = core.cluster.history.memory.get();
+    let knows_this_run = our_mark.is_some_and(|mark| mark.is_of_same_run(account.mark));
+    let past = (!knows_this_run).then(|| memory.past.clone());
+    let pasts = if wants_pasts { memory.pasts.clone() } else { BTreeMap::new() };
+    Ok(Answer { account, point, seen, confirms_setback, fork, pass, past, pasts }
+        .encode_to_vec()
+        .into())
 }
 
 /// Compares histories with `member`, and records the result.
@@ -166,13 +183,14 @@ pub(crate) fn compare(core: &Arc<Core>, member: u64) -> BoxFuture<'_, Result<()>
 
 async fn examine(core: &Arc<Core>, log: &RealmLog, member: u64) -> Result<Compared> {
     let mut ours = Account::own(core, log)?.side;
-    let question = Question { index: ours.last, seen: remembered(core, log, member) };
+    let wants_pasts = core.cluster.leader_in_reach(&log.standing()).is_none();
+    let question = Question { index: ours.last, seen: remembered(core, log, member), wants_pasts };
     let answer = ask(core, member, question).await?;
     let answered = Instant::now();
     hear(core, member, answer.seen, reached(core, log)?).await;
 
     let mut comparison = judge(core, answer.point.clone()).await?;
-    if answer.confirms_setback
+    if (answer.confirms_setback || shows_setback_of_third(core, &answer))
         && let Some(last) = contradicted_write(core, log, member).await?
     {
         (comparison, ours.last) = (Comparison::Forked, last);
@@ -197,6 +215,12 @@ async fn examine(core: &Arc<Core>, log: &RealmLog, member: u64) -> Result<Compar
     Ok(Compared { answered, upto: ours.last, comparison, account: Some(answer.account) })
 }
 
+/// Whether the answering member has met another copy of some third member than this node has.
+fn shows_setback_of_third(core: &Core, answer: &Answer) -> bool {
+    let known = &core.cluster.history.memory.get().pasts;
+    answer.pasts.iter().any(|(id, past)| known.get(id).is_some_and(|it| it.contradicts(past)))
+}
+
 /// Whether a comparison up to the end of `ours` disproves a fork, as when the right disk was put back.
 fn is_over(known: &KnownFork, comparison: Comparison, ours: ForkSide) -> bool {
     // A slow comparison may have begun before the fork was found, and so have ended before it.
@@ -204,7 +228,7 @@ fn is_over(known: &KnownFork, comparison: Comparison, ours: ForkSide) -> bool {
 }
 
 /// After a power cut, a node does not know that its last writes were committed. Raft would replace them, which is
-/// right unless a voter has gone back. Returns the last of them, if the history of that `member` contradicts it.
+/// right unless a voter has gone back. Returns the last of them, if the history of `member` contradicts it.
 async fn contradicted_write(core: &Arc<Core>, log: &RealmLog, member: u64) -> Result<Option<u64>> {
     if core.cluster.leader_in_reach(&log.standing()).is_some() {
         return Ok(None);
@@ -250,7 +274,8 @@ async fn remember(
         if answer.account.has_gone_back || told.returns < seen.returns {
             return false;
         }
-        let is_new_run = (told.returns, told.run) != (seen.returns, seen.run);
+        memory.pasts.extend(answer.past.clone().map(|past| (member, past)));
+        let is_new_run = !told.is_of_same_run(*seen);
         *seen = if is_new_run { told } else { Mark { held: told.held.max(seen.held), ..told } };
         is_new_run
     });
@@ -304,7 +329,7 @@ pub(super) async fn ask(core: &Core, member: u64, question: Question) -> Result<
 }
 
 async fn compare_at(core: &Arc<Core>, member: u64, index: u64) -> Result<Comparison> {
-    judge(core, ask(core, member, Question { index, seen: None }).await?.point).await
+    judge(core, ask(core, member, Question { index, ..Question::default() }).await?.point).await
 }
 
 async fn judge(core: &Arc<Core>, theirs: Option<Point>) -> Result<Comparison> {

@@ -40,6 +40,9 @@ pub(super) struct Memory {
     /// By the member that gave it. See [`introduction`](super::introduction).
     #[prost(btree_map = "uint64, bytes", tag = "5")]
     pub(super) passes: BTreeMap<u64, Vec<u8>>,
+    /// What each member last told of its runs. With these, two members can tell that an absent third has gone back.
+    #[prost(btree_map = "uint64, message", tag = "6")]
+    pub(super) pasts: BTreeMap<u64, Past>,
 }
 
 #[derive(Clone, Copy, PartialEq, Message)]

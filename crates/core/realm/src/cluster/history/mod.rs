@@ -230,6 +230,7 @@ pub(super) async fn after_poll(core: &Arc<Core>) {
     let is_member = |id: u64| core.cluster.links.directory().removed_at(id).is_none();
     memory.update(|memory| {
         memory.marks.retain(|id, _| is_member(*id));
+        memory.pasts.retain(|id, _| is_member(*id));
         memory.passes.retain(|id, _| is_member(*id));
         memory.forks.retain(|id, _| is_member(*id));
     });

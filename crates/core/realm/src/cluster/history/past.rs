@@ -21,6 +21,12 @@ pub(super) struct Mark {
     pub(super) held: u64,
 }
 
+impl Mark {
+    pub(super) fn is_of_same_run(self, other: Self) -> bool {
+        (self.returns, self.run) == (other.returns, other.run)
+    }
+}
+
 /// The time from one start of a node to the next.
 #[derive(Clone, Copy, PartialEq, Eq, Message)]
 pub(super) struct Run {
@@ -44,7 +50,7 @@ pub(super) struct Setback {
     pub(super) held: u64,
 }
 
-/// This node's record of itself.
+/// A node's record of itself.
 #[derive(Clone, PartialEq, Message)]
 pub(super) struct Past {
     #[prost(uint64, tag = "1")]
@@ -90,6 +96,12 @@ impl Past {
         setback.returns = setback.returns.max(seen.returns);
         setback.held = setback.held.max(seen.held);
         true
+    }
+
+    /// Whether two records of one node show that it started twice from the same data, and has not caught up since.
+    pub(super) fn contradicts(&self, other: &Self) -> bool {
+        let is_rival = |run: &Run| other.runs.iter().any(|it| it.number == run.number && it != run);
+        self.returns == other.returns && self.runs.iter().any(is_rival)
     }
 
     pub(super) fn end_setback(&mut self) {

@@ -145,7 +145,7 @@ impl Refill<'_> {
         if last.index >= self.target.index {
             return Ok(End::Done);
         }
-        let question = Question { index: last.index, seen: None };
+        let question = Question { index: last.index, ..Question::default() };
         let comparison = match self.runtime.block_on(ask(core, self.member, question))?.point {
             Some(theirs) => Chain::new(core, log).compare(&theirs)?,
             None => Comparison::NotCompared,

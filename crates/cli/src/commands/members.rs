@@ -11,7 +11,7 @@ use crate::prelude::*;
 use althing_node::{
     api::HOUSE_SHOW,
     api::realm::{MEMBER_LIST, MemberListInput},
-    outputs::house::{Comparison, Effect},
+    outputs::house::{Comparison, Effect, EffectKind},
     outputs::members::{InviteShown, MemberList, MemberNow, MemberShown},
 };
 use althing_operations::{
@@ -282,7 +282,9 @@ pub(crate) async fn remove(context: &Context, args: &Remove) -> Outcome {
         confirm(args.yes, &format!("{warning}Remove {}? Then {then}.", named(member)))?;
         if args.yes {
             // No question has shown these. The node looks after the files.
-            for effect in effects.iter().filter(|it| it.part != Effect::FILES) {
+            let is_shown =
+                |it: &&Effect| it.part != Effect::FILES && it.kind != EffectKind::Unknown;
+            for effect in effects.iter().filter(is_shown) {
                 context.out.note(&format!("without it, {}", effect.text));
             }
         }

@@ -30,6 +30,11 @@ async fn compare(cluster: &Cluster) {
 
 /// Follows the steps of `althing salvage --help` for the machine at `place`. Gives the output of the last one.
 async fn salvage(cluster: &mut Cluster, place: usize) -> String {
+    // A machine that has gone back rightly waits for the other side until its own next poll has shown it the split.
+    for machine in &cluster.machines {
+        until("it has found the split", async || machine.user.run(&["log", "verify"]).code == 1)
+            .await;
+    }
     let mut old = cluster.machines.remove(place);
     let id = old.number("member").await;
     old.terminate();

@@ -128,7 +128,18 @@ async fn backwards(
 }
 
 async fn verify(realm: Arc<Realm>, _: Context, _: Nothing) -> Result<Verified> {
-    realm.verify(|_, _| {}).await
+    const TRIES: usize = 3;
+    for _ in 0..TRIES {
+        let first = realm.first_kept()?;
+        let verified = realm.verify(|_, _| {}).await;
+        // Entries that retention has cut off meanwhile are no damage.
+        if verified.is_ok() || realm.first_kept()? == first {
+            return verified;
+        }
+    }
+    Err(Error::unavailable(
+        "log: old entries were cut off during each check; try again when the realm is less busy",
+    ))
 }
 
 /// An entry to explain.

@@ -36,7 +36,7 @@ If `althing status` says that two machines have different writes:
 
 The command copies each file and key that was written after the split. If both sides wrote a path,
 both versions stay: the second one gets `.salvaged` in its name. Nothing is deleted, and the old
-directory stays as it is. A second run copies whatever is missing, even if you have deleted it since.
+directory stays as it is. A second run also brings back what you have deleted since.
 
 It does not copy deletions, readings, sidecars, grants, policies, rules, programs or their data. To
 keep those of the side that cannot write instead, see docs/operate/old-copies.md.

@@ -30,6 +30,13 @@ export function tile(page: Page, name: string): Locator {
   return page.locator(".grid").getByRole("button", { name });
 }
 
+/** Closing is a step back in the history. Until that ends, the grid may still take the focus. */
+export async function closeViewer(page: Page): Promise<void> {
+  await press(page, "Close");
+  await page.locator("dialog.viewer").waitFor({ state: "detached" });
+  await page.locator(".grid button:focus").waitFor();
+}
+
 export async function find(page: Page, text: string): Promise<void> {
   await page.getByLabel("Find files").fill(text);
   await page.keyboard.press("Enter");

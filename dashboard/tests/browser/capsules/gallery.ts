@@ -7,7 +7,7 @@ import { takenAt } from "../../made-up/photos.ts";
 import { picture } from "../../made-up/picture.ts";
 import { choose, goTo, ODD, ODD_SHOWN, press, type Shelf } from "../../support/capsules.ts";
 import { checkAccess, checkWidth } from "../../support/checks.ts";
-import { find, sample, tile } from "../../support/photos.ts";
+import { closeViewer, find, sample, tile } from "../../support/photos.ts";
 
 const JPEG = sample("progressive.jpg");
 
@@ -82,7 +82,7 @@ export function gallery(shelf: Shelf): void {
     await tile(page, ODD_SHOWN).locator("img").click();
     await page.getByRole("dialog").getByRole("img", { name: ODD_SHOWN }).waitFor();
     assert.equal(await page.getByRole("button", { name: "Delete" }).count(), 0);
-    await press(page, "Close");
+    await closeViewer(page);
     await find(page, ".PNG");
     await page.locator(".results img").waitFor();
     await page.getByText("requires a model that is not installed").waitFor();

@@ -6,6 +6,7 @@ import { choose, goTo, press } from "../../support/capsules.ts";
 import type { Family } from "../../support/family.ts";
 import { checkPage } from "../../support/office.ts";
 import {
+  closeViewer,
   find,
   input,
   LATITUDE,
@@ -31,10 +32,10 @@ export function sharing(family: Family): void {
     const page = await family.phoneOf("ann", t, "#/files/photos/summer/");
     await choose(page, [...hidden, ...open, ["clip.mp4", input("clip.mp4")]], "Add photos");
     await page.getByText("14 of 14 files added.").waitFor();
-    await press(page, "Close");
+    await closeViewer(page);
     await tile(page, "clip.mp4").locator("img").tap();
     await page.waitForFunction(() => document.querySelector("video")?.ended);
-    await press(page, "Close");
+    await closeViewer(page);
 
     // Once only the video's date is a guess, the tiles stay in their places.
     await page.waitForFunction(

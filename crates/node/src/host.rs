@@ -13,7 +13,8 @@ use crate::names;
 use crate::observer::Observer;
 use crate::ping;
 use crate::reach::Reach;
-use crate::removal::Removals;
+use crate::removal::{self, Removals};
+use crate::revocation;
 use crate::safeguards::Safeguard;
 use crate::server::board::{self, Tickets};
 use crate::tokens;
@@ -24,7 +25,7 @@ use althing_extensions::api::EVENTS_SUBSCRIBE;
 use althing_operations::{
     Authority, Caller, Context, Freshness, Operation, Registry, RequiredGrant, api::MEMBER_REMOVE,
 };
-use althing_protocol::{AccessToken, Error, PublicKey, Result, SYS, v1};
+use althing_protocol::{AccessToken, Batch, Error, PublicKey, Result, SYS, v1, verify};
 use althing_realm::{Realm, access::ReadCheck};
 use futures::{FutureExt, future::BoxFuture};
 use prost::Message;
@@ -229,7 +230,11 @@ impl Host {
             if grants.token_end_us(&author).is_some_and(|end_us| end_us <= now_us) {
                 return Err(revoked(&author.to_string()));
             }
-            match Removals::in_envelope(&envelope) {
+            let Some(batch) = guarded_batch(&envelope) else {
+                return self.realm.submit(envelope).await;
+            };
+            revocation::check(&self.realm, &batch.author, &batch.instructions).boxed().await?;
+            match Removals::among(batch.author, &batch.instructions) {
                 Some(it) => {
                     it.around(&self.features.capsules, self.realm.submit(envelope)).boxed().await
                 }
@@ -370,6 +375,7 @@ impl Authority for Host {
                 Some(secret) => secret,
                 None => self.callers.secret(caller)?,
             };
+            revocation::check(&self.realm, &caller.key, &instructions).await?;
             match Removals::among(caller.key, &instructions) {
                 Some(it) => {
                     let submit = self.realm.submit_as(&secret, instructions);
@@ -381,11 +387,19 @@ impl Authority for Host {
     }
 }
 
+/// The instructions, if a guard may have to look at them. The realm itself refuses a malformed or forged envelope.
+fn guarded_batch(envelope: &v1::Envelope) -> Option<Batch> {
+    // Nearly all envelopes end here, without being decoded.
+    let mut methods = [removal::METHOD, revocation::METHOD].into_iter();
+    methods.find_map(|method| memchr::memmem::find(&envelope.body, method.as_bytes()))?;
+    Batch::decode(envelope).ok().filter(|batch| verify(envelope, &batch.author).is_ok())
+}
+
 #[cfg(test)]
 mod tests {
     #![allow(clippy::unwrap_used)]
     use super::*;
-    use althing_protocol::{Batch, RealmId, SecretKey, sign, sys};
+    use althing_protocol::{RealmId, SecretKey, sign, sys};
 
     #[test]
     fn the_head_is_that_of_the_body() {

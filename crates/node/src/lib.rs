@@ -43,6 +43,7 @@ mod recover;
 mod removal;
 mod repair;
 mod restore;
+mod revocation;
 mod safeguards;
 mod salvage;
 mod server;

@@ -1,18 +1,18 @@
 //! The guard around the end of a membership. It goes by the instructions, so it holds for every operation and for
 //! clients that sign for themselves.
 
+use crate::salvage;
 use althing_capsules::Capsules;
-use althing_protocol::{
-    Batch, Kind, PublicKey, RequiredGrant, Result, SYS, decode, sys, v1, verify,
-};
+use althing_protocol::{Kind, PublicKey, RequiredGrant, Result, SYS, decode, sys, v1};
 use althing_realm::Freshness;
 
-const METHOD: &str = "member_remove";
+pub(crate) const METHOD: &str = "member_remove";
 
 /// The removals among the instructions of one author.
 pub(crate) struct Removals {
     author: PublicKey,
-    /// The members whose files the author has not given up.
+    members: Vec<u64>,
+    /// Those whose files the author has not given up.
     guarded: Vec<u64>,
 }
 
@@ -20,20 +20,10 @@ impl Removals {
     pub(crate) fn among(author: PublicKey, instructions: &[v1::Instruction]) -> Option<Self> {
         let removals = instructions.iter().filter(|it| it.program_id == SYS && it.method == METHOD);
         let ids = removals.filter_map(|it| decode::<v1::MemberId>(METHOD, &it.args).ok());
-        let mut ids = ids.map(|member| member.id).peekable();
-        ids.peek()?;
-        let guarded =
-            ids.filter(|id| !instructions.contains(&sys::member_lose_files(*id))).collect();
-        Some(Self { author, guarded })
-    }
-
-    /// None also for an envelope that the realm will refuse as malformed or forged.
-    pub(crate) fn in_envelope(envelope: &v1::Envelope) -> Option<Self> {
-        // Nearly all envelopes end here, without being decoded.
-        memchr::memmem::find(&envelope.body, METHOD.as_bytes())?;
-        let batch = Batch::decode(envelope).ok()?;
-        Self::among(batch.author, &batch.instructions)
-            .filter(|it| verify(envelope, &it.author).is_ok())
+        let members = Vec::from_iter(ids.map(|member| member.id));
+        let mut guarded = members.clone();
+        guarded.retain(|id| !instructions.contains(&sys::member_lose_files(*id)));
+        (!members.is_empty()).then_some(Self { author, members, guarded })
     }
 
     /// Has the files handed over, runs `submit`, and rotates the realm keys.
@@ -48,6 +38,9 @@ impl Removals {
         }
         realm.view(Freshness::Linearizable).await?;
         realm.allow(&self.author, &RequiredGrant::new(SYS, METHOD))?;
+        for &member in &self.members {
+            salvage::remind(capsules, member).await?;
+        }
         let outcomes = after_hand_over(capsules, &self.guarded, submit).await?;
         // The removal stands in any case, and the remaining members keep trying.
         if let Err(error) = capsules.rotate_after_removal().await {

@@ -1,15 +1,12 @@
 //! Steps that make an operation safe, and that its plan cannot take because they depend on the state. They run in the
 //! caller's name, so they give nobody a new right.
 
-use crate::tokens;
-use althing_capsules::path::RESERVED;
+use crate::{revocation::is_for_reader, tokens};
 use althing_operations::{
     Context, Freshness,
     api::{GRANT_ADD, GRANT_REVOKE, MEMBER_UNINVITE},
 };
-use althing_protocol::{
-    PublicKey, RequiredGrant, Result, SYS, grant::reservations, is_prefix, sys, v1,
-};
+use althing_protocol::{PublicKey, RequiredGrant, Result, SYS, grant::reservations, sys};
 use althing_realm::{Realm, blocking_with};
 use serde_json::Value;
 use std::sync::Arc;
@@ -67,12 +64,7 @@ impl Safeguard {
 async fn keep_private(realm: &Arc<Realm>, context: &Context, id: u64) -> Result<()> {
     let view = realm.view(Freshness::Linearizable).await?;
     let grants = blocking_with(realm, move |realm| realm.grant_list(&view)).await?;
-    let hides = |grant: &v1::Grant| {
-        (grant.is_for(SYS, "get") || grant.is_for(SYS, "list"))
-            && !grant.is_reservation()
-            && !is_prefix(RESERVED.as_bytes(), &grant.prefix)
-    };
-    if !grants.iter().any(|(its, grant)| *its == id && hides(grant)) {
+    if !grants.iter().any(|(its, grant)| *its == id && is_for_reader(grant)) {
         return Ok(());
     }
     let lacking = reservations(&grants, &[id], realm.grants()?.1);

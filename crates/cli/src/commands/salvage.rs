@@ -16,8 +16,8 @@ use althing_node::{
     api::realm::{KV_GET, KvGetInput, REALM_STATUS},
 };
 use althing_operations::{
-    api::KV_CAS,
-    sys::{CasInput, Expected},
+    api::{KV_CAS, KV_DELETE},
+    sys::{CasInput, DeleteInput, Expected},
     text::text_or_base64,
 };
 use serde::Serialize;
@@ -29,7 +29,7 @@ use tokio::sync::mpsc;
 #[command(after_help = "\
 If `althing status` says that two machines have different writes:
 
-  1. Stop the node that cannot write, and rename its data directory: mv DATA DATA.old
+  1. Stop the node that cannot write or is alone, and rename its data directory: mv DATA DATA.old
   2. On a machine that can write, run `althing member remove MEMBER` and `althing invite --owner`.
   3. On the first machine, run the `althing join` that the invitation shows.
   4. There, run `althing salvage DATA.old`.
@@ -79,6 +79,7 @@ pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
     if let Some(Stuck { first, last, why }) = &salvage.replayed.stuck {
         summary.failures.push(format!("entries {first} to {last}: cannot run, because {why}"));
     }
+    let reminder = Salvage::reminder_key(salvage.replayed.member);
     let (found, mut stranded) = mpsc::channel(1);
     let read = blocking(move || {
         salvage.each(after, |it| {
@@ -102,6 +103,11 @@ pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
     };
     tokio::join!(read, copy).0?;
     context.out.show(&summary, || shown(&summary))?;
+    if summary.failures.is_empty() && !args.dry_run {
+        let input = DeleteInput { key: Some(reminder), ..DeleteInput::default() };
+        // If the caller is no owner, the reminder stays, and says how to end it.
+        none_if(&[Kind::NotFound, Kind::Denied], remote.send(KV_DELETE, &input).await)?;
+    }
     verdict(summary.failures.is_empty())
 }
 

@@ -174,6 +174,11 @@ impl Peers {
         self.shared.table.lock().connected_since(key)
     }
 
+    /// Whether a second machine with `key` keeps calling, beside the one that is connected.
+    pub fn has_twin(&self, key: &PublicKey) -> bool {
+        self.shared.table.lock().has_twin(key)
+    }
+
     /// Statistics of every known peer, connected or not, in the order of keys.
     pub fn stats(&self) -> Vec<PeerStats> {
         self.shared.table.lock().stats()

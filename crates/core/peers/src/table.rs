@@ -39,6 +39,8 @@ struct Slot {
     state: State,
     backoff: Backoff,
     traffic: Arc<Traffic>,
+    /// When a second machine with the key was last refused, beside the present connection.
+    twin_refused: Option<Instant>,
 }
 
 #[derive(Default)]
@@ -87,6 +89,7 @@ impl Slot {
     fn connect(&mut self, link: Arc<Link>) {
         self.traffic.connections.fetch_add(1, Relaxed);
         self.address.clone_from(&link.address);
+        self.twin_refused = None;
         match std::mem::replace(&mut self.state, State::Connected(link.clone())) {
             State::Idle => {}
             State::Dialling(dialling) => {
@@ -187,6 +190,7 @@ impl Table {
                     && link.boot != boot
                     && link.pulse.silence() < limits::RESTART_MIN =>
             {
+                slot.twin_refused = Some(Instant::now());
                 return Verdict::Refused(twins(key, &link.address));
             }
             _ => {}
@@ -250,6 +254,17 @@ impl Table {
             State::Connected(link) => Some(link.since),
             State::Idle | State::Dialling(_) => None,
         }
+    }
+
+    pub(crate) fn has_twin(&self, key: &PublicKey) -> bool {
+        let Some(Slot { state: State::Connected(link), twin_refused: Some(refused), .. }) =
+            self.slots.get(key)
+        else {
+            return false;
+        };
+        // A quick restart is refused too, but then the old connection stays silent.
+        link.pulse.silence() < refused.elapsed().max(limits::PING_INTERVAL)
+            && refused.elapsed() < 3 * limits::BACKOFF_MAX
     }
 
     /// Forgets a peer.

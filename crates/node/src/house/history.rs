@@ -1,19 +1,23 @@
 //! Members whose histories are not the same.
 
 use super::{Facts, MemberFacts, Problem, words};
+use crate::Salvage;
 use althing_realm::{Comparison, Fork, ForkSide};
 
 /// With enough members around, a machine is back within this time, and needs nobody.
 const CATCH_UP_US: u64 = 60_000_000;
+const FOUNDER: u64 = 1;
 
 pub(super) fn problems(facts: &Facts) -> impl Iterator<Item = Problem> {
     let name = |id| Some(facts.members.iter().find(|it| it.shown.id == id)?.name.clone());
     let forks = facts.forks.iter().map(move |fork| forked(fork, name, facts.now_us));
-    forks.chain(facts.members.iter().filter_map(|member| match member.history() {
+    let compared = facts.members.iter().filter_map(|member| match member.history() {
         Comparison::WentBack => went_back(facts, member),
         Comparison::OtherResults => Some(other_results(member)),
         _ => None,
-    }))
+    });
+    let clones = facts.answering().filter(|it| facts.cloned.contains(&it.shown.id)).map(cloned);
+    forks.chain(facts.unsalvaged.iter().copied().map(unsalvaged)).chain(compared).chain(clones)
 }
 
 /// An old copy may not know the `name` of the other member.
@@ -31,10 +35,42 @@ pub(crate) fn forked(fork: &Fork, name: impl Fn(u64) -> Option<String>, now_us: 
         side(ours),
         side(theirs)
     );
-    let remedy = "Keep both data directories. Let the machine that cannot write join again, and bring its files and \
+    let remedy = "Keep both data directories. Let the machine that cannot write, or that is alone, join again, and bring its files and \
                   keys over. The command lists the steps.";
     Problem::new(format!("member-{}-forked", theirs.member), title, reason, remedy)
         .command("althing salvage --help")
+}
+
+/// A founder opens its port with the first invitation. A copy from before that looks offline, and cannot be told that
+/// there are other members.
+pub(super) fn closed_port_remedy(member: &MemberFacts) -> Option<String> {
+    let address = member.shown.address.as_deref().filter(|_| member.shown.id == FOUNDER)?;
+    let (_, port) = address.rsplit_once(':')?;
+    Some(format!(
+        " If it is running but lists no other machine, it was started from an old copy: run `althing config set \
+         peers.listen 0.0.0.0:{port}` there."
+    ))
+}
+
+fn unsalvaged(member: u64) -> Problem {
+    let title = format!("Some writes exist only in the old data directory of member {member}");
+    let reason =
+        "It was removed after a split, and its files and keys have not all been copied yet.";
+    let remedy = format!(
+        "Keep that directory, and run `althing salvage` on it. If you need nothing more from it, end this notice with \
+         `althing kv del {}`.",
+        Salvage::reminder_key(member)
+    );
+    Problem::new(format!("salvage-{member}"), title, reason, remedy)
+        .command("althing salvage --help")
+}
+
+fn cloned(member: &MemberFacts) -> Problem {
+    let title = format!("A copy of {} is running", member.name);
+    let reason = "Two machines have its key, as after copying a card or a virtual machine. The one that came second is \
+                  refused, but takes over whenever the first is off.";
+    let remedy = "Stop the node on the copy. To use that machine too, let it join with a new data directory.";
+    Problem::new(format!("member-{}-cloned", member.shown.id), title, reason, remedy)
 }
 
 fn went_back(facts: &Facts, member: &MemberFacts) -> Option<Problem> {

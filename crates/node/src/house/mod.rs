@@ -178,6 +178,10 @@ pub(crate) struct Facts {
     pub(crate) histories: Vec<althing_realm::OtherHistory>,
     /// At most one for each member.
     pub(crate) forks: Vec<Fork>,
+    /// Members of which a second copy is running.
+    pub(crate) cloned: Vec<u64>,
+    /// Former members whose side of a fork has not been copied yet.
+    pub(crate) unsalvaged: Vec<u64>,
     pub(crate) unknown: unknown::Unknown,
     pub(crate) leader: Option<u64>,
     pub(crate) leaderless_since_us: Option<u64>,

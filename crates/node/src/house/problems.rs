@@ -150,6 +150,7 @@ fn away(facts: &Facts, quorum: Quorum, member: &MemberFacts) -> Option<Problem> 
         // A fourth vote survives no more failures than three do.
         remedy.push_str(&format!(" If it is often off, run `althing demote {}`.", member.shown.id));
     }
+    remedy.extend(history::closed_port_remedy(member));
     if member.is_owner && !facts.answering().any(|other| other.is_owner) {
         remedy.push_str(" No other machine is an owner: `althing own` makes this one an owner, with the 24 words.");
     }

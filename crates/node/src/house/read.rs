@@ -9,7 +9,7 @@ use crate::api;
 use crate::doctor::Doctor;
 use crate::features::NodeFeatures;
 use crate::observer::Observer;
-use crate::{labels, names};
+use crate::{labels, names, salvage};
 use althing_context::{ProblemReport, Urgency};
 use althing_operations::{Freshness, Nothing, Operation, RequiredGrant, with};
 use althing_protocol::{Error, Result, SYS};
@@ -178,6 +178,9 @@ impl Reader {
         let NodeFeatures { all, capsules, spokes, live, .. } = &self.features;
         let recorded = capsules.inspect(local, |_, view| duties::recorded(view)).await;
         let recorded_duties = unknown.unless("duties", recorded, &[]);
+        let unsalvaged = capsules.inspect(local, |_, view| salvage::reminders(view)).await;
+        let mut unsalvaged = unknown.unless("splits", unsalvaged, &["salvage-*"]);
+        unsalvaged.retain(|id| members.members.iter().all(|member| member.id != *id));
         let of_capsules = async { Ok((capsules.report().await?, capsules.redundancy().await?)) };
         let (capsules, redundancy) =
             unknown.unless("capsules", of_capsules.await, &["capsules-*", "keys-*", "trash-*"]);
@@ -215,6 +218,8 @@ impl Reader {
             has_recovery_key: backups.recovery_key.is_some(),
             of_features,
             recorded_duties,
+            unsalvaged,
+            cloned: self.realm.cloned_members(),
             unknown,
             ..last.facts(status, members)
         };

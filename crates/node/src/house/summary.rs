@@ -48,6 +48,9 @@ pub(super) fn rest(quorum: Quorum, facts: &Facts, machines: &[Machine], may_fail
             "{answering} of {voters} machines {verb} responding, and writes need {needed}."
         );
     }
+    if !facts.unsalvaged.is_empty() {
+        return "The realm still lacks the writes from the other side of a split.".to_owned();
+    }
     if machines.len() == 1 {
         return "One machine has everything. With three, one may fail, and nothing is lost."
             .to_owned();

@@ -49,8 +49,17 @@ impl Cluster {
     }
 
     /// Lets a machine join, and waits until it has the `role`. Gives its place.
-    pub async fn add_as(&mut self, role: &str, mut machine: Machine) -> usize {
-        let invitation = self.running().user.json(&["invite", "--role", role]);
+    pub async fn add_as(&mut self, role: &str, machine: Machine) -> usize {
+        self.invite(role, &[], machine).await
+    }
+
+    /// As [`add`](Self::add), for a machine that may also change the reserved keys.
+    pub async fn add_owner(&mut self, machine: Machine) -> usize {
+        self.invite("voter", &["--owner"], machine).await
+    }
+
+    async fn invite(&mut self, role: &str, flags: &[&str], mut machine: Machine) -> usize {
+        let invitation = self.running().user.json(&[&["invite", "--role", role], flags].concat());
         machine.join(invitation["token"].as_str().unwrap()).await;
         self.machines.push(machine);
         let place = self.machines.len() - 1;

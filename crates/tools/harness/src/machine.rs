@@ -88,6 +88,11 @@ impl Machine {
         self
     }
 
+    /// From its next start on, `--peers` has this address, or is left out. Gives the address so far.
+    pub fn set_peers(&mut self, address: Option<SocketAddr>) -> Option<SocketAddr> {
+        std::mem::replace(&mut self.peers, address)
+    }
+
     /// From its next start on.
     pub fn set(&mut self, setting: &str) {
         self.settings.push(setting.to_owned());

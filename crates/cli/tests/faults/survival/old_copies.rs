@@ -4,15 +4,26 @@ use super::{
     MAY_FAIL, SPLIT, WENT_BACK, copy, cut_power, put_image_back, says, take_cold_image, take_image,
     until_status_says,
 };
-use crate::capsules::{HttpClients as _, noise};
+use crate::{
+    capsules::{HttpClients as _, noise},
+    jobs::clocks::Clock,
+};
 use althing_harness::{Cluster, Machine, SHORT_LOG};
 use althing_testing::until;
 use serde_json::json;
-use std::fs;
+use std::{array, fs};
 
 async fn voter_and_learner(settings: &[&str]) -> Cluster {
     let mut cluster = Cluster::with(1, settings).await;
     cluster.add_as("learner", Machine::new(settings)).await;
+    cluster
+}
+
+async fn owners([founder, second, third]: [Machine; 3]) -> Cluster {
+    let mut cluster = Cluster::on(vec![founder]).await;
+    cluster.add_owner(second).await;
+    cluster.add_owner(third).await;
+    cluster.agree().await;
     cluster
 }
 
@@ -41,12 +52,15 @@ async fn salvage(cluster: &mut Cluster, place: usize) -> String {
     assert!(old.user.run(&["doctor"]).out.contains(SPLIT));
     assert!(old.user.fails(&["repair", "--yes"]).2.contains("would discard"));
     says(cluster.running(), &format!("member remove {id} --yes"));
-    let new = cluster.add(Machine::new(&[])).await;
+    let new = cluster.add_owner(Machine::new(&[])).await;
     let (new, line) = (&cluster.machines[new], format!("salvage {}", old.data().display()));
     assert!(says(new, &format!("{line} --dry-run")).starts_with("Would copy"));
+    let reminder = "only in the old data directory";
+    assert!(!until_status_says(new, reminder).await.contains("nothing is lost"));
     let said = says(new, &line);
     assert!(says(new, &line).starts_with("Copied 0 paths"));
-    assert!(!says(new, "status").contains(SPLIT));
+    let status = says(new, "status");
+    assert!(!status.contains(SPLIT) && !status.contains(reminder), "{status}");
     said
 }
 
@@ -110,7 +124,7 @@ async fn a_voter_on_an_old_image_elects_nobody_until_the_machine_with_the_write_
 
 /// The first machine is off, and alone has `/key`. The second has gone back, and has gone on with the third.
 async fn fork_over_the_last_write() -> Cluster {
-    let mut cluster = Cluster::of(3).await;
+    let mut cluster = owners(array::from_fn(|_| Machine::new(&[]))).await;
     cluster.machines[2].terminate();
     take_cold_image(&mut cluster.machines[1]).await;
     compare(&cluster).await;
@@ -317,4 +331,74 @@ async fn a_founder_that_has_forgotten_the_others_and_written_alone_names_the_spl
     says(&cluster.machines[1], &format!("salvage {}", cluster.machines[0].data().display()));
     assert_eq!(says(&cluster.machines[1], "kv get /key"), "acknowledged");
     assert_eq!(says(&cluster.machines[1], "kv get /other"), "side");
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_founder_without_a_port_finds_the_split_by_the_step_that_the_others_name() {
+    let mut founder = Machine::new(&[]);
+    let address = founder.set_peers(None).unwrap();
+    founder.start().await;
+    founder.terminate();
+    take_image(&founder);
+    founder.set_peers(Some(address));
+    let mut cluster = owners([founder, Machine::new(&[]), Machine::new(&[])]).await;
+    says(&cluster.machines[0], "kv put /key acknowledged");
+    compare(&cluster).await;
+    cluster.machines[0].kill();
+    put_image_back(&cluster.machines[0]);
+    cluster.machines[0].set_peers(None);
+    cluster.machines[0].start().await;
+
+    until_status_says(&cluster.machines[1], "althing config set peers.listen").await;
+    let founder = &mut cluster.machines[0];
+    says(founder, "kv put /other side");
+    // The machines of this test share a host, so this one takes only its own address, which needs a restart.
+    says(founder, &format!("config set peers.listen {address}"));
+    founder.terminate();
+    founder.start().await;
+    salvage(&mut cluster, 0).await;
+    assert_eq!(says(cluster.running(), "kv get /key"), "acknowledged");
+    assert_eq!(says(cluster.running(), "kv get /other"), "side");
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn the_only_write_since_an_image_of_a_running_machine_outlasts_a_power_cut() {
+    let mut machines = array::from_fn(|_| Machine::new(&[]));
+    let clocks = Vec::from_iter(machines.iter_mut().map(Clock::of));
+    let mut cluster = owners(machines).await;
+    cluster.machines[2].terminate();
+    cluster.machines[1].pause();
+    take_image(&cluster.machines[1]);
+    cluster.machines[1].resume();
+    let memory = || fs::read(cluster.machines[1].data().join("realm/log/history")).unwrap();
+    // The first change of the file may have another cause than the hour.
+    for hours in 1..=3 {
+        let before = memory();
+        clocks.iter().for_each(|clock| clock.shift(hours * 3_600));
+        until("the hour is counted", async || memory() != before).await;
+    }
+    compare(&cluster).await;
+    says(&cluster.machines[0], "kv put /key acknowledged");
+    cut_power(&mut cluster.machines);
+    put_image_back(&cluster.machines[1]);
+    for place in [1, 2] {
+        cluster.machines[place].start().await;
+    }
+    says(&cluster.machines[1], "kv put /other side");
+
+    cluster.machines[0].start().await;
+    salvage(&mut cluster, 0).await;
+    assert_eq!(says(cluster.running(), "kv get /key"), "acknowledged");
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_running_clone_is_reported_by_the_members_and_not_told_to_recover() {
+    let mut cluster = Cluster::of(3).await;
+    take_cold_image(&mut cluster.machines[2]).await;
+    compare(&cluster).await;
+    let mut clone = Machine::new(&[]);
+    copy(&cluster.machines[2].user.path("image"), &clone.data());
+    clone.start().await;
+    until_status_says(&cluster.machines[0], "Two machines have its key").await;
+    assert!(!until_status_says(&clone, "refuse this one").await.contains("recover"));
 }

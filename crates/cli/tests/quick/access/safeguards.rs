@@ -36,3 +36,18 @@ fn a_withdrawn_invitation_keeps_no_rights() {
     home.call("action:member.uninvite.v1", json!({"invite": invite}));
     assert!(!has_grants());
 }
+
+#[test]
+fn a_revocation_that_a_client_signs_opens_no_folder_by_accident() {
+    let home = Home::new();
+    home.token("ben", "--role household");
+    home.does("kv put /home/ann/diary secret");
+    let grant = json!({
+        "subject": "role:ann", "program": "sys", "method": "get|list", "prefix": "/home/ann", "exclusive": true,
+    });
+    let input = json!({"id": home.call("action:grant.add.v1", grant)["id"]});
+    let refusal = home.run(&format!("--key founder ops call action:grant.revoke.v1 {input}")).err;
+    assert!(refusal.contains("the last one that keeps /home/ann private"), "{refusal}");
+    home.refuses("as ben kv get /home/ann/diary", "/home/ann");
+    home.does("--key founder private open /home/ann; as ben kv get /home/ann/diary");
+}

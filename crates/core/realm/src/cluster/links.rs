@@ -76,6 +76,10 @@ impl Links {
         peers.connected_since(&peer.key)
     }
 
+    pub(super) fn has_twin(&self, id: u64) -> bool {
+        self.to(id).is_ok_and(|(peers, peer)| peers.has_twin(&peer.key))
+    }
+
     pub(crate) async fn close(&self) {
         if let Some(peers) = self.peers.swap(None) {
             peers.shutdown().await;

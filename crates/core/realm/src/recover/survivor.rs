@@ -57,6 +57,8 @@ pub struct Stuck {
 pub struct Replayed {
     /// The realm.
     pub realm: RealmId,
+    /// The number that the node had among the members.
+    pub member: u64,
     /// The state.
     pub view: View,
     /// The grants in it.
@@ -80,6 +82,7 @@ impl Opening {
         let view = core.store.view();
         Ok(Replayed {
             realm: core.id,
+            member: core.cluster.me,
             grants: core.machine.grants(&view).map_err(internal)?,
             view,
             forked_after: core.cluster.history.forked_after(),

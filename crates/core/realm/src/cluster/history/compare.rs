@@ -217,8 +217,11 @@ async fn examine(core: &Arc<Core>, log: &RealmLog, member: u64) -> Result<Compar
 
 /// Whether the answering member has met another copy of some third member than this node has.
 fn shows_setback_of_third(core: &Core, answer: &Answer) -> bool {
-    let known = &core.cluster.history.memory.get().pasts;
-    answer.pasts.iter().any(|(id, past)| known.get(id).is_some_and(|it| it.contradicts(past)))
+    let memory = core.cluster.history.memory.get();
+    answer.pasts.iter().any(|(id, past)| {
+        memory.pasts.get(id).is_some_and(|known| known.contradicts(past))
+            || memory.marks.get(id).is_some_and(|seen| past.restarted_before(*seen))
+    })
 }
 
 /// Whether a comparison up to the end of `ours` disproves a fork, as when the right disk was put back.
@@ -262,7 +265,7 @@ async fn remember(
     known: Option<KnownFork>,
 ) {
     let told = answer.account.mark;
-    let is_new_run = core.cluster.history.memory.update(|memory| {
+    let is_news = core.cluster.history.memory.update(|memory| {
         if let Some(fork) = fork {
             memory.forks.insert(member, fork);
         } else if known.is_some() {
@@ -276,8 +279,9 @@ async fn remember(
         }
         memory.pasts.extend(answer.past.clone().map(|past| (member, past)));
         let is_new_run = !told.is_of_same_run(*seen);
-        *seen = if is_new_run { told } else { Mark { held: told.held.max(seen.held), ..told } };
-        is_new_run
+        let is_new_hour = told.hours > seen.hours;
+        *seen = if is_new_run { told } else { told.or_later(*seen) };
+        is_new_run || is_new_hour
     });
     if let (Some(new), None) = (fork, known) {
         tracing::error!(
@@ -286,7 +290,7 @@ async fn remember(
             "a member has other writes than this node; both keep theirs: see `althing status`"
         );
     }
-    if is_new_run || fork.is_some() != known.is_some() {
+    if is_news || fork.is_some() != known.is_some() {
         save(core).await;
     }
 }

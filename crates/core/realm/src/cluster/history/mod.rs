@@ -29,7 +29,7 @@ pub(crate) use refill::refill;
 pub(crate) use spans::note_cut;
 
 use super::Cluster;
-use crate::{Realm, blocking_with, realm::Core, replica::RealmLog};
+use crate::{Realm, blocking_with, now_us, realm::Core, replica::RealmLog};
 use althing_log::Id;
 use althing_protocol::{Cause, Error, Result};
 use compare::Account;
@@ -44,7 +44,7 @@ use std::{
     path::Path,
     sync::{
         Arc,
-        atomic::{AtomicBool, Ordering},
+        atomic::{AtomicBool, AtomicU64, Ordering},
     },
     time::{Duration, Instant},
 };
@@ -52,6 +52,7 @@ use tokio::sync::watch;
 
 /// For how long a comparison describes the present. Members compare every second.
 const FRESH: Duration = Duration::from_secs(5);
+const HOUR_US: u64 = 3_600_000_000;
 
 /// How a member's history compares with that of the reporting member.
 #[derive(
@@ -121,6 +122,8 @@ pub(crate) struct History {
     /// Whether each member has had its chance to say that this node has gone back.
     has_asked_all: watch::Sender<bool>,
     needs_restart: AtomicBool,
+    /// The hour of the clock at the last poll.
+    hour: AtomicU64,
 }
 
 #[derive(Clone)]
@@ -135,7 +138,8 @@ struct Compared {
 
 impl History {
     pub(crate) fn open(realm_dir: &Path) -> Result<Self> {
-        Ok(Self { memory: MemoryFile::open(realm_dir)?, ..Self::default() })
+        let hour = AtomicU64::new(now_us() / HOUR_US);
+        Ok(Self { memory: MemoryFile::open(realm_dir)?, hour, ..Self::default() })
     }
 
     /// Whether this node is behind its own past, and has not caught up yet.
@@ -237,12 +241,30 @@ pub(super) async fn after_poll(core: &Arc<Core>) {
     if memory.is_due() {
         save(core).await;
     }
+    if let Err(error) = count_hour(core).await {
+        tracing::warn!(%error, "recording another hour of this run failed");
+    }
+}
+
+/// All members count on the hour, so that their disks can rest in between.
+async fn count_hour(core: &Arc<Core>) -> Result<()> {
+    let (history, hour) = (&core.cluster.history, now_us() / HOUR_US);
+    if history.hour.swap(hour, Ordering::Relaxed) == hour || core.cluster.others().is_empty() {
+        return Ok(());
+    }
+    blocking_with(core, |core| core.cluster.history.memory.commit(|it| it.past.count_hour())).await
 }
 
 impl Realm {
     /// The forks between this node and others. Its state may be too old to list those as members.
     pub fn forks(&self) -> Vec<Fork> {
         self.core.cluster.history.forks()
+    }
+
+    /// The members of which this node is refusing a running copy.
+    pub fn cloned_members(&self) -> Vec<u64> {
+        let cluster = &self.core.cluster;
+        cluster.others().into_iter().filter(|id| cluster.links.has_twin(*id)).collect()
     }
 
     /// Whether the realm has stopped here only in order to fetch lost entries at its next start.

@@ -1,7 +1,7 @@
 //! Decides whether this node has gone back, from its own records and another member's memory of it.
 //!
-//! A copy of a stopped node lacks its later starts. A copy of a running node lacks entries that it had flushed. A
-//! restart, a power cut or a snapshot loses neither.
+//! A copy of a stopped node lacks its later starts. A copy of a running node lacks entries that it had flushed, or
+//! hours that it had counted. A restart, a power cut or a snapshot loses none of these.
 
 use prost::Message;
 
@@ -19,9 +19,17 @@ pub(super) struct Mark {
     /// A committed entry that was on its disk.
     #[prost(uint64, tag = "3")]
     pub(super) held: u64,
+    /// See [`Past::count_hour`].
+    #[prost(uint64, tag = "4")]
+    pub(super) hours: u64,
 }
 
 impl Mark {
+    /// The later of two marks of one run. Answers may overtake each other.
+    pub(super) fn or_later(self, other: Self) -> Self {
+        Self { held: self.held.max(other.held), hours: self.hours.max(other.hours), ..self }
+    }
+
     pub(super) fn is_of_same_run(self, other: Self) -> bool {
         (self.returns, self.run) == (other.returns, other.run)
     }
@@ -39,6 +47,9 @@ pub(super) struct Run {
     /// The last entry of the log at the start.
     #[prost(uint64, tag = "3")]
     began_at: u64,
+    /// The hours that were counted before the start.
+    #[prost(uint64, tag = "4")]
+    hours_before: u64,
 }
 
 /// What the others remember of a node that has gone back.
@@ -64,16 +75,29 @@ pub(super) struct Past {
     /// The members whose memory revealed the latest setback.
     #[prost(uint64, repeated, tag = "4")]
     revealed_by: Vec<u64>,
+    #[prost(uint64, tag = "5")]
+    hours: u64,
 }
 
 impl Past {
     pub(super) fn begin_run(&mut self, nonce: u64, began_at: u64) {
-        self.runs.push(Run { number: self.run().number + 1, nonce, began_at });
+        self.runs.push(Run {
+            number: self.run().number + 1,
+            nonce,
+            began_at,
+            hours_before: self.hours,
+        });
         self.runs.drain(..self.runs.len().saturating_sub(RUNS_MAX));
     }
 
+    /// In a quiet realm, only the hours show that a copy is old. Its one missing write may be the last before a power
+    /// cut, of which no disk says that it was committed.
+    pub(super) fn count_hour(&mut self) {
+        self.hours += 1;
+    }
+
     pub(super) fn mark(&self, held: u64) -> Mark {
-        Mark { returns: self.returns, run: self.run(), held }
+        Mark { returns: self.returns, run: self.run(), held, hours: self.hours }
     }
 
     /// Takes in what `member` has `seen` of this node, whose log ends at `reached`. Returns whether that memory shows
@@ -104,6 +128,13 @@ impl Past {
         self.returns == other.returns && self.runs.iter().any(is_rival)
     }
 
+    /// Whether the node restarted from an earlier point of a run than a member has `seen`, and has not caught up since.
+    pub(super) fn restarted_before(&self, seen: Mark) -> bool {
+        let next = self.runs.iter().skip_while(|run| **run != seen.run).nth(1);
+        self.returns == seen.returns
+            && next.is_some_and(|next| next.began_at < seen.held || next.hours_before < seen.hours)
+    }
+
     pub(super) fn end_setback(&mut self) {
         if let Some(setback) = self.setback.take() {
             self.returns = self.returns.max(setback.returns).saturating_add(1);
@@ -118,9 +149,14 @@ impl Past {
         let Some(at) = self.runs.iter().position(|run| run.number == seen.run.number) else {
             return seen.run.number <= self.run().number && seen.held <= reached;
         };
+        if self.runs[at] != seen.run {
+            return false;
+        }
+        if at + 1 == self.runs.len() {
+            return seen.held <= reached && seen.hours <= self.hours;
+        }
         // The log may have grown again since, with other entries.
-        let run_ended_at = self.runs.get(at + 1).map_or(reached, |next| next.began_at);
-        self.runs[at] == seen.run && seen.held <= run_ended_at
+        !self.restarted_before(seen)
     }
 }
 
@@ -163,6 +199,20 @@ mod tests {
         let seen = resumed.mark(20);
         assert!(restarted(&resumed, 2, 19).hear(2, seen, 500));
         assert!(resumed.hear(2, seen, 19));
+    }
+
+    #[test]
+    fn a_copy_of_an_idle_node_is_recognised_by_the_hours_that_it_lacks() {
+        let mut copy = restarted(&Past::default(), 1, 0);
+        let mut original = copy.clone();
+        original.count_hour();
+        let seen = original.mark(20);
+        assert!(!restarted(&original, 2, 20).hear(2, seen, 20));
+
+        let mut started = restarted(&copy, 2, 20);
+        started.count_hour();
+        assert!(started.restarted_before(seen) && started.hear(2, seen, 20));
+        assert!(copy.hear(2, seen, 20));
     }
 
     #[test]

@@ -54,6 +54,17 @@ pub(crate) fn all(
     v1::Label::list(labels)
 }
 
+/// Adds the size of the disk for files. The others then expect a report of the free space, which needs a place too.
+pub(crate) fn with_disk_size(mut labels: Vec<v1::Label>, bytes: u64) -> Vec<v1::Label> {
+    let name = althing_capsules::SIZE_LABEL;
+    if labels.len() + 2 <= limits::LABELS_MAX
+        && let Err(at) = labels.binary_search_by(|label| label.name.as_str().cmp(name))
+    {
+        labels.insert(at, v1::Label { name: name.into(), value: bytes.to_string() });
+    }
+    labels
+}
+
 fn found() -> impl Iterator<Item = (String, String)> {
     let cores = thread::available_parallelism().ok();
     let found = [

@@ -34,7 +34,9 @@ pub mod schedule {
 
 /// Outputs of `house.show` and `house.without`.
 pub mod house {
-    pub use crate::house::{Effect, EffectKind, House, Machine, Outlook, Problem, Reads, State};
+    pub use crate::house::{
+        Effect, EffectKind, House, Machine, Outlook, Problem, Reads, Room, State,
+    };
 
     pub use althing_realm::{Comparison, Fork, ForkSide};
 

@@ -50,6 +50,7 @@ export function HousePage() {
         <div>
           <h2>Machines</h2>
           <Machines machines={machines} />
+          {now.room && <p class="soft">{plain(now.room.text)}</p>}
           <Without machines={machines} />
           {isMember && <PeopleLine />}
         </div>

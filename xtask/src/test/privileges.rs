@@ -21,6 +21,11 @@ const NEEDS: [Need; 5] = [
         reason: "a small disk needs root",
         is_of_machine: false,
         tests: &[
+            "capsules::growth::a_disk_that_fills_or_vanishes_during_a_move_loses_nothing",
+            "capsules::growth::a_full_house_warns_in_time_and_gains_room_by_a_join_in_spite_of_a_power_cut",
+            "capsules::growth::a_full_member_gives_up_its_own_copies_of_the_trash_and_no_version",
+            "capsules::growth::a_member_retires_only_once_its_copies_have_found_room_elsewhere",
+            "capsules::growth::six_unequal_disks_are_used_up_and_a_seventh_takes_only_what_it_must",
             "care::backup::a_cut_log_settings_and_secrets_survive_a_full_disk_and_a_killed_restore",
             "care::schedule::without_leases_the_leader_backs_up_and_a_full_disk_costs_no_backup",
             "disks::a_leader_whose_disk_fills_hands_over_and_goes_on_when_there_is_room",
@@ -30,6 +35,8 @@ const NEEDS: [Need; 5] = [
             "jobs::disks::a_full_node_refuses_new_jobs_and_loses_none",
             "jobs::disks::a_full_worker_fails_the_attempt_and_stores_no_part_of_a_result",
             "soak::everything_that_was_acknowledged_outlives_a_week_of_faults",
+            "survival::growing::the_prediction_holds_in_a_first_growing_house",
+            "survival::growing::the_prediction_holds_in_a_second_growing_house",
         ],
     },
     Need {

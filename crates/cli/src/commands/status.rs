@@ -84,6 +84,7 @@ fn house(house: &House) -> String {
         let command = or_blank(command.as_ref().map(|command| format!(" Try: {command}")));
         lines.push(format!("- Warning: {}", printable(&format!("{finding} {remedy}{command}"))));
     }
+    lines.extend(house.room.iter().map(|room| printable(&room.text).into_owned()));
     lines.join("\n")
 }
 

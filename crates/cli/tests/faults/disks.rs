@@ -17,6 +17,7 @@ use std::{
 
 const WRITES: u64 = 40;
 pub(crate) const MIB: u64 = 1 << 20;
+const RESERVE_BYTES: u64 = 24 * MIB;
 
 /// A file system of its own in the home of a machine.
 pub(crate) struct SmallDisk(PathBuf);
@@ -30,6 +31,18 @@ impl SmallDisk {
         let mount = mount.unwrap();
         assert!(mount.status.success(), "a small disk needs root: {mount:?}");
         Self(at)
+    }
+
+    /// A disk for [`leave_room`](Self::leave_room), with small reserves.
+    pub(crate) fn for_files(machine: &mut Machine, room_bytes: u64) -> Self {
+        machine.set(&format!("data.disk_low_water_bytes={MIB}"));
+        machine.set(&format!("capsules.reserve_bytes={}", RESERVE_BYTES - 2 * MIB));
+        Self::of(machine, room_bytes + RESERVE_BYTES + 16 * MIB)
+    }
+
+    /// Leaves no more than `bytes` for chunks.
+    pub(crate) fn leave_room(&self, bytes: u64) {
+        self.fill(RESERVE_BYTES + bytes);
     }
 
     fn free_bytes(&self) -> u64 {
@@ -239,9 +252,10 @@ async fn a_short_disk_costs_the_oldest_versions_of_the_trash_and_the_house_says_
     // Another program fills the disk.
     std::fs::write(node.user.path("data/other"), vec![1; (disk.free_bytes() - 10 * MIB) as usize])
         .unwrap();
-    althing_harness::until("more room", || {
-        (!trash().contains("/middle") && http.needs("trash-cut")).then_some(())
-    });
+    http.put("/too-large-even-then", &noise(5, 50 << 20)).refused(429, "is too full for");
+    assert!(trash().contains("/middle"), "{}", trash());
+    http.put("/small", &noise(6, 1 << 20)).ok();
+    assert!(!trash().contains("/middle") && http.needs("trash-cut"));
     node.user.says(&["capsule", "undelete", "/newest"]);
     assert!(http.get("/newest").ok() == noise(3, 16 << 20));
 }

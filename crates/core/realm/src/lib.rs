@@ -101,5 +101,6 @@ pub use start::Opening;
 pub use status::{Actors, Guests, Status};
 pub use supply::{Fellows, Patience, Supply};
 pub use tasks::{blocking, blocking_with};
+pub use trusted_clock::AgeClock;
 pub use uploads::Uploads;
 pub use verify::{Verified, VerifyRange};

@@ -5,7 +5,7 @@
 //! If it stood still instead, timers would not fire, and grants would not end, until the machine's clock
 //! had caught up.
 
-use crate::{Realm, halt::internal, intake::now_us, trusted_clock};
+use crate::{AgeClock, Realm, halt::internal, intake::now_us, trusted_clock};
 use althing_protocol::{Error, Result};
 use althing_state::Store;
 use parking_lot::Mutex;
@@ -56,6 +56,12 @@ impl Realm {
     pub fn earliest_now_us(&self) -> u64 {
         let trusted_us = self.core.trusted_clock.now_us(&self.core.cluster.other_clocks_us());
         self.core.clock.0.lock().now_us().min(trusted_us)
+    }
+
+    /// As [`earliest_now_us`](Self::earliest_now_us), for data that knows the entry from which its time runs.
+    pub fn age_clock(&self) -> AgeClock {
+        let log_us = self.core.clock.0.lock().now_us();
+        self.core.trusted_clock.age_clock(&self.core.cluster.other_clocks_us(), log_us)
     }
 
     /// Notes that this machine's clock is right, whatever the log's clock shows. Gives the lead. Blocks.

@@ -112,7 +112,7 @@ impl Opening {
             flusher: FlusherHandle::default(),
             disk: Disk::new(options.dir.clone(), options.disk_low_water_bytes),
             clock: LogClock::new(applied.timestamp_us),
-            trusted_clock: TrustedClock::open(&store, applied.timestamp_us)?,
+            trusted_clock: TrustedClock::open(&store, applied.index, applied.timestamp_us)?,
             progress: ApplyProgress::new(applied.index),
             cluster,
             intake,

@@ -1,8 +1,10 @@
 //! The part of this machine's clock on which data may be destroyed.
 //!
 //! A clock that leaps ahead looks like a machine that was off for long. So a leap counts only once another member
-//! shows the same time, a person accepts the clock, or the node has run with it for [`PROBATION`]. Until then, the
+//! shows the same time, a person accepts the clock, or the node has run with it for its probation. Until then, the
 //! trusted time goes on from before the leap, as fast as time passes.
+//!
+//! The leaps are remembered after that too, because what was dated before one may not be as old as it looks.
 
 use crate::{CLOCK_US_MIN, blocking_with, halt::internal, intake::now_us, realm::Core};
 use althing_protocol::Result;
@@ -16,93 +18,192 @@ use std::{
 
 /// The name of [`Trusted`] among the node's own values, as JSON.
 const SAVED: &str = "trusted clock";
-/// Seldom, to spare memory cards.
+const LOOK_EVERY: Duration = Duration::from_secs(10);
+/// Seldom, to spare memory cards. A new leap, and one that begins to count, is saved at once.
 const SAVE_EVERY: Duration = Duration::from_hours(1);
 /// A smaller difference is no leap. After a restart, the saved time alone may be an hour old.
 const DRIFT_US_MAX: u64 = 2 * 3_600_000_000;
-/// The usual time in the trash. So whatever lay there before a leap gets all of its time.
-const PROBATION: Duration = Duration::from_hours(30 * 24);
+/// A leap up to this is a night or a few days off. Broken clocks leap further.
+const SHORT_US_MAX: u64 = 7 * 86_400_000_000;
+/// Network time would have corrected the clock by then.
+const SHORT_PROBATION: Duration = Duration::from_mins(10);
+const LONG_PROBATION: Duration = Duration::from_hours(30 * 24);
+const LEAPS_MAX: usize = 128;
 
-#[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 struct Trusted {
     us: u64,
-    leap: Option<Leap>,
+    /// The oldest comes first.
+    #[serde(default)]
+    leaps: Vec<Leap>,
 }
 
-/// A leap that nobody has confirmed.
 #[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
 struct Leap {
     us: u64,
-    /// For how long the node has run since.
-    lasted: Duration,
+    /// The time that the clock leapt to.
+    to_us: u64,
+    /// A later entry that is dated before `to_us` may have got its time from a clock that was behind.
+    after_entry: Option<u64>,
+    /// For how long the node has run since. None once the leap counts.
+    on_probation: Option<Duration>,
+}
+
+impl Leap {
+    fn is_long(&self) -> bool {
+        self.us > SHORT_US_MAX
+    }
+
+    fn probation(&self) -> Duration {
+        if self.is_long() { LONG_PROBATION } else { SHORT_PROBATION }
+    }
 }
 
 impl Trusted {
     fn at(us: u64) -> Self {
-        Self { us, leap: None }
+        Self { us, leaps: Vec::new() }
     }
 
-    /// The time has `passed`, the machine's clock shows `own_us`, and those of other members `others_us`.
-    fn after(self, passed: Duration, own_us: u64, others_us: &[u64]) -> Self {
-        let us = self.us.saturating_add(u64::try_from(passed.as_micros()).unwrap_or(u64::MAX));
-        let lead_us = own_us.saturating_sub(us);
-        if others_us.iter().any(|other_us| other_us.abs_diff(own_us) <= DRIFT_US_MAX) {
-            return Self::at(own_us);
+    /// The time has `passed`, the machine's clock shows `own_us`, and those of other members `others_us`. A new leap
+    /// takes `after_entry`.
+    fn advance(
+        &mut self,
+        passed: Duration,
+        own_us: u64,
+        others_us: &[u64],
+        after_entry: &mut Option<u64>,
+    ) {
+        self.us = self.us.saturating_add(u64::try_from(passed.as_micros()).unwrap_or(u64::MAX));
+        let mut lead_us = own_us.saturating_sub(self.us);
+        for leap in &mut self.leaps {
+            if let Some(lasted) = &mut leap.on_probation {
+                *lasted += passed;
+                // The clock may have been set back since.
+                let corrected_us = leap.us.saturating_sub(lead_us);
+                (leap.us, leap.to_us) =
+                    (leap.us - corrected_us, leap.to_us.saturating_sub(corrected_us));
+                lead_us -= leap.us;
+            }
         }
+        self.leaps.retain(|leap| leap.us > DRIFT_US_MAX);
         if lead_us <= DRIFT_US_MAX {
-            return Self::at(us + lead_us);
-        }
-        // A further leap waits for a probation of its own.
-        let leap = self.leap.map_or(Leap { us: lead_us, lasted: Duration::ZERO }, |leap| Leap {
-            us: leap.us.min(lead_us),
-            lasted: leap.lasted + passed,
-        });
-        if leap.lasted >= PROBATION {
-            Self::at(us + leap.us)
+            self.us += lead_us;
         } else {
-            Self { us, leap: Some(leap) }
+            let on_probation = Some(Duration::ZERO);
+            self.remember(Leap {
+                us: lead_us,
+                to_us: own_us,
+                after_entry: after_entry.take(),
+                on_probation,
+            });
+        }
+
+        let is_confirmed =
+            others_us.iter().any(|other_us| other_us.abs_diff(own_us) <= DRIFT_US_MAX);
+        for leap in &mut self.leaps {
+            let probation = leap.probation();
+            if leap.on_probation.take_if(|lasted| is_confirmed || *lasted >= probation).is_some() {
+                self.us += leap.us;
+            }
+        }
+        if is_confirmed {
+            self.us = own_us;
         }
     }
 
-    fn save(self, store: &Store) -> Result<()> {
-        store.meta_put(SAVED, &serde_json::to_vec(&self).map_err(internal)?).map_err(internal)
+    fn remember(&mut self, leap: Leap) {
+        if self.leaps.len() >= LEAPS_MAX {
+            self.leaps.remove(self.leaps.iter().position(|it| !it.is_long()).unwrap_or(0));
+        }
+        self.leaps.push(leap);
+    }
+
+    /// Changes when a leap is found or begins to count.
+    fn outline(&self) -> Vec<(u64, bool)> {
+        self.leaps.iter().map(|it| (it.to_us / DRIFT_US_MAX, it.on_probation.is_some())).collect()
+    }
+
+    fn save(&self, store: &Store) -> Result<()> {
+        store.meta_put(SAVED, &serde_json::to_vec(self).map_err(internal)?).map_err(internal)
+    }
+}
+
+/// Tells how old something in the log surely is. A leap delays only what is older than the leap.
+#[derive(Debug)]
+pub struct AgeClock {
+    /// The earlier of the log's clock and this machine's.
+    pub now_us: u64,
+    leaps: Vec<Leap>,
+}
+
+impl AgeClock {
+    /// How much of the time since the entry `index`, which is dated `dated_us`, may not have passed.
+    pub fn delay_us(&self, index: u64, dated_us: u64) -> u64 {
+        let earlier =
+            self.leaps.iter().filter(|it| it.after_entry.is_some_and(|after| index > after));
+        let start_us = earlier.map(|leap| leap.to_us).fold(dated_us, u64::max);
+        let doubtful = self.leaps.iter().filter(|it| it.is_long() || it.on_probation.is_some());
+        let skipped = doubtful.map(|leap| leap.us.min(leap.to_us.saturating_sub(start_us)));
+        skipped.fold(start_us - dated_us, u64::saturating_add)
     }
 }
 
 #[derive(Debug)]
-pub(crate) struct TrustedClock(Mutex<(Trusted, Instant)>);
+pub(crate) struct TrustedClock(Mutex<Running>);
+
+#[derive(Debug)]
+struct Running {
+    trusted: Trusted,
+    read: Instant,
+    /// The last entry before this start, until the first leap since: a board learns the time some while after its
+    /// start. Further leaps are those of a machine that was suspended.
+    started_after: Option<u64>,
+}
 
 impl TrustedClock {
-    /// Goes on from the saved time. Without one, trusts `last_entry_us`, or in a new realm the machine. Blocks.
-    pub(crate) fn open(store: &Store, last_entry_us: u64) -> Result<Self> {
+    /// Goes on from the saved time. Without one, trusts the last entry, or in a new realm the machine. Blocks.
+    pub(crate) fn open(store: &Store, last_entry: u64, last_entry_us: u64) -> Result<Self> {
         let saved = store.meta_get(SAVED).map_err(internal)?;
-        let trusted = saved.and_then(|bytes| serde_json::from_slice(&bytes).ok());
-        let trusted = trusted.unwrap_or_else(|| {
-            let first =
-                Trusted::at(if last_entry_us < CLOCK_US_MIN { now_us() } else { last_entry_us });
+        let saved: Option<Trusted> = saved.and_then(|bytes| serde_json::from_slice(&bytes).ok());
+        let outline = saved.as_ref().map(Trusted::outline);
+        let first_us = if last_entry_us < CLOCK_US_MIN { now_us() } else { last_entry_us };
+        let mut trusted = saved.unwrap_or(Trusted::at(first_us));
+        trusted.advance(Duration::ZERO, now_us(), &[], &mut Some(last_entry));
+        if outline != Some(trusted.outline()) {
             // A node must start on a full disk too.
-            first.save(store).unwrap_or_else(warn_unsaved);
-            first
-        });
-        Ok(Self(Mutex::new((trusted, Instant::now()))))
+            trusted.save(store).unwrap_or_else(warn_unsaved);
+        }
+        Ok(Self(Mutex::new(Running {
+            trusted,
+            read: Instant::now(),
+            started_after: Some(last_entry),
+        })))
     }
 
     /// The trusted time, if the clocks of other members show `others_us`. Never later than the machine's clock.
     pub(crate) fn now_us(&self, others_us: &[u64]) -> u64 {
+        self.advance(others_us).us.min(now_us())
+    }
+
+    pub(crate) fn age_clock(&self, others_us: &[u64], log_us: u64) -> AgeClock {
+        // This is read first, so that a leap in between is among the leaps.
         let own_us = now_us();
-        self.advance(own_us, others_us).us.min(own_us)
+        let mut leaps = self.advance(others_us).leaps;
+        leaps.retain(|leap| leap.to_us <= own_us.saturating_add(DRIFT_US_MAX));
+        AgeClock { now_us: own_us.min(log_us).min(now_us()), leaps }
     }
 
     /// A person has said that the machine's clock is right.
     pub(crate) fn accept(&self) {
-        *self.0.lock() = (Trusted::at(now_us()), Instant::now());
+        let running = &mut *self.0.lock();
+        (running.trusted, running.read) = (Trusted::at(now_us()), Instant::now());
     }
 
-    fn advance(&self, own_us: u64, others_us: &[u64]) -> Trusted {
-        let (trusted, at) = &mut *self.0.lock();
+    fn advance(&self, others_us: &[u64]) -> Trusted {
+        let Running { trusted, read, started_after } = &mut *self.0.lock();
         let now = Instant::now();
-        *trusted = trusted.after(now - std::mem::replace(at, now), own_us, others_us);
-        *trusted
+        trusted.advance(now - std::mem::replace(read, now), now_us(), others_us, started_after);
+        trusted.clone()
     }
 }
 
@@ -111,13 +212,18 @@ pub(crate) fn accept_at_rest(store: &Store) -> Result<()> {
     Trusted::at(now_us()).save(store)
 }
 
-/// Saves the trusted time now and then. Runs until it is aborted.
+/// Notices leaps, and saves the trusted time now and then. Runs until it is aborted.
 pub(crate) async fn keep(core: Arc<Core>) {
+    let (mut outline, mut saved_at) =
+        (core.trusted_clock.0.lock().trusted.outline(), Instant::now());
     loop {
-        tokio::time::sleep(SAVE_EVERY).await;
-        let trusted = core.trusted_clock.advance(now_us(), &core.cluster.other_clocks_us());
-        let saved = blocking_with(&core, move |core| trusted.save(&core.store));
-        saved.await.unwrap_or_else(warn_unsaved);
+        tokio::time::sleep(LOOK_EVERY).await;
+        let trusted = core.trusted_clock.advance(&core.cluster.other_clocks_us());
+        if trusted.outline() != outline || saved_at.elapsed() >= SAVE_EVERY {
+            (outline, saved_at) = (trusted.outline(), Instant::now());
+            let saved = blocking_with(&core, move |core| trusted.save(&core.store));
+            saved.await.unwrap_or_else(warn_unsaved);
+        }
     }
 }
 
@@ -136,7 +242,7 @@ mod tests {
         let mut trusted = Trusted::at(100 * DAY_US);
         let step = |&(passed, own, other): &(u64, u64, Option<u64>)| {
             let others = Vec::from_iter(other.map(|day| day * DAY_US));
-            trusted = trusted.after(Duration::from_hours(24 * passed), own * DAY_US, &others);
+            trusted.advance(Duration::from_hours(24 * passed), own * DAY_US, &others, &mut None);
             trusted.us / DAY_US
         };
         steps.iter().map(step).collect()
@@ -158,6 +264,31 @@ mod tests {
     fn a_leap_that_was_corrected_leaves_nothing_behind() {
         let steps = [(0, 140, None), (29, 129, None), (0, 169, None), (2, 171, None)];
         assert_eq!(days(&steps), [100, 129, 129, 131]);
+    }
+
+    #[test]
+    fn a_desktop_that_is_off_each_night_is_on_time_each_day() {
+        let mut trusted = Trusted::at(DAY_US / 3);
+        for day in 1..=365 {
+            let evening_us = day * DAY_US + DAY_US / 3;
+            trusted.advance(Duration::ZERO, day * DAY_US, &[], &mut Some(day * 10));
+            trusted.advance(Duration::from_hours(8), evening_us, &[], &mut None);
+            assert_eq!(trusted.us, evening_us);
+        }
+        let clock = AgeClock { now_us: trusted.us, leaps: trusted.leaps };
+        assert_eq!(clock.delay_us(3_355, 335 * DAY_US + 1), 0);
+    }
+
+    #[test]
+    fn a_leap_delays_what_a_slow_clock_has_dated_and_nothing_that_came_later() {
+        for (days, of_earlier_entry) in [(2, 0), (40, 40)] {
+            let (mut trusted, now_us) = (Trusted::at(100 * DAY_US), (100 + days) * DAY_US);
+            trusted.advance(Duration::ZERO, now_us, &[now_us], &mut Some(7));
+            let clock = AgeClock { now_us, leaps: trusted.leaps };
+            assert_eq!(clock.delay_us(7, 99 * DAY_US), of_earlier_entry * DAY_US);
+            assert_eq!(clock.delay_us(8, 99 * DAY_US), (days + 1) * DAY_US);
+            assert_eq!(clock.delay_us(9, now_us), 0);
+        }
     }
 
     #[test]

@@ -72,15 +72,15 @@ impl Change {
         self
     }
 
-    /// On a node that is often off, the entry after which a collection may have missed a hold of this change.
+    /// A collection that passes this node over after this entry may miss a hold of this change.
     fn unwitnessed_since(&self) -> Option<u64> {
-        self.holds.iter().filter_map(|hold| hold.unwitnessed_since).min()
+        self.holds.iter().map(|hold| hold.unwitnessed_since).min()
     }
 
     /// Checks that the chunks of the change are still there. The check before a write keeps a broken record out of
     /// the log. Only the check after the write proves that the record is whole.
-    async fn check_holds(&self, realm: &Realm) -> Result<()> {
-        passed_over::check(realm, self.unwitnessed_since()).await
+    async fn check_holds(&self, realm: &Realm, read: Freshness) -> Result<()> {
+        passed_over::check(realm, read, self.unwitnessed_since()).await
     }
 
     /// Whether the change writes nothing.
@@ -160,10 +160,10 @@ impl Change {
         if self.is_empty() {
             return Ok(());
         }
-        self.check_holds(realm).await?;
+        self.check_holds(realm, Freshness::Local).await?;
         let outcomes = realm.submit_as(node, self.instructions(false)).await?;
-        self.entry(realm, outcomes).await?;
-        self.check_holds(realm).await
+        let index = self.entry(realm, outcomes).await?;
+        self.check_holds(realm, Freshness::AtLeast(index)).await
     }
 }
 
@@ -215,7 +215,7 @@ impl Pending {
                  repeat the command",
             )
         })?;
-        change.check_holds(realm).await
+        change.check_holds(realm, Freshness::Linearizable).await
     }
 
     pub(crate) fn expire(&self) {
@@ -230,7 +230,7 @@ impl Capsules {
     /// `conflict` when a path does not have the expected revision, and the refusals of the realm.
     pub async fn commit(self: &Arc<Self>, context: &Context, change: Change) -> Result<u64> {
         let instructions = change.instructions(self.is_for_mount(&change).await?);
-        change.check_holds(&self.realm).await?;
+        change.check_holds(&self.realm, Freshness::Local).await?;
         let (this, context) = (Arc::clone(self), context.clone());
         // A task, because the holds must outlast a client that hangs up.
         let commit = async move {
@@ -242,7 +242,7 @@ impl Capsules {
                 }
                 outcomes => {
                     let index = change.entry(&this.realm, outcomes?).await?;
-                    change.check_holds(&this.realm).await.map(|()| index)
+                    change.check_holds(&this.realm, Freshness::AtLeast(index)).await.map(|()| index)
                 }
             }
         };
@@ -268,7 +268,7 @@ impl Capsules {
             let index = Some(self.commit(context, change).await?);
             return Ok(Concluded { index, unsigned: None });
         }
-        change.check_holds(&self.realm).await?;
+        change.check_holds(&self.realm, Freshness::Local).await?;
         let action = self.is_for_mount(&change).await?.then(|| "action:capsule.write.v1".into());
         let unsigned = Unsigned { txn: change.input(), action, ticket: self.pending.add(change)? };
         Ok(Concluded { index: None, unsigned: Some(unsigned) })

@@ -192,7 +192,9 @@ impl Found {
 
     /// The stored bytes in `range`. No transform runs.
     pub(crate) fn original(&self, store: &Arc<Store>, range: Range<u64>) -> Body {
-        store.read(&self.keys, &self.record.links, range)
+        // Most files of the default placement still lie where their put left them.
+        let placed = self.record.details.placed.as_ref().filter(|placed| placed.is_default());
+        store.read(&self.keys, &self.record.links, placed.and_then(|it| it.layout.as_ref()), range)
     }
 
     /// The same capsule without its `on-read` transforms.

@@ -87,6 +87,10 @@ impl fmt::Display for Form {
 }
 
 impl Layout {
+    pub(crate) fn copies(members: Vec<u64>) -> Self {
+        Self { stripe: None, members }
+    }
+
     /// If no store can follow this layout, gives the reason.
     pub(crate) fn check(&self) -> Result<(), String> {
         let count = self.members.len();

@@ -70,8 +70,8 @@ pub use althing_transforms::Body;
 pub use archived::{Archived, Wanted};
 pub use capsules::{Capsules, Options};
 pub use care::{
-    Affected, Checked, Collected, Drained, Exposure, Health, Holding, Inventory, MemberHealth,
-    Presence, Redundancy, Report, State, Warning, incomplete, inventory,
+    Affected, Capacity, Checked, Collected, Drained, Exposure, Health, Holding, Inventory,
+    MemberHealth, Presence, Redundancy, Report, State, Warning, incomplete, inventory,
 };
 pub use change::{Change, Concluded, Unsigned};
 pub use contents::{GET_KEYS, Outside, Supplier};
@@ -87,8 +87,8 @@ pub use put::{Attributes, Received};
 pub use record::claimed_size;
 pub use rule::Rule;
 pub use store::{
-    BucketOptions, Content, KEEPS, LABEL, OFTEN_OFF, PASSES, accept_disk, is_other_disk,
-    is_top_of_disk, lacks_disk,
+    BucketOptions, Content, KEEPS, LABEL, OFTEN_OFF, PASSES, SIZE_LABEL, accept_disk,
+    is_other_disk, is_top_of_disk, lacks_disk,
 };
 pub use stranded::{Stranded, StrandedContent, StrandedFile};
 pub use trash::{INGEST_SOURCE, PathVersion, VersionId, VersionListing, Versioning};

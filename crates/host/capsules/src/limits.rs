@@ -15,6 +15,8 @@ pub const METADATA_BYTES_MAX: usize = 8 << 10;
 pub const CHUNK_BYTES_MAX: usize = 3 << 20;
 /// Copies of a chunk in the realm.
 pub(crate) const COPIES_MAX: usize = 3;
+/// Copies of a chunk where room is short.
+pub(crate) const COPIES_MIN: usize = 2;
 /// Capsules and folders on one page of a list.
 pub const PAGE_ITEMS_MAX: usize = 1_000;
 /// Puts that take bytes at once on a node; one more waits.

@@ -3,6 +3,7 @@
 use crate::{
     Announced, Body, Capsules, Change, Content, Rule, Versioning, WHOLE,
     access::{self, PUT_RAW, need},
+    care::{Rooms, passed_over},
     chunk::Packing,
     decide::Plan,
     keys::Keys,
@@ -10,6 +11,7 @@ use crate::{
     media_type::{HEAD_BYTES, sniff},
     mount, path,
     record::{Details, Record},
+    store::Destination,
     tasks::timed,
 };
 use althing_operations::Context;
@@ -17,7 +19,7 @@ use althing_protocol::{Error, Result};
 use althing_realm::{View, now_us};
 use althing_transforms::{Policy, Trigger};
 use data_encoding::HEXLOWER;
-use futures::{StreamExt, TryStreamExt};
+use futures::{FutureExt, StreamExt, TryStreamExt};
 use md5::{Digest, Md5};
 use parking_lot::Mutex;
 use std::{collections::BTreeMap, io, sync::Arc};
@@ -77,6 +79,7 @@ pub(crate) struct Target {
     pub(crate) is_mounted: bool,
     pub(crate) announced: Announced,
     pub(crate) versioning: Option<Versioning>,
+    pub(crate) rooms: Arc<Rooms>,
 }
 
 impl Target {
@@ -191,7 +194,7 @@ impl Capsules {
 
     /// The bytes of a part. A put of these bytes shares most chunks with the part.
     pub fn read_part(&self, part: &Content) -> Body {
-        self.store.read(&part.keys, &part.links, WHOLE)
+        self.store.read(&part.keys, &part.links, None, WHOLE)
     }
 
     /// The change that makes a capsule of received bytes.
@@ -224,20 +227,25 @@ impl Capsules {
     ) -> Result<Target> {
         let path = path::parse(path)?;
         access::allow_preparing(&self.realm, context, "put", &path).await?;
-        let store = Arc::clone(&self.store);
+        let (store, records) = (Arc::clone(&self.store), Arc::clone(&self.records));
         let find = move |view: View, keys| {
             store.check_is_known()?;
             mount::check_is_writable(&view, &path)?;
             let (rule, announced) = (Rule::of(&view, &path)?, Announced::default());
             let versioning = Versioning::of(&view, &path)?;
             let is_mounted = mount::is_mounted(&view, &path)?;
-            let target = Target { path, keys, rule, is_raw, is_mounted, announced, versioning };
+            let rooms = Arc::new(records.rooms(&view)?);
+            let target =
+                Target { path, keys, rule, is_raw, is_mounted, announced, versioning, rooms };
             if target.transforms() {
                 target.rule.check_trust(&view)?;
             }
-            Ok(target)
+            Ok((target, passed_over::is_behind(&view, records.realm.me(), &store.ledger)?))
         };
-        let target = self.keyring.provide_to(find).await?;
+        let (target, is_passed_over) = self.keyring.provide_to(find).await?;
+        if is_passed_over {
+            passed_over::come_back(&self.records, &self.store.ledger).boxed().await?;
+        }
         if is_raw && target.rule.has(Trigger::OnWrite) {
             context.allow(&need(PUT_RAW, &target.path)).await?;
         }
@@ -263,22 +271,38 @@ impl Capsules {
         Ok(Received { target, content, transformed, plan, head: *head.lock().get_ref() })
     }
 
-    /// Stores `body` as the placement program of `target` says. Without a program, there is no plan.
+    /// Stores `body` as the placement program of `target` says. A capsule for the first keepers needs no plan.
     async fn store_placed(&self, target: &Target, body: Body) -> Result<(Content, Option<Plan>)> {
         // The sender does not know the size of a transform's output.
         let known_size = target.announced.size.filter(|_| !target.transforms());
         // The whole of an upload in parts shares most chunks with its parts.
         let new_bytes = known_size.filter(|_| target.announced.upload.is_none()).unwrap_or(0);
-        let (_place, plan, body) = match target.rule.policy.placement {
+        self.care.repair.await_prints().await;
+        let (_place, mut plan, mut body) = match target.rule.policy.placement {
             Some(_) => self.decisions.plan(target, known_size, body).await?,
             None => (None, None, body),
         };
-        let packing = plan.as_ref().map_or(target.packing(), |plan| plan.packing);
-        let layout = plan.as_ref().and_then(|plan| plan.placed.layout.as_ref());
-        // A layout has only members with room.
-        if layout.is_none() {
-            self.care.collector.make_room_for_put(new_bytes).await?;
+        let is_default = plan.as_ref().is_none_or(|plan| plan.placed.is_default());
+        // The layout of a program has only members with room.
+        if is_default {
+            let trash_bytes = self.records.index().trash.bytes;
+            self.store.check_room(new_bytes, trash_bytes).await?;
         }
-        Ok((self.store.write(Arc::clone(&target.keys), packing, layout, body).await?, plan))
+        if is_default && target.rooms.has_choice() {
+            let (chosen, whole) =
+                self.decisions.plan_default(target, plan, new_bytes, body).await?;
+            (plan, body) = (Some(chosen), whole);
+        }
+        let packing = plan.as_ref().map_or(target.packing(), |plan| plan.packing);
+        let to = Destination {
+            layout: target
+                .rooms
+                .fleet
+                .resolve(plan.as_ref().and_then(|it| it.placed.layout.as_ref())),
+            is_default,
+            bytes_left: new_bytes.into(),
+            reclaim: self.care.collector.clone(),
+        };
+        Ok((self.store.write(Arc::clone(&target.keys), packing, to, body).await?, plan))
     }
 }

@@ -43,6 +43,7 @@ impl Capsules {
             Question::Standing { index } => encode(&care.repair_backlog(index).await?),
             Question::Report { index } => encode(&self.report_at(index).await?),
             Question::Collect => encode(&care.collector.collect().await?),
+            Question::MakeRoom(shortage) => encode(&care.collector.make_room(shortage).await?),
             Question::Verify { prefix } => encode(&care.repair.verify(&prefix, None).await?),
         })
     }

@@ -45,6 +45,8 @@ pub(crate) enum Question {
     Report { index: u64 },
     /// Delete your unused chunks.
     Collect,
+    /// Free room for a put that has failed. An older node refuses this question.
+    MakeRoom(crate::store::Shortage),
     /// Read your chunks of the capsules under a prefix.
     Verify { prefix: String },
 }

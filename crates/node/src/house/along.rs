@@ -45,6 +45,7 @@ impl House {
             (machine.leads, machine.state, machine.without) = (false, State::Away, None);
             machine.says = "not heard from here".into();
         }
+        self.room = None;
         (self.needs, self.warnings) = (vec![along.problem()], Vec::new());
         self.sentence = "One thing needs you.".into();
         self.rest = format!("This machine shows what it read last, up to entry {}.", along.index);

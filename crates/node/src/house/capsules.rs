@@ -129,17 +129,17 @@ pub(super) fn problems(report: &Report) -> impl Iterator<Item = Problem> {
         Problem::new(
             "capsules-degraded",
             "Files are missing copies",
-            "A machine that keeps them is gone, and no other machine can take its place.",
-            "Start that machine, or let another one join.",
+            "A machine that should keep them is gone or full, and no other machine can take its place.",
+            "Start that machine, make room, or let another one join.",
         )
         .command("althing file health")
     });
-    let full = (report.full && report.paths > 0).then(|| {
+    let full = (report.full && !report.has_stand_ins && report.paths > 0).then(|| {
         Problem::new(
             "capsules-full",
             "This machine cannot store more files",
-            "Its disk is nearly full.",
-            "Remove files that you do not need, empty the trash, and then free their space.",
+            "Its disk is nearly full, and too few other machines have room to take its place.",
+            "Add a machine, or give this one more room. Or remove files that you do not need, and empty the trash.",
         )
         .command("althing file gc")
     });
@@ -156,8 +156,8 @@ pub(super) fn problems(report: &Report) -> impl Iterator<Item = Problem> {
         Problem::new(
             "trash-cut",
             "Files left the trash early",
-            "Space ran low, so the oldest deleted files are gone for good.",
-            "Make room on the fullest machine, or switch the trash off for folders that change often.",
+            "There was no other room for new files, so the oldest deleted files are gone for good.",
+            "Add a machine or a larger disk, or switch the trash off for folders that change often.",
         )
         .since(cut_us)
         .command("althing file status")

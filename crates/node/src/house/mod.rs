@@ -16,6 +16,7 @@ mod problems;
 mod read;
 mod recover;
 mod report;
+mod room;
 mod safety;
 mod stars;
 mod summary;
@@ -31,6 +32,7 @@ pub use althing_context::Problem;
 pub(crate) use duties::DutyRecorder;
 pub use outlook::{Effect, EffectKind};
 pub(crate) use read::{Reader, operations, required_grant};
+pub use room::Room;
 pub use without::{Outlook, WithoutInput};
 
 use crate::doctor::Finding;
@@ -73,6 +75,9 @@ pub struct House {
     pub may_fail: u64,
     /// All members, by number.
     pub machines: Vec<Machine>,
+    /// The room for more files. Absent if a machine that keeps files has not reported it.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub room: Option<Room>,
     /// If this node is an observer: how far it has read.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub reads: Option<Reads>,
@@ -297,6 +302,7 @@ impl House {
             spare: votes::Votes::of(facts).spare(),
             may_fail,
             machines,
+            room: Room::of(facts),
             reads: None,
             last_backup: facts.last_backup.clone(),
         }
@@ -311,6 +317,7 @@ impl House {
     pub(crate) fn noticeable(&self) -> Self {
         let mut house = self.clone();
         house.index = 0;
+        house.room = house.room.map(Room::noticeable);
         if let Some(reads) = &mut house.reads {
             (reads.read_to, reads.vouched_to) = (0, 0);
         }

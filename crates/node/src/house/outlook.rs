@@ -4,7 +4,7 @@
 
 use super::{Facts, MemberFacts, votes::Votes};
 use althing_address::HTTPS_LABEL;
-use althing_capsules::Exposure;
+use althing_capsules::{Exposure, Holding};
 use althing_realm::Comparison;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -101,11 +101,16 @@ pub(super) fn may_fail(facts: &Facts) -> u64 {
 }
 
 pub(super) fn exposure(facts: &Facts, absent: &BTreeSet<u64>) -> Exposure {
+    facts.redundancy.without(absent, &holdings(facts))
+}
+
+/// The members that answer, each with its word on its store if it has given one.
+pub(super) fn holdings(facts: &Facts) -> BTreeMap<u64, Option<Holding>> {
     let holding = |member: &MemberFacts| {
         let id = member.shown.id;
         (id, facts.reports.get(&id).map(|report| report.holding))
     };
-    facts.redundancy.without(absent, &facts.answering().map(holding).collect())
+    facts.answering().map(holding).collect()
 }
 
 fn writes(facts: &Facts, absent: &BTreeSet<u64>) -> Vec<Effect> {

@@ -1,7 +1,8 @@
 //! Problems that need attention. A fault that ends by itself is not on this list.
 
 use super::{
-    Facts, MemberFacts, Problem, Quorum, capsules, counted, history, jobs, outlook, safety, words,
+    Facts, MemberFacts, Problem, Quorum, capsules, counted, history, jobs, outlook, room, safety,
+    words,
 };
 use althing_capsules::Report;
 use althing_context::Urgency;
@@ -46,6 +47,7 @@ pub(super) fn all(facts: &Facts, quorum: Quorum) -> Vec<Problem> {
     let now = outlook::exposure(facts, &BTreeSet::new());
     let lost = facts.capsules.lost.max(now.unreadable - now.damaged);
     problems.extend(capsules::problems(&Report { lost, ..facts.capsules.clone() }));
+    problems.extend(room::problem(facts));
     problems.extend(of_other_machines(facts));
     // Usually one of the problems above is the cause, and has the better remedy.
     problems.extend((now.refuses_puts && problems.is_empty()).then(no_room));
@@ -77,7 +79,7 @@ fn stopped(facts: &Facts, reason: &str) -> Problem {
 
 fn no_room() -> Problem {
     let reason = "Too few of the machines that keep files are running and have room.";
-    let remedy = "Make room on them, or start those that are off.";
+    let remedy = "Start those that are off, add a machine, or make room.";
     Problem::new("capsules-refused", "No file can be stored", reason, remedy)
         .command("althing file status")
 }

@@ -249,6 +249,9 @@ impl Reader {
             return Err(Error::unavailable("the leader is not responding; try again"));
         }
         let mut facts = self.facts(&mut *self.last.lock().await, members).await?;
+        // The other members report their own problems, so only their stores count here.
+        facts.reports = self.last.lock().await.survey.lately(&self.realm, &facts).await;
+        facts.reports.values_mut().for_each(|report| report.needs.clear());
         if self.started.elapsed() < START {
             let kinds = self.features.all.iter().map(|feature| feature.problem_kinds());
             let late = kinds.filter(|kinds| kinds.are_found_late).flat_map(|kinds| kinds.ids);

@@ -1,7 +1,7 @@
 //! This node's problems for the leader, which sends them to people. The leader must be able to tell a problem that has
 //! ended from one that this node cannot see now.
 
-use super::{Facts, Problem, Quorum, problems};
+use super::{Facts, Problem, Quorum, Room, problems};
 use althing_context::{ProblemReport, ReportedProblem};
 
 /// Each machine may have these problems for itself, and their words name no machine.
@@ -40,6 +40,7 @@ fn unknown(facts: &Facts) -> Vec<String> {
                 format!("member-{id}-*"),
                 "capsules-lost".into(),
                 "capsules-degraded".into(),
+                "capsules-room".into(),
                 "members-apart".into(),
                 "clocks-differ".into(),
             ]);
@@ -55,6 +56,8 @@ fn unknown(facts: &Facts) -> Vec<String> {
         ids.extend(silence.reason.is_none().then(|| format!("silent-{}", silence.node)));
     }
     ids.extend(facts.of_features.iter().flat_map(|(_, problems)| problems.pending.iter().cloned()));
+    let is_unreported = facts.capsules.paths > 0 && Room::of(facts).is_none();
+    ids.extend(is_unreported.then(|| "capsules-room".into()));
     ids.extend((facts.capsules.to_fill > 0).then(|| "capsules-damaged".into()));
     ids
 }

@@ -50,14 +50,14 @@ fn notes(report: &Report) -> Vec<String> {
         counted(report.to_measure, "capsule")
     );
     let damaged = "`althing file verify` lists the damaged files.";
-    let full = "A disk is too full to accept files. Make room, or run `althing file empty-trash` and \
-                `althing file gc`.";
+    let full =
+        "A disk is too full to accept files. `althing status` says what would raise the room.";
     let import = "No member has the realm keys. Run `althing realm-keys import FILE`.";
     let rotation = "A former member has the realm keys. Run `althing realm-keys rotate`.";
     let all = [
         (report.to_measure > 0).then_some(measuring.as_str()),
         (report.damaged > 0).then_some(damaged),
-        report.full.then_some(full),
+        (report.full && !report.has_stand_ins).then_some(full),
         report.needs_import.then_some(import),
         report.needs_rotation.then_some(rotation),
     ];

@@ -5,6 +5,8 @@ mod collection;
 mod contents;
 mod copies;
 mod derived;
+mod growth;
+mod large_house;
 pub(crate) mod placement;
 mod power;
 mod repair;
@@ -199,6 +201,16 @@ impl Http {
 
     fn set_policy(&self, prefix: &str, policy: Value) {
         self.call("action:policy.set.v1", json!({"prefix": prefix, "policy": policy}));
+    }
+
+    /// Waits until all capsules are whole, and nothing is left to move or delete.
+    pub(crate) async fn until_whole(&self) {
+        until("all capsules are whole and at rest", async || {
+            let reply = self.try_call("query:capsule.health.v1", json!({}));
+            serde_json::from_slice::<Value>(&reply.body)
+                .is_ok_and(|health| health["is_settled"] == true)
+        })
+        .await;
     }
 
     /// Waits until all members have the keys and their copies, and all results are measured.

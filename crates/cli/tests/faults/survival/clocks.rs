@@ -1,12 +1,13 @@
 //! One clock leaps ahead, and no majority can tell that it is wrong.
 
-use super::until_status_says;
+use super::{cut_power, until_status_says};
 use crate::{
     capsules::{HttpClients as _, noise},
     jobs::clocks::Clock,
 };
 use althing_harness::{Cluster, Machine};
 use althing_testing::until;
+use serde_json::json;
 
 const FORTY_DAYS: i64 = 40 * 86_400;
 
@@ -58,4 +59,42 @@ async fn a_lone_machine_keeps_its_trash_until_a_person_accepts_the_leap() {
 
     machine.user.says(&["doctor", "--accept-clock"]);
     assert!(freed_bytes(&machine) > 0 && !is_in_trash(&machine));
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_deletion_that_a_slow_clock_has_dated_gets_its_full_time() {
+    let mut machines = Vec::from_iter((0..3).map(|_| Machine::new(&[])));
+    let clocks = Vec::from_iter(machines.iter_mut().map(Clock::of));
+    let mut cluster = Cluster::on(machines).await;
+    cut_power(&mut cluster.machines);
+    clocks[0].shift(FORTY_DAYS);
+    for machine in &mut cluster.machines[..2] {
+        machine.start().await;
+    }
+    cluster.agree_on_leader().await;
+    delete_a_photo(&cluster.machines[0]).await;
+
+    clocks.iter().for_each(|clock| clock.shift(FORTY_DAYS));
+    cluster.machines[2].start().await;
+    let first = &cluster.machines[0];
+    until_status_says(first, "3 machines agree").await;
+    first.user.says(&["kv", "put", "/after", "the correction"]);
+    first.user.says(&["capsule", "gc"]);
+    first.user.says(&["capsule", "undelete", "/photo"]);
+    assert!(first.http().get("/photo").ok() == noise(1, 100_000));
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_leap_does_not_delay_what_is_deleted_after_it() {
+    let mut machine = Machine::new(&[]);
+    let clock = Clock::of(&mut machine);
+    machine.start().await;
+    machine.http().call("action:policy.set.v1", json!({"prefix": "/", "policy": {"trash": "2s"}}));
+    machine.terminate();
+    clock.shift(FORTY_DAYS / 2);
+    machine.start().await;
+    machine.http().put("/photo", &noise(1, 100_000)).ok();
+    machine.user.says(&["capsule", "rm", "/photo"]);
+    until("its time is up", async || machine.http().sum("action:capsule.gc.v1", "freed_bytes") > 0)
+        .await;
 }

@@ -3,6 +3,7 @@
 mod address;
 mod advice;
 mod clocks;
+mod growing;
 mod houses;
 mod joining;
 mod members;
@@ -20,12 +21,12 @@ use std::{fs, path::Path, process::Command};
 const MAY_FAIL: &str = "One of them may fail, and nothing is lost.";
 const SPLIT: &str = "have different writes";
 const WENT_BACK: &str = "was started from an old copy of its data";
-const FULL: &str = "capsules.reserve_bytes=1000000000000000000";
+pub(crate) const FULL: &str = "capsules.reserve_bytes=1000000000000000000";
 const NO_COPIES: &str = "capsules.keep=false";
-const OFTEN_OFF: &str = "node.often_off=true";
+pub(crate) const OFTEN_OFF: &str = "node.often_off=true";
 
 /// Waits until `althing status` prints `words`, and gives all that it has printed.
-async fn until_status_says(machine: &Machine, words: &str) -> String {
+pub(crate) async fn until_status_says(machine: &Machine, words: &str) -> String {
     let mut said = String::new();
     until(&format!("status says {words:?}"), async || {
         said = machine.user.run(&["status"]).out;
@@ -71,12 +72,12 @@ async fn roll_back(machine: &mut Machine, meanwhile: impl FnOnce(&Machine)) {
 }
 
 /// The output of a command that must succeed.
-fn says(machine: &Machine, line: &str) -> String {
+pub(crate) fn says(machine: &Machine, line: &str) -> String {
     machine.user.says(&words(line))
 }
 
 /// Kills all nodes at the same moment.
-fn cut_power(machines: &mut [Machine]) {
+pub(crate) fn cut_power(machines: &mut [Machine]) {
     let mut running = Vec::from_iter(machines.iter_mut().filter(|machine| machine.runs()));
     running.iter_mut().for_each(|machine| machine.pause());
     running.iter_mut().for_each(|machine| machine.kill());

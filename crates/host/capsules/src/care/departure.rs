@@ -35,11 +35,13 @@ impl Capsules {
                 changed = Instant::now();
             }
             let (is_done, stands_still) = (work == [0; 4], changed.elapsed() >= STANDSTILL);
-            // One good copy is enough if the others cannot be made now.
-            if drained.dependent == 0 && (is_done || stands_still) {
+            let is_busy = health.left_bytes + health.to_check + health.to_decide > 0;
+            let is_stuck = stands_still && (!is_busy || obstacle(member, &drained).is_some());
+            // One good copy is enough if the others cannot be made now, unless only room is missing.
+            if drained.dependent + drained.homeless == 0 && (is_done || is_stuck) {
                 return Ok(());
             }
-            if stands_still && (is_done || obstacle(member, &drained).is_some()) {
+            if is_stuck {
                 self.cancel_hand_over(member).await;
                 return Err(refusal(member, &drained));
             }
@@ -70,7 +72,7 @@ fn obstacle(leaving: u64, drained: &Drained) -> Option<String> {
 }
 
 fn refusal(member: u64, drained: &Drained) -> Error {
-    let files = match drained.dependent {
+    let files = match if drained.dependent > 0 { drained.dependent } else { drained.homeless } {
         1 => "1 file".to_owned(),
         count => format!("up to {count} files"),
     };
@@ -80,6 +82,11 @@ fn refusal(member: u64, drained: &Drained) -> Error {
             "member {member}: stays, because it is offline, and may have the only good copy of {files}; start \
              it again. If it is gone for good, keep its disk, and run `althing member remove {member} --lose-files`. \
              docs/operate/repair.md explains how to recover the files from that disk"
+        )
+    } else if drained.dependent == 0 {
+        format!(
+            "member {member}: stays, because the other members have no room for its copies of {files}; let another \
+             machine join, or free some room, and try again"
         )
     } else {
         let reason = obstacle(member, drained);

@@ -1,6 +1,6 @@
 //! The members as repair sees them. The leader writes down the members that are gone, so all nodes agree.
 
-use super::space;
+use super::{census::Shape, space};
 use crate::{
     Change, KEEPS, LABEL, Labels, Layout,
     decide::NodeFacts,
@@ -64,12 +64,20 @@ pub(crate) struct Fleet {
     pub(super) willing: Vec<u64>,
     /// The members that nobody misses.
     pub(super) often_off: Vec<u64>,
+    /// The members whose release does not place by room.
+    pub(super) older: Vec<u64>,
     pub(super) roster: Roster,
 }
 
 impl Fleet {
-    /// `layout`, or else the default. In the default, the next member stands in for an absent keeper.
-    pub(super) fn resolve(&self, layout: Option<&Layout>) -> Layout {
+    /// Blocks.
+    pub(super) fn read(view: &View, members: &[v1::Member]) -> Result<Self> {
+        let Placement { members, willing, often_off, older } = Placement::of(members);
+        Ok(Self { members, willing, often_off, older, roster: Roster::get(view)?.0 })
+    }
+
+    /// Where a capsule belongs: `layout`, or else the first keepers that are not absent.
+    pub(crate) fn resolve(&self, layout: Option<&Layout>) -> Layout {
         layout.cloned().unwrap_or_else(|| {
             let mut members = self.willing.clone();
             if members.iter().any(|member| !self.roster.is_absent(*member)) {
@@ -82,12 +90,35 @@ impl Fleet {
 
     /// The copies of the default while no member is gone, apart from those that are often off.
     pub(super) fn default_copies(&self) -> usize {
-        let sleeps = |member| self.often_off.contains(member) && self.roster.gone.contains(member);
         self.willing
             .iter()
-            .filter(|member| self.stays(**member) && !sleeps(member))
+            .filter(|member| self.stays(**member) && !self.sleeps(**member))
             .count()
             .min(COPIES_MAX)
+    }
+
+    /// The members that get copies by default.
+    pub(super) fn keepers(&self) -> Vec<u64> {
+        if self.is_upgraded() { self.willing.clone() } else { self.resolve(None).members }
+    }
+
+    pub(super) fn sleeps(&self, member: u64) -> bool {
+        self.often_off.contains(&member) && self.roster.gone.contains(&member)
+    }
+
+    /// Whether `layout` has fewer members than a capsule with `shape` should have.
+    pub(super) fn is_short(&self, shape: &Shape, layout: &Layout) -> bool {
+        shape.copies.is_some_and(|copies| layout.members.len() < copies.min(self.default_copies()))
+    }
+
+    /// An older leader would move each capsule that was placed by room back to the first keepers.
+    pub(super) fn is_upgraded(&self) -> bool {
+        !self.older.iter().any(|member| self.is_there(*member))
+    }
+
+    /// Whether a collection may go on without `member`. An older release checks for that only if it is often off.
+    pub(crate) fn may_pass_over(&self, member: u64) -> bool {
+        self.often_off.contains(&member) || !(self.is_there(member) || self.older.contains(&member))
     }
 
     /// False if `member` is leaving, has left, or offers no room any more.
@@ -112,7 +143,7 @@ impl Fleet {
     #[cfg(test)]
     pub(super) fn of(members: &[u64], gone: &[u64]) -> Self {
         let roster = Roster { gone: gone.iter().copied().collect(), ..Roster::default() };
-        Self { members: members.to_vec(), willing: members.to_vec(), often_off: Vec::new(), roster }
+        Self { members: members.to_vec(), willing: members.to_vec(), roster, ..Self::default() }
     }
 }
 
@@ -129,8 +160,7 @@ fn offers(member: &v1::Member) -> bool {
 impl Records {
     /// Blocks.
     pub(crate) fn fleet(&self, view: &View) -> Result<Fleet> {
-        let Placement { members, willing, often_off, .. } = Placement::of(&self.realm.members()?);
-        Ok(Fleet { members, willing, often_off, roster: Roster::get(view)?.0 })
+        Fleet::read(view, &self.realm.members()?)
     }
 
     /// The members that offer to keep chunks, as a placement program sees them. Blocks.

@@ -132,6 +132,9 @@ pub struct Warning {
 pub struct Drained {
     /// Capsules that would be lost without the member.
     pub dependent: u64,
+    /// Capsules that would be short of a copy, because no other member has room.
+    #[serde(skip)]
+    pub homeless: u64,
     /// The health of all capsules.
     pub health: Health,
     /// Whether this node itself refuses a removal that would lose files. An older node does not.

@@ -6,7 +6,11 @@ use super::{
     fleet::spare,
     repair_backlog::{RepairBacklog, Sample},
 };
-use crate::{Layout, limits::PATHS_SHOWN_MAX, wire::Question};
+use crate::{
+    Layout,
+    limits::{COPIES_MAX, PATHS_SHOWN_MAX},
+    wire::Question,
+};
 use althing_protocol::Result;
 use althing_realm::{Freshness, blocking_with};
 use futures::FutureExt;
@@ -42,7 +46,8 @@ impl Care {
             health.is_settled &= !was_moving;
             health.bytes_per_second_max = this.pace.bytes_per_second;
             let dependent = leaving.map_or(0, |member| dependent(census, &backlogs, member));
-            Ok(Drained { dependent, health, is_guarded: true })
+            let homeless = leaving.map_or(0, |member| homeless(census, &backlogs, member));
+            Ok(Drained { dependent, homeless, health, is_guarded: true })
         })
         .await
     }
@@ -52,10 +57,13 @@ impl Care {
 pub(super) fn state(fleet: &Fleet, shape: &Shape, has: &impl Fn(u64) -> bool) -> State {
     let of = |layout: Option<&Layout>| {
         let resolved = fleet.resolve(layout);
-        let is_short = layout.is_none() && resolved.members.len() < fleet.default_copies();
+        let is_missed =
+            |member: &u64| !(has(*member) || (shape.is_default() && fleet.sleeps(*member)));
         match spare(&resolved, has) {
             ..0 => State::Lost,
-            _ if is_short || !resolved.members.iter().all(|member| has(*member)) => State::Degraded,
+            _ if fleet.is_short(shape, &resolved) || resolved.members.iter().any(is_missed) => {
+                State::Degraded
+            }
             _ => State::Whole,
         }
     };
@@ -194,9 +202,9 @@ fn path(census: &Census, id: Uuid) -> String {
 
 fn warnings(census: &Census) -> Vec<Warning> {
     let mut counts = BTreeMap::new();
-    for (shape, count) in &census.tally {
+    for (shape, tally) in &census.tally {
         if let Some(fault) = &shape.fault {
-            *counts.entry(fault).or_insert(0) += count;
+            *counts.entry(fault).or_insert(0) += tally.count;
         }
     }
     let mut counts = Vec::from_iter(counts);
@@ -218,7 +226,7 @@ fn dependent(census: &Census, backlogs: &Backlogs, leaving: u64) -> u64 {
         stays && backlog.is_some_and(|it| it.to_check + it.to_obtain == 0)
     };
     let depends = |shape: &Shape| {
-        // The default has left the member out already, and its other members may not have the data yet.
+        // The first keepers have left the member out already, and may not have the data yet.
         let was_there = |layout: &Option<Layout>| {
             layout.as_ref().is_none_or(|it| it.members.contains(&leaving))
         };
@@ -226,7 +234,8 @@ fn dependent(census: &Census, backlogs: &Backlogs, leaving: u64) -> u64 {
         let is_member = |member| census.fleet.members.contains(&member);
         let is_readable =
             shape.layout.is_none() || state(&census.fleet, shape, &is_member) != State::Lost;
-        (was_there(&shape.layout) || from.is_some_and(was_there))
+        // During a put of the default placement, any keeper may have stood in.
+        (shape.is_default() || was_there(&shape.layout) || from.is_some_and(was_there))
             && is_readable
             && spare(&census.fleet.resolve(shape.layout.as_ref()), is_done) < 0
     };
@@ -234,4 +243,17 @@ fn dependent(census: &Census, backlogs: &Backlogs, leaving: u64) -> u64 {
     let is_silent = backlogs.get(&leaving).is_some_and(Result::is_err);
     let missing = backlogs.values().flatten().filter(|_| is_silent).map(|it| it.unreadable.count());
     missing.fold(census.count(depends), u64::max)
+}
+
+/// The capsules of the default placement whose copy on the running keeper `leaving` fits on no other member.
+fn homeless(census: &Census, backlogs: &Backlogs, leaving: u64) -> u64 {
+    let keepers = &census.fleet.willing;
+    if !keepers.contains(&leaving) || !backlogs.get(&leaving).is_some_and(Result::is_ok) {
+        return 0;
+    }
+    let is_there = |layout: &Layout| layout.members.contains(&leaving);
+    let stays = |shape: &Shape| shape.is_default() && shape.layout.as_ref().is_some_and(is_there);
+    let others = backlogs.iter().filter(|(id, _)| **id != leaving && keepers.len() > COPIES_MAX);
+    let blocked = others.flat_map(|(_, backlog)| backlog).map(|backlog| backlog.blocked.count());
+    blocked.fold(census.count(stays), u64::max)
 }

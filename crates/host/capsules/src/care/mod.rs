@@ -7,13 +7,16 @@
 //!                space     free space; reads: the reads of a day
 //!   the leader   fleet     writes down the members that are gone
 //!                review/   decides again, begins moves and records their end; step: whether data moves now
+//!                balance/  the same for the default placement; rooms: its choice of members
 //!   on request   departure  whether a member may go without taking a file along
 //!   state        row       the layout in force; census, queue, known: all capsules, and their work
 //!   reports      judge     makes the health of the realm out of each member's repair backlog
 //!                report    says how this node's store is
-//!                redundancy  says what the capsules would be without some members
+//!                redundancy  says what the capsules would be without some members; capacity: how many more fit
 //! ```
 
+mod balance;
+mod capacity;
 mod census;
 mod collect;
 mod departure;
@@ -29,12 +32,14 @@ mod repair;
 mod repair_backlog;
 mod report;
 mod review;
+mod rooms;
 mod row;
 mod saved;
 mod space;
 mod step;
 mod surplus;
 
+pub use capacity::Capacity;
 pub(crate) use census::{Census, Hint, Name, Place};
 pub use collect::Collected;
 pub(crate) use collect::passed_over;
@@ -46,6 +51,7 @@ pub use repair::Checked;
 pub(crate) use repair::doubt;
 pub use report::Report;
 pub(crate) use review::complete;
+pub(crate) use rooms::Rooms;
 pub(crate) use row::Row;
 pub use saved::incomplete;
 
@@ -60,6 +66,7 @@ use crate::{
 };
 use althing_protocol::Result;
 use althing_realm::{Freshness, blocking};
+use balance::Balancer;
 use collect::Collector;
 use fleet::Fleet;
 use parking_lot::Mutex;
@@ -87,6 +94,7 @@ pub(crate) struct Care {
     pace: Arc<Pace>,
     surplus: Arc<Surplus>,
     reviewer: Arc<Reviewer>,
+    balancer: Arc<Balancer>,
     disk: Arc<DiskWatch>,
     pub(crate) reads: Arc<ReadCounts>,
     pub(crate) repair: Arc<Repair>,
@@ -107,10 +115,11 @@ impl Care {
         let surplus = Surplus::new(records.clone(), store.clone(), pace.clone());
         let repair = Repair::new(surplus.clone());
         let collector = Collector::new(surplus.clone(), trash, results, options);
+        let balancer = Balancer::new(records.clone(), decisions.clone());
         let reviewer =
             Reviewer::new(records.clone(), store.clone(), decisions, reads.clone(), steady_for);
         let disk = DiskWatch::new(records.clone(), store.clone(), options.clone());
-        Self { records, store, pace, surplus, reviewer, disk, reads, repair, collector }
+        Self { records, store, pace, surplus, reviewer, balancer, disk, reads, repair, collector }
     }
 }
 
@@ -132,14 +141,17 @@ pub(crate) fn start(capsules: &Arc<Capsules>) {
     repeat(tasks, capsules, "watching the members", LOOK, |this| async move {
         fleet::watch_members(&this.records, &this.store, this.options.gone_after).await
     });
-    repeat(tasks, &care.reviewer, "deciding on layouts", LOOK, Reviewer::write_layouts);
+    // One task writes all rows, so no two of its transactions get in each other's way.
+    repeat(tasks, care, "deciding on layouts", LOOK, |care| async move {
+        let reviewed = Arc::clone(&care.reviewer).write_layouts().await;
+        reviewed.and(care.balancer.balance(&care).await)
+    });
     repeat(tasks, capsules, "filling the trash", LOOK, |this| async move {
         if this.realm.leads() { this.trash.fill(Freshness::Local).await } else { Ok(()) }
     });
     // The leader may have an older binary, so the other nodes fill the trash too, at a slower pace.
-    repeat(tasks, capsules, "making room in the trash", SLOW_LOOK, |this| async move {
-        this.trash.fill(Freshness::Local).await?;
-        this.care.collector.keep_room().await
+    repeat(tasks, capsules, "filling the trash for the leader", SLOW_LOOK, |this| async move {
+        this.trash.fill(Freshness::Local).await
     });
     // Members see the trash from the entry that gave them their role, and the trash outlasts the log.
     repeat(tasks, capsules, "recording when roles began", LOOK, |this| async move {

@@ -99,6 +99,13 @@ impl<T: Packed> Queue<T> {
         self.remove(ticket.id)
     }
 
+    /// Does nothing if the capsule was last queued after `mark`.
+    pub(super) fn finish_before(&mut self, id: Uuid, mark: Mark) {
+        if self.0.get(id.as_bytes()).is_some_and(|slot| slot.stamp < mark) {
+            self.remove(id);
+        }
+    }
+
     fn slot(&self, ticket: Ticket) -> Option<Slot<T>> {
         self.0.get(ticket.id.as_bytes()).filter(|slot| slot.stamp == ticket.stamp)
     }

@@ -1,7 +1,7 @@
 //! What the capsules would be without some members. It goes by the shapes of the census, so it costs as little for a
 //! million capsules as for ten.
 
-use super::{Fleet, census::Shape, fleet::spare};
+use super::{Capacity, Fleet, census::Shape, fleet::spare};
 use crate::{Capsules, Layout, limits::COPIES_MAX, store::Placement};
 use althing_protocol::Result;
 use althing_realm::{Freshness, blocking_with};
@@ -22,6 +22,9 @@ pub struct Holding {
     pub damaged: u64,
     /// Whether it takes new chunks.
     pub has_room: bool,
+    /// How many bytes it takes, or `u64::MAX` for no bound. An older node does not say.
+    #[serde(default)]
+    pub room_bytes: Option<u64>,
 }
 
 /// The layouts of all capsules at one moment.
@@ -32,6 +35,11 @@ pub struct Redundancy {
     shapes: Vec<(Arc<Shape>, u64)>,
     /// The number of members from which a placement program can choose, by the room that they have last reported.
     candidates: usize,
+    /// The bytes that the default placement gives each member, and the size of those capsules together.
+    loads: BTreeMap<u64, u64>,
+    stored_bytes: u64,
+    /// The room of this node, under its number.
+    own_room: BTreeMap<u64, u64>,
 }
 
 /// The capsules without some members. Those in the trash count too.
@@ -62,9 +70,12 @@ impl Capsules {
             let nodes = this.records.nodes(view)?;
             let candidates =
                 nodes.iter().filter(|node| !node.is_absent && node.free_bytes > 0).count();
-            let tally = &this.records.index().census.tally;
-            let shapes = tally.iter().map(|(shape, count)| (Arc::clone(shape), *count)).collect();
-            Ok(Redundancy { fleet, shapes, candidates })
+            let own_room = [(this.realm.me(), this.store.local_chunks.offered_bytes())].into();
+            let census = &this.records.index().census;
+            let shapes =
+                census.tally.iter().map(|(shape, it)| (Arc::clone(shape), it.count)).collect();
+            let (loads, stored_bytes) = census.default_loads();
+            Ok(Redundancy { fleet, shapes, candidates, loads, stored_bytes, own_room })
         });
         read.await
     }
@@ -76,10 +87,15 @@ impl Capsules {
             let chunks = &this.store.local_chunks;
             let is_mounted = chunks.check_is_mounted().is_ok();
             Ok(Holding {
-                lacking: if is_mounted { backlog.to_check + backlog.to_obtain } else { u64::MAX },
+                lacking: if is_mounted {
+                    backlog.to_check + backlog.to_obtain - backlog.to_read_back
+                } else {
+                    u64::MAX
+                },
                 unobtainable: backlog.unreadable.count(),
                 damaged: backlog.damaged.count(),
                 has_room: is_mounted && !chunks.is_full(),
+                room_bytes: Some(chunks.offered_bytes()),
             })
         })
         .await
@@ -87,10 +103,31 @@ impl Capsules {
 }
 
 impl Redundancy {
-    /// The member that has the only copy of the capsules without a layout, if there are such capsules.
+    /// The member that has the only copy of the capsules with the default placement, if there are such capsules.
     pub fn sole_keeper(&self) -> Option<u64> {
         let [keeper] = self.fleet.willing[..] else { return None };
-        self.shapes.iter().any(|(shape, _)| shape.layout.is_none()).then_some(keeper)
+        self.shapes.iter().any(|(shape, _)| shape.is_default()).then_some(keeper)
+    }
+
+    /// The room on the keepers among `answering`. None if there is no such keeper, or one has not given its word.
+    pub fn capacity(&self, answering: &BTreeMap<u64, Option<Holding>>) -> Option<Capacity> {
+        let (fleet, mut free) = (&self.fleet, BTreeMap::new());
+        let keepers = fleet.keepers();
+        for (id, word) in answering.iter().filter(|(id, _)| keepers.contains(id)) {
+            let room = self.own_room.get(id).copied().or_else(|| word.as_ref()?.room_bytes)?;
+            // Puts do not wait for a full machine that is often off.
+            if room > 0 || !fleet.often_off.contains(id) {
+                free.insert(*id, room);
+            }
+        }
+        (!free.is_empty()).then(|| Capacity::of(&free, &self.loads, self.stored_bytes))
+    }
+
+    /// A member whose release keeps the realm from using all of its keepers.
+    pub fn held_back_by(&self) -> Option<u64> {
+        let fleet = &self.fleet;
+        let older = fleet.older.iter().copied().find(|id| fleet.is_there(*id));
+        older.filter(|_| fleet.willing.len() > COPIES_MAX)
     }
 
     /// The capsules if the `absent` members never came back. `answering` has the members that answer now, each with
@@ -107,13 +144,16 @@ impl Redundancy {
         }
         case.correct_by_repair(&mut exposure);
 
-        let Fleet { members, willing, often_off, .. } = self.fleet.clone();
-        let keepers = willing[..willing.len().min(COPIES_MAX)].to_vec();
-        let placement = Placement { keepers, willing, members, often_off };
+        let Fleet { members, willing, often_off, older, .. } = self.fleet.clone();
+        // A put at an older node takes no stand-in.
+        let takers = if self.fleet.is_upgraded() { willing.len() } else { COPIES_MAX };
+        let takers = case.takers(&willing[..willing.len().min(takers)]);
+        let placement = Placement { willing, members, older, often_off };
         // Before any member has reported its label, there is nothing to judge.
         exposure.refuses_puts = !placement.members.is_empty()
-            && case.takers(&placement.keepers) < placement.copies_needed(|id| !case.answers(id));
-        let layouts = self.shapes.iter().filter_map(|(shape, _)| shape.layout.as_ref());
+            && takers < placement.copies_needed(|id| !case.answers(id), |id| !case.has_room(id));
+        let placed = self.shapes.iter().filter(|(shape, _)| !shape.is_default());
+        let layouts = placed.filter_map(|(shape, _)| shape.layout.as_ref());
         // A decision for which the realm has too few members gives way to the default.
         let mut followed = layouts.filter(|layout| layout.members.len() <= self.candidates);
         exposure.refuses_placed_puts =
@@ -234,13 +274,23 @@ mod tests {
     use super::*;
     use crate::{Stripe, care::Row};
 
-    const WHOLE: Holding = Holding { lacking: 0, unobtainable: 0, damaged: 0, has_room: true };
+    const WHOLE: Holding =
+        Holding { lacking: 0, unobtainable: 0, damaged: 0, has_room: true, room_bytes: None };
 
     /// Ten capsules with `layout`, in a realm of these `keepers`.
     fn ten(keepers: &[u64], layout: Option<Layout>) -> Redundancy {
-        let shape = Shape { layout, ..Shape::of(&Row::default()) };
+        let shape = Shape {
+            copies: layout.is_none().then_some(COPIES_MAX),
+            layout,
+            ..Shape::of(&Row::default())
+        };
         let shapes = vec![(Arc::new(shape), 10)];
-        Redundancy { fleet: Fleet::of(keepers, &[]), shapes, candidates: keepers.len() }
+        Redundancy {
+            fleet: Fleet::of(keepers, &[]),
+            shapes,
+            candidates: keepers.len(),
+            ..Redundancy::default()
+        }
     }
 
     fn whole(members: &[u64]) -> BTreeMap<u64, Option<Holding>> {

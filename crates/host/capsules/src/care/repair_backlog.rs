@@ -34,6 +34,15 @@ pub(crate) struct RepairBacklog {
     pub(super) unreadable: Sample,
     /// Capsules with a chunk that no member has.
     pub(super) damaged: Sample,
+    /// Capsules that this node cannot fetch, because its disk is full or missing.
+    #[serde(default)]
+    pub(super) blocked: Sample,
+    /// The part of `left_bytes` that belongs to other capsules.
+    #[serde(default)]
+    pub(super) unblocked_bytes: u64,
+    /// The capsules among `to_obtain` whose parts are all here, and are only being read back.
+    #[serde(default)]
+    pub(super) to_read_back: u64,
 }
 
 /// Some capsules, and the number of further ones.
@@ -70,7 +79,10 @@ impl Care {
         while self.has_due(mark) && Instant::now() < until {
             sleep(CHECK_LOOK).await;
         }
-        blocking_with(self, move |this| Ok(this.backlog_at(mark))).await
+        // This comes first: a capsule that is decided meanwhile then counts as moving.
+        let undecided = self.balancer.undecided().await?;
+        let backlog = blocking_with(self, move |this| Ok(this.backlog_at(mark))).await?;
+        Ok(RepairBacklog { to_decide: backlog.to_decide + undecided, ..backlog })
     }
 
     fn has_due(&self, mark: Mark) -> bool {
@@ -79,12 +91,14 @@ impl Care {
     }
 
     fn backlog_at(&self, mark: Mark) -> RepairBacklog {
+        let is_full = self.store.local_chunks.offered_bytes() == 0;
         let (census, leads) = (&self.records.index().census, self.records.realm.leads());
-        let jobs = |test: fn(&Job) -> bool| {
+        let jobs = |test: fn(&Job) -> bool| -> Sample {
             census.to_obtain.iter().filter(|(_, job)| test(job)).map(|(id, _)| id).collect()
         };
         let left_bytes = census.to_obtain.iter().map(|(_, job)| job.left_bytes).sum();
         let is_stuck = census.to_obtain.iter().any(|(_, job)| job.is_stuck);
+        let unblocked = census.to_obtain.iter().filter(|(_, job)| !(is_full && job.is_stuck));
         let progress = self.repair.progress.lock().clone();
         let seen = progress.done_bytes as f64 / progress.began.elapsed().as_secs_f64();
         let limit = self.pace.bytes_per_second.map(|limit| limit as f64);
@@ -104,6 +118,9 @@ impl Care {
             stuck: jobs(|job| !job.is_move && job.is_stuck),
             unreadable: jobs(|job| job.is_unreadable),
             damaged: census.damaged.keys().copied().collect(),
+            blocked: if is_full { jobs(|job| job.is_stuck) } else { Sample::default() },
+            unblocked_bytes: unblocked.map(|(_, job)| job.left_bytes).sum(),
+            to_read_back: jobs(|job| job.has_all && !job.is_stuck).count(),
         }
     }
 }

@@ -20,7 +20,7 @@ pub struct Report {
     pub paths: u64,
     /// Bytes of the capsules at all paths, before compression and dedupe.
     pub bytes: u64,
-    /// Whether this node is a keeper: it has a copy of each capsule that no placement program has placed.
+    /// Whether this node is a keeper: the default placement gives it copies.
     pub keeps: bool,
     /// Capsules of which a placement program has given this node copies or shards.
     #[serde(default)]
@@ -63,6 +63,9 @@ pub struct Report {
     pub free_bytes: Option<u64>,
     /// Whether the disk is too full for new chunks.
     pub full: bool,
+    /// Whether enough other keepers have room, so that a full disk here costs nothing.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub has_stand_ins: bool,
     /// Whether the folder of capsules is not the one that this node had, as when its disk is not mounted.
     #[serde(default)]
     pub is_other_disk: bool,
@@ -112,7 +115,8 @@ impl Capsules {
     async fn report_from_catalog(self: &Arc<Self>, is_stale: bool) -> Result<Report> {
         let report = self.inspect(Freshness::Local, move |this, view| {
             let keys = this.keyring.get(view);
-            let keeps = this.store.placement()?.keepers.contains(&this.realm.me());
+            let rooms = this.records.rooms(view)?;
+            let keeps = rooms.fleet.keepers().contains(&this.realm.me());
             let needs_import = keys.as_ref().is_err_and(|error| error.kind == Kind::Conflict);
             let keys = keys.ok().flatten().map_or(0, |keys| keys.all().len() as u64);
             let needs_rotation = keys > 0 && this.keyring.needs_rotation(view)?;
@@ -125,7 +129,8 @@ impl Capsules {
             let count =
                 |state| census.count(|it| judge::state(&census.fleet, it, &is_there) == state);
             let is_here = |layout: &Layout| layout.members.contains(&this.realm.me());
-            let placed = census.count(|shape| shape.layout.as_ref().is_some_and(is_here));
+            let placed = census
+                .count(|shape| !shape.is_default() && shape.layout.as_ref().is_some_and(is_here));
             Ok(Report {
                 paths: index.totals.0 + mounted.0,
                 bytes: index.totals.1.saturating_add(mounted.1),
@@ -146,6 +151,7 @@ impl Capsules {
                 cache_bytes: this.results.cache.bytes(),
                 free_bytes,
                 full: full && (keeps || placed > 0),
+                has_stand_ins: rooms.has_choice() && !rooms.are_scarce(),
                 is_other_disk: crate::is_other_disk(&this.options.dir),
                 keys,
                 needs_import,

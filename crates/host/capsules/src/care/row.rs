@@ -4,7 +4,7 @@
 
 use crate::{
     Layout,
-    decide::Placed,
+    decide::{Draw, Placed},
     json,
     keys::{Keyring, Keys},
     record::Record,
@@ -19,7 +19,7 @@ pub(crate) const LAYOUTS: &str = "/.althing/nodes/layouts/";
 
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub(crate) struct Row {
-    /// None for the default.
+    /// None for the first keepers.
     pub(crate) placed: Option<Placed>,
     /// Present until each member of the layout has read its parts back.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -32,13 +32,13 @@ pub(crate) struct Row {
 /// The last layout that was complete.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub(super) struct Source {
-    /// None for the default.
+    /// None for the first keepers.
     pub(super) layout: Option<Layout>,
 }
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub(super) struct Next {
-    /// None for the default.
+    /// None for the first keepers.
     pub(super) layout: Option<Layout>,
     /// The time of the first such answer, by the leader's clock. A new leader goes on from there.
     pub(super) since_us: u64,
@@ -73,9 +73,20 @@ impl Row {
         Ok(row.unwrap_or_else(|| Self::of(record)))
     }
 
-    /// None for the default.
+    /// None for the first keepers.
     pub(crate) fn layout(&self) -> Option<&Layout> {
         self.placed.as_ref()?.layout.as_ref()
+    }
+
+    /// Whether the default placement chooses the members.
+    pub(super) fn is_default(&self) -> bool {
+        self.placed.as_ref().is_none_or(Placed::is_default)
+    }
+
+    /// The draw for a program's next decision on the capsule `id`.
+    pub(crate) fn draw(&self, id: Uuid) -> Draw<'_> {
+        let by_size = self.placed.as_ref().is_none_or(|it| it.is_default() || it.by_size);
+        Draw { seed: id, old: self.layout(), silent: &[], by_size }
     }
 
     /// False while the data is on its way.

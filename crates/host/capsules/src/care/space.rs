@@ -1,27 +1,53 @@
 //! Looks at this node's disk: reports the free space as a label, and notices a disk that was replaced.
 
-use crate::{Options, records::Records, store::Store};
-use althing_protocol::Result;
+use crate::{
+    Options,
+    limits::COPIES_MAX,
+    records::Records,
+    store::{Disk, Placement, Store},
+};
+use althing_protocol::{Result, v1};
 use althing_realm::blocking;
 use parking_lot::Mutex;
 use std::{fs, sync::Arc, time::SystemTime};
 
 /// The label with the bytes that a member can still take. A member without the label sets no bound.
 pub(super) const LABEL: &str = "capsules_free";
-/// A full disk counts as full until it has this much room again.
-const STEP_BYTES_MIN: u64 = 64 << 20;
+/// A full disk counts as full until it has this much room again, or this part of its size.
+const REOPEN_BYTES_MAX: u64 = 64 << 20;
+const REOPEN_DIVISOR: u64 = 64;
+/// Each report is an entry of the log, so the room must first change by this part of itself.
+const STEP_DIVISOR: u64 = 16;
+/// Some file systems change their size a little all the time, so the label has only its first bits.
+const SIZE_BITS: u32 = 5;
 /// The folders of the store that hold parts.
 const FOLDERS: [&str; 2] = ["chunks", "shards"];
 
 /// For each of the folders that exists, the time at which it was made, if the file system knows that time.
 type Births = [Option<Option<SystemTime>>; FOLDERS.len()];
 
-/// `free`, rounded down to a power of two. A disk near the edge of a step keeps the step that it has `said`.
-fn step(free: u64, said: Option<u64>) -> u64 {
+/// The room to report for a disk of `size`, which has `said` another figure before.
+fn step(free: u64, said: Option<u64>, size: u64) -> u64 {
     match said {
-        Some(0) if free < STEP_BYTES_MIN => 0,
-        Some(said @ 1..) if free >= said - said / 4 && free / 5 < said / 2 => said,
-        _ => free.checked_ilog2().map_or(0, |bits| 1 << bits),
+        Some(0) if free < REOPEN_BYTES_MAX.min(size / REOPEN_DIVISOR) => 0,
+        Some(said) if free.abs_diff(said) <= said / STEP_DIVISOR => said,
+        _ => free,
+    }
+}
+
+/// The room that `member` has last reported.
+pub(super) fn reported(member: &v1::Member) -> Option<u64> {
+    member.labels.iter().find(|label| label.name == LABEL)?.value.parse().ok()
+}
+
+impl Options {
+    /// The value of [`SIZE_LABEL`](crate::SIZE_LABEL): `u64::MAX` for a bucket. Blocks.
+    pub fn size_bytes(&self) -> u64 {
+        let size = Disk::new(self.dir.clone(), 0).size_bytes().filter(|_| self.bucket.is_none());
+        size.map_or(u64::MAX, |size| {
+            let dropped = (u64::BITS - size.leading_zeros()).saturating_sub(SIZE_BITS);
+            size >> dropped << dropped
+        })
     }
 }
 
@@ -38,12 +64,9 @@ impl DiskWatch {
     }
 
     pub(super) async fn watch(self: Arc<Self>, has_programs: bool) -> Result<()> {
-        if self.records.index().census.is_empty() && !has_programs {
-            return Ok(());
-        }
         blocking(move || {
             self.notice_new_disk();
-            if has_programs { self.report_space() } else { Ok(()) }
+            self.report_space(has_programs)
         })
         .await
     }
@@ -63,17 +86,19 @@ impl DiskWatch {
         }
     }
 
-    /// Each new label is an entry of the log, so only a realm with a placement program pays for it. Blocks.
-    fn report_space(&self) -> Result<()> {
-        let local_chunks = &self.store.local_chunks;
-        let free = local_chunks.disk.free_bytes().filter(|_| self.options.bucket.is_none());
-        let room = |free: u64| free.saturating_sub(self.options.free_bytes_min);
-        let free = free.map(|free| if local_chunks.is_full() { 0 } else { room(free) });
-        let members = self.records.realm.members()?;
-        let own = members.iter().filter(|member| member.id == self.records.realm.me());
-        let label = own.flat_map(|member| &member.labels).find(|label| label.name == LABEL);
-        let said = label.and_then(|label| label.value.parse().ok());
-        self.records.realm.set_label(LABEL, free.map(|free| step(free, said).to_string()));
+    /// With up to three keepers and no placement program, nobody needs the label until a disk is full. Blocks.
+    fn report_space(&self, has_programs: bool) -> Result<()> {
+        let (realm, free) = (&self.records.realm, self.store.local_chunks.offered_bytes());
+        let members = realm.members()?;
+        let keepers = Placement::of(&members).willing;
+        let said = members.iter().find(|member| member.id == realm.me()).and_then(reported);
+        let has_layouts = || self.records.index().census.tally.keys().any(|it| it.layout.is_some());
+        let matters = keepers.len() > COPIES_MAX
+            || (keepers.len() == COPIES_MAX && free == 0)
+            || has_layouts();
+        if has_programs || said.is_some() || (matters && keepers.contains(&realm.me())) {
+            realm.set_label(LABEL, Some(step(free, said, self.options.size_bytes()).to_string()));
+        }
         Ok(())
     }
 }
@@ -83,16 +108,13 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_disk_that_wavers_at_an_edge_says_nothing_new() {
+    fn a_disk_that_wavers_says_nothing_new() {
         const GIB: u64 = 1 << 30;
-        assert_eq!(step(5 * GIB, None), 4 * GIB);
-        for free in [3 * GIB, 4 * GIB - 1, 8 * GIB, 9 * GIB] {
-            assert_eq!(step(free, Some(4 * GIB)), 4 * GIB);
-        }
-        assert_eq!(step(3 * GIB - 1, Some(4 * GIB)), 2 * GIB);
-        assert_eq!(step(11 * GIB, Some(4 * GIB)), 8 * GIB);
-        assert_eq!(step(0, Some(1)), 0);
-        assert_eq!(step(STEP_BYTES_MIN - 1, Some(0)), 0);
-        assert_eq!(step(STEP_BYTES_MIN, Some(0)), STEP_BYTES_MIN);
+        let step = |free, said| step(free, said, 100 * GIB);
+        assert_eq!(step(32 * GIB, None), 32 * GIB);
+        let reports = [29, 30, 34, 35, 0].map(|free| step(free * GIB, Some(32 * GIB)) / GIB);
+        assert_eq!(reports, [29, 32, 32, 35, 0]);
+        assert_eq!(step(REOPEN_BYTES_MAX - 1, Some(0)), 0);
+        assert_eq!(step(REOPEN_BYTES_MAX, Some(0)), REOPEN_BYTES_MAX);
     }
 }

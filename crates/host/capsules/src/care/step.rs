@@ -95,12 +95,10 @@ mod tests {
         let stripe = Some(Stripe { data: 2, parity: 1 });
         Placed {
             program: "p".into(),
-            image: None,
             origin: origin.into(),
-            decision: None,
-            facts: None,
             warning: members.is_empty().then(|| "traps".into()),
             layout: (!members.is_empty()).then(|| Layout { stripe, members: members.to_vec() }),
+            ..Placed::default()
         }
     }
 

@@ -4,6 +4,7 @@
 
 use super::{
     Pace, Row,
+    census::Shape,
     collect::{strike, witness},
     doubt,
     known::each_record,
@@ -68,6 +69,11 @@ impl Surplus {
         let own = |layout: Layout| layout.forms(false).find(|(member, _)| *member == me);
         let places: HashSet<_> = layouts.map(own).collect();
         move |part| places.iter().any(|it| *it != Some((me, part.form)))
+    }
+
+    /// No part is deleted as surplus while the result lives. None during a pass.
+    pub(super) fn try_pause(&self) -> Option<impl Drop> {
+        self.turn.try_lock().ok()
     }
 
     /// A transfer may take hours, so the parts that wait for one do not count.
@@ -222,7 +228,11 @@ impl Surplus {
                 Err(_) => (Uuid::nil(), None),
             };
             let layout = Arc::new(fleet.resolve(row.as_ref().and_then(Row::layout)));
-            let is_settled = row.is_some_and(|row| row.is_settled());
+            // No copy is surplus while the capsule is short of one.
+            let is_settled = row.is_some_and(|row| {
+                row.is_settled()
+                    && !(row.layout().is_some() && fleet.is_short(&Shape::of(&row), &layout))
+            });
             let claim = Claim { id, layout, is_settled, is_list: false };
             linked.extend(links.into_iter().map(|link| (link, claim.clone())));
             Ok(())

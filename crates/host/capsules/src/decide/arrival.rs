@@ -1,12 +1,11 @@
 //! The decision for a put. It comes before the first chunk is stored, so that no byte is written twice.
 
 use super::{CapsuleFacts, Decisions, Draw, Placed};
-use crate::{
-    Attributes, Body, body_of, chunk::Packing, limits::check_size, put::Target, tasks::turn,
-};
+use crate::{Attributes, Body, chunk::Packing, limits::check_size, put::Target, tasks::turn};
 use althing_protocol::{Hash, Result};
 use althing_realm::Freshness;
-use futures::{StreamExt, TryStreamExt};
+use bytes::Bytes;
+use futures::{StreamExt, TryStreamExt, stream};
 use std::{
     sync::Arc,
     time::{Duration, Instant},
@@ -16,6 +15,8 @@ use uuid::Uuid;
 
 /// If the size is unknown, a put waits for this many bytes, or for the end.
 const FIRST_BYTES: usize = 4 << 20;
+/// Files that begin with the same bytes get the same members by default, so that they can share their chunks.
+const SEED_BYTES: usize = 64 << 10;
 /// The leader is asked this often, at most, which members do not answer.
 const SILENCE_AGE_MAX: Duration = Duration::from_secs(1);
 
@@ -66,7 +67,9 @@ impl Decisions {
         let place = turn(&self.puts, "puts").await?;
         let (size, body) = match known_size {
             Some(size) => (size, body),
-            None => first_bytes(body).await?,
+            None => first_bytes(body, FIRST_BYTES)
+                .await
+                .map(|(first, body)| (first.len() as u64, body))?,
         };
         let attributes = &target.announced.attributes;
         let capsule = CapsuleFacts {
@@ -78,7 +81,7 @@ impl Decisions {
         };
         let (id, rule, silent) = (target.announced.id(), target.rule.clone(), self.silent().await);
         let placed = self.records.inspect_with(self, Freshness::Local, move |this, view| {
-            let draw = Draw { seed: id, old: None, silent: &silent };
+            let draw = Draw { seed: id, old: None, silent: &silent, by_size: true };
             Ok(this.decide(view, &rule, capsule, &this.records.nodes(view)?, draw))
         });
         let plan = placed.await?.map(|placed| {
@@ -90,8 +93,26 @@ impl Decisions {
         Ok((Some(place), plan, body))
     }
 
+    /// Chooses the members for `new_bytes` by their room. `failed` is the plan of a program that gave no layout.
+    pub(crate) async fn plan_default(
+        &self,
+        target: &Target,
+        failed: Option<Plan>,
+        new_bytes: u64,
+        body: Body,
+    ) -> Result<(Plan, Body)> {
+        let (id, packing) = (target.announced.id(), target.packing());
+        let mut plan = failed.unwrap_or(Plan { id, placed: Placed::default(), packing });
+        let (first, body) = first_bytes(body, SEED_BYTES).await?;
+        let print =
+            packing.print(&target.keys, &first).filter(|_| target.announced.upload.is_none());
+        let seed = print.map_or(plan.id, Uuid::from_bytes);
+        plan.placed.layout = Some(target.rooms.layout(seed, new_bytes, &self.silent().await));
+        Ok((plan, body))
+    }
+
     /// The members that do not answer now. A wrong list costs only a later move.
-    async fn silent(&self) -> Vec<u64> {
+    pub(crate) async fn silent(&self) -> Vec<u64> {
         let mut known = self.silent.lock().await;
         if let Some((since, members)) = &*known
             && since.elapsed() < SILENCE_AGE_MAX
@@ -105,16 +126,17 @@ impl Decisions {
     }
 }
 
-/// The size of the first bytes, and the whole body again.
-async fn first_bytes(body: Body) -> Result<(u64, Body)> {
+/// Up to `count` bytes, and the whole body again.
+async fn first_bytes(body: Body, count: usize) -> Result<(Bytes, Body)> {
     let (mut body, mut first) = (body.fuse(), Vec::new());
-    while first.len() < FIRST_BYTES
+    while first.len() < count
         && let Some(piece) = body.try_next().await?
     {
         first.extend_from_slice(&piece);
     }
+    let first = Bytes::from(first);
     // The cuts of the network must not change the facts.
-    Ok((first.len().min(FIRST_BYTES) as u64, body_of(first).chain(body).boxed()))
+    Ok((first.slice(..first.len().min(count)), stream::iter([Ok(first)]).chain(body).boxed()))
 }
 
 #[cfg(test)]
@@ -122,15 +144,15 @@ mod tests {
     #![allow(clippy::unwrap_used)]
     use super::*;
     use crate::collect;
-    use futures::stream;
 
     #[tokio::test]
     async fn the_first_bytes_are_bounded_and_none_is_lost() {
         for length in [0, 5, FIRST_BYTES, FIRST_BYTES + 70_001] {
             let bytes: Vec<u8> = (0..length).map(|at| (at % 251) as u8).collect();
             let pieces: Vec<_> = bytes.chunks(60_000).map(|it| Ok(it.to_vec().into())).collect();
-            let (size, body) = first_bytes(stream::iter(pieces).boxed()).await.unwrap();
-            assert_eq!(size, length.min(FIRST_BYTES) as u64);
+            let (first, body) =
+                first_bytes(stream::iter(pieces).boxed(), FIRST_BYTES).await.unwrap();
+            assert_eq!(first.len(), length.min(FIRST_BYTES));
             assert!(collect("body", body, length).await.unwrap() == bytes);
         }
     }

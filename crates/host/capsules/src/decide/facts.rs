@@ -1,6 +1,6 @@
 //! The input of a placement program.
 
-use crate::{json, record::Record};
+use crate::{SIZE_LABEL, json, record::Record};
 use data_encoding::BASE64_NOPAD;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -52,6 +52,12 @@ pub struct NodeFacts {
     pub free_bytes: u64,
     /// Whether the member has been offline for so long that it counts as gone.
     pub is_absent: bool,
+}
+
+impl NodeFacts {
+    pub(super) fn size_bytes(&self) -> Option<u64> {
+        self.labels.get(SIZE_LABEL)?.parse().ok()
+    }
 }
 
 impl CapsuleFacts {

@@ -1,11 +1,12 @@
 //! From a decision to members.
 //!
 //! Each member draws a lot for each capsule, and the highest lots win (rendezvous hashing). So a new member takes its
-//! share, and no other data moves. Free space gives no weight: each put would change the weights, and so move data.
+//! share, and no other data moves. The weights are the sizes of the disks. Free space would change with each put, and
+//! so move data.
 
-use super::{Decision, Facts, NodeFacts};
+use super::{Decision, Facts, NodeFacts, Rank, usable};
 use crate::Layout;
-use std::{cmp::Reverse, collections::BTreeSet};
+use std::collections::BTreeSet;
 use uuid::Uuid;
 
 /// The things that count in the choice of members, and that the program does not see.
@@ -17,6 +18,8 @@ pub(crate) struct Draw<'a> {
     pub(crate) old: Option<&'a Layout>,
     /// Members that do not answer now. They come last.
     pub(crate) silent: &'a [u64],
+    /// Whether larger disks win more often. A capsule from an older release keeps its even draw, and so stays in place.
+    pub(crate) by_size: bool,
 }
 
 impl Draw<'_> {
@@ -25,7 +28,11 @@ impl Draw<'_> {
         let scheme = decision.scheme;
         scheme.check()?;
         let mut nodes: Vec<&NodeFacts> = facts.nodes.iter().collect();
-        nodes.sort_by_cached_key(|node| self.rank(node.id));
+        let sizes =
+            nodes.iter().filter(|node| decision.admits(node)).filter_map(|it| it.size_bytes());
+        let capacity = self.is_weighted(facts).then(|| usable(sizes, scheme.width()));
+        nodes
+            .sort_by_cached_key(|node| (self.silent.contains(&node.id), self.rank(node, capacity)));
         let mut keep = |quality: &str, test: &mut dyn FnMut(&NodeFacts) -> bool| {
             nodes.retain(|node| test(node));
             match nodes.len() {
@@ -59,13 +66,16 @@ impl Draw<'_> {
         self.old.is_some_and(|old| old.members.contains(&member))
     }
 
-    /// The least rank wins. Other bytes here would move all data of all realms.
-    fn rank(&self, member: u64) -> (bool, Reverse<[u8; 32]>) {
-        let lot = blake3::Hasher::new()
-            .update(&self.seed.as_bytes()[..8])
-            .update(&member.to_le_bytes())
-            .finalize();
-        (self.silent.contains(&member), Reverse(lot.into()))
+    /// An older release reports no size, and would draw evenly again.
+    pub(super) fn is_weighted(&self, facts: &Facts) -> bool {
+        self.by_size && facts.nodes.iter().all(|node| node.size_bytes().is_some())
+    }
+
+    fn rank(&self, node: &NodeFacts, capacity: Option<u64>) -> Rank {
+        match node.size_bytes().zip(capacity) {
+            Some((size, capacity)) => Rank::weighted(self.seed, node.id, size, capacity),
+            None => Rank::even(self.seed, node.id),
+        }
     }
 }
 
@@ -129,6 +139,24 @@ mod tests {
             taken += usize::from(new != old);
         }
         assert!((250..350).contains(&taken), "3 of 7 are 300, not {taken}");
+    }
+
+    #[test]
+    fn each_disk_gets_shards_by_its_size_unless_the_capsule_had_an_even_draw() {
+        let (plain, mut sized) = (facts(6), facts(6));
+        let sizes = [1, 1, 2, 4, 8, 8_u64];
+        for (node, size) in sized.nodes.iter_mut().zip(sizes) {
+            node.labels.insert(crate::SIZE_LABEL.into(), (size << 30).to_string());
+        }
+        let mut shards = [0_u64; 6];
+        for draw in draws() {
+            let decision = decision(TWO_ONE);
+            assert_eq!(draw.layout(&decision, &sized), draw.layout(&decision, &plain));
+            let layout = Draw { by_size: true, ..draw }.layout(&decision, &sized).unwrap();
+            layout.members.iter().for_each(|id| shards[*id as usize - 1] += 1);
+        }
+        let is_fair = |(count, size): (&u64, u64)| count.abs_diff(700 * size / 8) < 70;
+        assert!(shards.iter().zip(sizes).all(is_fair), "{shards:?}");
     }
 
     #[test]

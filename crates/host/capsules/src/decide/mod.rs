@@ -5,11 +5,13 @@
 //!               └─ fails, or asks for the impossible ─> the default, and a warning
 //!
 //!   arrival    the facts of a capsule whose bytes have yet to come
+//!   lots       the draw among members of unequal size
 //! ```
 
 mod arrival;
 mod decision;
 mod facts;
+mod lots;
 mod members;
 mod program;
 
@@ -18,6 +20,7 @@ pub(crate) use arrival::Plan;
 pub use decision::{Decision, Scheme};
 pub(crate) use facts::Recorded;
 pub use facts::{CapsuleFacts, Facts, Labels, NodeFacts};
+pub(crate) use lots::{Rank, usable};
 pub(crate) use members::Draw;
 
 use crate::{Layout, Rule, counters::Counters, json, limits::PUTS_MAX, records::Records};
@@ -35,8 +38,9 @@ use tokio::sync::Semaphore;
 const WARN_EVERY: Duration = Duration::from_secs(60);
 
 /// A decision with its grounds, as a record keeps it.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Placed {
+    /// Empty if the policy names none.
     pub(crate) program: String,
     /// The active image, in hex. None if the program had none.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -49,12 +53,29 @@ pub(crate) struct Placed {
     /// None if the facts were too large.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) facts: Option<Recorded>,
-    /// Why the default applies. Present exactly if `layout` is absent.
+    /// Why the default applies in spite of the program.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) warning: Option<String>,
-    /// None stands for the default: the keepers, whichever members those are now.
+    /// None stands for the first keepers, whichever members those are now.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) layout: Option<Layout>,
+    /// See [`Draw::by_size`].
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub(crate) by_size: bool,
+    /// The capsule is in the trash, and has given up its copy on a full member.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub(crate) is_thinned: bool,
+}
+
+impl Placed {
+    pub(crate) fn has_program(&self) -> bool {
+        !self.program.is_empty()
+    }
+
+    /// Whether the default placement chooses the members.
+    pub(crate) fn is_default(&self) -> bool {
+        !self.has_program() || self.warning.is_some()
+    }
 }
 
 /// Runs the placement programs on one node.
@@ -123,6 +144,8 @@ impl Decisions {
             facts: Recorded::of(facts),
             warning: layout.as_ref().err().cloned(),
             layout: layout.ok(),
+            by_size: draw.is_weighted(facts),
+            is_thinned: false,
         }
     }
 }

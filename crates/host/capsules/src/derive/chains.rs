@@ -73,7 +73,7 @@ impl Chains {
                 "image: has more than {IMAGE_BYTES_MAX} bytes; check that it is a transform module"
             )));
         }
-        self.store.read(keys, links, WHOLE).map_ok(Vec::from).try_concat().await
+        self.store.read(keys, links, None, WHOLE).map_ok(Vec::from).try_concat().await
     }
 
     /// `modules` has the bytes for the field `image` of each transform.

@@ -90,9 +90,10 @@ impl Results {
     /// The members that have a copy or a shard of each chunk of `found`, those that answer first.
     async fn keepers_of(&self, found: &Found) -> Result<Vec<u64>> {
         let record = found.record.clone();
-        let row = move |this: &Records, view: &View| Row::in_force(&this.keyring, view, &record);
-        let row = self.records.inspect(Freshness::Local, row).await?;
-        let mut keepers = self.store.layout(row.layout())?.members;
+        let layout = move |this: &Records, view: &View| {
+            Ok(this.fleet(view)?.resolve(Row::in_force(&this.keyring, view, &record)?.layout()))
+        };
+        let mut keepers = self.records.inspect(Freshness::Local, layout).await?.members;
         keepers.sort_by_cached_key(|keeper| self.store.pulses.is_suspect(*keeper));
         Ok(keepers)
     }

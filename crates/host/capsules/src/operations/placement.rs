@@ -68,6 +68,7 @@ impl From<Placed> for Run {
     fn from(placed: Placed) -> Self {
         let Placed { program, image, decision, layout, warning, facts, .. } = placed;
         let facts = facts.as_ref().and_then(Recorded::open);
+        let layout = layout.filter(|_| warning.is_none());
         Self { program, image, decision, layout, warning, facts }
     }
 }
@@ -137,15 +138,18 @@ async fn explain(
         let (chosen, is_settled) = (row.layout().cloned(), row.is_settled());
         let now = found.rule.policy.placement.as_ref().map(|Placement { program, args }| {
             let facts = facts(&found, reads, this.records.nodes(view)?, args.clone());
-            let draw = Draw { seed: found.record.details.id, old: chosen.as_ref(), silent: &[] };
+            let draw = row.draw(found.record.details.id);
             let image = this.decisions.placement_image(view, program);
             Result::<Run>::Ok(this.decisions.place(program, image, &facts, draw).into())
         });
         let now = now.transpose()?;
-        let decided = row.placed.map(|placed| shown(placed.into(), &found, &context));
+        let decided = row
+            .placed
+            .filter(Placed::has_program)
+            .map(|placed| shown(placed.into(), &found, &context));
         Ok(Explanation {
             path: found.path,
-            layout: this.store.layout(chosen.as_ref())?,
+            layout: this.records.fleet(view)?.resolve(chosen.as_ref()),
             is_settled,
             again: decided.as_ref().map(|run| again(&this.decisions, run)),
             decided,
@@ -285,16 +289,16 @@ async fn test(capsules: Arc<Capsules>, context: Context, input: TestInput) -> Re
     let forecasts = capsules.inspect(context.read, move |this, view| {
         // A wrong image is the caller's mistake, and no warning for each capsule.
         this.decisions.placement_program(&image)?;
-        let (nodes, default, mut all) =
-            (this.records.nodes(view)?, this.store.layout(None)?, Vec::new());
+        let (nodes, rooms, mut all) =
+            (this.records.nodes(view)?, this.records.rooms(view)?, Vec::new());
         for found in listing.capsules.iter().filter(|found| has_policy(&found.path)) {
             let own = || Some(found.rule.policy.placement.as_ref()?.args.clone());
             let args = args.clone().or_else(own).unwrap_or_default();
             let reads = reads.get(&found.record.details.id).copied();
             let facts = facts(found, reads, nodes.clone(), args);
             let row = Row::in_force(&this.keyring, view, &found.record)?;
-            let before = row.layout().unwrap_or(&default).clone();
-            let draw = Draw { seed: found.record.details.id, old: Some(&before), silent: &[] };
+            let before = rooms.fleet.resolve(row.layout());
+            let draw = Draw { old: Some(&before), ..row.draw(found.record.details.id) };
             let answer = this.decisions.ask_image(&image, &facts)?.map_err(|error| error.message);
             let after = answer.clone().and_then(|decision| draw.layout(&decision, &facts));
             all.push(Forecast {
@@ -303,7 +307,9 @@ async fn test(capsules: Arc<Capsules>, context: Context, input: TestInput) -> Re
                 before,
                 decision: answer.ok(),
                 warning: after.as_ref().err().cloned(),
-                after: after.unwrap_or_else(|_| default.clone()),
+                after: after.unwrap_or_else(|_| {
+                    rooms.fleet.resolve(rooms.fallback(&row, &found.record).as_ref())
+                }),
             });
         }
         Ok(Forecasts { capsules: all, next: listing.next })

@@ -175,11 +175,11 @@ async fn verify(
 async fn collect(capsules: Arc<Capsules>, _: Context, _: Nothing) -> Result<Answers<Collected>> {
     let own = capsules.care.collector.collect().boxed();
     let mut answers = ask_all(&capsules, Question::Collect, Duration::MAX, own).await?;
-    // A member that is often off collects by itself when it runs.
-    let (often_off, silent) =
-        (capsules.store.placement()?.often_off, capsules.realm.silences().await?);
+    // A member that is passed over collects by itself when it runs.
+    let fleet = capsules.inspect(Freshness::Local, |this, view| this.records.fleet(view)).await?;
+    let silent = capsules.realm.silences().await?;
     answers
         .members
-        .retain(|it| !(often_off.contains(&it.member) && silent.contains_key(&it.member)));
+        .retain(|it| !(fleet.may_pass_over(it.member) && silent.contains_key(&it.member)));
     Ok(answers)
 }

@@ -107,6 +107,7 @@ async fn list(
     let check = capsules.trash.read_check(&context, "list", &filter.path).await?;
     let page = capsules.inspect(Freshness::Local, move |this, view| {
         let mut versions = Visible::default();
+        let clock = this.realm.age_clock();
         let mut last_cursor = None;
         let mut listed = HashSet::new();
         let all = this.trash.restorable(view, &filter, input.snapshot.as_deref(), &check)?;
@@ -128,7 +129,7 @@ async fn list(
                 size: version.size,
                 modified_us: version.modified_us,
                 deleted_us: version.dropped_us,
-                until_us: version.until_us,
+                until_us: version.ends_us(&clock),
                 replaced: present.is_some() || kv::get(view, &version.path)?.is_some(),
             };
             versions.push(clearance, shown);

@@ -4,10 +4,10 @@ use super::{PART_BYTES_MAX, Part, disk_id, group_commit::Queue};
 use crate::layout::Form;
 use althing_protocol::{Cause, Error, Hash, Result, if_exists};
 use bytes::Bytes;
-use rustix::fs::{Advice, fadvise};
+use rustix::fs::{Advice, StatVfs, fadvise};
 use std::{
     collections::BTreeSet,
-    fs::{self, File},
+    fs::{self, DirEntry, File},
     io::{self, Read, Write},
     path::{Path, PathBuf},
 };
@@ -71,9 +71,16 @@ impl Disk {
         NamedTempFile::new_in(self.scratch())
     }
 
+    fn file_system(&self) -> Option<StatVfs> {
+        self.dir.ancestors().find_map(|dir| rustix::fs::statvfs(dir).ok())
+    }
+
     pub(crate) fn free_bytes(&self) -> Option<u64> {
-        let disk = self.dir.ancestors().find_map(|dir| rustix::fs::statvfs(dir).ok())?;
-        Some(disk.f_bavail.saturating_mul(disk.f_frsize))
+        self.file_system().map(|disk| disk.f_bavail.saturating_mul(disk.f_frsize))
+    }
+
+    pub(crate) fn size_bytes(&self) -> Option<u64> {
+        self.file_system().map(|disk| disk.f_blocks.saturating_mul(disk.f_frsize))
     }
 
     /// The bytes that chunks may still take. None if the disk does not say, or is not mounted.
@@ -90,7 +97,7 @@ impl Disk {
         let (dir, reserve) = (self.dir.display(), self.free_bytes_min);
         Err(Error::exhausted(format!(
             "disk under {dir}: is too full for more files, since {reserve} bytes must stay free; \
-             delete files, empty the trash and run `althing file gc`, or lower capsules.reserve_bytes"
+             add a machine or a larger disk, or delete files: `althing status` says what would help"
         ))
         .because(Cause::DiskFull))
     }
@@ -164,14 +171,33 @@ impl Disk {
 
     /// Hands each part to `take`, with its size.
     pub(super) fn each(&self, mut take: impl FnMut(Part, u64)) -> io::Result<()> {
+        self.each_entry(|part, entry| {
+            if let Some(file) = if_exists(entry.metadata())? {
+                take(part, file.len());
+            }
+            Ok(())
+        })
+    }
+
+    /// Reads only the folders, which is much faster than looking at each file.
+    pub(crate) fn each_name(&self, mut take: impl FnMut(Part)) -> Result<()> {
+        let name = |part, _: &DirEntry| {
+            take(part);
+            Ok(())
+        };
+        self.each_entry(name).map_err(failed(&self.dir))
+    }
+
+    fn each_entry(
+        &self,
+        mut take: impl FnMut(Part, &DirEntry) -> io::Result<()>,
+    ) -> io::Result<()> {
         for form in self.all_forms()? {
             for folder in (0..=u8::MAX).map(|first| self.root(form).join(format!("{first:02x}"))) {
                 for entry in if_exists(fs::read_dir(folder))?.into_iter().flatten() {
                     let entry = entry?;
-                    if let Ok(name) = entry.file_name().to_string_lossy().parse()
-                        && let Some(file) = if_exists(entry.metadata())?
-                    {
-                        take(Part { name, form }, file.len());
+                    if let Ok(name) = entry.file_name().to_string_lossy().parse() {
+                        take(Part { name, form }, &entry)?;
                     }
                 }
             }

@@ -30,6 +30,8 @@ struct Pages {
     /// For each collection that runs: the holds that have ended since it began.
     witnesses: HashMap<u64, Held>,
     next_id: u64,
+    /// The entry by which this node last returned from being passed over.
+    returned_at: u64,
     /// On a node that is often off: the last entry that it has applied.
     applied: Option<watch::Receiver<u64>>,
 }
@@ -108,7 +110,8 @@ impl Ledger {
         let mut pages = self.0.lock();
         let id = pages.id();
         pages.holds.insert(id, links.to_vec());
-        let unwitnessed_since = pages.applied.as_ref().map(|applied| *applied.borrow());
+        let unwitnessed_since =
+            pages.applied.as_ref().map_or(pages.returned_at, |applied| *applied.borrow());
         Arc::new(Hold { ledger: self.clone(), id, unwitnessed_since })
     }
 
@@ -128,6 +131,22 @@ impl Ledger {
         is_fresh
     }
 
+    /// Whether the prints may lead to chunks of a collection that passed this node over at entry `index`.
+    pub(crate) fn predates(&self, index: u64) -> bool {
+        let pages = self.0.lock();
+        pages.applied.is_none() && pages.returned_at < index
+    }
+
+    /// Forgets all prints, and learns only from states since the entry `index`. Returns whether any was forgotten.
+    pub(crate) fn return_at(&self, index: u64) -> bool {
+        let mut pages = self.0.lock();
+        if pages.returned_at >= index {
+            return false;
+        }
+        (pages.returned_at, pages.collected_at) = (index, pages.collected_at.max(index));
+        std::mem::take(&mut pages.by_print).len() > 0
+    }
+
     /// Notes all holds from now on, for a collection.
     pub(crate) fn witness(&self) -> Witness {
         let mut pages = self.0.lock();
@@ -141,8 +160,8 @@ impl Ledger {
 pub(crate) struct Hold {
     ledger: Ledger,
     id: u64,
-    /// On a node that is often off: a collection after this entry may have missed the hold.
-    pub(crate) unwitnessed_since: Option<u64>,
+    /// A collection that passes this node over after this entry may miss the hold.
+    pub(crate) unwitnessed_since: u64,
 }
 
 impl Hold {
@@ -161,7 +180,10 @@ impl Hold {
 
     /// Lets other puts share chunks of this hold.
     pub(super) fn share(&self, links: &[Link]) {
-        self.ledger.0.lock().learn(links);
+        let mut pages = self.ledger.0.lock();
+        if self.unwitnessed_since >= pages.returned_at {
+            pages.learn(links);
+        }
     }
 }
 

@@ -145,6 +145,18 @@ impl LocalChunks {
         Ok(room.filter(|_| self.bucket.is_none()))
     }
 
+    /// The room for placement: 0 on a full or missing disk, and `u64::MAX` if no bound is known. Blocks.
+    pub(crate) fn offered_bytes(&self) -> u64 {
+        if self.is_full() || self.check_is_mounted().is_err() {
+            return 0;
+        }
+        self.disk.room_bytes().filter(|_| !self.has_bucket()).unwrap_or(u64::MAX)
+    }
+
+    pub(crate) fn has_bucket(&self) -> bool {
+        self.bucket.is_some()
+    }
+
     /// Refuses the mount point of a missing disk. Blocks.
     pub(crate) fn check_is_mounted(&self) -> Result<()> {
         if self.bucket.is_some() { Ok(()) } else { super::disk_id::check(&self.disk.dir) }

@@ -46,16 +46,17 @@ pub(crate) use ledger::{Held, Hold, Ledger, Witness};
 pub(crate) use local_chunks::LocalChunks;
 pub(crate) use part::Part;
 pub(crate) use placement::Placement;
-pub use placement::{KEEPS, LABEL, OFTEN_OFF, PASSES};
+pub use placement::{KEEPS, LABEL, OFTEN_OFF, PASSES, SIZE_LABEL};
 pub(crate) use read::{lost, within};
 pub use refill::Refill;
 pub use roots::Root;
 pub(crate) use roots::Roots;
+pub(crate) use spread::{Destination, Reclaim, Shortage};
 pub(crate) use throttle::Throttle;
 pub use write::Content;
 
 use crate::{
-    Layout, Options,
+    Options,
     counters::Counters,
     limits::PUTS_MAX,
     tasks::Tasks,
@@ -150,12 +151,6 @@ impl Store {
     /// The members that know capsules. Empty once the realm has stopped.
     pub(crate) fn members(&self) -> Vec<u64> {
         self.placement().map(|placement| placement.members).unwrap_or_default()
-    }
-
-    /// `chosen`, or else copies on the keepers.
-    pub(crate) fn layout(&self, chosen: Option<&Layout>) -> Result<Layout> {
-        let default = || Ok(Layout { stripe: None, members: self.placement()?.keepers });
-        chosen.cloned().map_or_else(default, Ok)
     }
 
     /// Opens a line to another member, and says the request.

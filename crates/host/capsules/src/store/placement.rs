@@ -10,17 +10,20 @@ pub const KEEPS: &str = "keeps";
 /// The label's value for a node that passes chunks on to the keepers.
 pub const PASSES: &str = "passes";
 
+/// The label with the size of a member's disk, in bytes. A release that does not place by room lacks it.
+pub const SIZE_LABEL: &str = "capsules_size";
+
 /// A node with the setting `node.often_off` reports this label. It counts only for a learner.
 pub const OFTEN_OFF: &str = "often_off";
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Placement {
-    /// Each of these members keeps all chunks of the capsules that have no layout.
-    pub(crate) keepers: Vec<u64>,
-    /// All members that offer to keep chunks, the keepers first.
+    /// The keepers: all members that offer to keep chunks.
     pub(crate) willing: Vec<u64>,
     /// All members that know capsules, the keepers first.
     pub(crate) members: Vec<u64>,
+    /// Those of them without [`SIZE_LABEL`].
+    pub(crate) older: Vec<u64>,
     /// The members for which no work waits.
     pub(crate) often_off: Vec<u64>,
 }
@@ -37,22 +40,28 @@ impl Placement {
             !member.is_voter() && member.labels.iter().any(|label| label.name == OFTEN_OFF)
         };
         let often_off = members.iter().filter(is_often_off).map(|member| member.id).collect();
+        let has = |member: &v1::Member, name| member.labels.iter().any(|label| label.name == name);
+        let older = members.iter().filter(|it| has(it, LABEL) && !has(it, SIZE_LABEL));
+        let older = older.map(|member| member.id).collect();
         let mut ranked: Vec<_> = members.iter().filter_map(rank).collect();
         ranked.sort_unstable();
         let willing = ranked.iter().filter(|(passes, ..)| !passes).count();
         let members: Vec<_> = ranked.into_iter().map(|(.., id)| id).collect();
-        let keepers = members[..willing.min(COPIES_MAX)].to_vec();
-        Self { keepers, willing: members[..willing].to_vec(), members, often_off }
+        Self { willing: members[..willing].to_vec(), members, older, often_off }
     }
 
-    /// The copies that a put without a layout waits for: those of a majority of the keepers. A silent keeper that is
-    /// often off does not count. Of two keepers, either one may be silent.
-    pub(crate) fn copies_needed(&self, is_silent: impl Fn(u64) -> bool) -> usize {
-        let mut counted = self.keepers.clone();
-        counted.retain(|keeper| !(self.often_off.contains(keeper) && is_silent(*keeper)));
+    /// The copies that a put with the default placement waits for: two, unless one keeper is all there is. A keeper
+    /// that is often off does not count while it is silent or full. Of two keepers, either one may be silent.
+    pub(crate) fn copies_needed(
+        &self,
+        is_silent: impl Fn(u64) -> bool,
+        is_full: impl Fn(u64) -> bool,
+    ) -> usize {
+        let mut counted = self.willing.clone();
+        counted.retain(|id| !(self.often_off.contains(id) && (is_silent(*id) || is_full(*id))));
         match counted[..] {
             [one, other] if is_silent(one) || is_silent(other) => 1,
-            _ => counted.len() / 2 + 1,
+            _ => counted.len().min(COPIES_MAX) / 2 + 1,
         }
     }
 }
@@ -63,7 +72,7 @@ mod tests {
     use v1::MemberRole::{Learner, Voter};
 
     #[test]
-    fn three_willing_members_keep_and_an_older_binary_is_left_alone() {
+    fn voters_come_first_and_an_older_binary_is_left_alone() {
         let keeps = Some(KEEPS);
         let all = [
             (Voter, None),
@@ -83,8 +92,7 @@ mod tests {
             }
         });
         let placement = Placement::of(&members.collect::<Vec<_>>());
-        let (keepers, willing, members) = (vec![5, 6, 3], vec![5, 6, 3, 4], vec![5, 6, 3, 4, 2]);
-        assert_eq!(placement, Placement { keepers, willing, members, often_off: vec![] });
+        assert_eq!((placement.willing, placement.members), (vec![5, 6, 3, 4], vec![5, 6, 3, 4, 2]));
     }
 
     #[test]
@@ -98,9 +106,9 @@ mod tests {
             (&[1, 2, 3], &[2, 3], &[2, 3], 1),
             (&[1], &[1], &[1], 1),
         ] {
-            let (keepers, often_off) = (keepers.to_vec(), often_off.to_vec());
-            let placement = Placement { keepers, often_off, ..Placement::default() };
-            let found = placement.copies_needed(|member| silent.contains(&member));
+            let (willing, often_off) = (keepers.to_vec(), often_off.to_vec());
+            let placement = Placement { willing, often_off, ..Placement::default() };
+            let found = placement.copies_needed(|member| silent.contains(&member), |_| false);
             assert_eq!(found, needed, "{placement:?} without {silent:?}");
         }
     }

@@ -2,7 +2,7 @@
 
 use super::{Disk, Part, Store, gather::Trail};
 use crate::{
-    Body,
+    Body, Layout,
     chunk::{self, Link},
     keys::Keys,
 };
@@ -17,11 +17,13 @@ use std::{ops::Range, sync::Arc};
 const AHEAD: usize = 6;
 
 impl Store {
-    /// The bytes in `range` of the content that `links` name. Only the chunks in the range are read.
+    /// The bytes in `range` of the content that `links` name. Only the chunks in the range are read. The members
+    /// of the `likely` layout are asked first.
     pub(crate) fn read(
         self: &Arc<Self>,
         keys: &Arc<Keys>,
         links: &[Link],
+        likely: Option<&Layout>,
         range: Range<u64>,
     ) -> Body {
         let (store, hold) = (Arc::clone(self), self.ledger.hold(links));
@@ -34,7 +36,8 @@ impl Store {
         });
         let (store, keys) = (Arc::clone(self), Arc::clone(keys));
         // Reads of capsules with different layouts would mislead each other, so each read has its own trail.
-        let trail = self.trail.branch();
+        let trail =
+            likely.map_or_else(|| self.trail.branch(), |it| Trail::along(it, self.realm.me()));
         let loads = leaves.try_flatten().map_ok(move |(link, range)| {
             let _until_the_stream_ends = &hold;
             let (this, keys, trail) = (Arc::clone(&store), Arc::clone(&keys), trail.clone());

@@ -11,19 +11,19 @@ const ASKED_BYTES_MIN: u64 = 64 << 20;
 const ANSWER_WAIT: Duration = Duration::from_secs(2);
 
 impl Store {
-    /// Refuses `size` if no majority of the keepers can take it, even if each frees `freeable` bytes.
+    /// Refuses `size` if too few keepers can take it, even if each frees `freeable` bytes.
     /// A silent or older keeper counts as one with room.
     pub(crate) async fn check_room(&self, size: u64, freeable: u64) -> Result<()> {
         if size < ASKED_BYTES_MIN {
             return Ok(());
         }
-        let keepers = self.placement()?.keepers;
+        let placement = self.placement()?;
         let ask = |member| async move {
             let answer = tokio::time::timeout(ANSWER_WAIT, self.room_at(member)).await;
             (member, answer.ok().and_then(Result::ok).flatten())
         };
-        let (mut needed, mut short) = (keepers.len() / 2 + 1, None);
-        let mut answers: FuturesUnordered<_> = keepers.into_iter().map(ask).collect();
+        let (mut needed, mut short) = (placement.copies_needed(|_| false, |_| true), None);
+        let mut answers: FuturesUnordered<_> = placement.willing.into_iter().map(ask).collect();
         while needed > 0
             && let Some(answer) = answers.next().await
         {
@@ -36,7 +36,8 @@ impl Store {
         }
         let Some((member, room)) = short.filter(|_| needed > 0) else { return Ok(()) };
         Err(Error::exhausted(format!(
-            "disk of member {member}: is too full for {} MiB of files, with room for only {} MiB; free some space. \
+            "disk of member {member}: is too full for {} MiB of files, with room for only {} MiB; `althing \
+             status` says how to get more. \
              If the file compresses well or is stored already, send it through a pipe, which announces no size",
             size.div_ceil(1 << 20),
             room >> 20

@@ -1,10 +1,11 @@
 //! From a stream of bytes to flushed chunks. One batch is received and cut while earlier batches are packed and sent.
 
 use super::{
-    BATCH_BYTES, BATCHES_MAX, Chunk, Hold, LABEL, Store, throttle::Step, workers::compute,
+    BATCH_BYTES, BATCHES_MAX, Chunk, Destination, Hold, LABEL, Store, throttle::Step,
+    workers::compute,
 };
 use crate::{
-    Body, Layout,
+    Body,
     chunk::{self, Link, Packing},
     keys::Keys,
     limits::{CHUNK_BYTES_MAX, check_size},
@@ -14,7 +15,11 @@ use althing_protocol::{Error, Hash, Result};
 use bytes::Bytes;
 use fastcdc::v2020::FastCDC;
 use futures::TryStreamExt;
-use std::{collections::VecDeque, mem, sync::Arc};
+use std::{
+    collections::VecDeque,
+    mem,
+    sync::{Arc, atomic::Ordering::Relaxed},
+};
 
 /// Other sizes would move the cuts, and new capsules would share no chunk with old ones.
 const CHUNK_BYTES_MIN: usize = 512 << 10;
@@ -40,17 +45,17 @@ impl Content {
 }
 
 impl Store {
-    /// Stores all of `body` as `layout` says. Without a layout, a majority of the keepers gets copies.
+    /// Stores all of `body`.
     pub(crate) async fn write(
         self: &Arc<Self>,
         keys: Arc<Keys>,
         packing: Packing,
-        layout: Option<&Layout>,
+        to: Destination,
         mut body: Body,
     ) -> Result<Content> {
         let _place = turn(&self.puts, "puts").await?;
-        let (layout, hold) = (layout.cloned(), self.ledger.hold(&[]));
-        let writer = Writer { store: Arc::clone(self), keys, packing, layout, hold };
+        let (to, hold) = (Arc::new(to), self.ledger.hold(&[]));
+        let writer = Writer { store: Arc::clone(self), keys, packing, to, hold };
         let (mut cutter, mut batches, mut links) =
             (Box::<Cutter>::default(), VecDeque::new(), Vec::new());
         while !cutter.has_ended {
@@ -132,7 +137,7 @@ struct Writer {
     store: Arc<Store>,
     keys: Arc<Keys>,
     packing: Packing,
-    layout: Option<Layout>,
+    to: Arc<Destination>,
     hold: Arc<Hold>,
 }
 
@@ -142,7 +147,7 @@ impl Writer {
         for piece in pieces {
             // Beside a steady load, the log waits behind one chunk, and not behind a batch.
             if let Some(step) = step.as_mut().filter(|step| step.is_alone && !chunks.is_empty()) {
-                self.store.spread(self.layout.as_ref(), false, mem::take(&mut chunks)).await?;
+                self.store.spread(&self.to, false, mem::take(&mut chunks)).await?;
                 step.rest().await;
             }
             let (link, chunk) = self.chunk(piece).await?;
@@ -151,8 +156,13 @@ impl Writer {
             }
             links.push(link);
         }
-        self.store.spread(self.layout.as_ref(), false, chunks).await?;
+        self.store.spread(&self.to, false, chunks).await?;
         self.hold.share(&links);
+        let stored = links.iter().map(|link| link.size).sum();
+        let _ = self
+            .to
+            .bytes_left
+            .fetch_update(Relaxed, Relaxed, |left| Some(left.saturating_sub(stored)));
         Ok(links)
     }
 
@@ -186,7 +196,7 @@ impl Writer {
             let size = part.iter().map(|link| link.size).sum();
             let link = Link { name: chunk.name, print: None, size, is_list: true };
             self.hold.add(link);
-            self.store.spread(self.layout.as_ref(), true, vec![chunk]).await?;
+            self.store.spread(&self.to, true, vec![chunk]).await?;
             lists.push(link);
         }
         Ok(lists)

@@ -23,10 +23,11 @@ impl Trash {
         self.catch_up(Freshness::Linearizable).await?;
         let due = self.records.inspect(Freshness::Local, |this, view| {
             let snapshots = Snapshots::of(view)?;
+            let clock = this.realm.age_clock();
             let index = this.index();
             let is_removable = |version: &Version| !version.is_kept() && !snapshots.have(version);
             let removable = index.trash.oldest_first().filter(is_removable);
-            Ok(due(removable, this.realm.earliest_now_us()))
+            Ok(due(removable, |version| version.has_ended(&clock)))
         });
         let Due { expired, surplus } = due.await?;
         self.remove(&expired).await?;
@@ -56,11 +57,11 @@ struct Due {
     surplus: Vec<Position>,
 }
 
-fn due(oldest_first: impl Iterator<Item = Version>, now_us: u64) -> Due {
+fn due(oldest_first: impl Iterator<Item = Version>, has_ended: impl Fn(&Version) -> bool) -> Due {
     let mut expired = Vec::new();
     let mut unexpired = Vec::new();
     for version in oldest_first {
-        if version.until_us <= now_us {
+        if has_ended(&version) {
             expired.push(version.position);
         } else {
             unexpired.push(version.position);
@@ -86,7 +87,10 @@ mod tests {
         let ended = version(2, 10);
         let young = version(3, 11);
         let with = |more| {
-            due([&oldest, &ended].into_iter().chain(std::iter::repeat_n(&young, more)).cloned(), 10)
+            due(
+                [&oldest, &ended].into_iter().chain(std::iter::repeat_n(&young, more)).cloned(),
+                |it| it.until_us <= 10,
+            )
         };
         assert_eq!(
             with(TRASH_VERSIONS_MAX - 1),

@@ -4,7 +4,7 @@
 //!   apply reports dropped records ─> fill ─> keys of the trash ─> versions, in memory ─> select, check ─> undelete
 //!                                                  ├─> destroy    at an owner's request
 //!                                                  ├─> expire     when their time is up
-//!                                                  ├─> a cut      earlier, when a disk runs low: care/collect/room
+//!                                                  ├─> a cut      earlier, for a put without room: care/collect/room
 //!                                                  ├─> snapshots  keep the versions of one moment
 //!                                                  └─> versioning keeps the history of a path, until a release
 //! ```

@@ -69,10 +69,10 @@ impl Trash {
             Some(name) => Some(Snapshots::of(view)?.find(&filter.path, name)?.index),
             None => None,
         };
-        let now_us = self.records.realm.earliest_now_us();
+        let clock = self.records.realm.age_clock();
         let is_available = move |version: &Version| match snapshot_index {
             Some(index) => version.lived_at(index),
-            None => version.until_us > now_us,
+            None => !version.has_ended(&clock),
         };
         let files = self.versions(filter)?.filter(Version::is_file).filter(is_available);
         Ok(files.filter_map(move |version| {

@@ -7,6 +7,7 @@ use crate::{
     record::Record,
     records::Path,
 };
+use althing_realm::AgeClock;
 use uuid::Uuid;
 
 /// What a search needs to know about a record in the trash.
@@ -72,6 +73,24 @@ impl Version {
     /// Whether versioning keeps the version. If so, it neither expires nor is removed to free space.
     pub(crate) fn is_kept(&self) -> bool {
         self.is_marker || self.until_us == KEPT_US
+    }
+
+    /// The end of its time in the trash, which a leap of the clock postpones.
+    pub(crate) fn ends_us(&self, clock: &AgeClock) -> u64 {
+        if self.is_kept() || !self.has_trash_time() {
+            return self.until_us;
+        }
+        self.until_us.saturating_add(clock.delay_us(self.position.index, self.dropped_us))
+    }
+
+    pub(super) fn has_ended(&self, clock: &AgeClock) -> bool {
+        !self.has_trash_time()
+            || (self.until_us <= clock.now_us && self.ends_us(clock) <= clock.now_us)
+    }
+
+    /// False if only a snapshot keeps the version.
+    fn has_trash_time(&self) -> bool {
+        self.until_us > self.dropped_us
     }
 
     pub(crate) fn is_file(&self) -> bool {

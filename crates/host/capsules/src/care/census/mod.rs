@@ -13,6 +13,8 @@ use super::{
 };
 use crate::{
     Layout,
+    decide::Placed,
+    limits::{COPIES_MAX, COPIES_MIN},
     packed::{Number, Numbering, PackedMap, packed_fields},
     record::Record,
     trash::Position,
@@ -30,9 +32,12 @@ use uuid::Uuid;
 /// The part of a row that health needs. Many capsules have one shape, so health costs little for a million.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(super) struct Shape {
-    /// None for the default.
+    /// None for the first keepers.
     pub(super) layout: Option<Layout>,
     pub(super) moving_from: Option<Source>,
+    /// If the default placement chooses the members, the copies that it aims for.
+    pub(super) copies: Option<usize>,
+    /// Whether a placement program has had a say, even one that failed.
     pub(super) is_placed: bool,
     pub(super) is_waiting: bool,
     pub(super) fault: Option<Fault>,
@@ -40,15 +45,28 @@ pub(super) struct Shape {
 
 impl Shape {
     pub(super) fn of(row: &Row) -> Self {
+        let is_thinned = row.placed.as_ref().is_some_and(|placed| placed.is_thinned);
         let later = row.next.as_ref().map(|next| next.warning.clone());
         Self {
             layout: row.layout().cloned(),
             moving_from: row.moving_from.clone(),
-            is_placed: row.placed.is_some(),
+            copies: row.is_default().then_some(if is_thinned { COPIES_MIN } else { COPIES_MAX }),
+            is_placed: row.placed.as_ref().is_some_and(Placed::has_program),
             is_waiting: row.next.is_some(),
             fault: later.unwrap_or_else(|| Fault::of(row.placed.as_ref())),
         }
     }
+
+    pub(super) fn is_default(&self) -> bool {
+        self.copies.is_some()
+    }
+}
+
+/// The capsules that have one shape.
+#[derive(Clone, Copy, Default)]
+pub(super) struct Tally {
+    pub(super) count: u64,
+    pub(super) bytes: u64,
 }
 
 /// The parts of a capsule that this node has yet to obtain or to read back.
@@ -59,13 +77,15 @@ pub(super) struct Job {
     /// Whether the parts that are here must be read, too.
     pub(super) reads_back: bool,
     pub(super) is_move: bool,
+    /// Whether all parts are here, and only have to be read.
+    pub(super) has_all: bool,
     /// Whether the last try failed.
     pub(super) is_stuck: bool,
     /// Whether the members that answered had too little of a chunk.
     pub(super) is_unreadable: bool,
 }
 
-packed_fields!(Job { left_bytes, reads_back, is_move, is_stuck, is_unreadable });
+packed_fields!(Job { left_bytes, reads_back, is_move, has_all, is_stuck, is_unreadable });
 
 /// A capsule that has a name, a row, or both.
 #[derive(Default)]
@@ -95,9 +115,9 @@ struct RowFacts {
 packed_fields!(RowFacts { shape, waits_since_us });
 
 impl Entry {
-    /// Whether a placement program has had a say in the layout.
+    /// Whether a placement program has had a say in the layout, or a row has outlived its capsule.
     fn is_placed(&self, shapes: &Numbering<Shape>) -> bool {
-        self.row.is_some() || self.shape(shapes).is_some_and(|shape| shape.is_placed)
+        self.shape(shapes).is_none_or(|shape| shape.is_placed || shape.is_waiting)
     }
 
     /// None if the capsule has no name.
@@ -125,8 +145,7 @@ pub(crate) struct Census {
     /// The number of entries with a row.
     rows: u64,
     pub(super) fleet: Fleet,
-    /// The number of capsules that have each shape.
-    pub(super) tally: HashMap<Arc<Shape>, u64>,
+    pub(super) tally: HashMap<Arc<Shape>, Tally>,
     /// The sum of the capsules' sizes.
     pub(super) bytes: u64,
     /// Capsules whose parts this node has yet to look for.
@@ -243,8 +262,10 @@ impl Census {
         let mut entry = self.entry(id).unwrap_or_default();
         if let Some(shape) = entry.shape(&self.shapes) {
             self.bytes -= entry.size();
-            let others = self.tally.remove_entry(shape).filter(|(_, count)| *count > 1);
-            self.tally.extend(others.map(|(shape, count)| (shape, count - 1)));
+            let others = self.tally.remove_entry(shape).filter(|(_, tally)| tally.count > 1);
+            let less =
+                |Tally { count, bytes }| Tally { count: count - 1, bytes: bytes - entry.size() };
+            self.tally.extend(others.map(|(shape, tally)| (shape, less(tally))));
         }
         if let Some(since_us) = entry.waits_since_us() {
             self.waiting.remove(&(since_us, id));
@@ -253,7 +274,8 @@ impl Census {
         let outcome = change(&mut entry);
         if let Some(shape) = entry.shape(&self.shapes) {
             self.bytes += entry.size();
-            *self.tally.entry(Arc::clone(shape)).or_default() += 1;
+            let tally = self.tally.entry(Arc::clone(shape)).or_default();
+            *tally = Tally { count: tally.count + 1, bytes: tally.bytes + entry.size() };
             if shape.moving_from.is_some() {
                 self.moving.push(id, ());
             }
@@ -337,13 +359,33 @@ impl Census {
     }
 
     pub(super) fn shapes(&self) -> impl Iterator<Item = (Uuid, &Arc<Shape>)> {
-        let entries = self.entries.by_uuid(Uuid::nil());
-        entries.filter_map(|(id, entry)| Some((id, entry.shape(&self.shapes)?)))
+        self.sized_from(Uuid::nil()).map(|(id, shape, _)| (id, shape))
+    }
+
+    /// The capsules from `first` on, each with its shape and its size.
+    pub(super) fn sized_from(&self, first: Uuid) -> impl Iterator<Item = (Uuid, &Arc<Shape>, u64)> {
+        let entries = self.entries.by_uuid(first);
+        entries.filter_map(|(id, entry)| Some((id, entry.shape(&self.shapes)?, entry.size())))
+    }
+
+    /// The bytes that the default placement gives each member, and the size of those capsules together.
+    pub(super) fn default_loads(&self) -> (BTreeMap<u64, u64>, u64) {
+        let (mut loads, mut sum) = (BTreeMap::new(), 0);
+        // A version with two copies neither moves nor gets a third.
+        for (shape, tally) in self.tally.iter().filter(|(it, _)| it.copies == Some(COPIES_MAX)) {
+            // A move has changed the disks for sure only once it has ended.
+            let layout = shape.moving_from.as_ref().map_or(&shape.layout, |from| &from.layout);
+            for member in self.fleet.resolve(layout.as_ref()).members {
+                *loads.entry(member).or_default() += tally.bytes;
+            }
+            sum += tally.bytes;
+        }
+        (loads, sum)
     }
 
     /// The number of capsules whose shape passes `test`.
     pub(super) fn count(&self, test: impl Fn(&Shape) -> bool) -> u64 {
-        self.tally.iter().filter(|(shape, _)| test(shape)).map(|(_, count)| count).sum()
+        self.tally.iter().filter(|(shape, _)| test(shape)).map(|(_, tally)| tally.count).sum()
     }
 
     pub(super) fn select(&self, test: impl Fn(&Shape) -> bool) -> Vec<Uuid> {

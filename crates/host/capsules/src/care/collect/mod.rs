@@ -55,7 +55,7 @@ pub(crate) struct Collector {
     /// One collection runs on a node at a time.
     collecting: Mutex<()>,
     /// Two tasks that lack the same room must not both take it from the trash.
-    making_room: Mutex<()>,
+    making_room: Mutex<Option<room::Rest>>,
 }
 
 impl Collector {
@@ -133,16 +133,28 @@ impl Collector {
         here: Arc<Vec<Stored>>,
     ) -> Result<(HashSet<Hash>, HashSet<Hash>)> {
         let (witness, mut others) = (self.store.ledger.witness(), Vec::new());
+        let fleet = self.records.inspect(Freshness::Local, Records::fleet).await?;
+        let mut skipped = Vec::new();
         for &member in placement.members.iter().filter(|member| **member != self.records.realm.me())
         {
             match witness::call(&self.store, member).await {
-                Err(_) if placement.often_off.contains(&member) => {
+                Err(_) if fleet.may_pass_over(member) => {
                     passed_over::note(&self.records, member).await?;
+                    skipped.push(member);
                 }
                 line => others.push((member, line.map_err(silent(member))?)),
             }
         }
-        let read = move |records: &Records, view: &View| recorded(records, view, &here);
+        let read = move |records: &Records, view: &View| {
+            for member in skipped {
+                if passed_over::returned_at(view, member)?.is_some() {
+                    return Err(Error::unavailable(format!(
+                        "gc: member {member} has just come back; run it again"
+                    )));
+                }
+            }
+            recorded(records, view, &here)
+        };
         let Recorded { index, mut names, lists, owners } =
             self.records.inspect(Freshness::Linearizable, read).await?;
         let lost = strike(&self.store, &mut names, lists).await?;
@@ -203,8 +215,9 @@ fn recorded(records: &Records, view: &View, here: &[Stored]) -> Result<Recorded>
 fn silent(member: u64) -> impl Fn(Error) -> Error {
     move |error| {
         Error::unavailable(format!(
-            "gc: member {member} did not report which chunks it needs ({}), so nothing was deleted; start it. If \
-             it is a learner that is often off, set node.often_off there",
+            "gc: member {member} did not report which chunks it needs ({}), so nothing was deleted; start it, or try \
+             again once it counts as gone (capsules.gone_seconds). A member of an older release must answer or be \
+             removed",
             error.message
         ))
     }

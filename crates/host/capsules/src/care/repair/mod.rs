@@ -1,5 +1,6 @@
 //! Gets the parts that the layouts give this node. A quick check finds the work, and a paced job does the work.
 
+mod sweep;
 mod verify;
 
 pub use verify::Checked;
@@ -8,6 +9,7 @@ use super::{
     Pace,
     census::Job,
     known::{Known, PAGE_CAPSULES},
+    passed_over,
     queue::Ticket,
     surplus::Surplus,
 };
@@ -20,12 +22,21 @@ use althing_protocol::{Error, Hash, Kind, Result};
 use althing_realm::Freshness;
 use futures::{StreamExt, TryStreamExt, stream};
 use parking_lot::Mutex;
-use std::{collections::HashSet, sync::Arc};
-use tokio::time::Instant;
+use std::{
+    collections::HashSet,
+    sync::{
+        Arc,
+        atomic::{AtomicBool, Ordering},
+    },
+    time::Duration,
+};
+use tokio::time::{Instant, timeout_at};
 use uuid::Uuid;
 
 /// Parts that a node obtains at once. One at a time would leave network and disk idle by turns.
 const OBTAINS_MAX: usize = 4;
+/// For this long after a start, puts wait until the node knows which chunks they can share.
+const PRINTS_WAIT: Duration = Duration::from_secs(30);
 
 /// The work since this node last had none.
 #[derive(Clone)]
@@ -59,6 +70,11 @@ pub(crate) struct Repair {
     surplus: Arc<Surplus>,
     pace: Arc<Pace>,
     obtains: Throttle,
+    /// One round of checks runs at a time.
+    checking: tokio::sync::Mutex<()>,
+    /// Whether the first round has ended.
+    has_prints: AtomicBool,
+    started: Instant,
     pub(super) progress: Mutex<Progress>,
 }
 
@@ -67,12 +83,42 @@ impl Repair {
         let (records, store, pace) =
             (surplus.records.clone(), surplus.store.clone(), surplus.pace.clone());
         let (obtains, progress) = (Throttle::new(OBTAINS_MAX), Mutex::default());
-        Arc::new(Self { records, store, surplus, pace, obtains, progress })
+        let ((checking, has_prints), started) = (Default::default(), Instant::now());
+        Arc::new(Self {
+            records,
+            store,
+            surplus,
+            pace,
+            obtains,
+            checking,
+            has_prints,
+            started,
+            progress,
+        })
+    }
+
+    /// A put that came earlier would store known chunks a second time. It goes on anyway if the checks fail or drag on.
+    pub(crate) async fn await_prints(self: &Arc<Self>) {
+        let deadline = self.started + PRINTS_WAIT;
+        if !self.has_prints.load(Ordering::Relaxed) && Instant::now() < deadline {
+            let _ =
+                timeout_at(deadline, self.records.tasks.spawn(Arc::clone(self).check_backlog()))
+                    .await;
+        }
     }
 
     /// Learns the prints of new capsules, and finds out which parts this node lacks or has too many.
     pub(super) async fn check_backlog(self: Arc<Self>) -> Result<()> {
+        let _alone = self.checking.lock().await;
         self.records.catch_up(Freshness::Local).await?;
+        passed_over::come_back(&self.records, &self.store.ledger).await?;
+        self.sweep().await?;
+        self.check_each().await?;
+        self.has_prints.store(true, Ordering::Relaxed);
+        Ok(())
+    }
+
+    async fn check_each(&self) -> Result<()> {
         let mut after = None;
         loop {
             let tickets = self.records.index().census.to_check.page(after, PAGE_CAPSULES);
@@ -95,7 +141,7 @@ impl Repair {
     }
 
     async fn check_one(&self, known: &Known) -> Option<Job> {
-        // The default has no row that records a move, but its copies must be read back all the same.
+        // The first keepers have no row that records a move, but their copies must be read back all the same.
         let is_move = !known.row.is_settled()
             || (known.row.layout().is_none()
                 && self.records.index().census.fleet.is_keeper_leaving());
@@ -104,7 +150,11 @@ impl Repair {
         let Ok(survey) = self.survey(known, is_move).await else { return Some(job) };
         let has_work = !survey.due.is_empty() || survey.lost.is_some() || !survey.is_learned;
         let left_bytes = survey.due.iter().map(|(_, bytes)| bytes).sum();
-        has_work.then_some(Job { left_bytes, reads_back: is_move, ..job })
+        let parts = survey.due.iter().map(|(part, _)| *part).collect();
+        let has_all = is_move
+            && survey.lost.is_none()
+            && self.store.local_chunks.lacking(parts).await.is_ok_and(|it| it.is_empty());
+        has_work.then_some(Job { left_bytes, reads_back: is_move, has_all, ..job })
     }
 
     /// With `reads_back`, all parts that the layout gives this node are due. Otherwise only the missing ones are.

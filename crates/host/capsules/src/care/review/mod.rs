@@ -5,7 +5,7 @@ mod settle;
 pub(crate) use settle::complete;
 
 use super::{
-    Fleet, Row,
+    Fleet, Rooms, Row,
     known::{Known, PAGE_CAPSULES},
     queue::{Queue, Ticket},
     reads::{DAY, ReadCounts},
@@ -160,7 +160,6 @@ impl Reviewer {
         self.steady_for.as_micros().try_into().unwrap_or(u64::MAX)
     }
 
-    /// One task writes all rows, so no two of its transactions get in each other's way.
     pub(super) async fn write_layouts(self: Arc<Self>) -> Result<()> {
         self.review().await.and(self.settle().await)
     }
@@ -202,11 +201,17 @@ impl Reviewer {
         }
         let reads = self.reads_for_review().await;
         let changes = self.records.inspect_with(self, Freshness::Local, move |this, view| {
-            let (fleet, nodes) = (this.records.fleet(view)?, this.records.nodes(view)?);
+            let (rooms, nodes) = (this.records.rooms(view)?, this.records.nodes(view)?);
             let situation =
-                Situation { fleet: &fleet, now_us: now_us(), steady_us: this.steady_us() };
-            let review =
-                Review { decisions: &this.decisions, view, nodes, reads: &reads, situation };
+                Situation { fleet: &rooms.fleet, now_us: now_us(), steady_us: this.steady_us() };
+            let review = Review {
+                decisions: &this.decisions,
+                view,
+                nodes,
+                rooms: &rooms,
+                reads: &reads,
+                situation,
+            };
             let mut changes = Vec::new();
             for known in Known::read_in(&this.records, view, ids)? {
                 if known.records.is_empty() {
@@ -245,6 +250,7 @@ struct Review<'a> {
     decisions: &'a Decisions,
     view: &'a View,
     nodes: Vec<NodeFacts>,
+    rooms: &'a Rooms,
     reads: &'a HashMap<Uuid, u32>,
     situation: Situation<'a>,
 }
@@ -254,7 +260,7 @@ impl Review<'_> {
     fn next_row(&self, known: &Known) -> Option<Row> {
         let (row, reads) = (&known.row, self.reads.get(&known.id).copied().unwrap_or(0));
         let unblocked = self.without_full_targets(row);
-        let draw = Draw { seed: known.id, old: unblocked.as_ref().or(row.layout()), silent: &[] };
+        let draw = Draw { old: unblocked.as_ref().or(row.layout()), ..row.draw(known.id) };
         let mut answers = Vec::new();
         for (path, record) in known.records.iter().rev() {
             let (rule, facts) =
@@ -265,10 +271,15 @@ impl Review<'_> {
             answers.push(kept.or(answer));
         }
         // All paths of a capsule share its parts, so the safest answer holds for all.
-        let answer = answers.into_iter().max_by_key(|answer| {
+        let mut answer = answers.into_iter().max_by_key(|answer| {
             let layout = answer.as_ref().and_then(|placed| placed.layout.as_ref());
             (self.situation.tolerance(layout), layout.is_some())
         })?;
+        if answer.as_ref().is_none_or(Placed::is_default)
+            && let Some(layout) = self.rooms.fallback(row, &known.records.first()?.1)
+        {
+            answer.get_or_insert_default().layout = Some(layout);
+        }
         Some(self.situation.step(row, answer, unblocked.is_some()))
     }
 
@@ -278,11 +289,10 @@ impl Review<'_> {
         if !self.situation.misses_member(row) && !self.situation.loses_member(row) {
             return None;
         }
-        let placed = row.placed.clone()?;
+        let placed = row.placed.clone().filter(|placed| !placed.is_default())?;
         let args = placed.facts.as_ref().and_then(Recorded::open).map(|facts| facts.args);
         let facts = Facts { capsule, nodes: self.nodes.clone(), args: args.unwrap_or_default() };
-        let draw = Draw { seed: *id, old: row.layout(), ..Draw::default() };
-        let layout = Some(draw.layout(placed.decision.as_ref()?, &facts).ok()?);
+        let layout = Some(row.draw(*id).layout(placed.decision.as_ref()?, &facts).ok()?);
         Some(Placed { layout, facts: Recorded::of(&facts), ..placed })
     }
 

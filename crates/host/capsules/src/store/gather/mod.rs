@@ -9,7 +9,7 @@ mod tests;
 
 use super::{Chunk, Part, Store, pulse::until, shard};
 use crate::{
-    layout::{Form, Stripe},
+    layout::{Form, Layout, Stripe},
     tasks::turn,
 };
 use althing_protocol::{Error, Hash, Result};
@@ -32,6 +32,12 @@ pub(super) const FETCHES_MAX: usize = 8;
 pub(super) struct Trail(Arc<Mutex<Vec<Offer>>>);
 
 impl Trail {
+    pub(super) fn along(layout: &Layout, me: u64) -> Self {
+        let others =
+            layout.forms(false).filter(|(member, form)| *member != me && !form.is_parity());
+        Self(Arc::new(Mutex::new(others.map(|(member, form)| Offer { member, form }).collect())))
+    }
+
     /// A trail that begins where this one is. Parity is left out: the member with the data may be back.
     pub(super) fn branch(&self) -> Self {
         let mut offers = self.0.lock().clone();

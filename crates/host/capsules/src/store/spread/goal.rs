@@ -1,6 +1,6 @@
 //! When a put may be acknowledged, and which member stands in for another one.
 
-use crate::{Layout, layout::Form, store::Placement};
+use crate::{Layout, layout::Form, limits::COPIES_MAX};
 use althing_protocol::{Error, Result};
 use std::collections::BTreeSet;
 
@@ -11,6 +11,8 @@ pub(super) struct Goal {
     /// The sends that a put begins with.
     pub(super) assignments: Vec<Assignment>,
     need: Need,
+    /// The members that should have a part in the end.
+    width: usize,
     /// The members that may stand in, those of the layout first.
     reserve: Vec<u64>,
 }
@@ -25,10 +27,16 @@ enum Need {
 }
 
 impl Goal {
-    pub(super) fn of_keepers(placement: &Placement, silent: &[u64]) -> Self {
-        let need = Need::Copies(placement.copies_needed(|member| silent.contains(&member)));
-        let assignments = placement.keepers.iter().map(|keeper| (*keeper, Form::Copy)).collect();
-        Self { assignments, need, reserve: Vec::new() }
+    /// The default placement. Its layout leaves out absent and full members, so the keepers decide how many copies
+    /// are `needed`.
+    pub(super) fn of_default(layout: &Layout, needed: usize, willing: &[u64]) -> Self {
+        let (assignments, reserve) = (layout.forms(false).collect(), reserve(layout, willing));
+        Self {
+            assignments,
+            need: Need::Copies(needed),
+            reserve,
+            width: willing.len().min(COPIES_MAX),
+        }
     }
 
     /// `willing` has all members that offer to keep chunks.
@@ -39,9 +47,8 @@ impl Goal {
             Some(stripe) if is_list => Need::List(usize::from(stripe.parity) + 1),
             Some(_) => Need::Shards,
         };
-        let others = willing.iter().filter(|member| !layout.members.contains(member));
-        let reserve = layout.members.iter().chain(others).copied().collect();
-        Ok(Self { assignments: layout.forms(is_list).collect(), need, reserve })
+        let (assignments, reserve) = (layout.forms(is_list).collect(), reserve(layout, willing));
+        Ok(Self { assignments, need, reserve, width: layout.members.len() })
     }
 
     fn is_met(&self, assignments: &[Assignment]) -> bool {
@@ -84,9 +91,16 @@ impl Goal {
         all.get(hoped.len()).copied().filter(|_| self.is_met(&all) || self.is_bearable(&all))
     }
 
+    /// Whether the put would succeed if the `full` members had room.
+    pub(super) fn lacks_only_room(&self, flushed: &[Assignment], full: &[u64]) -> bool {
+        let members = BTreeSet::from_iter(flushed.iter().map(|(member, _)| member).chain(full));
+        let hoped = Vec::from_iter(members.into_iter().map(|member| (*member, Form::Copy)));
+        self.is_met(&hoped) || self.is_bearable(&hoped)
+    }
+
     /// `last` is the error of the last member that failed.
     pub(super) fn missed(&self, flushed: &[Assignment], last: Error) -> Error {
-        let all = self.assignments.len();
+        let all = self.width;
         let got = BTreeSet::from_iter(flushed.iter().map(|(member, _)| member));
         let lack = match self.need {
             _ if all <= 1 => return last,
@@ -97,6 +111,11 @@ impl Goal {
         };
         Error { message: format!("{lack}, and got {}: {}", got.len(), last.message), ..last }
     }
+}
+
+fn reserve(layout: &Layout, willing: &[u64]) -> Vec<u64> {
+    let others = willing.iter().filter(|member| !layout.members.contains(member));
+    layout.members.iter().chain(others).copied().collect()
 }
 
 fn outlives_any_one(assignments: &[Assignment]) -> bool {

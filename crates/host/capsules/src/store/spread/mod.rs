@@ -1,29 +1,61 @@
 //! Sends the chunks of a put to the members, and finds stand-ins for members that take nothing.
 
 mod goal;
+mod reclaim;
+
+pub(crate) use reclaim::{Reclaim, Shortage};
 
 use super::{Chunk, Part, Placement, Store, pulse::until, workers::compute};
 use crate::{Layout, layout::Form};
-use althing_protocol::{Error, Kind, Result};
+use althing_protocol::{Cause, Error, Kind, Result};
 use bytes::Bytes;
 use futures::{FutureExt, StreamExt, future::BoxFuture, stream::FuturesUnordered};
 use goal::{Assignment, Goal};
-use std::sync::Arc;
+use std::sync::{Arc, atomic::AtomicU64};
 use tokio::time::Instant;
 
+/// Where the chunks of one put go.
+pub(crate) struct Destination {
+    pub(crate) layout: Layout,
+    /// Whether the default placement has chosen the layout. See [`Placement::copies_needed`].
+    pub(crate) is_default: bool,
+    /// The announced bytes that are not stored yet.
+    pub(crate) bytes_left: AtomicU64,
+    pub(crate) reclaim: Arc<dyn Reclaim>,
+}
+
+/// A batch that too few members have taken.
+struct Missed {
+    error: Error,
+    /// The full members, if room on them is all that the batch lacks.
+    full: Vec<u64>,
+}
+
 impl Store {
-    /// Returns once any one member may die without loss. Without a layout, see [`Placement::copies_needed`].
-    /// A member that misses its parts fetches them later. A list of chunks is never cut into shards.
+    /// Returns once any one member may die without loss. A member that misses its parts fetches them later. A list
+    /// of chunks is never cut into shards.
     pub(super) async fn spread(
         self: &Arc<Self>,
-        layout: Option<&Layout>,
+        to: &Destination,
         is_list: bool,
         chunks: Vec<Chunk>,
     ) -> Result<()> {
+        match self.send_batch(to, is_list, chunks.clone()).await? {
+            None => Ok(()),
+            Some(missed) => self.retry_with_room(to, is_list, chunks, missed).boxed().await,
+        }
+    }
+
+    async fn send_batch(
+        self: &Arc<Self>,
+        to: &Destination,
+        is_list: bool,
+        chunks: Vec<Chunk>,
+    ) -> Result<Option<Missed>> {
         let placement = self.placement()?;
-        let goal = match layout {
-            Some(layout) => Goal::of_layout(layout, is_list, &placement.willing)?,
-            None => self.goal_of_keepers(&placement).await,
+        let mut goal = match to.is_default {
+            true => self.default_goal(&placement, &to.layout, &[]).await,
+            false => Goal::of_layout(&to.layout, is_list, &placement.willing)?,
         };
         let mut forms: Vec<_> = goal.assignments.iter().map(|(_, form)| *form).collect();
         forms.push(Form::Copy);
@@ -37,25 +69,30 @@ impl Store {
             running: Vec::new(),
             flushed: Vec::new(),
             failed: Vec::new(),
+            full: Vec::new(),
         };
-        let reached = batch.reach(&goal).await;
-        if reached.is_err() && layout.is_none() {
+        let Err(error) = batch.reach(&goal).await else { return Ok(None) };
+        if to.is_default {
             // This batch may be the first to miss a keeper.
-            if self.goal_of_keepers(&placement).await.is_over(&batch.flushed, true) {
-                return Ok(());
+            goal = self.default_goal(&placement, &to.layout, &batch.full).await;
+            if goal.is_over(&batch.flushed, true) {
+                return Ok(None);
             }
         }
-        reached
+        let full =
+            if goal.lacks_only_room(&batch.flushed, &batch.full) { batch.full } else { Vec::new() };
+        Ok(Some(Missed { error, full }))
     }
 
     /// Asks the leader for the silent members only if one of them could change the goal.
-    async fn goal_of_keepers(&self, placement: &Placement) -> Goal {
-        let usual = placement.copies_needed(|_| false);
-        let mut silent = Vec::new();
-        if placement.copies_needed(|keeper| self.pulses.is_suspect(keeper)) < usual {
-            silent.extend(self.realm.silences().await.unwrap_or_default().into_keys());
+    async fn default_goal(&self, placement: &Placement, layout: &Layout, full: &[u64]) -> Goal {
+        let is_full = |keeper| full.contains(&keeper);
+        let mut needed = placement.copies_needed(|_| false, is_full);
+        if placement.copies_needed(|keeper| self.pulses.is_suspect(keeper), is_full) < needed {
+            let silent = self.realm.silences().await.unwrap_or_default();
+            needed = placement.copies_needed(|keeper| silent.contains_key(&keeper), is_full);
         }
-        Goal::of_keepers(placement, &silent)
+        Goal::of_default(layout, needed, &placement.willing)
     }
 }
 
@@ -68,6 +105,8 @@ struct Batch<'a> {
     running: Vec<(Assignment, Instant)>,
     flushed: Vec<Assignment>,
     failed: Vec<u64>,
+    /// Those that failed for lack of room.
+    full: Vec<u64>,
 }
 
 impl Batch<'_> {
@@ -104,6 +143,7 @@ impl Batch<'_> {
                     if error.kind == Kind::Unavailable {
                         self.store.pulses.suspect(assignment.0);
                     }
+                    self.full.extend(error.is(Cause::DiskFull).then_some(assignment.0));
                     last = error;
                 }
             }

@@ -1,0 +1,191 @@
+//! A house on small disks fills up, grows and shrinks.
+
+use super::{Http, HttpClients as _, noise};
+use crate::{
+    disks::{MIB, SmallDisk},
+    survival::{cut_power, says, until_status_says},
+};
+use althing_harness::{Cluster, Machine};
+use althing_testing::{until, until_some};
+use serde_json::{Value, json};
+use std::fs;
+
+const FILE_BYTES: u64 = MIB / 2;
+/// A disk with less room counts as full.
+const BATCH_MIB: u64 = 4;
+
+struct House {
+    cluster: Cluster,
+    disks: Vec<SmallDisk>,
+    /// The files `/photos/0` and so on, up to this number.
+    files: u64,
+}
+
+impl House {
+    /// The first three machines vote.
+    async fn with_rooms(rooms_mib: &[u64]) -> Self {
+        let mut founder = Machine::new(&[]);
+        let disk = SmallDisk::for_files(&mut founder, rooms_mib[0] * MIB);
+        let cluster = Cluster::on(vec![founder]).await;
+        disk.leave_room((rooms_mib[0] + BATCH_MIB) * MIB);
+        let mut house = Self { cluster, disks: vec![disk], files: 0 };
+        for room_mib in &rooms_mib[1..] {
+            house.add(*room_mib, &[]).await;
+        }
+        house
+    }
+
+    async fn add(&mut self, room_mib: u64, settings: &[&str]) {
+        let mut machine = Machine::new(settings);
+        let disk = SmallDisk::for_files(&mut machine, room_mib * MIB);
+        self.cluster.add_as(if self.disks.len() < 3 { "voter" } else { "learner" }, machine).await;
+        disk.leave_room((room_mib + BATCH_MIB) * MIB);
+        self.disks.push(disk);
+    }
+
+    fn first(&self) -> &Machine {
+        &self.cluster.machines[0]
+    }
+
+    fn put(&mut self, count: u64) {
+        for number in self.files..self.files + count {
+            self.first().http().put(&format!("/photos/{number}"), &file(number)).ok();
+        }
+        self.files += count;
+    }
+
+    async fn room_bytes(&self) -> u64 {
+        let ask = async || {
+            self.first().http().call("query:house.show.v1", json!({}))["room"]["free_bytes"]
+                .as_u64()
+        };
+        until_some("the room is known", ask).await
+    }
+
+    fn health(&self) -> Value {
+        self.first().http().call("query:capsule.health.v1", json!({}))
+    }
+
+    /// Waits until the disks have exactly three copies of each file, and reads all files.
+    async fn check(&self) {
+        let http = self.first().http();
+        http.until_whole().await;
+        let running = || self.cluster.machines.iter().filter(|machine| machine.runs());
+        until("each file has three copies", async || {
+            http.try_call("action:capsule.gc.v1", json!({}));
+            running().map(|it| it.chunks().len() as u64).sum::<u64>() == 3 * self.files
+        })
+        .await;
+        read_all(&http, self.files);
+    }
+
+    fn fetched_bytes(&self) -> u64 {
+        self.cluster.machines.iter().map(|it| it.http().metric("repaired_bytes_total") as u64).sum()
+    }
+}
+
+fn file(number: u64) -> Vec<u8> {
+    noise(number, FILE_BYTES as usize)
+}
+
+fn read_all(http: &Http, files: u64) {
+    for number in 0..files {
+        assert!(http.get(&format!("/photos/{number}")).ok() == file(number));
+    }
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn six_unequal_disks_are_used_up_and_a_seventh_takes_only_what_it_must() {
+    let mut house = House::with_rooms(&[16, 16, 32, 64, 128, 128]).await;
+    let best_bytes = 128 * MIB;
+    // The members report their room each second, which is a long time for disks this small.
+    while (house.files + 8) * FILE_BYTES < best_bytes * 95 / 100 {
+        house.put(8);
+        house.first().http().settle().await;
+    }
+    house.check().await;
+    let (stored_bytes, before) = (house.files * FILE_BYTES, house.fetched_bytes());
+    eprintln!(
+        "stored with three copies: {:.2} of the best",
+        stored_bytes as f64 / best_bytes as f64
+    );
+
+    house.add(128, &[]).await;
+    house.check().await;
+    // The newcomer takes each later file once. Earlier files must fill the rest of it.
+    let room_bytes = (512 + 7 * BATCH_MIB) * MIB / 3 - stored_bytes;
+    let least_bytes = (128 + BATCH_MIB) * MIB - room_bytes;
+    let moved = (house.fetched_bytes() - before) as f64 / least_bytes as f64;
+    eprintln!("moved: {moved:.2} of the least");
+    assert!(moved <= 1.3);
+    until("the room is there", async || house.room_bytes().await >= room_bytes * 3 / 4).await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_full_house_warns_in_time_and_gains_room_by_a_join_in_spite_of_a_power_cut() {
+    let mut house = House::with_rooms(&[36, 36, 200]).await;
+    house.put(68);
+    let said = until_status_says(house.first(), "The room for files is running out").await;
+    assert!(said.contains("Add a machine") && said.contains("would raise the room to"), "{said}");
+    house.check().await;
+    house.disks[..2].iter().for_each(|disk| disk.leave_room(0));
+    house.first().http().put("/more", &file(999)).refused(429, "add a machine");
+
+    house.add(200, &["capsules.background_bytes_per_second=4000000"]).await;
+    until("files move", async || house.cluster.machines[3].chunks().len() > 4).await;
+    cut_power(&mut house.cluster.machines);
+    for machine in &mut house.cluster.machines {
+        machine.start().await;
+    }
+    house.check().await;
+    until("the room is there", async || house.room_bytes().await > 24 * MIB).await;
+    house.put(20);
+    house.check().await;
+    assert!(!says(house.first(), "file status").contains("keeps none"));
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_member_retires_only_once_its_copies_have_found_room_elsewhere() {
+    let mut house = House::with_rooms(&[100, 100, 2, 100]).await;
+    house.put(40);
+    house.check().await;
+    let refusal = house.first().user.fails(&["member", "remove", "4", "--yes"]).2;
+    assert!(refusal.contains("no room for its copies"), "{refusal}");
+    house.add(100, &[]).await;
+    says(house.first(), "member remove 4 --yes");
+    let health = house.health();
+    assert_eq!(health["state"], "whole", "{health}");
+    house.cluster.machines.remove(3);
+    house.check().await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_disk_that_fills_or_vanishes_during_a_move_loses_nothing() {
+    let mut house = House::with_rooms(&[24, 24, 24]).await;
+    house.put(40);
+    house.check().await;
+    house.add(100, &["capsules.background_bytes_per_second=2000000"]).await;
+    let newcomer = &house.cluster.machines[3];
+    until("files move", async || newcomer.chunks().len() > 4).await;
+    let chunks = newcomer.data().join("capsules/chunks");
+    fs::rename(chunks, newcomer.user.path("vanished")).unwrap();
+    house.disks[3].leave_room(0);
+    house.check().await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_full_member_gives_up_its_own_copies_of_the_trash_and_no_version() {
+    let mut house = House::with_rooms(&[100, 100, 6]).await;
+    house.put(40);
+    until_status_says(house.first(), "Only two machines have room, so new files get two copies")
+        .await;
+    says(house.first(), "file rm -r /photos --yes");
+    let http = house.first().http();
+    http.until_whole().await;
+    assert!(house.cluster.machines[2].stored() < 6 << 20 && !http.needs("trash-cut"));
+    says(house.first(), "file undelete /photos");
+    read_all(&http, house.files);
+    until("the third copies are missed", async || house.health()["state"] == "degraded").await;
+    house.add(100, &[]).await;
+    house.check().await;
+}

@@ -1,0 +1,252 @@
+//! The leader keeps the capsules of the default placement on members that are there and have room.
+//!
+//! ```text
+//!   a member is gone, leaves or cannot fetch its copy ─> another one with room takes its place
+//!   a join, or little room                            ─> copies move to members whose room would go unused
+//!   a full member whose room new files need           ─> it gives up its copies of the trash
+//! ```
+//!
+//! A pass only writes rows. The moves themselves are those of any other layout.
+
+mod pass;
+mod plan;
+#[cfg(test)]
+mod tests;
+
+use super::{Capacity, Care, Census, Rooms, census::Shape, repair_backlog::RepairBacklog};
+use crate::{Change, decide::Decisions, limits::COPIES_MAX, records::Records, wire::Question};
+use althing_protocol::Result;
+use althing_realm::{Freshness, View, kv};
+use futures::FutureExt;
+use parking_lot::Mutex;
+use plan::{Planner, Subject};
+use std::{
+    collections::{BTreeMap, HashMap},
+    sync::Arc,
+    time::Duration,
+};
+use tokio::time::Instant;
+use uuid::Uuid;
+
+/// Exists from a join until no further move would help. The value is empty.
+const AFTER_JOIN: &str = "/.althing/nodes/rebalancing";
+/// Between two questions to the members. Their labels follow their disks within this time.
+const ASK_EVERY: Duration = Duration::from_millis(1_500);
+/// Work that has stood still for this long holds up no rebalancing.
+const STUCK_AFTER: Duration = Duration::from_secs(60);
+/// The pause after a pass that moved nothing is this many times as long as the pass.
+const PAUSE_FACTOR: u32 = 20;
+
+pub(super) struct Balancer {
+    records: Arc<Records>,
+    decisions: Arc<Decisions>,
+    memory: Mutex<Memory>,
+}
+
+#[derive(Default)]
+struct Memory {
+    /// A keeper that is not among these has joined while this process ran. So an upgrade never looks like a join.
+    known: Vec<u64>,
+    /// The last pass, if it moved nothing, and the end of the pause after it.
+    fruitless: Option<(Situation, Instant)>,
+    asked: Option<Instant>,
+    /// The amount of work that the members had left at the last question, and since when.
+    work: Option<(u64, Instant)>,
+}
+
+/// All that decides whether a pass finds anything.
+#[derive(Clone, PartialEq)]
+struct Situation {
+    planner: Planner,
+    /// The shapes whose capsules may have to move, with the number of those capsules.
+    concerned: HashMap<Arc<Shape>, u64>,
+    trash_versions: u64,
+    moving: u64,
+    has_newcomer: bool,
+    is_join_noted: bool,
+}
+
+/// What the members have said of their work.
+#[derive(Default)]
+struct Answers {
+    /// The members that have no room to fetch each capsule.
+    blocked: BTreeMap<Uuid, Vec<u64>>,
+    /// Whether the reported rooms show the effect of all earlier moves.
+    is_quiet: bool,
+}
+
+impl Balancer {
+    pub(super) fn new(records: Arc<Records>, decisions: Arc<Decisions>) -> Arc<Self> {
+        let known = records.realm.members().into_iter().flatten().map(|member| member.id).collect();
+        Arc::new(Self {
+            records,
+            decisions,
+            memory: Mutex::new(Memory { known, ..Memory::default() }),
+        })
+    }
+
+    /// The number of capsules that the next pass may move.
+    pub(super) async fn undecided(self: &Arc<Self>) -> Result<u64> {
+        let Some(situation) = self.situation().await? else { return Ok(0) };
+        let Rooms { fleet, are_reported, .. } = &situation.planner.rooms;
+        let awaits_reports = situation.has_newcomer
+            && !are_reported
+            && fleet.is_upgraded()
+            && !fleet.is_keeper_leaving();
+        let concerned =
+            if self.is_tried(&situation) { 0 } else { situation.concerned.values().sum() };
+        Ok(concerned.max(awaits_reports.into()))
+    }
+
+    pub(super) async fn balance(self: &Arc<Self>, care: &Arc<Care>) -> Result<()> {
+        let Some(situation) = self.situation().await? else { return Ok(()) };
+        self.note_join(&situation).await?;
+        let is_due = self.is_due(&situation);
+        let wants_rebalancing = is_due && situation.planner.level.is_some();
+        let Answers { blocked, is_quiet } = self.ask(care, wants_rebalancing).await?;
+        // The rooms may have changed while the members answered.
+        let Some(situation) = self.situation().await? else { return Ok(()) };
+
+        let mut planner = situation.planner.clone();
+        planner.level.take_if(|_| !is_quiet);
+        let is_whole_pass = planner == situation.planner;
+        let began = Instant::now();
+        let moved = pass::run(&self.records, planner, blocked, is_due).await?;
+        let mut memory = self.memory.lock();
+        if moved > 0 {
+            (memory.fruitless, memory.work) = (None, None);
+        } else if is_due && is_whole_pass {
+            memory.fruitless = Some((situation, began + began.elapsed() * PAUSE_FACTOR));
+        }
+        Ok(())
+    }
+
+    /// None on a follower, and in a realm without capsules.
+    async fn situation(self: &Arc<Self>) -> Result<Option<Situation>> {
+        if !self.records.realm.leads() || self.records.index().census.is_empty() {
+            return Ok(None);
+        }
+        let silent = self.decisions.silent().await;
+        let read = move |this: &Self, view: &View| {
+            let rooms = this.records.rooms(view)?;
+            let (known, keepers) = (this.memory.lock().known.clone(), &rooms.fleet.willing);
+            let has_newcomer =
+                keepers.len() > COPIES_MAX && keepers.iter().any(|id| !known.contains(id));
+            let is_join_noted = kv::revision(view, AFTER_JOIN)? > 0;
+
+            let index = this.records.index();
+            let (census, trash_versions) = (&index.census, index.trash.count);
+            let mut planner = Planner { rooms, silent, level: None };
+            book_running_moves(census, &mut planner);
+            planner.level = level(census, &planner.rooms, has_newcomer || is_join_noted);
+            let (concerned, moving) =
+                (concerned(census, &planner, trash_versions), census.moving.len());
+            Ok(Some(Situation {
+                planner,
+                concerned,
+                trash_versions,
+                moving,
+                has_newcomer,
+                is_join_noted,
+            }))
+        };
+        self.records.inspect_with(self, Freshness::Local, read).await
+    }
+
+    fn is_tried(&self, situation: &Situation) -> bool {
+        self.memory.lock().fruitless.as_ref().is_some_and(|(tried, _)| tried == situation)
+    }
+
+    /// A change of the members waits for no pause.
+    fn is_due(&self, situation: &Situation) -> bool {
+        self.memory.lock().fruitless.as_ref().is_none_or(|(tried, rested)| {
+            tried.planner.rooms.fleet != situation.planner.rooms.fleet
+                || (tried != situation && Instant::now() >= *rested)
+        })
+    }
+
+    /// Writes a join down for as long as it calls for moves, so that they go on after a restart.
+    async fn note_join(&self, situation: &Situation) -> Result<()> {
+        let Situation {
+            planner: Planner { rooms, level, .. },
+            has_newcomer,
+            is_join_noted,
+            moving,
+            ..
+        } = situation;
+        if !rooms.has_choice() {
+            return Ok(());
+        }
+        let is_balanced = level.is_none() || self.is_tried(situation);
+        if *has_newcomer && !is_join_noted && !is_balanced {
+            self.records.commit(Change::default().put(AFTER_JOIN, Vec::new())).await?;
+        } else if *is_join_noted && is_balanced && *moving == 0 {
+            self.records.commit(Change::default().delete(AFTER_JOIN)).await?;
+        }
+        self.memory.lock().known.clone_from(&rooms.fleet.willing);
+        Ok(())
+    }
+
+    /// Asks the full members, or with `all` each keeper. Gives no answers if the last question was a moment ago.
+    async fn ask(&self, care: &Arc<Care>, all: bool) -> Result<Answers> {
+        let rooms = self.records.inspect(Freshness::Local, Records::rooms).await?;
+        let members = if all { rooms.roomiest() } else { rooms.full() };
+        if members.is_empty() || self.memory.lock().asked.is_some_and(|at| at.elapsed() < ASK_EVERY)
+        {
+            return Ok(Answers::default());
+        }
+        let index = *self.records.realm.applied().borrow();
+        let own = care.repair_backlog(index).boxed();
+        let backlogs = care.store.ask_each(members, Question::Standing { index }, own).await;
+
+        let mut blocked = BTreeMap::<_, Vec<_>>::new();
+        for (member, backlog) in &backlogs {
+            for id in backlog.iter().flat_map(|backlog| &backlog.blocked.ids) {
+                blocked.entry(*id).or_default().push(*member);
+            }
+        }
+        let left = |it: &RepairBacklog| it.to_check + it.moving + it.surplus + it.unblocked_bytes;
+        let work: Option<u64> = backlogs.values().map(|it| it.as_ref().ok().map(left)).sum();
+        let mut memory = self.memory.lock();
+        let unchanged = memory.work.filter(|(before, _)| Some(*before) == work);
+        let is_quiet = all
+            && unchanged.is_some_and(|(work, since)| work == 0 || since.elapsed() >= STUCK_AFTER);
+        memory.work = unchanged.or(work.zip(Some(Instant::now()))).filter(|_| all);
+        memory.asked = Some(Instant::now());
+        Ok(Answers { blocked, is_quiet })
+    }
+}
+
+/// The members have not yet reported the room that these will take.
+fn book_running_moves(census: &Census, planner: &mut Planner) {
+    for (shape, tally) in census.tally.iter().filter(|(shape, _)| shape.is_default()) {
+        if let Some(source) = &shape.moving_from {
+            let [from, to] =
+                [&source.layout, &shape.layout].map(|it| census.fleet.resolve(it.as_ref()));
+            planner.book(&from, &to, tally.bytes);
+        }
+    }
+}
+
+/// See [`Planner::level`]. Without a join, files move only once the room is low.
+fn level(census: &Census, rooms: &Rooms, is_after_join: bool) -> Option<u64> {
+    let (loads, stored_bytes) = census.default_loads();
+    let capacity = Capacity::of(&rooms.free, &loads, stored_bytes);
+    let is_wanted = is_after_join || capacity.is_low(capacity.free_bytes);
+    let is_possible = rooms.has_choice() && !rooms.fleet.is_keeper_leaving();
+    (is_wanted && is_possible && capacity.gains_by_moving()).then_some(capacity.balanced_bytes)
+}
+
+/// The shapes in which the smallest capsule would move. This spares most rounds a look at each capsule.
+fn concerned(census: &Census, planner: &Planner, trash_versions: u64) -> HashMap<Arc<Shape>, u64> {
+    let moves = |shape: &Shape, is_deleted| {
+        planner
+            .next(Subject { shape, seed: Uuid::nil(), size: 1, is_deleted, blocked: &[] })
+            .is_some()
+    };
+    let shapes = census
+        .tally
+        .iter()
+        .filter(|(it, _)| moves(it, false) || (trash_versions > 0 && moves(it, true)));
+    shapes.map(|(shape, tally)| (Arc::clone(shape), tally.count)).collect()
+}

@@ -1,0 +1,111 @@
+//! One walk over the capsules, which writes a row for each move.
+
+use super::{
+    concerned,
+    plan::{Move, Planner, Subject},
+};
+use crate::{
+    Change,
+    care::{
+        Row,
+        census::Shape,
+        known::{Known, PAGE_CAPSULES},
+        rooms::seed_of,
+        row::Source,
+    },
+    decide::Placed,
+    records::Records,
+};
+use althing_protocol::Result;
+use althing_realm::{Freshness, blocking_with};
+use std::{collections::BTreeMap, sync::Arc};
+use uuid::Uuid;
+
+/// Capsules that are looked at under one lock of the catalog.
+const SEARCHED_MAX: usize = 1_024;
+
+struct Pass<'a> {
+    records: &'a Arc<Records>,
+    planner: Planner,
+    blocked: BTreeMap<Uuid, Vec<u64>>,
+    moved: usize,
+}
+
+/// Decides for the `blocked` capsules, and with `searches` for all others too. Gives the number of new rows.
+pub(super) async fn run(
+    records: &Arc<Records>,
+    planner: Planner,
+    blocked: BTreeMap<Uuid, Vec<u64>>,
+    searches: bool,
+) -> Result<usize> {
+    let ids = Vec::from_iter(blocked.keys().copied());
+    let mut pass = Pass { records, planner, blocked, moved: 0 };
+    pass.decide(ids).await?;
+    let has_concerned = || {
+        let index = records.index();
+        !concerned(&index.census, &pass.planner, index.trash.count).is_empty()
+    };
+    let mut from = (searches && has_concerned()).then(Uuid::nil);
+    while let Some(first) = from.filter(|_| records.realm.leads()) {
+        let planner = pass.planner.clone();
+        let mut ids;
+        (ids, from) =
+            blocking_with(records, move |records| Ok(search(records, &planner, first))).await?;
+        ids.retain(|id| !pass.blocked.contains_key(id));
+        pass.decide(ids).await?;
+    }
+    Ok(pass.moved)
+}
+
+/// The next capsules from `first` on that would move, and the capsule at which to go on.
+fn search(records: &Records, planner: &Planner, first: Uuid) -> (Vec<Uuid>, Option<Uuid>) {
+    let census = &records.index().census;
+    let (mut entries, mut ids) = (census.sized_from(first), Vec::new());
+    for (id, shape, size) in entries.by_ref().take(SEARCHED_MAX) {
+        let is_deleted = census.only_in_trash(id).is_some();
+        ids.extend(
+            planner.next(Subject { shape, seed: id, size, is_deleted, blocked: &[] }).map(|_| id),
+        );
+    }
+    (ids, entries.next().map(|(id, ..)| id))
+}
+
+impl Pass<'_> {
+    async fn decide(&mut self, ids: Vec<Uuid>) -> Result<()> {
+        for page in ids.chunks(PAGE_CAPSULES) {
+            let mut change = Change::default();
+            for known in Known::read(self.records, page.to_vec()).await? {
+                if let Some(row) = self.next_row(&known) {
+                    change = change.and(known.replace_row(&row)?);
+                    self.moved += 1;
+                }
+            }
+            if !change.is_empty() {
+                self.records.commit(change).await?;
+                self.records.catch_up(Freshness::Linearizable).await?;
+            }
+        }
+        Ok(())
+    }
+
+    fn next_row(&mut self, Known { id, records, row, .. }: &Known) -> Option<Row> {
+        let (_, record) = records.first()?;
+        let is_deleted = self.records.index().census.only_in_trash(*id).is_some();
+        let Move { from, to, is_thinned } = self.planner.next(Subject {
+            shape: &Shape::of(row),
+            seed: seed_of(record),
+            size: record.size(),
+            is_deleted,
+            blocked: self.blocked.get(id).map_or(&[], Vec::as_slice),
+        })?;
+        self.planner.book(&from, &to, record.size());
+        let source = (row.layout() != Some(&to)).then_some(Source { layout: Some(from) });
+        let placed =
+            Placed { layout: Some(to), is_thinned, ..row.placed.clone().unwrap_or_default() };
+        Some(Row {
+            placed: Some(placed),
+            moving_from: row.moving_from.clone().or(source),
+            next: row.next.clone(),
+        })
+    }
+}

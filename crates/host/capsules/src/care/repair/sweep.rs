@@ -1,0 +1,93 @@
+//! Checks most capsules at once, as after a start: one listing of the disk against one walk over the records.
+//!
+//! A sweep only clears the plain cases. Each other capsule stays queued for a check of its own.
+
+use super::Repair;
+use crate::{
+    care::{Census, known::each_record, queue::Mark},
+    chunk::Link,
+    layout::Form,
+    record::Record,
+    store::Disk,
+};
+use althing_protocol::{Hash, Result};
+use althing_realm::{Freshness, View};
+use std::sync::Arc;
+
+/// A sweep pays if this many capsules are queued, and they are this part of all.
+const QUEUED_MIN: u64 = 256;
+const QUEUED_DIVISOR: u64 = 4;
+
+/// The chunks on this disk, by the first bytes of their names. Sorted.
+#[derive(Default)]
+struct Names {
+    copies: Vec<u64>,
+    shards: Vec<u64>,
+}
+
+impl Names {
+    /// Blocks.
+    fn on(disk: &Disk) -> Result<Self> {
+        let mut names = Self::default();
+        disk.each_name(|part| match part.form {
+            Form::Copy => names.copies.push(short(part.name)),
+            Form::Shard { .. } => names.shards.push(short(part.name)),
+        })?;
+        names.copies.sort_unstable();
+        names.shards.sort_unstable();
+        Ok(names)
+    }
+
+    /// Whether the disk has exactly the copies of `record` that its layout gives the member `me`.
+    fn are_right(&self, census: &Census, record: &Record, me: u64) -> bool {
+        let Some(shape) = census.shape(record.details.id) else { return false };
+        let layout = census.fleet.resolve(shape.layout.as_ref());
+        let is_right = |link: &Link| {
+            let name = short(link.name);
+            !link.is_list
+                && self.copies.binary_search(&name).is_ok() == layout.members.contains(&me)
+                && self.shards.binary_search(&name).is_err()
+        };
+        let must_read_back = shape.moving_from.is_some() || census.fleet.is_keeper_leaving();
+        !must_read_back && layout.stripe.is_none() && record.links.iter().all(is_right)
+    }
+}
+
+/// Names are salted hashes, so no client can make two of them begin alike.
+fn short(name: Hash) -> u64 {
+    name.0.first_chunk().copied().map_or(0, u64::from_be_bytes)
+}
+
+impl Repair {
+    pub(super) async fn sweep(self: &Arc<Self>) -> Result<()> {
+        let pays = {
+            let census = &self.records.index().census;
+            census.to_check.len() >= QUEUED_MIN.max(census.count(|_| true) / QUEUED_DIVISOR)
+        };
+        // The listing must not count a part that is about to go.
+        let Some(_paused) = self.surplus.try_pause().filter(|_| pays) else { return Ok(()) };
+        let mark = Mark::now();
+        // An older state may still have records whose chunks a collection has deleted.
+        self.records
+            .inspect_with(self, Freshness::Linearizable, move |this, view| {
+                this.clear_plain(view, mark)
+            })
+            .await
+    }
+
+    /// Leaves the capsules that were queued again since `mark`. Blocks.
+    fn clear_plain(&self, view: &View, mark: Mark) -> Result<()> {
+        let Some(keys) = self.records.keyring.get(view)? else { return Ok(()) };
+        let (chunks, me) = (&self.store.local_chunks, self.records.realm.me());
+        let names = Names::on(&chunks.disk)?;
+        each_record(view, |path, value, _| {
+            let Ok(Some(record)) = Record::open_any(&keys, path, value) else { return Ok(()) };
+            let is_learned = self.store.ledger.learn(&record.links, view.applied().index);
+            let census = &mut self.records.index().census;
+            if is_learned && !chunks.has_bucket() && names.are_right(census, &record, me) {
+                census.to_check.finish_before(record.details.id, mark);
+            }
+            Ok(())
+        })
+    }
+}

@@ -1,0 +1,109 @@
+//! The default placement: three copies, on keepers that are drawn by their room.
+
+use super::{Fleet, Row, space};
+use crate::{
+    Layout,
+    decide::{Rank, usable},
+    limits::{COPIES_MAX, COPIES_MIN},
+    record::Record,
+    records::Records,
+};
+use althing_protocol::{Result, v1};
+use althing_realm::View;
+use std::{cmp::Reverse, collections::BTreeMap};
+use uuid::Uuid;
+
+/// The keepers that can get data, as of their last reports.
+#[derive(Clone, Debug, Default, PartialEq)]
+pub(crate) struct Rooms {
+    pub(crate) fleet: Fleet,
+    /// The bytes that each keeper can still take. Absent keepers are left out.
+    pub(super) free: BTreeMap<u64, u64>,
+    /// False while one of them has not reported its room, and so sets no bound.
+    pub(super) are_reported: bool,
+}
+
+impl Records {
+    /// Blocks.
+    pub(crate) fn rooms(&self, view: &View) -> Result<Rooms> {
+        let members = self.realm.members()?;
+        let fleet = Fleet::read(view, &members)?;
+        let present = || members.iter().filter(|it| fleet.stays(it.id) && fleet.is_there(it.id));
+        let free = |it: &v1::Member| (it.id, space::reported(it).unwrap_or(u64::MAX));
+        let are_reported = present().all(|member| space::reported(member).is_some());
+        Ok(Rooms { free: present().map(free).collect(), are_reported, fleet })
+    }
+}
+
+impl Rooms {
+    /// Whether new capsules need layouts of their own. Otherwise they go to the first keepers.
+    pub(crate) fn has_choice(&self) -> bool {
+        self.fleet.willing.len() > COPIES_MAX
+            && self.fleet.is_upgraded()
+            && self.are_reported
+            && !self.free.is_empty()
+    }
+
+    /// The layout of a new capsule. If too few keepers have room, the put tries those with the most.
+    pub(crate) fn layout(&self, seed: Uuid, size: u64, silent: &[u64]) -> Layout {
+        let mut members = self.takers(seed, size, silent);
+        members.truncate(COPIES_MAX);
+        if members.len() < COPIES_MIN {
+            members = self.roomiest();
+            members.truncate(COPIES_MIN);
+        }
+        // Capsules on the same members then have the same shape.
+        members.sort_unstable();
+        Layout::copies(members)
+    }
+
+    /// The layout of a capsule for which no program gives one. None for the first keepers.
+    pub(crate) fn fallback(&self, row: &Row, record: &Record) -> Option<Layout> {
+        if row.is_default() {
+            return row.layout().cloned();
+        }
+        // The answer must stay the same while a failing program has its time of grace.
+        let earlier = row.next.as_ref().filter(|next| next.warning.is_some());
+        let earlier = earlier.and_then(|next| next.layout.clone());
+        earlier
+            .or_else(|| self.has_choice().then(|| self.layout(seed_of(record), record.size(), &[])))
+    }
+
+    /// The keepers with room for `size` bytes, the best first.
+    pub(super) fn takers(&self, seed: Uuid, size: u64, silent: &[u64]) -> Vec<u64> {
+        let steady = self.free.iter().filter(|(id, _)| !self.fleet.often_off.contains(id));
+        let usable = usable(steady.map(|(_, free)| *free), COPIES_MAX);
+        let mut takers = Vec::from_iter(self.free.iter().filter(|(_, free)| **free >= size.max(1)));
+        takers.sort_by_cached_key(|&(id, free)| {
+            (
+                silent.contains(id),
+                self.fleet.often_off.contains(id),
+                Rank::weighted(seed, *id, *free, usable),
+            )
+        });
+        takers.into_iter().map(|(id, _)| *id).collect()
+    }
+
+    /// All keepers that are not absent, the one with the most room first.
+    pub(super) fn roomiest(&self) -> Vec<u64> {
+        let mut keepers = Vec::from_iter(self.free.keys().copied());
+        keepers.sort_by_key(|id| Reverse(self.free[id]));
+        keepers
+    }
+
+    pub(super) fn full(&self) -> Vec<u64> {
+        self.free.iter().filter(|(_, free)| **free == 0).map(|(id, _)| *id).collect()
+    }
+
+    /// Whether too few keepers have room to do without the full ones.
+    pub(super) fn are_scarce(&self) -> bool {
+        self.free.values().filter(|free| **free > 0).count() < COPIES_MAX
+    }
+}
+
+/// Capsules that share their first chunk draw the same lots, and so move together.
+pub(super) fn seed_of(record: &Record) -> Uuid {
+    let first = record.links.first().filter(|link| !link.is_list).map(|link| link.name);
+    let name = first.or_else(|| record.details.hash.parse().ok());
+    name.and_then(|it| it.0.first_chunk().copied()).map_or(record.details.id, Uuid::from_bytes)
+}

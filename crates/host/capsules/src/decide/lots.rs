@@ -1,0 +1,60 @@
+//! Weighted rendezvous hashing for several copies.
+//!
+//! A member can take each file only once, so room beyond the [`usable`] amount gives it no more weight. Below that,
+//! its chance is its part of that amount, and all disks fill up together. Ranking by odds (Pareto sampling) keeps those
+//! chances when several members are drawn at once.
+
+use std::cmp::Reverse;
+use uuid::Uuid;
+
+/// The bytes of files that fit into `rooms`, if each file goes to `width` different members.
+pub(crate) fn usable(rooms: impl IntoIterator<Item = u64>, width: usize) -> u64 {
+    let mut rooms = Vec::from_iter(rooms.into_iter().map(u128::from));
+    rooms.sort_unstable_by_key(|room| Reverse(*room));
+    // Even if the largest members take every file, the others must hold the remaining copies.
+    let bound = |largest| rooms.iter().skip(largest).sum::<u128>() / (width - largest) as u128;
+    (0..width).map(bound).min().unwrap_or(0).try_into().unwrap_or(u64::MAX)
+}
+
+/// The place of a member in the draw for one file. The least rank wins.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) struct Rank {
+    /// The bits of a float that is not negative, which sort like the float.
+    odds: u64,
+    lot: Reverse<[u8; 32]>,
+}
+
+impl Rank {
+    /// All members have the same chance. Other bytes here would move all data of all realms.
+    pub(crate) fn even(seed: Uuid, member: u64) -> Self {
+        let mut hasher = blake3::Hasher::new();
+        hasher.update(&seed.as_bytes()[..8]).update(&member.to_le_bytes());
+        Self { odds: 0, lot: Reverse(hasher.finalize().into()) }
+    }
+
+    /// The member has the chance `room` in `usable`.
+    pub(crate) fn weighted(seed: Uuid, member: u64, room: u64, usable: u64) -> Self {
+        let even = Self::even(seed, member);
+        if room >= usable {
+            return even;
+        }
+        let [a, b, c, d, ..] = even.lot.0;
+        let lot = (f64::from(u32::from_be_bytes([a, b, c, d])) + 0.5) / 2_f64.powi(32);
+        let odds = (1.0 - lot) / lot * (usable - room) as f64 / room as f64;
+        Self { odds: odds.to_bits(), ..even }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn room_that_no_other_members_can_match_is_not_usable() {
+        assert_eq!(usable([1, 1, 2, 4, 8, 8], 3), 8);
+        assert_eq!(usable([10, 10, 10, 1_000], 3), 15);
+        assert_eq!(usable([1, 50, 60], 3), 1);
+        assert_eq!(usable([50, 60], 3), 0);
+        assert_eq!(usable([u64::MAX; 4], 3), u64::MAX);
+    }
+}

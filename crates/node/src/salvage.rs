@@ -6,14 +6,11 @@ use crate::{
     data_dir,
     recover::{Building, open_copy},
 };
-use althing_capsules::{Capsules, Change, Stranded};
+use althing_capsules::{Capsules, Change, Stranded, path::UNSALVAGED};
 use althing_protocol::{Result, is_prefix};
 use althing_realm::{Replayed, View, blocking, kv};
 use futures::future::BoxFuture;
 use std::{ops::ControlFlow, path::PathBuf};
-
-/// The number of a member that was removed during a fork follows. The value is empty.
-const REMINDERS: &str = "/.althing/nodes/unsalvaged/";
 
 /// If `member` is on the other side of a fork, has the realm remember its writes beyond its removal.
 pub(crate) async fn remind(capsules: &Capsules, member: u64) -> Result<()> {
@@ -25,7 +22,7 @@ pub(crate) async fn remind(capsules: &Capsules, member: u64) -> Result<()> {
 
 /// The members with a reminder. Blocks.
 pub(crate) fn reminders(view: &View) -> Result<Vec<u64>> {
-    Ok(kv::below(view, REMINDERS)?.into_iter().filter_map(|(id, _)| id.parse().ok()).collect())
+    Ok(kv::below(view, UNSALVAGED)?.into_iter().filter_map(|(id, _)| id.parse().ok()).collect())
 }
 
 /// Everything that a stopped node has written.
@@ -39,7 +36,7 @@ pub struct Salvage {
 impl Salvage {
     /// While this key exists, the realm reports that it lacks writes of the former `member`.
     pub fn reminder_key(member: u64) -> String {
-        format!("{REMINDERS}{member}")
+        format!("{UNSALVAGED}{member}")
     }
 
     /// Opens the data directory `dir`.

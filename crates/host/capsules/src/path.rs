@@ -19,6 +19,9 @@ pub const MODELS: &str = "/.althing/models";
 pub const SCRATCH: &str = "/.althing/scratch";
 /// Nodes write below this path, too.
 pub const NODES: &str = "/.althing/nodes";
+/// The number of a member that was removed during a split follows. The key is empty, and lasts until that side's writes
+/// have been copied.
+pub const UNSALVAGED: &str = "/.althing/nodes/unsalvaged/";
 pub(crate) const KEYS: &str = "/.althing/nodes/keys";
 pub(crate) const RESULTS: &str = "/.althing/nodes/results/";
 

@@ -57,6 +57,7 @@ async fn salvage(cluster: &mut Cluster, place: usize) -> String {
     assert!(says(new, &format!("{line} --dry-run")).starts_with("Would copy"));
     let reminder = "only in the old data directory";
     assert!(!until_status_says(new, reminder).await.contains("nothing is lost"));
+    assert!(new.user.run(&["file", "gc"]).out.contains("the other side of a split"));
     let said = says(new, &line);
     assert!(says(new, &line).starts_with("Copied 0 paths"));
     let status = says(new, "status");

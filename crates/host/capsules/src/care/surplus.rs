@@ -71,9 +71,9 @@ impl Surplus {
         move |part| places.iter().any(|it| *it != Some((me, part.form)))
     }
 
-    /// No part is deleted as surplus while the result lives. None during a pass.
-    pub(super) fn try_pause(&self) -> Option<impl Drop> {
-        self.turn.try_lock().ok()
+    /// No part is deleted as surplus while the result lives. None during a long pass.
+    pub(super) async fn try_pause(&self) -> Option<impl Drop> {
+        timeout(ANSWER_WAIT, self.turn.lock()).await.ok()
     }
 
     /// A transfer may take hours, so the parts that wait for one do not count.

@@ -11,7 +11,7 @@ use crate::{
     packed::{PackedMap, packed_fields},
     path,
     record::Record,
-    trash::{Position, Version, Versions},
+    trash::{Position, Snapshots, Version, Versions},
 };
 use althing_context::{Followed, Follower};
 use althing_machine::capsules as holds;
@@ -166,6 +166,13 @@ impl Index {
     /// Whether the capsule has a path, a hold or a place in the trash.
     pub(crate) fn knows(&self, id: Uuid) -> bool {
         self.census.names(id).next().is_some()
+    }
+
+    /// Whether only the trash has the capsule, and neither versioning nor a snapshot keeps it there.
+    pub(crate) fn is_expiring(&self, id: Uuid, snapshots: &Snapshots) -> bool {
+        let expires =
+            |at| self.trash.at(at).is_some_and(|it| !it.is_kept() && !snapshots.have(&it));
+        self.census.only_in_trash(id).is_some_and(|positions| positions.into_iter().all(expires))
     }
 
     pub(crate) fn paths_of(&self, id: Uuid) -> Vec<Path> {

@@ -160,7 +160,7 @@ impl Versions {
         Some(version)
     }
 
-    pub(super) fn at(&self, position: Position) -> Option<Version> {
+    pub(crate) fn at(&self, position: Position) -> Option<Version> {
         self.by_age.get(&age_key(position))
     }
 

@@ -15,6 +15,7 @@ use crate::{
     },
     decide::Placed,
     records::Records,
+    trash::Snapshots,
 };
 use althing_protocol::Result;
 use althing_realm::{Freshness, blocking_with};
@@ -28,6 +29,7 @@ struct Pass<'a> {
     records: &'a Arc<Records>,
     planner: Planner,
     blocked: BTreeMap<Uuid, Vec<u64>>,
+    snapshots: Arc<Snapshots>,
     moved: usize,
 }
 
@@ -38,19 +40,25 @@ pub(super) async fn run(
     blocked: BTreeMap<Uuid, Vec<u64>>,
     searches: bool,
 ) -> Result<usize> {
-    let ids = Vec::from_iter(blocked.keys().copied());
-    let mut pass = Pass { records, planner, blocked, moved: 0 };
-    pass.decide(ids).await?;
-    let has_concerned = || {
+    let searches = searches && {
         let index = records.index();
-        !concerned(&index.census, &pass.planner, index.trash.count).is_empty()
+        !concerned(&index.census, &planner, index.trash.count).is_empty()
     };
-    let mut from = (searches && has_concerned()).then(Uuid::nil);
+    if !searches && blocked.is_empty() {
+        return Ok(0);
+    }
+    let ids = Vec::from_iter(blocked.keys().copied());
+    let snapshots =
+        Arc::new(records.inspect(Freshness::Local, |_, view| Snapshots::of(view)).await?);
+    let mut pass = Pass { records, planner, blocked, snapshots, moved: 0 };
+    pass.decide(ids).await?;
+    let mut from = searches.then(Uuid::nil);
     while let Some(first) = from.filter(|_| records.realm.leads()) {
-        let planner = pass.planner.clone();
+        let (planner, snapshots) = (pass.planner.clone(), Arc::clone(&pass.snapshots));
         let mut ids;
         (ids, from) =
-            blocking_with(records, move |records| Ok(search(records, &planner, first))).await?;
+            blocking_with(records, move |records| Ok(search(records, &planner, &snapshots, first)))
+                .await?;
         ids.retain(|id| !pass.blocked.contains_key(id));
         pass.decide(ids).await?;
     }
@@ -58,11 +66,16 @@ pub(super) async fn run(
 }
 
 /// The next capsules from `first` on that would move, and the capsule at which to go on.
-fn search(records: &Records, planner: &Planner, first: Uuid) -> (Vec<Uuid>, Option<Uuid>) {
-    let census = &records.index().census;
-    let (mut entries, mut ids) = (census.sized_from(first), Vec::new());
+fn search(
+    records: &Records,
+    planner: &Planner,
+    snapshots: &Snapshots,
+    first: Uuid,
+) -> (Vec<Uuid>, Option<Uuid>) {
+    let index = records.index();
+    let (mut entries, mut ids) = (index.census.sized_from(first), Vec::new());
     for (id, shape, size) in entries.by_ref().take(SEARCHED_MAX) {
-        let is_deleted = census.only_in_trash(id).is_some();
+        let is_deleted = index.is_expiring(id, snapshots);
         ids.extend(
             planner.next(Subject { shape, seed: id, size, is_deleted, blocked: &[] }).map(|_| id),
         );
@@ -90,7 +103,7 @@ impl Pass<'_> {
 
     fn next_row(&mut self, Known { id, records, row, .. }: &Known) -> Option<Row> {
         let (_, record) = records.first()?;
-        let is_deleted = self.records.index().census.only_in_trash(*id).is_some();
+        let is_deleted = self.records.index().is_expiring(*id, &self.snapshots);
         let Move { from, to, is_thinned } = self.planner.next(Subject {
             shape: &Shape::of(row),
             seed: seed_of(record),

@@ -24,7 +24,7 @@ pub(super) struct Subject<'a> {
     pub(super) shape: &'a Shape,
     pub(super) seed: Uuid,
     pub(super) size: u64,
-    /// Whether only the trash has it.
+    /// Whether only the trash has it, and only for a time.
     pub(super) is_deleted: bool,
     /// The members that should have it, and have no room to fetch it.
     pub(super) blocked: &'a [u64],
@@ -107,25 +107,27 @@ impl Planner {
 
         let is_fit = |id: &u64| self.rooms.free.contains_key(id) && !blocked.contains(id);
         let mut to = Vec::from_iter(home.iter().copied().filter(is_fit));
-        let kept = to.len();
-        if kept < copies {
-            // The members of the last layout still have their copies, and so need no room.
-            let earlier =
-                source.filter(|it| it.stripe.is_none()).into_iter().flat_map(|it| it.members);
-            for id in earlier.chain(self.rooms.takers(seed, size, &self.silent)).filter(is_fit) {
-                if to.len() < copies && !to.contains(&id) {
-                    to.push(id);
-                }
-            }
+        // These members have their copies, and so need no room.
+        let earlier =
+            source.filter(|it| it.stripe.is_none()).map(|it| it.members).unwrap_or_default();
+        if to.len() < copies {
+            let takers = self.rooms.takers(seed, size, &self.silent);
+            fill(&mut to, copies, earlier.iter().copied().chain(takers).filter(is_fit));
         }
-
-        let is_retiring =
-            |id: &u64| !fleet.stays(*id) && fleet.is_there(*id) && !self.silent.contains(id);
+        let is_retiring = |id: &u64| {
+            !fleet.stays(*id)
+                && fleet.is_there(*id)
+                && !self.silent.contains(id)
+                && !blocked.contains(id)
+        };
+        // A copy that fits nowhere else stays, which keeps its member from leaving.
+        let retiring = home.iter().chain(&earlier).copied().filter(is_retiring);
         let needed = copies.min(home.len()).min(self.rooms.free.len());
-        let would_lose_a_copy = to.len() < needed && home.iter().any(is_retiring);
-        let only_misses_gone =
-            shape.moving_from.is_none() && home.iter().all(|id| fleet.stays(*id));
-        if blocked.is_empty() && to.len() == kept && (would_lose_a_copy || only_misses_gone) {
+        fill(&mut to, needed, retiring);
+
+        // A gone member that nobody can replace may yet come back.
+        let all_stay = blocked.is_empty() && home.iter().all(|id| fleet.stays(*id));
+        if all_stay && shape.moving_from.is_none() && to.iter().all(|id| home.contains(id)) {
             return Some(home.to_vec());
         }
         // After a restore, the chunks may lie on a member that has no room for them a second time.
@@ -161,5 +163,14 @@ impl Planner {
             full.min_by_key(|id| Rank::even(seed, *id)).filter(|_| self.rooms.are_scarce());
         members.retain(|id| Some(*id) != chosen);
         chosen.is_some()
+    }
+}
+
+/// Adds `candidates` until there are `count` different `members`.
+fn fill(members: &mut Vec<u64>, count: usize, candidates: impl Iterator<Item = u64>) {
+    for id in candidates {
+        if members.len() < count && !members.contains(&id) {
+            members.push(id);
+        }
     }
 }

@@ -15,7 +15,7 @@ fn a_capsule_counts_once_and_its_row_outlives_its_last_name() {
     census.add(name("/a"), &record);
     census.add(name("/b"), &record);
     census.remove(id, name("/a"));
-    assert_eq!((census.tally.values().sum::<u64>(), census.moving.len()), (1, 1));
+    assert_eq!((census.count(|_| true), census.moving.len()), (1, 1));
     census.remove(id, name("/b"));
     assert_eq!((census.tally.len(), census.moving.len(), census.to_check.len()), (0, 0, 0));
     assert!(census.to_decide.contains(id), "the leader must delete the row");

@@ -12,13 +12,14 @@ use crate::{
     Options,
     chunk::Link,
     derive::Results,
+    path::UNSALVAGED,
     record::Record,
     records::Records,
     store::{Placement, Store},
     trash::Trash,
 };
 use althing_protocol::{Error, Hash, Result};
-use althing_realm::{Freshness, View};
+use althing_realm::{Freshness, View, kv};
 use listing::{Listing, Stored};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -146,6 +147,7 @@ impl Collector {
             }
         }
         let read = move |records: &Records, view: &View| {
+            check_is_unsplit(records, view)?;
             for member in skipped {
                 if passed_over::returned_at(view, member)?.is_some() {
                     return Err(Error::unavailable(format!(
@@ -210,6 +212,17 @@ fn recorded(records: &Records, view: &View, here: &[Stored]) -> Result<Recorded>
     let unlinked = here.iter().zip(is_linked).filter(|(_, is_linked)| !is_linked);
     recorded.names = unlinked.map(|(stored, _)| stored.part.name).collect();
     Ok(recorded)
+}
+
+/// The files of the other side of a split may have their only chunks here, and no record. Blocks.
+fn check_is_unsplit(records: &Records, view: &View) -> Result<()> {
+    if records.realm.forks().is_empty() && kv::below(view, UNSALVAGED)?.is_empty() {
+        return Ok(());
+    }
+    Err(Error::conflict(
+        "gc: files from the other side of a split may need these chunks, so nothing was deleted; `althing status` \
+         says how to end the split",
+    ))
 }
 
 fn silent(member: u64) -> impl Fn(Error) -> Error {

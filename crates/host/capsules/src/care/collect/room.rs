@@ -88,10 +88,8 @@ impl Collector {
         let snapshots = Snapshots::of(view)?;
         let candidates: Vec<_> = {
             let index = self.records.index();
-            let free = index.trash.oldest_first().filter(|it| !it.is_kept() && !snapshots.have(it));
-            free.filter(|it| index.census.only_in_trash(it.id).is_some())
-                .map(|it| it.position)
-                .collect()
+            let free = index.trash.oldest_first().filter(|it| index.is_expiring(it.id, &snapshots));
+            free.filter(|it| !it.is_marker).map(|it| it.position).collect()
         };
         let margin = (self.records.index().trash.bytes / MARGIN_DIVISOR).min(MARGIN_BYTES_MAX);
         let (mut oldest, mut bytes) = (Vec::new(), 0);

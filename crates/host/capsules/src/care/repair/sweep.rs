@@ -64,8 +64,11 @@ impl Repair {
             let census = &self.records.index().census;
             census.to_check.len() >= QUEUED_MIN.max(census.count(|_| true) / QUEUED_DIVISOR)
         };
+        if !pays {
+            return Ok(());
+        }
         // The listing must not count a part that is about to go.
-        let Some(_paused) = self.surplus.try_pause().filter(|_| pays) else { return Ok(()) };
+        let Some(_paused) = self.surplus.try_pause().await else { return Ok(()) };
         let mark = Mark::now();
         // An older state may still have records whose chunks a collection has deleted.
         self.records

@@ -2,6 +2,7 @@
 
 #![allow(unsafe_code)]
 
+use althing_capsules::STREAMED;
 use althing_operations::memory;
 use mimalloc::MiMalloc;
 use rustix::{
@@ -22,6 +23,13 @@ static ALLOCATOR: MiMalloc = MiMalloc;
 
 /// `mi_option_purge_delay` of `mimalloc.h`: the milliseconds after which freed memory goes back to the system.
 const PURGE_DELAY: c_int = 15;
+/// The allocator's own delay of a second adds half to the peak of a backup.
+const PURGE_MS: c_long = 100;
+/// With the usual delay, a large get spends a quarter of its time on fresh pages.
+const PURGE_MS_STREAMING: c_long = 2_000;
+const STREAMING_LOOK: Duration = Duration::from_millis(500);
+/// `mi_option_page_full_retain`: the full pages of each size that a thread keeps from the others.
+const PAGE_FULL_RETAIN: c_int = 36;
 /// The allocator reserves 1 GiB of addresses at the start. These blocks use them up, with a wide margin.
 const FILLER_BYTES: usize = 2 << 20;
 const FILLERS_MAX: usize = 2_048;
@@ -43,10 +51,22 @@ unsafe extern "C" {
     ) -> bool;
 }
 
-/// The allocator's own delay of a second adds half to the peak of a backup. With a shorter delay, a get spends
-/// its time on fresh pages.
 pub(crate) fn configure() {
-    mi_option_set_default(PURGE_DELAY, if memory::is_scarce() { 0 } else { 100 });
+    mi_option_set_default(PURGE_DELAY, if memory::is_scarce() { 0 } else { PURGE_MS });
+    // One thread often frees what another has allocated.
+    mi_option_set_default(PAGE_FULL_RETAIN, 0);
+}
+
+/// Keeps freed memory for longer while files stream through this node.
+pub(crate) async fn follow_streams() -> Infallible {
+    while !memory::is_scarce() {
+        STREAMED.notified().await;
+        mi_option_set_default(PURGE_DELAY, PURGE_MS_STREAMING);
+        tokio::time::sleep(STREAMING_LOOK).await;
+        // A stream that goes on has left its signal, and raises the delay again at once.
+        mi_option_set_default(PURGE_DELAY, PURGE_MS);
+    }
+    std::future::pending().await
 }
 
 /// Puts the next `bytes` of the heap into a nameless file in `dir`. The kernel can then page them out, even without

@@ -85,6 +85,7 @@ fn rows(size: Size, small: &Figures, large: &Figures) -> Vec<Row> {
         timed("search by name, in all folders, with that index", |it| it.search, true),
         timed("collection", |it| it.collection, false),
         timed("backup without changes", |it| it.backup, false),
+        memory("most memory while the files are uploaded", |it| it.upload_peak_bytes, true),
         memory("memory after the start, resident", |it| it.resident_bytes, true),
         memory("of that, heap", |it| it.heap_bytes, false),
         memory("most memory, with collection and backups", |it| it.peak_bytes, true),

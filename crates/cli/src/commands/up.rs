@@ -211,6 +211,7 @@ pub(super) async fn serve(
         ended = end(context, node) => ended,
         never = supervision::supervise(node) => match never {},
         never = installer::run(context, node) => match never {},
+        never = allocator::follow_streams() => match never {},
         never = allocator::give_back() => match never {},
     };
     supervision::stopping();

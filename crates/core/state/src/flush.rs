@@ -30,7 +30,7 @@ pub struct FlushPolicy {
 
 impl Default for FlushPolicy {
     fn default() -> Self {
-        Self { entries_max: 100_000, bytes_max: 64 << 20, instructions_max: 50_000 }
+        Self { entries_max: 100_000, bytes_max: 16 << 20, instructions_max: 50_000 }
     }
 }
 

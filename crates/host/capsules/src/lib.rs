@@ -87,7 +87,7 @@ pub use put::{Attributes, Received};
 pub use record::claimed_size;
 pub use rule::Rule;
 pub use store::{
-    BucketOptions, Content, KEEPS, LABEL, OFTEN_OFF, PASSES, SIZE_LABEL, accept_disk,
+    BucketOptions, Content, KEEPS, LABEL, OFTEN_OFF, PASSES, SIZE_LABEL, STREAMED, accept_disk,
     is_other_disk, is_top_of_disk, lacks_disk,
 };
 pub use stranded::{Stranded, StrandedContent, StrandedFile};

@@ -37,6 +37,25 @@ impl Tasks {
     }
 }
 
+/// Bounds the threads of a short step that each put takes. Without it, 64 puts start a hundred threads, and the
+/// allocator keeps a megabyte or two for each.
+pub(crate) struct FewThreads(Semaphore);
+
+/// For looks at a few keys.
+pub(crate) static STATE_LOOKS: FewThreads = FewThreads::new();
+
+impl FewThreads {
+    pub(crate) const fn new() -> Self {
+        Self(Semaphore::const_new(4))
+    }
+
+    /// `step` must not wait for another step.
+    pub(crate) async fn run<T>(&self, step: impl Future<Output = T>) -> T {
+        let _place = self.0.acquire().await;
+        step.await
+    }
+}
+
 /// Waits for a place in `room`. `work` names the work that fills the room.
 pub(crate) async fn turn(room: &Arc<Semaphore>, work: &str) -> Result<OwnedSemaphorePermit> {
     let place = timeout(STALL_MAX, Arc::clone(room).acquire_owned()).await;

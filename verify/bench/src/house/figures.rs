@@ -32,6 +32,8 @@ pub(super) struct Figures {
     pub(super) resident_bytes: u64,
     pub(super) heap_bytes: u64,
     pub(super) peak_bytes: u64,
+    /// Of the process that took the files.
+    pub(super) upload_peak_bytes: u64,
     pub(super) trash_versions: u64,
     /// Whether the node has the program that reads the dates of pictures.
     pub(super) has_dates: bool,
@@ -48,6 +50,7 @@ impl Figures {
         }
         drop(client);
         let Node { process, launch, .. } = node;
+        let upload_peak_bytes = process.memory_bytes("VmHWM:")?;
         process.stop()?;
         let begun = Instant::now();
         let node = launch.start().await?;
@@ -67,6 +70,7 @@ impl Figures {
             indexed,
             trash_versions,
             has_dates,
+            upload_peak_bytes,
             list: median(async || list(&client).await).await?,
             first_screen: median(async || first_screen(&client).await).await?,
             search: median(async || search(&client).await).await?,

@@ -2,8 +2,9 @@
 
 use super::rolling::{
     self, add_automation_and_private_folder, as_token, delete_files, exchange, exchange_all,
-    measure, old_realm, undelete,
+    machine_with, measure, old_realm, undelete,
 };
+use crate::capsules::{HttpClients as _, noise};
 use althing_harness::{Cluster, present_binary};
 use althing_testing::until;
 use std::{
@@ -44,6 +45,12 @@ macro_rules! release {
             #[ignore = "needs the released binary: cargo xtask test-upgrade"]
             async fn an_automation_a_private_folder_and_the_trash_work_under_each_binary() {
                 use_features_under_each_binary(&old()).await;
+            }
+
+            #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+            #[ignore = "needs the released binary: cargo xtask test-upgrade"]
+            async fn an_upgrade_moves_no_file_and_the_way_back_loses_none() {
+                spread_files_and_go_back(&old()).await;
             }
         }
     };
@@ -103,4 +110,33 @@ async fn use_features_under_each_binary(old: &Path) {
         check_private_folder(&cluster);
     }
     cluster.agree().await;
+}
+
+async fn spread_files_and_go_back(old: &Path) {
+    let mut cluster = Cluster::on([(); 5].map(|()| machine_with(old.to_owned(), &[])).into()).await;
+    let http = cluster.machines[0].http();
+    let put = |number| drop(http.put(&format!("/{number}"), &noise(number, 1_000)).ok());
+    let chunks =
+        |cluster: &Cluster| Vec::from_iter(cluster.machines.iter().map(|it| it.chunks().len()));
+    (0..10).for_each(put);
+    exchange_all(&mut cluster, present_binary()).await;
+    http.until_whole().await;
+    assert_eq!(chunks(&cluster), [10, 10, 10, 0, 0]);
+
+    until("all have reported their room", async || {
+        cluster.machines[0].user.json(&["members"]).to_string().matches("capsules_free").count()
+            >= 5
+    })
+    .await;
+    (10..40).for_each(put);
+    http.until_whole().await;
+    assert!(!chunks(&cluster).contains(&0));
+    exchange(&mut cluster, 4, old.to_owned()).await;
+    for leader in [0, 4, 0] {
+        cluster.hand_over(leader).await;
+        http.until_whole().await;
+        http.gc();
+        assert_eq!(chunks(&cluster).iter().sum::<usize>(), 3 * 40);
+        assert!((0..40).all(|it| http.get(&format!("/{it}")).ok() == noise(it, 1_000)));
+    }
 }

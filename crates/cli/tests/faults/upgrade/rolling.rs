@@ -14,7 +14,7 @@ use std::{
     time::{SystemTime, UNIX_EPOCH},
 };
 
-fn machine_with(binary: PathBuf, settings: &[&str]) -> Machine {
+pub(super) fn machine_with(binary: PathBuf, settings: &[&str]) -> Machine {
     let mut machine = Machine::new(settings);
     machine.user.binary = binary;
     machine

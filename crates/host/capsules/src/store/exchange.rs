@@ -1,6 +1,6 @@
 //! Requests about parts, both sides of each. A request to this node itself takes no pipe.
 
-use super::{BATCH_BYTES, BATCHES_MAX, Part, Store, workers::compute};
+use super::{BATCH_BYTES, BATCHES_MAX, Part, Store, read::note_streamed, workers::compute};
 use crate::{
     layout::Form,
     wire::{Line, Request, of_member},
@@ -39,8 +39,9 @@ impl Store {
         match request {
             PartRequest::Keep(parts) => self.serve_keep(line, parts).await,
             PartRequest::Fetch(part) => {
-                let bytes = self.local_chunks.read_unchecked(part).await?;
-                line.send(bytes.unwrap_or_default().into()).await
+                let bytes = self.local_chunks.read_unchecked(part).await?.unwrap_or_default();
+                note_streamed(&bytes);
+                line.send(bytes.into()).await
             }
             PartRequest::Forms(names) => {
                 let names = names.iter().map(|name| name.parse()).collect::<Result<_>>()?;

@@ -3,7 +3,7 @@
 //! With a bucket, new chunks go there, and the disk still serves the chunks from before.
 
 use super::{Part, bucket::Bucket, disk::Disk, failed, read_file};
-use crate::{Options, layout::Form};
+use crate::{Options, layout::Form, tasks::FewThreads};
 use althing_protocol::{Hash, RealmId, Result};
 use althing_realm::{blocking, blocking_with};
 use bytes::Bytes;
@@ -13,6 +13,7 @@ use tokio::sync::Mutex;
 pub(crate) struct LocalChunks {
     pub(crate) disk: Arc<Disk>,
     bucket: Option<Bucket>,
+    looks: FewThreads,
     /// Surplus parts that may go. Work that begins to rely on a part takes the part out of this set.
     doomed: Mutex<HashSet<Part>>,
 }
@@ -21,7 +22,12 @@ impl LocalChunks {
     pub(crate) fn open(options: &Options, realm: &RealmId, member: u64) -> Result<Self> {
         let bucket = options.bucket.as_ref().map(|bucket| Bucket::open(bucket, realm, member));
         let disk = Arc::new(Disk::new(options.dir.clone(), options.free_bytes_min));
-        Ok(Self { disk, bucket: bucket.transpose()?, doomed: Mutex::default() })
+        Ok(Self {
+            disk,
+            bucket: bucket.transpose()?,
+            looks: FewThreads::new(),
+            doomed: Mutex::default(),
+        })
     }
 
     /// Stores and flushes `parts`.
@@ -82,7 +88,7 @@ impl LocalChunks {
     pub(crate) async fn lacking(&self, parts: Vec<Part>) -> Result<Vec<Part>> {
         self.pardon(parts.clone()).await;
         let absent = |disk: &Disk| Ok(parts.into_iter().filter(|part| !disk.has(*part)).collect());
-        let parts: Vec<_> = blocking_with(&self.disk, absent).await?;
+        let parts: Vec<_> = self.looks.run(blocking_with(&self.disk, absent)).await?;
         let Some(bucket) = &self.bucket else { return Ok(parts) };
         let mut lacking = Vec::new();
         for part in parts {

@@ -47,6 +47,7 @@ pub(crate) use local_chunks::LocalChunks;
 pub(crate) use part::Part;
 pub(crate) use placement::Placement;
 pub use placement::{KEEPS, LABEL, OFTEN_OFF, PASSES, SIZE_LABEL};
+pub use read::STREAMED;
 pub(crate) use read::{lost, within};
 pub use refill::Refill;
 pub use roots::Root;

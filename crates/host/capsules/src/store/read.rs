@@ -12,9 +12,21 @@ use althing_realm::{blocking, blocking_with};
 use bytes::Bytes;
 use futures::{StreamExt, TryStreamExt, stream};
 use std::{ops::Range, sync::Arc};
+use tokio::sync::Notify;
 
 /// Chunks that a read loads at once: two for each of three members. Where memory is scarce, half as many.
 const AHEAD: usize = 6;
+
+/// Signals each chunk that passes to a reader or to another member, so that the allocator can keep their buffers.
+pub static STREAMED: Notify = Notify::const_new();
+/// The allocator reuses smaller buffers anyway.
+const STREAMED_BYTES_MIN: usize = 512 << 10;
+
+pub(super) fn note_streamed(chunk: &[u8]) {
+    if chunk.len() >= STREAMED_BYTES_MIN {
+        STREAMED.notify_one();
+    }
+}
 
 impl Store {
     /// The bytes in `range` of the content that `links` name. Only the chunks in the range are read. The members
@@ -43,6 +55,7 @@ impl Store {
             let (this, keys, trail) = (Arc::clone(&store), Arc::clone(&keys), trail.clone());
             store.tasks.spawn(async move {
                 let plain = this.plain(keys, &trail, link).await?;
+                note_streamed(&plain);
                 this.counters.read_bytes.add(range.end - range.start);
                 Ok(plain.slice(range.start as usize..range.end as usize))
             })

@@ -7,7 +7,7 @@
 //! A later put could still share a listed chunk. A member that is often off shares none. Any other one logs its return,
 //! and learns its prints anew from later states. The collection deletes nothing unless it read the records before that.
 
-use crate::{Change, json, path::NODES, records::Records, store::Ledger};
+use crate::{Change, json, path::NODES, records::Records, store::Ledger, tasks::STATE_LOOKS};
 use althing_protocol::{Error, Result};
 use althing_realm::{Freshness, Realm, View, blocking, kv, now_us};
 use std::sync::Arc;
@@ -56,7 +56,7 @@ pub(crate) async fn come_back(records: &Arc<Records>, ledger: &Ledger) -> Result
 pub(crate) async fn check(realm: &Realm, read: Freshness, since: Option<u64>) -> Result<()> {
     let Some(since) = since else { return Ok(()) };
     let (view, key) = (realm.view(read).await?, key(realm.me()));
-    if blocking(move || kv::revision(&view, &key)).await? <= since {
+    if STATE_LOOKS.run(blocking(move || kv::revision(&view, &key))).await? <= since {
         return Ok(());
     }
     Err(Error::unavailable(

@@ -1664,6 +1664,19 @@ HouseEffectKind: TypeAlias = Literal['lost', 'at-risk', 'stops', 'unknown']
 """The kind of an effect. The worst comes first."""
 
 
+class HouseRoom(TypedDict):
+    """The room for files with the default placement, on the machines that are responding."""
+
+    copies: int
+    """The copies that a file should get."""
+    free_bytes: NotRequired[int | None]
+    """The size of the further files that would get all their copies. Absent if buckets set no bound."""
+    stored_bytes: int
+    """The size of the files, with the trash, before compression and dedupe."""
+    text: str
+    """The same in words."""
+
+
 HouseState: TypeAlias = Literal['well', 'catching-up', 'away', 'unfit']
 """The state of a machine."""
 
@@ -3859,12 +3872,14 @@ class Report(TypedDict):
     """Free space on the disk, in bytes. Null if the system does not report it."""
     full: bool
     """Whether the disk is too full for new chunks."""
+    has_stand_ins: NotRequired[bool]
+    """Whether enough other keepers have room, so that a full disk here costs nothing."""
     is_other_disk: bool
     """Whether the folder of capsules is not the one that this node had, as when its disk is not mounted."""
     is_stale: bool
     """Whether the counts of capsules may be out of date, as after a start or without the realm keys."""
     keeps: bool
-    """Whether this node is a keeper: it has a copy of each capsule that no placement program has placed."""
+    """Whether this node is a keeper: the default placement gives it copies."""
     keys: int
     """The number of realm keys that this node has."""
     left_bytes: int
@@ -7332,6 +7347,8 @@ class House(TypedDict):
     """The realm's id."""
     rest: str
     """The rest of the summary."""
+    room: NotRequired[HouseRoom | None]
+    """The room for more files. Absent if a machine that keeps files has not reported it."""
     sentence: str
     """Whether anything needs attention, in one sentence."""
     spare: int

@@ -3969,6 +3969,8 @@ export interface components {
             realm: string;
             /** @description The rest of the summary. */
             rest: string;
+            /** @description The room for more files. Absent if a machine that keeps files has not reported it. */
+            room?: components["schemas"]["HouseRoom"] | null;
             /** @description Whether anything needs attention, in one sentence. */
             sentence: string;
             /** @description Voters that may still fail before nothing can be written. */
@@ -4002,6 +4004,17 @@ export interface components {
             members: number[];
             /** @description Their names. */
             names: string[];
+        };
+        /** @description The room for files with the default placement, on the machines that are responding. */
+        HouseRoom: {
+            /** @description The copies that a file should get. */
+            copies: number;
+            /** @description The size of the further files that would get all their copies. Absent if buckets set no bound. */
+            free_bytes?: number | null;
+            /** @description The size of the files, with the trash, before compression and dedupe. */
+            stored_bytes: number;
+            /** @description The same in words. */
+            text: string;
         };
         /**
          * @description The state of a machine.
@@ -7128,6 +7141,8 @@ export interface components {
             free_bytes: number | null;
             /** @description Whether the disk is too full for new chunks. */
             full: boolean;
+            /** @description Whether enough other keepers have room, so that a full disk here costs nothing. */
+            has_stand_ins?: boolean;
             /**
              * @description Whether the folder of capsules is not the one that this node had, as when its disk is not mounted.
              * @default false
@@ -7138,7 +7153,7 @@ export interface components {
              * @default false
              */
             is_stale: boolean;
-            /** @description Whether this node is a keeper: it has a copy of each capsule that no placement program has placed. */
+            /** @description Whether this node is a keeper: the default placement gives it copies. */
             keeps: boolean;
             /** @description The number of realm keys that this node has. */
             keys: number;

@@ -43,7 +43,9 @@ impl Removals {
         }
         let outcomes = after_hand_over(capsules, &self.guarded, submit).await?;
         // The removal stands in any case, and the remaining members keep trying.
-        if let Err(error) = capsules.rotate_after_removal().await {
+        if !self.members.contains(&realm.me())
+            && let Err(error) = capsules.rotate_after_removal().await
+        {
             tracing::debug!(%error, "the realm keys are not rotated yet");
         }
         Ok(outcomes)

@@ -10,6 +10,7 @@ use super::{
 use crate::prelude::*;
 use althing_node::{
     api::HOUSE_SHOW,
+    api::realm::REALM_STATUS,
     api::realm::{MEMBER_LIST, MemberListInput},
     outputs::house::{Comparison, Effect, EffectKind},
     outputs::members::{InviteShown, MemberList, MemberNow, MemberShown},
@@ -269,6 +270,8 @@ pub(crate) async fn remove(context: &Context, args: &Remove) -> Outcome {
             format!("{}\n{warning}", fields(&pairs)).trim_end().to_owned()
         });
     }
+    let is_here =
+        remote.send(REALM_STATUS, &Nothing {}).await.is_ok_and(|status| status.member == id);
     let remove = async |lose_files| {
         let mut input = RemovalInput::new(id);
         input.lose_files = lose_files;
@@ -300,7 +303,15 @@ pub(crate) async fn remove(context: &Context, args: &Remove) -> Outcome {
             }
         }
     };
-    report_removal(&remote, member, removed?.index, args.grants).await
+    let index = removed?.index;
+    if is_here {
+        let note = "Its node stops now. On another machine, `althing grants` lists the rights that its keys still have.";
+        let document = json!({"id": id, "index": index, "note": note, "keys_rotated": false, "keys_note": null});
+        return context
+            .out
+            .show(&document, || format!("member {id}: removed, by entry {index}\n{note}"));
+    }
+    report_removal(&remote, member, index, args.grants).await
 }
 
 /// The `effects` of a departure, as lines before a question. A machine that answers hands its files over.

@@ -253,6 +253,10 @@ async fn a_short_disk_costs_the_oldest_versions_of_the_trash_and_the_house_says_
     std::fs::write(node.user.path("data/other"), vec![1; (disk.free_bytes() - 10 * MIB) as usize])
         .unwrap();
     http.put("/too-large-even-then", &noise(5, 50 << 20)).refused(429, "is too full for");
+    let piped = tempfile::NamedTempFile::new().unwrap();
+    fs::write(&piped, noise(5, 50 << 20)).unwrap();
+    let without_size = ["-H", "Transfer-Encoding: chunked", "-T", piped.path().to_str().unwrap()];
+    http.capsule("/piped", &without_size).refused(429, "whole size is announced");
     assert!(trash().contains("/middle"), "{}", trash());
     http.put("/small", &noise(6, 1 << 20)).ok();
     assert!(!trash().contains("/middle") && http.needs("trash-cut"));

@@ -15,7 +15,7 @@ use crate::{
     tasks::timed,
 };
 use althing_operations::Context;
-use althing_protocol::{Error, Result};
+use althing_protocol::{Cause, Error, Result};
 use althing_realm::{View, now_us};
 use althing_transforms::{Policy, Trigger};
 use data_encoding::HEXLOWER;
@@ -300,9 +300,15 @@ impl Capsules {
                 .fleet
                 .resolve(plan.as_ref().and_then(|it| it.placed.layout.as_ref())),
             is_default,
-            bytes_left: new_bytes.into(),
+            bytes_left: target.announced.size.unwrap_or(0).into(),
+            is_sized: target.announced.size.is_some(),
+            is_multipart: target.announced.upload.is_some(),
             reclaim: self.care.collector.clone(),
         };
-        Ok((self.store.write(Arc::clone(&target.keys), packing, to, body).await?, plan))
+        let written = self.store.write(Arc::clone(&target.keys), packing, to, body).await;
+        if written.as_ref().is_err_and(|error| error.is(Cause::DiskFull)) {
+            self.care.collector.note_refusal();
+        }
+        Ok((written?, plan))
     }
 }

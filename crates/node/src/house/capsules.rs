@@ -157,7 +157,8 @@ pub(super) fn problems(report: &Report) -> impl Iterator<Item = Problem> {
             "trash-cut",
             "Files left the trash early",
             "There was no other room for new files, so the oldest deleted files are gone for good.",
-            "Add a machine or a larger disk, or switch the trash off for folders that change often.",
+            "Add a machine or a larger disk, or switch the trash off for folders that change often. A backup may still have \
+             the files. This notice ends after a day.",
         )
         .since(cut_us)
         .command("althing file status")

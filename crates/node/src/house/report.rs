@@ -57,7 +57,7 @@ fn unknown(facts: &Facts) -> Vec<String> {
     }
     ids.extend(facts.of_features.iter().flat_map(|(_, problems)| problems.pending.iter().cloned()));
     let is_unreported = facts.capsules.paths > 0 && Room::of(facts).is_none();
-    ids.extend(is_unreported.then(|| "capsules-room".into()));
+    ids.extend((is_unreported || facts.capsules.moving > 0).then(|| "capsules-room".into()));
     ids.extend((facts.capsules.to_fill > 0).then(|| "capsules-damaged".into()));
     ids
 }

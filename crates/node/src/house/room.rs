@@ -72,7 +72,11 @@ pub(super) fn problem(facts: &Facts) -> Option<Problem> {
     let capacity = capacity(facts)?;
     let is_complete =
         facts.members.iter().all(|it| it.silent_since_us.is_none() || it.is_often_off());
-    if !is_complete || !capacity.is_low(capacity.balanced_bytes.max(capacity.free_bytes)) {
+    // During a move, files take room in both places.
+    if !is_complete
+        || facts.capsules.moving > 0
+        || !capacity.is_low(capacity.balanced_bytes.max(capacity.free_bytes))
+    {
         return None;
     }
     let title = match capacity.free_bytes {
@@ -92,7 +96,7 @@ pub(super) fn problem(facts: &Facts) -> Option<Problem> {
             " The trash holds {trash}, and gives up its oldest files if a new one would not fit."
         );
     }
-    Some(Problem::new("capsules-room", title, reason, remedy).command("althing file status"))
+    Some(Problem::new("capsules-room", title, reason, remedy))
 }
 
 fn upgrade(facts: &Facts) -> Option<String> {
@@ -112,7 +116,7 @@ fn step(capacity: &Capacity, fullest: &str) -> String {
         0 => "Add two machines with `althing invite`: a single one could not take all missing copies.".to_owned(),
         u64::MAX => "Add a machine with `althing invite`: all of its room would count.".to_owned(),
         _ => format!(
-            "Add a machine with `althing invite`: one with {} free would raise the room to {}.",
+            "Add a machine with `althing invite`: one with {} free would make room for about {} of further files.",
             words::size(stored_bytes.saturating_add(grown_bytes)),
             words::size(grown_bytes)
         ),

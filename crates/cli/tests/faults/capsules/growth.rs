@@ -126,7 +126,7 @@ async fn a_full_house_warns_in_time_and_gains_room_by_a_join_in_spite_of_a_power
     let mut house = House::with_rooms(&[36, 36, 200]).await;
     house.put(68);
     let said = until_status_says(house.first(), "The room for files is running out").await;
-    assert!(said.contains("Add a machine") && said.contains("would raise the room to"), "{said}");
+    assert!(said.contains("Add a machine") && said.contains("would make room for"), "{said}");
     house.check().await;
     house.disks[..2].iter().for_each(|disk| disk.leave_room(0));
     house.first().http().put("/more", &file(999)).refused(429, "add a machine");
@@ -179,6 +179,8 @@ async fn a_full_member_gives_up_its_own_copies_of_the_trash_and_no_version() {
     house.put(40);
     until_status_says(house.first(), "Only two machines have room, so new files get two copies")
         .await;
+    let refusal = house.first().user.fails(&["member", "remove", "2", "--yes"]).2;
+    assert!(refusal.contains("no room for its copies"), "{refusal}");
     says(house.first(), "file rm -r /photos --yes");
     let http = house.first().http();
     http.until_whole().await;

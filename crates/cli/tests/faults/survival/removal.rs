@@ -101,3 +101,9 @@ async fn a_member_whose_vote_is_still_needed_does_not_count_as_leaving() {
         assert_eq!(health["members"][1]["state"], "answers", "{operation}");
     }
 }
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_removal_on_the_machine_itself_says_that_it_is_done() {
+    let cluster = Cluster::of(3).await;
+    assert!(says(&cluster.machines[0], "member remove 1 --yes").contains("Its node stops now"));
+}

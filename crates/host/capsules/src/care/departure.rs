@@ -86,7 +86,7 @@ fn refusal(member: u64, drained: &Drained) -> Error {
     } else if drained.dependent == 0 {
         format!(
             "member {member}: stays, because the other members have no room for its copies of {files}; let another \
-             machine join, or free some room, and try again"
+             machine join, or free some room, and remove one member at a time"
         )
     } else {
         let reason = obstacle(member, drained);

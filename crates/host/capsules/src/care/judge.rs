@@ -6,11 +6,7 @@ use super::{
     fleet::spare,
     repair_backlog::{RepairBacklog, Sample},
 };
-use crate::{
-    Layout,
-    limits::{COPIES_MAX, PATHS_SHOWN_MAX},
-    wire::Question,
-};
+use crate::{Layout, limits::PATHS_SHOWN_MAX, wire::Question};
 use althing_protocol::Result;
 use althing_realm::{Freshness, blocking_with};
 use futures::FutureExt;
@@ -36,14 +32,17 @@ impl Care {
         let index = self.records.realm.view(read).await?.applied().index;
         self.records.catch_up(Freshness::AtLeast(index)).await?;
         // A move that ends while the members answer leaves a surplus that they have not seen yet.
-        let was_moving = self.records.index().census.moving.len() > 0;
+        let (was_moving, row_changes) = {
+            let census = &self.records.index().census;
+            (census.moving.len() > 0, census.row_changes)
+        };
         let own = self.repair_backlog(index).boxed();
         let backlogs =
             self.store.ask_each(self.store.members(), Question::Standing { index }, own).await;
         blocking_with(self, move |this| {
             let census = &this.records.index().census;
             let mut health = health(census, &backlogs);
-            health.is_settled &= !was_moving;
+            health.is_settled &= !was_moving && census.row_changes == row_changes;
             health.bytes_per_second_max = this.pace.bytes_per_second;
             let dependent = leaving.map_or(0, |member| dependent(census, &backlogs, member));
             let homeless = leaving.map_or(0, |member| homeless(census, &backlogs, member));
@@ -253,7 +252,7 @@ fn homeless(census: &Census, backlogs: &Backlogs, leaving: u64) -> u64 {
     }
     let is_there = |layout: &Layout| layout.members.contains(&leaving);
     let stays = |shape: &Shape| shape.is_default() && shape.layout.as_ref().is_some_and(is_there);
-    let others = backlogs.iter().filter(|(id, _)| **id != leaving && keepers.len() > COPIES_MAX);
+    let others = backlogs.iter().filter(|(id, _)| **id != leaving);
     let blocked = others.flat_map(|(_, backlog)| backlog).map(|backlog| backlog.blocked.count());
     blocked.fold(census.count(stays), u64::max)
 }

@@ -153,6 +153,7 @@ pub(crate) fn start(capsules: &Arc<Capsules>) {
     repeat(tasks, capsules, "filling the trash for the leader", SLOW_LOOK, |this| async move {
         this.trash.fill(Freshness::Local).await
     });
+    repeat(tasks, &care.collector, "clearing refused puts", SLOW_LOOK, Collector::clear_leftovers);
     // Members see the trash from the entry that gave them their role, and the trash outlasts the log.
     repeat(tasks, capsules, "recording when roles began", LOOK, |this| async move {
         althing_realm::access::record_joins(&this.realm, &this.tasks.0.key).await

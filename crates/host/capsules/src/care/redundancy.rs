@@ -22,9 +22,12 @@ pub struct Holding {
     pub damaged: u64,
     /// Whether it takes new chunks.
     pub has_room: bool,
-    /// How many bytes it takes, or `u64::MAX` for no bound. An older node does not say.
+    /// How many bytes it takes, or `u64::MAX` for no bound. None from an older node, and for a missing disk.
     #[serde(default)]
     pub room_bytes: Option<u64>,
+    /// The bytes that it should have, and has no room for.
+    #[serde(default)]
+    pub blocked_bytes: u64,
 }
 
 /// The layouts of all capsules at one moment.
@@ -70,7 +73,10 @@ impl Capsules {
             let nodes = this.records.nodes(view)?;
             let candidates =
                 nodes.iter().filter(|node| !node.is_absent && node.free_bytes > 0).count();
-            let own_room = [(this.realm.me(), this.store.local_chunks.offered_bytes())].into();
+            let chunks = &this.store.local_chunks;
+            let own_room = BTreeMap::from_iter(
+                chunks.check_is_mounted().map(|()| (this.realm.me(), chunks.offered_bytes())),
+            );
             let census = &this.records.index().census;
             let shapes =
                 census.tally.iter().map(|(shape, it)| (Arc::clone(shape), it.count)).collect();
@@ -95,7 +101,8 @@ impl Capsules {
                 unobtainable: backlog.unreadable.count(),
                 damaged: backlog.damaged.count(),
                 has_room: is_mounted && !chunks.is_full(),
-                room_bytes: Some(chunks.offered_bytes()),
+                room_bytes: is_mounted.then(|| chunks.offered_bytes()),
+                blocked_bytes: backlog.left_bytes - backlog.unblocked_bytes,
             })
         })
         .await
@@ -112,15 +119,17 @@ impl Redundancy {
     /// The room on the keepers among `answering`. None if there is no such keeper, or one has not given its word.
     pub fn capacity(&self, answering: &BTreeMap<u64, Option<Holding>>) -> Option<Capacity> {
         let (fleet, mut free) = (&self.fleet, BTreeMap::new());
-        let keepers = fleet.keepers();
+        let (keepers, mut loads) = (fleet.keepers(), self.loads.clone());
         for (id, word) in answering.iter().filter(|(id, _)| keepers.contains(id)) {
             let room = self.own_room.get(id).copied().or_else(|| word.as_ref()?.room_bytes)?;
+            let blocked_bytes = word.map_or(0, |word| word.blocked_bytes);
+            loads.entry(*id).and_modify(|load| *load = load.saturating_sub(blocked_bytes));
             // Puts do not wait for a full machine that is often off.
             if room > 0 || !fleet.often_off.contains(id) {
                 free.insert(*id, room);
             }
         }
-        (!free.is_empty()).then(|| Capacity::of(&free, &self.loads, self.stored_bytes))
+        (!free.is_empty()).then(|| Capacity::of(&free, &loads, self.stored_bytes))
     }
 
     /// A member whose release keeps the realm from using all of its keepers.
@@ -274,8 +283,14 @@ mod tests {
     use super::*;
     use crate::{Stripe, care::Row};
 
-    const WHOLE: Holding =
-        Holding { lacking: 0, unobtainable: 0, damaged: 0, has_room: true, room_bytes: None };
+    const WHOLE: Holding = Holding {
+        lacking: 0,
+        unobtainable: 0,
+        damaged: 0,
+        has_room: true,
+        room_bytes: None,
+        blocked_bytes: 0,
+    };
 
     /// Ten capsules with `layout`, in a realm of these `keepers`.
     fn ten(keepers: &[u64], layout: Option<Layout>) -> Redundancy {

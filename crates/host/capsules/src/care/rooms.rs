@@ -63,7 +63,7 @@ impl Rooms {
             return row.layout().cloned();
         }
         // The answer must stay the same while a failing program has its time of grace.
-        let earlier = row.next.as_ref().filter(|next| next.warning.is_some());
+        let earlier = row.next.as_ref().filter(|next| next.warning.is_some() && self.has_choice());
         let earlier = earlier.and_then(|next| next.layout.clone());
         earlier
             .or_else(|| self.has_choice().then(|| self.layout(seed_of(record), record.size(), &[])))

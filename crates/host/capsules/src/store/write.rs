@@ -50,16 +50,17 @@ impl Store {
         self: &Arc<Self>,
         keys: Arc<Keys>,
         packing: Packing,
-        to: Destination,
+        mut to: Destination,
         mut body: Body,
     ) -> Result<Content> {
         let _place = turn(&self.puts, "puts").await?;
+        let mut cutter = Box::<Cutter>::default();
+        cutter.fill(&mut body).await?;
+        to.is_sized |= cutter.has_ended;
         let (to, hold) = (Arc::new(to), self.ledger.hold(&[]));
         let writer = Writer { store: Arc::clone(self), keys, packing, to, hold };
-        let (mut cutter, mut batches, mut links) =
-            (Box::<Cutter>::default(), VecDeque::new(), Vec::new());
-        while !cutter.has_ended {
-            cutter.fill(&mut body).await?;
+        let (mut batches, mut links) = (VecDeque::new(), Vec::new());
+        loop {
             let is_first = batches.is_empty();
             let step = match cutter.buffer.len() > CHUNK_BYTES_MIN {
                 true => Some(self.batches.step(|| self.realm.log_ends(), is_first).await),
@@ -73,6 +74,10 @@ impl Store {
             for batch in batches.drain(..batches.len().saturating_sub(ahead)) {
                 links.extend(batch.await?);
             }
+            if cutter.has_ended {
+                break;
+            }
+            cutter.fill(&mut body).await?;
         }
         let links = writer.store_lists(links).await?;
         let hash = Hash(cutter.hasher.finalize().into());

@@ -122,7 +122,9 @@ impl Planner {
         };
         // A copy that fits nowhere else stays, which keeps its member from leaving.
         let retiring = home.iter().chain(&earlier).copied().filter(is_retiring);
-        let needed = copies.min(home.len()).min(self.rooms.free.len());
+        // Of several that are leaving, all but one may yet be refused.
+        let leaving = fleet.willing.iter().filter(|id| is_retiring(id)).count();
+        let needed = copies.min(home.len()).min(self.rooms.free.len() + leaving.saturating_sub(1));
         fill(&mut to, needed, retiring);
 
         // A gone member that nobody can replace may yet come back.

@@ -111,6 +111,14 @@ fn a_leaving_member_keeps_a_copy_that_has_no_other_place_unless_it_is_dead() {
 }
 
 #[test]
+fn of_two_leaving_members_neither_counts_on_the_other_to_go() {
+    let mut planner = planner(&[9; 4], &[]);
+    planner.rooms.fleet.roster.leaving.extend([(3, u64::MAX), (4, u64::MAX)]);
+    planner.rooms.free.retain(|id, _| *id < 3);
+    assert_eq!(target(&planner, subject(&shape(&[1, 2, 4]))), None);
+}
+
+#[test]
 fn the_trash_gives_up_one_copy_if_its_room_is_needed_and_an_undelete_asks_for_it_again() {
     let first_keepers = Shape::of(&Row::default());
     let deleted = |shape| Subject { is_deleted: true, ..subject(shape) };

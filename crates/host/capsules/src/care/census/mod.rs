@@ -144,6 +144,8 @@ pub(crate) struct Census {
     shapes: Numbering<Shape>,
     /// The number of entries with a row.
     rows: u64,
+    /// Counts the changes of rows.
+    pub(super) row_changes: u64,
     pub(super) fleet: Fleet,
     pub(super) tally: HashMap<Arc<Shape>, Tally>,
     /// The sum of the capsules' sizes.
@@ -232,6 +234,7 @@ impl Census {
         });
         let place = |shape: &Arc<Shape>| (shape.layout.clone(), shape.moving_from.clone());
         let before = self.shape(id).map(place);
+        self.row_changes += 1;
         self.rows += u64::from(row.is_some());
         if let Some(old) = self.change(id, |entry| mem::replace(&mut entry.row, row)) {
             self.rows -= 1;

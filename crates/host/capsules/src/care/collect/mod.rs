@@ -26,7 +26,7 @@ use serde::{Deserialize, Serialize};
 use std::{
     collections::{HashMap, HashSet},
     path::PathBuf,
-    sync::Arc,
+    sync::{Arc, atomic::AtomicBool},
 };
 use tokio::sync::Mutex;
 
@@ -57,6 +57,7 @@ pub(crate) struct Collector {
     collecting: Mutex<()>,
     /// Two tasks that lack the same room must not both take it from the trash.
     making_room: Mutex<Option<room::Rest>>,
+    has_leftovers: AtomicBool,
 }
 
 impl Collector {
@@ -68,7 +69,7 @@ impl Collector {
     ) -> Arc<Self> {
         let (records, store) = (surplus.records.clone(), surplus.store.clone());
         let snapshot_dirs = options.snapshot_dirs.clone();
-        let (collecting, making_room) = Default::default();
+        let (collecting, making_room, has_leftovers) = Default::default();
         Arc::new(Self {
             records,
             store,
@@ -78,6 +79,7 @@ impl Collector {
             snapshot_dirs,
             collecting,
             making_room,
+            has_leftovers,
         })
     }
 

@@ -9,8 +9,11 @@ use crate::{
 use althing_protocol::{Error, Result};
 use althing_realm::{Freshness, View};
 use futures::future::BoxFuture;
-use std::sync::Arc;
-use tokio::time::Instant;
+use std::{
+    sync::{Arc, atomic::Ordering},
+    time::Duration,
+};
+use tokio::time::{Instant, sleep};
 
 /// So that the next small puts need no collection, this part of the trash goes too, up to the bound.
 const MARGIN_DIVISOR: u64 = 32;
@@ -52,27 +55,48 @@ impl Collector {
         {
             *rest = Some(Rest { until: began + began.elapsed() * PAUSE_FACTOR, kept_bytes });
         }
-        if may_expire { self.give_up_versions(bytes).await } else { Ok(()) }
-    }
-
-    /// Gives up versions until the disk takes `bytes` more. A put that would not fit even then costs none.
-    async fn give_up_versions(self: &Arc<Self>, bytes: u64) -> Result<()> {
         let mut is_collected = false;
         while let lack @ 1.. = self.lack(bytes).await? {
-            self.trash.catch_up(Freshness::Linearizable).await?;
-            let index = *self.records.realm.applied().borrow();
-            let held = self.testify(self.store.ledger.witness(), Some((index, &[]))).await?;
-            let oldest = move |this: &Self, view: &View| this.oldest(view, lack, &held);
-            let oldest = self.records.inspect_with(self, Freshness::Local, oldest).await?;
-            if oldest.is_empty() {
-                return Err(Error::exhausted("disk: is too full, even without the trash"));
+            let versions = self.versions_for(lack).await?;
+            if !may_expire {
+                break;
             }
             // The first collection may free enough. If it fails, no version goes in vain.
             if is_collected {
-                self.trash.cut(&oldest).await?;
+                self.trash.cut(&versions).await?;
             }
             self.collect().await?;
             is_collected = true;
+        }
+        Ok(())
+    }
+
+    /// The versions to give up for `lack` bytes. A put that would not fit even then costs none.
+    async fn versions_for(self: &Arc<Self>, lack: u64) -> Result<Vec<Position>> {
+        self.trash.catch_up(Freshness::Linearizable).await?;
+        let index = *self.records.realm.applied().borrow();
+        let held = self.testify(self.store.ledger.witness(), Some((index, &[]))).await?;
+        let oldest = move |this: &Self, view: &View| this.oldest(view, lack, &held);
+        let oldest = self.records.inspect_with(self, Freshness::Local, oldest).await?;
+        if oldest.is_empty() {
+            return Err(Error::exhausted("disk: is too full, even without the trash"));
+        }
+        Ok(oldest)
+    }
+
+    /// A put has found no room, and its first chunks take what was left.
+    pub(crate) fn note_refusal(&self) {
+        self.has_leftovers.store(true, Ordering::Relaxed);
+    }
+
+    /// After such a put, has all members collect.
+    pub(crate) async fn clear_leftovers(self: Arc<Self>) -> Result<()> {
+        if self.has_leftovers.swap(false, Ordering::Relaxed) {
+            let began = Instant::now();
+            let waits = self.store.members().into_iter().map(|id| (id, Duration::MAX)).collect();
+            // A member that fails here still has its daily collection.
+            self.store.ask_within(waits, Question::Collect, Box::pin(self.collect())).await;
+            sleep(began.elapsed() * PAUSE_FACTOR).await;
         }
         Ok(())
     }

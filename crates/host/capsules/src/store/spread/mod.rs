@@ -21,14 +21,19 @@ pub(crate) struct Destination {
     pub(crate) is_default: bool,
     /// The announced bytes that are not stored yet.
     pub(crate) bytes_left: AtomicU64,
+    /// Whether the size of the whole file is known. Otherwise the put might empty the trash, and fail all the same.
+    pub(crate) is_sized: bool,
+    /// Whether the bytes belong to an upload in parts, whose whole size nobody announces.
+    pub(crate) is_multipart: bool,
     pub(crate) reclaim: Arc<dyn Reclaim>,
 }
 
 /// A batch that too few members have taken.
 struct Missed {
     error: Error,
-    /// The full members, if room on them is all that the batch lacks.
     full: Vec<u64>,
+    /// How many of the full members must find room. None if even all of them would be too few.
+    needed: Option<usize>,
 }
 
 impl Store {
@@ -71,7 +76,7 @@ impl Store {
             failed: Vec::new(),
             full: Vec::new(),
         };
-        let Err(error) = batch.reach(&goal).await else { return Ok(None) };
+        let Err(mut error) = batch.reach(&goal).await else { return Ok(None) };
         if to.is_default {
             // This batch may be the first to miss a keeper.
             goal = self.default_goal(&placement, &to.layout, &batch.full).await;
@@ -79,9 +84,12 @@ impl Store {
                 return Ok(None);
             }
         }
-        let full =
-            if goal.lacks_only_room(&batch.flushed, &batch.full) { batch.full } else { Vec::new() };
-        Ok(Some(Missed { error, full }))
+        let Batch { flushed, full, .. } = batch;
+        if !full.is_empty() && !error.is(Cause::DiskFull) {
+            error.message += &format!("; and the disk of member {} is full", full[0]);
+        }
+        let needed = (1..=full.len()).find(|count| goal.lacks_only_room(&flushed, &full[..*count]));
+        Ok(Some(Missed { error, full, needed }))
     }
 
     /// Asks the leader for the silent members only if one of them could change the goal.
@@ -144,7 +152,10 @@ impl Batch<'_> {
                         self.store.pulses.suspect(assignment.0);
                     }
                     self.full.extend(error.is(Cause::DiskFull).then_some(assignment.0));
-                    last = error;
+                    // A stand-in that is off too must not hide why the put needed one.
+                    if !last.is(Cause::DiskFull) || goal.assignments.contains(&assignment) {
+                        last = error;
+                    }
                 }
             }
         }

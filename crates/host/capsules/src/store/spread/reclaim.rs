@@ -11,7 +11,7 @@ use std::sync::{Arc, atomic::Ordering};
 #[derive(Clone, Copy, Serialize, Deserialize)]
 pub(crate) struct Shortage {
     pub(crate) bytes: u64,
-    /// Whether versions may leave the trash early for it.
+    /// Whether versions may leave the trash early for it. Otherwise the member only fails if that would not be enough.
     pub(crate) may_expire: bool,
 }
 
@@ -27,26 +27,36 @@ impl Store {
         to: &Destination,
         is_list: bool,
         chunks: Vec<Chunk>,
-        Missed { mut error, full }: Missed,
+        Missed { mut error, full, needed }: Missed,
     ) -> Result<()> {
+        let Some(needed) = needed else { return Err(error) };
         let batch_bytes = chunks.iter().map(|chunk| chunk.bytes.len() as u64).sum();
         let shares = to.layout.stripe.map_or(1, |stripe| u64::from(stripe.data));
-        let one_by_one = full.chunks(1).map(|member| (member, true));
-        let steps = Vec::from_iter([(&full[..], false)].into_iter().chain(one_by_one));
-        for (members, may_expire) in steps {
+        let ask = |member, may_expire| {
             let bytes = (to.bytes_left.load(Ordering::Relaxed) / shares).max(batch_bytes);
-            let ask =
-                |member| Arc::clone(&to.reclaim).reclaim(member, Shortage { bytes, may_expire });
-            let asked = Vec::from_iter(members.iter().copied().map(ask));
-            if join_all(asked).await.iter().all(Result::is_err) {
-                continue;
+            Arc::clone(&to.reclaim).reclaim(member, Shortage { bytes, may_expire })
+        };
+        let answers = join_all(Vec::from_iter(full.iter().map(|member| ask(*member, false)))).await;
+        let mut able = Vec::from_iter(
+            full.into_iter().zip(answers).filter_map(|(id, it)| it.ok().map(|()| id)),
+        );
+        let is_promising = able.len() >= needed;
+        while let Some(missed) = self.send_batch(to, is_list, chunks.clone()).await? {
+            error = missed.error;
+            able.retain(|member| missed.full.contains(member));
+            let Some(member) = able.pop().filter(|_| is_promising && missed.needed.is_some())
+            else {
+                return Err(error);
+            };
+            if !to.is_sized || to.is_multipart {
+                error.message +=
+                    ". The trash makes room only for a file whose whole size is announced";
+                return Err(error);
             }
-            match self.send_batch(to, is_list, chunks.clone()).await? {
-                None => return Ok(()),
-                Some(missed) if missed.full.is_empty() => return Err(missed.error),
-                Some(missed) => error = missed.error,
+            if let Err(error) = ask(member, true).await {
+                tracing::debug!(member, %error, "trash: could not free room for a put");
             }
         }
-        Err(error)
+        Ok(())
     }
 }

@@ -95,7 +95,9 @@ export class Transfer {
     // Inside `fetch`, a file that is gone would look like a node that is offline.
     const piece = this.file.slice(this.sent, this.sent + PIECE_BYTES);
     const body = await readPiece(piece);
-    const address = addressOf(this.path, { upload: this.name, offset: String(this.sent) });
+    // With the size, the node can choose machines that have room.
+    const [offset, size] = [String(this.sent), String(this.file.size)];
+    const address = addressOf(this.path, { upload: this.name, size, offset });
     const late = AbortSignal.timeout(PIECE_MS_MAX);
     try {
       await fetchOk(address, { method: "PUT", body, signal: AbortSignal.any([stop, late]) });

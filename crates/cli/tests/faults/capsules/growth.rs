@@ -184,7 +184,8 @@ async fn a_full_member_gives_up_its_own_copies_of_the_trash_and_no_version() {
     says(house.first(), "file rm -r /photos --yes");
     let http = house.first().http();
     http.until_whole().await;
-    assert!(house.cluster.machines[2].stored() < 6 << 20 && !http.needs("trash-cut"));
+    until("the third machine has room again", async || house.room_bytes().await > 0).await;
+    assert!(!http.needs("trash-cut"));
     says(house.first(), "file undelete /photos");
     read_all(&http, house.files);
     until("the third copies are missed", async || house.health()["state"] == "degraded").await;

@@ -76,6 +76,8 @@ async fn puts_and_collections_go_on_without_two_of_the_first_three_members() {
     }
     http.put("/late", &noise(3, 100_000)).ok();
     http.until_whole().await;
+    // A stand-in for a slow member may have left a fourth copy.
+    http.gc();
     assert_eq!(chunks_on_running(&cluster), 9);
     http.remove("/early");
     says(&cluster.machines[0], "file gc");

@@ -5,7 +5,7 @@ use super::{
     plan::{Move, Planner, Subject},
 };
 use crate::{
-    Change,
+    Change, Layout,
     care::{
         Row,
         census::Shape,
@@ -104,21 +104,23 @@ impl Pass<'_> {
     fn next_row(&mut self, Known { id, records, row, .. }: &Known) -> Option<Row> {
         let (_, record) = records.first()?;
         let is_deleted = self.records.index().is_expiring(*id, &self.snapshots);
+        let blocked = self.blocked.get(id).map_or(&[][..], Vec::as_slice);
         let Move { from, to, is_thinned } = self.planner.next(Subject {
             shape: &Shape::of(row),
             seed: seed_of(record),
             size: record.size(),
             is_deleted,
-            blocked: self.blocked.get(id).map_or(&[], Vec::as_slice),
+            blocked,
         })?;
         self.planner.book(&from, &to, record.size());
         let source = (row.layout() != Some(&to)).then_some(Source { layout: Some(from) });
+        let mut moving_from = row.moving_from.clone().or(source);
+        // A blocked member has no copy, whatever an earlier layout says.
+        if let Some(Source { layout: Some(Layout { stripe: None, members }) }) = &mut moving_from {
+            members.retain(|id| !blocked.contains(id));
+        }
         let placed =
             Placed { layout: Some(to), is_thinned, ..row.placed.clone().unwrap_or_default() };
-        Some(Row {
-            placed: Some(placed),
-            moving_from: row.moving_from.clone().or(source),
-            next: row.next.clone(),
-        })
+        Some(Row { placed: Some(placed), moving_from, next: row.next.clone() })
     }
 }

@@ -98,6 +98,7 @@ test("the whole house fits the screen of a laptop", async () => {
   );
   const bottom = await page.locator(".house").evaluate((all) => all.getBoundingClientRect().bottom);
   assert.ok(bottom <= LAPTOP.height, `the house ends at ${bottom} px`);
+  await page.getByText(/^There is room for .* of further files/).waitFor();
   await page.context().close();
 });
 

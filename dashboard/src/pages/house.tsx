@@ -50,11 +50,11 @@ export function HousePage() {
         <div>
           <h2>Machines</h2>
           <Machines machines={machines} />
-          {now.room && <p class="soft">{plain(now.room.text)}</p>}
           <Without machines={machines} />
           {isMember && <PeopleLine />}
         </div>
       </div>
+      {now.room && <p class="more">{plain(now.room.text)}</p>}
       {isMember && <Samples />}
       {readsLog && <RecentChanges />}
     </>

@@ -32,7 +32,7 @@ export function sharing(family: Family): void {
     const page = await family.phoneOf("ann", t, "#/files/photos/summer/");
     await choose(page, [...hidden, ...open, ["clip.mp4", input("clip.mp4")]], "Add photos");
     await page.getByText("14 of 14 files added.").waitFor();
-    await closeViewer(page);
+    await press(page, "Close");
     await tile(page, "clip.mp4").locator("img").tap();
     await page.waitForFunction(() => document.querySelector("video")?.ended);
     await closeViewer(page);

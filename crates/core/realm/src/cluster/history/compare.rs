@@ -21,7 +21,7 @@ use futures::{FutureExt, future::BoxFuture};
 use prost::Message;
 use std::{
     collections::BTreeMap,
-    sync::Arc,
+    sync::{Arc, atomic::Ordering},
     time::{Duration, Instant},
 };
 
@@ -103,8 +103,10 @@ impl Account {
         let voters = log.membership().voters.into_iter().collect();
 
         let memory = core.cluster.history.memory.get();
-        // A side of a fork may end with writes that were acknowledged, but are not applied.
-        let kept = memory.forks.values().map(|known| known.fork.ours.last).max();
+        // A side of a fork may end with writes that were acknowledged, but are not applied. So may any log just
+        // after a start.
+        let committed = core.cluster.history.committed_at_start.load(Ordering::Relaxed);
+        let kept = memory.forks.values().map(|known| known.fork.ours.last).chain([committed]).max();
         let kept = kept.min(last.map(|last| last.index)).unwrap_or(0);
         Ok(Self {
             mark: memory.past.mark(held),

@@ -122,6 +122,8 @@ pub(crate) struct History {
     /// Whether each member has had its chance to say that this node has gone back.
     has_asked_all: watch::Sender<bool>,
     needs_restart: AtomicBool,
+    /// The last entry that was known to be committed at the start. The state may take a while to get there again.
+    committed_at_start: AtomicU64,
     /// The hour of the clock at the last poll.
     hour: AtomicU64,
 }
@@ -206,6 +208,8 @@ pub(crate) async fn begin_run(core: &Arc<Core>, log: &RealmLog) -> Result<()> {
     if core.cluster.identity.is_none() {
         return Ok(());
     }
+    let committed = log.state()?.committed.map_or(0, |id| id.index);
+    core.cluster.history.committed_at_start.store(committed, Ordering::Relaxed);
     let (nonce, reached) = (rand::random(), log.last()?.unwrap_or(0));
     let begin = move |core: &Core| {
         core.cluster.history.memory.commit(|memory| memory.past.begin_run(nonce, reached))

@@ -1,6 +1,6 @@
 //! One clock leaps ahead, and no majority can tell that it is wrong.
 
-use super::{cut_power, until_status_says};
+use super::{cut_power, says, until_status_says};
 use crate::{
     capsules::{HttpClients as _, noise},
     jobs::clocks::Clock,
@@ -79,6 +79,13 @@ async fn a_deletion_that_a_slow_clock_has_dated_gets_its_full_time() {
     let first = &cluster.machines[0];
     until_status_says(first, "3 machines agree").await;
     first.user.says(&["kv", "put", "/after", "the correction"]);
+    let mut newcomer = Machine::new(&[]);
+    let its_clock = Clock::of(&mut newcomer);
+    its_clock.shift(FORTY_DAYS);
+    cluster.add_as("learner", newcomer).await;
+    says(&cluster.machines[3], "doctor --accept-clock");
+    let first = &cluster.machines[0];
+    first.http().until_whole().await;
     first.user.says(&["capsule", "gc"]);
     first.user.says(&["capsule", "undelete", "/photo"]);
     assert!(first.http().get("/photo").ok() == noise(1, 100_000));

@@ -3,8 +3,8 @@
 use super::{Position, Snapshots, Trash, Version};
 use crate::{Change, json, limits::TRASH_VERSIONS_MAX};
 use althing_protocol::Result;
-use althing_realm::{Freshness, View, kv, now_us};
-use std::sync::Arc;
+use althing_realm::{Freshness, Realm, View, kv, now_us};
+use std::{ops::Range, sync::Arc};
 
 /// Stores the last time that versions were removed early.
 const CUT: &str = "/.althing/nodes/trash-cut";
@@ -23,11 +23,14 @@ impl Trash {
         self.catch_up(Freshness::Linearizable).await?;
         let due = self.records.inspect(Freshness::Local, |this, view| {
             let snapshots = Snapshots::of(view)?;
+            let left_to_others = before_joining(&this.realm)?;
             let clock = this.realm.age_clock();
             let index = this.index();
             let is_removable = |version: &Version| !version.is_kept() && !snapshots.have(version);
             let removable = index.trash.oldest_first().filter(is_removable);
-            Ok(due(removable, |version| version.has_ended(&clock)))
+            Ok(due(removable, |it| {
+                it.has_ended(&clock) && !left_to_others.contains(&it.position.index)
+            }))
         });
         let Due { expired, surplus } = due.await?;
         self.remove(&expired).await?;
@@ -47,6 +50,15 @@ impl Trash {
     pub(crate) async fn remove(&self, positions: &[Position]) -> Result<()> {
         self.records.delete(positions.iter().map(|it| it.key()).collect()).await
     }
+}
+
+/// The entries from before this node joined that an older member has seen. Only that member knows how the clocks have
+/// leapt since.
+fn before_joining(realm: &Realm) -> Result<Range<u64>> {
+    let members = realm.members()?;
+    let oldest = members.iter().map(|member| member.joined).min();
+    let own = members.iter().find(|member| member.id == realm.me()).map(|member| member.joined);
+    Ok(oldest.unwrap_or(0)..own.unwrap_or(0))
 }
 
 /// The versions to remove.

@@ -80,6 +80,8 @@ pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
         summary.failures.push(format!("entries {first} to {last}: cannot run, because {why}"));
     }
     let reminder = Salvage::reminder_key(salvage.replayed.member);
+    // With a later `--after`, or from an older image, some writes stay behind.
+    let is_whole_side = salvage.replayed.forked_after.is_some_and(|shared| after <= shared);
     let (found, mut stranded) = mpsc::channel(1);
     let read = blocking(move || {
         salvage.each(after, |it| {
@@ -103,7 +105,7 @@ pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
     };
     tokio::join!(read, copy).0?;
     context.out.show(&summary, || shown(&summary))?;
-    if summary.failures.is_empty() && !args.dry_run {
+    if is_whole_side && summary.failures.is_empty() && !args.dry_run {
         let input = DeleteInput { key: Some(reminder), ..DeleteInput::default() };
         // If the caller is no owner, the reminder stays, and says how to end it.
         none_if(&[Kind::NotFound, Kind::Denied], remote.send(KV_DELETE, &input).await)?;

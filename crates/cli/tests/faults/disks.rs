@@ -249,6 +249,13 @@ async fn a_short_disk_costs_the_oldest_versions_of_the_trash_and_the_house_says_
     http.put("/fits-only-then", &noise(4, (disk.free_bytes() - 6 * MIB) as usize)).ok();
     assert!(!trash().contains("/oldest") && trash().contains("/middle"), "{}", trash());
 
+    // These two are large, and would free next to nothing.
+    http.put("/zeros", &vec![0; 40 << 20]).ok();
+    http.put("/twin", &http.get("/fits-only-then").ok()).ok();
+    for path in ["/zeros", "/twin"] {
+        node.user.says(&["capsule", "rm", path]);
+    }
+
     // Another program fills the disk.
     std::fs::write(node.user.path("data/other"), vec![1; (disk.free_bytes() - 10 * MIB) as usize])
         .unwrap();

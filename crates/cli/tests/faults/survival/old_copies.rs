@@ -55,6 +55,7 @@ async fn salvage(cluster: &mut Cluster, place: usize) -> String {
     let new = cluster.add_owner(Machine::new(&[])).await;
     let (new, line) = (&cluster.machines[new], format!("salvage {}", old.data().display()));
     assert!(says(new, &format!("{line} --dry-run")).starts_with("Would copy"));
+    assert!(says(new, &format!("{line} --after 1000000")).starts_with("Copied 0 paths"));
     let reminder = "only in the old data directory";
     assert!(!until_status_says(new, reminder).await.contains("nothing is lost"));
     assert!(new.user.run(&["file", "gc"]).out.contains("the other side of a split"));
@@ -123,12 +124,7 @@ async fn a_voter_on_an_old_image_elects_nobody_until_the_machine_with_the_write_
     assert_eq!(says(&cluster.machines[1], "kv get /key"), "acknowledged");
 }
 
-/// The first machine is off, and alone has `/key`. The second has gone back, and has gone on with the third.
-async fn fork_over_the_last_write() -> Cluster {
-    let mut cluster = owners(array::from_fn(|_| Machine::new(&[]))).await;
-    cluster.machines[2].terminate();
-    take_cold_image(&mut cluster.machines[1]).await;
-    compare(&cluster).await;
+async fn lose_the_last_write(cluster: &mut Cluster) {
     // After the power cut, the first machine does not know that this write was committed.
     says(&cluster.machines[0], "kv put /key acknowledged");
     cut_power(&mut cluster.machines);
@@ -137,6 +133,15 @@ async fn fork_over_the_last_write() -> Cluster {
         cluster.machines[place].start().await;
     }
     says(&cluster.machines[1], "kv put /other side");
+}
+
+/// The first machine is off, and alone has `/key`. The second has gone back, and has gone on with the third.
+async fn fork_over_the_last_write() -> Cluster {
+    let mut cluster = owners(array::from_fn(|_| Machine::new(&[]))).await;
+    cluster.machines[2].terminate();
+    take_cold_image(&mut cluster.machines[1]).await;
+    compare(&cluster).await;
+    lose_the_last_write(&mut cluster).await;
     // Nothing about this leader looks wrong to the first machine.
     cluster.hand_over(2).await;
     cluster
@@ -379,13 +384,7 @@ async fn the_only_write_since_an_image_of_a_running_machine_outlasts_a_power_cut
         until("the hour is counted", async || memory() != before).await;
     }
     compare(&cluster).await;
-    says(&cluster.machines[0], "kv put /key acknowledged");
-    cut_power(&mut cluster.machines);
-    put_image_back(&cluster.machines[1]);
-    for place in [1, 2] {
-        cluster.machines[place].start().await;
-    }
-    says(&cluster.machines[1], "kv put /other side");
+    lose_the_last_write(&mut cluster).await;
 
     cluster.machines[0].start().await;
     salvage(&mut cluster, 0).await;

@@ -129,7 +129,13 @@ impl Redundancy {
                 free.insert(*id, room);
             }
         }
-        (!free.is_empty()).then(|| Capacity::of(&free, &loads, self.stored_bytes))
+        let now = Capacity::of(&free, &loads, self.stored_bytes);
+        // No file moves to a machine that is often off, so its spare room must not put off the warning.
+        for (_, room) in free.iter_mut().filter(|(id, _)| fleet.often_off.contains(id)) {
+            *room = now.free_bytes.min(*room);
+        }
+        let balanced_bytes = Capacity::of(&free, &loads, self.stored_bytes).balanced_bytes;
+        (!free.is_empty()).then_some(Capacity { balanced_bytes, ..now })
     }
 
     /// A member whose release keeps the realm from using all of its keepers.

@@ -165,6 +165,14 @@ impl Disk {
         Ok(names.iter().map(|name| forms(*name).collect()).collect())
     }
 
+    /// The bytes that the chunks `names` take here, in all their forms.
+    pub(crate) fn stored_bytes(&self, names: &[Hash]) -> Result<u64> {
+        let forms = self.all_forms().map_err(failed(&self.dir))?;
+        let parts =
+            names.iter().flat_map(|&name| forms.iter().map(move |&form| Part { name, form }));
+        Ok(parts.filter_map(|part| self.file(part).metadata().ok()).map(|file| file.len()).sum())
+    }
+
     pub(crate) fn remove(&self, part: Part) -> Result<()> {
         if_exists(fs::remove_file(self.file(part))).map(drop).map_err(failed(&self.dir))
     }

@@ -3,6 +3,7 @@
 //! The order of the steps makes this safe beside puts; `docs/internals/capsules.md` says why.
 
 mod listing;
+mod oldest;
 pub(crate) mod passed_over;
 mod room;
 pub(super) mod witness;

@@ -2,8 +2,8 @@
 
 use super::Collector;
 use crate::{
-    store::{Held, Reclaim, Shortage},
-    trash::{Position, Snapshots, record},
+    store::{Reclaim, Shortage},
+    trash::Position,
     wire::{Question, Request},
 };
 use althing_protocol::{Error, Result};
@@ -15,9 +15,6 @@ use std::{
 };
 use tokio::time::{Instant, sleep};
 
-/// So that the next small puts need no collection, this part of the trash goes too, up to the bound.
-const MARGIN_DIVISOR: u64 = 32;
-const MARGIN_BYTES_MAX: u64 = 1 << 30;
 /// A client may keep trying. After a collection that freed nothing, the pause is this many times as long as it took.
 const PAUSE_FACTOR: u32 = 10;
 
@@ -104,31 +101,5 @@ impl Collector {
     /// A bucket lacks nothing, and neither does a disk that is not mounted.
     async fn lack(&self, bytes: u64) -> Result<u64> {
         Ok(self.store.local_chunks.room_bytes().await?.map_or(0, |room| bytes.saturating_sub(room)))
-    }
-
-    /// The oldest versions that take `lack` bytes of this disk, and a margin. Empty if all are too few. Blocks.
-    fn oldest(&self, view: &View, lack: u64, held: &Held) -> Result<Vec<Position>> {
-        let Some(keys) = self.records.keyring.get(view)? else { return Ok(Vec::new()) };
-        let snapshots = Snapshots::of(view)?;
-        let candidates: Vec<_> = {
-            let index = self.records.index();
-            let free = index.trash.oldest_first().filter(|it| index.is_expiring(it.id, &snapshots));
-            free.filter(|it| !it.is_marker).map(|it| it.position).collect()
-        };
-        let margin = (self.records.index().trash.bytes / MARGIN_DIVISOR).min(MARGIN_BYTES_MAX);
-        let (mut oldest, mut bytes) = (Vec::new(), 0);
-        for position in candidates {
-            if let Some(record) = record(view, &keys, position)?
-                && let Some(link) = record.links.iter().find(|link| !held.contains(link))
-                && !self.store.local_chunks.disk.forms(&[link.name])?.concat().is_empty()
-            {
-                oldest.push(position);
-                bytes += record.size();
-            }
-            if bytes >= lack.saturating_add(margin) {
-                break;
-            }
-        }
-        Ok(if bytes >= lack { oldest } else { Vec::new() })
     }
 }

@@ -112,7 +112,10 @@ impl Repair {
         let _alone = self.checking.lock().await;
         self.records.catch_up(Freshness::Local).await?;
         passed_over::come_back(&self.records, &self.store.ledger).await?;
-        self.sweep().await?;
+        // One unreadable folder must not keep all capsules from their checks.
+        if let Err(error) = self.sweep().await {
+            tracing::debug!(%error, "capsules: checking them one by one");
+        }
         self.check_each().await?;
         self.has_prints.store(true, Ordering::Relaxed);
         Ok(())

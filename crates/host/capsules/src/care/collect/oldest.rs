@@ -1,0 +1,82 @@
+//! Chooses the versions that make room for a put. A version counts with the bytes that its end really frees on this
+//! disk, which compression and shared chunks can make far fewer than its size.
+
+use super::Collector;
+use crate::{
+    care::known::each_record,
+    chunk::{Link, unpack_list},
+    store::{Disk, Held, Part},
+    trash::{Position, Snapshots, record},
+};
+use althing_protocol::{Hash, Result};
+use althing_realm::View;
+use std::collections::{BTreeMap, HashMap};
+
+/// So that the next small puts need no collection, this part of the trash goes too, up to the bound.
+const MARGIN_DIVISOR: u64 = 32;
+const MARGIN_BYTES_MAX: u64 = 1 << 30;
+
+impl Collector {
+    /// The oldest versions that free `lack` bytes of this disk, and a margin. Empty if all are too few. Blocks.
+    pub(super) fn oldest(&self, view: &View, lack: u64, held: &Held) -> Result<Vec<Position>> {
+        let (disk, versions) = (&self.store.local_chunks.disk, self.expiring(view, held)?);
+        if versions.is_empty() {
+            return Ok(Vec::new());
+        }
+        // A chunk goes with the newest version that has it, unless some other record has it too.
+        let mut freed_by = HashMap::new();
+        for (position, names) in &versions {
+            freed_by.extend(names.iter().map(|name| (*name, *position)));
+        }
+        each_record(view, |key, _, links| {
+            if !Position::of_key(key).is_some_and(|at| versions.contains_key(&at)) {
+                chunks(disk, &links)?.iter().for_each(|name| _ = freed_by.remove(name));
+            }
+            Ok(())
+        })?;
+
+        let margin = (self.records.index().trash.bytes / MARGIN_DIVISOR).min(MARGIN_BYTES_MAX);
+        let (mut oldest, mut bytes) = (Vec::new(), 0);
+        for (position, mut names) in versions {
+            names.retain(|name| freed_by.contains_key(name));
+            oldest.extend((disk.stored_bytes(&names)? > 0).then_some(position));
+            names.retain(|name| freed_by[name] == position);
+            bytes += disk.stored_bytes(&names)?;
+            if bytes >= lack.saturating_add(margin) {
+                break;
+            }
+        }
+        Ok(if bytes >= lack { oldest } else { Vec::new() })
+    }
+
+    /// The versions that nothing keeps or holds, each with its chunks. Blocks.
+    fn expiring(&self, view: &View, held: &Held) -> Result<BTreeMap<Position, Vec<Hash>>> {
+        let (snapshots, mut versions) = (Snapshots::of(view)?, BTreeMap::new());
+        let Some(keys) = self.records.keyring.get(view)? else { return Ok(versions) };
+        let positions: Vec<_> = {
+            let index = self.records.index();
+            let free = index.trash.oldest_first().filter(|it| index.is_expiring(it.id, &snapshots));
+            free.filter(|it| !it.is_marker).map(|it| it.position).collect()
+        };
+        for position in positions {
+            if let Some(record) = record(view, &keys, position)?
+                && !record.links.iter().any(|link| held.contains(link))
+            {
+                versions.insert(position, chunks(&self.store.local_chunks.disk, &record.links)?);
+            }
+        }
+        Ok(versions)
+    }
+}
+
+/// The different chunks that `links` lead to. Each member of a layout has its lists. Blocks.
+fn chunks(disk: &Disk, links: &[Link]) -> Result<Vec<Hash>> {
+    let mut names = Vec::from_iter(links.iter().map(|link| link.name));
+    for list in links.iter().filter(|link| link.is_list) {
+        let leaves = disk.get(Part::copy(list.name))?.and_then(|stored| unpack_list(&stored));
+        names.extend(leaves.into_iter().flatten().map(|leaf| leaf.name));
+    }
+    names.sort_unstable();
+    names.dedup();
+    Ok(names)
+}

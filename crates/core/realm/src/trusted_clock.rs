@@ -23,8 +23,8 @@ const LOOK_EVERY: Duration = Duration::from_secs(10);
 const SAVE_EVERY: Duration = Duration::from_hours(1);
 /// A smaller difference is no leap. After a restart, the saved time alone may be an hour old.
 const DRIFT_US_MAX: u64 = 2 * 3_600_000_000;
-/// A leap up to this is a night or a few days off. Broken clocks leap further.
-const SHORT_US_MAX: u64 = 7 * 86_400_000_000;
+/// A leap up to this is a night or a weekend off.
+const SHORT_US_MAX: u64 = 3 * 86_400_000_000;
 /// Network time would have corrected the clock by then.
 const SHORT_PROBATION: Duration = Duration::from_mins(10);
 const LONG_PROBATION: Duration = Duration::from_hours(30 * 24);
@@ -142,8 +142,11 @@ impl AgeClock {
         let earlier =
             self.leaps.iter().filter(|it| it.after_entry.is_some_and(|after| index > after));
         let start_us = earlier.map(|leap| leap.to_us).fold(dated_us, u64::max);
-        let doubtful = self.leaps.iter().filter(|it| it.is_long() || it.on_probation.is_some());
-        let skipped = doubtful.map(|leap| leap.us.min(leap.to_us.saturating_sub(start_us)));
+        // The first leap since may be the correction of the clock that gave the date, however short it is.
+        let later = self.leaps.iter().filter(|leap| leap.to_us > start_us).enumerate();
+        let doubtful =
+            later.filter(|(at, it)| *at == 0 || it.is_long() || it.on_probation.is_some());
+        let skipped = doubtful.map(|(_, leap)| leap.us.min(leap.to_us - start_us));
         skipped.fold(start_us - dated_us, u64::saturating_add)
     }
 }
@@ -276,16 +279,16 @@ mod tests {
             assert_eq!(trusted.us, evening_us);
         }
         let clock = AgeClock { now_us: trusted.us, leaps: trusted.leaps };
-        assert_eq!(clock.delay_us(3_355, 335 * DAY_US + 1), 0);
+        assert_eq!(clock.delay_us(3_355, 335 * DAY_US + 1), 2 * DAY_US / 3, "one night of thirty");
     }
 
     #[test]
     fn a_leap_delays_what_a_slow_clock_has_dated_and_nothing_that_came_later() {
-        for (days, of_earlier_entry) in [(2, 0), (40, 40)] {
+        for days in [2, 40] {
             let (mut trusted, now_us) = (Trusted::at(100 * DAY_US), (100 + days) * DAY_US);
             trusted.advance(Duration::ZERO, now_us, &[now_us], &mut Some(7));
             let clock = AgeClock { now_us, leaps: trusted.leaps };
-            assert_eq!(clock.delay_us(7, 99 * DAY_US), of_earlier_entry * DAY_US);
+            assert_eq!(clock.delay_us(7, 99 * DAY_US), days * DAY_US);
             assert_eq!(clock.delay_us(8, 99 * DAY_US), (days + 1) * DAY_US);
             assert_eq!(clock.delay_us(9, now_us), 0);
         }

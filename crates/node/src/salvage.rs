@@ -57,11 +57,14 @@ impl Salvage {
         mut take: impl FnMut(Stranded) -> ControlFlow<()>,
     ) -> Result<()> {
         let (node, capsules) = (data_dir::node_key(&self.dir)?, data_dir::capsules(&self.dir));
-        // An old reading or command would pass for a new one, and could switch a device.
-        let of_devices = [althing_readings::grants(), althing_spokes::grants()].concat();
         Stranded::each(&self.replayed, shared, &node, &capsules, |it| {
-            let is_of_devices = of_devices.iter().any(|grant| is_prefix(&grant.prefix, &it.path));
-            if is_of_devices { ControlFlow::Continue(()) } else { take(it) }
+            if is_of_devices(&it.path) { ControlFlow::Continue(()) } else { take(it) }
         })
     }
+}
+
+/// An old reading or command would pass for a new one, and could switch a device.
+pub(crate) fn is_of_devices(path: &[u8]) -> bool {
+    let mut grants = althing_readings::grants().into_iter().chain(althing_spokes::grants());
+    grants.any(|grant| is_prefix(&grant.prefix, path))
 }

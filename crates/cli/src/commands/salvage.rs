@@ -12,7 +12,7 @@ use althing_capsules::{
 };
 use althing_client::{Bytes, Upload};
 use althing_node::{
-    Salvage, Stuck,
+    LastWrites, Salvage, Stuck,
     api::realm::{KV_GET, KvGetInput, REALM_STATUS},
 };
 use althing_operations::{
@@ -21,7 +21,10 @@ use althing_operations::{
     text::text_or_base64,
 };
 use serde::Serialize;
-use std::{ops::ControlFlow, path::PathBuf};
+use std::{
+    ops::ControlFlow,
+    path::{Path, PathBuf},
+};
 use tokio::sync::mpsc;
 
 /// Copy the files and keys from the other side of a split into the realm
@@ -46,7 +49,14 @@ Examples:
   althing salvage ~/.local/share/althing.old")]
 pub(crate) struct Args {
     /// The data directory of the stopped node
-    dir: PathBuf,
+    #[arg(required_unless_present = "last_writes")]
+    dir: Option<PathBuf>,
+    /// Copy the writes that this machine set aside after a power cut, if `althing status` asks for it
+    #[arg(long, conflicts_with_all = ["dir", "after"])]
+    last_writes: bool,
+    /// Delete those last writes instead
+    #[arg(long, requires = "last_writes", conflicts_with_all = ["dir", "dry_run"])]
+    discard: bool,
     /// The last entry that both sides share [default: the one that the node has found]
     #[arg(long, value_name = "INDEX")]
     after: Option<u64>,
@@ -73,8 +83,9 @@ struct Summary {
 }
 
 pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
+    let Some(dir) = &args.dir else { return last_writes(context, &args).await };
     let remote = context.remote().await?;
-    let (salvage, after) = open(&remote, &args).await?;
+    let (salvage, after) = open(&remote, dir, args.after).await?;
     let mut summary = Summary { after, dry_run: args.dry_run, ..Summary::default() };
     if let Some(Stuck { first, last, why }) = &salvage.replayed.stuck {
         summary.failures.push(format!("entries {first} to {last}: cannot run, because {why}"));
@@ -113,10 +124,47 @@ pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
     verdict(summary.failures.is_empty())
 }
 
+async fn last_writes(context: &Context, args: &Args) -> Outcome {
+    let data = context.data()?;
+    if args.discard {
+        let discarded = LastWrites::discard(&data)?;
+        let text = if discarded {
+            "Deleted the last writes."
+        } else {
+            "This machine has set no writes aside."
+        };
+        return context.out.show(&json!({ "discarded": discarded }), || text.to_owned());
+    }
+    let remote = context.own_remote().await?;
+    let realm = remote.send(REALM_STATUS, &Nothing {}).await?.realm.parse()?;
+    let LastWrites { stranded, others } = LastWrites::read(&data, &realm)?;
+    let failures = others.iter().map(|step| format!("{step}: repeat it if you need it")).collect();
+    let mut summary = Summary { dry_run: args.dry_run, failures, ..Summary::default() };
+    // Nobody knows whether their conditions held, so they replace nothing.
+    let copier = Copier { remote: &remote, args, after: 0 };
+    for it in stranded {
+        let path = text(&it.path);
+        if let Err(error) = copier.copy(it, &mut summary).await {
+            summary.failures.push(format!("{path}: {}", error.message));
+        }
+    }
+    if summary.failures.is_empty() && !args.dry_run {
+        LastWrites::discard(&data)?;
+    }
+    context.out.show(&summary, || {
+        copies(&summary, "that this machine had set aside")
+            + &paragraph(
+                "NOT copied; once you can do without them, add --discard",
+                &summary.failures,
+            )
+    })?;
+    verdict(summary.failures.is_empty())
+}
+
 /// Also gives the last shared entry.
-async fn open(remote: &Remote, args: &Args) -> Result<(Salvage, u64)> {
-    let dir = args.dir.canonicalize().map_err(|error| file_error(&args.dir, &error))?;
-    let refusal = |why: &str| Error::conflict(format!("{}: {why}", args.dir.display()));
+async fn open(remote: &Remote, typed: &Path, after: Option<u64>) -> Result<(Salvage, u64)> {
+    let dir = typed.canonicalize().map_err(|error| file_error(typed, &error))?;
+    let refusal = |why: &str| Error::conflict(format!("{}: {why}", typed.display()));
     if !dir.join("realm").is_dir() {
         return Err(refusal("is not a data directory; name the folder that holds `realm`"));
     }
@@ -124,7 +172,7 @@ async fn open(remote: &Remote, args: &Args) -> Result<(Salvage, u64)> {
     if salvage.replayed.realm.to_string() != remote.send(REALM_STATUS, &Nothing {}).await?.realm {
         return Err(refusal("belongs to another realm than the running node; check --data"));
     }
-    let after = args.after.or(salvage.replayed.forked_after).ok_or_else(|| {
+    let after = after.or(salvage.replayed.forked_after).ok_or_else(|| {
         refusal("its node knew of no split; name the last entry that both sides share with --after")
     })?;
     Ok((salvage, after))
@@ -230,16 +278,20 @@ fn text(path: &[u8]) -> String {
     String::from_utf8_lossy(path).into_owned()
 }
 
-fn shown(Summary { after, dry_run, copied, conflicts, unchanged, failures }: &Summary) -> String {
+fn copies(Summary { dry_run, copied, conflicts, unchanged, .. }: &Summary, origin: &str) -> String {
     let verb = if *dry_run { "Would copy" } else { "Copied" };
     let count = counted((copied.len() + conflicts.len()) as u64, "path");
-    format!("{verb} {count} written after entry {after}. Already in the realm: {unchanged}.")
+    format!("{verb} {count} {origin}. Already in the realm: {unchanged}.")
         + &paragraph(verb, copied)
         + &paragraph(
             "Both sides wrote these, so compare each with the version beside it",
             conflicts,
         )
-        + &paragraph("NOT copied, so keep the old directory", failures)
+}
+
+fn shown(summary: &Summary) -> String {
+    copies(summary, &format!("written after entry {}", summary.after))
+        + &paragraph("NOT copied, so keep the old directory", &summary.failures)
         + "\n\nDeletions, readings, grants, rules and the data of programs are not copied. What that side deleted or \
            moved may still be at its old path."
 }

@@ -7,10 +7,10 @@ use crate::{
     record::{Record, claimed_size},
     store::{Disk, Part},
 };
-use althing_protocol::{Error, Hash, Result, SecretKey};
+use althing_protocol::{Error, Hash, RealmId, Result, SecretKey};
 use althing_realm::{Replayed, access::is_private, kv};
 use bytes::Bytes;
-use std::{fs, ops::ControlFlow, path::Path, sync::Arc};
+use std::{collections::BTreeMap, fs, ops::ControlFlow, path::Path, sync::Arc};
 
 /// A path that was written after the fork.
 pub struct Stranded {
@@ -59,7 +59,7 @@ impl Stranded {
         let keys = keys.map(Arc::new);
         kv::each(view, "", None, |path, stored| {
             let text = String::from_utf8_lossy(&path);
-            if stored.modify <= shared || is_reserved(&text) || attached::split(&text).is_some() {
+            if stored.modify <= shared || !is_copied(&text) {
                 return Ok(ControlFlow::Continue(()));
             }
             let content = open(&text, stored.value, keys.as_ref(), &disk);
@@ -67,6 +67,28 @@ impl Stranded {
             Ok(take(Self { path, is_private, content }))
         })
     }
+
+    /// As [`Self::each`], for `values` that never reached a state. Nothing is known about their folders.
+    pub fn of_values(
+        values: BTreeMap<Vec<u8>, Vec<u8>>,
+        realm: &RealmId,
+        node: &SecretKey,
+        dir: &Path,
+    ) -> Vec<Self> {
+        let disk = Arc::new(Disk::new(dir.to_owned(), 0));
+        let wrapped = fs::read(disk.spare_keys()).ok();
+        let keys = wrapped.and_then(|it| Keys::from_wrapped(&it, realm, node)).map(Arc::new);
+        let stranded = |(path, value): (Vec<u8>, Vec<u8>)| {
+            let text = String::from_utf8_lossy(&path);
+            let content = is_copied(&text).then(|| open(&text, value, keys.as_ref(), &disk))?;
+            Some(Self { path, is_private: false, content })
+        };
+        values.into_iter().filter_map(stranded).collect()
+    }
+}
+
+fn is_copied(path: &str) -> bool {
+    !is_reserved(path) && attached::split(path).is_none()
 }
 
 fn open(

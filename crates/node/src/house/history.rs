@@ -17,7 +17,13 @@ pub(super) fn problems(facts: &Facts) -> impl Iterator<Item = Problem> {
         _ => None,
     });
     let clones = facts.answering().filter(|it| facts.cloned.contains(&it.shown.id)).map(cloned);
-    forks.chain(facts.unsalvaged.iter().copied().map(unsalvaged)).chain(compared).chain(clones)
+    let replaced =
+        facts.members.iter().filter(|it| facts.with_replaced_writes.contains(&it.shown.id));
+    forks
+        .chain(facts.unsalvaged.iter().copied().map(unsalvaged))
+        .chain(replaced.map(replaced_writes))
+        .chain(compared)
+        .chain(clones)
 }
 
 /// An old copy may not know the `name` of the other member.
@@ -63,6 +69,17 @@ fn unsalvaged(member: u64) -> Problem {
     );
     Problem::new(format!("salvage-{member}"), title, reason, remedy)
         .command("althing salvage --help")
+}
+
+fn replaced_writes(member: &MemberFacts) -> Problem {
+    let title =
+        format!("The realm lacks the last writes that {} got before it stopped", member.name);
+    let reason = "Probably a power cut interrupted them, and their authors saw an error. But if another machine was \
+                  started from an image, they may have been acknowledged. So they were set aside.";
+    let remedy = "Run the command on that machine to copy their files and keys. It overwrites nothing. With --dry-run it \
+                  only lists them, and with --discard it deletes them.";
+    Problem::new(format!("member-{}-last-writes", member.shown.id), title, reason, remedy)
+        .command("althing salvage --last-writes")
 }
 
 fn cloned(member: &MemberFacts) -> Problem {

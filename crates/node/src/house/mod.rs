@@ -185,6 +185,8 @@ pub(crate) struct Facts {
     pub(crate) forks: Vec<Fork>,
     /// Members of which a second copy is running.
     pub(crate) cloned: Vec<u64>,
+    /// Members that have set aside their last writes before a power cut.
+    pub(crate) with_replaced_writes: Vec<u64>,
     /// Former members whose side of a fork has not been copied yet.
     pub(crate) unsalvaged: Vec<u64>,
     pub(crate) unknown: unknown::Unknown,

@@ -220,6 +220,7 @@ impl Reader {
             recorded_duties,
             unsalvaged,
             cloned: self.realm.cloned_members(),
+            with_replaced_writes: self.realm.members_with_replaced_writes(),
             unknown,
             ..last.facts(status, members)
         };

@@ -402,3 +402,61 @@ async fn a_running_clone_is_reported_by_the_members_and_not_told_to_recover() {
     until_status_says(&cluster.machines[0], "Two machines have its key").await;
     assert!(!until_status_says(&clone, "refuse this one").await.contains("recover"));
 }
+
+/// Only `write` is missing from the image, and no disk says that it was acknowledged.
+async fn image_just_before(write: &str) -> Cluster {
+    let mut cluster = owners(array::from_fn(|_| Machine::new(&[]))).await;
+    cluster.machines[0].user.write("note", "acknowledged");
+    let write = write.replace("NOTE", &cluster.machines[0].user.path("note").to_string_lossy());
+    // The first write of its kind takes several entries.
+    says(&cluster.machines[0], &write.replace("/last", "/first"));
+    cluster.machines[2].terminate();
+    says(&cluster.machines[0], "kv put /last older");
+    cluster.machines[1].pause();
+    take_image(&cluster.machines[1]);
+    cluster.machines[1].resume();
+    // A poll after the write would tell the first machine more, if it were saved.
+    let memory = cluster.machines[0].data().join("realm/log/history");
+    let before = fs::read(&memory).unwrap();
+    says(&cluster.machines[0], &write);
+    cut_power(&mut cluster.machines);
+    fs::write(memory, before).unwrap();
+    put_image_back(&cluster.machines[1]);
+    for place in [1, 2] {
+        cluster.machines[place].start().await;
+    }
+    says(&cluster.machines[1], "kv put /other side");
+    cluster.machines[0].start().await;
+    cluster
+}
+
+/// If a node's own entry happened to follow the write, its commit is on disk, and the realm reports a split instead.
+async fn salvage_as_told(cluster: &mut Cluster) -> &'static str {
+    if until_status_says(&cluster.machines[2], "althing salvage").await.contains(SPLIT) {
+        salvage(cluster, 0).await;
+        return "/last";
+    }
+    let first = &cluster.machines[0];
+    assert!(says(first, "salvage --last-writes --dry-run").contains("/last.salvaged"));
+    says(first, "salvage --last-writes");
+    assert_eq!(says(first, "kv get /last"), "older");
+    let status = || cluster.machines[2].user.run(&["status"]).out;
+    until("the notice ends", async || !status().contains("salvage")).await;
+    "/last.salvaged"
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_key_written_between_an_image_and_a_power_cut_is_kept() {
+    let mut cluster = image_just_before("kv put /last acknowledged").await;
+    let path = salvage_as_told(&mut cluster).await;
+    eprintln!("salvaged to {path}");
+    assert_eq!(says(cluster.running(), &format!("kv get {path}")), "acknowledged");
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_file_written_between_an_image_and_a_power_cut_is_kept() {
+    let mut cluster = image_just_before("file put /last NOTE").await;
+    let path = salvage_as_told(&mut cluster).await;
+    eprintln!("salvaged to {path}");
+    assert_eq!(says(cluster.running(), &format!("file get {path}")), "acknowledged");
+}

@@ -61,7 +61,7 @@ pub(crate) use depart::check as check_is_member;
 pub(crate) use directory::peer;
 pub use elections::Elections;
 pub(crate) use history::History;
-pub use history::{Comparison, Fork, ForkSide};
+pub use history::{Comparison, Fork, ForkSide, ReplacedWrites};
 pub(crate) use images::{PartRequest, distribute, fetch_blob, fetch_images, quorum_has};
 pub(crate) use join::begin;
 pub use lines::OtherHistory;

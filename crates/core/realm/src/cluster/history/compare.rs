@@ -87,6 +87,8 @@ pub(super) struct Account {
     /// If it leads, the members that have just accepted it as their leader.
     #[prost(uint64, repeated, tag = "7")]
     pub(super) followers: Vec<u64>,
+    #[prost(bool, tag = "8")]
+    pub(super) has_replaced_writes: bool,
 }
 
 impl Account {
@@ -120,6 +122,7 @@ impl Account {
             },
             voters,
             followers: followers.into_keys().collect(),
+            has_replaced_writes: core.cluster.history.has_replaced_writes.load(Ordering::Relaxed),
         })
     }
 }
@@ -343,7 +346,7 @@ async fn judge(core: &Arc<Core>, theirs: Option<Point>) -> Result<Comparison> {
     with_chain(core, move |chain| chain.compare(&theirs)).await
 }
 
-async fn with_chain<T: Send + 'static>(
+pub(super) async fn with_chain<T: Send + 'static>(
     core: &Arc<Core>,
     read: impl FnOnce(&Chain<'_>) -> Result<T> + Send + 'static,
 ) -> Result<T> {

@@ -9,6 +9,7 @@
 //!   past     whether this node has gone back            memory  the file that holds all of this
 //!   rejoin   when such a node may take part again       refill  a sole voter fetches what it lost
 //!   introduction  a copy that is older than the other members learns of them
+//!   replaced      the last writes before a power cut, if the others went on without them
 //! ```
 
 mod chain;
@@ -19,6 +20,7 @@ mod memory;
 mod past;
 mod refill;
 mod rejoin;
+mod replaced;
 mod spans;
 
 pub(super) use compare::{answer, compare};
@@ -26,6 +28,7 @@ pub(crate) use gate::Gate;
 pub(super) use introduction::accept_introduction;
 pub(super) use refill::entries;
 pub(crate) use refill::refill;
+pub use replaced::ReplacedWrites;
 pub(crate) use spans::note_cut;
 
 use super::Cluster;
@@ -37,6 +40,7 @@ use futures::future::join_all;
 use memory::MemoryFile;
 use parking_lot::Mutex;
 use prost::Message;
+use replaced::Tail;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use std::{
@@ -126,6 +130,9 @@ pub(crate) struct History {
     committed_at_start: AtomicU64,
     /// The hour of the clock at the last poll.
     hour: AtomicU64,
+    /// Present from the start until its writes are committed or replaced.
+    tail: Mutex<Option<Arc<Tail>>>,
+    has_replaced_writes: AtomicBool,
 }
 
 #[derive(Clone)]
@@ -141,7 +148,13 @@ struct Compared {
 impl History {
     pub(crate) fn open(realm_dir: &Path) -> Result<Self> {
         let hour = AtomicU64::new(now_us() / HOUR_US);
-        Ok(Self { memory: MemoryFile::open(realm_dir)?, hour, ..Self::default() })
+        let has_replaced_writes = ReplacedWrites::of(realm_dir).exist().into();
+        Ok(Self {
+            memory: MemoryFile::open(realm_dir)?,
+            hour,
+            has_replaced_writes,
+            ..Self::default()
+        })
     }
 
     /// Whether this node is behind its own past, and has not caught up yet.
@@ -211,6 +224,10 @@ pub(crate) async fn begin_run(core: &Arc<Core>, log: &RealmLog) -> Result<()> {
     let committed = log.state()?.committed.map_or(0, |id| id.index);
     core.cluster.history.committed_at_start.store(committed, Ordering::Relaxed);
     let (nonce, reached) = (rand::random(), log.last()?.unwrap_or(0));
+    let undecided = committed.max(core.progress.applied()) + 1..reached + 1;
+    let log = log.clone();
+    let tail = blocking_with(core, move |core| Tail::read(core, &log, undecided)).await?;
+    *core.cluster.history.tail.lock() = tail.map(Arc::new);
     let begin = move |core: &Core| {
         core.cluster.history.memory.commit(|memory| memory.past.begin_run(nonce, reached))
     };
@@ -235,6 +252,9 @@ pub(super) async fn after_poll(core: &Arc<Core>) {
         tracing::warn!(%error, "recording that this node has caught up failed");
     }
     has_asked_all.send_replace(true);
+    if let Err(error) = replaced::review(core).await {
+        tracing::warn!(%error, "keeping the writes that the other members lack failed");
+    }
     let is_member = |id: u64| core.cluster.links.directory().removed_at(id).is_none();
     memory.update(|memory| {
         memory.marks.retain(|id, _| is_member(*id));

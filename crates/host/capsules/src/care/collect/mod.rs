@@ -219,12 +219,15 @@ fn recorded(records: &Records, view: &View, here: &[Stored]) -> Result<Recorded>
 
 /// The files of the other side of a split may have their only chunks here, and no record. Blocks.
 fn check_is_unsplit(records: &Records, view: &View) -> Result<()> {
-    if records.realm.forks().is_empty() && kv::below(view, UNSALVAGED)?.is_empty() {
+    if records.realm.forks().is_empty()
+        && records.realm.members_with_replaced_writes().is_empty()
+        && kv::below(view, UNSALVAGED)?.is_empty()
+    {
         return Ok(());
     }
     Err(Error::conflict(
-        "gc: files from the other side of a split may need these chunks, so nothing was deleted; `althing status` \
-         says how to end the split",
+        "gc: files that are waiting for `althing salvage` may need these chunks, so nothing was deleted; `althing \
+         status` says how to end the split",
     ))
 }
 

@@ -253,3 +253,16 @@ fn an_export_merges_neither_equal_values_nor_those_at_a_whole_minute() {
     let values = exported.lines().skip(1).map(|line| line.split(',').nth(2).unwrap());
     assert_eq!(Vec::from_iter(values), ["1", "1", "2", "4"], "{exported}");
 }
+
+#[test]
+fn accented_letters_survive_in_a_name_unless_an_older_release_has_begun_the_series() {
+    let user = User::new();
+    let _node = user.up();
+    let import = |header: &str, hour: u8| {
+        user.write("x.csv", &format!("time,{header}\n2026-01-20T{hour}:00:00Z,1,2\n"));
+        let imported = user.json(&["readings", "import", user.path("x.csv").to_str().unwrap()]);
+        [0, 1].map(|place| imported["series"][place]["series"].as_str().unwrap().to_owned())
+    };
+    import("belgi,other", 10);
+    assert_eq!(import("België,Île", 11), ["import/x/belgi", "import/x/ile"]);
+}

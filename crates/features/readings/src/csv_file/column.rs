@@ -84,7 +84,8 @@ impl Column {
             _ => parts.unit.clone(),
         };
         let neighbours = titles.iter().map(Title::bare);
-        let mut name = name::slug(&name::in_latin(parts.bare(), neighbours));
+        let mut name =
+            name::slug(&layout.choices.spelling.apply(&name::in_latin(parts.bare(), neighbours)));
         if name.is_empty() {
             name = name_by_position(at);
         }
@@ -165,7 +166,8 @@ impl Column {
         // Scripts written for earlier releases call a column with a non-Latin title by its position.
         let is_position = !self.title.is_ascii() && name == name_by_position(self.at);
         self.title.to_lowercase() == name.to_lowercase()
-            || self.name == name::of(name)
+            || name::all_of(name).contains(&self.name)
+            || name::of(&self.bare_title) == name
             || is_position
     }
 

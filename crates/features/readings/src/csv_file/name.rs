@@ -1,18 +1,46 @@
 //! Turns what a file calls a series into a part of its name.
 //!
-//! People import a file again when it has grown, so a text must keep the name that releases gave it. That is
+//! People import a file again when it has grown, so the name that releases gave a text must stay computable. That is
 //! why [`slug`] knows so few accents, and why only a text that it would lose is transliterated.
 
 use crate::series::NAME_BYTES_MAX;
 use althing_context::titles::id_of;
 use althing_protocol::Hash;
+use unicode_normalization::UnicodeNormalization as _;
 
 /// The last character of Unicode's main blocks for Latin.
 const LAST_LATIN: char = '\u{24f}';
 
+/// What becomes of accented letters in a name.
+#[derive(Clone, Copy, Debug, Default, PartialEq)]
+pub enum Spelling {
+    /// `Île` becomes `ile`, in either Unicode form.
+    #[default]
+    Plain,
+    /// As in older releases: most such letters are dropped, unless the text is decomposed.
+    Released,
+}
+
+impl Spelling {
+    pub(super) fn apply(self, text: &str) -> String {
+        if self == Self::Released {
+            return text.into();
+        }
+        let is_accented = |c: char| matches!(c, 'À'..=LAST_LATIN) && c.is_alphabetic();
+        text.nfc()
+            .map(|c| if is_accented(c) { id_of(&c.to_string()) } else { c.to_string() })
+            .collect()
+    }
+}
+
 /// The name for `text` on its own.
 pub(super) fn of(text: &str) -> String {
     slug(&in_latin(text, []))
+}
+
+/// Its names in both spellings.
+pub(super) fn all_of(text: &str) -> [String; 2] {
+    [Spelling::Plain, Spelling::Released].map(|spelling| of(&spelling.apply(text)))
 }
 
 /// The Latin letters and the digits of `text`, with dashes for the rest.

@@ -63,7 +63,7 @@ impl Series {
     pub(super) fn is_called(&self, name: &str) -> bool {
         let last = self.name.rsplit('/').next();
         [&self.column, &self.name].iter().any(|own| own.to_lowercase() == name.to_lowercase())
-            || last == Some(&name::of(name))
+            || name::all_of(name).iter().any(|name| last == Some(name))
     }
 
     /// Sorts the values, and drops those of repeated rows.

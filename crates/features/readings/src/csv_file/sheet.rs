@@ -21,6 +21,8 @@ const TWO_MARKS: &str =
 pub struct Choices {
     /// The file's name without its extension.
     pub stem: String,
+    /// For the names of the series.
+    pub spelling: name::Spelling,
     /// `NODE/PLUGIN`, the beginning of the series' names.
     pub prefix: Option<String>,
     /// The time columns.
@@ -481,11 +483,11 @@ impl<'a> Table<'a> {
         {
             return format!("{}/{last}", choices.prefix.as_deref().unwrap_or(own_prefix));
         }
-        let last = name::slug(text);
+        let last = name::slug(&choices.spelling.apply(text));
         if let Some(prefix) = &choices.prefix {
             return format!("{prefix}/{last}");
         }
-        let stem = name::of(&choices.stem);
+        let stem = name::of(&choices.spelling.apply(&choices.stem));
         let stem = if stem.is_empty() { "file" } else { &stem };
         format!("import/{stem}/{last}")
     }

@@ -6,7 +6,9 @@ mod send;
 
 use crate::{commands::job, prelude::*, values::Source};
 use althing_node::outputs::readings::Imported;
-use althing_readings::csv_file::{self, Choices, Encoding, Mark, Order, Series, Sheet, Text, Zone};
+use althing_readings::csv_file::{
+    self, Choices, Encoding, Mark, Order, Series, Sheet, Spelling, Text, Zone,
+};
 use std::{path::Path, time::UNIX_EPOCH};
 
 /// A year of ten series, measured every 5 s, has about 400 MiB.
@@ -68,6 +70,7 @@ pub(super) async fn run(context: &Context, args: Args) -> Outcome {
     let mut sheet = Sheet::read(&text.content, &choices)
         .map_err(|fault| Error::invalid(format!("{name}: {fault}")))?;
     sheet.notes.extend(text.note);
+    keep_released_names(context, &mut sheet, &text.content, choices, dry_run).await?;
     drop(text.content);
 
     let mut imported = None;
@@ -82,6 +85,43 @@ pub(super) async fn run(context: &Context, args: Args) -> Outcome {
         }
     }
     context.out.show(&document(&sheet, imported), || report(&sheet, imported))
+}
+
+/// A file that an older release has imported before continues its series.
+async fn keep_released_names(
+    context: &Context,
+    sheet: &mut Sheet,
+    text: &str,
+    choices: Choices,
+    dry_run: bool,
+) -> Result<()> {
+    let has_accent = |text: &str| text.contains(|c: char| c >= 'À');
+    if !has_accent(&choices.stem) && !sheet.series.iter().any(|series| has_accent(&series.column)) {
+        return Ok(());
+    }
+    let Ok(released) = Sheet::read(text, &Choices { spelling: Spelling::Released, ..choices })
+    else {
+        return Ok(());
+    };
+    let remote = match context.remote().await {
+        // A dry run needs no node.
+        Err(_) if dry_run => return Ok(()),
+        remote => remote?,
+    };
+    for (series, old) in sheet.series.iter_mut().zip(released.series) {
+        if old.name != series.name && old.column == series.column {
+            let found = none_if(
+                &[Kind::NotFound, Kind::Denied],
+                super::read(&remote, Some(&old.name)).await,
+            )?;
+            if found.is_some_and(|found| {
+                found.readings.iter().any(|reading| reading.series == old.name)
+            }) {
+                series.name = old.name;
+            }
+        }
+    }
+    Ok(())
 }
 
 fn document(sheet: &Sheet, imported: Option<Imported>) -> Value {

@@ -1,7 +1,7 @@
 //! Titles in any script and encoding, and the names that they give.
 
 use super::*;
-use crate::csv_file::{Encoding, Text};
+use crate::csv_file::{Encoding, Spelling, Text};
 
 /// The name of each series without its beginning, and its title if it has one.
 fn names_with(text: &str, choices: &Choices) -> Vec<String> {
@@ -36,9 +36,12 @@ fn a_title_in_another_script_gives_a_legible_name() {
 fn the_names_that_releases_gave_stay() {
     assert_eq!(
         columns(&["Küche, °C", "Baño", "CO2 Кухня", "Living room", "temp_c"]),
-        ["kuche: Küche", "ba-o: Baño", "co2: CO2 Кухня", "living-room", "temp"]
+        ["kuche: Küche", "bano: Baño", "co2: CO2 Кухня", "living-room", "temp"]
     );
     assert_eq!(rooms(&["Küche", "T Кухня"]), ["kuche: Küche", "t-fe87e97c: T Кухня"]);
+    // An import continues such a series if it exists.
+    let released = Choices { spelling: Spelling::Released, ..choices() };
+    assert_eq!(names_with("time,Baño\n2026-01-20 14:00,1\n", &released), ["ba-o: Baño"]);
     assert_eq!(rooms(&["a/b/c", "a/b/d"]), ["a/b/c", "a/b/d"]);
 }
 
@@ -92,4 +95,15 @@ fn another_encoding_must_be_named() {
     assert!(decode(damaged_utf8, None).unwrap_err().contains("line 3"));
     assert!(decode(damaged_utf8, Some("utf-8")).unwrap_err().contains("not valid UTF-8"));
     assert!(Encoding::parse("klingon").is_err());
+}
+
+#[test]
+fn both_unicode_forms_of_a_title_give_one_name() {
+    for titles in [["België", "Île", "Łódź"], ["Belgie\u{308}", "I\u{302}le", "Ło\u{301}dz\u{301}"]]
+    {
+        for found in [columns(&titles), rooms(&titles)] {
+            let names: Vec<_> = found.iter().filter_map(|it| it.split(':').next()).collect();
+            assert_eq!(names, ["belgie", "ile", "lodz"]);
+        }
+    }
 }

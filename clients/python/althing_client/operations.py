@@ -425,6 +425,14 @@ class Queries:
         """Lists the spokes of this realm, and shows how this node reaches its own hub. Requires the grant sys/status."""
         return self._call("query:spoke.list.v1", input, read)
 
+    def switch_list(self, input: types.QuerySwitchListV1Input | None = None, read: Read = "linearizable") -> types.QuerySwitchListV1Output:
+        """Lists the recorded switches with their safe, desired and reported states. Requires the grant sys/status."""
+        return self._call("query:switch.list.v1", input, read)
+
+    def switch_show(self, input: types.QuerySwitchShowV1Input, read: Read = "linearizable") -> types.QuerySwitchShowV1Output:
+        """Shows why a device is on or off. Requires the grant sys/status."""
+        return self._call("query:switch.show.v1", input, read)
+
     def title_list(self, input: types.QueryTitleListV1Input | None = None, read: Read = "linearizable") -> types.QueryTitleListV1Output:
         """Lists the names that people have given to devices, series, automations and people. Requires the grant sys/status."""
         return self._call("query:title.list.v1", input, read)
@@ -553,11 +561,11 @@ class Actions:
         return self._call("action:alarm.try.v1", input)
 
     def automation_pause(self, input: types.ActionAutomationPauseV1Input) -> types.ActionAutomationPauseV1Output:
-        """Pauses or resumes an automation. Does not switch its device. Requires the grant sys/automation at the path that the input gives (name)."""
+        """Pauses or resumes an automation. Its device stays as it is, unless other rules want otherwise. Requires the grant sys/automation at the path that the input gives (name)."""
         return self._call("action:automation.pause.v1", input)
 
     def automation_remove(self, input: types.ActionAutomationRemoveV1Input) -> types.ActionAutomationRemoveV1Output:
-        """Removes an automation, and revokes its grants. Does not switch its device. Requires the grant sys/automation at the path that the input gives (name)."""
+        """Removes an automation, and revokes its grants. Its device stays as it is, unless other rules want otherwise. Requires the grant sys/automation at the path that the input gives (name)."""
         return self._call("action:automation.remove.v1", input)
 
     def automation_set(self, input: types.ActionAutomationSetV1Input) -> types.ActionAutomationSetV1Output:
@@ -959,6 +967,18 @@ class Actions:
     def snapshot_save(self, input: types.ActionSnapshotSaveV1Input | None = None) -> types.ActionSnapshotSaveV1Output:
         """Writes the state to a file on this node. Requires the grant sys/snapshot."""
         return self._call("action:snapshot.save.v1", input)
+
+    def switch_configure(self, input: types.ActionSwitchConfigureV1Input) -> types.ActionSwitchConfigureV1Output:
+        """Names the safe state of a recorded switch. The node then controls it. Also requires the grant to switch it. Requires the grant sys/automation."""
+        return self._call("action:switch.configure.v1", input)
+
+    def switch_release(self, input: types.ActionSwitchReleaseV1Input) -> types.ActionSwitchReleaseV1Output:
+        """Ends a change by hand, so that the rules of a device take over. Requires the grant sys/mqtt.publish."""
+        return self._call("action:switch.release.v1", input)
+
+    def switch_turn(self, input: types.ActionSwitchTurnV1Input) -> types.ActionSwitchTurnV1Output:
+        """Switches a device by hand, unless a rule keeps it in its safe state. Does not wait for its report. Requires the grant sys/mqtt.publish."""
+        return self._call("action:switch.turn.v1", input)
 
     def title_set(self, input: types.ActionTitleSetV1Input) -> types.ActionTitleSetV1Output:
         """Names a device or a series. Also names an automation, which requires sys/automation instead, or a person, which requires sys/role_add. The id does not change. Requires the grant sys/put at /readings/ID."""

@@ -410,6 +410,24 @@ class AutomationNameInput(TypedDict):
     """Its name."""
 
 
+class AutomationPlace(TypedDict):
+    """A place on earth. It is stored to a tenth of a degree, which is enough for the sun, and does not reveal the house."""
+
+    latitude: float
+    """Degrees north."""
+    longitude: float
+    """Degrees east."""
+
+
+class AutomationPlaceInput(TypedDict):
+    """A place on earth. It is stored to a tenth of a degree, which is enough for the sun, and does not reveal the house."""
+
+    latitude: float
+    """Degrees north."""
+    longitude: float
+    """Degrees east."""
+
+
 class AutomationTrial(TypedDict):
     """When a rule would have switched on and off. It is tried on mean values, so a spike of a few seconds may be missed."""
 
@@ -1060,6 +1078,43 @@ class Device(TypedDict):
     """The fault that it was told to simulate."""
     name: str
     """Its name."""
+
+
+class DeviceInput(TypedDict):
+    """A recorded switch."""
+
+    name: str
+    """`DEVICE/NAME`."""
+
+
+DevicePosition: TypeAlias = Literal['on', 'off']
+"""The state of a switch. An open valve or cover is on, and so is a locked lock."""
+
+
+DevicePositionInput: TypeAlias = Literal['on', 'off']
+"""The state of a switch. An open valve or cover is on, and so is a locked lock."""
+
+
+class DeviceRule(TypedDict):
+    """What one automation wants of a device."""
+
+    automation: str
+    """The automation's name."""
+    wants: DevicePosition | None
+    """Null if it asks for nothing now."""
+    why: str
+    """Completes "because ..."."""
+
+
+class DeviceSwitchInput(TypedDict):
+    """A change by hand."""
+
+    for_seconds: NotRequired[int | None]
+    """Up to 31 days. Afterwards its rules take over, or it is switched back if they want nothing."""
+    name: str
+    """`DEVICE/NAME`."""
+    state: DevicePositionInput
+    """The new state."""
 
 
 class Difference(TypedDict):
@@ -3724,6 +3779,8 @@ class Reading(TypedDict):
     """Whether three measurements have been missed since this one."""
     time_us: int
     """Time of the measurement, in microseconds since the Unix epoch."""
+    undated: NotRequired[bool]
+    """Whether the age of the value is unknown, as with a retained MQTT message. `time_us` is then its arrival."""
     unit: str
     """The unit."""
     value: float | None
@@ -4078,6 +4135,14 @@ class S3Input(TypedDict):
     """The region of the bucket; empty for `us-east-1`."""
     secret_key: NotRequired[str]
     """The secret half."""
+
+
+SafeState: TypeAlias = Literal['on', 'off', 'none']
+"""The state in which a device can do no harm: `off` for a heater or a water valve, and `none` for a lamp."""
+
+
+SafeStateInput: TypeAlias = Literal['on', 'off', 'none']
+"""The state in which a device can do no harm: `off` for a heater or a water valve, and `none` for a lamp."""
 
 
 class Sample(TypedDict):
@@ -4825,6 +4890,46 @@ class SwitchInput(TypedDict):
     """The new number. It must be higher than the number in force."""
 
 
+class SwitchedDevice(TypedDict):
+    """A recorded switch, with the state that it should have, and the reason."""
+
+    afterwards: str | None
+    """What happens at that time, as a sentence."""
+    by_hand_seconds: int | None
+    """How long a change by hand stands, if the node controls the device."""
+    by_hand_until_ms: int | None
+    """If a change by hand stands: its end, in milliseconds since the Unix epoch."""
+    command: MqttCommand
+    """The messages that switch it."""
+    desired: DevicePosition | None
+    """Null if nothing asks for a state."""
+    history: list[AutomationEvent]
+    """Oldest first. Empty in a list."""
+    name: str
+    """`DEVICE/NAME`."""
+    problem: str | None
+    """What is wrong, with the remedy."""
+    releasable: bool
+    """Whether `action:switch.release.v1` would change anything."""
+    reported: str
+    """`on`, `off`, `moving`, `offline` or `unknown`."""
+    rules: list[DeviceRule]
+    """The automations that switch it."""
+    safe: SafeState | None
+    """Null until its owner has named it. Only then does the node control the device."""
+    series: str
+    """The series of its state."""
+    why: str
+    """Explains its state."""
+
+
+class SwitchedDeviceList(TypedDict):
+    """The switches that the caller may see."""
+
+    devices: list[SwitchedDevice]
+    """Sorted by name."""
+
+
 class Target(TypedDict):
     """A machine that accepts commands."""
 
@@ -5237,6 +5342,14 @@ class WaitingOutput(TypedDict):
 
 WebhookFormatInput: TypeAlias = Literal['ntfy', 'gotify', 'discord', 'slack']
 """A service that expects notices in its own format."""
+
+
+Weekday: TypeAlias = Literal['mon', 'tue', 'wed', 'thu', 'fri', 'sat', 'sun']
+"""A day of the week."""
+
+
+WeekdayInput: TypeAlias = Literal['mon', 'tue', 'wed', 'thu', 'fri', 'sat', 'sun']
+"""A day of the week."""
 
 
 Window = TypedDict(
@@ -5734,6 +5847,17 @@ class AuditPage(TypedDict):
     """The instructions that were found, oldest first. A page may have none although `next` is present."""
 
 
+class AutomationDevice(TypedDict):
+    """A device that an automation switches."""
+
+    name: str
+    """`DEVICE/NAME`."""
+    other_rules: list[str]
+    """The other automations that switch it."""
+    safe: SafeState | None
+    """Null until its owner has named it."""
+
+
 class Backup(TypedDict):
     """A backup that was written completely."""
 
@@ -5999,6 +6123,17 @@ class Descriptors(TypedDict):
     """All operations, by name."""
 
 
+class DeviceSetInput(TypedDict):
+    """The settings of a device."""
+
+    by_hand_seconds: NotRequired[int | None]
+    """How long a change by hand stands, up to 31 days. Default: as before, and at first an hour."""
+    name: str
+    """`DEVICE/NAME`."""
+    safe: SafeStateInput
+    """The state that it takes whenever one rule demands it, or a sensor of a rule cannot be relied on."""
+
+
 class Devices(TypedDict):
     """The board of a machine, and its plugins."""
 
@@ -6221,6 +6356,8 @@ class Input(TypedDict):
     """`measurement`; `state`, which is on or off; or `button`, where each message is a press."""
     map: NotRequired[dict[str, float]]
     """The numbers that words stand for, in any letter case."""
+    off_delay_s: NotRequired[int | None]
+    """For a sensor that only ever says "on": the seconds after which it counts as off again."""
     topic: str
     """The topic."""
     unit: str
@@ -6686,6 +6823,8 @@ class MqttAddInput(TypedDict):
     """The numbers that words stand for, in any letter case, such as `{"single": 1}`."""
     name: str
     """`DEVICE/NAME`, each 1 to 64 of `a-z 0-9 - _`."""
+    off_delay_s: NotRequired[int | None]
+    """For a sensor that only ever says "on": the seconds after which it counts as off again."""
     sign: NotRequired[bool]
     """Return the transaction for the client to sign."""
     topic: str
@@ -7066,11 +7205,11 @@ class VersionShown(TypedDict):
 
 
 When: TypeAlias = WhenLimit | WhenChange | WhenTime | WhenNeed
-"""A trigger. Times of day are like `18:30`, and numbers are in the current unit of their series."""
+"""A trigger. Times of day are like `18:30`, `sunrise` or `sunset-30m`, and numbers are in the current unit of their series."""
 
 
 WhenInput: TypeAlias = WhenInputLimit | WhenInputChange | WhenInputTime | WhenInputNeed
-"""A trigger. Times of day are like `18:30`, and numbers are in the current unit of their series."""
+"""A trigger. Times of day are like `18:30`, `sunrise` or `sunset-30m`, and numbers are in the current unit of their series."""
 
 
 class AlarmDetails(TypedDict):
@@ -7098,6 +7237,20 @@ class AlarmList(TypedDict):
 class AutomationRule(TypedDict):
     """The rule of an automation. It replaces any existing rule with this name."""
 
+    all: NotRequired[bool]
+    """Whether all of these series must be beyond the limit. By default, any one is enough."""
+    also_if: NotRequired[list[Proviso]]
+    """More conditions. All must hold."""
+    also_off: NotRequired[list[Action]]
+    """More actions for switching off."""
+    also_on: NotRequired[list[Action]]
+    """More actions for switching on. No action waits for another."""
+    also_series: NotRequired[list[str]]
+    """More series for the limit of `when`. In any of its series, a `*` stands for all that match when the rule is set."""
+    crossing: NotRequired[bool]
+    """The limit counts only once the value has been on its other side, so setting the rule runs nothing."""
+    days: NotRequired[list[Weekday]]
+    """The automation is off on other days. A time window belongs to the day on which it starts. Default: all days."""
     for_seconds: int
     """The trigger must hold for this long before the automation switches on."""
     gap_seconds: int
@@ -7112,11 +7265,15 @@ class AutomationRule(TypedDict):
     """Outside this daily window, the automation is off."""
     only_if: Proviso | None
     """Unless this holds, the automation is off."""
+    place: NotRequired[AutomationPlace | None]
+    """Where the sun rises and sets. Default: the place of another rule."""
     silent: Silent | None
     """
     What to do while the watched series has no data. Default: `off` if the rule has an `off` action other than a
-    notice, otherwise `keep`.
+    notice, otherwise `keep`. A device that has a safe state goes there in any case.
     """
+    stay_seconds: NotRequired[int | None]
+    """The automation stays on for this long after its trigger or a condition has ended."""
     when: When
     """The trigger."""
     zone: str | None
@@ -7126,6 +7283,20 @@ class AutomationRule(TypedDict):
 class AutomationRuleInput(TypedDict):
     """The rule of an automation. It replaces any existing rule with this name."""
 
+    all: NotRequired[bool]
+    """Whether all of these series must be beyond the limit. By default, any one is enough."""
+    also_if: NotRequired[list[ProvisoInput]]
+    """More conditions. All must hold."""
+    also_off: NotRequired[list[ActionInput]]
+    """More actions for switching off."""
+    also_on: NotRequired[list[ActionInput]]
+    """More actions for switching on. No action waits for another."""
+    also_series: NotRequired[list[str]]
+    """More series for the limit of `when`. In any of its series, a `*` stands for all that match when the rule is set."""
+    crossing: NotRequired[bool]
+    """The limit counts only once the value has been on its other side, so setting the rule runs nothing."""
+    days: NotRequired[list[WeekdayInput]]
+    """The automation is off on other days. A time window belongs to the day on which it starts. Default: all days."""
     for_seconds: NotRequired[int]
     """The trigger must hold for this long before the automation switches on."""
     gap_seconds: NotRequired[int]
@@ -7140,11 +7311,15 @@ class AutomationRuleInput(TypedDict):
     """Outside this daily window, the automation is off."""
     only_if: NotRequired[ProvisoInput | None]
     """Unless this holds, the automation is off."""
+    place: NotRequired[AutomationPlaceInput | None]
+    """Where the sun rises and sets. Default: the place of another rule."""
     silent: NotRequired[SilentInput | None]
     """
     What to do while the watched series has no data. Default: `off` if the rule has an `off` action other than a
-    notice, otherwise `keep`.
+    notice, otherwise `keep`. A device that has a safe state goes there in any case.
     """
+    stay_seconds: NotRequired[int | None]
+    """The automation stays on for this long after its trigger or a condition has ended."""
     when: WhenInput
     """The trigger."""
     zone: NotRequired[str | None]
@@ -7645,8 +7820,12 @@ class Automation(TypedDict):
     """The public key of its author, in hexadecimal."""
     by: str
     """The name of its author."""
+    deaf: NotRequired[str | None]
+    """If it cannot rely on one of its series: which one, why, and the remedy."""
     denied: NotRequired[str | None]
     """If its author may no longer run it, the reason. Whoever sets the rule again becomes its author."""
+    devices: NotRequired[list[AutomationDevice]]
+    """The recorded switches that it commands."""
     failure: str | None
     """The reason, if its actions keep failing."""
     history: list[AutomationEvent]
@@ -8028,6 +8207,12 @@ ActionSessionCloseV1Input = CloseInput
 ActionSessionCloseV1Output = Done
 ActionSnapshotSaveV1Input = SaveInput
 ActionSnapshotSaveV1Output = Saved
+ActionSwitchConfigureV1Input = DeviceSetInput
+ActionSwitchConfigureV1Output = SwitchedDevice
+ActionSwitchReleaseV1Input = DeviceInput
+ActionSwitchReleaseV1Output = SwitchedDevice
+ActionSwitchTurnV1Input = DeviceSwitchInput
+ActionSwitchTurnV1Output = SwitchedDevice
 ActionTitleSetV1Input = TitleInput
 ActionTitleSetV1Output = Nothing
 ActionTokenCreateV1Input = TokenInput
@@ -8265,6 +8450,10 @@ QueryShareCheckV1Input = ShareCheckInput
 QueryShareCheckV1Output = WithheldFiles
 QuerySpokeListV1Input = NothingInput
 QuerySpokeListV1Output = Standing
+QuerySwitchListV1Input = NothingInput
+QuerySwitchListV1Output = SwitchedDeviceList
+QuerySwitchShowV1Input = DeviceInput
+QuerySwitchShowV1Output = SwitchedDevice
 QueryTitleListV1Input = NothingInput
 QueryTitleListV1Output = Titles
 QueryTokenListV1Input = NothingInput

@@ -97,12 +97,12 @@ export interface Operations {
     input: components["schemas"]["ActionAlarmTryV1Input"];
     output: components["schemas"]["ActionAlarmTryV1Output"];
   };
-  /** Pauses or resumes an automation. Does not switch its device. Requires the grant sys/automation at the path that the input gives (name). */
+  /** Pauses or resumes an automation. Its device stays as it is, unless other rules want otherwise. Requires the grant sys/automation at the path that the input gives (name). */
   "action:automation.pause.v1": {
     input: components["schemas"]["ActionAutomationPauseV1Input"];
     output: components["schemas"]["ActionAutomationPauseV1Output"];
   };
-  /** Removes an automation, and revokes its grants. Does not switch its device. Requires the grant sys/automation at the path that the input gives (name). */
+  /** Removes an automation, and revokes its grants. Its device stays as it is, unless other rules want otherwise. Requires the grant sys/automation at the path that the input gives (name). */
   "action:automation.remove.v1": {
     input: components["schemas"]["ActionAutomationRemoveV1Input"];
     output: components["schemas"]["ActionAutomationRemoveV1Output"];
@@ -606,6 +606,21 @@ export interface Operations {
   "action:snapshot.save.v1": {
     input: components["schemas"]["ActionSnapshotSaveV1Input"];
     output: components["schemas"]["ActionSnapshotSaveV1Output"];
+  };
+  /** Names the safe state of a recorded switch. The node then controls it. Also requires the grant to switch it. Requires the grant sys/automation. */
+  "action:switch.configure.v1": {
+    input: components["schemas"]["ActionSwitchConfigureV1Input"];
+    output: components["schemas"]["ActionSwitchConfigureV1Output"];
+  };
+  /** Ends a change by hand, so that the rules of a device take over. Requires the grant sys/mqtt.publish. */
+  "action:switch.release.v1": {
+    input: components["schemas"]["ActionSwitchReleaseV1Input"];
+    output: components["schemas"]["ActionSwitchReleaseV1Output"];
+  };
+  /** Switches a device by hand, unless a rule keeps it in its safe state. Does not wait for its report. Requires the grant sys/mqtt.publish. */
+  "action:switch.turn.v1": {
+    input: components["schemas"]["ActionSwitchTurnV1Input"];
+    output: components["schemas"]["ActionSwitchTurnV1Output"];
   };
   /** Names a device or a series. Also names an automation, which requires sys/automation instead, or a person, which requires sys/role_add. The id does not change. Requires the grant sys/put at /readings/ID. */
   "action:title.set.v1": {
@@ -1192,6 +1207,16 @@ export interface Operations {
     input: components["schemas"]["QuerySpokeListV1Input"];
     output: components["schemas"]["QuerySpokeListV1Output"];
   };
+  /** Lists the recorded switches with their safe, desired and reported states. Requires the grant sys/status. */
+  "query:switch.list.v1": {
+    input: components["schemas"]["QuerySwitchListV1Input"];
+    output: components["schemas"]["QuerySwitchListV1Output"];
+  };
+  /** Shows why a device is on or off. Requires the grant sys/status. */
+  "query:switch.show.v1": {
+    input: components["schemas"]["QuerySwitchShowV1Input"];
+    output: components["schemas"]["QuerySwitchShowV1Output"];
+  };
   /** Lists the names that people have given to devices, series, automations and people. Requires the grant sys/status. */
   "query:title.list.v1": {
     input: components["schemas"]["QueryTitleListV1Input"];
@@ -1535,6 +1560,12 @@ export interface components {
         ActionSessionCloseV1Output: components["schemas"]["Done"];
         ActionSnapshotSaveV1Input: components["schemas"]["SaveInput"];
         ActionSnapshotSaveV1Output: components["schemas"]["Saved"];
+        ActionSwitchConfigureV1Input: components["schemas"]["DeviceSetInput"];
+        ActionSwitchConfigureV1Output: components["schemas"]["SwitchedDevice"];
+        ActionSwitchReleaseV1Input: components["schemas"]["DeviceInput"];
+        ActionSwitchReleaseV1Output: components["schemas"]["SwitchedDevice"];
+        ActionSwitchTurnV1Input: components["schemas"]["DeviceSwitchInput"];
+        ActionSwitchTurnV1Output: components["schemas"]["SwitchedDevice"];
         ActionTitleSetV1Input: components["schemas"]["TitleInput"];
         ActionTitleSetV1Output: components["schemas"]["Nothing"];
         ActionTokenCreateV1Input: components["schemas"]["TokenInput"];
@@ -2050,8 +2081,12 @@ export interface components {
             author: string;
             /** @description The name of its author. */
             by: string;
+            /** @description If it cannot rely on one of its series: which one, why, and the remedy. */
+            deaf?: string | null;
             /** @description If its author may no longer run it, the reason. Whoever sets the rule again becomes its author. */
             denied?: string | null;
+            /** @description The recorded switches that it commands. */
+            devices?: components["schemas"]["AutomationDevice"][];
             /** @description The reason, if its actions keep failing. */
             failure: string | null;
             /** @description Oldest first. Empty in a list. */
@@ -2066,6 +2101,15 @@ export interface components {
             state: string;
             /** @description One sentence that explains the current state. */
             why: string;
+        };
+        /** @description A device that an automation switches. */
+        AutomationDevice: {
+            /** @description `DEVICE/NAME`. */
+            name: string;
+            /** @description The other automations that switch it. */
+            other_rules: string[];
+            /** @description Null until its owner has named it. */
+            safe: components["schemas"]["SafeState"] | null;
         };
         /** @description An event in the history of an automation. */
         AutomationEvent: {
@@ -2086,8 +2130,36 @@ export interface components {
             /** @description Its name. */
             name: string;
         };
+        /** @description A place on earth. It is stored to a tenth of a degree, which is enough for the sun, and does not reveal the house. */
+        AutomationPlace: {
+            /** @description Degrees north. */
+            latitude: number;
+            /** @description Degrees east. */
+            longitude: number;
+        };
+        /** @description A place on earth. It is stored to a tenth of a degree, which is enough for the sun, and does not reveal the house. */
+        AutomationPlaceInput: {
+            /** @description Degrees north. */
+            latitude: number;
+            /** @description Degrees east. */
+            longitude: number;
+        };
         /** @description The rule of an automation. It replaces any existing rule with this name. */
         AutomationRule: {
+            /** @description Whether all of these series must be beyond the limit. By default, any one is enough. */
+            all?: boolean;
+            /** @description More conditions. All must hold. */
+            also_if?: components["schemas"]["Proviso"][];
+            /** @description More actions for switching off. */
+            also_off?: components["schemas"]["Action"][];
+            /** @description More actions for switching on. No action waits for another. */
+            also_on?: components["schemas"]["Action"][];
+            /** @description More series for the limit of `when`. In any of its series, a `*` stands for all that match when the rule is set. */
+            also_series?: string[];
+            /** @description The limit counts only once the value has been on its other side, so setting the rule runs nothing. */
+            crossing?: boolean;
+            /** @description The automation is off on other days. A time window belongs to the day on which it starts. Default: all days. */
+            days?: components["schemas"]["Weekday"][];
             /**
              * @description The trigger must hold for this long before the automation switches on.
              * @default 0
@@ -2108,11 +2180,15 @@ export interface components {
             only_between: components["schemas"]["Window"] | null;
             /** @description Unless this holds, the automation is off. */
             only_if: components["schemas"]["Proviso"] | null;
+            /** @description Where the sun rises and sets. Default: the place of another rule. */
+            place?: components["schemas"]["AutomationPlace"] | null;
             /**
              * @description What to do while the watched series has no data. Default: `off` if the rule has an `off` action other than a
-             *     notice, otherwise `keep`.
+             *     notice, otherwise `keep`. A device that has a safe state goes there in any case.
              */
             silent: components["schemas"]["Silent"] | null;
+            /** @description The automation stays on for this long after its trigger or a condition has ended. */
+            stay_seconds?: number | null;
             /** @description The trigger. */
             when: components["schemas"]["When"];
             /** @description The time zone of the rule, like `Europe/Berlin`. Default: UTC. */
@@ -2120,6 +2196,20 @@ export interface components {
         };
         /** @description The rule of an automation. It replaces any existing rule with this name. */
         AutomationRuleInput: {
+            /** @description Whether all of these series must be beyond the limit. By default, any one is enough. */
+            all?: boolean;
+            /** @description More conditions. All must hold. */
+            also_if?: components["schemas"]["ProvisoInput"][];
+            /** @description More actions for switching off. */
+            also_off?: components["schemas"]["ActionInput"][];
+            /** @description More actions for switching on. No action waits for another. */
+            also_on?: components["schemas"]["ActionInput"][];
+            /** @description More series for the limit of `when`. In any of its series, a `*` stands for all that match when the rule is set. */
+            also_series?: string[];
+            /** @description The limit counts only once the value has been on its other side, so setting the rule runs nothing. */
+            crossing?: boolean;
+            /** @description The automation is off on other days. A time window belongs to the day on which it starts. Default: all days. */
+            days?: components["schemas"]["WeekdayInput"][];
             /**
              * @description The trigger must hold for this long before the automation switches on.
              * @default 0
@@ -2140,11 +2230,15 @@ export interface components {
             only_between?: components["schemas"]["WindowInput"] | null;
             /** @description Unless this holds, the automation is off. */
             only_if?: components["schemas"]["ProvisoInput"] | null;
+            /** @description Where the sun rises and sets. Default: the place of another rule. */
+            place?: components["schemas"]["AutomationPlaceInput"] | null;
             /**
              * @description What to do while the watched series has no data. Default: `off` if the rule has an `off` action other than a
-             *     notice, otherwise `keep`.
+             *     notice, otherwise `keep`. A device that has a safe state goes there in any case.
              */
             silent?: components["schemas"]["SilentInput"] | null;
+            /** @description The automation stays on for this long after its trigger or a condition has ended. */
+            stay_seconds?: number | null;
             /** @description The trigger. */
             when: components["schemas"]["WhenInput"];
             /** @description The time zone of the rule, like `Europe/Berlin`. Default: UTC. */
@@ -3064,6 +3158,48 @@ export interface components {
             fault: string | null;
             /** @description Its name. */
             name: string;
+        };
+        /** @description A recorded switch. */
+        DeviceInput: {
+            /** @description `DEVICE/NAME`. */
+            name: string;
+        };
+        /**
+         * @description The state of a switch. An open valve or cover is on, and so is a locked lock.
+         * @enum {string}
+         */
+        DevicePosition: "on" | "off";
+        /**
+         * @description The state of a switch. An open valve or cover is on, and so is a locked lock.
+         * @enum {string}
+         */
+        DevicePositionInput: "on" | "off";
+        /** @description What one automation wants of a device. */
+        DeviceRule: {
+            /** @description The automation's name. */
+            automation: string;
+            /** @description Null if it asks for nothing now. */
+            wants: components["schemas"]["DevicePosition"] | null;
+            /** @description Completes "because ...". */
+            why: string;
+        };
+        /** @description The settings of a device. */
+        DeviceSetInput: {
+            /** @description How long a change by hand stands, up to 31 days. Default: as before, and at first an hour. */
+            by_hand_seconds?: number | null;
+            /** @description `DEVICE/NAME`. */
+            name: string;
+            /** @description The state that it takes whenever one rule demands it, or a sensor of a rule cannot be relied on. */
+            safe: components["schemas"]["SafeStateInput"];
+        };
+        /** @description A change by hand. */
+        DeviceSwitchInput: {
+            /** @description Up to 31 days. Afterwards its rules take over, or it is switched back if they want nothing. */
+            for_seconds?: number | null;
+            /** @description `DEVICE/NAME`. */
+            name: string;
+            /** @description The new state. */
+            state: components["schemas"]["DevicePositionInput"];
         };
         /** @description The board of a machine, and its plugins. */
         Devices: {
@@ -4215,6 +4351,8 @@ export interface components {
             map?: {
                 [key: string]: number;
             };
+            /** @description For a sensor that only ever says "on": the seconds after which it counts as off again. */
+            off_delay_s?: number | null;
             /** @description The topic. */
             topic: string;
             /** @description The unit of the values. */
@@ -5590,6 +5728,8 @@ export interface components {
             };
             /** @description `DEVICE/NAME`, each 1 to 64 of `a-z 0-9 - _`. */
             name: string;
+            /** @description For a sensor that only ever says "on": the seconds after which it counts as off again. */
+            off_delay_s?: number | null;
             /**
              * @description Return the transaction for the client to sign.
              * @default false
@@ -6878,6 +7018,10 @@ export interface components {
         QueryShareCheckV1Output: components["schemas"]["WithheldFiles"];
         QuerySpokeListV1Input: components["schemas"]["NothingInput"];
         QuerySpokeListV1Output: components["schemas"]["Standing"];
+        QuerySwitchListV1Input: components["schemas"]["NothingInput"];
+        QuerySwitchListV1Output: components["schemas"]["SwitchedDeviceList"];
+        QuerySwitchShowV1Input: components["schemas"]["DeviceInput"];
+        QuerySwitchShowV1Output: components["schemas"]["SwitchedDevice"];
         QueryTitleListV1Input: components["schemas"]["NothingInput"];
         QueryTitleListV1Output: components["schemas"]["Titles"];
         QueryTokenListV1Input: components["schemas"]["NothingInput"];
@@ -6973,6 +7117,8 @@ export interface components {
             stale: boolean;
             /** @description Time of the measurement, in microseconds since the Unix epoch. */
             time_us: number;
+            /** @description Whether the age of the value is unknown, as with a retained MQTT message. `time_us` is then its arrival. */
+            undated?: boolean;
             /** @description The unit. */
             unit: string;
             /** @description The value. Null if the quality is `bad`. */
@@ -7395,6 +7541,16 @@ export interface components {
              */
             secret_key?: string;
         };
+        /**
+         * @description The state in which a device can do no harm: `off` for a heater or a water valve, and `none` for a lamp.
+         * @enum {string}
+         */
+        SafeState: "on" | "off" | "none";
+        /**
+         * @description The state in which a device can do no harm: `off` for a heater or a water valve, and `none` for a lamp.
+         * @enum {string}
+         */
+        SafeStateInput: "on" | "off" | "none";
         /** @description A read of one capsule, now and under the new policy. */
         Sample: {
             /** @description Bytes that a read would return. Null if the read would fail. */
@@ -8356,6 +8512,42 @@ export interface components {
             /** @description The new number. It must be higher than the number in force. */
             to: number;
         };
+        /** @description A recorded switch, with the state that it should have, and the reason. */
+        SwitchedDevice: {
+            /** @description What happens at that time, as a sentence. */
+            afterwards: string | null;
+            /** @description How long a change by hand stands, if the node controls the device. */
+            by_hand_seconds: number | null;
+            /** @description If a change by hand stands: its end, in milliseconds since the Unix epoch. */
+            by_hand_until_ms: number | null;
+            /** @description The messages that switch it. */
+            command: components["schemas"]["MqttCommand"];
+            /** @description Null if nothing asks for a state. */
+            desired: components["schemas"]["DevicePosition"] | null;
+            /** @description Oldest first. Empty in a list. */
+            history: components["schemas"]["AutomationEvent"][];
+            /** @description `DEVICE/NAME`. */
+            name: string;
+            /** @description What is wrong, with the remedy. */
+            problem: string | null;
+            /** @description Whether `action:switch.release.v1` would change anything. */
+            releasable: boolean;
+            /** @description `on`, `off`, `moving`, `offline` or `unknown`. */
+            reported: string;
+            /** @description The automations that switch it. */
+            rules: components["schemas"]["DeviceRule"][];
+            /** @description Null until its owner has named it. Only then does the node control the device. */
+            safe: components["schemas"]["SafeState"] | null;
+            /** @description The series of its state. */
+            series: string;
+            /** @description Explains its state. */
+            why: string;
+        };
+        /** @description The switches that the caller may see. */
+        SwitchedDeviceList: {
+            /** @description Sorted by name. */
+            devices: components["schemas"]["SwitchedDevice"][];
+        };
         /** @description A backup that was written. */
         Taken: {
             /** @description The backup. */
@@ -8995,7 +9187,17 @@ export interface components {
          * @enum {string}
          */
         WebhookFormatInput: "ntfy" | "gotify" | "discord" | "slack";
-        /** @description A trigger. Times of day are like `18:30`, and numbers are in the current unit of their series. */
+        /**
+         * @description A day of the week.
+         * @enum {string}
+         */
+        Weekday: "mon" | "tue" | "wed" | "thu" | "fri" | "sat" | "sun";
+        /**
+         * @description A day of the week.
+         * @enum {string}
+         */
+        WeekdayInput: "mon" | "tue" | "wed" | "thu" | "fri" | "sat" | "sun";
+        /** @description A trigger. Times of day are like `18:30`, `sunrise` or `sunset-30m`, and numbers are in the current unit of their series. */
         When: {
             above: number | null;
             below: number | null;
@@ -9017,7 +9219,7 @@ export interface components {
             /** @constant */
             kind: "need";
         };
-        /** @description A trigger. Times of day are like `18:30`, and numbers are in the current unit of their series. */
+        /** @description A trigger. Times of day are like `18:30`, `sunrise` or `sunset-30m`, and numbers are in the current unit of their series. */
         WhenInput: {
             above?: number | null;
             below?: number | null;

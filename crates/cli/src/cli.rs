@@ -3,12 +3,12 @@
 use crate::{
     commands::{
         access, actor, address, ai, alarm, audit, automation, board, build, capsule, command,
-        completions, config, credentials, deploy, describe, dev, doctor, entry, events, explain,
-        extension, grant, ingest, init, inspect, invite, job, join, key, keys, kv, leases, leave,
-        lifecycle, lock, log, mail, man, mcp, media, members, models, mqtt, new, observe, ocr, ops,
-        outbox, own, packages, page, placement, plugins, policy, private, program, programs,
-        readings, receipts, recover, repair, role, salvage, search, semantics, service, sidecar,
-        sign, snapshot, spokes, status, test, token, transform, trust, up, worker, zfs,
+        completions, config, credentials, deploy, describe, dev, device, doctor, entry, events,
+        explain, extension, grant, ingest, init, inspect, invite, job, join, key, keys, kv, leases,
+        leave, lifecycle, lock, log, mail, man, mcp, media, members, models, mqtt, new, observe,
+        ocr, ops, outbox, own, packages, page, placement, plugins, policy, private, program,
+        programs, readings, receipts, recover, repair, role, salvage, search, semantics, service,
+        sidecar, sign, snapshot, spokes, status, test, token, transform, trust, up, worker, zfs,
     },
     context::{Context, Globals},
     diagnostics::Format,
@@ -99,6 +99,7 @@ enum Command {
     Alarm(alarm::Command),
     #[command(subcommand)]
     Automation(automation::Command),
+    Device(device::Args),
     Plugins(plugins::Args),
     Board(board::Args),
     #[allow(clippy::enum_variant_names, reason = "people type this name")]
@@ -249,6 +250,7 @@ async fn run(cli: Cli) -> Outcome {
         Command::Zfs(args) => zfs::run(&context, args).await,
         Command::Alarm(command) => alarm::run(&context, command).await,
         Command::Automation(command) => automation::run(&context, command).await,
+        Command::Device(args) => device::run(&context, args).await,
         Command::Readings(command) => readings::run(&context, command).await,
         Command::Plugins(args) => plugins::run(&context, args).await,
         Command::Command(command) => command::run(&context, command).await,

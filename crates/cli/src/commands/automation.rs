@@ -2,22 +2,19 @@
 
 mod action;
 pub(super) mod authors;
+mod flags;
 
 use super::{
-    alarm::seconds,
-    job::one_of,
+    device,
     titles::{self, Known},
 };
 use crate::prelude::*;
-use action::TypedAction;
-use althing_alarms::api::number;
 use althing_automations::api::{
     AUTOMATION_LIST, AUTOMATION_PAUSE, AUTOMATION_REMOVE, AUTOMATION_SET, AUTOMATION_SHOW,
-    AUTOMATION_TRY, AutomationEvent, AutomationRule, AutomationShown, Condition, NameInput,
-    PauseInput, Silent, TryInput, When, Window,
+    AUTOMATION_TRY, AutomationEvent, AutomationShown, NameInput, PauseInput, TryInput,
 };
-use althing_context::zone::Zone;
 use althing_node::api::{TitleKind, Titles};
+use flags::Rule;
 
 const ACTIONS: &str = "\
 Actions:
@@ -28,6 +25,7 @@ Put a topic with a space in quotes: --on 'mqtt \"zigbee2mqtt/Living room/set\" O
 
 Examples:
   althing automation set dry --series cellar/dht22/humidity --above 65 --on 'mqtt plug/POWER ON'
+  althing automation set porch --at sunset --place 52.5,13.4 --on 'switch lamp on'
   althing automation try dry";
 
 /// Switch devices based on a series, the time of day, or a problem
@@ -50,7 +48,7 @@ pub(crate) enum Command {
         #[arg(long)]
         days: Option<u64>,
     },
-    /// Pause an automation; its device stays as it is
+    /// Pause an automation; its device stays as it is, unless other rules want otherwise
     Pause(Named),
     /// Resume an automation that was paused, or stopped because of a loop
     Resume(Named),
@@ -63,7 +61,7 @@ pub(crate) enum Command {
     },
     /// Take an automation over, so that it runs with your rights in place of its author's
     Adopt(Named),
-    /// Remove an automation; its device stays as it is
+    /// Remove an automation; its device stays as it is, unless other rules want otherwise
     #[command(alias = "remove")]
     Rm(Named),
 }
@@ -72,57 +70,6 @@ pub(crate) enum Command {
 pub(crate) struct Named {
     /// The automation's id or name
     name: String,
-}
-
-#[derive(Debug, clap::Args)]
-pub(crate) struct Rule {
-    /// The automation's id, of a-z 0-9 - _, or its name in any script
-    name: String,
-    /// The series to watch; without a limit, each change or press of a button runs --on
-    #[arg(long, value_name = "NODE/PLUGIN/NAME", group = "trigger")]
-    series: Option<String>,
-    /// Switch on above this value, in the unit of the series
-    #[arg(long, allow_hyphen_values = true, value_parser = number, conflicts_with_all = ["at", "need"])]
-    above: Option<f64>,
-    /// Switch on below this value
-    #[arg(long, allow_hyphen_values = true, value_parser = number, conflicts_with_all = ["at", "need"])]
-    below: Option<f64>,
-    /// Stay on until the value is back past this one [default: the limit]
-    #[arg(long, allow_hyphen_values = true, value_parser = number, conflicts_with_all = ["at", "need"])]
-    release: Option<f64>,
-    /// Switch on every day at this time
-    #[arg(long, value_name = "HH:MM", group = "trigger")]
-    at: Option<String>,
-    /// Switch off every day at this time
-    #[arg(long, value_name = "HH:MM", conflicts_with_all = ["series", "need"])]
-    until: Option<String>,
-    /// Stay on while there is a problem, or one whose id begins with ID
-    #[arg(long, value_name = "ID", group = "trigger")]
-    need: Option<Option<String>>,
-    /// How long the trigger must hold, like 5m
-    #[arg(long = "for", value_name = "DURATION", value_parser = seconds, default_value = "0s")]
-    lasting: u64,
-    /// Switch on only during this part of the day
-    #[arg(long, value_name = "HH:MM-HH:MM", value_parser = window)]
-    between: Option<Window>,
-    /// On only while this holds, like 'cellar/dht22/temperature above 10'
-    #[arg(long = "if", value_name = "CONDITION", value_parser = condition)]
-    only_if: Option<Condition>,
-    /// The zone of the times, like Europe/Berlin [default: the zone of this machine]
-    #[arg(long)]
-    zone: Option<String>,
-    /// The action for switching on, like 'mqtt cmnd/plug/POWER ON'
-    #[arg(long, value_name = "ACTION", value_parser = TypedAction::parse)]
-    on: Option<TypedAction>,
-    /// The action for switching off
-    #[arg(long, value_name = "ACTION", value_parser = TypedAction::parse)]
-    off: Option<TypedAction>,
-    /// The state while the series has no value [default: keep if --off is missing, a notice or 'switch NAME on', else off]
-    #[arg(long, value_parser = one_of::<Silent>(["keep", "on", "off"]))]
-    silent: Option<Silent>,
-    /// The minimum time between two actions
-    #[arg(long, value_name = "DURATION", value_parser = seconds, default_value = "0s")]
-    gap: u64,
 }
 
 pub(crate) async fn run(context: &Context, command: Command) -> Outcome {
@@ -196,7 +143,14 @@ async fn set(remote: &Remote, rule: Rule) -> Result<Answer<AutomationShown>> {
             error.at(format!("automation {} is set, but not its name", rule.name))
         })?;
     }
-    Ok(stored)
+    let mut has_changed = false;
+    for unnamed in stored.devices.iter().filter(|device| device.safe.is_none()) {
+        match device::name_safe_state(remote, &unnamed.name, None, None).await {
+            Ok(_) => has_changed = true,
+            Err(error) => remote.out.note(&error.message),
+        }
+    }
+    if has_changed { find(remote, rule.name).await } else { Ok(stored) }
 }
 
 async fn list(remote: &Remote) -> Outcome {
@@ -223,6 +177,16 @@ fn in_words(one: &AutomationShown, titles: &Titles) -> String {
         ("state", state(one)),
         ("why", titles::in_text(titles, &one.why)),
     ];
+    for device in &one.devices {
+        let others = device.other_rules.join(", ");
+        let shared = if others.is_empty() {
+            others
+        } else {
+            format!(", which is also switched by {others}")
+        };
+        pairs.push(("device", format!("{0}{shared}; see `althing device show {0}`", device.name)));
+    }
+    pairs.extend(one.deaf.as_ref().map(|deaf| ("sensor", titles::in_text(titles, deaf))));
     pairs.extend(one.failure.clone().map(|failure| ("failure", failure)));
     if let Some(denied) = &one.denied {
         pairs.push(("denied", denied.clone()));
@@ -232,9 +196,10 @@ fn in_words(one: &AutomationShown, titles: &Titles) -> String {
 }
 
 async fn try_rule(remote: &Remote, rule: Rule, days: Option<u64>) -> Outcome {
-    let rule = match (&rule.series, &rule.at, &rule.on) {
-        (None, None, None) => find(remote, rule.name).await?.rule.clone(),
-        _ => rule.whole(remote).await?,
+    let rule = if rule.is_only_a_name() {
+        find(remote, rule.name).await?.rule.clone()
+    } else {
+        rule.whole(remote).await?
     };
     let trial = remote.answer(AUTOMATION_TRY, &TryInput { rule, days }).await?;
     let titles = titles::all(remote).await?;
@@ -242,53 +207,6 @@ async fn try_rule(remote: &Remote, rule: Rule, days: Option<u64>) -> Outcome {
     remote
         .out
         .show(&trial, || events(&trial.events, &titles, "it would never have switched") + more)
-}
-
-impl Rule {
-    async fn whole(self, remote: &Remote) -> Result<AutomationRule> {
-        let Self { name, above, below, release, until, only_if, silent, .. } = self;
-        let lacks = |flags| Error::invalid(format!("automation: is incomplete; give {flags}"));
-        // `althing mqtt` shows its inputs without the first part of their series.
-        let mut series = self.series;
-        if let Some(name) = series.as_mut().filter(|series| series.matches('/').count() == 1)
-            && super::mqtt::inputs(remote).await?.contains_key(name)
-        {
-            *name = format!("{}/{name}", althing_mqtt::NODE);
-        }
-        let when = match (series, self.at, self.need) {
-            (Some(series), ..) if above.or(below).or(release).is_none() => When::Change { series },
-            (Some(series), ..) => When::Limit { series, above, below, release },
-            (_, Some(at), _) => When::Time { at, until },
-            (.., need) => {
-                When::Problem { id: need.ok_or_else(|| lacks("--series, --at or --need"))? }
-            }
-        };
-        let zone =
-            self.zone.map_or_else(|| Zone::of_machine().map(|it| it.name.unwrap_or(it.rule)), Ok);
-        let zone = Some(zone?);
-        let on = self.on.ok_or_else(|| lacks("--on ACTION"))?.resolve(remote).await?;
-        // By the node's default, a drowned leak sensor would turn the water on again.
-        let ends_by_switching_on = matches!(when, When::Limit { .. })
-            && matches!(self.off, Some(TypedAction::Switch { turns_on: true, .. }));
-        let silent = silent.or(ends_by_switching_on.then_some(Silent::Keep));
-        let off = match self.off {
-            Some(off) => Some(off.resolve(remote).await?),
-            None => None,
-        };
-        let (for_seconds, gap_seconds, only_between) = (self.lasting, self.gap, self.between);
-        Ok(AutomationRule {
-            name,
-            when,
-            for_seconds,
-            only_between,
-            only_if,
-            zone,
-            on,
-            off,
-            silent,
-            gap_seconds,
-        })
-    }
 }
 
 fn state(it: &AutomationShown) -> String {
@@ -301,23 +219,9 @@ fn state(it: &AutomationShown) -> String {
     format!("{}{trouble}", it.state)
 }
 
-fn events(events: &[AutomationEvent], titles: &Titles, none: &str) -> String {
+pub(super) fn events(events: &[AutomationEvent], titles: &Titles, none: &str) -> String {
     let row = |it: &AutomationEvent| {
         vec![time(it.time_ms.saturating_mul(1_000)), titles::in_text(titles, &it.text)]
     };
     table(&["TIME", "EVENT"], events.iter().map(row), none)
-}
-
-fn window(text: &str) -> Result<Window, &'static str> {
-    let (from, to) = text.split_once('-').ok_or("write it like 22:00-06:00")?;
-    Ok(Window { from: from.into(), to: to.into() })
-}
-
-fn condition(text: &str) -> Result<Condition, &'static str> {
-    let (series, above, below) = match Vec::from_iter(text.split_whitespace())[..] {
-        [series, "above", limit] => (series, Some(number(limit)?), None),
-        [series, "below", limit] => (series, None, Some(number(limit)?)),
-        _ => return Err("write it like 'cellar/dht22/temperature above 10'"),
-    };
-    Ok(Condition { series: series.into(), above, below })
 }

@@ -19,6 +19,7 @@ pub(crate) mod credentials;
 pub(crate) mod deploy;
 pub(crate) mod describe;
 pub(crate) mod dev;
+pub(crate) mod device;
 pub(crate) mod doctor;
 mod doubts;
 pub(crate) mod entry;

@@ -9,7 +9,7 @@ use crate::{
     values::{self, Source, seconds},
 };
 use althing_mqtt::{
-    CERTIFICATES_BYTES_MAX, Input, InputKind, Inputs, NODE, State, Status,
+    CERTIFICATES_BYTES_MAX, Input, InputKind, Inputs, MOVING, NODE, State, Status,
     api::{
         Entity, MQTT_DISCOVER, MQTT_OFF, MQTT_PUBLISH, MQTT_REMOVE, MQTT_SET, MQTT_SHOW, OffInput,
         PublishInput, RemoveInput, SetInput,
@@ -133,12 +133,13 @@ pub(super) async fn inputs(remote: &Remote) -> Result<Inputs> {
     Ok(remote.send_if_offered(MQTT_SHOW).await?.map(|status| status.inputs).unwrap_or_default())
 }
 
-/// `on` or `off`, if `reading` is of an input that has only these two states.
+/// `on`, `off` or `moving`, if `reading` is of an input that has only these states.
 pub(super) fn position(inputs: &Inputs, reading: &Reading) -> Option<&'static str> {
     let input = inputs.get(&format!("{}/{}", reading.plugin, reading.name))?;
     match reading.value.filter(|_| reading.node == NODE && input.kind == InputKind::State)? {
         0.0 => Some("off"),
         1.0 => Some("on"),
+        MOVING => Some("moving"),
         _ => None,
     }
 }

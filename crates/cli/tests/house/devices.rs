@@ -5,54 +5,66 @@ use althing_harness::{Ran, Running, User};
 use althing_testing::until;
 use serde_json::{Value, json};
 
-struct House {
-    user: User,
-    broker: Mosquitto,
-    _node: Running,
+pub(crate) struct House {
+    pub(crate) user: User,
+    pub(crate) broker: Mosquitto,
+    node: Option<Running>,
 }
 
 impl House {
-    async fn new() -> Self {
-        let (user, broker) = (User::new(), Mosquitto::open().await);
-        let node = user.up();
+    pub(crate) async fn new() -> Self {
+        Self::at(Mosquitto::open().await)
+    }
+
+    pub(crate) fn at(broker: Mosquitto) -> Self {
+        let user = User::new();
+        let node = Some(user.up());
         user.says(&["mqtt", "set", &broker.address()]);
-        Self { user, broker, _node: node }
+        Self { user, broker, node }
+    }
+
+    pub(crate) fn stop(&mut self) {
+        self.node.take().unwrap().interrupt();
+    }
+
+    pub(crate) fn start(&mut self) {
+        self.node = Some(self.user.up());
     }
 
     /// Runs a command line in the user's home, as a shell would split it.
-    fn run(&self, line: &str) -> Ran {
+    pub(crate) fn run(&self, line: &str) -> Ran {
         let mut command = self.user.command(&[]);
         command.args(shlex::split(line).unwrap()).current_dir(self.user.path(""));
         Ran::from(command.output().unwrap())
     }
 
     /// The notes and the output of a command that must succeed.
-    fn says(&self, line: &str) -> String {
+    pub(crate) fn says(&self, line: &str) -> String {
         let ran = self.run(line);
         assert_eq!(ran.code, 0, "{line}: {ran:?}");
         ran.err + &ran.out
     }
 
-    async fn comes_to_say(&self, line: &str, words: &str) {
+    pub(crate) async fn comes_to_say(&self, line: &str, words: &str) {
         until(words, async || self.says(line).contains(words)).await;
     }
 
-    async fn keep(&self, topic: &str, payload: &str) {
+    pub(crate) async fn keep(&self, topic: &str, payload: &str) {
         self.broker.publish(topic, &["-r", "-m", payload]).await;
     }
 
-    async fn announce(&self, path: &str, config: Value) {
+    pub(crate) async fn announce(&self, path: &str, config: Value) {
         self.keep(&format!("homeassistant/{path}/config"), &config.to_string()).await;
     }
 
     /// Only a retained message shows when the node has subscribed to a new input.
-    async fn until_subscribed(&self) {
+    pub(crate) async fn until_subscribed(&self) {
         self.keep("ready/z", "1").await;
         self.says("mqtt add ready/z ready/z");
         self.comes_to_say("readings list", "mqtt-in/ready/z").await;
     }
 
-    fn problems(&self) -> String {
+    pub(crate) fn problems(&self) -> String {
         self.user.run(&["status"]).out
     }
 }
@@ -148,7 +160,7 @@ async fn a_silent_sensor_switches_no_device_on_unless_the_rule_says_so() {
     house.says("mqtt add cellar/leak leak");
     let acts_on_silence = |actions: &str| {
         let line = format!("automation set leak --series cellar/leak --above 0.5 {actions}");
-        house.says(&line).contains("If the sensor is silent")
+        house.says(&line).contains("If the sensor is silent, switch")
     };
 
     assert!(!acts_on_silence("--on 'switch valve off' --off 'switch valve on'"));
@@ -166,7 +178,7 @@ async fn a_revocation_names_the_automations_of_the_token_and_offers_to_take_them
         house.says(&format!("token new {person} --role operator --out {name}.token"));
         house.says(&format!(
             "--token-file {name}.token automation set {name} --series mqtt-in/room/temp --below 19 \
-             --on 'mqtt {name} ON' --off 'mqtt {name} OFF'"
+             --on 'mqtt {name} ON' --off 'mqtt {name} OFF' --silent off"
         ));
         heater.sees(name, "ON").await;
     }

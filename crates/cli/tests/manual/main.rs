@@ -54,6 +54,7 @@ pages! {
     wasi: "docs/guides/programs/wasi.md",
     writing_programs: "docs/guides/programs/writing-programs.md",
     alarms: "docs/guides/sensors/alarms.md",
+    devices: "docs/guides/sensors/devices.md",
     automations: "docs/guides/sensors/automations.md",
     readings: "docs/guides/sensors/readings.md",
     spokes: "docs/guides/sensors/spokes.md",

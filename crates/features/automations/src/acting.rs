@@ -4,7 +4,7 @@
 //! realm keys. That key has grants only for the instructions of its actions.
 
 use crate::automation::{Author, Automation};
-use crate::{Automations, rule::Action};
+use crate::{Automations, api::SWITCH_TURN, rule::Action};
 use althing_alarms::series;
 use althing_capsules::path::RESERVED;
 use althing_operations::{Authority, Caller, Context, Freshness, OperationKind, RequiredGrant};
@@ -143,6 +143,12 @@ pub(crate) async fn check(
         let ActionGrants { operation: for_operation, instructions: for_instructions } =
             ActionGrants::of(automations, action)?;
         let kind = node.registry().resolve(&action.operation)?.descriptor().kind;
+        // A rule that posed as a person would overrule the other rules.
+        let is_by_hand =
+            node.registry().resolve(&action.operation)?.descriptor().name == SWITCH_TURN.name();
+        if is_by_hand {
+            return Err(automation.rule.invalid("only a person switches by hand; publish the device's command instead, as `switch DEVICE on` does"));
+        }
         let is_supported = kind == OperationKind::Action
             && !for_operation.as_ref().is_some_and(has_unplanned_instructions)
             && for_instructions.iter().all(may_be_granted);

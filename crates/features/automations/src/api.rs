@@ -1,9 +1,15 @@
-//! The operations on automations, with their inputs and outputs.
+//! The operations on automations and devices, with their inputs and outputs.
 
 pub use crate::{
+    device::{
+        Position, SafeState,
+        operations::{DeviceInput, DeviceSetInput, DeviceSwitchInput},
+        shown::{DeviceList, DeviceRule, DeviceShown},
+    },
     operations::PauseInput,
     rule::{Action, AutomationRule, Condition, Silent, When, Window},
-    shown::{AutomationEvent, AutomationList, AutomationShown},
+    shown::{AutomationDevice, AutomationEvent, AutomationList, AutomationShown},
+    times::{Place, Weekday},
     trial::{AutomationTrial, TryInput},
 };
 pub use althing_alarms::api::NameInput;
@@ -22,3 +28,13 @@ pub const AUTOMATION_LIST: Op<Nothing, AutomationList> = Op::new("query:automati
 pub const AUTOMATION_SHOW: Op<NameInput, AutomationShown> = Op::new("query:automation.show.v1");
 /// Runs a rule over the past.
 pub const AUTOMATION_TRY: Op<TryInput, AutomationTrial> = Op::new("query:automation.try.v1");
+/// Lists the devices. `query:device.list.v1` is taken: it lists the hardware of a board.
+pub const SWITCH_LIST: Op<Nothing, DeviceList> = Op::new("query:switch.list.v1");
+/// Shows a device with its history.
+pub const SWITCH_SHOW: Op<DeviceInput, DeviceShown> = Op::new("query:switch.show.v1");
+/// Names the safe state of a device.
+pub const SWITCH_CONFIGURE: Op<DeviceSetInput, DeviceShown> = Op::new("action:switch.configure.v1");
+/// Switches a device by hand.
+pub const SWITCH_TURN: Op<DeviceSwitchInput, DeviceShown> = Op::new("action:switch.turn.v1");
+/// Hands a device back to its rules.
+pub const SWITCH_RELEASE: Op<DeviceInput, DeviceShown> = Op::new("action:switch.release.v1");

@@ -1,12 +1,15 @@
 //! The working state of an automation, and the changes to it. Knows no realm and no clock.
 
-use crate::decision::{Decision, LastActions, Memory, Step};
+use crate::decision::{Decision, Memory, Situation, Step};
+use crate::evidence::{Evidence, Samples, Trust};
 use crate::history::{EventKind, History};
-use crate::rule::{AutomationRule, Inputs};
+use crate::rule::{Action, AutomationRule};
 use crate::stored::AutomationV1;
 use crate::words;
 use althing_alarms::series::Observation;
+use althing_mqtt::Command;
 use serde::{Deserialize, Serialize};
+use std::collections::{BTreeMap, BTreeSet};
 
 /// A rule with its author and its state. It is stored as an [`AutomationV1`].
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -17,11 +20,23 @@ pub(crate) struct Automation {
     /// A POSIX time zone rule, because the time zone tables of two machines may differ.
     pub(crate) zone: String,
     /// The units that the series had when the rule was set.
-    pub(crate) units: Inputs<String>,
+    pub(crate) units: Units,
+    /// The recorded switches that its actions command, by `DEVICE/NAME`, with the commands that those had last.
+    pub(crate) switches: BTreeMap<String, Command>,
     /// The paths at which its key has grants. Empty if no action needs an instruction.
     pub(crate) granted_paths: Vec<String>,
     pub(crate) is_paused: bool,
     pub(crate) state: State,
+}
+
+/// By series. All series of a trigger are compared in the unit of the first.
+#[derive(Clone, Debug, Default, PartialEq)]
+pub(crate) struct Units(pub(crate) BTreeMap<String, String>);
+
+impl Units {
+    pub(crate) fn of(&self, series: &str) -> &str {
+        self.0.get(series).map_or("", String::as_str)
+    }
 }
 
 /// The caller that set the rule. The actions run with this caller's rights.
@@ -39,8 +54,10 @@ pub(crate) struct State {
     pub(crate) explanation: String,
     /// The last switch that has an action.
     pub(crate) last_switch: Option<Switch>,
-    /// Whether that action has yet to succeed.
+    /// Whether one of its actions has yet to succeed.
     pub(crate) is_pending: bool,
+    /// While it is pending: the places of the actions that need not run again.
+    pub(crate) done: BTreeSet<usize>,
     /// The error, while the action keeps failing.
     pub(crate) failure: Option<String>,
     /// Whether a series that the rule watches has stopped delivering values.
@@ -84,7 +101,8 @@ impl Automation {
     pub(crate) fn into_state_for(self, new_rule: &AutomationRule, now_ms: u64) -> State {
         let Self { rule: old_rule, state: mut old, .. } = self;
         let has_same_off = new_rule.off.is_some() && old_rule.off == new_rule.off;
-        let has_same_device = old_rule.on == new_rule.on || has_same_off;
+        let has_same_device = has_same_off
+            || old_rule.actions_for(true).iter().any(|on| new_rule.actions_for(true).contains(on));
         if !has_same_device {
             let mut state = State::default();
             if old.is_on && old_rule.off.is_some() {
@@ -92,76 +110,99 @@ impl Automation {
             }
             return state;
         }
-        if old_rule.series() != new_rule.series() {
+        if old_rule.all_series() != new_rule.all_series() {
             // The history has values of the old series, which the readers of the new one may not see.
             old.history = History::default();
         }
 
         let is_on = old.is_on && !new_rule.is_momentary();
-        let is_due = match new_rule.action(is_on) {
-            // Nothing has ended, so there is no all-clear to give.
-            Some(action) if !is_on && action.is_notice() => false,
-            Some(action) => old_rule.action(is_on) != Some(action),
-            None => false,
-        };
-        if is_due {
+        let has_run = old_rule.actions_for(is_on);
+        let is_changed = |action: &&Action| !has_run.contains(action);
+        // Nothing has ended, so there is no all-clear to give.
+        let is_due = |action: &&Action| is_changed(action) && (is_on || !action.is_notice());
+        let actions = new_rule.actions_for(is_on);
+        old.done.clear();
+        if actions.iter().any(is_due) {
+            let was_pending = old.is_pending;
             old.history.add(EventKind::Note, words::ACTION_CHANGED, now_ms);
             old.request_action(is_on, now_ms);
+            old.done.extend(
+                (0..actions.len()).filter(|place| !was_pending && !is_due(&actions[*place])),
+            );
         } else if old.is_on && !is_on && old_rule.off.is_some() {
             old.history.add(EventKind::Note, words::DEVICE_LEFT_ON, now_ms);
         }
         old
     }
 
-    /// Keeps the state of the device and the history, and forgets everything else. Earlier values no longer count.
+    /// Keeps the state, its evidence and the history, and forgets everything else. Earlier values no longer count.
     pub(crate) fn restart(&mut self, now_ms: u64) {
-        let State { is_on, last_switch, is_pending, history, .. } = std::mem::take(&mut self.state);
+        let State { is_on, last_switch, is_pending, done, history, memory, .. } =
+            std::mem::take(&mut self.state);
         let is_on = is_on && !self.rule.is_momentary();
-        let seen_us = self.rule.series().trigger.map(|_| now_ms * 1_000);
-        let memory = Memory { seen_us, ..Memory::default() };
-        self.state = State { is_on, last_switch, is_pending, history, memory, ..State::default() };
+        let seen_us = self
+            .rule
+            .trigger_series()
+            .into_iter()
+            .map(|series| (series.clone(), now_ms * 1_000))
+            .collect();
+        let memory = Memory { seen_us, evidence: memory.evidence, ..Memory::default() };
+        self.state =
+            State { is_on, last_switch, is_pending, done, history, memory, ..State::default() };
     }
 
     /// Decides, and applies the decision. As long as the decision and its reason stay the same, nothing changes, so
     /// nothing has to be written.
-    pub(crate) fn evaluate(
-        &mut self,
-        inputs: Inputs<Observation>,
-        last_actions: &LastActions,
-        now_ms: u64,
-    ) {
-        self.note_silence(inputs);
-        if let Some(step) = self.decide(inputs, last_actions, now_ms) {
-            self.apply(step, inputs.trigger, now_ms);
+    pub(crate) fn evaluate(&mut self, samples: &Samples, situation: Situation<'_>) {
+        self.note_silence(samples);
+        let evidence = if situation.is_safe_when_on.is_some() || !self.rule.also_series.is_empty() {
+            self.state.memory.evidence.updated(&self.rule, samples, self.state.is_on)
+        } else {
+            Evidence::default()
+        };
+        if let Some(step) = self.decide(samples, &evidence, situation) {
+            self.apply(step, situation.now_ms);
         }
+        self.state.memory.evidence = evidence;
     }
 
-    fn note_silence(&mut self, inputs: Inputs<Observation>) {
-        let Inputs { trigger, condition } = self.rule.series();
-        let observed = [trigger.map(|_| inputs.trigger), condition.map(|_| inputs.condition)];
-        if observed.contains(&Some(Observation::Silent)) {
+    fn note_silence(&mut self, samples: &Samples) {
+        let of_series = samples.trigger.iter().take(self.rule.trigger_series().len());
+        let observed: Vec<_> =
+            of_series.chain(&samples.condition).map(|sample| sample.observation).collect();
+        // Among several series, one may never have had a value.
+        let has_returned = !self.state.memory.evidence.is_empty()
+            && self.state.memory.evidence.with(Trust::Silent).is_none();
+        if observed.contains(&Observation::Silent) {
             self.state.has_silent_series = true;
-        } else if !observed.contains(&Some(Observation::Unknown)) {
+        } else if has_returned || !observed.contains(&Observation::Unknown) {
             self.state.has_silent_series = false;
         }
     }
 
-    fn apply(&mut self, Step { decision, memory }: Step, trigger: Observation, now_ms: u64) {
+    fn apply(&mut self, Step { decision, memory, observed }: Step, now_ms: u64) {
         let was_waiting = self.state.memory.met_since_ms.is_some() && !self.state.is_on;
         self.state.memory = memory;
         match decision {
             Decision::Switch { turns_on, reason } => {
-                self.state.explanation = words::reason(&reason, &self.units);
-                let text = words::switched(self, turns_on, trigger);
+                self.state.explanation = words::reason(&reason, self);
+                let text = words::switched(self, turns_on, observed);
                 let kind = if turns_on { EventKind::On } else { EventKind::Off };
                 self.state.history.add(kind, text, now_ms);
+                let is_repeat = turns_on && self.state.is_on && !self.state.is_pending;
                 self.state.is_on = turns_on && !self.rule.is_momentary();
-                if self.rule.action(turns_on).is_some() {
+                let actions = self.rule.actions_for(turns_on);
+                if !actions.is_empty() {
                     self.state.request_action(turns_on, now_ms);
+                }
+                if is_repeat {
+                    self.state
+                        .done
+                        .extend((0..actions.len()).filter(|place| !actions[*place].is_notice()));
                 }
             }
             Decision::Hold(reason) => {
-                let explanation = words::reason(&reason, &self.units);
+                let explanation = words::reason(&reason, self);
                 // The history explains a switch that a person might have expected, and does so once.
                 let was_expected = reason.blocker.is_some() || was_waiting;
                 if was_expected && explanation != self.state.explanation {
@@ -189,6 +230,7 @@ impl State {
         }
         let earliest_ms = self.last_switch.map_or(0, |last| last.at_ms + 1);
         self.last_switch = Some(Switch { at_ms: now_ms.max(earliest_ms), turns_on, round: 0 });
+        self.done.clear();
         self.is_pending = true;
     }
 
@@ -198,9 +240,11 @@ impl State {
         if last.turns_on != switch.turns_on {
             // Even a failed attempt may have reached the device, and undone the last switch.
             last.round = last.round.wrapping_add(1);
+            self.done.clear();
             self.is_pending = true;
         } else if *last == switch && attempt == Attempt::Succeeded {
             self.is_pending = false;
+            self.done.clear();
             if self.failure.take().is_some() {
                 self.history.add(EventKind::Note, words::RECOVERED, now_ms);
             }

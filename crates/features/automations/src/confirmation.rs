@@ -1,9 +1,9 @@
 //! A broker takes a command even if the device is unplugged. So a command to a switch whose state is recorded counts as
-//! done only when the switch reports that state.
+//! done only when the switch reports that state. Once it has a safe state, `device` takes over.
 
+use crate::Automations;
 use crate::automation::{Automation, Switch};
-use crate::rule::Switching;
-use crate::{Automations, words};
+use crate::wiring::{Switching, series_of};
 use althing_protocol::{Error, Result};
 use althing_realm::{Freshness, View};
 use std::time::Duration;
@@ -18,13 +18,12 @@ pub(crate) async fn wait(
     automations: &Automations,
     automation: &Automation,
     switch: Switch,
+    switching: Switching<'_>,
 ) -> Result<()> {
     let Automations { node, records, .. } = automations;
-    let Some(action) = automation.rule.action(switch.turns_on) else { return Ok(()) };
-    let devices = node.read(Freshness::Local, althing_mqtt::inputs).await?;
-    let Some(Switching { series, turns_on }) = action.switching(&devices) else { return Ok(()) };
-
-    let (wanted, end) = (f64::from(u8::from(turns_on)), Instant::now() + PATIENCE);
+    let series = series_of(switching.switch);
+    let wanted = f64::from(switching.position.is_on());
+    let end = Instant::now() + PATIENCE;
     loop {
         let parsed = series.parse()?;
         let read = move |view: &View| althing_readings::reading(view, &parsed);
@@ -38,7 +37,7 @@ pub(crate) async fn wait(
         if Instant::now() >= end {
             let fault = match reading {
                 Some(reading) if reading.offline => "is offline".to_owned(),
-                _ => format!("has not reported that it is {}", words::position(turns_on)),
+                _ => format!("has not reported that it is {}", switching.position),
             };
             return Err(Error::unavailable(format!(
                 "the switch {series} {fault}; check the device"

@@ -2,11 +2,11 @@
 
 use crate::automation::Automation;
 use crate::echoes::Echoes;
-use crate::rule::{Inputs, Limits, Silent, When, Window, daily, minute_of_day};
+use crate::evidence::{Evidence, Sample, Samples, Trust};
+use crate::rule::{Limits, Silent, When, Window};
+use crate::times::Schedule;
 use althing_alarms::series::Observation;
 use std::collections::BTreeMap;
-
-const DAY_MINUTES: u32 = 1_440;
 
 /// The time of the last action of each automation, by name.
 pub(crate) type LastActions = BTreeMap<String, u64>;
@@ -38,6 +38,7 @@ struct Verdict {
 pub(crate) enum Finding {
     Compared(Comparison),
     Silent { series: String },
+    Undated { series: String },
     Change { series: String, has_changed: bool },
     Press { series: String, is_pressed: bool },
     Time { at: String, is_reached: bool },
@@ -56,6 +57,13 @@ pub(crate) struct Comparison {
 #[derive(Debug)]
 pub(crate) enum Blocker {
     OutsideWindow(Window),
+    OtherDay,
+    /// The value has not been on the other side of the limit since the rule was set.
+    NotCrossed,
+    /// The trigger ended less than this long ago.
+    Staying {
+        seconds: u64,
+    },
     ConditionFails(Comparison),
     ConditionSilent {
         series: String,
@@ -77,8 +85,14 @@ pub(crate) struct Memory {
     pub(crate) met_since_ms: Option<u64>,
     /// For a trigger on changes: the last value.
     pub(crate) last_value: Option<f64>,
-    /// The values of the trigger's series up to this time have been dealt with. A new leader looks at the later ones.
-    pub(crate) seen_us: Option<u64>,
+    /// For each series of the trigger: its values up to this time have been dealt with. A new leader looks at the later ones.
+    pub(crate) seen_us: BTreeMap<String, u64>,
+    /// Kept only if the rule has several series, or a device with a safe state.
+    pub(crate) evidence: Evidence,
+    /// For a rule that stays on: when its trigger ended.
+    pub(crate) ended_ms: Option<u64>,
+    /// For a rule that needs a crossing: whether the value has been on the other side.
+    pub(crate) is_armed: bool,
     /// For a trigger on a time of day: its next occurrence.
     pub(crate) next_due_ms: Option<u64>,
     /// Whether a switch is waiting for the gap to end.
@@ -90,36 +104,113 @@ pub(crate) struct Memory {
 pub(crate) struct Step {
     pub(crate) decision: Decision,
     pub(crate) memory: Memory,
+    /// The observation of the trigger that led to it.
+    pub(crate) observed: Observation,
+}
+
+/// What a decision needs to know beside the automation and its series.
+#[derive(Clone, Copy)]
+pub(crate) struct Situation<'a> {
+    pub(crate) last_actions: &'a LastActions,
+    /// If the rule switches a device that has a safe state: whether that is where it takes the device when it is on.
+    pub(crate) is_safe_when_on: Option<bool>,
+    pub(crate) now_ms: u64,
 }
 
 impl Automation {
-    /// None if the automation is not active, or nothing is known about its trigger.
+    /// None if the automation is not active, or nothing is known about its trigger. `evidence` includes the `samples`.
     pub(crate) fn decide(
         &self,
-        inputs: Inputs<Observation>,
-        last_actions: &LastActions,
-        now_ms: u64,
+        samples: &Samples,
+        evidence: &Evidence,
+        situation: Situation<'_>,
     ) -> Option<Step> {
         if !self.is_active() {
             return None;
         }
+        let Situation { last_actions, is_safe_when_on, now_ms } = situation;
         let mut memory = self.state.memory.clone();
+        let is_new = |series: &&String| memory.evidence.is_met(series) != Some(true);
+        let newcomer = evidence
+            .met()
+            .find(is_new)
+            .filter(|_| !self.rule.also_series.is_empty() && !self.rule.all);
+        let (series, observed) = self.decisive(&samples.trigger, evidence, newcomer);
         let Verdict { is_met, finding } =
-            self.check_trigger(inputs.trigger, &mut memory, now_ms)?;
-
+            self.check_trigger(series, observed, &mut memory, now_ms)?;
         // The wait does not apply to silence: the rule's choice for a silent sensor takes effect at once.
-        let has_wait = self.rule.for_seconds > 0 && inputs.trigger != Observation::Silent;
-        if is_met && has_wait {
+        let is_silent = observed == Observation::Silent;
+        if is_met && self.rule.for_seconds > 0 && !is_silent {
             memory.met_since_ms.get_or_insert(now_ms);
         } else {
             memory.met_since_ms = None;
         }
+        if let Observation::Value(value) = observed {
+            memory.is_armed |=
+                self.rule.crossing && self.rule.is_met_by(value, true) == Some(false);
+        }
+        let blocker = if is_met { self.blocker(&samples.condition, &memory, now_ms) } else { None };
+        let mut should_be_on = is_met && blocker.is_none();
+        let mut reason = Reason { finding, blocker };
+        if let Some(seconds) = self.stay(!should_be_on && !is_silent, &mut memory, now_ms) {
+            should_be_on = true;
+            reason.blocker = Some(Blocker::Staying { seconds });
+        }
+        if let Some(is_safe_when_on) = is_safe_when_on.filter(|_| !self.rule.is_momentary())
+            && let Some(finding) = doubt(evidence)
+            && !(is_safe_when_on && should_be_on)
+        {
+            // The device goes to its safe state either way. Switching on for that would also send a false alarm.
+            should_be_on = is_safe_when_on && self.state.is_on;
+            reason = Reason { finding, blocker: None };
+        }
+        let decision =
+            if newcomer.is_some() && self.state.is_on && should_be_on && self.may_repeat(now_ms) {
+                // The second flat battery is worth a notice too.
+                Decision::Switch { turns_on: true, reason }
+            } else {
+                self.reach(should_be_on, reason, &mut memory, last_actions, now_ms)
+            };
+        Some(Step { decision, memory, observed })
+    }
 
-        let blocker = if is_met { self.blocker(inputs.condition, &memory, now_ms) } else { None };
-        let should_be_on = is_met && blocker.is_none();
-        let reason = Reason { finding, blocker };
-        let decision = self.reach(should_be_on, reason, &mut memory, last_actions, now_ms);
-        Some(Step { decision, memory })
+    /// The series that settles "any of" or "all of", with its observation.
+    fn decisive(
+        &self,
+        samples: &[Sample],
+        evidence: &Evidence,
+        newcomer: Option<&String>,
+    ) -> (&str, Observation) {
+        let names = self.rule.trigger_series().into_iter().map(String::as_str).chain([""]);
+        let rank = |&(series, observed): &(&str, Observation)| {
+            let settles = evidence.is_met(series).unwrap_or(false) != self.rule.all;
+            match observed {
+                _ if newcomer.is_some_and(|newcomer| newcomer == series) => 0,
+                Observation::Value(_) if settles => 1,
+                Observation::Silent => 2,
+                Observation::Unknown if settles => 3,
+                Observation::Unknown => 5,
+                _ => 4,
+            }
+        };
+        let observed = names.zip(samples.iter().map(|sample| sample.observation));
+        observed.min_by_key(rank).unwrap_or(("", Observation::Unknown))
+    }
+
+    /// The rule's time to stay on, while it is running.
+    fn stay(&self, has_ended: bool, memory: &mut Memory, now_ms: u64) -> Option<u64> {
+        let ended_ms = memory.ended_ms.take().unwrap_or(now_ms);
+        let seconds = self.rule.stay_seconds.filter(|_| has_ended && self.state.is_on)?;
+        memory.ended_ms = Some(ended_ms);
+        (now_ms.abs_diff(ended_ms) < seconds * 1_000).then_some(seconds)
+    }
+
+    fn may_repeat(&self, now_ms: u64) -> bool {
+        let has_rested = self
+            .state
+            .last_switch
+            .is_none_or(|last| now_ms >= last.at_ms + self.rule.gap_seconds * 1_000);
+        has_rested && self.rule.actions_for(true).iter().any(|action| action.is_notice())
     }
 
     /// Decides how to get to the desired state. Only a switch with an action is subject to the gap and to loop detection.
@@ -133,7 +224,7 @@ impl Automation {
     ) -> Decision {
         let was_deferred = std::mem::take(&mut memory.is_deferred);
         let is_change = should_be_on != self.state.is_on;
-        let has_action = is_change && self.rule.action(should_be_on).is_some();
+        let has_action = is_change && !self.rule.actions_for(should_be_on).is_empty();
         if was_deferred && !has_action {
             // The trigger has moved without any action, so no loop is driving it.
             memory.echoes.reset();
@@ -160,18 +251,27 @@ impl Automation {
         Decision::Switch { turns_on: should_be_on, reason }
     }
 
-    /// Whether the automation would switch at once if the series of its trigger had this value.
-    pub(crate) fn would_react_to(&self, value: f64) -> bool {
+    /// Whether a past `value` of `series` would have made a difference at once.
+    pub(crate) fn would_react_to(
+        &self,
+        series: &str,
+        value: f64,
+        is_safe_when_on: Option<bool>,
+    ) -> bool {
         if self.state.memory.last_value.is_some_and(|last| last != value) {
             return true;
         }
+        let was_met = self.state.memory.evidence.is_met(series).unwrap_or(self.state.is_on);
+        // A floor that was dry for a moment opens no valve.
         self.rule.for_seconds == 0
-            && self.check_limit(value).is_some_and(|verdict| verdict.is_met != self.state.is_on)
+            && self.rule.is_met_by(value, was_met) == Some(!was_met)
+            && is_safe_when_on != Some(was_met)
     }
 
     /// A momentary trigger stays met while its switch is deferred, so the gap never swallows it.
     fn check_trigger(
         &self,
+        series: &str,
         observed: Observation,
         memory: &mut Memory,
         now_ms: u64,
@@ -179,13 +279,14 @@ impl Automation {
         match (&self.rule.when, observed) {
             (When::Time { at, until: Some(until) }, _) => {
                 let window = Window { from: at.clone(), to: until.clone() };
-                let is_inside = self.is_inside(&window, now_ms);
+                let is_inside = self.schedule().is_inside(&window, now_ms);
                 Some(Verdict { is_met: is_inside, finding: Finding::Window { window, is_inside } })
             }
             (When::Time { at, until: None }, _) => {
                 let is_due = memory.next_due_ms.is_some_and(|due_ms| due_ms <= now_ms);
                 // The next time never moves back, even if the clock does.
-                memory.next_due_ms = self.next_occurrence_ms(at, now_ms).max(memory.next_due_ms);
+                memory.next_due_ms =
+                    self.schedule().next_due_ms(at, now_ms).max(memory.next_due_ms);
                 let is_met = is_due || memory.is_deferred;
                 Some(Verdict {
                     is_met,
@@ -224,26 +325,29 @@ impl Automation {
                 let finding = Finding::Change { series: series.clone(), has_changed: is_met };
                 Some(Verdict { is_met, finding })
             }
-            (When::Limit { series, .. }, Observation::Silent) => {
+            (When::Limit { .. }, Observation::Silent) => {
                 let is_met = match self.rule.when_silent() {
                     Silent::On => true,
                     Silent::Off => false,
                     Silent::Keep => self.state.is_on,
                 };
-                Some(Verdict { is_met, finding: Finding::Silent { series: series.clone() } })
+                Some(Verdict { is_met, finding: Finding::Silent { series: series.to_owned() } })
             }
             (When::Limit { .. }, Observation::Value(value) | Observation::Pressed(value)) => {
-                self.check_limit(value)
+                self.check_limit(series, value)
             }
         }
     }
 
     /// None if the trigger is not a limit.
-    fn check_limit(&self, value: f64) -> Option<Verdict> {
-        let When::Limit { series, above, below, release } = &self.rule.when else { return None };
+    fn check_limit(&self, series: &str, value: f64) -> Option<Verdict> {
+        let When::Limit { above, below, release, .. } = &self.rule.when else { return None };
         let limits = Limits { above: *above, below: *below };
         // Once on, the automation stays on until the value passes the release value.
+        let was_met = self.rule.also_series.is_empty()
+            || self.state.memory.evidence.is_met(series) == Some(true);
         if self.state.is_on
+            && was_met
             && let Some(release) = *release
         {
             let released = Comparison::new(series, limits.opposite_at(release), value);
@@ -254,14 +358,15 @@ impl Automation {
     }
 
     /// The first reason why the automation must be off although its trigger is met.
-    fn blocker(&self, observed: Observation, memory: &Memory, now_ms: u64) -> Option<Blocker> {
-        if let Some(window) = &self.rule.only_between
-            && !self.is_inside(window, now_ms)
-        {
-            return Some(Blocker::OutsideWindow(window.clone()));
+    fn blocker(&self, conditions: &[Sample], memory: &Memory, now_ms: u64) -> Option<Blocker> {
+        if let Some(blocker) = self.time_blocker(now_ms) {
+            return Some(blocker);
         }
-        if let Some(condition) = &self.rule.only_if {
-            match observed {
+        if self.rule.crossing && !memory.is_armed && !self.state.is_on {
+            return Some(Blocker::NotCrossed);
+        }
+        for (condition, sample) in self.rule.conditions().zip(conditions) {
+            match sample.observation {
                 Observation::Value(value) | Observation::Pressed(value) => {
                     let comparison = Comparison::new(&condition.series, condition.limits(), value);
                     if !comparison.holds {
@@ -284,22 +389,44 @@ impl Automation {
         None
     }
 
-    /// Inside a window, its end comes before its next start. That also holds across midnight and changes of summer time.
-    fn is_inside(&self, window: &Window, now_ms: u64) -> bool {
-        let [start, end] =
-            [&window.from, &window.to].map(|time| self.next_occurrence_ms(time, now_ms));
-        if start != end {
-            return end < start;
+    fn time_blocker(&self, now_ms: u64) -> Option<Blocker> {
+        let schedule = self.schedule();
+        let all_days = Schedule { days: &[], ..schedule };
+        match &self.rule.only_between {
+            Some(window) if !all_days.is_inside(window, now_ms) => {
+                Some(Blocker::OutsideWindow(window.clone()))
+            }
+            // Such a trigger has checked the day itself.
+            _ if matches!(self.rule.when, When::Time { .. }) => None,
+            Some(window) => (!schedule.is_inside(window, now_ms)).then_some(Blocker::OtherDay),
+            None => (!schedule.is_on_a_day(now_ms)).then_some(Blocker::OtherDay),
         }
-        // The clock will skip both times, and both then count right after the gap. They keep their order.
-        let [start, end] = [&window.from, &window.to].map(|time| minute_of_day(time).unwrap_or(0));
-        (1..DAY_MINUTES / 2).contains(&((start + DAY_MINUTES - end) % DAY_MINUTES))
     }
 
-    fn next_occurrence_ms(&self, time_of_day: &str, now_ms: u64) -> Option<u64> {
-        let calendar = daily(time_of_day, &self.zone).ok()?;
-        Some(calendar.next_after(now_ms * 1_000)? / 1_000)
+    /// Whether it is the rule's time of day and week. None if the rule applies at all times.
+    pub(crate) fn is_in_hours(&self, now_ms: u64) -> Option<bool> {
+        let is_inside = match &self.rule.when {
+            When::Time { at, until: Some(until) } => {
+                self.schedule().is_inside(&Window { from: at.clone(), to: until.clone() }, now_ms)
+            }
+            _ if self.rule.only_between.is_none() && self.rule.days.is_empty() => return None,
+            _ => true,
+        };
+        Some(is_inside && self.time_blocker(now_ms).is_none())
     }
+
+    fn schedule(&self) -> Schedule<'_> {
+        Schedule { zone: &self.zone, place: self.rule.place, days: &self.rule.days }
+    }
+}
+
+/// Why a sensor of the rule cannot be relied on.
+pub(crate) fn doubt(evidence: &Evidence) -> Option<Finding> {
+    let silent =
+        evidence.with(Trust::Silent).map(|series| Finding::Silent { series: series.clone() });
+    silent.or_else(|| {
+        evidence.with(Trust::Doubted).map(|series| Finding::Undated { series: series.clone() })
+    })
 }
 
 impl Comparison {

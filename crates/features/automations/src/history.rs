@@ -1,4 +1,4 @@
-//! The recent events of an automation.
+//! The recent events of an automation or a device, as they are stored.
 
 use serde::{Deserialize, Serialize};
 
@@ -33,14 +33,15 @@ impl EventKind {
     }
 }
 
-#[derive(Clone, Debug, PartialEq)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub(crate) struct Event {
     pub(crate) time_ms: u64,
     pub(crate) kind: EventKind,
     pub(crate) text: String,
 }
 
-#[derive(Clone, Debug, Default, PartialEq)]
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[serde(transparent)]
 pub(crate) struct History {
     /// Oldest first.
     pub(crate) events: Vec<Event>,

@@ -2,12 +2,14 @@
 //!
 //! ```text
 //!   on the leader:   readings, problems, clock ──> watch ──> decision ──> automation ── pending ──> runner ──> any action
+//!                                                                           └── demands ──> device ──> a switch
 //!   on any node:     past readings ──────────────> trial ──> decision
 //! ```
 //!
 //! Start at `decision`, which has the rule for switching. `automation` applies a decision, `words` describes it, and
 //! `stored` is the format in the realm. `acting` limits each action to the rights of the automation's author.
-//! `sensor` finds the values that a decision must not miss, and `confirmation` waits for a switch to report its new state.
+//! `sensor` finds the values that a decision must not miss, and `evidence` says how far they can be trusted. `wiring` turns
+//! the state of a rule into demands, from which `device` decides once for each device.
 //!
 //! Does not know: the source of a reading, the address of a webhook.
 
@@ -16,9 +18,13 @@ pub mod api;
 mod automation;
 mod confirmation;
 mod decision;
+mod device;
+mod draft;
 mod echoes;
+mod evidence;
 mod history;
 mod operations;
+mod problems;
 mod rule;
 mod runner;
 mod sensor;
@@ -26,23 +32,24 @@ mod shown;
 mod stored;
 #[cfg(test)]
 mod tests;
+mod times;
 mod trial;
 mod watch;
+mod wiring;
 mod words;
 
 pub use acting::managing;
 
 use althing_alarms::Alarms;
 use althing_capsules::Capsules;
-use althing_context::records::{self, NAME_BYTES_MAX, Records};
-use althing_context::titles::TitleKind;
+use althing_context::records::{self, Records};
 use althing_context::{
-    Duty, Feature, NamedKey, NodeContext, Problem, ProblemKinds, Problems, RunningNode, Urgency,
+    Duty, Feature, NamedKey, NodeContext, ProblemKinds, Problems, RunningNode, Urgency,
 };
 use althing_mqtt::Mqtt;
-use althing_operations::{Operation, text::on_one_line};
+use althing_operations::Operation;
 use althing_protocol::{Error, Result};
-use althing_realm::{Freshness, View};
+use althing_realm::Freshness;
 use automation::Automation;
 use futures::future::BoxFuture;
 use std::sync::{Arc, OnceLock, Weak};
@@ -51,6 +58,8 @@ use std::sync::{Arc, OnceLock, Weak};
 pub struct Automations {
     node: NodeContext,
     records: Records<Automation>,
+    devices: Records<device::Device>,
+    mqtt: Arc<Mqtt>,
     /// Derives the signing keys from the realm keys.
     capsules: Arc<Capsules>,
     alarms: Arc<Alarms>,
@@ -65,18 +74,22 @@ impl Automations {
         node: NodeContext,
         capsules: &Arc<Capsules>,
         alarms: &Arc<Alarms>,
-        mqtt: &Mqtt,
+        mqtt: &Arc<Mqtt>,
     ) -> Arc<Self> {
         // Any automation may be waiting for an MQTT input.
         mqtt.prefer_short_lease(|view| Ok(!records::names(view, stored::PREFIX, 1)?.is_empty()));
-        Arc::new(Self {
+        let automations = Arc::new(Self {
+            devices: node.records(device::PREFIX),
+            mqtt: Arc::clone(mqtt),
             records: node.records(stored::PREFIX),
             node,
             capsules: Arc::clone(capsules),
             alarms: Arc::clone(alarms),
             running_node: OnceLock::new(),
             changing: tokio::sync::Mutex::default(),
-        })
+        });
+        mqtt.guard_commands(Arc::<Self>::downgrade(&automations));
+        automations
     }
 
     fn running_node(&self) -> Result<Arc<dyn RunningNode>> {
@@ -91,7 +104,7 @@ impl Feature for Automations {
     }
 
     fn operations(self: Arc<Self>) -> Vec<Operation> {
-        operations::all(&self)
+        operations::all(&self).into_iter().chain(device::operations::all(&self)).collect()
     }
 
     fn start(self: Arc<Self>, node: Weak<dyn RunningNode>) {
@@ -100,28 +113,16 @@ impl Feature for Automations {
     }
 
     fn problem_kinds(&self) -> ProblemKinds {
-        ProblemKinds { ids: &["automation-*"], urgency: Urgency::Requested, are_found_late: false }
+        ProblemKinds {
+            ids: &["automation-*", "device-*"],
+            urgency: Urgency::Requested,
+            are_found_late: false,
+        }
     }
 
     fn problems(&self, _now_us: u64) -> BoxFuture<'_, Result<Problems>> {
         Box::pin(async move {
-            let records = self.records.all(Freshness::Local).await?;
-            let mut present = Vec::new();
-            for (name, automation) in records {
-                let is_denied = acting::denial(self, &automation).is_some();
-                let Some(fault) = automation.fault(is_denied) else { continue };
-                let named = move |view: &View| {
-                    Ok(fault.problem(&name, TitleKind::Automation.get(view, &name)?.as_deref()))
-                };
-                present.push(self.node.read(Freshness::Local, named).await?);
-            }
-            for name in self.records.unreadable(Freshness::Local).await? {
-                // If someone wrote the key by hand, its name can be anything.
-                let name = on_one_line(&name, NAME_BYTES_MAX);
-                let subject = format!("The automation {name}");
-                present.push(Problem::unreadable(format!("automation-{name}"), &subject));
-            }
-            Ok(Problems { present, pending: Vec::new() })
+            Ok(Problems { present: problems::all(self).await?, pending: Vec::new() })
         })
     }
 

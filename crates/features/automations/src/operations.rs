@@ -1,19 +1,19 @@
 //! The operations: set, pause, remove, list, show and try automations.
 
 use crate::acting::{self, MANAGE};
-use crate::automation::{Author, Automation, State};
+use crate::automation::Automation;
 use crate::history::EventKind;
-use crate::rule::{AutomationRule, Inputs, daily};
+use crate::rule::AutomationRule;
 use crate::shown::{AutomationList, AutomationShown};
 use crate::{Automations, api, api::NameInput};
+use crate::{draft, problems, wiring::House};
 use althing_alarms::{check_name, series};
-use althing_context::{records::NAME_BYTES_MAX, titles::TitleKind, words::quoted, zone::Zone};
-use althing_mqtt::{Input, InputKind};
+use althing_context::{records::NAME_BYTES_MAX, titles::TitleKind, words::quoted};
 use althing_operations::{
-    Context, GrantTemplate, Nothing, Operation, RequiredGrant, text::on_one_line, with,
+    Caller, Context, GrantTemplate, Nothing, Operation, RequiredGrant, text::on_one_line, with,
 };
-use althing_protocol::{Error, Kind, Result, SYS};
-use althing_realm::{Freshness, access::is_private, blocking};
+use althing_protocol::{Error, Result, SYS};
+use althing_realm::{Freshness, access::is_private};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
@@ -22,7 +22,7 @@ use std::sync::Arc;
 /// The maximum number of automations in a realm.
 const AUTOMATIONS_MAX: usize = 64;
 /// Viewing automations and problems requires the grant `sys/status`.
-const SEE: &str = "status";
+pub(crate) const SEE: &str = "status";
 
 /// Pauses or resumes an automation.
 #[derive(Serialize, Deserialize, JsonSchema)]
@@ -53,7 +53,7 @@ pub(crate) fn all(automations: &Arc<Automations>) -> Vec<Operation> {
         .example(rule.clone()),
         Operation::local_action(
             api::AUTOMATION_PAUSE,
-            "Pauses or resumes an automation. Does not switch its device.",
+            "Pauses or resumes an automation. Its device stays as it is, unless other rules want otherwise.",
             managing(),
             move |input: &PauseInput| manage(&input.name),
             with(automations, pause),
@@ -61,7 +61,7 @@ pub(crate) fn all(automations: &Arc<Automations>) -> Vec<Operation> {
         .example(json!({"name": "dry", "paused": true})),
         Operation::local_action(
             api::AUTOMATION_REMOVE,
-            "Removes an automation, and revokes its grants. Does not switch its device.",
+            "Removes an automation, and revokes its grants. Its device stays as it is, unless other rules want otherwise.",
             managing(),
             move |input: &NameInput| manage(&input.name),
             with(automations, remove),
@@ -90,82 +90,18 @@ pub(crate) fn all(automations: &Arc<Automations>) -> Vec<Operation> {
     ]
 }
 
-/// Builds an automation that has no state yet. The caller must be allowed to read what `rule` watches.
-pub(crate) async fn new_automation(
-    automations: &Automations,
-    context: &Context,
-    rule: AutomationRule,
-) -> Result<Automation> {
-    rule.check()?;
-    let zone_name = rule.zone.clone().filter(|_| !rule.times_of_day().is_empty());
-    let zone = blocking(move || Zone::of_caller(zone_name.as_deref().unwrap_or("UTC"))).await?.rule;
-    // Rejects a time that cannot be parsed.
-    for time in rule.times_of_day() {
-        daily(time, &zone)?;
-    }
-    if rule.watches_problems() {
-        context.allow(&RequiredGrant::new(SYS, SEE)).await?;
-    }
-    let series = rule.series();
-    let units = Inputs {
-        trigger: readable_unit(automations, context, series.trigger).await?,
-        condition: readable_unit(automations, context, series.condition).await?,
-    };
-    if rule.for_seconds > 0 && watches_button(automations, &rule).await? {
-        return Err(Error::invalid(format!(
-            "automation {}: a press of a button is a single moment, so it cannot have a delay; remove it",
-            quoted(&rule.name)
-        )));
-    }
-    Ok(Automation {
-        rule,
-        author: Author { key: context.caller.key.to_string(), name: caller_name(context) },
-        zone,
-        units,
-        granted_paths: Vec::new(),
-        is_paused: false,
-        state: State::default(),
-    })
-}
-
-/// The unit of a series, if the caller may read it. Empty if there is no series.
-async fn readable_unit(
-    automations: &Automations,
-    context: &Context,
-    name: Option<&String>,
-) -> Result<String> {
-    let Some(name) = name else { return Ok(String::new()) };
-    let realm = &automations.node.realm;
-    series::check_readable(realm, context, name).await?;
-    match series::current_unit(realm, context, name.parse()?).await {
-        // A leak sensor or a button may have had nothing to say yet.
-        Err(error) if error.kind == Kind::NotFound => {
-            Ok(mqtt_input(automations, name).await?.ok_or(error)?.unit)
-        }
-        unit => unit,
-    }
-}
-
-async fn mqtt_input(automations: &Automations, series: &str) -> Result<Option<Input>> {
-    let series = series.to_owned();
-    automations.node.read(Freshness::Local, move |view| althing_mqtt::input_of(view, &series)).await
-}
-
-/// Whether the trigger of `rule` is a button.
-pub(crate) async fn watches_button(
-    automations: &Automations,
-    rule: &AutomationRule,
-) -> Result<bool> {
-    let Some(series) = rule.series().trigger else { return Ok(false) };
-    Ok(mqtt_input(automations, series).await?.is_some_and(|input| input.kind == InputKind::Button))
-}
-
 /// The automations as a caller sees them.
 async fn present(automations: &Automations, all: Vec<Automation>) -> Result<Vec<AutomationShown>> {
-    let devices = automations.node.read(Freshness::Local, althing_mqtt::inputs).await?;
-    let shown = |automation: Automation| {
+    let house = Arc::new(House::read(automations, Freshness::Local).await?);
+    let mut deaf = problems::deaf_rules(automations, &house).await?;
+    let shown = |mut automation: Automation| {
+        house.wiring.connect(&mut automation);
         let denied = acting::denial(automations, &automation).map(|error| error.message);
-        AutomationShown { denied, ..automation.shown(&devices) }
+        AutomationShown {
+            denied,
+            deaf: deaf.remove(&automation.rule.name),
+            ..automation.shown(&house)
+        }
     };
     Ok(all.into_iter().map(shown).collect())
 }
@@ -181,7 +117,8 @@ async fn set(
 ) -> Result<AutomationShown> {
     check_is_member(&automations)?;
     let name = rule.name.clone();
-    let mut new = new_automation(&automations, &context, rule).await?;
+    let house = House::read(&automations, Freshness::Linearizable).await?;
+    let mut new = draft::automation(&automations, &context, &house, rule).await?;
     let required = acting::check(&automations, &new).await?;
     for grant in &required {
         new.granted_paths.push(String::from_utf8_lossy(&grant.path).into_owned());
@@ -223,7 +160,7 @@ async fn pause(
     find(&automations, &context, &name).await?;
     let now_ms = automations.node.log_time_ms()?;
     let verb = if paused { "Paused" } else { "Resumed" };
-    let note = format!("{verb} by {}.", caller_name(&context));
+    let note = format!("{verb} by {}.", caller_name(&context.caller));
     let change = |automation: &mut Automation| {
         if paused != automation.is_paused || automation.state.is_stopped {
             automation.is_paused = paused;
@@ -303,7 +240,7 @@ async fn find(automations: &Automations, context: &Context, name: &str) -> Resul
 }
 
 /// A caller sees an automation only if it may read its series, and every private path that its actions touch.
-fn visibility_filter(
+pub(crate) fn visibility_filter(
     automations: &Automations,
     context: &Context,
 ) -> Result<impl Fn(&Automation) -> bool + use<>> {
@@ -320,11 +257,11 @@ fn visibility_filter(
     })
 }
 
-fn caller_name(context: &Context) -> String {
-    on_one_line(&context.caller.name, NAME_BYTES_MAX)
+pub(crate) fn caller_name(caller: &Caller) -> String {
+    on_one_line(&caller.name, NAME_BYTES_MAX)
 }
 
-fn check_is_member(automations: &Automations) -> Result<()> {
+pub(crate) fn check_is_member(automations: &Automations) -> Result<()> {
     if automations.node.realm.observes() {
         return Err(Error::conflict(
             "automations: this node only observes the realm; use a node that is a member",

@@ -1,9 +1,10 @@
 //! The rule of an automation, and its validation.
 
+use crate::device::Position;
+use crate::times::{Place, TimeOfDay, Weekday};
 use althing_alarms::api::ALARM_NOTIFY;
 use althing_context::words::quoted;
-use althing_machine::Calendar;
-use althing_mqtt::api::MQTT_PUBLISH;
+use althing_mqtt::{Command, api::MQTT_PUBLISH};
 use althing_protocol::{Error, Result};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -11,8 +12,12 @@ use serde_json::{Map, Value};
 
 /// The maximum size of a rule as JSON.
 const RULE_BYTES_MAX: usize = 8 << 10;
-/// The maximum of `for_seconds` and `gap_seconds`: 31 days.
-const SECONDS_MAX: u64 = 31 * 86_400;
+/// The longest duration in a rule or a switch by hand: 31 days.
+pub(crate) const SECONDS_MAX: u64 = 31 * 86_400;
+/// For the trigger and the conditions together.
+pub(crate) const SERIES_MAX: usize = 64;
+/// For `on` and `off` together.
+const ACTIONS_MAX: usize = 32;
 
 /// The rule of an automation. It replaces any existing rule with this name.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
@@ -36,14 +41,41 @@ pub struct AutomationRule {
     /// Runs when the automation switches off.
     pub off: Option<Action>,
     /// What to do while the watched series has no data. Default: `off` if the rule has an `off` action other than a
-    /// notice, otherwise `keep`.
+    /// notice, otherwise `keep`. A device that has a safe state goes there in any case.
     pub silent: Option<Silent>,
     /// The minimum time between two actions.
     #[serde(default)]
     pub gap_seconds: u64,
+    /// More series for the limit of `when`. In any of its series, a `*` stands for all that match when the rule is set.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub also_series: Vec<String>,
+    /// Whether all of these series must be beyond the limit. By default, any one is enough.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub all: bool,
+    /// More conditions. All must hold.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub also_if: Vec<Condition>,
+    /// More actions for switching on. No action waits for another.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub also_on: Vec<Action>,
+    /// More actions for switching off.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub also_off: Vec<Action>,
+    /// The automation is off on other days. A time window belongs to the day on which it starts. Default: all days.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub days: Vec<Weekday>,
+    /// Where the sun rises and sets. Default: the place of another rule.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub place: Option<Place>,
+    /// The automation stays on for this long after its trigger or a condition has ended.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub stay_seconds: Option<u64>,
+    /// The limit counts only once the value has been on its other side, so setting the rule runs nothing.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub crossing: bool,
 }
 
-/// A trigger. Times of day are like `18:30`, and numbers are in the current unit of their series.
+/// A trigger. Times of day are like `18:30`, `sunrise` or `sunset-30m`, and numbers are in the current unit of their series.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(tag = "kind", rename_all = "lowercase", deny_unknown_fields)]
 #[allow(missing_docs, reason = "the comment of each variant explains its fields")]
@@ -106,19 +138,12 @@ pub enum Silent {
     Off,
 }
 
-/// The effect of an action on a switch whose state is recorded.
-pub(crate) struct Switching {
-    /// The series of its state.
-    pub(crate) series: String,
-    pub(crate) turns_on: bool,
-}
-
 /// One value for each of the two things that a rule watches.
-#[derive(Clone, Copy, Debug, Default, PartialEq)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub(crate) struct Inputs<T> {
     /// For `when`.
     pub(crate) trigger: T,
-    /// For `only_if`.
+    /// For the conditions.
     pub(crate) condition: T,
 }
 
@@ -147,17 +172,33 @@ impl Condition {
 }
 
 impl AutomationRule {
-    pub(crate) fn series(&self) -> Inputs<Option<&String>> {
-        let trigger = match &self.when {
-            When::Limit { series, .. } | When::Change { series } => Some(series),
-            When::Time { .. } | When::Problem { .. } => None,
-        };
-        Inputs { trigger, condition: self.only_if.as_ref().map(|condition| &condition.series) }
+    pub(crate) fn trigger_series(&self) -> Vec<&String> {
+        match &self.when {
+            When::Limit { series, .. } | When::Change { series } => {
+                [series].into_iter().chain(&self.also_series).collect()
+            }
+            When::Time { .. } | When::Problem { .. } => Vec::new(),
+        }
+    }
+
+    pub(crate) fn conditions(&self) -> impl Iterator<Item = &Condition> {
+        self.only_if.iter().chain(&self.also_if)
     }
 
     pub(crate) fn all_series(&self) -> Vec<&String> {
-        let Inputs { trigger, condition } = self.series();
-        trigger.into_iter().chain(condition).collect()
+        let of_conditions = self.conditions().map(|condition| &condition.series);
+        self.trigger_series().into_iter().chain(of_conditions).collect()
+    }
+
+    /// Whether `value` meets the limit. If it `was_met`, it stays so until the value passes the release value. None if
+    /// the trigger is no limit.
+    pub(crate) fn is_met_by(&self, value: f64, was_met: bool) -> Option<bool> {
+        let When::Limit { above, below, release, .. } = self.when else { return None };
+        let limits = Limits { above, below };
+        Some(match release.filter(|_| was_met) {
+            Some(release) => !limits.opposite_at(release).are_met_by(value),
+            None => limits.are_met_by(value),
+        })
     }
 
     pub(crate) fn watches_problems(&self) -> bool {
@@ -169,18 +210,30 @@ impl AutomationRule {
         matches!(self.when, When::Change { .. } | When::Time { until: None, .. })
     }
 
-    pub(crate) fn action(&self, turns_on: bool) -> Option<&Action> {
-        if turns_on { Some(&self.on) } else { self.off.as_ref() }
+    pub(crate) fn actions_for(&self, turns_on: bool) -> Vec<&Action> {
+        if turns_on {
+            [&self.on].into_iter().chain(&self.also_on).collect()
+        } else {
+            self.off.iter().chain(&self.also_off).collect()
+        }
     }
 
     pub(crate) fn actions(&self) -> impl Iterator<Item = &Action> {
-        [&self.on].into_iter().chain(&self.off)
+        [true, false].into_iter().flat_map(|turns_on| self.actions_for(turns_on))
     }
 
-    /// By default a device is switched off, which is safer. If `off` only sends a notice, the state is kept:
-    /// that notice would be a false all-clear.
+    pub(crate) fn actions_mut(&mut self) -> impl Iterator<Item = &mut Action> {
+        [&mut self.on]
+            .into_iter()
+            .chain(&mut self.also_on)
+            .chain(&mut self.off)
+            .chain(&mut self.also_off)
+    }
+
+    /// Released rules rely on this default. If `off` only sends a notice, the state is kept: that notice would be a false
+    /// all-clear.
     pub(crate) fn when_silent(&self) -> Silent {
-        let switches_device = self.off.as_ref().is_some_and(|off| !off.is_notice());
+        let switches_device = self.actions_for(false).iter().any(|off| !off.is_notice());
         self.silent.unwrap_or(if switches_device { Silent::Off } else { Silent::Keep })
     }
 
@@ -197,55 +250,79 @@ impl AutomationRule {
         times
     }
 
+    pub(crate) fn follows_sun(&self) -> bool {
+        self.times_of_day().iter().any(|time| matches!(time.parse(), Ok(TimeOfDay::Sun { .. })))
+    }
+
     pub(crate) fn check(&self) -> Result<()> {
-        let invalid = |fault: &str| {
-            Err(Error::invalid(format!("automation {}: {fault}", quoted(&self.name))))
-        };
+        for time in self.times_of_day() {
+            time.parse::<TimeOfDay>()?;
+        }
+        let fault =
+            self.trigger_fault().or_else(|| self.condition_fault()).or_else(|| self.size_fault());
+        fault.map_or(Ok(()), |fault| Err(self.invalid(fault)))
+    }
+
+    pub(crate) fn invalid(&self, fault: &str) -> Error {
+        Error::invalid(format!("automation {}: {fault}", quoted(&self.name)))
+    }
+
+    fn trigger_fault(&self) -> Option<&'static str> {
         if let When::Limit { above, below, release, .. } = self.when {
             if above.is_some() == below.is_some() {
-                return invalid("expected exactly one limit; give `above` or `below`");
+                return Some("expected exactly one limit; give `above` or `below`");
             }
             if release.is_some_and(|release| Limits { above, below }.are_met_by(release)) {
-                return invalid(
+                return Some(
                     "the value for switching off is beyond the limit for switching on; swap the two",
                 );
             }
-        }
-        if self.is_momentary() && (self.off.is_some() || self.for_seconds > 0) {
-            return invalid(
-                "this trigger is a single moment, so it cannot have a delay or an off action; remove them",
+        } else if !self.also_series.is_empty() || self.all || self.crossing {
+            return Some(
+                "several series, `all` and `crossing` need a limit; give `above` or `below`",
             );
         }
-        if let Some(Condition { above: None, below: None, .. }) = self.only_if {
-            return invalid("`only_if` requires `above` or `below`");
+        if self.off.is_none() && !self.also_off.is_empty() {
+            return Some("has `also_off` without `off`; make the first of them `off`");
         }
-        if let Some(Condition { above: Some(above), below: Some(below), .. }) = self.only_if
-            && above >= below
+        let has_duration =
+            self.off.is_some() || self.for_seconds > 0 || self.stay_seconds.is_some();
+        (self.is_momentary() && has_duration)
+            .then_some("this trigger is a single moment, so it cannot have a delay or an off action; remove them")
+    }
+
+    fn condition_fault(&self) -> Option<&'static str> {
+        for condition in self.conditions() {
+            match (condition.above, condition.below) {
+                (None, None) => return Some("`only_if` requires `above` or `below`"),
+                (Some(above), Some(below)) if above >= below => {
+                    return Some("no value meets both limits of `only_if`; swap the two");
+                }
+                _ => {}
+            }
+        }
+        if self.place.is_some_and(|place| !place.is_on_earth()) {
+            return Some(
+                "its place does not exist; give a latitude within ±90 and a longitude within ±180",
+            );
+        }
+        let is_empty = |pair: &[&String]| matches!(pair, [from, to] if from.parse::<TimeOfDay>() == to.parse());
+        (self.times_of_day().chunks(2).any(is_empty))
+            .then_some("a time window starts and ends at the same time; give two different times")
+    }
+
+    fn size_fault(&self) -> Option<&'static str> {
+        if self.for_seconds.max(self.gap_seconds).max(self.stay_seconds.unwrap_or(0)) > SECONDS_MAX
         {
-            return invalid("no value meets both limits of `only_if`; swap the two");
-        }
-        if self.has_empty_window() {
-            return invalid(
-                "a time window starts and ends at the same time; give two different times",
-            );
-        }
-        if self.for_seconds.max(self.gap_seconds) > SECONDS_MAX {
-            return invalid(
+            return Some(
                 "the delay or the minimum time between actions is too long; the limit is 31 days",
             );
         }
-        if !serde_json::to_vec(self).is_ok_and(|json| json.len() <= RULE_BYTES_MAX) {
-            return invalid("is larger than 8 KiB; shorten the input of its actions");
+        if self.all_series().len() > SERIES_MAX || self.actions().count() > ACTIONS_MAX {
+            return Some("has more than 64 series or 32 actions; split it into two rules");
         }
-        Ok(())
-    }
-
-    fn has_empty_window(&self) -> bool {
-        let is_empty = |pair: &[&String]| match pair {
-            [from, to] => minute_of_day(from).is_ok_and(|from| minute_of_day(to) == Ok(from)),
-            _ => false,
-        };
-        self.times_of_day().chunks(2).any(is_empty)
+        let fits = serde_json::to_vec(self).is_ok_and(|json| json.len() <= RULE_BYTES_MAX);
+        (!fits).then_some("is larger than 8 KiB; shorten the input of its actions")
     }
 }
 
@@ -254,38 +331,18 @@ impl Action {
         self.operation == ALARM_NOTIFY.name()
     }
 
-    /// If this is a message to a recorded switch: which switch, and what the message does.
-    pub(crate) fn switching(&self, inputs: &althing_mqtt::Inputs) -> Option<Switching> {
-        if self.operation != MQTT_PUBLISH.name() {
-            return None;
-        }
-        let (topic, payload) =
-            (self.input.get("topic")?.as_str()?, self.input.get("payload")?.as_str()?);
-        inputs.iter().find_map(|(name, input)| {
-            let turns_on = input.command.as_ref()?.position(topic, payload)?;
-            Some(Switching { series: format!("{}/{name}", althing_mqtt::NODE), turns_on })
-        })
+    pub(crate) fn is_message(&self) -> bool {
+        self.operation == MQTT_PUBLISH.name()
+    }
+
+    /// The position to which this action takes the switch of `command`. None if it is no such command.
+    pub(crate) fn position(&self, command: &Command) -> Option<Position> {
+        let text = |field| self.input.get(field)?.as_str().filter(|_| self.is_message());
+        command.position(text("topic")?, text("payload")?).map(Position::from)
     }
 
     /// If this is a notice to a webhook, the name of the webhook's credential.
     pub(crate) fn webhook(&self) -> Option<&str> {
         self.input.get("webhook")?.as_str().filter(|_| self.is_notice())
     }
-}
-
-/// A calendar that fires every day at `time`. `zone` is a POSIX time zone rule.
-pub(crate) fn daily(time: &str, zone: &str) -> Result<Calendar> {
-    let minutes = minute_of_day(time)?;
-    Calendar::parse(&format!("{} {} * * *", minutes % 60, minutes / 60), zone)
-}
-
-/// The minutes from midnight to `time`.
-pub(crate) fn minute_of_day(time: &str) -> Result<u32> {
-    if let Some((hour, minute)) = time.split_once(':')
-        && let Ok(hour @ 0..24) = hour.parse::<u32>()
-        && let Ok(minute @ 0..60) = minute.parse::<u32>()
-    {
-        return Ok(hour * 60 + minute);
-    }
-    Err(Error::invalid(format!("time {}: write it like 18:30", quoted(time))))
 }

@@ -1,13 +1,15 @@
-//! Runs the pending action of an automation until it succeeds. Each automation has its own task, so an action that hangs
+//! Runs the pending actions of an automation until they succeed. Each automation has its own task, so one that hangs
 //! holds up no other.
 
 use crate::automation::{Attempt, Automation, Switch};
 use crate::{Automations, acting, confirmation, watch::POLL_INTERVAL};
+use crate::{device, history::EventKind, rule::Action, wiring::Wiring, words};
 use althing_context::records::Record as _;
+use althing_mqtt::PRESS_AGE_US_MAX;
 use althing_operations::text::on_one_line;
-use althing_protocol::{Backoff, Error, Result};
+use althing_protocol::{Backoff, Error, Kind, Result};
 use althing_realm::Freshness;
-use futures::FutureExt as _;
+use futures::{FutureExt as _, future::join_all};
 use parking_lot::Mutex;
 use std::{collections::BTreeMap, sync::Arc, time::Duration};
 use tokio::task::JoinHandle;
@@ -54,11 +56,8 @@ async fn run(automations: Arc<Automations>, name: String) -> Result<()> {
         && automation.is_active()
         && automations.node.realm.leads()
     {
-        let result = match timeout(ACTION_TIMEOUT, act(&automations, &automation, switch)).await {
-            Ok(Ok(())) => confirmation::wait(&automations, &automation, switch).await,
-            Ok(Err(error)) => Err(error),
-            Err(_) => Err(Error::unavailable("the action timed out")),
-        };
+        let outcomes = attempt(&automations, automation.clone(), switch).await?;
+        let result = outcomes.values().try_for_each(|outcome| outcome.clone().map(drop));
         if result.is_ok() {
             failures = 0;
             begun = Instant::now();
@@ -68,7 +67,7 @@ async fn run(automations: Arc<Automations>, name: String) -> Result<()> {
         }
         let is_reported =
             failures >= FAILURES_BEFORE_REPORT || begun.elapsed() >= TIME_BEFORE_REPORT;
-        record(&automations, &name, switch, &result, is_reported).await?;
+        record(&automations, &name, switch, &outcomes, is_reported).await?;
         if result.is_err() {
             pause(&automations, &automation, is_reported, backoff.pause()).await?;
         }
@@ -76,20 +75,98 @@ async fn run(automations: Arc<Automations>, name: String) -> Result<()> {
     Ok(())
 }
 
-async fn act(
+/// How an action has ended, if it need not run again.
+#[derive(Clone)]
+enum Outcome {
+    Done,
+    /// Running it later would move a device when nobody expects that.
+    Dropped {
+        reason: String,
+    },
+}
+
+/// By the place of the action.
+type Outcomes = BTreeMap<usize, Result<Outcome>>;
+
+/// Runs all pending actions side by side, so that a dead webhook delays no command.
+async fn attempt(
     automations: &Arc<Automations>,
-    automation: &Automation,
+    mut automation: Automation,
     switch: Switch,
-) -> Result<()> {
-    let Some(mut action) = automation.rule.action(switch.turns_on).cloned() else { return Ok(()) };
-    let context = acting::context(automations, automation).await?;
-    let node = automations.running_node()?;
-    let schema = node.registry().resolve(&action.operation)?.descriptor().input.as_value();
-    if schema["properties"].get("idempotency_key").is_some() {
-        let key = format!("{}-{}", automation.rule.name, switch.at_ms);
-        action.input.insert("idempotency_key".into(), key.into());
+) -> Result<Outcomes> {
+    let wiring = &Wiring::read(automations, Freshness::Local).await?;
+    wiring.connect(&mut automation);
+    let run = &Run { automations, wiring, automation: &automation, switch };
+    let mut pending = Vec::new();
+    for (place, action) in automation.rule.actions_for(switch.turns_on).into_iter().enumerate() {
+        if !automation.state.done.contains(&place) {
+            pending.push(async move { (place, run.outcome(place, action).await) });
+        }
     }
-    node.call(context, action.operation, action.input.into()).await.map(drop)
+    Ok(join_all(pending).await.into_iter().collect())
+}
+
+/// One attempt at the actions of `switch`.
+struct Run<'a> {
+    automations: &'a Arc<Automations>,
+    wiring: &'a Wiring,
+    automation: &'a Automation,
+    switch: Switch,
+}
+
+impl Run<'_> {
+    async fn outcome(&self, place: usize, action: &Action) -> Result<Outcome> {
+        let Self { automations, wiring, automation, switch } = *self;
+        let age_ms = automations.node.log_time_ms()?.saturating_sub(switch.at_ms);
+        let is_press = switch.turns_on && wiring.watches_button(automation);
+        if is_press && action.is_message() && age_ms > PRESS_AGE_US_MAX / 1_000 {
+            return Ok(Outcome::Dropped { reason: "the press is too long ago".into() });
+        }
+        match timeout(ACTION_TIMEOUT, self.act(place, action)).await {
+            Ok(Err(error)) if action.is_message() && error.kind == Kind::Conflict => {
+                Ok(Outcome::Dropped { reason: error.message })
+            }
+            Ok(result) => result.map(|()| Outcome::Done),
+            Err(_) => Err(Error::unavailable("the action timed out")),
+        }
+    }
+
+    async fn act(&self, place: usize, action: &Action) -> Result<()> {
+        let Self { automations, wiring, automation, switch } = *self;
+        let Some(switching) = automation.switching(action) else {
+            return self.call(place, action.clone()).await;
+        };
+        if !wiring.devices.contains_key(switching.switch) {
+            self.call(place, action.clone()).await?;
+            return confirmation::wait(automations, automation, switch, switching).await;
+        }
+        if let Some(denial) = acting::denial(automations, automation) {
+            return Err(denial);
+        }
+        // Otherwise the state of the rule is its demand, and the controller has seen that already.
+        if wiring.is_one_off(automation) {
+            device::hold_for_rule(automations, automation, switching).await?;
+        }
+        Ok(())
+    }
+
+    async fn call(&self, place: usize, mut action: Action) -> Result<()> {
+        let Self { automations, automation, switch, .. } = *self;
+        let context = acting::context(automations, automation).await?;
+        let node = automations.running_node()?;
+        let schema = node.registry().resolve(&action.operation)?.descriptor().input.as_value();
+        if schema["properties"].get("idempotency_key").is_some() {
+            let suffix = if place == 0 { String::new() } else { format!("-{place}") };
+            let key = format!("{}-{}{suffix}", automation.rule.name, switch.at_ms);
+            action.input.insert("idempotency_key".into(), key.into());
+        }
+        if action.is_notice()
+            && let Some(serde_json::Value::String(text)) = action.input.get_mut("text")
+        {
+            *text += &words::culprits(automation);
+        }
+        node.call(context, action.operation, action.input.into()).await.map(drop)
+    }
 }
 
 /// Retries until the attempt is stored, because even a failed attempt may have reached the device.
@@ -97,14 +174,23 @@ async fn record(
     automations: &Automations,
     name: &str,
     switch: Switch,
-    result: &Result<()>,
+    outcomes: &Outcomes,
     is_reported: bool,
 ) -> Result<()> {
     let now_ms = automations.node.log_time_ms()?;
-    let attempt = if result.is_ok() { Attempt::Succeeded } else { Attempt::Failed };
+    let error = outcomes.values().find_map(|outcome| outcome.as_ref().err());
+    let attempt = if error.is_none() { Attempt::Succeeded } else { Attempt::Failed };
     let change = |automation: &mut Automation| {
+        for (place, outcome) in outcomes {
+            if let Ok(Outcome::Dropped { reason }) = outcome {
+                automation.state.history.add(EventKind::Note, words::dropped(reason), now_ms);
+            }
+            if outcome.is_ok() && automation.state.last_switch == Some(switch) {
+                automation.state.done.insert(*place);
+            }
+        }
         automation.state.record_attempt(switch, attempt, now_ms);
-        if let Err(error) = result
+        if let Some(error) = error
             && is_reported
         {
             automation.state.record_failure(on_one_line(&error.message, FAILURE_CHARS_MAX), now_ms);

@@ -1,122 +1,163 @@
-//! Follows one series of one automation.
+//! Follows the series of one automation.
 //!
 //! The leader looks twice a second, and a new leader may start seconds late. So the newest reading is not enough: a
 //! leak may have dried and a button may have been pressed twice. The history has the values in between.
 
 use crate::automation::Automation;
+use crate::evidence::{Sample, Samples};
+use crate::rule::Inputs;
+use crate::wiring::Wiring;
 use althing_alarms::series::{Now, Observation, SeriesObserver};
-use althing_mqtt::InputKind;
+use althing_mqtt::{Deafness, InputKind, PRESS_AGE_US_MAX, Reception};
 use althing_protocol::Result;
 use althing_readings::Reading;
-use althing_realm::View;
+use althing_realm::{View, now_us};
+use std::collections::BTreeMap;
 
 /// If more presses than this are waiting, the oldest are skipped. A faulty button must not queue hours of actions.
 const PRESSES_MAX: usize = 16;
 /// A stored time that is further ahead came from a wrong clock.
 const AHEAD_MS_MAX: u64 = 60_000;
 
+/// The realm at one poll.
+pub(crate) struct Scene<'a> {
+    pub(crate) view: &'a View,
+    pub(crate) wiring: &'a Wiring,
+    pub(crate) reception: &'a Reception,
+    pub(crate) now: Now,
+}
+
+/// By series.
 #[derive(Default)]
-pub(crate) struct Sensor {
+pub(crate) struct Sensors(Inputs<BTreeMap<String, Sensor>>);
+
+/// What the series of an automation have to say.
+#[derive(Default)]
+pub(crate) struct Sights {
+    pub(crate) samples: Samples,
+    /// Once these samples are dealt with, so are all values of each series up to its time.
+    pub(crate) seen_us: BTreeMap<String, u64>,
+}
+
+impl Sensors {
+    /// Observes the newest values of the conditions, and those of the trigger that have to be dealt with next. Blocks.
+    pub(crate) fn observe(&mut self, scene: &Scene<'_>, automation: &Automation) -> Sights {
+        let rule = &automation.rule;
+        let Inputs { trigger, condition } = &mut self.0;
+        let watched = rule.all_series();
+        trigger.retain(|series, _| watched.contains(&series));
+        condition.retain(|series, _| watched.contains(&series));
+        let mut sights = Sights::default();
+        for series in rule.trigger_series() {
+            let sight = trigger.entry(series.clone()).or_default().look(scene, automation, series);
+            let Sight { sample, seen_us } = sight.unwrap_or(Sight::pending(Observation::Unknown));
+            sights.samples.trigger.push(sample);
+            sights.seen_us.extend(seen_us.map(|us| (series.clone(), us)));
+        }
+        for series in rule.conditions().map(|condition| &condition.series) {
+            let sensor = condition.entry(series.clone()).or_default();
+            let sample = newest(scene, series)
+                .and_then(|it| sensor.sample(scene, automation, series, it.as_ref()));
+            sights.samples.condition.push(sample.unwrap_or(Observation::Unknown.into()));
+        }
+        sights
+    }
+
+    pub(crate) fn mark_seen(&mut self, sights: &Sights) {
+        for (series, sensor) in &mut self.0.trigger {
+            sensor.seen_us = sights.seen_us.get(series).copied().or(sensor.seen_us);
+        }
+    }
+}
+
+#[derive(Default)]
+struct Sensor {
     observer: SeriesObserver,
     /// As `Memory::seen_us`. It also moves with the values that change nothing, and those are not worth a write.
     seen_us: Option<u64>,
 }
 
-/// What the trigger's series has to say.
-pub(crate) struct Sight {
-    pub(crate) observation: Observation,
-    /// Once this sight is dealt with, so are all values up to this time.
-    pub(crate) seen_us: Option<u64>,
+struct Sight {
+    sample: Sample,
+    seen_us: Option<u64>,
 }
 
-/// A series at one poll.
-struct Current {
-    reading: Option<Reading>,
-    /// If it comes from MQTT: its kind.
-    kind: Option<InputKind>,
-}
-
-impl Current {
-    fn read(view: &View, series: &str) -> Result<Self> {
-        let reading = althing_readings::reading(view, &series.parse()?)?;
-        Ok(Self { reading, kind: althing_mqtt::input_of(view, series)?.map(|input| input.kind) })
+impl Sight {
+    /// Leaves the unseen values for a later poll.
+    fn pending(observation: Observation) -> Self {
+        Self { sample: observation.into(), seen_us: None }
     }
+}
+
+fn newest(scene: &Scene<'_>, series: &str) -> Result<Option<Reading>> {
+    althing_readings::reading(scene.view, &series.parse()?)
 }
 
 impl Sensor {
-    pub(crate) fn mark_seen(&mut self, sight: &Sight) {
-        self.seen_us = sight.seen_us.or(self.seen_us);
-    }
-
-    /// Observes the newest value of `only_if`. Blocks.
-    pub(crate) fn observe_condition(
-        &mut self,
-        view: &View,
-        automation: &Automation,
-        now: Now,
-    ) -> Observation {
-        match automation.rule.series().condition.map(|series| Current::read(view, series)) {
-            Some(Ok(current)) => self.observe(&current, &automation.units.condition, now),
-            Some(Err(_)) | None => Observation::Unknown,
-        }
-    }
-
-    /// Observes the value of `when` that has to be dealt with next. Blocks.
-    pub(crate) fn observe_trigger(
-        &mut self,
-        view: &View,
-        automation: &Automation,
-        now: Now,
-    ) -> Sight {
-        let sight =
-            automation.rule.series().trigger.map(|series| self.look(view, series, automation, now));
-        sight
-            .and_then(Result::ok)
-            .unwrap_or(Sight { observation: Observation::Unknown, seen_us: None })
-    }
-
-    fn look(
-        &mut self,
-        view: &View,
-        series: &str,
-        automation: &Automation,
-        now: Now,
-    ) -> Result<Sight> {
-        let current = Current::read(view, series)?;
-        let unit = &automation.units.trigger;
-        let newest_us = current.reading.as_ref().map_or(0, |reading| reading.time_us);
-        let is_credible = |us: &u64| us / 1_000 <= now.log_ms + AHEAD_MS_MAX;
-        let known = [self.seen_us, automation.state.memory.seen_us].into_iter().flatten();
+    fn look(&mut self, scene: &Scene<'_>, automation: &Automation, series: &str) -> Result<Sight> {
+        let reading = newest(scene, series)?;
+        let newest_us = reading.as_ref().map_or(0, |reading| reading.time_us);
+        let is_credible = |us: &u64| us / 1_000 <= scene.now.log_ms + AHEAD_MS_MAX;
+        let known =
+            self.seen_us.into_iter().chain(automation.state.memory.seen_us.get(series).copied());
         let seen_us = known.filter(is_credible).max().unwrap_or(newest_us);
-        let mut unseen = match &current.reading {
-            Some(newest) if seen_us < newest_us => newest.values_since(view, seen_us)?,
+        let mut unseen = match &reading {
+            Some(newest) if seen_us < newest_us => newest.values_since(scene.view, seen_us)?,
             _ => Vec::new(),
         };
-        let observation = self.observe(&current, unit, now);
-        let up_to_date = |observation| Sight { observation, seen_us: Some(seen_us.max(newest_us)) };
+        let sample = self.sample(scene, automation, series, reading.as_ref())?;
+        let up_to_date = |sample| Sight { sample, seen_us: Some(seen_us.max(newest_us)) };
 
-        if current.kind == Some(InputKind::Button) {
-            unseen.retain(|reading| reading.value.is_some_and(|value| value != 0.0));
-            let at_rest = if observation == Observation::Silent {
-                observation
+        if scene.wiring.kind_of(series) == Some(InputKind::Button) {
+            let old_us =
+                now_us().saturating_sub(PRESS_AGE_US_MAX).max(scene.reception.old_press_us());
+            unseen.retain(|reading| {
+                reading.time_us > old_us && reading.value.is_some_and(|value| value != 0.0)
+            });
+            let at_rest = if sample.observation == Observation::Silent {
+                sample
             } else {
-                Observation::Released
+                Observation::Released.into()
             };
             let next = unseen.get(unseen.len().saturating_sub(PRESSES_MAX));
             return Ok(press(automation, next).unwrap_or(up_to_date(at_rest)));
         }
+        let is_safe_when_on = scene.wiring.is_safe_when_on(automation);
         let brief = unseen.iter().rev().find_map(|reading| {
-            let value = reading.value_in(unit).filter(|value| automation.would_react_to(*value))?;
-            Some(Sight { observation: Observation::Value(value), seen_us: Some(reading.time_us) })
+            let value = reading.value_in(automation.units.of(series))?;
+            // The history does not record which values were fresh.
+            let is_undated = sample.is_undated || reading.time_us < newest_us;
+            let sample = Sample { observation: Observation::Value(value), is_undated };
+            let reacts = automation.would_react_to(series, value, is_safe_when_on);
+            reacts.then_some(Sight { sample, seen_us: Some(reading.time_us) })
         });
-        Ok(brief.unwrap_or(up_to_date(observation)))
+        Ok(brief.unwrap_or(up_to_date(sample)))
     }
 
-    fn observe(&mut self, current: &Current, unit: &str, now: Now) -> Observation {
-        let observation = self.observer.observe(unit, current.reading.as_ref(), now);
-        // A device that sends only changes may have had nothing to say yet.
-        let is_unheard = current.reading.is_none() && current.kind.is_some();
-        if is_unheard { Observation::Unknown } else { observation }
+    fn sample(
+        &mut self,
+        scene: &Scene<'_>,
+        automation: &Automation,
+        series: &str,
+        reading: Option<&Reading>,
+    ) -> Result<Sample> {
+        let observed = self.observer.observe(automation.units.of(series), reading, scene.now);
+        let is_guarded = scene.wiring.is_safe_when_on(automation).is_some();
+        let is_cut_off = is_guarded
+            && scene
+                .reception
+                .deafness(scene.view, series, now_us())?
+                .is_some_and(Deafness::is_total);
+        let observation = match scene.wiring.kind_of(series) {
+            _ if is_cut_off => Observation::Silent,
+            Some(InputKind::Measurement) if is_guarded && reading.is_none() => Observation::Silent,
+            // A device that sends only changes may have had nothing to say yet.
+            Some(_) if reading.is_none() => Observation::Unknown,
+            // A heater must not wait to see whether the lack of values lasts.
+            _ if is_guarded && observed == Observation::Unknown => Observation::Silent,
+            _ => observed,
+        };
+        Ok(Sample { observation, is_undated: reading.is_some_and(|reading| reading.undated) })
     }
 }
 
@@ -124,11 +165,12 @@ impl Sensor {
 fn press(automation: &Automation, next: Option<&Reading>) -> Option<Sight> {
     let state = &automation.state;
     if state.is_pending && state.failure.is_none() {
-        return Some(Sight { observation: Observation::Unknown, seen_us: None });
+        return Some(Sight::pending(Observation::Unknown));
     }
     let next = next?;
-    if state.is_on {
-        return Some(Sight { observation: Observation::Released, seen_us: None });
+    // For a rule that stays on, another press only starts that time again.
+    if state.is_on && automation.rule.stay_seconds.is_none() {
+        return Some(Sight::pending(Observation::Released));
     }
-    Some(Sight { observation: Observation::Pressed(next.value?), seen_us: Some(next.time_us) })
+    Some(Sight { sample: Observation::Pressed(next.value?).into(), seen_us: Some(next.time_us) })
 }

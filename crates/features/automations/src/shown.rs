@@ -1,7 +1,7 @@
-//! Automations as callers and `althing status` see them.
+//! Automations as callers see them.
 
 use crate::{automation::Automation, history::Event, rule::AutomationRule, words};
-use althing_context::Problem;
+use crate::{device::SafeState, wiring::House};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -32,6 +32,23 @@ pub struct AutomationShown {
     pub failure: Option<String>,
     /// Oldest first. Empty in a list.
     pub history: Vec<AutomationEvent>,
+    /// If it cannot rely on one of its series: which one, why, and the remedy.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub deaf: Option<String>,
+    /// The recorded switches that it commands.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub devices: Vec<AutomationDevice>,
+}
+
+/// A device that an automation switches.
+#[derive(Debug, Serialize, Deserialize, JsonSchema)]
+pub struct AutomationDevice {
+    /// `DEVICE/NAME`.
+    pub name: String,
+    /// Null until its owner has named it.
+    pub safe: Option<SafeState>,
+    /// The other automations that switch it.
+    pub other_rules: Vec<String>,
 }
 
 /// An event in the history of an automation.
@@ -59,24 +76,37 @@ impl From<Event> for AutomationEvent {
 }
 
 impl Automation {
-    /// `devices` are the inputs of MQTT.
-    pub(crate) fn shown(self, devices: &althing_mqtt::Inputs) -> AutomationShown {
-        let reworded = |text| words::with_positions(text, &self.rule, devices);
-        let explanation = self.state.explanation.as_str();
-        let (state, explanation) = if self.is_paused {
-            ("paused", "someone paused it")
+    /// Completes "It is on, because ...".
+    pub(crate) fn explanation(&self) -> &str {
+        match self.state.explanation.as_str() {
+            _ if self.is_paused => "someone paused it",
+            "" => "its rule has not been checked yet",
+            explanation => explanation,
+        }
+    }
+
+    pub(crate) fn shown(self, house: &House) -> AutomationShown {
+        let reworded = |text| words::with_positions(text, &self.rule, &house.wiring);
+        let explanation = self.explanation();
+        let state = if self.is_paused {
+            "paused"
         } else if self.state.is_stopped {
-            ("stopped", explanation)
-        } else if explanation.is_empty() {
-            (words::position(self.state.is_on), "its rule has not been checked yet")
-        } else if self.state.is_on {
-            ("on", explanation)
+            "stopped"
         } else {
-            ("off", explanation)
+            words::position(self.state.is_on)
+        };
+        let device = |switch: &String| {
+            let names = house.rules_of(switch).map(|other| other.rule.name.clone());
+            AutomationDevice {
+                name: switch.clone(),
+                safe: house.wiring.devices.get(switch).map(|device| device.safe),
+                other_rules: names.filter(|name| *name != self.rule.name).collect(),
+            }
         };
         let event = |event: Event| Event { text: reworded(event.text), ..event }.into();
         AutomationShown {
-            sentence: reworded(words::sentence(&self.rule, &self.units, devices)),
+            devices: self.switches.keys().map(device).collect(),
+            sentence: reworded(words::sentence(&self, &house.wiring)),
             why: reworded(format!("It is {state}, because {explanation}.")),
             state: state.into(),
             owes: self.state.is_pending,
@@ -86,59 +116,7 @@ impl Automation {
             by: self.author.name,
             author: self.author.key,
             denied: None,
+            deaf: None,
         }
-    }
-
-    /// What keeps it from working, unless a person has paused it.
-    pub(crate) fn fault(&self, is_denied: bool) -> Option<Fault> {
-        if self.is_paused {
-            None
-        } else if is_denied {
-            Some(Fault::Denied)
-        } else if self.state.is_stopped {
-            Some(Fault::Loop)
-        } else if self.state.failure.is_some() {
-            Some(Fault::Failing)
-        } else {
-            self.state.has_silent_series.then_some(Fault::Silent)
-        }
-    }
-}
-
-#[derive(Clone, Copy, Debug, PartialEq)]
-pub(crate) enum Fault {
-    Denied,
-    Loop,
-    Failing,
-    Silent,
-}
-
-impl Fault {
-    /// Everyone who can read the status gets the same text, so it names nothing but the automation.
-    pub(crate) fn problem(self, name: &str, title: Option<&str>) -> Problem {
-        const FIND_OUT: &str = "Find out why, then fix the cause or set the automation again.";
-        let (fault, reason, remedy) = match self {
-            Self::Denied => (
-                "can no longer switch",
-                "Its author has lost the right to run it, so its device stays as it is.",
-                "Read its rule, then take it over or remove it.",
-            ),
-            Self::Loop => {
-                ("is stopped", "It and another automation keep triggering each other.", FIND_OUT)
-            }
-            Self::Failing => (
-                "cannot run its action",
-                "Its action keeps failing. The leader keeps trying.",
-                FIND_OUT,
-            ),
-            Self::Silent => (
-                "gets no readings",
-                "A sensor that it depends on is offline or silent, so it does what its rule says for that case.",
-                "Check the sensor.",
-            ),
-        };
-        let title = format!("The automation {} {fault}", title.unwrap_or(name));
-        let problem = Problem::new(format!("automation-{name}"), title, reason, remedy);
-        problem.command(format!("althing automation show {name}"))
     }
 }

@@ -1,14 +1,10 @@
 //! Runs a rule over the history of its series.
 
-use crate::automation::Automation;
-use crate::decision::LastActions;
+use crate::automation::{Automation, Units};
+use crate::decision::{LastActions, Situation};
 use crate::history::EventKind;
 use crate::rule::{AutomationRule, Inputs};
-use crate::{
-    Automations,
-    operations::{new_automation, watches_button},
-    shown::AutomationEvent,
-};
+use crate::{Automations, draft, shown::AutomationEvent, wiring::House};
 use althing_alarms::series::Observation;
 use althing_context::RunningNode;
 use althing_operations::Context;
@@ -21,6 +17,8 @@ use std::{collections::BTreeMap, ops::Range, sync::Arc};
 
 const DAYS_DEFAULT: u64 = 7;
 const DAYS_MAX: u64 = 31;
+/// For all series of a rule together.
+const SERIES_DAYS_MAX: u64 = 128;
 const EVENTS_MAX: usize = 500;
 const MINUTE_MS: u64 = 60_000;
 const DAY_MS: u64 = 1_440 * MINUTE_MS;
@@ -63,29 +61,46 @@ pub(crate) async fn run(
             "rule: cannot be tried, because past problems are not recorded; only a rule on a series or a time can",
         ));
     }
-    let automation = new_automation(&automations, &context, input.rule).await?;
+    let house = House::read(&automations, context.read).await?;
+    let automation = draft::automation(&automations, &context, &house, input.rule).await?;
+    let days_max = SERIES_DAYS_MAX / automation.rule.all_series().len().max(1) as u64;
+    if days > days_max {
+        return Err(Error::invalid(format!(
+            "days: with so many series, the limit is {days_max}; try fewer days"
+        )));
+    }
     let node = automations.running_node()?;
     let to_ms = automations.node.log_time_ms()?;
     let from_ms = to_ms.saturating_sub(days * DAY_MS);
-    let series = automation.rule.series();
-    let mut past = Inputs {
-        trigger: read_past(&*node, &context, series.trigger, from_ms..to_ms).await?,
-        condition: read_past(&*node, &context, series.condition, from_ms..to_ms).await?,
-    };
-    if watches_button(&automations, &automation.rule).await? {
-        past.trigger = presses(&past.trigger);
+    let mut past = Inputs::<Vec<Past>>::default();
+    for series in automation.rule.trigger_series() {
+        let values = read_past(&*node, &context, series, &automation.units, from_ms..to_ms).await?;
+        past.trigger.push(if house.wiring.watches_button(&automation) {
+            presses(&values)
+        } else {
+            values
+        });
     }
-    althing_realm::blocking(move || Ok(replay(automation, &past, from_ms, to_ms))).await
+    for condition in automation.rule.conditions() {
+        past.condition.push(
+            read_past(&*node, &context, &condition.series, &automation.units, from_ms..to_ms)
+                .await?,
+        );
+    }
+    let is_safe_when_on = house.wiring.is_safe_when_on(&automation);
+    althing_realm::blocking(move || Ok(replay(automation, &past, is_safe_when_on, from_ms, to_ms)))
+        .await
 }
 
 async fn read_past(
     node: &dyn RunningNode,
     context: &Context,
-    series: Option<&String>,
+    series: &str,
+    units: &Units,
     period_ms: Range<u64>,
 ) -> Result<Past> {
     let mut past = Past::new();
-    let Some(series) = series else { return Ok(past) };
+
     for start_ms in period_ms.step_by(DAY_MS as usize) {
         let query = json!({
             "series": series,
@@ -99,6 +114,9 @@ async fn read_past(
         for (time_us, mean) in chart.times_us.iter().zip(&chart.mean) {
             // While no node was listening, the automation kept the last value.
             if chart.gaps.iter().all(|gap| gap.from_us != *time_us) {
+                let mean = mean.and_then(|mean| {
+                    althing_readings::convert(mean, &chart.unit, units.of(series))
+                });
                 past.insert(time_us / 1_000, mean.map_or(Observation::Silent, Observation::Value));
             }
         }
@@ -125,24 +143,26 @@ fn presses(values: &Past) -> Past {
 /// Evaluates the automation at each value, and every minute on the minute.
 pub(crate) fn replay(
     mut automation: Automation,
-    past: &Inputs<Past>,
+    past: &Inputs<Vec<Past>>,
+    is_safe_when_on: Option<bool>,
     from_ms: u64,
     to_ms: u64,
 ) -> AutomationTrial {
     let minutes = (from_ms.next_multiple_of(MINUTE_MS)..=to_ms).step_by(MINUTE_MS as usize);
     let mut times_ms = Vec::from_iter(minutes);
-    times_ms.extend(past.trigger.keys());
-    times_ms.extend(past.condition.keys());
+    times_ms.extend(past.trigger.iter().chain(&past.condition).flat_map(Past::keys));
     times_ms.sort_unstable();
     times_ms.dedup();
 
     let mut events = Vec::new();
     for now_ms in times_ms {
-        let inputs = Inputs {
-            trigger: value_at(&past.trigger, now_ms),
-            condition: value_at(&past.condition, now_ms),
-        };
-        automation.evaluate(inputs, &LastActions::new(), now_ms);
+        let samples = |all: &[Past]| all.iter().map(|past| value_at(past, now_ms).into()).collect();
+        let samples =
+            Inputs { trigger: samples(&past.trigger), condition: samples(&past.condition) };
+        automation.evaluate(
+            &samples,
+            Situation { last_actions: &LastActions::new(), is_safe_when_on, now_ms },
+        );
         for event in automation.state.history.events.drain(..) {
             if matches!(event.kind, EventKind::On | EventKind::Off) {
                 events.push(event.into());

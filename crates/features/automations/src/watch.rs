@@ -1,20 +1,25 @@
-//! While this node leads: evaluates the automations twice a second, and starts their pending actions.
+//! While this node leads: evaluates the automations twice a second, starts their pending actions, and controls the
+//! devices.
 
 use crate::Automations;
 use crate::automation::Automation;
-use crate::decision::LastActions;
-use crate::rule::{Inputs, When};
+use crate::decision::{LastActions, Situation};
+use crate::device::{Controller, Device, Reports};
+use crate::rule::When;
 use crate::runner::Runners;
-use crate::sensor::{Sensor, Sight};
+use crate::sensor::{Scene, Sensors, Sights};
+use crate::wiring::{House, Wiring};
 use althing_alarms::ProblemSubscription;
-use althing_alarms::series::{Now, Observation};
+use althing_alarms::series::Now;
 use althing_context::records::Changes;
+use althing_mqtt::Reception;
 use althing_protocol::Result;
 use althing_realm::{Freshness, View};
 use std::{collections::BTreeMap, sync::Arc, time::Duration};
 use tokio::time::{Instant, sleep};
 
 pub(crate) const POLL_INTERVAL: Duration = Duration::from_millis(500);
+const EAGER_INTERVAL: Duration = Duration::from_millis(100);
 
 pub(crate) async fn run(automations: Arc<Automations>) {
     // The runners outlive a term, so that a deposed leader still records its last attempt.
@@ -25,7 +30,7 @@ pub(crate) async fn run(automations: Arc<Automations>) {
             if let Err(error) = term.poll().await {
                 althing_context::note_error(&error);
             }
-            sleep(POLL_INTERVAL).await;
+            sleep(if term.controller.is_eager() { EAGER_INTERVAL } else { POLL_INTERVAL }).await;
         }
     };
     automations.node.while_leader(lead).await;
@@ -38,7 +43,9 @@ struct Term<'a> {
     started: Instant,
     changes: Changes<'a, Automation>,
     /// By the name of the automation.
-    sensors: BTreeMap<String, Inputs<Sensor>>,
+    sensors: BTreeMap<String, Sensors>,
+    device_changes: Changes<'a, Device>,
+    controller: Controller,
     /// Present while a rule watches problems.
     problems: Option<ProblemSubscription>,
 }
@@ -51,109 +58,126 @@ impl<'a> Term<'a> {
             started: Instant::now(),
             changes: automations.records.subscribe(),
             sensors: BTreeMap::new(),
+            device_changes: automations.devices.subscribe(),
+            controller: Controller::new(),
             problems: None,
         }
     }
 
-    /// Evaluates each active automation once. If there are no automations, first waits for one.
+    /// Evaluates each active automation once, and then each device.
     async fn poll(&mut self) -> Result<()> {
-        let Automations { node, records, alarms, .. } = &**self.automations;
-        // Only the automations that this poll evaluates keep their sensors.
-        let mut known_sensors = std::mem::take(&mut self.sensors);
-        let mut all = records.all(Freshness::Local).await?;
-        while all.is_empty() {
-            known_sensors.clear();
-            self.problems = None;
-            self.changes.changed().await?;
-            all = records.all(Freshness::Local).await?;
-        }
-
-        if all.values().any(|automation| automation.rule.watches_problems()) {
+        let Automations { node, alarms, .. } = &**self.automations;
+        let stored = self.wait_for_work().await?;
+        if stored.values().any(|automation| automation.rule.watches_problems()) {
             self.problems.get_or_insert_with(|| alarms.subscribe_to_problems());
         } else {
             self.problems = None;
         }
-        let last_actions = last_actions(all.values());
+        let last_actions = &last_actions(stored.values());
         let watched_ms = self.started.elapsed().as_millis() as u64;
-        let now = Now { watched_ms, log_ms: node.log_time_ms()? };
+        let now_ms = node.log_time_ms()?;
+        let Observed { mut house, sights, reports } =
+            self.observe(stored.clone(), Now { watched_ms, log_ms: now_ms }).await?;
 
         // A write that fails for one automation must not hold up the others.
         let mut result = Ok(());
-        for (name, old) in all {
-            if !old.is_active() {
-                continue;
+        for (name, mut sights) in sights {
+            let Some(new) = house.rules.get_mut(&name) else { continue };
+            if let When::Problem { id } = &new.rule.when
+                && let Some(problems) = &self.problems
+            {
+                sights.samples.trigger =
+                    vec![problems.observe(id.as_deref().unwrap_or_default()).into()];
             }
-            let sensors = known_sensors.remove(&name).unwrap_or_default();
-            let Observed { sight, condition, mut sensors } =
-                self.observe(&old, sensors, now).await?;
-            let mut new = old.clone();
-            new.evaluate(
-                Inputs { trigger: sight.observation, condition },
-                &last_actions,
-                now.log_ms,
-            );
-            let mut is_dealt_with = new == old;
-            if !is_dealt_with {
-                new.state.memory.seen_us = sight.seen_us.or(old.state.memory.seen_us);
-                match self.store(&name, &old, &new).await {
-                    Ok(is_stored) => is_dealt_with = is_stored,
-                    Err(error) => result = result.and(Err(error)),
-                }
-            }
-            if is_dealt_with {
-                sensors.trigger.mark_seen(&sight);
-            }
-            self.sensors.insert(name.clone(), sensors);
-            if new.state.is_stopped {
-                for partner in &new.state.memory.echoes.partners {
-                    let stopped =
-                        records.update(partner, |other| other.state.stop(&name, now.log_ms));
-                    result = result.and(stopped.await);
-                }
-            }
-            if new.state.is_pending {
-                self.runners.start(self.automations, name);
-            }
+            let is_safe_when_on = house.wiring.is_safe_when_on(new);
+            new.evaluate(&sights.samples, Situation { last_actions, is_safe_when_on, now_ms });
+            result = result.and(self.conclude(&name, &stored[&name], new, &sights, now_ms).await);
         }
-        result
+        result.and(self.controller.poll(self.automations, &house, reports, now_ms).await)
     }
 
+    /// The automations, once there is an automation or a device.
+    async fn wait_for_work(&mut self) -> Result<BTreeMap<String, Automation>> {
+        let Automations { records, devices, .. } = &**self.automations;
+        loop {
+            let all = records.all(Freshness::Local).await?;
+            if !all.is_empty() || !devices.all(Freshness::Local).await?.is_empty() {
+                return Ok(all);
+            }
+            self.sensors.clear();
+            self.problems = None;
+            tokio::select! {
+                changed = self.changes.changed() => changed?,
+                changed = self.device_changes.changed() => changed?,
+            }
+        }
+    }
+
+    /// Reads all series at one entry of the log.
     async fn observe(
-        &self,
-        automation: &Automation,
-        mut sensors: Inputs<Sensor>,
+        &mut self,
+        mut rules: BTreeMap<String, Automation>,
         now: Now,
     ) -> Result<Observed> {
-        let owned = automation.clone();
-        let read_series = move |view: &View| {
-            let sight = sensors.trigger.observe_trigger(view, &owned, now);
-            let condition = sensors.condition.observe_condition(view, &owned, now);
-            Ok(Observed { sight, condition, sensors })
+        let wiring = Wiring::read(self.automations, Freshness::Local).await?;
+        let mut sensors = std::mem::take(&mut self.sensors);
+        sensors.retain(|name, _| rules.get(name).is_some_and(Automation::is_active));
+        let reported_us = self.controller.seen_us.clone();
+        let read = move |view: &View| {
+            let scene = Scene { view, wiring: &wiring, reception: &Reception::read(view)?, now };
+            let mut sights = BTreeMap::new();
+            for (name, automation) in &mut rules {
+                wiring.connect(automation);
+                if automation.is_active() {
+                    sights.insert(
+                        name.clone(),
+                        sensors.entry(name.clone()).or_default().observe(&scene, automation),
+                    );
+                }
+            }
+            let reports = Reports::read(&scene, &reported_us)?;
+            Ok((Observed { house: House { wiring, rules }, sights, reports }, sensors))
         };
-        let mut observed = self.automations.node.read(Freshness::Local, read_series).await?;
-        if let When::Problem { id } = &automation.rule.when
-            && let Some(problems) = &self.problems
-        {
-            observed.sight.observation = problems.observe(id.as_deref().unwrap_or_default());
-        }
+        let (observed, sensors) = self.automations.node.read(Freshness::Local, read).await?;
+        self.sensors = sensors;
         Ok(observed)
     }
 
-    /// If a person or a runner has changed the automation in the meantime, this stores nothing and returns false. The next
-    /// poll then decides again.
-    async fn store(&self, name: &str, old: &Automation, new: &Automation) -> Result<bool> {
-        let mut plan = |current: Option<Automation>| {
-            if current.as_ref() == Some(old) { Some(new.clone()) } else { current }
-        };
-        Ok(self.automations.records.replace(name, &mut plan).await?.as_ref() == Some(new))
+    /// Stores an evaluated automation, and starts its actions. If a person or a runner has changed it in the meantime,
+    /// the next poll decides again.
+    async fn conclude(
+        &mut self,
+        name: &str,
+        old: &Automation,
+        new: &mut Automation,
+        sights: &Sights,
+        now_ms: u64,
+    ) -> Result<()> {
+        let records = &self.automations.records;
+        if new != old {
+            new.state.memory.seen_us.extend(sights.seen_us.clone());
+        }
+        if records.swap(name, old, new).await?
+            && let Some(sensors) = self.sensors.get_mut(name)
+        {
+            sensors.mark_seen(sights);
+        }
+        if new.state.is_pending {
+            self.runners.start(self.automations, name.to_owned());
+        }
+        for partner in new.state.memory.echoes.partners.iter().filter(|_| new.state.is_stopped) {
+            records.update(partner, |other| other.state.stop(name, now_ms)).await?;
+        }
+        Ok(())
     }
 }
 
-/// The inputs of one automation at one poll, and the sensors to keep for the next.
+/// The inputs of one poll.
 struct Observed {
-    sight: Sight,
-    condition: Observation,
-    sensors: Inputs<Sensor>,
+    house: House,
+    /// By the name of each active automation.
+    sights: BTreeMap<String, Sights>,
+    reports: Reports,
 }
 
 pub(crate) fn last_actions<'a>(all: impl IntoIterator<Item = &'a Automation>) -> LastActions {

@@ -1,11 +1,13 @@
 //! Rules, decisions and events as people read them.
 
-use crate::automation::Automation;
+use crate::automation::{Automation, Units};
 use crate::decision::{Blocker, Comparison, Finding, Reason};
-use crate::rule::{Action, AutomationRule, Inputs, Limits, Silent, Switching, When, Window};
+use crate::rule::{Action, AutomationRule, Limits, Silent, When, Window};
+use crate::times::Weekday;
+use crate::wiring::{Switching, Wiring, series_of};
 use althing_alarms::series::{Observation, amount};
 use althing_context::words::quoted;
-use althing_mqtt::{InputKind, Inputs as Devices};
+use althing_mqtt::InputKind;
 use althing_operations::text::on_one_line;
 use serde_json::json;
 use std::time::Duration;
@@ -21,17 +23,20 @@ pub(crate) const ACTION_CHANGED: &str =
 pub(crate) const RECOVERED: &str = "The action has now succeeded.";
 
 /// Completes "because ...".
-pub(crate) fn reason(reason: &Reason, units: &Inputs<String>) -> String {
-    let finding = finding(&reason.finding, &units.trigger);
+pub(crate) fn reason(reason: &Reason, automation: &Automation) -> String {
+    let finding = finding(&reason.finding, automation);
     match &reason.blocker {
-        Some(obstacle) => format!("{finding}, but {}", blocker(obstacle, &units.condition)),
+        Some(staying @ Blocker::Staying { .. }) => blocker(staying, &automation.units),
+        Some(obstacle) => format!("{finding}, but {}", blocker(obstacle, &automation.units)),
         None => finding,
     }
 }
 
-fn finding(finding: &Finding, unit: &str) -> String {
+pub(crate) fn finding(finding: &Finding, automation: &Automation) -> String {
+    let Automation { rule, units, .. } = automation;
     match finding {
-        Finding::Compared(compared) => comparison(compared, unit),
+        Finding::Undated { series } => format!("{series} has only a value of unknown age"),
+        Finding::Compared(compared) => comparison(compared, units),
         Finding::Silent { series } => format!("{series} is silent"),
         Finding::Change { series, has_changed: true } => format!("{series} has changed"),
         Finding::Change { series, has_changed: false } => format!("{series} is unchanged"),
@@ -40,16 +45,23 @@ fn finding(finding: &Finding, unit: &str) -> String {
         Finding::Time { at, is_reached: true } => format!("{at} has been reached"),
         Finding::Time { at, is_reached: false } => format!("it is waiting for {at}"),
         Finding::Window { window, is_inside: true } => format!("it is {}", between(window)),
-        Finding::Window { window, is_inside: false } => format!("it is not {}", between(window)),
+        Finding::Window { window, is_inside: false } => {
+            format!("it is not {}{}", between(window), on_days(&rule.days))
+        }
         Finding::Problem { is_present: true } => "there is a matching problem".to_owned(),
         Finding::Problem { is_present: false } => "there is no matching problem".to_owned(),
     }
 }
 
-fn blocker(blocker: &Blocker, unit: &str) -> String {
+fn blocker(blocker: &Blocker, units: &Units) -> String {
     match blocker {
+        Blocker::OtherDay => "today is not one of its days".to_owned(),
+        Blocker::NotCrossed => "it has not been otherwise since the rule was set".to_owned(),
+        Blocker::Staying { seconds } => {
+            format!("its trigger ended less than {} ago", duration(*seconds))
+        }
         Blocker::OutsideWindow(window) => format!("it is not {}", between(window)),
-        Blocker::ConditionFails(compared) => comparison(compared, unit),
+        Blocker::ConditionFails(compared) => comparison(compared, units),
         Blocker::ConditionSilent { series } => format!("{series} is silent"),
         Blocker::Waiting { seconds } => format!("not yet for {}", duration(*seconds)),
         Blocker::TooSoon { gap_seconds } => {
@@ -62,10 +74,10 @@ fn blocker(blocker: &Blocker, unit: &str) -> String {
 pub(crate) fn switched(automation: &Automation, turns_on: bool, trigger: Observation) -> String {
     let position = position(turns_on);
     let explanation = &automation.state.explanation;
-    if automation.rule.series().trigger.is_some()
+    if let Some(series) = automation.rule.trigger_series().first()
         && let Observation::Value(value) = trigger
     {
-        let value = amount(value, &automation.units.trigger);
+        let value = amount(value, automation.units.of(series));
         return format!("Switched {position}, because {explanation} (now {value}).");
     }
     format!("Switched {position}, because {explanation}.")
@@ -91,14 +103,30 @@ pub(crate) fn failing(error: &str) -> String {
     format!("The action keeps failing: {error}.")
 }
 
+pub(crate) fn dropped(reason: &str) -> String {
+    format!("An action was left out: {reason}.")
+}
+
+/// The end of a notice, which says which of several series have triggered it.
+pub(crate) fn culprits(automation: &Automation) -> String {
+    let met: Vec<_> = automation.state.memory.evidence.met().map(String::as_str).collect();
+    let is_any = !automation.rule.also_series.is_empty() && !automation.rule.all;
+    if is_any && automation.state.is_on && !met.is_empty() {
+        format!(" ({})", met.join(", "))
+    } else {
+        String::new()
+    }
+}
+
 /// The whole rule.
-pub(crate) fn sentence(rule: &AutomationRule, units: &Inputs<String>, devices: &Devices) -> String {
-    let action = |one| action(one, devices);
+pub(crate) fn sentence(automation: &Automation, wiring: &Wiring) -> String {
+    let Automation { rule, units, .. } = automation;
+    let unit = rule.trigger_series().first().map_or("", |series| units.of(series));
     let mut text = match &rule.when {
-        When::Change { series } if kind_of(series, devices) == InputKind::Button => {
+        When::Change { series } if wiring.watches_button(automation) => {
             format!("When {series} is pressed")
         }
-        when => trigger(when, &units.trigger),
+        _ => trigger(rule, unit),
     };
     if rule.for_seconds > 0 {
         text += &format!(" for {}", duration(rule.for_seconds));
@@ -106,37 +134,72 @@ pub(crate) fn sentence(rule: &AutomationRule, units: &Inputs<String>, devices: &
     if let Some(Window { from, to }) = &rule.only_between {
         text += &format!(", from {from} to {to}");
     }
-    if let Some(condition) = &rule.only_if {
-        let limits = limits(condition.limits(), &units.condition);
+    text += &on_days(&rule.days);
+    for condition in rule.conditions() {
+        let limits = limits(condition.limits(), units.of(&condition.series));
         text += &format!(", if {} is {limits}", condition.series);
     }
-    text += &format!(", {}", action(&rule.on));
-    if let Some(off) = &rule.off {
-        text += &format!("; {}, {}", end_of_trigger(&rule.when, &units.trigger), action(off));
+    text += &format!(", {}", actions(automation, true));
+    if rule.off.is_some() {
+        let stay = rule.stay_seconds.map(|seconds| format!("wait {} and ", duration(seconds)));
+        text += &format!(
+            "; {}, {}{}",
+            end_of_trigger(&rule.when, unit),
+            stay.unwrap_or_default(),
+            actions(automation, false)
+        );
     }
-    text += ".";
-    // "Switch off" would mislead here: the second action of a leak sensor turns the water on.
-    let when_silent = match rule.when_silent() {
-        Silent::On => Some(action(&rule.on)),
-        Silent::Off => Some(rule.off.as_ref().map_or("treat the condition as over".into(), action)),
-        Silent::Keep => None,
-    };
-    if let (When::Limit { .. }, Some(what)) = (&rule.when, when_silent) {
-        text += &format!(" If the sensor is silent, {what}.");
-    }
-    text
+    text + "." + &in_silence(automation, wiring).unwrap_or_default()
 }
 
-fn kind_of(series: &str, devices: &Devices) -> InputKind {
-    let name = series.strip_prefix(althing_mqtt::NODE).and_then(|rest| rest.strip_prefix('/'));
-    name.and_then(|name| devices.get(name)).map(|input| input.kind).unwrap_or_default()
+fn in_silence(automation: &Automation, wiring: &Wiring) -> Option<String> {
+    let rule = &automation.rule;
+    let to_safety = |switch: &String| {
+        Some(format!("switch {} {}", series_of(switch), wiring.safe_position(switch)?))
+    };
+    let guarded: Vec<_> = automation.switches.keys().filter_map(to_safety).collect();
+    if !guarded.is_empty() && !rule.all_series().is_empty() && !wiring.is_one_off(automation) {
+        return Some(format!(" If a sensor is silent, {}.", guarded.join(" and ")));
+    }
+    // "Switch off" would mislead here: the second action of a leak sensor turns the water on.
+    let what = match rule.when_silent() {
+        Silent::On => actions(automation, true),
+        Silent::Off if rule.off.is_some() => actions(automation, false),
+        Silent::Off => "treat the condition as over".to_owned(),
+        Silent::Keep if rule.actions_for(false).iter().all(|action| action.is_notice()) => {
+            return None;
+        }
+        Silent::Keep => "change nothing".to_owned(),
+    };
+    matches!(rule.when, When::Limit { .. }).then(|| format!(" If the sensor is silent, {what}."))
+}
+
+/// Starts with a space. Empty for all days.
+fn on_days(days: &[Weekday]) -> String {
+    match days {
+        [] => String::new(),
+        _ if days == &Weekday::ALL[..5] => " on weekdays".to_owned(),
+        _ => format!(" on {}", days.iter().map(|day| day.name()).collect::<Vec<_>>().join(" or ")),
+    }
+}
+
+fn actions(automation: &Automation, turns_on: bool) -> String {
+    let all = automation.rule.actions_for(turns_on).into_iter().map(|one| {
+        match automation.switching(one) {
+            Some(Switching { switch, position }) => {
+                format!("switch {} {position}", series_of(switch))
+            }
+            None => action(one),
+        }
+    });
+    all.collect::<Vec<_>>().join(" and ")
 }
 
 /// Says "is on" in place of "is above 0.5" for a series that is only ever on or off. The stored texts have the number,
 /// because the kind of a series can change.
-pub(crate) fn with_positions(mut text: String, rule: &AutomationRule, devices: &Devices) -> String {
+pub(crate) fn with_positions(mut text: String, rule: &AutomationRule, wiring: &Wiring) -> String {
     for series in rule.all_series() {
-        if kind_of(series, devices) != InputKind::State {
+        if wiring.kind_of(series) != Some(InputKind::State) {
             continue;
         }
         for (comparison, position) in
@@ -153,10 +216,20 @@ pub(crate) fn with_positions(mut text: String, rule: &AutomationRule, devices: &
     text
 }
 
-fn trigger(when: &When, unit: &str) -> String {
-    match when {
-        When::Limit { series, above, below, .. } => {
-            format!("When {series} is {}", limits(Limits { above: *above, below: *below }, unit))
+fn trigger(rule: &AutomationRule, unit: &str) -> String {
+    match &rule.when {
+        When::Limit { above, below, .. } => {
+            let series: Vec<_> = rule.trigger_series().into_iter().map(String::as_str).collect();
+            let subject = if rule.all && series.len() > 1 {
+                format!("each of {}", series.join(" and "))
+            } else {
+                series.join(" or ")
+            };
+            let again = if rule.crossing { " again" } else { "" };
+            format!(
+                "When {subject} is {}{again}",
+                limits(Limits { above: *above, below: *below }, unit)
+            )
         }
         When::Change { series } => format!("When {series} changes"),
         When::Time { at, .. } => format!("At {at}"),
@@ -175,10 +248,7 @@ fn end_of_trigger(when: &When, unit: &str) -> String {
     }
 }
 
-fn action(action: &Action, devices: &Devices) -> String {
-    if let Some(Switching { series, turns_on }) = action.switching(devices) {
-        return format!("switch {series} {}", position(turns_on));
-    }
+fn action(action: &Action) -> String {
     let input = json!(action.input);
     let field = |name: &str| quoted(input[name].as_str().unwrap_or_default());
     if action.is_notice() {
@@ -204,9 +274,13 @@ fn action(action: &Action, devices: &Devices) -> String {
     }
 }
 
-fn comparison(comparison: &Comparison, unit: &str) -> String {
+fn comparison(comparison: &Comparison, units: &Units) -> String {
     let verb = if comparison.holds { "is" } else { "is not" };
-    format!("{} {verb} {}", comparison.series, limits(comparison.limits, unit))
+    format!(
+        "{} {verb} {}",
+        comparison.series,
+        limits(comparison.limits, units.of(&comparison.series))
+    )
 }
 
 /// Like `above 5 °C and below 9 °C`.

@@ -54,7 +54,9 @@ impl LatestReadings {
                 value: reading.value,
                 unit: reading.unit.clone(),
                 quality: match &reading.quality {
-                    althing_readings::Quality::Good => Quality::Good,
+                    althing_readings::Quality::Good | althing_readings::Quality::Undated => {
+                        Quality::Good
+                    }
                     althing_readings::Quality::Uncertain(why) => Quality::Uncertain(why.clone()),
                     althing_readings::Quality::Bad(why) => Quality::Bad(why.clone()),
                     althing_readings::Quality::Offline => {

@@ -57,6 +57,11 @@ impl Topics {
         format!("{}/status", self.base)
     }
 
+    /// Where the realm sends messages to itself.
+    pub(crate) fn probe(&self) -> String {
+        format!("{}/probe", self.base)
+    }
+
     /// A topic that nobody subscribes to.
     pub(crate) fn unused(&self) -> String {
         format!("{}/unused", self.base)

@@ -16,7 +16,7 @@ use althing_realm::{Freshness, now_us};
 use futures::FutureExt as _;
 use std::{
     convert::Infallible,
-    sync::Arc,
+    sync::{Arc, atomic::AtomicBool},
     time::{Duration, Instant},
 };
 use tokio::{sync::watch, time::sleep};
@@ -34,6 +34,8 @@ pub(crate) struct Holder<'a> {
     pub(crate) mqtt: &'a Mqtt,
     pub(crate) settings: watch::Receiver<Settings>,
     pub(crate) inbox: Inbox,
+    /// Whether a new connection has been tried since the probes began to stay away.
+    pub(crate) has_redialled: AtomicBool,
 }
 
 pub(crate) async fn run(mqtt: Arc<Mqtt>) {
@@ -75,7 +77,8 @@ async fn hold(mqtt: &Mqtt, lease: &Lease) -> Result<()> {
     let Some(first) = Settings::load(mqtt, Freshness::Local).await? else { return Ok(()) };
     let (changes, settings) = watch::channel(first);
     let (reports, reported) = watch::channel(None);
-    let holder = Holder { mqtt, settings, inbox: recording.new_inbox() };
+    let holder =
+        Holder { mqtt, settings, inbox: recording.new_inbox(), has_redialled: false.into() };
     tokio::select! {
         () = follow(mqtt, lease, &changes) => {}
         never = talk(&holder, &reports).boxed() => match never {},

@@ -6,7 +6,7 @@
 
 use crate::{
     Inputs, Trouble,
-    ledger::Ledger,
+    ledger::{Delivery, Ledger},
     pace::{Allowance, Pace},
     payload::PAYLOAD_BYTES_MAX,
     receipts::{Receipt, Receipts},
@@ -18,6 +18,7 @@ use parking_lot::Mutex;
 use rumqttc::{Publish, QoS};
 use std::{
     collections::{BTreeMap, BTreeSet, VecDeque},
+    mem,
     time::{Duration, Instant},
 };
 use tokio::sync::{Notify, watch};
@@ -25,7 +26,11 @@ use tokio::sync::{Notify, watch};
 /// Within this time after a connection, the broker has sent what it kept for the session.
 const BACKLOG_TIME: Duration = Duration::from_secs(15);
 
+/// Zigbee2MQTT repeats all states half a minute after Home Assistant has started.
+const BIRTH_TIME: Duration = Duration::from_secs(60);
+
 /// A message as it has arrived.
+#[derive(Default)]
 pub(crate) struct Arrival {
     pub(crate) topic: String,
     pub(crate) payload: Vec<u8>,
@@ -33,6 +38,12 @@ pub(crate) struct Arrival {
     pub(crate) time_us: u64,
     /// Whether the message is from before the subscription. Its age is unknown then.
     pub(crate) is_retained: bool,
+    /// The longest time that it can have waited at the broker.
+    pub(crate) waited_us: u64,
+    /// Whether the broker had it queued when a broken connection came back. After a crash, a broker restores an old queue.
+    pub(crate) follows_break: bool,
+    /// Whether Home Assistant has just started.
+    pub(crate) follows_birth: bool,
     /// Present if it came with QoS 1.
     pub(crate) receipt: Option<Receipt>,
 }
@@ -56,6 +67,13 @@ pub(crate) struct Batch {
     pub(crate) reconnection: Option<Reconnection>,
     pub(crate) session: Option<SessionId>,
     pub(crate) is_connected: bool,
+    /// After all of these messages, and before all later ones.
+    pub(crate) time_us: u64,
+    pub(crate) delivery: Delivery,
+    /// Whether the broker's queue has turned out to be full.
+    pub(crate) has_overflowed: bool,
+    /// The topics whose subscription the broker refuses.
+    pub(crate) refused: BTreeSet<String>,
 }
 
 pub(crate) struct Inbox {
@@ -76,6 +94,15 @@ struct State {
     is_connected: bool,
     /// While the broker may be sending its backlog: since when.
     resumed: Option<Instant>,
+    delivery: Delivery,
+    /// Whether the backlog and the retained messages of this connection have arrived.
+    is_drained: bool,
+    /// A marker counts only from then on.
+    marker: u64,
+    follows_break: bool,
+    birth: Option<Instant>,
+    has_overflowed: bool,
+    refused: BTreeSet<String>,
 }
 
 /// The messages of one topic.
@@ -98,7 +125,9 @@ pub(crate) struct Connected<'a>(&'a Inbox);
 
 impl Drop for Connected<'_> {
     fn drop(&mut self) {
-        self.0.state.lock().is_connected = false;
+        let mut state = self.0.state.lock();
+        state.is_connected = false;
+        state.follows_break = true;
     }
 }
 
@@ -113,6 +142,15 @@ impl Inbox {
             reconnection: None,
             is_connected: false,
             resumed: None,
+            delivery: ledger
+                .delivery
+                .unwrap_or(Delivery { drained_us: last_us, ..Delivery::default() }),
+            is_drained: false,
+            marker: 0,
+            follows_break: false,
+            birth: None,
+            has_overflowed: false,
+            refused: BTreeSet::new(),
         };
         Self {
             state: Mutex::new(state),
@@ -149,13 +187,45 @@ impl Inbox {
             state.receipts.reconnect();
         } else {
             state.receipts = Receipts::default();
+            state.delivery.drained_us = now_us();
+            state.follows_break = false;
         }
+        state.is_drained = false;
+        state.delivery.connected_us = now_us();
         state.resumed = is_resumed.then(Instant::now);
         let is_resumed = is_resumed && state.reconnection.is_none_or(|earlier| earlier.is_resumed);
         state.reconnection = Some(Reconnection { time_us: state.next_time_us(), is_resumed });
         (state.session, state.is_connected) = (Some(session), true);
         self.urgent.notify_one();
         Connected(self)
+    }
+
+    /// Nothing is waiting at the broker any more: a probe has come back, or `is_broken` and none will.
+    pub(crate) fn mark_drained(&self, is_broken: bool) {
+        let mut state = self.state.lock();
+        if !state.is_drained || state.delivery.is_broken != is_broken {
+            self.urgent.notify_one();
+        }
+        state.is_drained = true;
+        state.follows_break = false;
+        state.delivery = Delivery { drained_us: now_us(), is_broken, ..state.delivery };
+    }
+
+    pub(crate) fn note_marker(&self, marker: u64) {
+        self.state.lock().marker = marker;
+        self.urgent.notify_one();
+    }
+
+    pub(crate) fn note_birth(&self) {
+        self.state.lock().birth = Some(Instant::now());
+    }
+
+    pub(crate) fn note_overflow(&self) {
+        self.state.lock().has_overflowed = true;
+    }
+
+    pub(crate) fn note_refused(&self, topics: &BTreeSet<String>) {
+        self.state.lock().refused.clone_from(topics);
     }
 
     /// Keeps a message. The caller has checked that an input names its topic.
@@ -172,6 +242,10 @@ impl Inbox {
             payload: message.payload[..message.payload.len().min(PAYLOAD_BYTES_MAX + 1)].to_vec(),
             time_us: state.next_time_us(),
             is_retained: message.retain,
+            // A clock that has gone back says nothing about the wait.
+            waited_us: now_us().abs_diff(state.delivery.drained_us),
+            follows_break: state.follows_break,
+            follows_birth: state.birth.is_some_and(|at| now < at + BIRTH_TIME),
             receipt,
         };
         let allowance = if state.resumed.is_some() { Allowance::BACKLOG } else { Allowance::USUAL };
@@ -215,6 +289,9 @@ impl Inbox {
             queue.flood.take_if(|_| !queue.pace.is_flood(now));
         }
         arrivals.sort_by_key(|arrival| arrival.time_us);
+        if state.is_drained {
+            state.delivery.marker = state.marker;
+        }
         Batch {
             arrivals,
             owed,
@@ -222,6 +299,10 @@ impl Inbox {
             reconnection: state.reconnection.take(),
             session: state.session.clone(),
             is_connected: state.is_connected,
+            time_us: state.next_time_us(),
+            delivery: state.delivery,
+            has_overflowed: state.is_drained && mem::take(&mut state.has_overflowed),
+            refused: state.refused.clone(),
         }
     }
 

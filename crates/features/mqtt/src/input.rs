@@ -1,18 +1,20 @@
 //! The topics that become series.
 
-use crate::topic::check_topic;
+use crate::{devices::follow::LINKS, topic::check_topic};
 use althing_context::records::{Entry, Folder, Record, check_name};
 use althing_protocol::{Error, Result};
 use althing_readings::PLUGIN_SERIES_MAX;
-use althing_realm::View;
+use althing_realm::{View, kv};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use std::{collections::BTreeMap, ops::RangeInclusive};
 
 /// The series of inputs begin with this name, whichever node records them.
 pub const NODE: &str = althing_readings::MQTT_IN;
-const INPUTS: Folder<Input> = Folder::new("/.althing/mqtt/inputs/");
-const INPUTS_MAX: usize = 256;
+/// The value of a valve, a cover or a lock between its two positions.
+pub const MOVING: f64 = 0.5;
+pub(crate) const INPUTS: Folder<Input> = Folder::new("/.althing/mqtt/inputs/");
+pub(crate) const INPUTS_MAX: usize = 256;
 const FIELD_BYTES_MAX: usize = 128;
 const WORDS_MAX: usize = 32;
 /// Further sources of one input, and its topics of availability.
@@ -56,6 +58,9 @@ pub struct Input {
     /// If the input is the state of a switch: how to switch it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub command: Option<Command>,
+    /// For a sensor that only ever says "on": the seconds after which it counts as off again.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub off_delay_s: Option<u32>,
 }
 
 /// What the messages of an input stand for.
@@ -130,11 +135,6 @@ impl Availability {
 }
 
 impl Command {
-    /// With the usual payloads, `ON` and `OFF`.
-    pub fn at(topic: String) -> Self {
-        Self { topic, on: "ON".into(), off: "OFF".into() }
-    }
-
     /// The payload for a position.
     pub fn payload(&self, turns_on: bool) -> &str {
         if turns_on { &self.on } else { &self.off }
@@ -142,7 +142,15 @@ impl Command {
 
     /// Whether this message switches the device on, or off. None if it does neither.
     pub fn position(&self, topic: &str, payload: &str) -> Option<bool> {
-        [true, false].into_iter().find(|on| self.topic == topic && self.payload(*on) == payload)
+        (self.topic == topic).then(|| self.meaning_of(payload))?
+    }
+
+    /// Most devices ignore the letter case, but for a few it is all that tells the two commands apart.
+    pub(crate) fn meaning_of(&self, word: &str) -> Option<bool> {
+        let exact = [true, false].into_iter().find(|on| self.payload(*on) == word);
+        exact.or_else(|| {
+            [true, false].into_iter().find(|on| self.payload(*on).eq_ignore_ascii_case(word))
+        })
     }
 }
 
@@ -194,6 +202,10 @@ impl Input {
             )
         } else if self.command.is_some() && self.kind != InputKind::State {
             "only an input of the kind `state` can have a command".to_owned()
+        } else if self.off_delay_s.is_some()
+            && (self.kind != InputKind::State || self.command.is_some())
+        {
+            "only a sensor of the kind `state` can have an off delay".to_owned()
         } else if !is_plain(&self.unit, UNIT_BYTES_MAX) {
             format!("the unit must be at most {UNIT_BYTES_MAX} bytes of plain text")
         } else if self.map.len() > WORDS_MAX
@@ -227,24 +239,20 @@ pub(crate) fn key(name: &str) -> Result<String> {
     Ok(INPUTS.key(name))
 }
 
-/// The input that records `series`, if there is one. Blocks.
-pub fn input_of(view: &View, series: &str) -> Result<Option<Input>> {
-    let name = short(series);
-    if name == series {
-        return Ok(None);
-    }
-    Ok(INPUTS.get(view, name)?.and_then(|entry| validated(name, entry)))
-}
-
 /// The valid inputs. Blocks.
 pub fn inputs(view: &View) -> Result<Inputs> {
     let mut inputs = Inputs::new();
     for (name, entry) in INPUTS.list(view, INPUTS_MAX)? {
-        if let Some(input) = validated(&name, entry) {
+        if let Some(input) = followed(view, &name, entry)? {
             inputs.insert(name, input);
         }
     }
     Ok(inputs)
+}
+
+/// The sum of the entries that wrote the inputs. Blocks.
+pub(crate) fn revision(view: &View) -> Result<u64> {
+    INPUTS.names(view, INPUTS_MAX)?.iter().map(|name| kv::revision(view, &INPUTS.key(name))).sum()
 }
 
 /// The name of the first key among the inputs that holds no valid input. Blocks.
@@ -255,6 +263,13 @@ pub(crate) fn unreadable(view: &View) -> Result<Option<String>> {
         }
     }
     Ok(None)
+}
+
+/// The input with the topics that its device announces now. Blocks.
+fn followed(view: &View, name: &str, entry: Entry<Input>) -> Result<Option<Input>> {
+    let link = LINKS.get(view, name)?.and_then(|link| link.record.ok());
+    let moved = link.filter(|link| link.revision == entry.revision).map(|link| link.input);
+    Ok(moved.filter(|input| input.check(name).is_ok()).or_else(|| validated(name, entry)))
 }
 
 /// Anybody with a grant may have written the key, so the input is checked again.

@@ -2,13 +2,15 @@
 //!
 //! ```text
 //!   holder ─┬─> session ─> connection ─┬─ outbox ─> discovery       readings out
-//!           │                          ├─ subscriptions
+//!           │                          ├─ subscriptions, probe
+//!           │                          ├─ devices::follow            renamed devices
 //!           │                          └─ inbox ─> pace, receipts    messages in
 //!           ├─> recording ─> meaning ─> payload                      messages become readings
 //!           └─> status                    the state in words, for all nodes
 //!
 //!   topic, settings, input       the keys that people write, by `operations`
 //!   devices                      the inputs that devices announce
+//!   reception                    how well the inputs are heard, for those who act on them
 //! ```
 //!
 //! All work of the holder is one task. So when the task drops that work, the node has stopped talking.
@@ -22,6 +24,7 @@
 //!   /.althing/nodes/mqtt                the state of the connection; disappears with the lease
 //!   /.althing/nodes/mqtt/holder         the fence of the lease; disappears with it
 //!   /.althing/nodes/mqtt/ledger         written with the readings
+//!   /.althing/nodes/mqtt/links/DEVICE/NAME   the announcement that an input follows
 //! ```
 //!
 //! Start at [`Mqtt`].
@@ -42,8 +45,10 @@ mod operations;
 mod outbox;
 mod pace;
 mod payload;
+mod probe;
 mod problems;
 mod receipts;
+mod reception;
 mod recording;
 mod session;
 mod settings;
@@ -51,8 +56,10 @@ mod status;
 mod subscriptions;
 mod topic;
 
-pub use input::{Availability, Command, Input, InputKind, Inputs, NODE, Source, input_of, inputs};
-pub use mqtt::{Mqtt, ShortLeaseTest};
+pub use input::{Availability, Command, Input, InputKind, Inputs, MOVING, NODE, Source, inputs};
+pub use meaning::PRESS_AGE_US_MAX;
+pub use mqtt::{CommandGuard, Mqtt, ShortLeaseTest};
+pub use reception::{Deafness, Reception};
 pub use settings::{Broker, CERTIFICATES_BYTES_MAX};
 pub use status::{State, Status, Trouble};
 

@@ -1,20 +1,34 @@
 //! What a message means for one input. Knows no realm and no clock.
 
 use crate::{
-    Availability, Input, InputKind,
+    Availability, Deafness, Input, InputKind, MOVING,
     inbox::Arrival,
     input::ONLY_CHANGES_S,
-    ledger::Outage,
+    ledger::{Doubt, Outage},
     payload::{self, Fault},
 };
 
 /// The value of a button that is not pressed.
 const RELEASED: f64 = 0.0;
+/// A press that may be older runs nothing. This covers a takeover, and the time since the ledger's last heartbeat.
+pub const PRESS_AGE_US_MAX: u64 = 45_000_000;
+/// The same for other values, which have a slower heartbeat.
+const VALUE_AGE_US_MAX: u64 = 90_000_000;
+/// Zigbee2MQTT says here whether it runs. Within [`REPLAY_US`] of its start, it sends all states from its cache.
+const BRIDGE_STATE: &str = "/bridge/state";
+const REPLAY_US: u64 = 30_000_000;
+/// The words of other makers, such as Shelly's `true` and Homie's `ready`.
+const ONLINE_WORDS: [&str; 7] = ["online", "true", "1", "on", "connected", "ready", "sleeping"];
+const OFFLINE_WORDS: [&str; 7] =
+    ["offline", "false", "0", "off", "disconnected", "lost", "connection lost"];
+const MOVING_WORDS: [&str; 4] = ["opening", "closing", "locking", "unlocking"];
 
 /// A new reading.
 #[derive(Debug, PartialEq)]
 pub(crate) enum News {
     Value(f64),
+    /// A value of unknown age.
+    Undated(f64),
     Bad(String),
     Offline,
 }
@@ -33,6 +47,11 @@ pub(crate) struct Tracked {
     pub(crate) outage: Option<Outage>,
     /// Whether its last value came with QoS 1.
     pub(crate) is_reliable: bool,
+    pub(crate) doubt: Option<Doubt>,
+    /// If it is a switch: when it last said that it is online.
+    pub(crate) returned_us: Option<u64>,
+    /// Until then, its next value probably comes from a bridge's cache.
+    pub(crate) replay_until_us: u64,
 }
 
 impl Tracked {
@@ -42,15 +61,50 @@ impl Tracked {
         if self.newest.is_some_and(|newest| message.time_us <= newest.time_us) {
             return None;
         }
-        let availability = input.availability.iter().find(|it| it.topic == message.topic);
-        let news = match availability.and_then(|it| it.says_online(&message.payload)) {
-            Some(true) => self.come_online(input, &message.topic),
+        let news = match self.hear_availability(input, message) {
+            Some(true) => self.come_online(input, message),
             Some(false) => self.go_offline(&message.topic),
             None => self.hear_value(input, message),
         }?;
-        let value = if let News::Value(value) = news { Some(value) } else { None };
+        let value = match news {
+            News::Value(value) | News::Undated(value) => Some(value),
+            News::Bad(_) | News::Offline => None,
+        };
         self.newest = Some(Newest { value, time_us: message.time_us });
         Some(news)
+    }
+
+    /// When the input's off delay ends, if it is running.
+    pub(crate) fn off_due_us(&self, input: &Input) -> Option<u64> {
+        let on = self.newest.filter(|newest| newest.value.is_some_and(|value| value != 0.0))?;
+        Some(on.time_us + u64::from(input.off_delay_s?) * 1_000_000)
+    }
+
+    /// Turns the input off, if its off delay has ended.
+    pub(crate) fn expire(&mut self, input: &Input, time_us: u64) -> Option<News> {
+        self.off_due_us(input).filter(|due_us| *due_us <= time_us)?;
+        self.newest = Some(Newest { value: Some(0.0), time_us });
+        Some(News::Value(0.0))
+    }
+
+    /// Whether the message says that the device is online. None if it says nothing about that.
+    fn hear_availability(&mut self, input: &Input, message: &Arrival) -> Option<bool> {
+        let availability = input.availability.iter().find(|it| it.topic == message.topic)?;
+        if input.value_topics().any(|topic| *topic == message.topic) {
+            return availability.says_online(&message.payload, &[], &[]);
+        }
+        let is_online = availability.says_online(&message.payload, &ONLINE_WORDS, &OFFLINE_WORDS);
+        if is_online.is_none() {
+            let cause = if message.payload.is_empty() {
+                Deafness::Withdrawn
+            } else {
+                Deafness::UnknownWord
+            };
+            self.doubt = Some(Doubt { cause, since_us: message.time_us });
+        } else if input.availability.len() == 1 || !message.topic.ends_with(BRIDGE_STATE) {
+            self.doubt.take_if(|doubt| doubt.cause != Deafness::Overflow);
+        }
+        is_online
     }
 
     fn value(&self) -> Option<f64> {
@@ -65,8 +119,14 @@ impl Tracked {
         is_news.then_some(News::Offline)
     }
 
-    fn come_online(&mut self, input: &Input, topic: &str) -> Option<News> {
-        self.outage.as_mut()?.topics.remove(topic);
+    fn come_online(&mut self, input: &Input, message: &Arrival) -> Option<News> {
+        if !message.is_retained || self.outage.is_some() {
+            self.returned_us = input.command.as_ref().map(|_| message.time_us);
+            if message.topic.ends_with(BRIDGE_STATE) {
+                self.replay_until_us = message.time_us + REPLAY_US;
+            }
+        }
+        self.outage.as_mut()?.topics.remove(&message.topic);
         let outage = self.outage.take_if(|outage| outage.topics.is_empty())?;
         if self.value().is_some() {
             return None;
@@ -75,19 +135,23 @@ impl Tracked {
             input.kind == InputKind::State || input.interval_s == ONLY_CHANGES_S;
         Some(match (input.kind, outage.value) {
             (InputKind::Button, _) => News::Value(RELEASED),
-            (_, Some(value)) if sends_only_changes => News::Value(value),
+            _ if input.off_delay_s.is_some() => News::Undated(0.0),
+            (_, Some(value)) if sends_only_changes => News::Undated(value),
             _ => News::Bad("the device is back online, and has not sent a value yet".into()),
         })
     }
 
     fn hear_value(&mut self, input: &Input, message: &Arrival) -> Option<News> {
+        let is_event = input.kind == InputKind::Button || input.off_delay_s.is_some();
         // An empty message only deletes a retained one.
-        if message.payload.is_empty() || (message.is_retained && input.kind == InputKind::Button) {
+        if message.payload.is_empty() || (message.is_retained && is_event) {
             return None;
         }
         let read = |field: Option<&str>| match input.kind {
             InputKind::Button => press(input, &message.payload, field).map(Ok),
-            _ => payload::number(&message.payload, field, &input.map).transpose(),
+            _ => payload::number(&message.payload, field, &input.map)
+                .or_else(|fault| position(input, &message.payload, field).map(Some).ok_or(fault))
+                .transpose(),
         };
         let is_main_source = input.topic == message.topic;
         let news = if is_main_source {
@@ -104,10 +168,37 @@ impl Tracked {
         if message.is_retained {
             return self.hear_retained(news, is_main_source);
         }
-        // Only a living device sends. If its word that it is online was lost, its alarm must count all the same.
-        self.outage = None;
         self.is_reliable = message.receipt.is_some();
+        let News::Value(value) = news else { return self.outage.is_none().then_some(news) };
+        let is_old = match input.kind {
+            InputKind::Button => message.waited_us > PRESS_AGE_US_MAX,
+            _ => message.waited_us > VALUE_AGE_US_MAX || message.follows_break,
+        };
+        if input.kind != InputKind::Button && self.may_be_cached(input, message, value) {
+            return (self.last_value() != Some(value)).then_some(News::Undated(value));
+        }
+        self.outage = None;
+        if is_old {
+            return Some(News::Undated(value));
+        }
+        self.doubt.take_if(|doubt| doubt.cause != Deafness::UnknownWord);
         Some(news)
+    }
+
+    /// Also while the device is offline.
+    fn last_value(&self) -> Option<f64> {
+        self.value().or_else(|| self.outage.as_ref()?.value)
+    }
+
+    /// Whether a bridge may have sent `value` in the name of a device that has said nothing.
+    fn may_be_cached(&mut self, input: &Input, message: &Arrival, value: f64) -> bool {
+        let is_replay = message.time_us < std::mem::take(&mut self.replay_until_us);
+        let is_bridged = input.topic.starts_with("zigbee2mqtt/")
+            || input.availability_topics().any(|topic| topic.ends_with(BRIDGE_STATE));
+        // A cache holds one value. So a change shows that the device lives, even if its word for that was lost.
+        let has_changed = self.value().is_some_and(|last| last != value);
+        is_replay
+            || (!has_changed && (self.outage.is_some() || (is_bridged && message.follows_birth)))
     }
 
     /// A retained message has no age. It counts only if it tells something new.
@@ -122,8 +213,15 @@ impl Tracked {
             }
             return None;
         }
-        replaces(self.value()).then_some(news)
+        replaces(self.value()).then_some(News::Undated(value))
     }
+}
+
+/// A switch may report in the words of its commands, and a motor says when it is running.
+fn position(input: &Input, message: &[u8], field: Option<&str>) -> Option<f64> {
+    let word = payload::word(message, field).ok()?.to_lowercase();
+    let is_on = input.command.as_ref()?.meaning_of(&word);
+    is_on.map(f64::from).or(MOVING_WORDS.contains(&word.as_str()).then_some(MOVING))
 }
 
 /// The value of a press. With a map, only its words are presses. Without one, any word is.
@@ -136,12 +234,21 @@ fn press(input: &Input, message: &[u8], field: Option<&str>) -> Option<f64> {
 }
 
 impl Availability {
-    /// None if the message has neither word.
-    fn says_online(&self, message: &[u8]) -> Option<bool> {
+    /// Its own two words come before the `usual` ones. None if the message has none of them.
+    fn says_online(
+        &self,
+        message: &[u8],
+        usual_online: &[&str],
+        usual_offline: &[&str],
+    ) -> Option<bool> {
         let usual_field = message.trim_ascii_start().starts_with(b"{").then_some("state");
         let word = payload::word(message, self.field.as_deref().or(usual_field)).ok()?;
         let is = |wanted: &str| word.to_lowercase() == wanted.to_lowercase();
-        (is(&self.online) || is(&self.offline)).then(|| is(&self.online))
+        if is(&self.online) || is(&self.offline) {
+            return Some(is(&self.online));
+        }
+        let is_online = usual_online.iter().copied().any(is);
+        (is_online || usual_offline.iter().copied().any(is)).then_some(is_online)
     }
 }
 
@@ -160,7 +267,7 @@ mod tests {
                 payload: payload.as_bytes().to_vec(),
                 time_us,
                 is_retained: topic.ends_with('*'),
-                receipt: None,
+                ..Arrival::default()
             };
             assert_eq!(tracked.hear(input, &message), *expected, "step {time_us}");
         }
@@ -188,10 +295,10 @@ mod tests {
     #[test]
     fn a_retained_state_counts_only_if_it_differs() {
         let steps = [
-            ("t*", "OFF", Some(Value(0.0))),
+            ("t*", "OFF", Some(Undated(0.0))),
             ("t*", "OFF", None),
             ("t*", "rubbish", None),
-            ("t*", "ON", Some(Value(1.0))),
+            ("t*", "ON", Some(Undated(1.0))),
         ];
         plays(&input(InputKind::State), &steps);
     }
@@ -205,7 +312,7 @@ mod tests {
             ("bridge", r#"{"state":"offline"}"#, None),
             ("t*", "ON", None),
             ("status", "online", None),
-            ("bridge", r#"{"state":"online"}"#, Some(Value(1.0))),
+            ("bridge", r#"{"state":"online"}"#, Some(Undated(1.0))),
         ];
         plays(&input(InputKind::State), &steps);
     }
@@ -218,7 +325,9 @@ mod tests {
             ("status", "offline", Some(Offline)),
             ("status", "online", Some(waiting)),
             ("status", "offline", Some(Offline)),
-            ("t", "56", Some(Value(56.0))),
+            ("t", "56", Some(Undated(56.0))),
+            ("t", "56", None),
+            ("t", "57", Some(Value(57.0))),
             ("status", "online", None),
         ];
         plays(&input(InputKind::Measurement), &steps);
@@ -251,5 +360,57 @@ mod tests {
             ("result*", r#"{"POWER":"OFF"}"#, None),
         ];
         plays(&Input { also, ..input(InputKind::State) }, &steps);
+    }
+
+    #[test]
+    fn a_value_that_a_bridge_repeats_does_not_revive_its_device() {
+        let mut input = input(InputKind::Measurement);
+        input.availability[0].topic = "z/bridge/state".into();
+        let steps = [
+            ("t", "17", Some(Value(17.0))),
+            ("z/bridge/state", "online", None),
+            ("t", "16", Some(Undated(16.0))),
+            ("t", "17", Some(Value(17.0))),
+            ("status", "offline", Some(Offline)),
+            ("t", "17", None),
+            ("t", "17", None),
+        ];
+        plays(&input, &steps);
+    }
+
+    #[test]
+    fn the_last_will_of_each_maker_counts() {
+        for [gone, back] in [["false", "true"], ["lost", "ready"], ["Connection Lost", "Connected"]]
+        {
+            let steps = [
+                ("t", "ON", Some(Value(1.0))),
+                ("status", gone, Some(Offline)),
+                ("status", back, Some(Undated(1.0))),
+            ];
+            plays(&input(InputKind::State), &steps);
+        }
+    }
+
+    #[test]
+    fn a_message_from_a_long_outage_is_undated_and_one_from_a_takeover_is_not() {
+        for kind in [InputKind::Button, InputKind::State] {
+            for (waited_us, expected) in [(30_000_000, Value(1.0)), (120_000_000, Undated(1.0))] {
+                let message = Arrival {
+                    topic: "t".into(),
+                    payload: "ON".into(),
+                    waited_us,
+                    ..Arrival::default()
+                };
+                assert_eq!(Tracked::default().hear(&input(kind), &message), Some(expected));
+            }
+        }
+    }
+
+    #[test]
+    fn a_valve_reports_in_the_words_of_its_commands() {
+        let command =
+            Some(crate::Command { topic: "set".into(), on: "OPEN".into(), off: "CLOSE".into() });
+        let steps = [("t", "closing", Some(Value(MOVING))), ("t", "CLOSE", Some(Value(0.0)))];
+        plays(&Input { command, ..input(InputKind::State) }, &steps);
     }
 }

@@ -1,12 +1,12 @@
 //! The handle of MQTT on one node.
 
 use crate::{
-    State, Status, connection::Message, holder, operations, parse_broker, problems,
-    settings::Settings, topic::check_topic,
+    State, Status, connection::Message, discovery::Topics, holder, operations, parse_broker,
+    problems, settings::Settings, topic::check_topic,
 };
 use althing_capsules::Capsules;
 use althing_context::{Duty, Feature, NodeContext, ProblemKinds, Problems, RunningNode};
-use althing_operations::Operation;
+use althing_operations::{Caller, Operation};
 use althing_protocol::Result;
 use althing_realm::{Freshness, View};
 use futures::future::BoxFuture;
@@ -25,17 +25,72 @@ const LOOKUP_WAIT: Duration = Duration::from_millis(500);
 /// Tests whether a feature needs the short lease in this state. It may block.
 pub type ShortLeaseTest = fn(&View) -> Result<bool>;
 
+/// Has a say in each message that a client publishes, because it may be a command to a device.
+pub trait CommandGuard: Send + Sync {
+    /// Fails if the message must not go out.
+    fn admit<'a>(&'a self, topic: &'a str, payload: &'a str) -> BoxFuture<'a, Result<()>>;
+
+    /// Called once the broker has the message.
+    fn note_sent<'a>(
+        &'a self,
+        caller: &'a Caller,
+        topic: &'a str,
+        payload: &'a str,
+    ) -> BoxFuture<'a, ()>;
+}
+
 /// Talks to the broker. While a broker is set, each member competes for the lease on it. No method checks a grant.
 pub struct Mqtt {
     pub(crate) node: NodeContext,
     pub(crate) capsules: Arc<Capsules>,
     short_lease_tests: Mutex<Vec<ShortLeaseTest>>,
+    guard: Mutex<Option<Weak<dyn CommandGuard>>>,
 }
 
 impl Mqtt {
     /// Starts nothing yet.
     pub fn new(node: NodeContext, capsules: &Arc<Capsules>) -> Arc<Self> {
-        Arc::new(Self { node, capsules: Arc::clone(capsules), short_lease_tests: Mutex::default() })
+        Arc::new(Self {
+            node,
+            capsules: Arc::clone(capsules),
+            short_lease_tests: Mutex::default(),
+            guard: Mutex::default(),
+        })
+    }
+
+    /// From now on, `guard` sees each call of `action:mqtt.publish.v1`.
+    pub fn guard_commands(&self, guard: Weak<dyn CommandGuard>) {
+        *self.guard.lock() = Some(guard);
+    }
+
+    pub(crate) fn guard(&self) -> Option<Arc<dyn CommandGuard>> {
+        self.guard.lock().as_ref()?.upgrade()
+    }
+
+    /// Publishes one message without asking the guard, and waits for the broker's acknowledgement.
+    pub async fn send(&self, topic: &str, payload: &str, retain: bool) -> Result<()> {
+        let Settings { broker, .. } = Settings::now(self).await?;
+        Message { topic: topic.into(), payload: payload.into() }
+            .publish(self, &broker, retain)
+            .await
+    }
+
+    /// Sends `marker` through the broker. Once [`Reception::marker`](crate::Reception::marker) shows it, all that the
+    /// broker had received before is in the log.
+    pub async fn send_marker(&self, marker: u64) -> Result<()> {
+        let Settings { broker, .. } = Settings::now(self).await?;
+        let topic = Topics::new(&self.node.realm.id(), &broker).probe();
+        Message { topic, payload: marker.to_string() }.publish(self, &broker, false).await
+    }
+
+    /// Whether no broker is set, or the connection has been failing for long enough to be a problem.
+    pub async fn is_cut_off(&self, now_us: u64) -> Result<bool> {
+        let status = self.status(Freshness::Local).await?;
+        Ok(match status.state {
+            State::Off => true,
+            State::Failing => !problems::all(&status, now_us).present.is_empty(),
+            State::Connecting | State::Connected => false,
+        })
     }
 
     /// Asks for a quick takeover when the connected node dies, whenever `is_needed` holds. This is for features that

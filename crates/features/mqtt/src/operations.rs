@@ -1,9 +1,8 @@
 //! Sets the broker and the inputs, shows their state, and publishes messages.
 
 use crate::{
-    Availability, Broker, Command, Input, InputKind, Mqtt, Source, api,
-    connection::Message,
-    devices, input, parse_broker,
+    Availability, Broker, Command, Input, InputKind, Mqtt, Source, api, devices, input,
+    parse_broker,
     settings::{BROKER, Settings},
     topic::check_topic,
 };
@@ -143,6 +142,9 @@ pub struct AddInput {
     /// If the input is the state of a switch: how to switch it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub command: Option<Command>,
+    /// For a sensor that only ever says "on": the seconds after which it counts as off again.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub off_delay_s: Option<u32>,
     /// Return the transaction for the client to sign.
     #[serde(default)]
     pub sign: bool,
@@ -151,10 +153,33 @@ pub struct AddInput {
 impl AddInput {
     /// The request that stores `input` under `name`.
     pub fn of(name: String, input: Input) -> Self {
-        let Input { topic, field, unit, interval_s, map, kind, also, availability, command } =
-            input;
+        let Input {
+            topic,
+            field,
+            unit,
+            interval_s,
+            map,
+            kind,
+            also,
+            availability,
+            command,
+            off_delay_s,
+        } = input;
         let (interval_s, sign) = (Some(interval_s), false);
-        Self { name, topic, field, unit, interval_s, map, kind, also, availability, command, sign }
+        Self {
+            name,
+            topic,
+            field,
+            unit,
+            interval_s,
+            map,
+            kind,
+            also,
+            availability,
+            command,
+            off_delay_s,
+            sign,
+        }
     }
 }
 
@@ -183,13 +208,19 @@ pub struct PublishInput {
     pub retain: bool,
 }
 
-async fn publish(mqtt: Arc<Mqtt>, _: Context, input: PublishInput) -> Result<Nothing> {
+async fn publish(mqtt: Arc<Mqtt>, context: Context, input: PublishInput) -> Result<Nothing> {
     let PublishInput { topic, payload, retain } = input;
     if payload.len() > MESSAGE_BYTES_MAX {
         return Err(Error::invalid(format!("payload: must be at most {MESSAGE_BYTES_MAX} bytes")));
     }
-    let Settings { broker, .. } = Settings::now(&mqtt).await?;
-    Message { topic, payload }.publish(&mqtt, &broker, retain).await?;
+    let guard = mqtt.guard();
+    if let Some(guard) = &guard {
+        guard.admit(&topic, &payload).await?;
+    }
+    mqtt.send(&topic, &payload, retain).await?;
+    if let Some(guard) = &guard {
+        guard.note_sent(&context.caller, &topic, &payload).await;
+    }
     Ok(Nothing {})
 }
 
@@ -242,11 +273,23 @@ async fn add(mqtt: Arc<Mqtt>, context: Context, input: AddInput) -> Result<Concl
         also,
         availability,
         command,
+        off_delay_s,
         sign,
     } = input;
     let name = input::short(&name);
     let interval_s = interval_s.unwrap_or(kind.usual_interval_s());
-    let input = Input { topic, field, unit, interval_s, map, kind, also, availability, command };
+    let input = Input {
+        topic,
+        field,
+        unit,
+        interval_s,
+        map,
+        kind,
+        also,
+        availability,
+        command,
+        off_delay_s,
+    };
     input.check(name)?;
     let Settings { broker, inputs, .. } = Settings::now(&mqtt).await?;
     check_is_no_loop(&broker, name, &input)?;

@@ -1,10 +1,10 @@
 //! Turns the messages in the inbox into readings, and writes them with the ledger.
 
 use crate::{
-    Input, Inputs, Mqtt, NODE,
+    Deafness, Input, InputKind, Inputs, Mqtt, NODE,
     holder::Holder,
     inbox::{Arrival, Batch, Inbox, Reconnection},
-    ledger::{LEDGER, Ledger},
+    ledger::{Delivery, Doubt, LEDGER, Ledger},
     meaning::{Newest, News, Tracked},
     pace::CYCLE,
     receipts::Receipt,
@@ -14,7 +14,11 @@ use althing_context::{lease::Lease, records};
 use althing_protocol::{Kind, Result, v1};
 use althing_readings::{AHEAD_US_MAX, Gap, Measurement, NODE_SERIES_MAX, Quality, Recorder};
 use althing_realm::{Freshness, View, now_us};
-use std::{collections::BTreeMap, convert::Infallible, time::Duration};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    convert::Infallible,
+    time::Duration,
+};
 use tokio::time::{Instant, sleep, timeout_at};
 
 const HOLDER: &str = "/.althing/nodes/mqtt/holder";
@@ -22,6 +26,8 @@ const HOLDER: &str = "/.althing/nodes/mqtt/holder";
 const PAUSE: Duration = Duration::from_millis(100);
 /// In a quiet house, the start of a gap is known only this exactly.
 const HEARTBEAT_US: u64 = 60_000_000;
+/// With a button, the next holder must tell a takeover from a longer outage.
+const BUTTON_HEARTBEAT_US: u64 = 15_000_000;
 
 pub(crate) struct Recording {
     recorder: Recorder,
@@ -29,6 +35,7 @@ pub(crate) struct Recording {
     tracked: BTreeMap<String, Tracked>,
     /// The last time at which a holder is known to have been listening.
     heard_us: u64,
+    old_press_us: u64,
     /// As the recorder has got it last.
     ledger: Ledger,
     /// The measurements that the recorder has not accepted yet.
@@ -46,7 +53,8 @@ impl Recording {
             |view: &View| Ok((Ledger::read(view)?, althing_readings::readings_of(view, NODE)?));
         let (ledger, readings) = mqtt.node.read(Freshness::Linearizable, read).await?;
 
-        let (mut tracked, mut heard_us) = (BTreeMap::new(), ledger.heard_us);
+        let mut tracked: BTreeMap<String, Tracked> = BTreeMap::new();
+        let mut heard_us = ledger.heard_us;
         for reading in readings {
             let name = format!("{}/{}", reading.plugin, reading.name);
             heard_us = heard_us.max(reading.time_us);
@@ -54,8 +62,13 @@ impl Recording {
                 newest: Some(Newest { value: reading.value, time_us: reading.time_us }),
                 outage: ledger.outages.get(&name).cloned(),
                 is_reliable: ledger.reliable.contains(&name),
+                returned_us: ledger.returns_us.get(&name).copied(),
+                ..Tracked::default()
             };
             tracked.insert(name, known);
+        }
+        for (name, doubt) in &ledger.doubts {
+            tracked.entry(name.clone()).or_default().doubt = Some(*doubt);
         }
         let recorder = Recorder::under(mqtt.node.realm.clone(), mqtt.node.key.clone(), NODE.into())
             .fenced(v1::Condition {
@@ -67,6 +80,7 @@ impl Recording {
             recorder,
             tracked,
             heard_us,
+            old_press_us: ledger.old_press_us,
             ledger,
             measured: Vec::new(),
             unwritten: Vec::new(),
@@ -81,7 +95,9 @@ impl Recording {
     pub(crate) async fn run(mut self, holder: &Holder<'_>) -> Infallible {
         let (mut next_cycle, mut was_told) = (Instant::now(), None);
         loop {
-            let _ = timeout_at(next_cycle, holder.inbox.urgent.notified()).await;
+            let next_off = self.next_off(&holder.settings.borrow().inputs);
+            let wake = next_off.map_or(next_cycle, |due| due.min(next_cycle));
+            let _ = timeout_at(wake, holder.inbox.urgent.notified()).await;
             let is_cycle = Instant::now() >= next_cycle;
             if is_cycle {
                 next_cycle = Instant::now() + CYCLE;
@@ -99,13 +115,30 @@ impl Recording {
         }
     }
 
+    /// When the first off delay ends.
+    fn next_off(&self, inputs: &Inputs) -> Option<Instant> {
+        let due =
+            inputs.iter().filter_map(|(name, input)| self.tracked.get(name)?.off_due_us(input));
+        Some(Instant::now() + Duration::from_micros(due.min()?.checked_sub(now_us())?))
+    }
+
     async fn step(&mut self, holder: &Holder<'_>, is_cycle: bool) -> Result<()> {
         let inputs = holder.settings.borrow().inputs.clone();
         self.follow(&inputs);
         // Until the recorder accepts the last batch, new messages stay in the inbox, which bounds them.
         self.queue_measurements().await?;
-        let Batch { arrivals, owed, recorded, reconnection, session, is_connected } =
-            holder.inbox.take(is_cycle);
+        let Batch {
+            arrivals,
+            owed,
+            recorded,
+            reconnection,
+            session,
+            is_connected,
+            time_us,
+            delivery,
+            has_overflowed,
+            refused,
+        } = holder.inbox.take(is_cycle);
         let noted = match reconnection {
             Some(reconnection) => self.note_gap(reconnection).await,
             None => Ok(()),
@@ -114,11 +147,16 @@ impl Recording {
             self.heard_us = now_us();
         }
         self.measure(&inputs, &arrivals);
+        self.note_doubts(&inputs, has_overflowed, &refused);
+        // Otherwise the sensor may be saying "on" without being heard.
+        if is_connected && delivery.drained_us >= delivery.connected_us {
+            self.end_off_delays(&inputs, time_us);
+        }
         self.unwritten.extend(owed);
         self.queue_measurements().await?;
 
         let receipts = [recorded, self.unwritten.clone()].concat();
-        self.queue_ledger(Ledger { session, receipts, ..self.devices() }).await?;
+        self.queue_ledger(Ledger { session, receipts, ..self.devices(&inputs, delivery) }).await?;
         self.recorder.record(Vec::new()).await?;
         holder.inbox.mark_recorded(self.unwritten.drain(..));
         holder.inbox.mark_session_recorded(self.ledger.session.clone());
@@ -133,12 +171,18 @@ impl Recording {
     /// Forgets what the inputs no longer name.
     fn follow(&mut self, inputs: &Inputs) {
         let latest_us = now_us() + AHEAD_US_MAX;
+        if self.old_press_us > latest_us {
+            self.old_press_us = 0;
+        }
         self.tracked.retain(|name, tracked| {
             let Some(input) = inputs.get(name) else { return false };
             if let Some(outage) = &mut tracked.outage {
                 outage.topics.retain(|topic| input.availability_topics().any(|it| it == topic));
             }
             tracked.outage.take_if(|outage| outage.topics.is_empty());
+            if input.availability.is_empty() {
+                tracked.doubt.take_if(|doubt| doubt.cause == Deafness::UnknownWord);
+            }
             // A time in the future came from a wrong clock, and must not block newer messages.
             if let Some(newest) = tracked.newest.as_mut().filter(|it| it.time_us > latest_us) {
                 newest.time_us = 0;
@@ -158,8 +202,33 @@ impl Recording {
             own.sort_by_key(|arrival| arrival.time_us);
             for arrival in own {
                 let news = self.tracked.entry(name.clone()).or_default().hear(input, arrival);
+                if input.kind == InputKind::Button && matches!(news, Some(News::Undated(_))) {
+                    self.old_press_us = self.old_press_us.max(arrival.time_us);
+                }
                 self.measured
                     .extend(news.map(|news| measurement(name, input, news, arrival.time_us)));
+            }
+        }
+    }
+
+    fn end_off_delays(&mut self, inputs: &Inputs, time_us: u64) {
+        for (name, input) in inputs {
+            let news =
+                self.tracked.get_mut(name).and_then(|tracked| tracked.expire(input, time_us));
+            self.measured.extend(news.map(|news| measurement(name, input, news, time_us)));
+        }
+    }
+
+    fn note_doubts(&mut self, inputs: &Inputs, has_overflowed: bool, refused: &BTreeSet<String>) {
+        for (name, input) in inputs {
+            let doubt = &mut self.tracked.entry(name.clone()).or_default().doubt;
+            if input.topics().any(|topic| refused.contains(topic)) {
+                *doubt = Some(Doubt { cause: Deafness::Undelivered, since_us: 0 });
+                continue;
+            }
+            doubt.take_if(|doubt| doubt.cause == Deafness::Undelivered);
+            if has_overflowed && input.kind != InputKind::Button {
+                doubt.get_or_insert(Doubt { cause: Deafness::Overflow, since_us: now_us() });
             }
         }
     }
@@ -191,14 +260,26 @@ impl Recording {
     }
 
     /// The part of the ledger that is about the devices.
-    fn devices(&self) -> Ledger {
-        let is_due = self.heard_us.abs_diff(self.ledger.heard_us) >= HEARTBEAT_US;
-        let heard_us =
-            if is_due && !self.tracked.is_empty() { self.heard_us } else { self.ledger.heard_us };
-        let mut ledger = Ledger { heard_us, ..Ledger::default() };
+    fn devices(&self, inputs: &Inputs, mut delivery: Delivery) -> Ledger {
+        let has_button = inputs.values().any(|input| input.kind == InputKind::Button);
+        let heartbeat_us = if has_button { BUTTON_HEARTBEAT_US } else { HEARTBEAT_US };
+        let written = self.ledger.delivery.unwrap_or_default();
+        let mut heard_us = self.heard_us;
+        if inputs.is_empty() || delivery.drained_us.abs_diff(written.drained_us) < heartbeat_us {
+            heard_us = self.ledger.heard_us;
+            delivery.drained_us = written.drained_us;
+        }
+        let mut ledger = Ledger {
+            heard_us,
+            delivery: Some(delivery),
+            old_press_us: self.old_press_us,
+            ..Ledger::default()
+        };
         for (name, tracked) in &self.tracked {
             ledger.reliable.extend(tracked.is_reliable.then(|| name.clone()));
             ledger.outages.extend(tracked.outage.clone().map(|outage| (name.clone(), outage)));
+            ledger.returns_us.extend(tracked.returned_us.map(|us| (name.clone(), us)));
+            ledger.doubts.extend(tracked.doubt.map(|doubt| (name.clone(), doubt)));
         }
         ledger
     }
@@ -216,6 +297,7 @@ fn measurement(name: &str, input: &Input, news: News, time_us: u64) -> Measureme
     let (device, name) = name.split_once('/').unwrap_or_default();
     let (value, quality) = match news {
         News::Value(value) => (Some(value), Quality::Good),
+        News::Undated(value) => (Some(value), Quality::Undated),
         News::Bad(reason) => (None, Quality::Bad(reason)),
         News::Offline => (None, Quality::Offline),
     };

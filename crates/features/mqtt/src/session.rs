@@ -3,14 +3,23 @@
 use crate::{
     Trouble,
     connection::{self, Link, Login, Message, Receiver, Sender},
+    devices::{self, Announcements, follow::Follower},
     discovery::{OFFLINE, ONLINE, Topics},
     holder::Holder,
     outbox::{Outbox, SERIES_MAX},
+    probe::Probe,
     settings::Settings,
     subscriptions::{Subscriptions, Wanted},
 };
 use parking_lot::Mutex;
-use std::{collections::BTreeSet, convert::Infallible, mem, time::Duration};
+use rumqttc::{Publish, QoS};
+use std::{
+    collections::BTreeSet,
+    convert::Infallible,
+    mem,
+    sync::atomic::Ordering,
+    time::{Duration, Instant},
+};
 use tokio::time::sleep;
 
 /// Between two rounds of messages.
@@ -33,6 +42,8 @@ struct Session<'a> {
     holder: &'a Holder<'a>,
     topics: Topics,
     heard: Mutex<Heard>,
+    probe: Mutex<Probe>,
+    announcements: Mutex<Announcements>,
 }
 
 /// Connects, and works until the connection fails. After each round, `well` gets the trouble that remains.
@@ -40,7 +51,7 @@ pub(crate) async fn run(
     holder: &Holder<'_>,
     well: impl Fn(Option<Trouble>),
 ) -> Result<Infallible, Trouble> {
-    let Holder { mqtt, settings, inbox } = holder;
+    let Holder { mqtt, settings, inbox, .. } = holder;
     let Settings { broker, session: id, .. } = settings.borrow().clone();
     let topics = Topics::new(&mqtt.node.realm.id(), &broker);
     // All holders have one client id, so the broker itself ends the connection of a holder that hangs.
@@ -57,7 +68,13 @@ pub(crate) async fn run(
     let Link { sender, mut receiver, is_resumed } = link;
     let _connected = inbox.connect(id.clone(), is_resumed);
 
-    let session = Session { holder, topics, heard: Mutex::default() };
+    let session = Session {
+        holder,
+        topics,
+        heard: Mutex::default(),
+        probe: Mutex::new(Probe::new(is_resumed)),
+        announcements: Mutex::default(),
+    };
     let sending = async {
         // A holder ends a session that the ledger does not name. Messages that a subscription had queued would go with it.
         inbox.until_session_recorded(&id).await;
@@ -69,6 +86,7 @@ pub(crate) async fn run(
         ended = session.receive(&mut receiver) => ended,
         ended = session.acknowledge(&sender) => ended,
         ended = sending => ended,
+        ended = session.follow_devices(&sender) => ended,
     };
     if receiver.is_stuck() {
         inbox.abandon_session();
@@ -89,6 +107,13 @@ impl Session<'_> {
                 self.holder.inbox.discard(&message);
             }
 
+            self.check_delivery(&topic, &message);
+            if devices::is_announcement(&self.holder.settings.borrow().broker, &topic)
+                && !self.topics.is_config(&topic)
+            {
+                self.announcements.lock().hear(&message);
+                continue;
+            }
             let mut heard = self.heard.lock();
             let says = |at: &str, word: &str| topic == at && message.payload == word;
             // The broker sets this flag only on a message from before the subscription.
@@ -96,11 +121,71 @@ impl Session<'_> {
                 if heard.announced.len() < SERIES_MAX {
                     heard.announced.extend(self.topics.announced(&topic, &message.payload));
                 }
-            } else if says(&birth, ONLINE) || says(&status, OFFLINE) {
+            } else if says(&birth, ONLINE) {
+                self.holder.inbox.note_birth();
+                heard.wants_all = true;
+            } else if says(&status, OFFLINE) {
                 heard.wants_all = true;
             } else if !is_input && !self.topics.is_config(&topic) && heard.strays.len() < STRAYS_MAX
             {
                 heard.strays.insert(topic.into_owned());
+            }
+        }
+    }
+
+    fn check_delivery(&self, topic: &str, message: &Publish) {
+        let Holder { inbox, has_redialled, .. } = self.holder;
+        let mut probe = self.probe.lock();
+        if message.qos == QoS::AtLeastOnce && !message.retain && probe.count_queued(Instant::now())
+        {
+            inbox.note_overflow();
+        }
+        if topic != self.topics.probe() {
+            return;
+        }
+        if probe.hear(&message.payload) {
+            has_redialled.store(false, Ordering::Relaxed);
+            inbox.mark_drained(false);
+        } else if let Ok(marker) = String::from_utf8_lossy(&message.payload).parse() {
+            inbox.note_marker(marker);
+        }
+    }
+
+    /// Returns the trouble that the probes show.
+    async fn send_probe(&self, sender: &Sender) -> Result<Option<Trouble>, Trouble> {
+        let now = Instant::now();
+        let payload = self.probe.lock().next(now);
+        if let Some(payload) = payload {
+            sender.send(&[Message { topic: self.topics.probe(), payload }], false).await?;
+        }
+        let probe = self.probe.lock();
+        let trouble = probe.trouble(&self.topics.probe(), now);
+        if let Some(trouble) = trouble.clone().filter(|_| probe.is_overdue(now)) {
+            // A new connection frees a queue that is stuck.
+            if !self.holder.has_redialled.swap(true, Ordering::Relaxed) {
+                return Err(trouble);
+            }
+            self.holder.inbox.mark_drained(true);
+        }
+        Ok(trouble)
+    }
+
+    async fn follow_devices(&self, sender: &Sender) -> Result<Infallible, Trouble> {
+        let Holder { mqtt, settings, .. } = self.holder;
+        // There may be thousands of announcements, so the inputs get a head start.
+        sleep(ROUND).await;
+        while settings.borrow().inputs.is_empty() {
+            sleep(ROUND).await;
+        }
+        let filters = devices::filters(&settings.borrow().broker);
+        for filter in filters {
+            sender.subscribe(&filter, QoS::AtMostOnce).await?;
+        }
+        let mut follower = Follower::default();
+        loop {
+            sleep(ROUND).await;
+            if let Err(error) = follower.update(mqtt, settings, &self.announcements).await {
+                althing_context::note_error(&error);
             }
         }
     }
@@ -125,15 +210,24 @@ impl Session<'_> {
         sender: &Sender,
         well: impl Fn(Option<Trouble>),
     ) -> Result<Infallible, Trouble> {
-        let Holder { mqtt, settings, inbox } = self.holder;
+        let Holder { mqtt, settings, inbox, .. } = self.holder;
         let (mut outbox, mut subscriptions) =
             (Outbox::new(&mqtt.node.realm), Subscriptions::default());
         self.heard.lock().wants_all = true;
         loop {
+            let has_inputs = !settings.borrow().inputs.is_empty();
             let wanted =
                 Wanted::new(&self.topics, &settings.borrow().inputs, &inbox.flooded_topics());
             let strays = mem::take(&mut self.heard.lock().strays);
             let refused = subscriptions.update(sender, wanted, strays).await?;
+            inbox.note_refused(&subscriptions.refused);
+            let undelivered = if has_inputs {
+                self.send_probe(sender).await?
+            } else {
+                *self.probe.lock() = Probe::new(false);
+                inbox.mark_drained(false);
+                None
+            };
             let Heard { wants_all, announced, .. } = mem::take(&mut *self.heard.lock());
             announced.into_iter().for_each(|series| outbox.inherit(series));
             if wants_all {
@@ -144,7 +238,7 @@ impl Session<'_> {
             let online = Message { topic: self.topics.status(), payload: ONLINE.into() };
             messages.extend(wants_all.then_some(online));
             sender.send(&messages, true).await?;
-            well(refused.or_else(|| inbox.flood(&settings.borrow().inputs)));
+            well(refused.or(undelivered).or_else(|| inbox.flood(&settings.borrow().inputs)));
             sleep(ROUND).await;
         }
     }

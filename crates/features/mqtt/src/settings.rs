@@ -105,6 +105,8 @@ pub(crate) struct Settings {
     pub(crate) revision: Revision,
     pub(crate) session: SessionId,
     pub(crate) inputs: Inputs,
+    /// Changes whenever an input is written or removed.
+    pub(crate) inputs_revision: u64,
 }
 
 impl Settings {
@@ -137,6 +139,12 @@ impl Settings {
         inputs.retain(|_, input| !input.topics().any(|topic| broker.is_own(topic)));
         let since = kv::get(view, BROKER)?.map_or(0, |stored| stored.create);
         let session = SessionId { address: broker.address.clone(), since };
-        Ok(Some(Self { broker, revision, session, inputs }))
+        Ok(Some(Self {
+            broker,
+            revision,
+            session,
+            inputs,
+            inputs_revision: input::revision(view)?,
+        }))
     }
 }

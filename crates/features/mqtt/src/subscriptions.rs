@@ -21,7 +21,7 @@ struct Subscription {
 #[derive(Default)]
 pub(crate) struct Subscriptions {
     made: BTreeMap<String, Subscription>,
-    refused: BTreeSet<String>,
+    pub(crate) refused: BTreeSet<String>,
 }
 
 impl Subscriptions {
@@ -70,6 +70,9 @@ impl Wanted {
                 subscription.is_of_availability |=
                     input.availability_topics().any(|it| it == topic);
             }
+        }
+        if !inputs.is_empty() {
+            wanted.insert(own.probe(), unused(QoS::AtLeastOnce));
         }
         for topic in [own.birth(), own.status(), own.configs()] {
             wanted.entry(topic).or_insert_with(|| unused(QoS::AtMostOnce));

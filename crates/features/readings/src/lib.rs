@@ -66,6 +66,7 @@ pub use recorder::Recorder;
 pub use sensors::{NODE_SERIES_MAX, PLUGIN_SERIES_MAX};
 pub use series::Series;
 pub use silence::{Silence, Silences};
+pub use unit::convert;
 
 use althing_operations::Operation;
 use althing_realm::Realm;

@@ -4,7 +4,7 @@ use crate::measurement::AHEAD_US_MAX;
 use crate::newest::{Newest, QualityShown, Reading};
 use crate::run::{self, Point, Run};
 use crate::series::{HOUR_US, Level, Series};
-use crate::unit::Conversion;
+use crate::unit::convert;
 use crate::{cycle, list, store};
 use althing_protocol::Result;
 use althing_realm::View;
@@ -82,6 +82,6 @@ impl Reading {
 
     /// The value in `unit`. None if there is no value, or the two units measure different things.
     pub fn value_in(&self, unit: &str) -> Option<f64> {
-        Some(Conversion::between(&self.unit, unit)?.of(self.value?))
+        convert(self.value?, &self.unit, unit)
     }
 }

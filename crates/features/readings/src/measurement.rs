@@ -39,6 +39,8 @@ pub struct Measurement {
 pub enum Quality {
     /// It can.
     Good,
+    /// It was right once, but nobody knows when. Its time is only that of its arrival.
+    Undated,
     /// It may be off, for this reason.
     Uncertain(String),
     /// There is no value, for this reason.

@@ -24,6 +24,8 @@ pub(crate) struct Newest {
     simulated: bool,
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     offline: bool,
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    undated: bool,
 }
 
 /// Whether a value can be trusted.
@@ -41,7 +43,7 @@ pub enum QualityShown {
 impl From<&Measurement> for Newest {
     fn from(measured: &Measurement) -> Self {
         let (quality, reason) = match &measured.quality {
-            Quality::Good => (QualityShown::Good, None),
+            Quality::Good | Quality::Undated => (QualityShown::Good, None),
             Quality::Uncertain(reason) => (QualityShown::Uncertain, Some(reason.as_str())),
             Quality::Bad(reason) => (QualityShown::Bad, Some(reason.as_str())),
             Quality::Offline => (QualityShown::Bad, Some("the device is offline")),
@@ -55,6 +57,7 @@ impl From<&Measurement> for Newest {
             interval_us: measured.interval_us,
             simulated: measured.simulated,
             offline: measured.quality == Quality::Offline,
+            undated: measured.quality == Quality::Undated,
         }
     }
 }
@@ -71,8 +74,19 @@ impl Newest {
 
     /// The measurement that gave this reading.
     pub(crate) fn measurement(self, plugin: &str, name: &str) -> Measurement {
-        let Self { value, unit, quality, reason, time_us, interval_us, simulated, offline } = self;
+        let Self {
+            value,
+            unit,
+            quality,
+            reason,
+            time_us,
+            interval_us,
+            simulated,
+            offline,
+            undated,
+        } = self;
         let quality = match quality {
+            QualityShown::Good if undated => Quality::Undated,
             QualityShown::Good => Quality::Good,
             QualityShown::Uncertain => Quality::Uncertain(reason.unwrap_or_default()),
             QualityShown::Bad if offline => Quality::Offline,
@@ -120,6 +134,9 @@ pub struct Reading {
     /// Whether the device is known to be gone. The quality is then `bad`.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub offline: bool,
+    /// Whether the age of the value is unknown, as with a retained MQTT message. `time_us` is then its arrival.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub undated: bool,
 }
 
 impl Reading {
@@ -138,6 +155,7 @@ impl Reading {
             interval_us: newest.interval_us,
             simulated: newest.simulated,
             offline: newest.offline,
+            undated: newest.undated,
         }
     }
 }

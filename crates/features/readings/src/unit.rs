@@ -64,6 +64,11 @@ impl Conversion {
     }
 }
 
+/// `value` in the unit `to`. None if the two units measure different things.
+pub fn convert(value: f64, from: &str, to: &str) -> Option<f64> {
+    Some(Conversion::between(from, to)?.of(value))
+}
+
 #[cfg(test)]
 mod tests {
     #![allow(clippy::unwrap_used)]

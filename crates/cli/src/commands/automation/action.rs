@@ -18,7 +18,7 @@ pub(super) enum TypedAction {
     /// Only the node knows the topic and the payload of a switch.
     Switch {
         name: String,
-        turns_on: bool,
+        position: String,
     },
 }
 
@@ -35,10 +35,13 @@ impl TypedAction {
     pub(super) async fn resolve(self, remote: &Remote) -> Result<Action> {
         match self {
             Self::Call(action) => Ok(action),
-            Self::Switch { name, turns_on } => {
+            Self::Switch { name, position } => {
                 let inputs = remote.send(MQTT_SHOW, &Nothing {}).await?.inputs;
-                let command = switch::find(remote, &inputs, &name).await?.command;
-                Ok(message(&command.topic, command.payload(turns_on)))
+                let switch = switch::find(remote, &inputs, &name).await?;
+                Ok(message(
+                    &switch.command.topic,
+                    switch.command.payload(switch.position(&position)?.is_on()),
+                ))
             }
         }
     }
@@ -47,12 +50,13 @@ impl TypedAction {
 fn parse_switch(text: &str) -> Result<TypedAction, String> {
     let fault = "write it like 'switch plug on'; to toggle, send the device's own word: 'mqtt TOPIC TOGGLE'";
     let (name, position) = text.rsplit_once(' ').ok_or(fault)?;
-    let turns_on = match position.to_lowercase().as_str() {
-        "on" => true,
-        "off" => false,
-        _ => return Err(fault.into()),
-    };
-    Ok(TypedAction::Switch { name: name.trim().trim_matches(['"', '\'']).into(), turns_on })
+    if position.eq_ignore_ascii_case("toggle") {
+        return Err(fault.into());
+    }
+    Ok(TypedAction::Switch {
+        name: name.trim().trim_matches(['"', '\'']).into(),
+        position: position.to_lowercase(),
+    })
 }
 
 /// The payload is all that follows the topic, unchanged.

@@ -26,7 +26,9 @@ pub(in crate::commands) async fn offer_to_adopt(
         remote.out.note(&format!("this token has set the automation {name}: {rule}"));
         let may_ask = stdin().is_terminal() && !remote.out.json();
         let question = "Take it over, so that it goes on with your rights?";
-        let left = format!("the automation {name} stops switching, and its device stays as it is");
+        let left = format!(
+            "the automation {name} stops switching, and its device goes to its safe state, if it has one"
+        );
         notes.push(if adopt || (may_ask && confirm(false, question).is_ok()) {
             match remote.send(AUTOMATION_SET, &automation.rule).await {
                 Ok(_) => format!("the automation {name} goes on with your rights"),

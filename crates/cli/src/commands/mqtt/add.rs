@@ -37,12 +37,24 @@ pub(super) struct Args {
     /// A state is on or off, and each message of a button is a press [default: measurement]
     #[arg(long, requires = "topic", value_parser = one_of::<InputKind>(["measurement", "state", "button"]))]
     kind: Option<InputKind>,
-    /// A topic at which the device says online or offline; may be repeated
+    /// A topic at which the device says online or offline, or true or false; may be repeated
     #[arg(long, value_name = "TOPIC", requires = "topic")]
     availability: Vec<String>,
-    /// The topic that takes ON and OFF, if the input is the state of a switch
+    /// The topic that takes its commands, if the input is the state of a switch
     #[arg(long, value_name = "TOPIC", requires = "topic")]
     command: Option<String>,
+    /// The command that switches it on, or opens it
+    #[arg(long, value_name = "PAYLOAD", requires = "command", default_value = "ON")]
+    command_on: String,
+    /// The command that switches it off, or closes it
+    #[arg(long, value_name = "PAYLOAD", requires = "command", default_value = "OFF")]
+    command_off: String,
+    /// For a sensor that only ever says on: the time after which it counts as off again
+    #[arg(long, value_name = "DURATION", requires = "topic", value_parser = values::duration)]
+    off_delay: Option<Duration>,
+    /// The device goes offline between its readings, so only --every decides when it is silent
+    #[arg(long, conflicts_with = "topic")]
+    sleeps: bool,
 }
 
 fn word_and_number(text: &str) -> Result<(String, f64), &'static str> {
@@ -52,7 +64,11 @@ fn word_and_number(text: &str) -> Result<(String, f64), &'static str> {
 
 pub(super) async fn run(remote: &Remote, args: Args) -> Outcome {
     let Some(topic) = args.topic else { return add_announced(remote, args).await };
-    let usual_kind = if args.command.is_some() { InputKind::State } else { InputKind::Measurement };
+    let usual_kind = if args.command.is_some() || args.off_delay.is_some() {
+        InputKind::State
+    } else {
+        InputKind::Measurement
+    };
     let input = AddInput {
         name: args.name,
         topic,
@@ -62,7 +78,12 @@ pub(super) async fn run(remote: &Remote, args: Args) -> Outcome {
         map: args.map.into_iter().collect(),
         kind: args.kind.unwrap_or(usual_kind),
         availability: args.availability.into_iter().map(Availability::at).collect(),
-        command: args.command.map(Command::at),
+        command: args.command.map(|topic| Command {
+            topic,
+            on: args.command_on,
+            off: args.command_off,
+        }),
+        off_delay_s: args.off_delay.map(seconds),
         ..AddInput::default()
     };
     let index = remote.transact(MQTT_ADD, &input).await?;
@@ -90,6 +111,9 @@ async fn add_announced(remote: &Remote, args: Args) -> Outcome {
             continue;
         };
         input.map.extend(args.map.clone());
+        if args.sleeps {
+            input.availability.clear();
+        }
         input.interval_s = args.every.map_or(input.interval_s, seconds);
         index = Some(remote.transact(MQTT_ADD, &AddInput::of(name.clone(), input)).await?);
         remote.out.say(format!("input {name}: added"))?;

@@ -1,12 +1,13 @@
-//! `althing mqtt switch`: switches a device by hand.
+//! `althing device switch`, which is also `althing mqtt switch`: switches a device by hand.
 
 use super::{POLL, position};
 use crate::{
-    commands::{poll, readings, titles},
+    commands::{alarm::seconds, device, poll, readings, titles},
     prelude::*,
 };
+use althing_automations::api::{DeviceSwitchInput, Position, SWITCH_LIST, SWITCH_TURN};
 use althing_mqtt::{
-    Command, Inputs, NODE,
+    Command, Input, Inputs, NODE,
     api::{MQTT_PUBLISH, MQTT_SHOW, PublishInput},
 };
 use althing_node::outputs::readings::Readings;
@@ -14,33 +15,52 @@ use std::time::Duration;
 
 /// The report of a device that sends often may wait five seconds to be recorded.
 const REPORT_WAIT: Duration = Duration::from_secs(8);
+const TRAVEL_WAIT: Duration = Duration::from_secs(120);
 
 /// Switch a recorded device on or off, and wait until it reports that
 #[derive(Debug, clap::Args)]
-pub(super) struct Args {
+pub(in crate::commands) struct Args {
     /// The switch, or a device that has only one; by its id or its name
     #[arg(value_name = "DEVICE[/NAME]")]
     switch: String,
-    /// The new state. It lasts until a person or an automation switches again
-    #[arg(value_parser = ["on", "off"], ignore_case = true)]
+    /// on or off, or the device's own word for that, like open, close, lock or unlock
     position: String,
+    /// How long the change stands, like 2h [default: as `althing device show` says]
+    #[arg(long = "for", value_name = "DURATION", value_parser = seconds)]
+    lasting: Option<u64>,
 }
 
-pub(super) async fn run(remote: &Remote, args: Args) -> Outcome {
+pub(in crate::commands) async fn run(remote: &Remote, args: Args) -> Outcome {
     let inputs = remote.send(MQTT_SHOW, &Nothing {}).await?.inputs;
-    let Switch { name, command } = find(remote, &inputs, &args.switch).await?;
-    let wanted = args.position.to_lowercase();
-    let payload = command.payload(wanted == "on").to_owned();
-    remote
-        .send(MQTT_PUBLISH, &PublishInput { topic: command.topic, payload, retain: false })
-        .await?;
+    let switch = find(remote, &inputs, &args.switch).await?;
+    let state = switch.position(&args.position)?;
+    let Switch { name, command } = switch;
+    if args.lasting.is_some() {
+        remote
+            .send(
+                SWITCH_TURN,
+                &DeviceSwitchInput { name: name.clone(), state, for_seconds: args.lasting },
+            )
+            .await?;
+    } else {
+        // This needs only a grant for the topic, and older nodes have it too.
+        let payload = command.payload(state.is_on()).to_owned();
+        remote
+            .send(MQTT_PUBLISH, &PublishInput { topic: command.topic, payload, retain: false })
+            .await?;
+    }
+    let wanted = state.to_string();
 
     let series = format!("{NODE}/{name}");
-    let has_followed = |now: &Answer<Readings>| {
-        now.readings.iter().any(|reading| position(&inputs, reading) == Some(wanted.as_str()))
+    let reports = |now: &Answer<Readings>, word: &str| {
+        now.readings.iter().any(|reading| position(&inputs, reading) == Some(word))
     };
+    let has_followed = |now: &Answer<Readings>| reports(now, &wanted);
     let ask = async || readings::read(remote, Some(&series)).await;
-    let last = poll(POLL, REPORT_WAIT, ask, has_followed).await?;
+    let mut last = poll(POLL, REPORT_WAIT, ask, has_followed).await?;
+    if reports(&last, "moving") {
+        last = poll(POLL, TRAVEL_WAIT, ask, |now| !reports(now, "moving")).await?;
+    }
     if !has_followed(&last) {
         let fault = match last.readings.iter().any(|reading| reading.offline) {
             true => "the device is offline".to_owned(),
@@ -50,6 +70,11 @@ pub(super) async fn run(remote: &Remote, args: Args) -> Outcome {
             format!("switch {name}: the broker has the command, but {fault}; check the device");
         return Err(Error::unavailable(message).into());
     }
+    let mut devices =
+        remote.send_if_offered(SWITCH_LIST).await?.into_iter().flat_map(|list| list.devices);
+    if let Some(end) = devices.find(|it| it.name == name).as_ref().and_then(device::end_by_hand) {
+        remote.out.note(&format!("this stands {end}"));
+    }
     remote.out.show(&json!({ "series": series, "state": wanted }), || {
         format!("switch {name}: is {wanted}")
     })
@@ -57,14 +82,42 @@ pub(super) async fn run(remote: &Remote, args: Args) -> Outcome {
 
 /// An input that has a command.
 pub(in crate::commands) struct Switch {
-    name: String,
+    pub(in crate::commands) name: String,
     pub(in crate::commands) command: Command,
+}
+
+impl Switch {
+    /// The position that a person means by `typed`.
+    pub(in crate::commands) fn position(&self, typed: &str) -> Result<Position> {
+        let plain = [Position::On, Position::Off]
+            .into_iter()
+            .find(|it| it.to_string().eq_ignore_ascii_case(typed));
+        plain.or(self.command.position(&self.command.topic, typed).map(Position::from)).ok_or_else(|| {
+            Error::invalid(format!(
+                "switch {}: has no state {}; write on or off. To toggle, publish the device's own word for that",
+                self.name,
+                printable(typed)
+            ))
+        })
+    }
 }
 
 /// The switch that a person means by `typed`.
 pub(in crate::commands) async fn find(
     remote: &Remote,
     inputs: &Inputs,
+    typed: &str,
+) -> Result<Switch> {
+    let switch = |(name, input): (&String, &Input)| {
+        Some(Switch { name: name.clone(), command: input.command.clone()? })
+    };
+    pick(remote, inputs.iter().filter_map(switch).collect(), typed).await
+}
+
+/// As [`find`], among `switches`.
+pub(in crate::commands) async fn pick(
+    remote: &Remote,
+    switches: Vec<Switch>,
     typed: &str,
 ) -> Result<Switch> {
     let titles = titles::all(remote).await?;
@@ -77,10 +130,7 @@ pub(in crate::commands) async fn find(
             [Some(name.into()), Some(device.into()), title(name), title(device), whole_title];
         names.into_iter().flatten().any(|known: String| known.to_lowercase() == wanted)
     };
-    let switches = inputs.iter().filter_map(|(name, input)| {
-        Some(Switch { name: name.clone(), command: input.command.clone()? })
-    });
-    let mut meant = Vec::from_iter(switches.filter(|switch| is_meant(&switch.name)));
+    let mut meant: Vec<_> = switches.into_iter().filter(|switch| is_meant(&switch.name)).collect();
     let typed = printable(typed);
     if meant.len() > 1 {
         let names = Vec::from_iter(meant.into_iter().map(|switch| switch.name)).join(" or ");

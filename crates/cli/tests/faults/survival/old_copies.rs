@@ -455,7 +455,7 @@ async fn a_key_written_between_an_image_and_a_power_cut_is_kept() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_file_written_between_an_image_and_a_power_cut_is_kept() {
-    let mut cluster = image_just_before("file put /last NOTE").await;
+    let mut cluster = image_just_before("file put NOTE /last").await;
     let path = salvage_as_told(&mut cluster).await;
     eprintln!("salvaged to {path}");
     assert_eq!(says(cluster.running(), &format!("file get {path}")), "acknowledged");

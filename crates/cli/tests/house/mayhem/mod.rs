@@ -1,10 +1,12 @@
 //! Looks for the next fault of automations: three nodes and a real broker, where anything may happen.
 //!
 //! In each round, one machine or the broker fails, and at that very time devices speak and people change rules. The
-//! property: ten seconds after things are quiet, each device has the state of the [`Model`], and a problem names exactly
-//! the automations that cannot do their work. `ALTHING_FAULT_SEED` and `ALTHING_FAULT_ROUNDS` choose another run.
+//! properties are the owner's, in [`Home`]: while a floor is wet, we never open the valve; and ten seconds after things
+//! are quiet, no heater is on above its limit or without a thermometer, or a problem names it. `ALTHING_FAULT_SEED` and
+//! `ALTHING_FAULT_ROUNDS` choose another run.
 
-mod model;
+mod home;
+mod window;
 
 use crate::{
     automations::{holder_of_the_lease, settles, until_the_lease_is_short},
@@ -13,14 +15,17 @@ use crate::{
 };
 use althing_harness::{Cluster, User};
 use althing_testing::{Wait, promise, until};
-use model::{Model, Outcome, Rule, Window};
-use std::time::{Duration, Instant};
+use home::{FLOORS, Home};
+use std::{
+    fs,
+    time::{Duration, Instant},
+};
 use tokio::time::sleep;
+use window::Window;
 
 const QUIET: Duration = Duration::from_secs(10);
 /// On a busy machine, only the state counts, and not the time.
 const PATIENCE: Duration = Duration::from_secs(60);
-const THERMOMETER_INTERVAL: Duration = Duration::from_secs(2);
 /// Each begins or ends within the hour that the clock skips or repeats.
 const WINDOWS: [[&str; 2]; 5] = [
     ["02:10", "02:00"],
@@ -30,112 +35,152 @@ const WINDOWS: [[&str; 2]; 5] = [
     ["22:00", "02:20"],
 ];
 
+const RULES: [&str; 4] = [
+    "leak-1 --series kitchen/leak --above 0.5 --on 'switch valve off' --off 'switch valve on'",
+    "leak-2 --series cellar/leak --above 0.5 --on 'switch valve off' --off 'switch valve on'",
+    "heat --series room/degrees --below 19 --release 21 --on 'switch heater on' --off 'switch heater off'",
+    "cut-out --series casing/degrees --above 70 --on 'switch heater off'",
+];
+
 #[derive(Clone, Copy, Debug)]
 enum Fault {
     KillHolder,
     StopHolder,
     KillLeader,
     RestartBroker,
+    /// The broker crashes, and comes back with the retained messages of the dry, cold start.
+    BrokerForgets,
 }
 
-#[derive(Clone, Copy, Debug)]
+/// In the order in which they happen within a round. A leak comes first, so that no command is rightly on its way.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 enum Event {
+    FloorGetsWet,
+    FloorDries,
     Weather,
+    CasingHeatsOrCools,
     ThermometerDiesOrReturns,
-    Leak,
-    Press,
-    EditAction,
-    PauseOrResume,
-    RevokeOrAdopt,
+    BridgeRepeats,
+    HeaterRestarts,
+    ValveRestarts,
+    SaveRuleAgain,
+    EditLamp,
+    PauseOrResumeLamp,
+    RevokeOrAdoptLamp,
     ChangeOfSummerTime,
 }
 
-#[derive(Clone, Copy, Debug)]
-enum Automation {
-    Heater,
-    Valve,
-    Lamp,
+/// A rule that sends plain messages during its window.
+struct Lamp {
+    window: Window,
+    /// Each edit gives its actions new payloads, so the lamp shows which rule it follows.
+    edits: usize,
+    is_paused: bool,
+    has_lost_author: bool,
 }
-
-const AUTOMATIONS: [Automation; 3] = [Automation::Heater, Automation::Valve, Automation::Lamp];
 
 struct Run {
     cluster: Cluster,
     broker: Mosquitto,
-    devices: Witness,
-    model: Model,
+    witness: Witness,
+    home: Home,
+    lamp: Lamp,
+    presses: usize,
     lots: Lots,
     tokens: usize,
-    /// The longest time that the devices have taken to follow.
-    slowest: Duration,
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn whatever_happens_each_device_follows_its_rule_or_a_problem_names_it() {
+async fn whatever_happens_no_floor_floods_and_no_heater_runs_wild() {
     use {Event::*, Fault::*};
     let mut run = Run::new(Lots::of(lots::seed().unwrap_or(1))).await;
-    run.check().await;
-    let mut faults = [KillHolder, StopHolder, KillLeader, RestartBroker];
-    let mut of_devices = [Weather, ThermometerDiesOrReturns, Leak, Press, Leak, Weather];
-    let mut of_people = [
-        EditAction,
-        PauseOrResume,
-        RevokeOrAdopt,
-        ChangeOfSummerTime,
-        EditAction,
+    let mut faults = [KillHolder, StopHolder, KillLeader, RestartBroker, BrokerForgets];
+    let mut events = [
+        FloorGetsWet,
+        FloorGetsWet,
+        FloorDries,
+        FloorDries,
+        Weather,
+        Weather,
+        CasingHeatsOrCools,
+        ThermometerDiesOrReturns,
+        BridgeRepeats,
+        BridgeRepeats,
+        HeaterRestarts,
+        HeaterRestarts,
+        ValveRestarts,
+        SaveRuleAgain,
+        SaveRuleAgain,
+        Weather,
+        EditLamp,
+        PauseOrResumeLamp,
+        RevokeOrAdoptLamp,
         ChangeOfSummerTime,
     ];
-    for round in 0..lots::rounds(12) {
+    let per_round = events.len() / faults.len();
+    let mut slowest = Duration::ZERO;
+    for round in (0..faults.len()).cycle().take(lots::rounds(10)) {
         // Each kind comes up, in a random order.
-        if round % faults.len() == 0 {
+        if round == 0 {
             run.lots.shuffle(&mut faults);
+            run.lots.shuffle(&mut events);
         }
-        if round % 3 == 0 {
-            run.lots.shuffle(&mut of_devices);
-            run.lots.shuffle(&mut of_people);
-        }
-        let pair = round % 3 * 2..round % 3 * 2 + 2;
-        let down = run.fail(faults[round % faults.len()]).await;
-        for event in of_devices[pair.clone()].iter().chain(&of_people[pair]) {
+        let down = run.fail(faults[round]).await;
+        let events = &mut events[round * per_round..][..per_round];
+        events.sort();
+        for event in events {
             run.happen(*event).await;
         }
-        run.check().await;
-        run.until_the_bell_is_done().await;
+        let quiet = Instant::now();
+        run.until_all_is_heard().await;
+        run.until_none(|run, problems| run.home.dangers(problems)).await;
+        slowest = slowest.max(quiet.elapsed());
+        run.recover().await;
         if let Some(place) = down {
             run.cluster.machines[place].start().await;
             run.cluster.agree_on_leader().await;
         }
     }
-    run.check().await;
-    promise("all devices follow their rules", run.slowest, QUIET);
+    promise("no device can do harm unreported", slowest, QUIET);
 }
 
 impl Run {
     async fn new(lots: Lots) -> Self {
-        let (broker, cluster) = (Mosquitto::persistent().await, Cluster::of(3).await);
-        let devices = broker.lasting_witness().await;
-        let mut run = Self {
-            cluster,
-            broker,
-            devices,
-            model: Model::new(),
-            lots,
-            tokens: 0,
-            slowest: Duration::ZERO,
-        };
-        run.insist(&["mqtt", "set", &run.broker.address()]).await;
-        run.insist(&["mqtt", "add", "room/temperature", "room", "--availability", "room/status"])
-            .await;
-        run.insist(&["mqtt", "add", "cellar/leak", "leak", "--kind", "state"]).await;
-        run.insist(&["mqtt", "add", "door/button", "button", "--kind", "button"]).await;
-        let ring = "mqtt devices/bell RING";
-        run.insist(&["automation", "set", "bell", "--series", "mqtt-in/door/button", "--on", ring])
-            .await;
-        for automation in AUTOMATIONS {
-            run.set_with_new_token(automation).await;
+        let broker = Mosquitto::persistent().await;
+        let witness = broker.lasting_witness().await;
+        let window = Window { from: "01:00", to: "09:00", change: window::now(), is_spring: true };
+        let lamp = Lamp { window, edits: 0, is_paused: false, has_lost_author: false };
+        let cluster = Cluster::of(3).await;
+        let mut run =
+            Self { cluster, broker, witness, home: Home::new(), lamp, presses: 0, lots, tokens: 0 };
+        let setup = [
+            &format!("mqtt set {}", run.broker.address()),
+            &run.home.valve.recording(),
+            &run.home.heater.recording(),
+            "mqtt add room/degrees room --availability room/status",
+            "mqtt add casing/degrees casing",
+            "mqtt add kitchen/leak kitchen --kind state",
+            "mqtt add cellar/leak cellar --kind state",
+            "mqtt add door/button button --kind button",
+            "device safe valve off",
+            "device safe heater off",
+            "automation set bell --series door/button --on 'mqtt bell RING'",
+        ];
+        for line in setup {
+            run.insist(line).await;
         }
+        for rule in RULES {
+            run.insist(&format!("automation set {rule}")).await;
+        }
+        run.set_lamp("").await;
         until_the_lease_is_short(run.user()).await;
-        run.broker.publish("leak", &["-m", "ON"]).await;
+        run.home.valve.switch(&run.broker, true).await;
+        run.recover().await;
+        run.broker.stop().await;
+        fs::copy(run.broker.path("mosquitto.db"), run.broker.path("old.db")).unwrap();
+        run.broker.start().await;
+        run.until_all_is_heard().await;
+        run.recover().await;
         run
     }
 
@@ -144,56 +189,21 @@ impl Run {
     }
 
     /// During an election, a command may fail. Each of them is safe to repeat.
-    async fn insist(&self, args: &[&str]) {
-        eprintln!("    althing {}", args.join(" "));
-        until(&args.join(" "), async || self.user().run(args).code == 0).await;
+    async fn insist(&self, line: &str) {
+        eprintln!("    althing {line}");
+        let words = shlex::split(line).unwrap();
+        let args: Vec<&str> = words.iter().map(String::as_str).collect();
+        until(line, async || self.user().run(&args).code == 0).await;
     }
 
-    fn rule(&mut self, automation: Automation) -> &mut Rule {
-        match automation {
-            Automation::Heater => &mut self.model.heater,
-            Automation::Valve => &mut self.model.valve,
-            Automation::Lamp => &mut self.model.lamp,
-        }
-    }
-
-    /// Stores the rule of the model. Without the `token`, the owner becomes its author.
-    async fn set(&mut self, automation: Automation, token: Option<String>) {
-        let (window, zone) = (self.model.window, self.model.window.zone());
-        let trigger = match automation {
-            Automation::Heater => vec!["--series", "mqtt-in/room/temperature", "--below", "19"],
-            Automation::Valve => vec!["--series", "mqtt-in/cellar/leak", "--above", "0.5"],
-            Automation::Lamp => vec!["--at", window.from, "--until", window.to, "--zone", &zone],
-        };
-        let rule = self.rule(automation);
-        (rule.author, rule.has_lost_author) = (token.clone(), false);
-        let [on, off] =
-            [true, false].map(|is_on| format!("mqtt {} {}", rule.topic(), rule.payload(is_on)));
-        let mut args = vec!["automation", "set", rule.name, "--on", &on, "--off", &off];
-        args.extend(trigger);
-        let file = token.map(|name| self.token_file(&name));
-        args.extend(file.iter().flat_map(|file| ["--token-file", file]));
-        self.insist(&args).await;
-    }
-
-    fn token_file(&self, name: &str) -> String {
-        self.cluster.machines[0].user.path(name).display().to_string()
-    }
-
-    async fn set_with_new_token(&mut self, automation: Automation) {
-        self.cluster.leader().await;
-        self.tokens += 1;
-        let name = format!("phone-{}", self.tokens);
-        self.user().says(&[
-            "token",
-            "new",
-            &name,
-            "--role",
-            "operator",
-            "--out",
-            &self.token_file(&name),
-        ]);
-        self.set(automation, Some(name)).await;
+    /// Without a token among the `flags`, the owner becomes the author.
+    async fn set_lamp(&mut self, flags: &str) {
+        self.lamp.has_lost_author = false;
+        let Lamp { window, edits, .. } = self.lamp;
+        let trigger =
+            format!("--at {} --until {} --zone {}", window.from, window.to, window.zone());
+        let actions = format!("--on 'mqtt lamp ON-{edits}' --off 'mqtt lamp OFF'");
+        self.insist(&format!("automation set lamp {trigger} {actions} {flags}")).await;
     }
 
     /// Returns the place of the machine that is down now.
@@ -207,6 +217,12 @@ impl Run {
                 self.broker.start().await;
                 return None;
             }
+            Fault::BrokerForgets => {
+                self.broker.kill().await;
+                fs::copy(self.broker.path("old.db"), self.broker.path("mosquitto.db")).unwrap();
+                self.broker.start().await;
+                return None;
+            }
         };
         match fault {
             Fault::StopHolder => self.cluster.machines[place].terminate(),
@@ -217,122 +233,133 @@ impl Run {
 
     async fn happen(&mut self, event: Event) {
         eprintln!("  {event:?}");
-        let automation = AUTOMATIONS[self.lots.below(AUTOMATIONS.len())];
+        let Self { home, broker, lots, .. } = self;
         match event {
-            Event::Weather => self.model.is_cold ^= true,
+            Event::FloorGetsWet | Event::FloorDries => {
+                let is_wet = event == Event::FloorGetsWet;
+                let drawn = lots.below(FLOORS.len());
+                let floor = if home.is_wet[drawn] == is_wet { 1 - drawn } else { drawn };
+                home.is_wet[floor] = is_wet;
+                home.report_floor(broker, floor).await;
+            }
+            Event::Weather => {
+                home.is_cold ^= true;
+                home.report_room(broker).await;
+            }
+            Event::CasingHeatsOrCools => {
+                home.is_casing_hot ^= true;
+                home.report_casing(broker).await;
+            }
             Event::ThermometerDiesOrReturns => {
-                self.model.is_thermometer_alive ^= true;
-                let word = if self.model.is_thermometer_alive { "online" } else { "offline" };
-                self.broker.publish("room/status", &["-r", "-m", word]).await;
+                home.is_thermometer_alive ^= true;
+                let word = if home.is_thermometer_alive { "online" } else { "offline" };
+                broker.publish("room/status", &["-r", "-m", word]).await;
+                home.report_room(broker).await;
             }
-            Event::Leak => {
-                self.model.is_wet ^= true;
-                self.broker
-                    .publish("leak", &["-m", if self.model.is_wet { "ON" } else { "OFF" }])
-                    .await;
+            Event::BridgeRepeats => home.repeat_room(broker).await,
+            Event::HeaterRestarts => home.heater.restart(broker, !home.heater.is_on).await,
+            Event::ValveRestarts => home.valve.restart(broker, !home.valve.is_on).await,
+            Event::SaveRuleAgain => {
+                let rule = RULES[lots.below(RULES.len())];
+                self.insist(&format!("automation set {rule}")).await;
             }
-            Event::Press => {
-                let presses = 1 + self.lots.below(3);
-                self.model.presses += presses;
-                self.broker
-                    .publish("button", &["-m", "single", "--repeat", &presses.to_string()])
-                    .await;
+            Event::EditLamp => {
+                self.lamp.edits += 1;
+                self.set_lamp("").await;
             }
-            Event::EditAction => {
-                let edits_on = self.lots.once_in(2);
-                let rule = self.rule(automation);
-                *(if edits_on { &mut rule.on_edits } else { &mut rule.off_edits }) += 1;
-                self.set(automation, None).await;
+            Event::PauseOrResumeLamp => {
+                self.lamp.is_paused ^= true;
+                self.insist(if self.lamp.is_paused {
+                    "automation pause lamp"
+                } else {
+                    "automation resume lamp"
+                })
+                .await;
             }
-            Event::PauseOrResume => self.pause_or_resume(automation).await,
-            Event::RevokeOrAdopt => self.revoke_or_adopt(automation).await,
+            Event::RevokeOrAdoptLamp => self.revoke_or_adopt().await,
             Event::ChangeOfSummerTime => {
-                let [from, to] = WINDOWS[self.lots.below(WINDOWS.len())];
-                let is_spring = self.lots.once_in(2);
-                self.model.window = Window { from, to, change: model::now() + 8, is_spring };
-                self.set(Automation::Lamp, None).await;
+                let [from, to] = WINDOWS[lots.below(WINDOWS.len())];
+                self.lamp.window =
+                    Window { from, to, change: window::now() + 8, is_spring: lots.once_in(2) };
+                self.set_lamp("").await;
             }
         }
     }
 
-    /// At most one automation is paused, so that the others stay under test.
-    async fn pause_or_resume(&mut self, chosen: Automation) {
-        let paused = AUTOMATIONS.into_iter().find(|automation| self.rule(*automation).is_paused);
-        let rule = self.rule(paused.unwrap_or(chosen));
-        rule.is_paused ^= true;
-        let args = ["automation", if rule.is_paused { "pause" } else { "resume" }, rule.name];
-        self.insist(&args).await;
-    }
-
-    async fn revoke_or_adopt(&mut self, automation: Automation) {
-        let rule = self.rule(automation);
-        if rule.has_lost_author {
-            rule.has_lost_author = false;
-            let name = rule.name;
-            return self.insist(&["automation", "adopt", name]).await;
+    async fn revoke_or_adopt(&mut self) {
+        if std::mem::take(&mut self.lamp.has_lost_author) {
+            return self.insist("automation adopt lamp").await;
         }
-        if rule.author.is_none() {
-            self.set_with_new_token(automation).await;
-        }
-        let rule = self.rule(automation);
-        rule.has_lost_author = true;
-        let token = rule.author.take().unwrap();
         self.cluster.leader().await;
-        self.user().says(&["token", "revoke", &token]);
+        self.tokens += 1;
+        let name = format!("phone-{}", self.tokens);
+        let file = self.user().path(&name).display().to_string();
+        self.user().says(&["token", "new", &name, "--role", "operator", "--out", &file]);
+        self.set_lamp(&format!("--token-file {file}")).await;
+        self.user().says(&["token", "revoke", &name]);
+        self.lamp.has_lost_author = true;
     }
 
-    /// Checks the property now, and again after a change of summer time that is still to come.
-    async fn check(&mut self) {
-        self.until_all_follow().await;
-        let before_change = self.model.window.change - model::now();
-        if before_change >= 0 {
-            // The lamp has had two looks at the new time by then.
-            sleep(Duration::from_secs(before_change.cast_unsigned() + 2)).await;
-            self.until_all_follow().await;
+    /// Each press must ring the bell once. The second comes after all queued and retained messages.
+    async fn until_all_is_heard(&mut self) {
+        for _ in 0..2 {
+            self.presses += 1;
+            self.broker.publish("button", &["-m", "single"]).await;
+            self.until_none(|run, _| run.bell_fault().into_iter().collect()).await;
         }
     }
 
-    /// If a leader goes before it has recorded an action, the next one repeats it, and the bell would ring twice.
-    async fn until_the_bell_is_done(&self) {
+    fn bell_fault(&self) -> Option<String> {
+        let rings = self.witness.all("bell").len();
+        (rings != self.presses).then(|| format!("{rings} rings for {} presses", self.presses))
+    }
+
+    fn lamp_fault(&self, problems: &str) -> Option<String> {
+        let Lamp { window, edits, is_paused, has_lost_author } = self.lamp;
+        if problems.contains("The automation lamp ") != (has_lost_author && !is_paused) {
+            return Some("the lamp's author is misjudged".into());
+        }
+        let expected = if window.is_open() { format!("ON-{edits}") } else { "OFF".into() };
+        let follows =
+            is_paused || has_lost_author || self.witness.all("lamp").last() == Some(&expected);
+        (!follows).then(|| format!("the lamp is not {expected}"))
+    }
+
+    /// All sensors report, and the owner takes the step that a problem names.
+    async fn recover(&mut self) {
+        self.home.report_all(&self.broker).await;
+        if self.user().run(&["status"]).out.contains("device release") {
+            self.insist("device release heater").await;
+            self.insist("device release valve").await;
+        }
+        self.until_none(|run, problems| {
+            run.home
+                .annoyances(problems)
+                .into_iter()
+                .chain(run.lamp_fault(problems))
+                .chain(run.bell_fault())
+                .collect()
+        })
+        .await;
+        // If a leader goes before it has recorded an action, the next one repeats it, and the bell would ring twice.
         settles(self.user(), "bell", "off").await;
     }
 
-    async fn until_all_follow(&mut self) {
-        let (quiet, wait) = (Instant::now(), Wait::begin(PATIENCE));
-        let mut measured: Option<Instant> = None;
+    /// Lets the devices work until `faults`, which gets the text of `althing status`, finds nothing.
+    async fn until_none(&mut self, faults: impl Fn(&Self, &str) -> Vec<String>) {
+        let wait = Wait::begin(PATIENCE);
         loop {
-            if self.model.is_thermometer_alive
-                && measured.is_none_or(|at| at.elapsed() > THERMOMETER_INTERVAL)
-            {
-                let degrees = if self.model.is_cold { "17" } else { "23" };
-                self.broker.publish("room", &["-q", "0", "-m", degrees]).await;
-                measured = Some(Instant::now());
-            }
-            let differences = self.differences();
-            if differences.is_empty() {
-                self.slowest = self.slowest.max(quiet.elapsed());
+            let problems = self.user().run(&["status"]).out;
+            self.home.follow(&self.broker, &self.witness).await;
+            let faults = faults(self, &problems);
+            if faults.is_empty() {
                 return;
             }
-            sleep(wait.pause().unwrap_or_else(|| panic!("{differences:#?}"))).await;
-        }
-    }
-
-    fn differences(&self) -> Vec<String> {
-        let (problems, heard) = (self.user().run(&["status"]).out, self.devices.last("devices/"));
-        let mut differences = Vec::new();
-        for (rule, expected) in self.model.outcomes() {
-            let found = Outcome {
-                payload: heard.get(&rule.topic()).filter(|_| expected.payload.is_some()).cloned(),
-                is_problem: problems.contains(&format!("The automation {} ", rule.name)),
+            let story = || {
+                ["heater", "valve"].map(|it| self.user().run(&["device", "show", it]).out).concat()
             };
-            if found != expected {
-                differences.push(format!("{}: expected {expected:?}, found {found:?}", rule.name));
-            }
+            sleep(wait.pause().unwrap_or_else(|| panic!("{faults:?}\n{problems}\n{}", story())))
+                .await;
         }
-        let (rings, presses) = (self.devices.count("devices/bell"), self.model.presses);
-        if rings != presses {
-            differences.push(format!("bell: {rings} rings for {presses} presses"));
-        }
-        differences
     }
 }

@@ -33,6 +33,7 @@ fn value(value: f64) -> Reading {
         simulated: false,
         stale: false,
         offline: false,
+        undated: false,
     }
 }
 

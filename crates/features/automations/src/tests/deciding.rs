@@ -1,11 +1,13 @@
 //! The decisions, without a realm.
 
-use crate::automation::{Attempt, Author, Automation, State};
-use crate::decision::LastActions;
+use crate::automation::{Attempt, Author, Automation, State, Units};
+use crate::decision::{LastActions, Situation};
+use crate::evidence::Samples;
 use crate::history::{EVENTS_MAX, EventKind};
+use crate::problems::Fault;
 use crate::rule::Inputs;
-use crate::shown::Fault;
 use crate::watch::last_actions;
+use crate::wiring::House;
 use althing_alarms::series::Observation::{self, Pressed, Released, Silent, Unknown, Value};
 use serde_json::json;
 use std::collections::BTreeMap;
@@ -13,7 +15,7 @@ use std::collections::BTreeMap;
 const BERLIN: &str = "CET-1CEST,M3.5.0,M10.5.0/3";
 
 /// On above 65 %, and off below 55 %, unless `fields` say otherwise.
-fn dry(fields: serde_json::Value) -> Automation {
+pub(super) fn dry(fields: serde_json::Value) -> Automation {
     let action = json!({"operation": "action:plug.set.v1", "input": {}});
     let when = json!({"kind": "limit", "series": "a/b/c", "above": 65, "release": 55});
     let mut rule = json!({"name": "dry", "when": when, "on": action, "off": action});
@@ -22,32 +24,36 @@ fn dry(fields: serde_json::Value) -> Automation {
         rule: serde_json::from_value(rule).unwrap(),
         author: Author { key: String::new(), name: "me".into() },
         zone: BERLIN.into(),
-        units: Inputs { trigger: "%".into(), condition: "°C".into() },
+        units: Units([("a/b/c".into(), "%".into()), ("a/b/t".into(), "°C".into())].into()),
+        switches: BTreeMap::new(),
         granted_paths: Vec::new(),
         is_paused: false,
         state: State::default(),
     }
 }
 
-fn second(utc: &str) -> u64 {
+pub(super) fn second(utc: &str) -> u64 {
     let time = humantime::parse_rfc3339(&format!("{utc}:00Z")).unwrap();
     time.duration_since(std::time::UNIX_EPOCH).unwrap().as_secs()
 }
 
 /// The inputs of a rule without a condition.
-fn only(trigger: Observation) -> Inputs<Observation> {
-    Inputs { trigger, condition: Unknown }
+fn only(trigger: Observation) -> Samples {
+    Inputs { trigger: vec![trigger.into()], condition: Vec::new() }
 }
 
 /// Returns the new action, and confirms it. The automation passes through JSON, as it does on its way to a new leader.
-fn step(
+pub(super) fn step(
     automation: &mut Automation,
-    inputs: Inputs<Observation>,
+    inputs: Samples,
     last_actions: &LastActions,
     second: u64,
 ) -> Option<bool> {
     *automation = serde_json::from_value(json!(automation)).unwrap();
-    automation.evaluate(inputs, last_actions, second * 1_000);
+    automation.evaluate(
+        &inputs,
+        Situation { last_actions, is_safe_when_on: None, now_ms: second * 1_000 },
+    );
     let switch = automation.state.pending_switch()?;
     automation.state.record_attempt(switch, Attempt::Succeeded, 0);
     Some(switch.turns_on)
@@ -55,15 +61,15 @@ fn step(
 
 /// Each step is a time, an observation of the trigger, and the action that must follow.
 #[track_caller]
-fn plays(automation: &mut Automation, steps: &[(u64, Observation, Option<bool>)]) {
+pub(super) fn plays(automation: &mut Automation, steps: &[(u64, Observation, Option<bool>)]) {
     for (second, trigger, expected) in steps {
         let action = step(automation, only(*trigger), &LastActions::new(), *second);
         assert_eq!(action, *expected, "at {second}: {}", automation.state.explanation);
     }
 }
 
-const ON: Option<bool> = Some(true);
-const OFF: Option<bool> = Some(false);
+pub(super) const ON: Option<bool> = Some(true);
+pub(super) const OFF: Option<bool> = Some(false);
 
 #[test]
 fn between_limit_and_release_the_state_and_the_record_stay() {
@@ -118,7 +124,7 @@ fn silence_does_what_the_rule_says() {
 fn another_series_holds_the_automation_off() {
     let mut automation = dry(json!({"only_if": {"series": "a/b/t", "above": 10}}));
     for (other, action) in [(Value(5.0), None), (Value(12.0), ON), (Unknown, None), (Silent, OFF)] {
-        let inputs = Inputs { trigger: Value(70.0), condition: other };
+        let inputs = Inputs { condition: vec![other.into()], ..only(Value(70.0)) };
         assert_eq!(step(&mut automation, inputs, &LastActions::new(), 1), action, "{other:?}");
     }
     assert!(automation.state.history.events[0].text.ends_with("but a/b/t is not above 10 °C."));
@@ -161,7 +167,10 @@ fn a_missed_time_is_made_up_only_while_it_is_the_newest_state() {
 fn an_old_switching_that_lands_late_makes_the_newest_owed_again() {
     let mut automation = dry(json!({}));
     let [old, new] = [70.0, 50.0].map(|value| {
-        automation.evaluate(only(Value(value)), &LastActions::new(), 1_000);
+        automation.evaluate(
+            &only(Value(value)),
+            Situation { last_actions: &LastActions::new(), is_safe_when_on: None, now_ms: 1_000 },
+        );
         automation.state.last_switch.unwrap()
     });
     assert!(old.at_ms < new.at_ms && automation.state.history.events[2].text.contains("replaces"));
@@ -190,7 +199,7 @@ fn a_rule_reads_as_a_sentence() {
     let send = |payload| json!({"operation": "action:mqtt.publish.v1", "input": {"topic": "p", "payload": payload}});
     let automation = dry(json!({"for_seconds": 300, "on": send("ON"), "off": send("O\nFF")}));
     let sentence = "When a/b/c is above 65 % for 5m, send \"ON\" to \"p\"; below 55 %, send \"O\u{fffd}FF\" to \"p\". If the sensor is silent, send \"O\u{fffd}FF\" to \"p\".";
-    assert_eq!(automation.shown(&BTreeMap::new()).sentence, sentence);
+    assert_eq!(automation.shown(&House::default()).sentence, sentence);
 }
 
 #[test]
@@ -204,7 +213,7 @@ fn a_command_for_a_board_reads_as_words() {
     ] {
         input["node"] = json!("pi");
         let on = json!({"operation": format!("action:command.{device}.v1"), "input": input});
-        let sentence = dry(json!({"on": on, "off": null})).shown(&BTreeMap::new()).sentence;
+        let sentence = dry(json!({"on": on, "off": null})).shown(&House::default()).sentence;
         assert_eq!(sentence, format!("When a/b/c is above 65 %, {words}."));
     }
 }
@@ -221,7 +230,7 @@ fn two_rules(value: impl Fn(u64, f64) -> f64) -> [Automation; 2] {
         let last_actions = last_actions(&automations);
         let inputs = only(Value(value(second, set)));
         for (automation, effect) in automations.iter_mut().zip([60.0, 70.0]) {
-            if step(automation, inputs, &last_actions, second).is_some() {
+            if step(automation, inputs.clone(), &last_actions, second).is_some() {
                 set = effect;
             }
         }
@@ -249,7 +258,8 @@ fn a_trial_judges_between_two_values_too() {
     let automation = dry(json!({"for_seconds": 300}));
     let trial = crate::trial::replay(
         automation,
-        &Inputs { trigger: past, condition: BTreeMap::new() },
+        &Inputs { trigger: vec![past], condition: Vec::new() },
+        None,
         0,
         3_600_000,
     );
@@ -317,13 +327,14 @@ fn a_rule_for_recorded_devices_reads_as_its_form() {
     let state = json!({"topic": "t", "unit": "", "interval_s": 60, "kind": "state"});
     let mut valve = state.clone();
     valve["command"] = json!({"topic": "v/set", "on": "OPEN", "off": "SHUT"});
-    let devices =
+    let mut house = House::default();
+    house.wiring.inputs =
         serde_json::from_value(json!({"cellar/leak": state, "main/valve": valve})).unwrap();
     let when = json!({"kind": "limit", "series": "mqtt-in/cellar/leak", "above": 0.5});
     let mut automation = dry(json!({"when": when, "on": send("SHUT"), "off": null}));
-    automation.units = Inputs::default();
+    house.wiring.connect(&mut automation);
     plays(&mut automation, &[(1, Value(1.0), ON)]);
-    let shown = automation.shown(&devices);
+    let shown = automation.shown(&house);
     assert_eq!(shown.sentence, "When mqtt-in/cellar/leak is on, switch mqtt-in/main/valve off.");
     assert_eq!(shown.history[0].text, "Switched on, because mqtt-in/cellar/leak is on.");
 }

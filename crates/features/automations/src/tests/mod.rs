@@ -3,6 +3,7 @@
 
 mod automations;
 mod deciding;
+mod everyday;
 mod records;
 
 use crate::Automations;
@@ -68,7 +69,7 @@ impl World {
         world
     }
 
-    fn start(node: &TestNode, alarms: &Arc<Alarms>, mqtt: &Mqtt) -> Arc<Automations> {
+    fn start(node: &TestNode, alarms: &Arc<Alarms>, mqtt: &Arc<Mqtt>) -> Arc<Automations> {
         let capsules = node.capsules();
         node.add(|context| Automations::new(context, &capsules, alarms, mqtt))
     }

@@ -1,5 +1,6 @@
 //! One entity in Home Assistant's format of discovery.
 
+use super::template::{Choice, field};
 use crate::{
     Availability, Broker, Command, Input, InputKind, Source,
     input::{INTERVAL_S, ONLY_CHANGES_S},
@@ -7,19 +8,15 @@ use crate::{
 };
 use althing_context::words::quoted;
 use serde::Deserialize as _;
-use serde_json::{Value, json};
+use serde_json::{Map, Value, json};
 use std::collections::BTreeMap;
-
-/// The filters of a template that at most round its value, without their digits.
-const FILTERS: [&str; 8] =
-    ["float", "float()", "int", "int()", "round", "round()", "is_defined", "default('')"];
 
 /// Not a key of Home Assistant: the translation of a Tasmota device lists the other sources of a value here.
 pub(super) const ALSO: &str = "althing_also";
 
 pub(super) struct Config<'a> {
     /// The levels of the topic: kind, node and object. Without a node, the object stands for it.
-    levels: [&'a str; 3],
+    pub(super) levels: [&'a str; 3],
     own: &'a Value,
     /// The whole message. The components of a device inherit from it.
     root: &'a Value,
@@ -47,12 +44,12 @@ impl<'a> Config<'a> {
     }
 
     /// The value of the first of `keys` that is there. Most keys have an abbreviation.
-    fn get(&self, keys: &[&str]) -> Option<&'a Value> {
+    pub(super) fn get(&self, keys: &[&str]) -> Option<&'a Value> {
         let within = |json: &'a Value| keys.iter().find_map(|key| json.get(*key));
         within(self.own).or(within(self.root))
     }
 
-    fn text(&self, keys: &[&str]) -> Option<&'a str> {
+    pub(super) fn text(&self, keys: &[&str]) -> Option<&'a str> {
         self.get(keys)?.as_str()
     }
 
@@ -72,7 +69,7 @@ impl<'a> Config<'a> {
     }
 
     /// Its platform in Home Assistant, like `sensor`.
-    fn kind(&self) -> &'a str {
+    pub(super) fn kind(&self) -> &'a str {
         self.text(&["platform", "p"])
             .filter(|_| self.levels[0] == "device")
             .unwrap_or(self.levels[0])
@@ -95,6 +92,27 @@ impl<'a> Config<'a> {
         Device { id, title: device["name"].as_str() }
     }
 
+    /// Stays the same when a person renames the device. Some firmware repeats a `unique_id` on each of its devices.
+    pub(super) fn id(&self) -> String {
+        let own = self
+            .text(&["unique_id", "uniq_id"])
+            .map_or_else(|| self.levels.join("/"), str::to_owned);
+        format!("{:.128} {own:.256}", self.device().id)
+    }
+
+    /// Its device and its availability.
+    pub(super) fn shared(&self) -> Map<String, Value> {
+        let is_shared = |key: &str| {
+            ["~", "dev", "device"].contains(&key)
+                || key.contains("avail")
+                || key.starts_with("avty")
+        };
+        let all = [self.root, self.own].into_iter().filter_map(Value::as_object).flatten();
+        all.filter(|(key, _)| is_shared(key))
+            .map(|(key, value)| (key.clone(), value.clone()))
+            .collect()
+    }
+
     /// The name that the device gives it, in any script.
     pub(super) fn title(&self) -> Option<&'a str> {
         self.own["name"].as_str()
@@ -110,17 +128,24 @@ impl<'a> Config<'a> {
     pub(super) fn input(&self, topic: String) -> Result<Input, String> {
         let is_text = |class: &&str| ["enum", "date", "timestamp"].contains(class);
         let class = self.text(&["device_class", "dev_cla"]).filter(is_text);
-        let template = self.text(&["value_template", "val_tpl"]);
+        let template =
+            self.text(&["state_value_template", "stat_val_tpl", "value_template", "val_tpl"]);
         let whole = template.unwrap_or("{{ value }}");
         let (kind, template) = match class.unwrap_or(self.kind()) {
             "sensor" | "number" => (InputKind::Measurement, whole),
-            "binary_sensor" | "switch" => (InputKind::State, whole),
+            "binary_sensor" | "switch" | "valve" | "cover" | "lock" | "fan" => {
+                (InputKind::State, whole)
+            }
             "light" if self.has_json_schema() => (InputKind::State, "{{ value_json.state }}"),
             "device_automation" => (InputKind::Button, whole),
             "event" if template.is_none() => (InputKind::Button, "{{ value_json.event_type }}"),
             other => return Err(format!("the kind {} is not understood", quoted(other))),
         };
-        let field = field(template)
+        let understood = match Choice::parse(template).filter(|_| kind == InputKind::State) {
+            Some(choice) => choice.states(&self.states()).map(|map| (Some(choice.field), map)),
+            None => field(template).map(|field| (field, self.map(kind))),
+        };
+        let (field, map) = understood
             .ok_or_else(|| format!("the template {} is not understood", quoted(template)))?;
         let unit = self.text(&["unit_of_measurement", "unit_of_meas"]).unwrap_or_default();
         Ok(Input {
@@ -128,12 +153,19 @@ impl<'a> Config<'a> {
             field,
             unit: unit.trim().into(),
             interval_s: self.interval_s(kind),
-            map: self.map(kind),
+            map,
             kind,
             also: Vec::<Source>::deserialize(&self.own[ALSO]).unwrap_or_default(),
             availability: self.availability(),
             command: self.command().filter(|_| kind == InputKind::State),
+            off_delay_s: self
+                .seconds(&["off_delay", "off_dly"])
+                .filter(|_| self.kind() == "binary_sensor"),
         })
+    }
+
+    fn seconds(&self, keys: &[&str]) -> Option<u32> {
+        text_of(self.get(keys)?).parse().ok()
     }
 
     fn has_json_schema(&self) -> bool {
@@ -142,8 +174,7 @@ impl<'a> Config<'a> {
 
     /// A reading is stale after three intervals.
     fn interval_s(&self, kind: InputKind) -> u32 {
-        let expiry = self.get(&["expire_after", "exp_aft"]).map(text_of);
-        match expiry.and_then(|seconds| seconds.parse::<u32>().ok()) {
+        match self.seconds(&["expire_after", "exp_aft"]) {
             Some(seconds @ 1..) => {
                 seconds.div_ceil(3).clamp(*INTERVAL_S.start(), *INTERVAL_S.end())
             }
@@ -158,9 +189,7 @@ impl<'a> Config<'a> {
             let words = events.into_iter().flatten().chain(self.get(&["payload", "pl"]));
             return words.map(text_of).zip((1..).map(f64::from)).collect();
         }
-        let on = self.get(&["state_on", "stat_on", "payload_on", "pl_on"]).map(text_of);
-        let off = self.get(&["state_off", "stat_off", "payload_off", "pl_off"]).map(text_of);
-        on.zip(Some(1.0)).into_iter().chain(off.zip(Some(0.0))).collect()
+        self.states()
     }
 
     fn command(&self) -> Option<Command> {
@@ -173,10 +202,8 @@ impl<'a> Config<'a> {
         if self.get(&["command_template", "cmd_tpl"]).is_some() {
             return None;
         }
-        let usual = Command::at(topic);
-        let on = self.get(&["payload_on", "pl_on"]).map_or(usual.on, text_of);
-        let off = self.get(&["payload_off", "pl_off"]).map_or(usual.off, text_of);
-        Some(Command { topic: usual.topic, on, off })
+        let [on, off] = self.commands()?;
+        Some(Command { topic, on, off })
     }
 
     fn availability(&self) -> Vec<Availability> {
@@ -215,36 +242,7 @@ impl<'a> Config<'a> {
     }
 }
 
-/// The field of an input that picks the same value as `template`. None if there is no such input.
-fn field(template: &str) -> Option<Option<String>> {
-    let keys = keys(template)?;
-    Some((!keys.is_empty()).then(|| keys.join(".")))
-}
-
 /// Whether something of `name` would remain in the name of a series.
 pub(super) fn is_legible(name: &&str) -> bool {
     name.contains(|sign: char| sign.is_ascii_alphanumeric())
-}
-
-/// The keys that lead to the value of `template`. None if the template does more than to pick a value.
-pub(super) fn keys(template: &str) -> Option<Vec<&str>> {
-    let mut parts =
-        template.trim().strip_prefix("{{")?.strip_suffix("}}")?.split('|').map(str::trim);
-    let value = parts.next()?;
-    parts.all(|filter| FILTERS.contains(&&*filter.replace(char::is_numeric, ""))).then_some(())?;
-    let mut rest = if value == "value" { "" } else { value.strip_prefix("value_json")? };
-    let mut keys = Vec::new();
-    while !rest.is_empty() {
-        let (key, after) = if let Some(name) = rest.strip_prefix('.') {
-            let end = name.find(|sign: char| !sign.is_alphanumeric() && sign != '_');
-            name.split_at(end.unwrap_or(name.len()))
-        } else {
-            let (index, after) = rest.strip_prefix('[')?.split_once(']')?;
-            let text = index.strip_prefix(['\'', '"']).and_then(|it| it.strip_suffix(['\'', '"']));
-            (text.or(index.parse::<usize>().ok().map(|_| index))?, after)
-        };
-        keys.push(Some(key).filter(|key| !key.is_empty() && !key.contains(['\'', '"', '\\']))?);
-        rest = after;
-    }
-    Some(keys)
 }

@@ -1,9 +1,16 @@
 //! Finds the devices that announce themselves at the broker, and gives their entities the names of inputs.
 
+mod announcements;
+mod climate;
 mod config;
+pub(crate) mod follow;
+mod positions;
 mod tasmota;
+mod template;
 #[cfg(test)]
 mod tests;
+
+pub(crate) use announcements::{Announcements, filters, is_announcement};
 
 use crate::{Broker, Input, Mqtt, connection, settings::Settings};
 use althing_context::titles::TITLE_CHARS_MAX;
@@ -11,7 +18,7 @@ use althing_operations::text::on_one_line;
 use althing_protocol::Result;
 use althing_readings::transfer::plain;
 use config::{Config, Device, is_legible};
-use rumqttc::{Publish, QoS};
+use rumqttc::QoS;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
@@ -19,10 +26,6 @@ use std::{collections::BTreeMap, time::Duration};
 
 /// MQTT does not mark the end of the retained messages. A broker has queued them within this time.
 const LISTEN: Duration = Duration::from_secs(1);
-/// An announcement has about 1 KiB for each entity.
-const MESSAGE_BYTES_MAX: usize = 128 << 10;
-const ALL_BYTES_MAX: usize = 8 << 20;
-const TASMOTAS_MAX: usize = 512;
 const ENTITIES_MAX: usize = 4_096;
 
 /// The devices that announce themselves.
@@ -53,9 +56,7 @@ pub struct Entity {
 
 pub(crate) async fn discover(mqtt: &Mqtt) -> Result<Devices> {
     let Settings { broker, .. } = Settings::now(mqtt).await?;
-    let [short, long] =
-        ["+/+", "+/+/+"].map(|levels| format!("{}/{levels}/config", broker.discovery));
-    let filters = [short, long, format!("{}+/+", tasmota::DISCOVERY)];
+    let filters = filters(&broker);
     let listen = |sender: connection::Sender| async move {
         for filter in &filters {
             if !sender.subscribe(filter, QoS::AtMostOnce).await?
@@ -68,27 +69,27 @@ pub(crate) async fn discover(mqtt: &Mqtt) -> Result<Devices> {
         // The answer comes behind the messages that the broker has queued.
         sender.unsubscribe(&filters[0]).await
     };
-    let (mut messages, mut bytes) = (BTreeMap::new(), 0_usize);
-    let take = |Publish { topic, payload, .. }: Publish| {
-        bytes = bytes.saturating_add(topic.len() + payload.len());
-        if payload.len() <= MESSAGE_BYTES_MAX && bytes <= ALL_BYTES_MAX {
-            let json: Value = serde_json::from_slice(&payload).unwrap_or_default();
-            messages.insert(String::from_utf8_lossy(&topic).into_owned(), json);
-        }
-    };
-    connection::once(mqtt, &broker, listen, take).await?;
-    althing_realm::blocking(move || Ok(devices(&broker, messages))).await
+    let mut announcements = Announcements::default();
+    connection::once(mqtt, &broker, listen, |message| announcements.hear(&message)).await?;
+    althing_realm::blocking(move || Ok(devices(&broker, announcements.into_json()))).await
 }
 
-fn devices(broker: &Broker, mut messages: BTreeMap<String, Value>) -> Devices {
-    let translated = messages.keys().filter_map(|topic| tasmota::translate(topic, &messages));
-    messages.extend(Vec::from_iter(translated.take(TASMOTAS_MAX)));
+/// The entities of other systems, each with the topic of its state.
+fn configs<'a>(
+    broker: &Broker,
+    messages: &'a BTreeMap<String, Value>,
+) -> Vec<(String, Config<'a>)> {
     let configs = messages.iter().flat_map(|(topic, json)| Config::all(broker, topic, json));
     let configs = configs.filter_map(|it| Some((it.state_topic()?, it)));
-    let mut configs =
-        Vec::from_iter(configs.filter(|(at, _)| !broker.is_own(at)).take(ENTITIES_MAX));
-    // Released versions do not list triggers, so a trigger must not take the name of another entity.
-    configs.sort_by_key(|(_, config)| config.is_trigger());
+    configs.filter(|(at, _)| !broker.is_own(at)).take(ENTITIES_MAX).collect()
+}
+
+fn devices(broker: &Broker, messages: BTreeMap<String, Value>) -> Devices {
+    let messages = announcements::translated(broker, messages);
+    let mut configs = configs(broker, &messages);
+    // Some releases list no triggers or thermostats, so these must not take the name of another entity.
+    configs
+        .sort_by_key(|(_, config)| (config.get(&[climate::PART]).is_some(), config.is_trigger()));
     // Only one config of a device needs to have its name.
     let devices = configs.iter().map(|(_, config)| config.device());
     let titles = BTreeMap::from_iter(devices.filter_map(|Device { id, title }| Some((id, title?))));

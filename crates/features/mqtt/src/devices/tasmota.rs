@@ -50,10 +50,12 @@ pub(super) fn translate(topic: &str, all: &BTreeMap<String, Value>) -> Option<(S
             components.insert(sensor.clone(), tasmota.contact(sensor));
         }
     }
+    // In deep sleep, a healthy device says that it is offline after each reading.
+    let sleeps = settings["dslp"] == 1;
     let device = json!({
         "dev": {"ids": mac, "name": settings["dn"]},
         "stat_t": format!("{}/SENSOR", tasmota.telemetry),
-        "avty_t": format!("{}/LWT", tasmota.telemetry),
+        "avty_t": (!sleeps).then(|| format!("{}/LWT", tasmota.telemetry)),
         "pl_avail": text("/onln").unwrap_or("Online"),
         "pl_not_avail": text("/ofln").unwrap_or("Offline"),
         "cmps": components,

@@ -150,7 +150,8 @@ fn a_tasmota_has_its_contacts_its_nested_numbers_and_its_last_will() {
 
 #[test]
 fn only_a_template_that_picks_a_value_is_understood() {
-    let field = |inner: &str| config::keys(&format!("{{{{{inner}}}}}")).map(|keys| keys.join("."));
+    let field =
+        |inner: &str| template::keys(&format!("{{{{{inner}}}}}")).map(|keys| keys.join("."));
     for (inner, expected) in [
         (" value | float ", ""),
         ("value_json['ENERGY'].Today", "ENERGY.Today"),
@@ -171,4 +172,52 @@ fn only_a_template_that_picks_a_value_is_understood() {
     ] {
         assert_eq!(field(inner), None, "{inner}");
     }
+}
+
+#[test]
+fn valves_covers_locks_fans_and_thermostats_have_their_own_words() {
+    let plain = json!({"stat_t": "state", "cmd_t": "set"});
+    let all = entities(json!({
+        "ha/valve/d/valve/config": plain,
+        "ha/valve/d/mixer/config": {"stat_t": "state", "cmd_t": "set", "reports_position": true},
+        "ha/cover/d/cover/config": {"stat_t": "state", "cmd_t": "set", "pl_open": "UP", "state_closed": "DOWN"},
+        "ha/lock/d/lock/config": plain,
+        "ha/fan/d/fan/config": {"stat_t": "state", "cmd_t": "set", "state_value_template": "{{ value_json.fan }}"},
+        "ha/switch/d/led/config": {"stat_t": "state", "cmd_t": "set", "payload_on": "true", "payload_off": "false",
+            "value_template": "{% if value_json.led %} true {% else %} false {% endif %}"},
+        "ha/climate/d/radiator/config": {"modes": ["off", "auto", "heat"], "mode_stat_t": "state", "mode_cmd_t": "set",
+            "curr_temp_t": "state", "curr_temp_tpl": "{{ value_json.local }}", "temp_stat_t": "target", "avty_t": "up"},
+    }));
+    for (name, commands, reports) in [
+        ("valve", ["OPEN", "CLOSE"], ["open", "closed"]),
+        ("mixer", ["100", "0"], ["100", "0"]),
+        ("cover", ["UP", "CLOSE"], ["open", "DOWN"]),
+        ("lock", ["LOCK", "UNLOCK"], ["LOCKED", "OPEN"]),
+        ("fan", ["ON", "OFF"], [r#"{"fan": "ON"}"#, r#"{"fan": "OFF"}"#]),
+        ("led", ["true", "false"], [r#"{"led": true}"#, r#"{"led": false}"#]),
+        ("mode", ["heat", "off"], ["auto", "off"]),
+    ] {
+        let Input { command, field, map, .. } = all[&format!("d/{name}")].input.clone().unwrap();
+        assert_eq!([true, false].map(|on| command.as_ref().unwrap().payload(on)), commands);
+        let values =
+            reports.map(|report| crate::payload::number(report.as_bytes(), field.as_deref(), &map));
+        assert_eq!(values, [Ok(Some(1.0)), Ok(Some(0.0))], "{name}");
+    }
+    let measured = all["d/temperature"].input.clone().unwrap();
+    assert_eq!(
+        (measured.field.unwrap().as_str(), measured.availability[0].topic.as_str()),
+        ("local", "up")
+    );
+    assert_eq!(all["d/target"].input.clone().unwrap().unit, "°C");
+}
+
+#[test]
+fn an_off_delay_is_kept_and_a_sleeping_device_has_no_last_will() {
+    let all = entities(json!({
+        "ha/binary_sensor/hall/motion/config": {"stat_t": "motion", "off_dly": 30},
+        "tasmota/discovery/A1/config": {"dn": "Shed", "t": "t", "ft": "%prefix%/%topic%/", "tp": ["c", "s", "t"], "dslp": 1},
+        "tasmota/discovery/A1/sensors": {"sn": {"AM2301": {"Humidity": 60}}},
+    }));
+    assert_eq!(all["hall/motion"].input.clone().unwrap().off_delay_s, Some(30));
+    assert_eq!(all["shed/am2301-humidity"].input.clone().unwrap().availability, []);
 }

@@ -157,8 +157,16 @@ impl Witness {
 
     /// Waits until the last payload of `topic` contains `text`.
     pub(crate) async fn sees(&self, topic: &str, text: &str) {
-        let has = async || self.last(topic).get(topic).filter(|it| it.contains(text)).map(drop);
+        let has = async || {
+            self.all(topic).pop().filter(|it| !it.is_empty() && it.contains(text)).map(drop)
+        };
         until(&format!("{text} at {topic}"), has).await;
+    }
+
+    /// The payloads of all messages at `topic`, the oldest first.
+    pub(crate) fn all(&self, topic: &str) -> Vec<String> {
+        let heard = self.heard.lock().unwrap();
+        heard.iter().filter(|(at, _)| at == topic).map(|(_, payload)| payload.clone()).collect()
     }
 
     /// The number of messages at topics that end with `end`.

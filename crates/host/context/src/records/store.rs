@@ -133,6 +133,17 @@ impl<T: Record + Clone> Records<T> {
         Err(Error::unavailable(format!("{noun} {name}: another node keeps changing it; try again")))
     }
 
+    /// Replaces `old` with `new`. Returns false, and stores nothing, if somebody has changed the record in the meantime.
+    pub async fn swap(&self, name: &str, old: &T, new: &T) -> Result<bool>
+    where
+        T: PartialEq,
+    {
+        let mut plan = |current: Option<T>| {
+            if current.as_ref() == Some(old) { Some(new.clone()) } else { current }
+        };
+        Ok(old == new || self.replace(name, &mut plan).await?.as_ref() == Some(new))
+    }
+
     /// Deletes the record `name`, whether it can be read or not.
     pub async fn remove(&self, name: &str) -> Result<()> {
         let _changing = self.changing.lock().await;

@@ -1,0 +1,204 @@
+//! A rule, as the flags of `althing automation set` give it.
+
+use super::action::TypedAction;
+use crate::{
+    commands::{alarm::seconds, job::one_of},
+    prelude::*,
+};
+use althing_alarms::api::number;
+use althing_automations::api::{
+    Action, AutomationRule, Condition, Place, Silent, Weekday, When, Window,
+};
+use althing_context::zone::Zone;
+
+#[derive(Debug, clap::Args)]
+pub(crate) struct Rule {
+    /// The automation's id, of a-z 0-9 - _, or its name in any script
+    pub(super) name: String,
+    /// The series to watch; without a limit, each change or press of a button runs --on.
+    /// Repeat it, or write it like '*/battery', to watch any of several
+    #[arg(long, value_name = "NODE/PLUGIN/NAME", group = "trigger")]
+    series: Vec<String>,
+    /// Switch on only while all of the series are beyond the limit
+    #[arg(long, conflicts_with_all = ["at", "need"])]
+    all: bool,
+    /// Wait until the value has been on the other side of the limit, as for a washing machine
+    #[arg(long, conflicts_with_all = ["at", "need"])]
+    crossing: bool,
+    /// Switch on above this value, in the unit of the series
+    #[arg(long, allow_hyphen_values = true, value_parser = number, conflicts_with_all = ["at", "need"])]
+    above: Option<f64>,
+    /// Switch on below this value
+    #[arg(long, allow_hyphen_values = true, value_parser = number, conflicts_with_all = ["at", "need"])]
+    below: Option<f64>,
+    /// Stay on until the value is back past this one [default: the limit]
+    #[arg(long, allow_hyphen_values = true, value_parser = number, conflicts_with_all = ["at", "need"])]
+    release: Option<f64>,
+    /// Switch on every day at this time, like 06:30, sunrise or sunset-30m
+    #[arg(long, value_name = "TIME", group = "trigger")]
+    at: Option<String>,
+    /// Switch off every day at this time
+    #[arg(long, value_name = "TIME", conflicts_with_all = ["series", "need"])]
+    until: Option<String>,
+    /// Stay on while there is a problem, or one whose id begins with ID
+    #[arg(long, value_name = "ID", group = "trigger")]
+    need: Option<Option<String>>,
+    /// How long the trigger must hold, like 5m
+    #[arg(long = "for", value_name = "DURATION", value_parser = seconds, default_value = "0s")]
+    lasting: u64,
+    /// Stay on for this long after the trigger has ended
+    #[arg(long, value_name = "DURATION", value_parser = seconds)]
+    stay: Option<u64>,
+    /// Switch on only on these days, like mon-fri or sat,sun
+    #[arg(long, value_parser = days)]
+    days: Option<Days>,
+    /// Where the sun rises and sets, like 52.5,13.4 [default: the place of another rule]
+    #[arg(long, value_name = "NORTH,EAST", allow_hyphen_values = true, value_parser = place)]
+    place: Option<Place>,
+    /// Switch on only during this part of the day, like 22:00-06:00 or sunset-sunrise
+    #[arg(long, value_name = "TIME-TIME", value_parser = window)]
+    between: Option<Window>,
+    /// On only while this holds, like 'cellar/dht22/temperature above 10'; may be repeated
+    #[arg(long = "if", value_name = "CONDITION", value_parser = condition)]
+    only_if: Vec<Condition>,
+    /// The zone of the times, like Europe/Berlin [default: the zone of this machine]
+    #[arg(long)]
+    zone: Option<String>,
+    /// The action for switching on, like 'switch heater on'; may be repeated
+    #[arg(long, value_name = "ACTION", value_parser = TypedAction::parse)]
+    on: Vec<TypedAction>,
+    /// The action for switching off; may be repeated
+    #[arg(long, value_name = "ACTION", value_parser = TypedAction::parse)]
+    off: Vec<TypedAction>,
+    /// The state while the series has no value; a device with a safe state goes there in any case
+    #[arg(long, value_parser = one_of::<Silent>(["keep", "on", "off"]))]
+    silent: Option<Silent>,
+    /// The minimum time between two actions
+    #[arg(long, value_name = "DURATION", value_parser = seconds, default_value = "0s")]
+    gap: u64,
+}
+
+#[derive(Clone, Debug, PartialEq)]
+struct Days(Vec<Weekday>);
+
+impl Rule {
+    pub(super) fn is_only_a_name(&self) -> bool {
+        self.series.is_empty() && self.at.is_none() && self.on.is_empty()
+    }
+
+    pub(super) async fn whole(self, remote: &Remote) -> Result<AutomationRule> {
+        let Self { above, below, release, until, .. } = self;
+        let lacks = |flags| Error::invalid(format!("automation: is incomplete; give {flags}"));
+        let mut series = self.series.into_iter();
+        let when = match (series.next(), self.at, self.need) {
+            (Some(series), ..) if above.or(below).or(release).is_none() => When::Change { series },
+            (Some(series), ..) => When::Limit { series, above, below, release },
+            (_, Some(at), _) => When::Time { at, until },
+            (.., need) => {
+                When::Problem { id: need.ok_or_else(|| lacks("--series, --at or --need"))? }
+            }
+        };
+        let zone = self
+            .zone
+            .map_or_else(|| Zone::of_machine().map(|it| it.name.unwrap_or(it.rule)), Ok)?;
+        let mut conditions = self.only_if.into_iter();
+        let mut on = resolve(remote, self.on).await?.into_iter();
+        let mut off = resolve(remote, self.off).await?.into_iter();
+        Ok(AutomationRule {
+            name: self.name,
+            when,
+            also_series: series.collect(),
+            all: self.all,
+            crossing: self.crossing,
+            for_seconds: self.lasting,
+            stay_seconds: self.stay,
+            only_between: self.between,
+            days: self.days.map(|days| days.0).unwrap_or_default(),
+            only_if: conditions.next(),
+            also_if: conditions.collect(),
+            zone: Some(zone),
+            place: self.place,
+            on: on.next().ok_or_else(|| lacks("--on ACTION"))?,
+            also_on: on.collect(),
+            off: off.next(),
+            also_off: off.collect(),
+            silent: self.silent,
+            gap_seconds: self.gap,
+        })
+    }
+}
+
+async fn resolve(remote: &Remote, typed: Vec<TypedAction>) -> Result<Vec<Action>> {
+    let mut actions = Vec::new();
+    for action in typed {
+        actions.push(action.resolve(remote).await?);
+    }
+    Ok(actions)
+}
+
+/// A dash also starts the offset in `sunset-30m-23:00`.
+fn window(text: &str) -> Result<Window, &'static str> {
+    let is_time = |part: &str| part.contains(':') || part.to_lowercase().starts_with("sun");
+    let mut splits = text.match_indices('-').map(|(at, _)| (&text[..at], &text[at + 1..]));
+    let (from, to) = splits
+        .find(|(_, rest)| rest.split('-').next().is_some_and(is_time))
+        .ok_or("write it like 22:00-06:00 or sunset-sunrise")?;
+    Ok(Window { from: from.into(), to: to.into() })
+}
+
+fn condition(text: &str) -> Result<Condition, &'static str> {
+    let (series, above, below) = match text.split_whitespace().collect::<Vec<_>>()[..] {
+        [series, "above", limit] => (series, Some(number(limit)?), None),
+        [series, "below", limit] => (series, None, Some(number(limit)?)),
+        _ => return Err("write it like 'cellar/dht22/temperature above 10'"),
+    };
+    Ok(Condition { series: series.into(), above, below })
+}
+
+fn days(text: &str) -> Result<Days, &'static str> {
+    let day = |word: &str| {
+        let is_meant =
+            |day: &Weekday| word.len() >= 2 && day.name().to_lowercase().starts_with(word);
+        Weekday::ALL.iter().position(is_meant).ok_or("write it like mon-fri or sat,sun")
+    };
+    let mut days = Vec::new();
+    for part in text.to_lowercase().split(',').map(str::trim) {
+        let (first, last) = match part {
+            "weekdays" => ("mon", "fri"),
+            "weekend" | "weekends" => ("sat", "sun"),
+            _ => part.split_once('-').unwrap_or((part, part)),
+        };
+        let count = (day(last)? + 7 - day(first)?) % 7 + 1;
+        days.extend(Weekday::ALL.into_iter().cycle().skip(day(first)?).take(count));
+    }
+    Ok(Days(days))
+}
+
+fn place(text: &str) -> Result<Place, &'static str> {
+    const FAULT: &str =
+        "write degrees north and east with decimal points, like 52.5,13.4 or -33.9,151.2";
+    // Without a point, `52,5` is probably a latitude alone.
+    let (latitude, longitude) = text.split_once(',').filter(|_| text.contains('.')).ok_or(FAULT)?;
+    let degrees =
+        |text: &str| text.trim().parse().ok().filter(|it: &f64| it.is_finite()).ok_or(FAULT);
+    Ok(Place { latitude: degrees(latitude)?, longitude: degrees(longitude)? })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{Weekday::*, *};
+
+    #[test]
+    fn days_windows_and_places_are_read_as_people_type_them() {
+        assert_eq!(days("Friday-mon, wed"), Ok(Days(vec![Fri, Sat, Sun, Mon, Wed])));
+        assert!(days("t").is_err());
+        for [from, to] in [["22:00", "06:00"], ["sunset-30m", "23:00"], ["sunset", "sunrise-1h"]] {
+            assert_eq!(
+                window(&format!("{from}-{to}")),
+                Ok(Window { from: from.into(), to: to.into() })
+            );
+        }
+        assert_eq!(place("-33.9, 151.2"), Ok(Place { latitude: -33.9, longitude: 151.2 }));
+        assert!(place("52,5").is_err() && place("52,5,13,4").is_err());
+    }
+}

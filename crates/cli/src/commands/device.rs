@@ -1,0 +1,209 @@
+//! `althing device`: why a device is on or off, its safe state, and changes by hand.
+
+use super::{
+    alarm::seconds,
+    automation::events,
+    mqtt::switch::{self, Switch},
+    titles, word,
+};
+use crate::prelude::*;
+use althing_automations::api::{
+    DeviceInput, DeviceRule, DeviceSetInput, DeviceShown, Position, SWITCH_CONFIGURE, SWITCH_LIST,
+    SWITCH_RELEASE, SWITCH_SHOW, SafeState,
+};
+use althing_node::api::Titles;
+use std::io::{IsTerminal as _, Write as _, stderr, stdin};
+
+const CHOICES: &str = "off for a heater or a water valve, on for a freezer, none for a lamp";
+
+/// Show why a device is on or off, name its safe state, or switch it by hand
+#[derive(Debug, clap::Args)]
+#[command(after_help = "\
+Without a command, lists the devices. `althing mqtt add` records a new one.
+
+Examples:
+  althing device safe heater off
+  althing device show heater
+  althing device switch valve off --for 3h
+  althing device release valve")]
+pub(crate) struct Args {
+    #[command(subcommand)]
+    command: Option<Command>,
+}
+
+#[derive(Debug, clap::Subcommand)]
+enum Command {
+    /// List the devices and their states
+    List,
+    /// Show why a device is on or off, and what each of its rules wants
+    #[command(visible_alias = "why")]
+    Show(Named),
+    /// Name the state in which a device can do no harm; the node then controls it
+    Safe {
+        #[command(flatten)]
+        device: Named,
+        /// off for a heater or a water valve, on for a freezer, none for a lamp [default: ask]
+        state: Option<String>,
+        /// How long a change by hand stands [default: as before, at first 1h]
+        #[arg(long, value_name = "DURATION", value_parser = seconds)]
+        by_hand: Option<u64>,
+    },
+    Switch(switch::Args),
+    /// End a change by hand, so that the device's rules take over
+    Release(Named),
+}
+
+#[derive(Debug, clap::Args)]
+struct Named {
+    /// The switch, or a device that has only one; by its id or its name
+    #[arg(value_name = "DEVICE[/NAME]")]
+    device: String,
+}
+
+pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
+    if matches!(args.command, Some(Command::Safe { .. } | Command::Release(_))) {
+        context.refuse_key("changes of devices")?;
+    }
+    let remote = &context.remote().await?;
+    let named = async |it: Named| {
+        find(remote, &it.device).await.map(|switch| DeviceInput { name: switch.name })
+    };
+    let device = match args.command.unwrap_or(Command::List) {
+        Command::List => return list(remote).await,
+        Command::Switch(args) => return switch::run(remote, args).await,
+        Command::Show(device) => remote.answer(SWITCH_SHOW, &named(device).await?).await?,
+        Command::Release(device) => remote.answer(SWITCH_RELEASE, &named(device).await?).await?,
+        Command::Safe { device, state, by_hand } => {
+            let device = name_safe_state(remote, &device.device, state, by_hand).await?;
+            return remote.out.show(&device, || {
+                format!("device {}: its safe state is {}", device.name, safe_state(&device))
+            });
+        }
+    };
+    let titles = titles::all(remote).await?;
+    remote.out.show(&device, || in_words(&device, &titles))
+}
+
+async fn find(remote: &Remote, typed: &str) -> Result<Switch> {
+    let devices = remote.send(SWITCH_LIST, &Nothing {}).await?.devices.into_iter();
+    switch::pick(
+        remote,
+        devices.map(|it| Switch { name: it.name, command: it.command }).collect(),
+        typed,
+    )
+    .await
+}
+
+/// Without a `state`, asks for it in a terminal.
+pub(super) async fn name_safe_state(
+    remote: &Remote,
+    typed: &str,
+    state: Option<String>,
+    by_hand_seconds: Option<u64>,
+) -> Result<Answer<DeviceShown>> {
+    let switch = find(remote, typed).await?;
+    let name = &switch.name;
+    let state = state.or_else(|| ask(remote, &switch)).ok_or_else(|| {
+        Error::invalid(format!("device {name}: needs a safe state; run `althing device safe {name} STATE`, with {CHOICES}"))
+    })?;
+    let safe = match switch.position(&state) {
+        Ok(Position::On) => SafeState::On,
+        Ok(Position::Off) => SafeState::Off,
+        Err(_) if state.eq_ignore_ascii_case("none") => SafeState::None,
+        Err(_) => {
+            return Err(Error::invalid(format!(
+                "safe state {}: is unknown; write {CHOICES}",
+                printable(&state)
+            )));
+        }
+    };
+    remote
+        .answer(SWITCH_CONFIGURE, &DeviceSetInput { name: switch.name, safe, by_hand_seconds })
+        .await
+}
+
+fn ask(remote: &Remote, switch: &Switch) -> Option<String> {
+    if !stdin().is_terminal() || remote.out.json() {
+        return None;
+    }
+    let [on, off] = [Position::On, Position::Off].map(|it| position(it, &switch.command));
+    let question = format!(
+        "In which state can {} do no harm: {on}, {off}, or none if both are harmless?",
+        switch.name
+    );
+    let mut answer = String::new();
+    write!(stderr(), "{question} ").and_then(|()| stdin().read_line(&mut answer)).ok()?;
+    Some(answer.trim().to_owned()).filter(|answer| !answer.is_empty())
+}
+
+async fn list(remote: &Remote) -> Outcome {
+    let list = remote.answer(SWITCH_LIST, &Nothing {}).await?;
+    let titles = titles::all(remote).await?;
+    let row = |it: &DeviceShown| {
+        vec![
+            name(it, &titles),
+            it.reported.clone(),
+            safe_state(it),
+            titles::in_text(&titles, &it.why),
+        ]
+    };
+    let none = "no devices; `althing mqtt discover` lists those that can be recorded";
+    remote.out.show(&list, || {
+        table(&["DEVICE", "STATE", "SAFE", "WHY"], list.devices.iter().map(row), none)
+    })
+}
+
+fn name(device: &DeviceShown, titles: &Titles) -> String {
+    let title = titles::of_series(titles, &device.series);
+    title.map_or_else(|| device.name.clone(), |title| format!("{title} ({})", device.name))
+}
+
+/// Like `off`, or `off (CLOSE)` for a device with its own words.
+fn position(position: Position, command: &althing_mqtt::Command) -> String {
+    let payload = command.payload(position.is_on());
+    let is_own_word =
+        payload.chars().all(char::is_alphabetic) && !payload.eq_ignore_ascii_case(&word(position));
+    if is_own_word { format!("{position} ({payload})") } else { position.to_string() }
+}
+
+fn safe_state(device: &DeviceShown) -> String {
+    match device.safe {
+        Some(SafeState::On) => position(Position::On, &device.command),
+        Some(SafeState::Off) => position(Position::Off, &device.command),
+        Some(SafeState::None) => "none".to_owned(),
+        None => "not named yet".to_owned(),
+    }
+}
+
+/// When a change by hand ends, and what happens then.
+pub(super) fn end_by_hand(device: &DeviceShown) -> Option<String> {
+    Some(format!(
+        "until {}. {}",
+        time(device.by_hand_until_ms?.saturating_mul(1_000)),
+        device.afterwards.as_ref()?
+    ))
+}
+
+fn in_words(device: &DeviceShown, titles: &Titles) -> String {
+    let usual_end = device
+        .by_hand_seconds
+        .map(|seconds| format!("a change stands for {}", output::duration(seconds)));
+    let lines = [
+        ("device", Some(name(device, titles))),
+        ("state", Some(device.reported.clone())),
+        ("why", Some(titles::in_text(titles, &device.why))),
+        ("problem", device.problem.clone()),
+        ("safe state", Some(safe_state(device))),
+        ("name it", device.safe.is_none().then(|| format!("althing device safe {}", device.name))),
+        ("by hand", end_by_hand(device).or(usual_end)),
+        ("hand back", device.releasable.then(|| format!("althing device release {}", device.name))),
+    ];
+    let lines: Vec<_> = lines.into_iter().filter_map(|(name, text)| Some((name, text?))).collect();
+    let row = |rule: &DeviceRule| {
+        let wants = rule.wants.map_or("nothing".to_owned(), word);
+        vec![rule.automation.clone(), wants, titles::in_text(titles, &rule.why)]
+    };
+    let rules =
+        table(&["AUTOMATION", "WANTS", "BECAUSE"], device.rules.iter().map(row), "no automations");
+    format!("{}\n\n{rules}\n\n{}", fields(&lines), events(&device.history, titles, "no history"))
+}

@@ -1,0 +1,136 @@
+//! Single changes of a device: by a person on any route, and by a rule at one moment.
+
+use super::decide::veto;
+use super::{Cause, Desired, Device, Hold, Position};
+use crate::automation::Automation;
+use crate::wiring::{House, Switching};
+use crate::{Automations, operations::caller_name};
+use althing_mqtt::CommandGuard;
+use althing_operations::Caller;
+use althing_protocol::{Error, Result};
+use althing_realm::Freshness;
+use futures::future::BoxFuture;
+
+/// Fails if a rule holds `switch` in its safe state, and `position` is any other, or unknown.
+fn check(
+    automations: &Automations,
+    house: &House,
+    switch: &str,
+    position: Option<Position>,
+) -> Result<()> {
+    let safe = house.wiring.safe_position(switch);
+    let demands = house.demands(automations, switch, automations.node.log_time_ms()?);
+    let Some(veto) = veto(safe, &demands).filter(|_| position != safe) else { return Ok(()) };
+    Err(Error::conflict(format!(
+        "device {switch}: the automation {} keeps it {}, which is its safe state; `althing device show {switch}` says why",
+        veto.automation, veto.position
+    )))
+}
+
+/// Does nothing unless the node controls `switch`.
+pub(super) async fn hold(
+    automations: &Automations,
+    house: &House,
+    switch: &str,
+    wanted: Desired,
+    seconds: Option<u64>,
+) -> Result<()> {
+    let now_ms = automations.node.log_time_ms()?;
+    let demands = house.demands(automations, switch, now_ms);
+    let change = |device: &mut Device| device.begin_hold(wanted.clone(), seconds, &demands, now_ms);
+    automations.devices.update(switch, change).await
+}
+
+/// Asks for the position that a rule wants at one moment.
+///
+/// # Errors
+/// `conflict` if the device must stay in its safe state.
+pub(crate) async fn hold_for_rule(
+    automations: &Automations,
+    automation: &Automation,
+    switching: Switching<'_>,
+) -> Result<()> {
+    let Switching { switch, position } = switching;
+    let house = House::read(automations, Freshness::Local).await?;
+    check(automations, &house, switch, Some(position))?;
+    let evidence = &automation.state.memory.evidence;
+    let is_doubtful =
+        evidence.calls_for_caution() || evidence.awaited(&automation.rule, true).is_some();
+    if is_doubtful && house.wiring.safe_position(switch) == Some(!position) {
+        return Err(Error::conflict(format!(
+            "device {switch}: only a fresh value may take it out of its safe state"
+        )));
+    }
+    let name = automation.rule.name.clone();
+    let cause = if house.wiring.watches_button(automation) {
+        Cause::Button(name)
+    } else {
+        Cause::Moment(name)
+    };
+    let safe = house.wiring.safe_position(switch);
+    let stands = |it: &Hold| {
+        if Some(it.position) == safe {
+            it.until_ms.is_some()
+        } else {
+            it.is_timed && Some(position) != safe
+        }
+    };
+    let standing = house.wiring.devices.get(switch).and_then(|device| device.hold.as_ref());
+    if matches!(cause, Cause::Moment(_)) && standing.is_some_and(stands) {
+        return Err(Error::conflict(format!("device {switch}: a change by hand still stands")));
+    }
+    hold(automations, &house, switch, Desired { position, cause }, None).await
+}
+
+/// The switches that a message may move, each with its new position. That is unknown for a word like `TOGGLE`.
+fn addressees<'a>(
+    house: &'a House,
+    topic: &str,
+    payload: &str,
+) -> Vec<(&'a String, Option<Position>)> {
+    // Several switches may share a topic.
+    let is_known =
+        house.wiring.switches().any(|(_, command)| command.position(topic, payload).is_some());
+    let addressee = |switch: &'a String| {
+        let command = house.command_of(switch).filter(|command| command.topic == topic)?;
+        let position = command.position(topic, payload).map(Position::from);
+        (position.is_some() || !is_known).then_some((switch, position))
+    };
+    house.wiring.devices.keys().filter_map(addressee).collect()
+}
+
+impl CommandGuard for Automations {
+    fn admit<'a>(&'a self, topic: &'a str, payload: &'a str) -> BoxFuture<'a, Result<()>> {
+        Box::pin(async move {
+            // An empty message deletes a retained command, or asks for the state.
+            if payload.is_empty() || self.devices.all(Freshness::Linearizable).await?.is_empty() {
+                return Ok(());
+            }
+            let house = House::read(self, Freshness::Local).await?;
+            addressees(&house, topic, payload)
+                .into_iter()
+                .try_for_each(|(switch, position)| check(self, &house, switch, position))
+        })
+    }
+
+    fn note_sent<'a>(
+        &'a self,
+        caller: &'a Caller,
+        topic: &'a str,
+        payload: &'a str,
+    ) -> BoxFuture<'a, ()> {
+        let note = async move {
+            let house = House::read(self, Freshness::Local).await?;
+            for (switch, position) in addressees(&house, topic, payload) {
+                let Some(position) = position else { continue };
+                let wanted = Desired { position, cause: Cause::Person(caller_name(caller)) };
+                hold(self, &house, switch, wanted, None).await?;
+            }
+            Ok(())
+        };
+        // The message is out. Without the note, the leader takes the change for one at the device.
+        Box::pin(
+            async move { note.await.unwrap_or_else(|error| althing_context::note_error(&error)) },
+        )
+    }
+}

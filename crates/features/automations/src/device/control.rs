@@ -1,0 +1,256 @@
+//! While this node leads: takes a step for each device, and sends the commands that are owed.
+
+use super::step::{Progress, Report, START_UP_US};
+use super::{Device, Position};
+use crate::Automations;
+use crate::sensor::Scene;
+use crate::wiring::{House, series_of};
+use althing_mqtt::{Command, MOVING};
+use althing_protocol::{Backoff, Result};
+use althing_readings::Reading;
+use althing_realm::{Freshness, now_us};
+use futures::FutureExt as _;
+use std::{collections::BTreeMap, sync::Arc, time::Duration};
+use tokio::time::Instant;
+use tokio_util::task::AbortOnDropHandle;
+
+const RESEND_BACKOFF: Backoff = Backoff::new(Duration::from_secs(3), Duration::from_secs(30));
+/// The pause after the broker has not taken a command, and between two markers.
+const RETRY: Duration = Duration::from_secs(1);
+
+/// What one term remembers about the devices.
+pub(crate) struct Controller {
+    /// By `DEVICE/NAME`.
+    efforts: BTreeMap<String, Effort>,
+    /// The time of the last report of each device that has been dealt with.
+    pub(crate) seen_us: BTreeMap<String, u64>,
+    last_marker: u64,
+    marking: Option<Sending>,
+}
+
+/// The work towards one desired state.
+struct Effort {
+    position: Position,
+    differs_since: Option<Instant>,
+    is_sent: bool,
+    sending: Option<Sending>,
+    next_try: Instant,
+    backoff: Backoff,
+    /// The command waits for this marker, or a later one.
+    awaited_marker: Option<u64>,
+}
+
+/// A message on its way to the broker.
+struct Sending {
+    begun: Instant,
+    /// Gives whether the broker has taken it.
+    task: AbortOnDropHandle<bool>,
+}
+
+/// The devices' reports, and the last marker, at the entry on which the rules are evaluated.
+pub(crate) struct Reports {
+    by_switch: BTreeMap<String, Report>,
+    seen_us: BTreeMap<String, u64>,
+    marker: Option<u64>,
+}
+
+/// None while the switch is moving, or has no value.
+pub(super) fn position_of(reading: &Reading) -> Option<Position> {
+    reading.value.filter(|value| *value != MOVING).map(|value| Position::from(value != 0.0))
+}
+
+impl Reports {
+    /// Blocks.
+    pub(crate) fn read(scene: &Scene<'_>, seen_us: &BTreeMap<String, u64>) -> Result<Self> {
+        let Scene { view, wiring, reception, .. } = scene;
+        let mut reports = Self {
+            by_switch: BTreeMap::new(),
+            seen_us: BTreeMap::new(),
+            marker: reception.marker(),
+        };
+        for switch in wiring.devices.keys() {
+            // Anybody with a grant may have written a record under any name.
+            let Ok(series) = series_of(switch).parse() else { continue };
+            let online_us = reception.returned_us(switch);
+            let mut report = Report {
+                returned_us: online_us.max(reception.connected_us()),
+                ..Report::default()
+            };
+            if let Some(reading) = althing_readings::reading(view, &series)? {
+                if let Some(&seen_us) =
+                    seen_us.get(switch).filter(|seen_us| **seen_us < reading.time_us)
+                {
+                    report.passed =
+                        reading.values_since(view, seen_us)?.iter().map(position_of).collect();
+                }
+                report.position = position_of(&reading);
+                report.is_offline = reading.offline;
+                report.is_moving = reading.value == Some(MOVING);
+                report.may_be_by_hand =
+                    !reading.undated && reading.time_us > online_us + START_UP_US;
+                reports.seen_us.insert(switch.clone(), reading.time_us);
+            }
+            reports.by_switch.insert(switch.clone(), report);
+        }
+        Ok(reports)
+    }
+}
+
+impl Controller {
+    pub(crate) fn new() -> Self {
+        // The markers of earlier leaders must not be taken for ours.
+        Self {
+            efforts: BTreeMap::new(),
+            seen_us: BTreeMap::new(),
+            last_marker: now_us(),
+            marking: None,
+        }
+    }
+
+    /// Whether a command has only just begun to wait for its marker, so that the next poll should come early.
+    pub(crate) fn is_eager(&self) -> bool {
+        self.efforts.values().any(|it| it.awaited_marker.is_some() && it.next_try.elapsed() < RETRY)
+    }
+
+    pub(crate) async fn poll(
+        &mut self,
+        automations: &Arc<Automations>,
+        house: &House,
+        reports: Reports,
+        now_ms: u64,
+    ) -> Result<()> {
+        let mut known = std::mem::take(&mut self.efforts);
+        self.seen_us = reports.seen_us;
+        // A write that fails for one device must not hold up the others.
+        let mut result = Ok(());
+        for (switch, report) in reports.by_switch {
+            let Some((old, command)) =
+                house.wiring.devices.get(&switch).zip(house.command_of(&switch))
+            else {
+                continue;
+            };
+            let mut effort =
+                known.remove(&switch).filter(|effort| Some(effort.position) == old.position());
+            let progress =
+                effort.as_mut().map(|effort| effort.progress(&report)).unwrap_or_default();
+            let mut new = old.clone();
+            new.step(&house.demands(automations, &switch, now_ms), &report, progress, now_ms);
+            let stored = automations.devices.swap(&switch, old, &new).await;
+            if stored != Ok(true) {
+                result = result.and(stored.map(drop));
+                self.efforts.extend(effort.map(|effort| (switch, effort)));
+                continue;
+            }
+            let Some(position) = new.position() else { continue };
+            let mut effort = effort
+                .filter(|effort| effort.position == position)
+                .unwrap_or_else(|| Effort::new(position));
+            if new.confirmed_ms.is_some()
+                || new.returned_us != old.returned_us
+                || new.relapses_ms != old.relapses_ms
+            {
+                effort = Effort { differs_since: effort.differs_since, ..Effort::new(position) };
+            }
+            if new.owed(now_ms).is_some()
+                && effort.is_due()
+                && self.may_send(&new, &mut effort, reports.marker)
+            {
+                let sent = send(Arc::clone(automations), switch.clone(), command.clone(), position);
+                effort.sending = Some(Sending::begin(automations, sent));
+            }
+            self.efforts.insert(switch, effort);
+        }
+        self.send_marker(automations);
+        result
+    }
+
+    /// The news of a leak may be waiting at the broker, as after a restart or a takeover. So a device leaves its safe
+    /// state only if its rules still want that after a marker has come through.
+    fn may_send(&self, device: &Device, effort: &mut Effort, marker: Option<u64>) -> bool {
+        let Some(marker) = marker.filter(|_| device.safe.position() == Some(!effort.position))
+        else {
+            return true;
+        };
+        let awaited = *effort.awaited_marker.get_or_insert(self.last_marker + 1);
+        effort.awaited_marker.take_if(|_| (awaited..=self.last_marker).contains(&marker)).is_some()
+    }
+
+    fn send_marker(&mut self, automations: &Arc<Automations>) {
+        let Some(awaited) = self.efforts.values().filter_map(|effort| effort.awaited_marker).max()
+        else {
+            return;
+        };
+        let is_lost =
+            |sending: &Sending| sending.task.is_finished() && sending.begun.elapsed() >= RETRY;
+        if awaited > self.last_marker || self.marking.as_ref().is_none_or(is_lost) {
+            self.last_marker += 1;
+            let marker = self.last_marker;
+            let mqtt = Arc::clone(&automations.mqtt);
+            self.marking = Some(Sending::begin(automations, async move {
+                mqtt.send_marker(marker).await.map(|()| true)
+            }));
+        }
+    }
+}
+
+impl Effort {
+    fn new(position: Position) -> Self {
+        let next_try = Instant::now();
+        Self {
+            position,
+            differs_since: None,
+            is_sent: false,
+            sending: None,
+            next_try,
+            backoff: RESEND_BACKOFF,
+            awaited_marker: None,
+        }
+    }
+
+    fn is_due(&self) -> bool {
+        self.sending.is_none() && Instant::now() >= self.next_try
+    }
+
+    fn progress(&mut self, report: &Report) -> Progress {
+        if let Some(sending) = self.sending.take_if(|sending| sending.task.is_finished()) {
+            let is_sent = matches!(sending.task.now_or_never(), Some(Ok(true)));
+            self.is_sent |= is_sent;
+            self.next_try = Instant::now() + if is_sent { self.backoff.pause() } else { RETRY };
+        }
+        let differs = report.position != Some(self.position);
+        self.differs_since = differs.then(|| self.differs_since.unwrap_or_else(Instant::now));
+        Progress {
+            is_sent: self.is_sent,
+            is_held_back: self.awaited_marker.is_some() && !self.is_sent,
+            differs_ms: self.differs_since.map_or(0, |since| since.elapsed().as_millis() as u64),
+        }
+    }
+}
+
+impl Sending {
+    fn begin(
+        automations: &Automations,
+        send: impl Future<Output = Result<bool>> + Send + 'static,
+    ) -> Self {
+        let task = automations.node.tracker().spawn(send.map(|sent| sent.unwrap_or(false)).boxed());
+        Self { begun: Instant::now(), task: AbortOnDropHandle::new(task) }
+    }
+}
+
+/// Returns whether the command has gone out.
+async fn send(
+    automations: Arc<Automations>,
+    switch: String,
+    command: Command,
+    position: Position,
+) -> Result<bool> {
+    // With a stale state, a deposed leader could undo the command of the next one.
+    let device = automations.devices.get(&switch, Freshness::Linearizable).await?;
+    if device.and_then(|device| device.position()) != Some(position)
+        || !automations.node.realm.leads()
+    {
+        return Ok(false);
+    }
+    automations.mqtt.send(&command.topic, command.payload(position.is_on()), false).await?;
+    Ok(true)
+}

@@ -1,0 +1,253 @@
+//! The operations on devices: list, show, name the safe state, switch by hand, and hand back to the rules.
+
+use super::shown::{DeviceList, DeviceShown, Facts};
+use super::{Cause, Desired, Device, Position, SafeState, by_hand};
+use crate::history::EventKind;
+use crate::operations::{SEE, caller_name, check_is_member, visibility_filter};
+use crate::rule::SECONDS_MAX;
+use crate::wiring::{House, series_of};
+use crate::{Automations, acting::MANAGE, api};
+use althing_alarms::series;
+use althing_context::words::quoted;
+use althing_mqtt::CommandGuard as _;
+use althing_operations::{Context, GrantTemplate, Nothing, Operation, RequiredGrant, with};
+use althing_protocol::{Error, Result, SYS};
+use althing_realm::{Freshness, View};
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+use serde_json::json;
+use std::{collections::BTreeSet, sync::Arc};
+
+const PUBLISH: &str = "mqtt.publish";
+/// A device keeps its safe state while its input is removed. Beyond this number of records, it no longer does.
+const RECORDS_MAX: usize = 512;
+
+/// A recorded switch.
+#[derive(Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct DeviceInput {
+    /// `DEVICE/NAME`.
+    pub name: String,
+}
+
+/// The settings of a device.
+#[derive(Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct DeviceSetInput {
+    /// `DEVICE/NAME`.
+    pub name: String,
+    /// The state that it takes whenever one rule demands it, or a sensor of a rule cannot be relied on.
+    pub safe: SafeState,
+    /// How long a change by hand stands, up to 31 days. Default: as before, and at first an hour.
+    pub by_hand_seconds: Option<u64>,
+}
+
+/// A change by hand.
+#[derive(Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct DeviceSwitchInput {
+    /// `DEVICE/NAME`.
+    pub name: String,
+    /// The new state.
+    pub state: Position,
+    /// Up to 31 days. Afterwards its rules take over, or it is switched back if they want nothing.
+    pub for_seconds: Option<u64>,
+}
+
+pub(crate) fn all(automations: &Arc<Automations>) -> Vec<Operation> {
+    let see = || RequiredGrant::new(SYS, SEE);
+    vec![
+        Operation::needing(
+            api::SWITCH_LIST,
+            "Lists the recorded switches with their safe, desired and reported states.",
+            see(),
+            with(automations, list),
+        ),
+        Operation::needing(api::SWITCH_SHOW, "Shows why a device is on or off.", see(), with(automations, show))
+            .example(json!({"name": "heater/power"})),
+        Operation::local_action(
+            api::SWITCH_CONFIGURE,
+            "Names the safe state of a recorded switch. The node then controls it. Also requires the grant to switch it.",
+            GrantTemplate::new(SYS, MANAGE),
+            |_: &DeviceSetInput| Ok(RequiredGrant::new(SYS, MANAGE)),
+            with(automations, set),
+        )
+        .example(json!({"name": "heater/power", "safe": "off"})),
+        Operation::local_action(
+            api::SWITCH_TURN,
+            "Switches a device by hand, unless a rule keeps it in its safe state. Does not wait for its report.",
+            GrantTemplate::new(SYS, PUBLISH),
+            |_: &DeviceSwitchInput| Ok(RequiredGrant::new(SYS, PUBLISH)),
+            with(automations, switch),
+        )
+        .example(json!({"name": "heater/power", "state": "off", "for_seconds": 7_200})),
+        Operation::local_action(
+            api::SWITCH_RELEASE,
+            "Ends a change by hand, so that the rules of a device take over.",
+            GrantTemplate::new(SYS, PUBLISH),
+            |_: &DeviceInput| Ok(RequiredGrant::new(SYS, PUBLISH)),
+            with(automations, release),
+        )
+        .example(json!({"name": "heater/power"})),
+    ]
+}
+
+/// Those of `switches` whose series the caller may read.
+async fn present(
+    automations: &Automations,
+    context: &Context,
+    house: &House,
+    mut switches: BTreeSet<String>,
+) -> Result<Vec<DeviceShown>> {
+    let may_read = series::read_filter(&automations.node.realm, context)?;
+    switches.retain(|switch| house.command_of(switch).is_some() && may_read(&series_of(switch)));
+    let names = switches.clone();
+    let read = move |view: &View| -> Result<Vec<_>> {
+        names
+            .iter()
+            .map(|switch| althing_readings::reading(view, &series_of(switch).parse()?))
+            .collect()
+    };
+    let readings = automations.node.read(Freshness::Local, read).await?;
+    let is_visible = &visibility_filter(automations, context)?;
+    let now_ms = automations.node.log_time_ms()?;
+    let shown = switches.iter().zip(readings).filter_map(|(switch, reading)| {
+        Facts {
+            house,
+            switch,
+            reading,
+            demands: house.demands(automations, switch, now_ms),
+            is_visible,
+        }
+        .shown()
+    });
+    Ok(shown.collect())
+}
+
+async fn list(automations: Arc<Automations>, context: Context, _: Nothing) -> Result<DeviceList> {
+    let house = House::read(&automations, context.read).await?;
+    let switches = house.wiring.inputs.keys().chain(house.wiring.devices.keys()).cloned().collect();
+    let mut devices = present(&automations, &context, &house, switches).await?;
+    devices.iter_mut().for_each(|device| device.history.clear());
+    Ok(DeviceList { devices })
+}
+
+async fn show(
+    automations: Arc<Automations>,
+    context: Context,
+    input: DeviceInput,
+) -> Result<DeviceShown> {
+    let house = House::read(&automations, context.read).await?;
+    find(&automations, &context, &house, &input.name).await
+}
+
+async fn find(
+    automations: &Automations,
+    context: &Context,
+    house: &House,
+    name: &str,
+) -> Result<DeviceShown> {
+    present(automations, context, house, [name.to_owned()].into()).await?.pop().ok_or_else(|| {
+        Error::not_found(format!(
+            "device {}: is not a recorded switch, or you may not read its series; see `althing device`",
+            quoted(name)
+        ))
+    })
+}
+
+/// The house and the device, for a caller who may switch it.
+async fn open(
+    automations: &Automations,
+    context: &Context,
+    name: &str,
+    seconds: Option<u64>,
+) -> Result<(House, DeviceShown)> {
+    check_is_member(automations)?;
+    let house = House::read(automations, Freshness::Linearizable).await?;
+    let device = find(automations, context, &house, name).await?;
+    context.allow(&RequiredGrant::new(SYS, PUBLISH).at(device.command.topic.as_str())).await?;
+    if seconds.is_some_and(|seconds| !(1..=SECONDS_MAX).contains(&seconds)) {
+        return Err(Error::invalid(format!(
+            "device {name}: a change by hand must last 1 s to 31 days"
+        )));
+    }
+    Ok((house, device))
+}
+
+async fn set(
+    automations: Arc<Automations>,
+    context: Context,
+    input: DeviceSetInput,
+) -> Result<DeviceShown> {
+    let DeviceSetInput { name, safe, by_hand_seconds } = input;
+    let (house, device) = open(&automations, &context, &name, by_hand_seconds).await?;
+    for other in house.wiring.devices.keys().filter(|other| **other != name) {
+        if house.wiring.command_of(other) == Some(&device.command) {
+            return Err(Error::conflict(format!(
+                "device {name}: another input has the same commands, and a safe state already; remove one of the two with \
+                 `althing mqtt remove`"
+            )));
+        }
+        if house.wiring.devices.len() >= RECORDS_MAX && house.command_of(other).is_none() {
+            automations.devices.remove(other).await?;
+        }
+    }
+    let now_ms = automations.node.log_time_ms()?;
+    let word = safe.position().map_or("none".to_owned(), |position| position.to_string());
+    let note = format!("Its safe state was set to {word} by {}.", caller_name(&context.caller));
+    let mut plan = |old: Option<Device>| {
+        let is_news = old.as_ref().is_none_or(|old| old.safe != safe);
+        let mut device = Device { safe, ..old.unwrap_or_else(|| Device::new(safe)) };
+        device.by_hand_seconds = by_hand_seconds.unwrap_or(device.by_hand_seconds);
+        if is_news {
+            device.history.add(EventKind::Note, &note, now_ms);
+        }
+        Some(device)
+    };
+    automations.devices.replace(&name, &mut plan).await?;
+    show(automations, context, DeviceInput { name }).await
+}
+
+async fn switch(
+    automations: Arc<Automations>,
+    context: Context,
+    input: DeviceSwitchInput,
+) -> Result<DeviceShown> {
+    let DeviceSwitchInput { name, state: position, for_seconds } = input;
+    let (house, device) = open(&automations, &context, &name, for_seconds).await?;
+    if for_seconds.is_some() && device.safe.is_none() {
+        return Err(Error::conflict(format!(
+            "device {name}: the node does not control it yet, so nothing would end the change; run `althing device safe {name}`"
+        )));
+    }
+    let payload = device.command.payload(position.is_on());
+    automations.admit(&device.command.topic, payload).await?;
+    // In this order, a command that the broker refuses does not take effect later.
+    automations.mqtt.send(&device.command.topic, payload, false).await?;
+    let wanted = Desired { position, cause: Cause::Person(caller_name(&context.caller)) };
+    let held = by_hand::hold(&automations, &house, &name, wanted, for_seconds).await;
+    held.map_err(|error| {
+        error.at(format!("device {name} was switched, but the end of that was not stored"))
+    })?;
+    show(automations, context, DeviceInput { name }).await
+}
+
+async fn release(
+    automations: Arc<Automations>,
+    context: Context,
+    input: DeviceInput,
+) -> Result<DeviceShown> {
+    let (house, device) = open(&automations, &context, &input.name, None).await?;
+    if !device.releasable {
+        return Ok(device);
+    }
+    let now_ms = automations.node.log_time_ms()?;
+    let demands = house.demands(&automations, &input.name, now_ms);
+    let note = format!("Handed back to its rules by {}.", caller_name(&context.caller));
+    let change = |device: &mut Device| {
+        device.history.add(EventKind::Note, &note, now_ms);
+        device.release(&demands, now_ms);
+    };
+    automations.devices.update(&input.name, change).await?;
+    show(automations, context, input).await
+}

@@ -1,0 +1,311 @@
+//! One step of the loop that keeps a device in its desired state. Knows no realm and no clock.
+
+use super::decide::{contradiction, decide, veto};
+use super::{Cause, Demand, Desired, Device, Fault, Ground, Hold, Position, words};
+use crate::history::EventKind;
+
+const MINUTE_MS: u64 = 60_000;
+const HOUR_MS: u64 = 60 * MINUTE_MS;
+/// After this time, a difference is a problem.
+const PATIENCE_MS: u64 = 6_000;
+/// The same for a motor that says that it is running.
+const TRAVEL_MS: u64 = 2 * MINUTE_MS;
+/// A change this soon after a device came online is its start-up state.
+pub(super) const START_UP_US: u64 = 10_000_000;
+/// No person undoes a command this quickly.
+const REFLEX_MS: u64 = 1_500;
+/// A door must not open long after somebody has given up on it.
+const DELIVERY_MS: u64 = MINUTE_MS;
+/// Beyond this many relapses in an hour, each correction waits [`RELAPSE_PAUSE_MS`].
+const RELAPSES_MAX: usize = 4;
+const RELAPSE_PAUSE_MS: u64 = 15 * MINUTE_MS;
+/// Rules that switch this often within [`SWITCHINGS_MS`] are ignored for an hour.
+const SWITCHINGS_MAX: usize = 20;
+const SWITCHINGS_MS: u64 = 2 * MINUTE_MS;
+
+/// What a device has said about itself.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Report {
+    /// None if it is offline, moving, or has never reported.
+    pub(super) position: Option<Position>,
+    pub(super) is_offline: bool,
+    pub(super) is_moving: bool,
+    /// Whether the position is a fresh one, and not from just after a start.
+    pub(super) may_be_by_hand: bool,
+    /// The positions since the last step, with None for a movement.
+    pub(super) passed: Vec<Option<Position>>,
+    /// When the device or the node last came back.
+    pub(super) returned_us: u64,
+}
+
+/// What this leader has done about the desired state.
+#[derive(Clone, Copy, Debug, Default)]
+pub(super) struct Progress {
+    /// Whether the broker has taken the command.
+    pub(super) is_sent: bool,
+    /// Whether the command is waiting for proof that the sensors are heard.
+    pub(super) is_held_back: bool,
+    /// For how long the device has not been known to be in its desired state.
+    pub(super) differs_ms: u64,
+}
+
+impl Device {
+    /// As long as nothing happens, nothing changes, so nothing has to be written.
+    pub(super) fn step(
+        &mut self,
+        demands: &[Demand],
+        report: &Report,
+        progress: Progress,
+        now_ms: u64,
+    ) {
+        self.relapses_ms.retain(|ms| now_ms.abs_diff(*ms) < HOUR_MS);
+        self.rests_until_ms.take_if(|until_ms| !(now_ms + 1..=now_ms + HOUR_MS).contains(until_ms));
+        self.take_report(demands, report, progress, now_ms);
+        self.review_hold(demands, now_ms);
+        let before = self.position();
+        self.aim(self.choose(demands), now_ms);
+        let progress = if self.position() == before { progress } else { Progress::default() };
+        let fault = self.find_fault(demands, report, progress, now_ms);
+        if let Some(fault) = fault.filter(|_| fault != self.fault) {
+            self.history.add(
+                EventKind::Failed,
+                format!("It {}.", words::of_fault(fault).title),
+                now_ms,
+            );
+        }
+        self.fault = fault;
+    }
+
+    pub(super) fn position(&self) -> Option<Position> {
+        self.desired.as_ref().map(|desired| desired.position)
+    }
+
+    /// The command to send, if one is due.
+    pub(super) fn owed(&self, now_ms: u64) -> Option<Position> {
+        let is_pausing = self.is_fighting()
+            && self.relapses_ms.last().is_some_and(|ms| now_ms < ms + RELAPSE_PAUSE_MS);
+        self.position().filter(|_| self.confirmed_ms.is_none() && !is_pausing)
+    }
+
+    /// Lets a single change stand against the rules, for `seconds` or else as usual.
+    pub(super) fn begin_hold(
+        &mut self,
+        wanted: Desired,
+        seconds: Option<u64>,
+        demands: &[Demand],
+        now_ms: u64,
+    ) {
+        let Desired { position, cause } = wanted;
+        let is_by_hand = !matches!(cause, Cause::Moment(_) | Cause::Timer);
+        let until_ms =
+            is_by_hand.then_some(now_ms + seconds.unwrap_or(self.by_hand_seconds) * 1_000);
+        let overrules = self.of_rules(demands);
+        self.hold = Some(Hold {
+            position,
+            cause,
+            since_ms: now_ms,
+            until_ms,
+            is_timed: seconds.is_some(),
+            overrules,
+        });
+        self.aim(self.choose(demands), now_ms);
+    }
+
+    /// Hands the device back to its rules, and forgets that it or they have misbehaved.
+    pub(super) fn release(&mut self, demands: &[Demand], now_ms: u64) {
+        if let Some(hold) = self.hold.take() {
+            self.switch_back(&hold, demands, now_ms);
+        }
+        self.rests_until_ms = None;
+        self.fault = None;
+        self.relapses_ms.clear();
+        self.switchings_ms.clear();
+        self.aim(self.choose(demands), now_ms);
+    }
+
+    fn is_safe(&self, position: Position) -> bool {
+        self.safe.position() == Some(position)
+    }
+
+    pub(super) fn is_fighting(&self) -> bool {
+        self.relapses_ms.len() > RELAPSES_MAX
+            && self.confirmed_ms.is_none()
+            && self.desired.is_some()
+    }
+
+    fn of_rules(&self, demands: &[Demand]) -> Option<Position> {
+        decide(self.safe.position(), demands, None).map(|desired| desired.position)
+    }
+
+    fn take_report(
+        &mut self,
+        demands: &[Demand],
+        report: &Report,
+        progress: Progress,
+        now_ms: u64,
+    ) {
+        let Some(wanted) = self.position() else { return };
+        let has_returned =
+            std::mem::replace(&mut self.returned_us, report.returned_us) != report.returned_us;
+        let has_followed = report.position == Some(wanted)
+            || report.passed.iter().any(|position| *position != Some(!wanted));
+        if progress.is_sent && has_followed {
+            self.confirmed_ms.get_or_insert(now_ms);
+        }
+        let Some(confirmed_ms) = self.confirmed_ms else { return };
+        if report.position != Some(!wanted) {
+            // Its state may have changed unheard. A change by hand is not repeated, unless it was for safety.
+            if has_returned && (self.is_safe(wanted) || self.hold.is_none()) {
+                self.confirmed_ms = None;
+            }
+        } else if veto(self.safe.position(), demands).is_some() && self.is_safe(wanted) {
+            self.correct(wanted, now_ms);
+        } else if report.may_be_by_hand {
+            let cause =
+                if now_ms < confirmed_ms + REFLEX_MS { Cause::Itself } else { Cause::Outside };
+            self.begin_hold(Desired { position: !wanted, cause }, None, demands, now_ms);
+            self.confirmed_ms = (self.position() == report.position).then_some(0);
+        } else {
+            // A restart ends a change by hand, unless that was for safety.
+            let is_safe = self.is_safe(wanted);
+            self.hold.take_if(|hold| hold.until_ms.is_some() && !is_safe);
+            self.correct(wanted, now_ms);
+        }
+    }
+
+    fn correct(&mut self, wanted: Position, now_ms: u64) {
+        self.confirmed_ms = None;
+        self.relapses_ms.push(now_ms);
+        self.history.add(
+            EventKind::Note,
+            format!("It reported that it is {}, although it should be {wanted}.", !wanted),
+            now_ms,
+        );
+    }
+
+    fn review_hold(&mut self, demands: &[Demand], now_ms: u64) {
+        let Some(hold) = self.hold.clone() else { return };
+        let of_rules = self.of_rules(demands);
+        let is_expired = hold.until_ms.is_some_and(|until_ms| now_ms >= until_ms);
+        let is_by_hand = hold.until_ms.is_some();
+        let has_ended = if is_by_hand && self.is_safe(hold.position) {
+            // Whoever shuts a valve at the valve has been told of no end, and may have the pipe open.
+            let was_told = matches!(hold.cause, Cause::Person(_));
+            is_expired
+                && (was_told || !demands.iter().any(|demand| demand.position != hold.position))
+        } else {
+            let is_vetoed =
+                !self.is_safe(hold.position) && veto(self.safe.position(), demands).is_some();
+            let is_undelivered =
+                is_by_hand && self.confirmed_ms.is_none() && now_ms > hold.since_ms + DELIVERY_MS;
+            let is_overtaken = !hold.is_timed && of_rules.is_some() && of_rules != hold.overrules;
+            is_expired || is_vetoed || is_undelivered || is_overtaken
+        };
+        self.hold = (!has_ended).then(|| Hold { overrules: of_rules, ..hold.clone() });
+        if has_ended {
+            self.switch_back(&hold, demands, now_ms);
+        }
+    }
+
+    /// Undoes a change for a given time, unless the rules take over.
+    fn switch_back(&mut self, hold: &Hold, demands: &[Demand], now_ms: u64) {
+        let is_free = demands.is_empty()
+            || (self.is_safe(!hold.position) && self.of_rules(demands).is_none());
+        if hold.is_timed && is_free {
+            self.begin_hold(
+                Desired { position: !hold.position, cause: Cause::Timer },
+                None,
+                demands,
+                now_ms,
+            );
+        }
+    }
+
+    fn choose(&self, demands: &[Demand]) -> Option<Desired> {
+        let safe = self.safe.position();
+        if self.rests_until_ms.is_some() && self.hold.is_none() {
+            return safe.map(|position| Desired { position, cause: Cause::Restlessness });
+        }
+        // A valve that a leak has shut stays shut when the floor dries, also across a restart.
+        let left_safe =
+            self.desired.clone().filter(|last| self.is_safe(last.position)).map(|last| match last
+                .cause
+            {
+                Cause::Demand(automation) => Desired { cause: Cause::Moment(automation), ..last },
+                _ => last,
+            });
+        decide(safe, demands, self.hold.as_ref()).or(left_safe)
+    }
+
+    fn aim(&mut self, desired: Option<Desired>, now_ms: u64) {
+        if let Some(new) = desired.as_ref().filter(|new| Some(new.position) != self.position()) {
+            self.confirmed_ms = None;
+            let kind = if new.position.is_on() { EventKind::On } else { EventKind::Off };
+            self.history.add(kind, words::event(new), now_ms);
+            if matches!(new.cause, Cause::Demand(_)) {
+                self.count_switching(now_ms);
+            }
+            // The first command for a new demand never waits.
+            self.relapses_ms.truncate(RELAPSES_MAX);
+        }
+        self.desired = desired;
+    }
+
+    fn count_switching(&mut self, now_ms: u64) {
+        self.switchings_ms.retain(|ms| now_ms.abs_diff(*ms) < SWITCHINGS_MS);
+        self.switchings_ms.push(now_ms);
+        if self.switchings_ms.len() >= SWITCHINGS_MAX {
+            self.rests_until_ms = Some(now_ms + HOUR_MS);
+        }
+    }
+
+    fn find_fault(
+        &self,
+        demands: &[Demand],
+        report: &Report,
+        progress: Progress,
+        now_ms: u64,
+    ) -> Option<Fault> {
+        let safe = self.safe.position();
+        let is_opposed =
+            |hold: &&Hold| demands.iter().any(|demand| demand.position != hold.position);
+        let opposed = self.hold.as_ref().filter(is_opposed);
+        let is_unverified = demands.iter().any(|demand| demand.ground == Ground::Unverified);
+        let is_fighting = self.is_fighting() && report.position != self.position();
+        if is_fighting || opposed.is_some_and(|hold| hold.cause == Cause::Itself) {
+            Some(Fault::FightsBack)
+        } else if let Some(fault) = self.difference(report, progress) {
+            Some(fault)
+        } else if self.rests_until_ms.is_some() {
+            Some(Fault::Restless)
+        } else if contradiction(safe, demands).is_some() {
+            Some(Fault::Contradiction)
+        } else if opposed
+            .is_some_and(|hold| hold.until_ms.is_some_and(|until_ms| now_ms >= until_ms))
+        {
+            Some(Fault::LeftByHand)
+        } else {
+            let is_stuck =
+                report.position == safe && decide(safe, demands, self.hold.as_ref()).is_none();
+            (is_unverified && is_stuck).then_some(Fault::Unverified)
+        }
+    }
+
+    fn difference(&self, report: &Report, progress: Progress) -> Option<Fault> {
+        self.position().filter(|wanted| report.position != Some(*wanted))?;
+        // A new leader starts to count again, but the problem has not ended.
+        let was_reported =
+            matches!(self.fault, Some(Fault::Offline | Fault::Unheard | Fault::Unconfirmed));
+        if !was_reported
+            && progress.differs_ms < if report.is_moving { TRAVEL_MS } else { PATIENCE_MS }
+        {
+            return None;
+        }
+        if report.is_offline {
+            // People switch lamps off at the wall.
+            return (self.safe.position().is_some() || self.confirmed_ms.is_none())
+                .then_some(Fault::Offline);
+        }
+        Some(if progress.is_held_back { Fault::Unheard } else { Fault::Unconfirmed })
+    }
+}

@@ -1,0 +1,178 @@
+//! One device under its rules, second by second.
+
+use super::step::{Progress, Report};
+use super::{Cause, Demand, Desired, Device, Fault, Ground, Position, Position::*, SafeState};
+
+const HOUR: u64 = 3_600;
+
+fn demand(name: &str, position: Position, ground: Ground) -> Demand {
+    let series = Some(name.to_owned());
+    Demand {
+        automation: name.into(),
+        position,
+        ground,
+        is_in_hours: None,
+        is_measured: true,
+        series,
+        since_ms: 0,
+    }
+}
+
+fn schedule(name: &str, is_in_hours: bool) -> Demand {
+    let ground = if is_in_hours { Ground::Trigger } else { Ground::Rest };
+    Demand {
+        is_in_hours: Some(is_in_hours),
+        is_measured: false,
+        ..demand(name, is_in_hours.into(), ground)
+    }
+}
+
+/// A device that follows each command within a second.
+struct Bench {
+    device: Device,
+    demands: Vec<Demand>,
+    report: Report,
+    is_sent: bool,
+    commands: usize,
+    now_ms: u64,
+}
+
+impl Bench {
+    fn new(safe: SafeState, demands: &[Demand]) -> Self {
+        let mut bench = Self {
+            device: Device::new(safe),
+            demands: demands.into(),
+            report: Report::default(),
+            is_sent: false,
+            commands: 0,
+            now_ms: 0,
+        };
+        bench.after(10);
+        bench
+    }
+
+    fn after(&mut self, seconds: u64) -> Option<Position> {
+        for _ in 0..seconds {
+            self.now_ms += 1_000;
+            let progress = Progress { is_sent: self.is_sent, ..Progress::default() };
+            self.device.step(&self.demands, &self.report, progress, self.now_ms);
+            self.report.passed.clear();
+            let owed = self.device.owed(self.now_ms);
+            self.is_sent = owed.is_some();
+            if let Some(position) = owed {
+                self.commands += 1;
+                self.flip(position);
+            }
+        }
+        self.report.position
+    }
+
+    fn flip(&mut self, position: Position) {
+        self.report.position = Some(position);
+        self.report.passed.push(Some(position));
+        self.report.may_be_by_hand = true;
+    }
+
+    fn restart(&mut self, position: Position) {
+        self.report =
+            Report { position: Some(position), returned_us: self.now_ms, ..Report::default() };
+    }
+
+    fn by_hand(&mut self, position: Position, seconds: Option<u64>) {
+        self.flip(position);
+        self.device.begin_hold(
+            Desired { position, cause: Cause::Person("local".into()) },
+            seconds,
+            &self.demands,
+            self.now_ms,
+        );
+    }
+}
+
+#[test]
+fn a_demand_for_the_safe_state_wins_against_rules_and_hands() {
+    for ground in [Ground::Rest, Ground::Caution, Ground::Trigger] {
+        let mut bench = Bench::new(
+            SafeState::Off,
+            &[demand("heat", On, Ground::Trigger), demand("cut-out", Off, ground)],
+        );
+        assert_eq!(bench.after(1), Some(Off));
+        bench.flip(On);
+        assert_eq!(bench.after(3), Some(Off));
+        assert_eq!(bench.device.fault, None);
+    }
+}
+
+#[test]
+fn schedules_take_turns_but_hold_back_a_rule_without_hours() {
+    let outcome = |other| Bench::new(SafeState::Off, &[schedule("morning", false), other]).after(1);
+    assert_eq!(outcome(schedule("evening", true)), Some(On));
+    assert_eq!(outcome(demand("heat", On, Ground::Trigger)), Some(Off));
+}
+
+#[test]
+fn a_change_by_hand_ends_in_time_and_a_restart_is_none() {
+    let mut bench = Bench::new(SafeState::Off, &[schedule("watering", false)]);
+    bench.flip(On);
+    assert_eq!(bench.after(HOUR - 5), Some(On));
+    assert_eq!(bench.after(10), Some(Off));
+    bench.restart(On);
+    assert_eq!(bench.after(2), Some(Off));
+
+    let mut bench = Bench::new(SafeState::Off, &[]);
+    bench.by_hand(On, Some(60));
+    assert_eq!(bench.after(55), Some(On));
+    assert_eq!(bench.after(10), Some(Off));
+}
+
+#[test]
+fn no_clock_reopens_a_valve_that_was_shut_at_the_valve() {
+    let mut bench = Bench::new(SafeState::Off, &[demand("leak", On, Ground::Rest)]);
+    bench.flip(Off);
+    assert_eq!(bench.after(2 * HOUR), Some(Off));
+    assert_eq!(bench.device.fault, Some(Fault::LeftByHand));
+    bench.device.release(&bench.demands, bench.now_ms);
+    assert_eq!(bench.after(2), Some(On));
+}
+
+#[test]
+fn a_valve_that_a_leak_has_shut_stays_shut_until_a_person_opens_it() {
+    let mut bench = Bench::new(SafeState::Off, &[demand("leak", Off, Ground::Trigger)]);
+    bench.demands.clear();
+    bench.restart(On);
+    assert_eq!(bench.after(10), Some(Off));
+    bench.by_hand(On, None);
+    assert_eq!(bench.after(2 * HOUR), Some(On));
+}
+
+#[test]
+fn a_device_that_fights_back_is_reported_and_not_worn_out() {
+    for (safe, wanted) in [(SafeState::Off, Off), (SafeState::Off, On), (SafeState::None, On)] {
+        let mut bench = Bench::new(safe, &[]);
+        bench.demands.push(demand("rule", wanted, Ground::Trigger));
+        for _ in 0..HOUR / 2 {
+            bench.flip(!wanted);
+            bench.after(1);
+        }
+        assert!(bench.commands <= 7, "{} commands", bench.commands);
+        assert_eq!(bench.device.fault, Some(Fault::FightsBack));
+    }
+}
+
+#[test]
+fn contradicting_rules_are_reported_and_switch_once() {
+    let newer = Demand { since_ms: 1, ..demand("away", Off, Ground::Trigger) };
+    let mut bench = Bench::new(SafeState::None, &[newer, demand("dusk", On, Ground::Trigger)]);
+    assert_eq!(bench.after(HOUR), Some(Off));
+    assert_eq!((bench.commands, bench.device.fault), (1, Some(Fault::Contradiction)));
+}
+
+#[test]
+fn a_rule_that_undoes_itself_comes_to_rest_in_the_safe_state() {
+    let mut bench = Bench::new(SafeState::Off, &[]);
+    for _ in 0..HOUR / 4 {
+        bench.demands = vec![demand("loop", !bench.after(2).unwrap_or(Off), Ground::Trigger)];
+    }
+    assert!(bench.commands <= 21);
+    assert_eq!((bench.after(1), bench.device.fault), (Some(Off), Some(Fault::Restless)));
+}

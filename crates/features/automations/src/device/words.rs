@@ -1,0 +1,78 @@
+//! Devices as people read about them. These texts name no series, because a reader may not be allowed to see it.
+
+use super::{Cause, Desired, Fault};
+use althing_context::words::capital;
+
+/// Completes "because ...".
+pub(super) fn reason(Desired { position, cause }: &Desired) -> String {
+    match cause {
+        Cause::Demand(name) => format!("the automation {name} wants it {position}"),
+        Cause::Moment(name) => format!("the automation {name} switched it {position}"),
+        Cause::Person(name) => format!("{name} switched it {position} by hand"),
+        Cause::Button(name) => {
+            format!("the button of the automation {name} switched it {position}")
+        }
+        Cause::Outside => format!("it was switched {position} at the device, or by another system"),
+        Cause::Itself => format!("it went back to {position} right after a command"),
+        Cause::Timer => format!("its time to be {} is over", !*position),
+        Cause::Restlessness => "its rules kept switching it".to_owned(),
+    }
+}
+
+pub(super) fn event(desired: &Desired) -> String {
+    format!("{}, because {}.", capital(&desired.position.to_string()), reason(desired))
+}
+
+pub(super) struct FaultWords {
+    /// Follows the name of the device.
+    pub(super) title: &'static str,
+    pub(super) reason: &'static str,
+    pub(super) remedy: &'static str,
+}
+
+pub(super) fn of_fault(fault: Fault) -> FaultWords {
+    let [title, reason, remedy] = match fault {
+        Fault::Offline => [
+            "is offline",
+            "Nobody knows whether it is on or off. It gets its command when it is back.",
+            "Check the device.",
+        ],
+        Fault::Unconfirmed => [
+            "does not follow its command",
+            "It has not reported the state that it should have. The leader keeps trying.",
+            "Check the device, and that `althing mqtt` is connected and has the right topics for it.",
+        ],
+        Fault::Unheard => [
+            "is waiting for the broker",
+            "It stays in its safe state until the messages of its sensors are known to arrive.",
+            "Check the connection with `althing mqtt`.",
+        ],
+        Fault::FightsBack => [
+            "keeps undoing its commands",
+            "It is not in the state that its rules want. To spare it, the leader no longer corrects it at once.",
+            "Look for a timer in the device, an overload, or another system that switches it. Then hand it back with \
+             `althing device release`.",
+        ],
+        Fault::Restless => [
+            "is switched too often",
+            "Its rules switched it 20 times in two minutes. For an hour it stays in its safe state, or as it is if it has none.",
+            "Give its rules a release value or a gap. Then hand it back with `althing device release`.",
+        ],
+        Fault::Contradiction => [
+            "has rules that contradict each other",
+            "Two of them are on, and want opposite states. Its safe state wins, or else the rule that switched last.",
+            "Give one of them a condition, or remove it.",
+        ],
+        Fault::LeftByHand => [
+            "is still switched by hand",
+            "Somebody took it to its safe state at the device, and may be working on it. Its rules want it back.",
+            "If that is safe, hand it back with `althing device release`.",
+        ],
+        Fault::Unverified => [
+            "is waiting for a fresh reading",
+            "Its rules want to take it out of its safe state, but have no value of known age.",
+            "Wait for the sensor's next report, or make it report.",
+        ],
+    };
+    FaultWords { title, reason, remedy }
+}

@@ -1,0 +1,211 @@
+//! Completes and checks a rule as a caller has given it, so that all routes get the same automation.
+
+use crate::Automations;
+use crate::automation::{Author, Automation, State, Units};
+use crate::device::Position;
+use crate::operations::{SEE, caller_name, visibility_filter};
+use crate::rule::{AutomationRule, SERIES_MAX, Silent, When};
+use crate::times::{Place, Schedule};
+use crate::wiring::{House, Wiring, series_of};
+use althing_alarms::series;
+use althing_context::{words::quoted, zone::Zone};
+use althing_operations::{Context, RequiredGrant};
+use althing_protocol::{Error, Kind, Result, SYS};
+use althing_realm::{Freshness, View, blocking};
+use std::collections::{BTreeMap, BTreeSet};
+
+/// Builds an automation that has no state yet. The caller must be allowed to read what `rule` watches.
+pub(crate) async fn automation(
+    automations: &Automations,
+    context: &Context,
+    house: &House,
+    mut rule: AutomationRule,
+) -> Result<Automation> {
+    rule.check()?;
+    let draft = Draft { automations, context, house };
+    draft.resolve_series(&mut rule).await?;
+    rule.place = draft.place(&rule)?;
+    rule.days.sort();
+    rule.days.dedup();
+    rule.check()?;
+    let zone_name =
+        rule.zone.clone().filter(|_| !rule.times_of_day().is_empty() || !rule.days.is_empty());
+    let zone = blocking(move || Zone::of_caller(zone_name.as_deref().unwrap_or("UTC"))).await?.rule;
+    Schedule::check_zone(&zone)?;
+    if rule.watches_problems() {
+        context.allow(&RequiredGrant::new(SYS, SEE)).await?;
+    }
+    let mut automation = Automation {
+        units: draft.units(&rule).await?,
+        switches: house.rules.get(&rule.name).map(|old| old.switches.clone()).unwrap_or_default(),
+        rule,
+        author: Author { key: context.caller.key.to_string(), name: caller_name(&context.caller) },
+        zone,
+        granted_paths: Vec::new(),
+        is_paused: false,
+        state: State::default(),
+    };
+    house.wiring.connect(&mut automation);
+    check_wiring(&automation, &house.wiring)?;
+    if would_switch_on_in_silence(&automation, house) {
+        automation.rule.silent = Some(Silent::Keep);
+    }
+    Ok(automation)
+}
+
+fn check_wiring(automation: &Automation, wiring: &Wiring) -> Result<()> {
+    let rule = &automation.rule;
+    if wiring.watches_button(automation) && rule.for_seconds > 0 {
+        return Err(rule.invalid(
+            "a press of a button is a single moment, so it cannot have a delay; remove it",
+        ));
+    }
+    if wiring.watches_button(automation) && (rule.crossing || !rule.also_series.is_empty()) {
+        return Err(rule.invalid(
+            "a press is a single moment; give each button its own rule, without `crossing`",
+        ));
+    }
+    for turns_on in [true, false] {
+        for it in
+            rule.actions_for(turns_on).into_iter().filter_map(|action| automation.switching(action))
+        {
+            if automation.position_of(it.switch, turns_on) != Some(it.position) {
+                return Err(rule.invalid(&format!(
+                    "switches {} on and off at once; remove one of these actions",
+                    it.switch
+                )));
+            }
+        }
+    }
+    Ok(())
+}
+
+/// Until a device has a safe state, silence must not switch it on: released commands promise that. A stored rule keeps
+/// its meaning when it is saved again.
+fn would_switch_on_in_silence(automation: &Automation, house: &House) -> bool {
+    let rule = &automation.rule;
+    let is_stored = house
+        .rules
+        .get(&rule.name)
+        .is_some_and(|old| old.rule.silent.is_none() && old.rule.off == rule.off);
+    let ends_on = |switch: &String| {
+        !house.wiring.devices.contains_key(switch)
+            && automation.position_of(switch, false) == Some(Position::On)
+    };
+    matches!(rule.when, When::Limit { .. })
+        && rule.silent.is_none()
+        && !is_stored
+        && automation.switches.keys().any(ends_on)
+}
+
+struct Draft<'a> {
+    automations: &'a Automations,
+    context: &'a Context,
+    house: &'a House,
+}
+
+impl Draft<'_> {
+    /// Replaces short names and patterns with whole names.
+    async fn resolve_series(&self, rule: &mut AutomationRule) -> Result<()> {
+        for condition in rule.only_if.iter_mut().chain(&mut rule.also_if) {
+            condition.series = Self::whole_name(&condition.series);
+        }
+        let mut all = Vec::new();
+        for typed in rule.trigger_series() {
+            let name = Self::whole_name(typed);
+            let found = if name.contains('*') { self.matching(name).await? } else { [name].into() };
+            for series in found {
+                if !all.contains(&series) {
+                    all.push(series);
+                }
+            }
+        }
+        if let When::Limit { series, .. } | When::Change { series } = &mut rule.when {
+            *series = all.remove(0);
+            rule.also_series = all;
+        }
+        Ok(())
+    }
+
+    /// `althing mqtt` shows its inputs without the first part of their series.
+    fn whole_name(typed: &str) -> String {
+        if typed.matches('/').count() == 1 { series_of(typed) } else { typed.to_owned() }
+    }
+
+    /// Never empty.
+    async fn matching(&self, pattern: String) -> Result<BTreeSet<String>> {
+        let may_read = series::read_filter(&self.automations.node.realm, self.context)?;
+        let inputs: Vec<_> = self.house.wiring.inputs.keys().map(|name| series_of(name)).collect();
+        let search = move |view: &View| {
+            let mut found = BTreeSet::new();
+            let mut take = |series: String| {
+                if found.len() <= SERIES_MAX && matches(&pattern, &series) && may_read(&series) {
+                    found.insert(series);
+                }
+            };
+            inputs.into_iter().for_each(&mut take);
+            althing_readings::each_series(view, |series| take(series.to_string()))?;
+            if found.is_empty() {
+                let pattern = quoted(&pattern);
+                return Err(Error::not_found(format!(
+                    "series {pattern}: matches nothing; `althing readings list` shows all series"
+                )));
+            }
+            Ok(found)
+        };
+        self.automations.node.read(Freshness::Local, search).await
+    }
+
+    fn place(&self, rule: &AutomationRule) -> Result<Option<Place>> {
+        if !rule.follows_sun() {
+            return Ok(None);
+        }
+        let is_visible = visibility_filter(self.automations, self.context)?;
+        let known =
+            self.house.rules.values().filter(|it| is_visible(it)).find_map(|it| it.rule.place);
+        let place = rule.place.or(known).ok_or_else(|| {
+            rule.invalid("sunrise and sunset depend on where you are; give a place once, like --place 52.5,13.4")
+        })?;
+        Ok(Some(place.rounded()))
+    }
+
+    async fn units(&self, rule: &AutomationRule) -> Result<Units> {
+        let mut units = BTreeMap::new();
+        for series in rule.all_series() {
+            units.insert(series.clone(), self.readable_unit(series).await?);
+        }
+        if let [first, others @ ..] = &rule.trigger_series()[..] {
+            for other in others {
+                if althing_readings::convert(0.0, &units[*other], &units[*first]).is_none() {
+                    return Err(rule.invalid(&format!(
+                        "the units of {first} and {other} do not match; give each its own rule"
+                    )));
+                }
+                units.insert((*other).clone(), units[*first].clone());
+            }
+        }
+        Ok(Units(units))
+    }
+
+    /// The unit of a series, if the caller may read it.
+    async fn readable_unit(&self, name: &str) -> Result<String> {
+        let realm = &self.automations.node.realm;
+        series::check_readable(realm, self.context, name).await?;
+        match series::current_unit(realm, self.context, name.parse()?).await {
+            // A leak sensor or a button may have had nothing to say yet.
+            Err(error) if error.kind == Kind::NotFound => {
+                Ok(self.house.wiring.input_of(name).ok_or(error)?.unit.clone())
+            }
+            unit => unit,
+        }
+    }
+}
+
+/// Each of the three parts of `pattern` may have one `*`.
+fn matches(pattern: &str, series: &str) -> bool {
+    let fits = |(wanted, part): (&str, &str)| match wanted.split_once('*') {
+        Some((start, end)) => part.strip_prefix(start).is_some_and(|rest| rest.ends_with(end)),
+        None => wanted == part,
+    };
+    pattern.split('/').count() == 3 && pattern.split('/').zip(series.split('/')).all(fits)
+}

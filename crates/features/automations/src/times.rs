@@ -1,0 +1,214 @@
+//! The times of a rule: the clock, the sun and the days of the week.
+
+use crate::rule::Window;
+use althing_context::words::quoted;
+use althing_machine::Calendar;
+use althing_protocol::{Error, Result};
+use chrono::DateTime;
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+use std::str::FromStr;
+use sunrise::{Coordinates, SolarDay, SolarEvent};
+
+const HOUR_MS: u64 = 3_600_000;
+const DAY_MS: u64 = 24 * HOUR_MS;
+const DAY_MINUTES: u32 = 1_440;
+const OFFSET_MS_MAX: u64 = 6 * HOUR_MS;
+/// Near a pole, the next sunrise may be months away.
+const SEARCHED_DAYS: u64 = 370;
+
+/// A day of the week.
+#[derive(
+    Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema,
+)]
+#[serde(rename_all = "lowercase")]
+#[allow(missing_docs, reason = "with comments on the variants, the schema is no plain enum")]
+pub enum Weekday {
+    Mon,
+    Tue,
+    Wed,
+    Thu,
+    Fri,
+    Sat,
+    Sun,
+}
+
+impl Weekday {
+    /// From Monday to Sunday.
+    pub const ALL: [Self; 7] =
+        [Self::Mon, Self::Tue, Self::Wed, Self::Thu, Self::Fri, Self::Sat, Self::Sun];
+
+    /// Like `Monday`.
+    pub fn name(self) -> &'static str {
+        ["Monday", "Tuesday", "Wednesday", "Thursday", "Friday", "Saturday", "Sunday"]
+            [self as usize]
+    }
+}
+
+/// A place on earth. It is stored to a tenth of a degree, which is enough for the sun, and does not reveal the house.
+#[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+#[schemars(rename = "AutomationPlace")]
+pub struct Place {
+    /// Degrees north.
+    pub latitude: f64,
+    /// Degrees east.
+    pub longitude: f64,
+}
+
+impl Place {
+    pub(crate) fn is_on_earth(self) -> bool {
+        Coordinates::new(self.latitude, self.longitude).is_some()
+    }
+
+    pub(crate) fn rounded(self) -> Self {
+        let round = |degrees: f64| (degrees * 10.0).round() / 10.0;
+        Self { latitude: round(self.latitude), longitude: round(self.longitude) }
+    }
+}
+
+#[derive(Clone, Copy, Debug, PartialEq)]
+pub(crate) enum TimeOfDay {
+    Clock { minutes: u32 },
+    Sun { is_rising: bool, offset_ms: i64 },
+}
+
+impl FromStr for TimeOfDay {
+    type Err = Error;
+
+    fn from_str(text: &str) -> Result<Self> {
+        if let Some((hour, minute)) = text.split_once(':')
+            && let Ok(hour @ 0..24) = hour.parse::<u32>()
+            && let Ok(minute @ 0..60) = minute.parse::<u32>()
+        {
+            return Ok(Self::Clock { minutes: hour * 60 + minute });
+        }
+        Self::of_sun(&text.to_lowercase().replace(' ', "")).ok_or_else(|| {
+            let text = quoted(text);
+            Error::invalid(format!("time {text}: write it like 18:30, sunrise or sunset-30m, with an offset of up to 6h"))
+        })
+    }
+}
+
+impl TimeOfDay {
+    fn of_sun(text: &str) -> Option<Self> {
+        let offset = text.strip_prefix("sunrise").or(text.strip_prefix("sunset"))?;
+        let size = |text| {
+            let ms = u64::try_from(humantime::parse_duration(text).ok()?.as_millis()).ok()?;
+            (ms <= OFFSET_MS_MAX).then_some(ms.cast_signed())
+        };
+        let offset_ms = match offset.split_at_checked(1) {
+            Some(("+", rest)) => size(rest)?,
+            Some(("-", rest)) => -size(rest)?,
+            _ => offset.is_empty().then_some(0)?,
+        };
+        Some(Self::Sun { is_rising: text.starts_with("sunrise"), offset_ms })
+    }
+
+    fn is_before_noon(self) -> bool {
+        match self {
+            Self::Clock { minutes } => minutes < DAY_MINUTES / 2,
+            Self::Sun { is_rising, .. } => is_rising,
+        }
+    }
+}
+
+/// What a rule needs to turn its times of day into moments.
+#[derive(Clone, Copy)]
+pub(crate) struct Schedule<'a> {
+    /// A POSIX time zone rule.
+    pub(crate) zone: &'a str,
+    pub(crate) place: Option<Place>,
+    /// Empty for all days.
+    pub(crate) days: &'a [Weekday],
+}
+
+impl Schedule<'_> {
+    pub(crate) fn check_zone(zone: &str) -> Result<()> {
+        Calendar::parse("0 0 * * *", zone).map(drop)
+    }
+
+    /// The next occurrence of `time` on one of the days.
+    pub(crate) fn next_due_ms(self, time: &str, after_ms: u64) -> Option<u64> {
+        self.occurrences(time.parse().ok()?, after_ms).take(15).find(|ms| self.is_on_a_day(*ms))
+    }
+
+    pub(crate) fn is_on_a_day(self, ms: u64) -> bool {
+        // A day ends with the first midnight of the following one, and cron counts from Sunday.
+        let end_of =
+            |day: &Weekday| self.next_firing(&format!("0 0 * * {}", (*day as u8 + 2) % 7), ms);
+        self.days.is_empty()
+            || self.days.iter().filter_map(end_of).min() == self.next_firing("0 0 * * *", ms)
+    }
+
+    pub(crate) fn is_inside(self, window: &Window, now_ms: u64) -> bool {
+        let (Ok(from), Ok(to)) = (window.from.parse(), window.to.parse()) else { return false };
+        // The longest day has 25 hours.
+        let recent = self.occurrences(from, now_ms.saturating_sub(DAY_MS + 2 * HOUR_MS));
+        let start_ms = recent.take_while(|ms| *ms <= now_ms).last();
+        let is_open = match (from, to) {
+            (TimeOfDay::Clock { .. }, TimeOfDay::Clock { .. })
+            | (TimeOfDay::Sun { .. }, TimeOfDay::Sun { .. }) => {
+                self.ends_before_it_starts(from, to, now_ms)
+            }
+            _ => start_ms.is_some_and(|start_ms| now_ms < self.end_ms(from, to, start_ms)),
+        };
+        is_open && self.is_on_a_day(start_ms.unwrap_or(now_ms))
+    }
+
+    /// Inside a window, its end comes before its next start. That also holds across midnight, changes of summer time and
+    /// a polar night.
+    fn ends_before_it_starts(self, from: TimeOfDay, to: TimeOfDay, now_ms: u64) -> bool {
+        let [start, end] = [from, to].map(|time| self.next_ms(time, now_ms));
+        match (from, to) {
+            // The clock will skip both times, and both then count right after the gap. They keep their order.
+            (TimeOfDay::Clock { minutes: from }, TimeOfDay::Clock { minutes: to })
+                if start == end =>
+            {
+                (1..DAY_MINUTES / 2).contains(&((from + DAY_MINUTES - to) % DAY_MINUTES))
+            }
+            _ => end < start,
+        }
+    }
+
+    /// In summer, a window from 06:30 to sunrise is empty, and does not last until the next morning.
+    fn end_ms(self, from: TimeOfDay, to: TimeOfDay, start_ms: u64) -> u64 {
+        let longest_ms =
+            if from.is_before_noon() == to.is_before_noon() { 12 * HOUR_MS } else { 22 * HOUR_MS };
+        self.next_ms(to, start_ms)
+            .filter(|end_ms| *end_ms <= start_ms + longest_ms)
+            .unwrap_or(start_ms)
+    }
+
+    fn occurrences(self, time: TimeOfDay, after_ms: u64) -> impl Iterator<Item = u64> {
+        std::iter::successors(self.next_ms(time, after_ms), move |ms| self.next_ms(time, *ms))
+    }
+
+    fn next_ms(self, time: TimeOfDay, after_ms: u64) -> Option<u64> {
+        match time {
+            TimeOfDay::Clock { minutes } => {
+                self.next_firing(&format!("{} {} * * *", minutes % 60, minutes / 60), after_ms)
+            }
+            TimeOfDay::Sun { is_rising, offset_ms } => {
+                let event = if is_rising { SolarEvent::Sunrise } else { SolarEvent::Sunset };
+                let first_ms = after_ms.saturating_sub(2 * DAY_MS);
+                let on_day = |day| {
+                    self.sun_ms(event, first_ms + day * DAY_MS)?.checked_add_signed(offset_ms)
+                };
+                (0..SEARCHED_DAYS).filter_map(on_day).find(|ms| *ms > after_ms)
+            }
+        }
+    }
+
+    /// The time of `event` on the date of `day_ms`, if the sun crosses the horizon on that day.
+    fn sun_ms(self, event: SolarEvent, day_ms: u64) -> Option<u64> {
+        let Place { latitude, longitude } = self.place?;
+        let date = DateTime::from_timestamp_millis(day_ms.try_into().ok()?)?.date_naive();
+        let time = SolarDay::new(Coordinates::new(latitude, longitude)?, date).event_time(event)?;
+        time.timestamp_millis().try_into().ok()
+    }
+
+    fn next_firing(self, cron: &str, after_ms: u64) -> Option<u64> {
+        Some(Calendar::parse(cron, self.zone).ok()?.next_after(after_ms * 1_000)? / 1_000)
+    }
+}

@@ -1,6 +1,7 @@
 // Alarms as the node returns them, and the form's draft of a rule.
 
 import { useAnswer } from "./answer.ts";
+import { numberOf, writeDecimal } from "./numbers.ts";
 import type { Input, Schemas } from "./operations.ts";
 
 export type Delivery = Schemas["AlarmDelivery"];
@@ -16,7 +17,7 @@ export function useAlarms() {
   return useAnswer("query:alarm.list.v1");
 }
 
-/** A rule while it is being edited. The limits stay text, because the node parses commas and signs. */
+/** A rule while it is being edited. The limits stay text until the rule is sent. */
 export interface Draft {
   name: string;
   needs: boolean;
@@ -47,7 +48,7 @@ export function newDraft(series: string): Draft {
 
 export function draftOf(alarm: Alarm): Draft {
   const { name, needs, series, silent, for_seconds, calm_seconds, webhooks, mqtt } = alarm;
-  const [above, below] = [String(alarm.above ?? ""), String(alarm.below ?? "")];
+  const [above, below] = [writeDecimal(alarm.above), writeDecimal(alarm.below)];
   return { name, needs, series, above, below, silent, for_seconds, calm_seconds, webhooks, mqtt };
 }
 
@@ -59,8 +60,9 @@ export function inputOf(draft: Draft): Input<"action:alarm.set.v1"> {
     series,
     silent,
     name: nameOf(draft),
-    above: above.trim() || null,
-    below: below.trim() || null,
+    // The node would read a text too, but does not know the reader's language.
+    above: numberOf(above),
+    below: numberOf(below),
   };
 }
 

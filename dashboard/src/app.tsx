@@ -159,6 +159,7 @@ function Page({ here }: { here: Route }) {
     case "automations":
     case "automation":
     case "new-automation":
+    case "device":
       return <Automations here={here} />;
     case "devices":
       return <DevicesPage />;

@@ -18,6 +18,7 @@ import "./style/care.css";
 import "./style/receipts.css";
 import "./style/jobs.css";
 import "./style/alarms.css";
+import "./style/automations.css";
 
 // First of all the token leaves the address.
 startSession();

@@ -16,7 +16,7 @@ export type Route =
   | { page: "extension" | "job-group" | "alarm" | "dataset"; name: string }
   | { page: "series" | "new-alarm"; series: string }
   | { page: "automations" }
-  | { page: "automation"; name: string }
+  | { page: "automation" | "device"; name: string }
   | { page: "new-automation"; series: string }
   | { page: "plugin"; plugin: string }
   | { page: "program"; program: string }
@@ -59,6 +59,8 @@ export const to = {
   timeline: (folder: string) => `#/timeline${pathOf(folder)}`,
   folderAfter: (folder: string, after: string) => `#/files${pathOf(folder)}?after=${pathOf(after)}`,
   series: (series: string) => `#/sensors/${pathOf(series)}`,
+  /** `name` is `DEVICE/NAME`. Its slash tells it from a plugin. */
+  device: (name: string) => `#/devices/${pathOf(name)}`,
   plugin: (plugin: string) => `#/devices/${encodeURIComponent(plugin)}`,
   program: (program: string) => `#/programs/${encodeURIComponent(program)}`,
   actor: (actor: string) => `#/actors/${pathOf(actor)}`,
@@ -111,6 +113,7 @@ export function parse(hash: string): Route {
   if (page === "datasets") return name === "" ? { page } : { page: "dataset", name };
   if (page === "automations") return name === "" ? { page } : { page: "automation", name };
   if (page === "new-alarm" || page === "new-automation") return { page, series: name };
+  if (page === "devices" && rest.length > 1) return { page: "device", name };
   if (page === "devices") return name === "" ? { page } : { page: "plugin", plugin: name };
   if (page === "programs") return name === "" ? { page } : { page: "program", program: name };
   if (page === "extensions") return name === "" ? { page } : { page: "extension", name };

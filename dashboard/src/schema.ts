@@ -4,7 +4,7 @@
 
 import { decode } from "./decode.ts";
 import { isObject, type Json, type JsonObject, write } from "./json.ts";
-import { readDecimal, withHyphens } from "./numbers.ts";
+import { inAscii, readDecimal } from "./numbers.ts";
 
 export type Schema = JsonObject;
 
@@ -241,7 +241,7 @@ function fitsObject(
 
 /** Parses the text of a number field. An error explains why it is invalid. */
 export function readNumber(text: string, schema: Schema, isInteger: boolean): Json | Error {
-  const given = withHyphens(text).replace(/^\+/, "");
+  const given = inAscii(text).replace(/^\+/, "");
   if (isInteger && !/^-?\d+$/.test(given)) return new Error("Enter a whole number, such as 12.");
   const value = readDecimal(text);
   if (value instanceof Error) return value;

@@ -37,6 +37,7 @@ export function count(value: number, one: string, many = `${one}s`): string {
 /** `5 minutes`, `90 seconds`. */
 export function spanWords(seconds: number): string {
   if (seconds === 0) return "no time";
+  if (seconds > 86_400 && seconds % 86_400 === 0) return count(seconds / 86_400, "day");
   if (seconds % 3_600 === 0) return count(seconds / 3_600, "hour");
   return seconds % 60 === 0 ? count(seconds / 60, "minute") : count(seconds, "second");
 }
@@ -55,6 +56,12 @@ export function size(bytes: number): string {
 export function time(ms: number, now = Date.now()): string {
   if (new Date(ms).toDateString() === new Date(now).toDateString()) return clock.format(ms);
   return now - ms < 6 * DAY_MS && ms <= now ? dayAndClock.format(ms) : date.format(ms);
+}
+
+/** A time to come, always with its clock: `at 17:45`, or `on 31 Jan, 17:45`. */
+export function deadline(ms: number, now = Date.now()): string {
+  const isToday = new Date(ms).toDateString() === new Date(now).toDateString();
+  return isToday ? `at ${clock.format(ms)}` : `on ${dateAndClock.format(ms)}`;
 }
 
 /** The time of a value in a chart whose values are `apartMs` apart. */

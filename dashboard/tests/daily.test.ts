@@ -88,18 +88,25 @@ test("a person connects the broker, and records the cellar's sensor", STEP, asyn
 });
 
 test("the dehumidifier's automation switches the plug on and off", STEP, async () => {
-  const command = await broker.listen("zigbee2mqtt/dehumidifier/set");
+  const next = await broker.listen("zigbee2mqtt/dehumidifier/set");
+  // The node sends the rule's state at once, and repeats each command, because this plug never confirms.
+  const command = async (wanted: string): Promise<void> => {
+    const sent = await next();
+    assert.match(sent, /^(ON|OFF)$/);
+    if (sent !== wanted) await command(wanted);
+  };
   await field("Limit").fill("65");
   await field("Then").selectOption("switch Dehumidifier on");
   await field("Reset threshold").fill("55");
+  await page.getByRole("radio", { name: "Off" }).check();
   await check();
   await press(page, "Save");
   await page.getByRole("heading", { name: "cellar-humidity" }).waitFor();
 
   const state = page.locator(".present");
-  assert.equal(await measure(70, command()), "ON");
+  await measure(70, command("ON"));
   await state.getByText("On", { exact: true }).waitFor();
-  assert.equal(await measure(50, command()), "OFF");
+  await measure(50, command("OFF"));
   await state.getByText("Off", { exact: true }).waitFor();
   await check();
 });

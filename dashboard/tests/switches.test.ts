@@ -60,12 +60,14 @@ async function announce(): Promise<void> {
   await broker.publish("home/valve", "ON", "-r");
 }
 
-/** The valve follows an automation, which repeats its command until then. */
+/** The valve follows the automation on the screen. Until then, its own screen says that it has not. */
 async function report(state: string): Promise<void> {
-  const pending = page.getByText("Its action is still pending");
+  await page.getByRole("link", { name: "Hauptventil Süd" }).click();
+  const pending = page.getByText("It has not confirmed that.");
   await pending.waitFor();
   await broker.publish("home/valve", state, "-r");
   await pending.waitFor({ state: "detached" });
+  await page.goBack();
 }
 
 function field(label: string) {
@@ -115,7 +117,8 @@ test("a saved automation reads as its form did", STEP, async () => {
     await field("Afterwards").locator("option:checked").innerText(),
     "switch Hauptventil Süd on",
   );
-  assert.equal(await field("If the sensor stops reporting").inputValue(), "keep");
+  assert.equal(await field("If the sensor stops reporting").inputValue(), "");
+  await page.getByRole("radio", { name: "None" }).check();
   await field("Afterwards").selectOption("do nothing");
   await field("Name").fill("Перекрыть воду");
   assert.equal(await field("Limit").count(), 0);
@@ -169,13 +172,15 @@ test("the switch of an automation is recorded, and is switched by hand", STEP, a
   await valve.getByText("Waiting for the device…").waitFor();
   await broker.publish("home/valve", "OFF");
   await valve.getByText("Off", { exact: true }).waitFor();
-  await valve.getByText("This holds until an automation switches it again.").waitFor();
+  await valve.getByText("The change by hand ends").waitFor();
   await check();
 
-  await valve.getByRole("link").click();
+  await valve.getByRole("link").first().click();
   await page.getByRole("button", { name: "Rename the device…" }).waitFor();
+  // The node may have repeated the first command until the valve confirmed it.
+  const next = await broker.listen("home/valve/set");
   await press(page, "Switch on");
-  assert.equal(await command(), "ON");
+  assert.equal(await next(), "ON");
   await page.getByText("The device has not reported that it is on.").waitFor();
   await page.locator(".newest").getByText("Off", { exact: true }).waitFor();
   await check();
@@ -197,7 +202,7 @@ test("a series mentions the time in which no node was listening", STEP, async ()
   await goTo(page, "#/sensors");
   await broker.publish("home/valve", "ON", "-q", "0");
   await card("Hauptventil Süd").getByText("On", { exact: true }).waitFor();
-  await card("Hauptventil Süd").getByRole("link").click();
+  await card("Hauptventil Süd").getByRole("link").first().click();
   await page.locator("canvas").waitFor();
   await node.kill();
   await node.up();

@@ -1,6 +1,7 @@
 // The sensors, switches and machines that the form offers. A list that the token cannot read stays empty.
 
 import { useAnswer } from "../answer.ts";
+import type { Device } from "../devices.ts";
 import { announcedInputs, announcedTitles, type Entities, useEntities, useMqtt } from "../mqtt.ts";
 import { useReadings } from "../readings.ts";
 import { type InputKind, type Inputs, inputOf, seriesOf, switchesOf } from "../switches.ts";
@@ -22,6 +23,10 @@ export interface Offers extends Devices {
   kindOf: (series: string) => InputKind;
   /** The machines that take commands. */
   machines: string[];
+  /** The recorded switches, with their safe states and rules. */
+  switched: Device[];
+  /** Whether a rule has a place for the sun, which the node then uses for new ones. */
+  hasPlace: boolean;
 }
 
 /** The form and the saved automation take their words from here, so both read the same. */
@@ -43,6 +48,8 @@ export function useOffers(): Offers {
   const devices = useDevices();
   const readings = useReadings().readings ?? [];
   const commands = useAnswer("query:command.list.v1").value;
+  const switched = useAnswer("query:switch.list.v1").value?.devices ?? [];
+  const automations = useAnswer("query:automation.list.v1").value?.automations ?? [];
   // A sensor on a battery may send its first value an hour after it was recorded.
   const inputs = Object.keys(devices.recorded).map(seriesOf);
   const unitOf = (wanted: string) =>
@@ -54,6 +61,8 @@ export function useOffers(): Offers {
     series: [...new Set([...readings.map(({ series }) => series), ...inputs])].sort(),
     readings,
     unitOf,
+    switched,
+    hasPlace: automations.some(({ rule }) => rule.place),
     kindOf: (series) => inputOf(series, devices.recorded)?.kind ?? "measurement",
     machines: commands?.machines.map(({ name }) => name) ?? [],
   };
@@ -62,7 +71,13 @@ export function useOffers(): Offers {
 /** Turns one of the node's texts about a rule into the words of the form. */
 export type Say = (text: string) => string;
 
-export function sayerOf({ when, only_if: condition }: Rule, vocabulary: Vocabulary): Say {
-  const series = [when, condition].flatMap((part) => (part && "series" in part ? part.series : []));
-  return (text) => capital(reword(text, series, vocabulary));
+export function sayerOf(rule: Rule, vocabulary: Vocabulary): Say {
+  return (text) => capital(reword(text, seriesIn(rule), vocabulary));
+}
+
+/** The series of the trigger, and then those of the conditions. */
+export function seriesIn({ when, also_series = [], only_if, also_if = [] }: Rule): string[] {
+  const ofTrigger = "series" in when ? [when.series, ...also_series] : [];
+  const ofConditions = [only_if, ...also_if].flatMap((condition) => condition?.series ?? []);
+  return [...new Set([...ofTrigger, ...ofConditions])];
 }

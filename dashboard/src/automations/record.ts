@@ -1,27 +1,28 @@
-// Records the switches that a rule uses, so that the page shows their state and can switch them by hand.
+// Records the switches that a rule uses, so that the node can look after them.
 
-import { call } from "../api.ts";
-import { keepTitles } from "../mqtt.ts";
-import { OPERATIONS } from "./draft.ts";
+import type { Access } from "../access.ts";
+import { announcedInputs, keepTitles } from "../mqtt.ts";
+import type { Send } from "../send.ts";
+import type { Inputs } from "../switches.ts";
 import type { Devices } from "./offers.ts";
-import type { Rule } from "./types.ts";
 
-/** The rule works without this, and its author may lack the right to record. So this never fails. */
-export async function recordSwitches(rule: Rule, { recorded, announced }: Devices): Promise<void> {
-  const messages = [rule.on, rule.off].flatMap((action) =>
-    action?.operation === OPERATIONS.publish ? [action.input] : [],
-  );
-  for (const [name, entity] of Object.entries(announced)) {
-    const { input } = entity;
-    if (!input?.command || Object.hasOwn(recorded, name)) continue;
-    const { topic, on, off } = input.command;
-    const isUsed = messages.some(
-      (message) => message.topic === topic && (message.payload === on || message.payload === off),
-    );
-    if (!isUsed) continue;
-    await call("action:mqtt.add.v1", { name, ...input }).then(
-      () => keepTitles({ [name]: entity }),
-      () => {},
-    );
-  }
+/** The announced inputs that are not recorded yet, and that the token may record. */
+export function recordableInputs({ recorded, announced }: Devices, access: Access): Inputs {
+  const isRecordable = (name: string) =>
+    !Object.hasOwn(recorded, name) && access.may("put", `/.althing/mqtt/inputs/${name}`);
+  const all = Object.entries(announcedInputs(announced));
+  return Object.fromEntries(all.filter(([name]) => isRecordable(name)));
+}
+
+/** Returns whether it succeeded. */
+export async function recordSwitch(
+  name: string,
+  { announced }: Devices,
+  send: Send,
+): Promise<boolean> {
+  const entity = announced[name];
+  if (!entity?.input || !(await send("action:mqtt.add.v1", { name, ...entity.input })))
+    return false;
+  await keepTitles({ [name]: entity });
+  return true;
 }

@@ -9,3 +9,6 @@ export type Rule = Schemas["AutomationRuleInput"];
 export type AutomationEvent = Schemas["AutomationEvent"];
 export type Automation = Schemas["Automation"];
 export type Trial = Schemas["AutomationTrial"];
+export type AutomationDevice = Schemas["AutomationDevice"];
+export type Condition = NonNullable<Rule["only_if"]>;
+export type Weekday = NonNullable<Rule["days"]>[number];

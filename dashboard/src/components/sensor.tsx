@@ -10,7 +10,7 @@ import { useTitles } from "../titles/store.ts";
 import type { Reading } from "../types.ts";
 import { capital, moment, plain } from "../words.ts";
 import { LastDay } from "./last-day.tsx";
-import { SwitchButtons } from "./switch.tsx";
+import { SwitchControl } from "./switch.tsx";
 import { Time } from "./time.tsx";
 
 interface ValueProps {
@@ -38,7 +38,7 @@ export function SensorCard({ reading, input, hasPlace = false, children }: CardP
       {isMeasurement && <LastDay series={series} />}
       <State reading={reading} />
       {input?.command && (
-        <SwitchButtons series={series} command={input.command} reading={reading} />
+        <SwitchControl series={series} command={input.command} reading={reading} />
       )}
     </li>
   );
@@ -49,7 +49,7 @@ function isOld({ stale, quality }: Reading): boolean {
   return stale || quality === "bad";
 }
 
-export function Value({ reading: { value, unit, time_us: us }, input }: ValueProps) {
+export function Value({ reading: { value, unit, time_us: us, undated }, input }: ValueProps) {
   const isButton = input?.kind === "button";
   // A button that comes back online has the value 0, which is no press.
   if (value === null || (isButton && value === 0)) {
@@ -60,6 +60,7 @@ export function Value({ reading: { value, unit, time_us: us }, input }: ValuePro
       </p>
     );
   }
+  if (isButton && undated) return <p class="value">Pressed</p>;
   if (isButton) {
     return (
       <p class="value">
@@ -77,7 +78,7 @@ export function Value({ reading: { value, unit, time_us: us }, input }: ValuePro
   );
 }
 
-/** The status of a reading: offline, stale, failing, uncertain or simulated. */
+/** The status of a reading: offline, stale, failing, uncertain, undated or simulated. */
 export function State({ reading }: { reading: Reading }) {
   const { series, quality, reason, stale, time_us: us, simulated } = reading;
   if (reading.offline) {
@@ -103,6 +104,11 @@ export function State({ reading }: { reading: Reading }) {
         </p>
       )}
       {!stale && quality === "uncertain" && <p class="state">Uncertain{why}</p>}
+      {reading.undated && (
+        <p class="soft">
+          Age unknown, received <Time ms={us / 1_000} />
+        </p>
+      )}
       {simulated && <p class="soft">simulated</p>}
     </>
   );

@@ -2,14 +2,28 @@
 
 import { useEffect, useState } from "preact/hooks";
 import { useAccess } from "../access.ts";
+import { usePolled } from "../answer.ts";
+import { call } from "../api.ts";
+import { maySwitch } from "../devices.ts";
+import { to } from "../route.ts";
 import { useSender } from "../send.ts";
-import { type Command, POSITIONS, type Position, positionOf } from "../switches.ts";
+import {
+  type Command,
+  inputNameOf,
+  POSITIONS,
+  type Position,
+  positionOf,
+  positionWords,
+} from "../switches.ts";
 import { useTitles } from "../titles/store.ts";
 import type { Reading } from "../types.ts";
+import { Hold } from "./devices/hold.tsx";
 import { Failure } from "./failure.tsx";
 
 /** The report of a device that sends often may wait five seconds to be recorded. */
 const REPORT_WAIT_MS = 8_000;
+/** Each card asks for itself. A change from this tab shows at once. */
+const HOLD_EVERY_MS = 10_000;
 
 interface Props {
   series: string;
@@ -24,9 +38,42 @@ interface Request {
   state: "waiting" | "overdue" | "followed";
 }
 
-export function SwitchButtons({ series, command, reading }: Props) {
-  const name = useTitles().series(series);
+export function SwitchControl(props: Props) {
   const access = useAccess();
+  const isAllowed = maySwitch(access, props.command);
+  const seesDevice = access.may("status");
+  return (
+    <div class="switch">
+      {isAllowed && <Buttons {...props} />}
+      {seesDevice && <Outlook series={props.series} />}
+      {isAllowed && !seesDevice && <p class="soft">Its rules may switch it back later.</p>}
+    </div>
+  );
+}
+
+/** The end of a change by hand, and the way to the node's reasons. */
+function Outlook({ series }: { series: string }) {
+  const name = inputNameOf(series);
+  const title = useTitles().series(series);
+  const ask = () => call("query:switch.show.v1", { name });
+  const { value } = usePolled(`the device ${name}`, ask, { everyMs: HOLD_EVERY_MS });
+  return (
+    <div aria-live="polite">
+      {value && <Hold device={value} />}
+      {value?.safe === null && value.rules.length > 0 && (
+        <p class="soft">An automation may switch it at any time.</p>
+      )}
+      <p>
+        <a href={to.device(name)}>
+          Why this state?<span class="unseen"> {title}</span>
+        </a>
+      </p>
+    </div>
+  );
+}
+
+function Buttons({ series, command, reading }: Props) {
+  const name = useTitles().series(series);
   const { sending, send } = useSender();
   const [request, setRequest] = useState<Request | null>(null);
   const reported = positionOf(reading?.value);
@@ -37,7 +84,7 @@ export function SwitchButtons({ series, command, reading }: Props) {
     const timer = setTimeout(() => setRequest({ ...request, state: "overdue" }), REPORT_WAIT_MS);
     return () => clearTimeout(timer);
   }, [request, reported]);
-  if (!access.may("mqtt.publish", command.topic)) return null;
+  const isOutdated = request?.state === "followed" && reported !== request.position;
   const turn = async (position: Position) => {
     setRequest(null);
     const payload = command[position];
@@ -46,7 +93,7 @@ export function SwitchButtons({ series, command, reading }: Props) {
     }
   };
   return (
-    <div class="switch">
+    <>
       <fieldset class="buttons" aria-label={name}>
         {POSITIONS.map((position) => (
           <button
@@ -55,15 +102,15 @@ export function SwitchButtons({ series, command, reading }: Props) {
             disabled={sending.state === "waiting"}
             onClick={() => turn(position)}
           >
-            Switch {position}
+            Switch {positionWords(position, command)}
           </button>
         ))}
       </fieldset>
       <div aria-live="polite">
         <Failure sending={sending} />
-        {request && <Progress {...request} />}
+        {request && !isOutdated && <Progress {...request} />}
       </div>
-    </div>
+    </>
   );
 }
 
@@ -72,5 +119,5 @@ function Progress({ position, state }: Request) {
   if (state === "overdue") {
     return <p class="attention">The device has not reported that it is {position}.</p>;
   }
-  return <p class="soft">Switched {position}. This holds until an automation switches it again.</p>;
+  return <p class="soft">Switched {position}.</p>;
 }

@@ -2,6 +2,7 @@
 
 import { useId, useState } from "preact/hooks";
 import { type Json, readOrNot, write } from "../json.ts";
+import { writeDecimal } from "../numbers.ts";
 import { readNumber, resolve, type Schema } from "../schema.ts";
 import { plain } from "../words.ts";
 import { JsonText } from "./json-text.tsx";
@@ -108,7 +109,7 @@ export function NumberField(props: Props & { isInteger: boolean }) {
   const { root, schema, onChange, label, isInteger } = props;
   const known = resolve(root, schema);
   // The text stays as typed, because `1.` may be about to become `1.5`.
-  const [text, setText] = useState(props.value === null ? "" : write(props.value));
+  const [text, setText] = useState(props.value === null ? "" : writeDecimal(write(props.value)));
   const parsed = readNumber(text, known, isInteger);
   const type = (next: string) => {
     setText(next);

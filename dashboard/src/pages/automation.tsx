@@ -2,11 +2,12 @@ import { useState } from "preact/hooks";
 import { usePolled } from "../answer.ts";
 import { call, isKind } from "../api.ts";
 import { draftOf } from "../automations/draft.ts";
-import { type Devices, sayerOf, useDevices } from "../automations/offers.ts";
+import { type Devices, sayerOf, seriesIn, useDevices } from "../automations/offers.ts";
 import type { Automation } from "../automations/types.ts";
 import { Allowed } from "../components/allowed.tsx";
+import { DeviceLine } from "../components/automations/device-line.tsx";
 import { AutomationForm } from "../components/automations/form.tsx";
-import { AutomationState, Events } from "../components/automations/parts.tsx";
+import { AutomationState, History } from "../components/automations/parts.tsx";
 import { TakeOver } from "../components/automations/take-over.tsx";
 import { Failure } from "../components/failure.tsx";
 import { Problem } from "../components/problem.tsx";
@@ -53,19 +54,16 @@ export function AutomationPage({ name }: { name: string }) {
         <Failure sending={sending} />
       </div>
       {automation && (
-        <section aria-label="History">
-          <h2>History</h2>
-          {automation.history.length === 0 && <p class="soft">Nothing has happened yet.</p>}
-          <Events events={automation.history} say={sayerOf(automation.rule, devices)} />
-        </section>
+        <History events={automation.history} say={sayerOf(automation.rule, devices)} />
       )}
     </div>
   );
 }
 
 function Facts({ automation, devices }: { automation: Automation; devices: Devices }) {
-  const { rule, sentence, by, author, denied, state, why, owes, failure } = automation;
+  const { rule, sentence, by, author, denied, state, why, owes, failure, deaf } = automation;
   const { titles } = devices;
+  const sensors = seriesIn(rule);
   const say = sayerOf(rule, devices);
   return (
     <>
@@ -74,8 +72,8 @@ function Facts({ automation, devices }: { automation: Automation; devices: Devic
         <div class="notice">
           <b>It can no longer switch.</b>
           <span>
-            Its author has lost the right to run it, so its device stays as it is. If you take it
-            over, it acts as you.
+            Its author has lost the right to run it, so it holds its devices in their safe state. A
+            device without one is left to its other rules. If you take it over, it acts as you.
           </span>
           <small>{capital(plain(denied))}</small>
           <div class="buttons">
@@ -91,14 +89,32 @@ function Facts({ automation, devices }: { automation: Automation; devices: Devic
             Its action is still pending, so the device may be in a different state.
           </p>
         )}
+        {state === "paused" && automation.devices && (
+          <p class="soft">It does not guard its devices now. Other rules may switch them.</p>
+        )}
+        {deaf && <p class="attention">{say(deaf)}</p>}
         {failure && <p class="attention">{say(failure)}</p>}
       </div>
       <dl class="facts">
-        {"series" in rule.when && (
+        {sensors.length > 0 && (
           <>
-            <dt>Sensor</dt>
+            <dt>{sensors.length === 1 ? "Sensor" : "Sensors"}</dt>
             <dd>
-              <a href={to.series(rule.when.series)}>{titles.series(rule.when.series)}</a>
+              {sensors.map((series) => (
+                <p key={series}>
+                  <a href={to.series(series)}>{titles.series(series)}</a>
+                </p>
+              ))}
+            </dd>
+          </>
+        )}
+        {automation.devices && (
+          <>
+            <dt>Switches</dt>
+            <dd>
+              {automation.devices.map((device) => (
+                <DeviceLine key={device.name} device={device} vocabulary={devices} />
+              ))}
             </dd>
           </>
         )}
@@ -142,7 +158,10 @@ function Actions({ automation: { rule, state }, isBusy, pause, remove }: Actions
       {open === "Change" && <AutomationForm first={draftOf(rule)} done={() => setOpen(null)} />}
       {open === "Remove" && (
         <div class="card">
-          <p role="alert">Remove this automation and its history? Its device stays as it is now.</p>
+          <p role="alert">
+            Remove this automation and its history? Its devices are left to their other rules, which
+            may switch them at once.
+          </p>
           <button type="button" class="problem" disabled={isBusy} onClick={remove}>
             Remove it
           </button>

@@ -10,12 +10,13 @@ import { Broker } from "../components/broker.tsx";
 import { Problem } from "../components/problem.tsx";
 import { Title } from "../components/title.tsx";
 import { go, type Route, to } from "../route.ts";
-import "../style/automations.css";
 import { AutomationPage } from "./automation.tsx";
+import { DevicePage } from "./device.tsx";
 
 /** The pages of this part load together. */
 export function Automations({ here }: { here: Route }) {
   if (here.page === "automation") return <AutomationPage name={here.name} />;
+  if (here.page === "device") return <DevicePage name={here.name} />;
   if (here.page === "new-automation") return <NewAutomationPage series={here.series} />;
   return <AutomationsPage />;
 }
@@ -46,7 +47,7 @@ function AutomationsPage() {
         </p>
       </Allowed>
       <ul class="list padded">
-        {value?.automations.map(({ rule, state, sentence, failure, denied }) => (
+        {value?.automations.map(({ rule, state, sentence, failure, denied, deaf }) => (
           <li key={rule.name}>
             <div class="apart">
               <a href={to.automation(rule.name)}>{devices.titles.automation(rule.name)}</a>
@@ -61,6 +62,7 @@ function AutomationsPage() {
                 <TakeOver rule={rule} />
               </>
             )}
+            {deaf && <small class="attention">{sayerOf(rule, devices)(deaf)}</small>}
             {failure && <small class="attention">{sayerOf(rule, devices)(failure)}</small>}
           </li>
         ))}

@@ -6,6 +6,7 @@ import { BoardCommands } from "../components/board-commands.tsx";
 import { Broker } from "../components/broker.tsx";
 import { Command } from "../components/command.tsx";
 import { DeviceList } from "../components/device-list.tsx";
+import { SwitchedDevices } from "../components/devices/list.tsx";
 import { PluginList } from "../components/plugin-list.tsx";
 import { Problem } from "../components/problem.tsx";
 import { Spokes } from "../components/spokes.tsx";
@@ -23,9 +24,11 @@ export function DevicesPage() {
     <>
       <Title tab="Devices">Devices</Title>
       <p class="lead">
-        The devices connected to {here ? plain(here.name) : "this machine"}, which serves this page.
+        The switches of the house, and the devices connected to{" "}
+        {here ? plain(here.name) : "this machine"}, which serves this page.
       </p>
       <Problem error={error} />
+      <SwitchedDevices />
       <Spokes />
       {value && <Board value={value} />}
       <BoardCommands here={value?.node} />

@@ -150,6 +150,9 @@ function pageOf(problem: HouseProblem): string | null {
   if (problem.id.startsWith("alarm-")) return to.alarm(problem.id.slice("alarm-".length));
   if (problem.id.startsWith("automation-"))
     return to.automation(problem.id.slice("automation-".length));
+  // The id of a private or unreadable device has no name in it, and so no slash.
+  const device = /^device-(.+)/.exec(problem.id)?.[1];
+  if (device !== undefined) return device.includes("/") ? to.device(device) : to.devices;
   if (problem.id.startsWith("alarms-")) return to.alarms;
   if (problem.id.startsWith("jobs-")) return to.jobs;
   return problem.id === "dead-letters" ? to.programs : null;

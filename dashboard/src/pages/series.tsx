@@ -8,7 +8,7 @@ import { Problem } from "../components/problem.tsx";
 import { Rename } from "../components/rename.tsx";
 import { State, Value } from "../components/sensor.tsx";
 import { Star } from "../components/star.tsx";
-import { SwitchButtons } from "../components/switch.tsx";
+import { SwitchControl } from "../components/switch.tsx";
 import { Time } from "../components/time.tsx";
 import { Title } from "../components/title.tsx";
 import { DAY, type Past, SPANS, type Span, spanOfAll, useHistory } from "../history.ts";
@@ -16,10 +16,10 @@ import { glance, leastNoticeable, scaleOf } from "../measure.ts";
 import { useInputs } from "../mqtt.ts";
 import { useReadings } from "../readings.ts";
 import { to } from "../route.ts";
-import { inputOf, positionOf } from "../switches.ts";
+import { inputOf } from "../switches.ts";
 import { useTitles } from "../titles/store.ts";
 import { deviceOf } from "../titles/titles.ts";
-import { capital, count, plain } from "../words.ts";
+import { count, plain } from "../words.ts";
 
 /** The last range that the user chose, so that two sensors are easy to compare. */
 let lastSpan: Span | null = null;
@@ -59,7 +59,7 @@ export function SeriesPage({ series }: { series: string }) {
         </div>
       )}
       {input?.command && (
-        <SwitchButtons series={series} command={input.command} reading={reading} />
+        <SwitchControl series={series} command={input.command} reading={reading} />
       )}
       <PastCharts series={series} name={name} isState={input?.kind === "state"} />
       {reading && (
@@ -165,9 +165,10 @@ function Gaps({ gaps }: { gaps: NonNullable<Past["gaps"]> }) {
   );
 }
 
-/** The mean of a state lies between 0 and 1 if the state changed within one step. */
+/** The mean of a state lies between 0 and 1 if the state changed within one step, or the device was moving. */
 function stateWords(mean: number): string {
-  return capital(positionOf(mean) ?? "on and off");
+  if (mean > 0 && mean < 1) return "Between on and off";
+  return mean === 0 ? "Off" : "On";
 }
 
 function seriesOf(name: string, isState: boolean, past: Past, step: number): Series {

@@ -1,5 +1,7 @@
 // Amounts of money. An amount is a decimal text, and a sum is a bigint of thousandths.
 
+import { inAscii } from "../numbers.ts";
+
 /** As the extension writes amounts. Some currencies have three decimals. */
 const AMOUNT = /^-?\d{1,12}(\.\d{1,3})?$/;
 /** Digits in groups with one kind of mark between them. India has groups of two. */
@@ -31,7 +33,7 @@ export function money(amount: string): string {
 
 /** The amount that a person means by `typed`. A text with two readings is an error. */
 export function readAmount(typed: string): string | Error {
-  const [, minus, text = ""] = /^([-−])?(.*)$/s.exec(typed.trim()) ?? [];
+  const [, minus, text = ""] = /^(-)?(.*)$/s.exec(inAscii(typed)) ?? [];
   const sign = minus ? "-" : "";
   if (/^[1-9]\d{0,2}[.,]\d{3}$/.test(text)) {
     return new Error(

@@ -59,8 +59,8 @@ export function signIn(world: World): void {
       assert.deepEqual(parts, [
         "House",
         "Automations",
-        "Alarms",
         "Devices",
+        "Alarms",
         "Programs",
         "Extensions",
         "Care",

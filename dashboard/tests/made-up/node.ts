@@ -166,6 +166,8 @@ export class MadeUpNode {
         return { state: "off", inputs: {} };
       case "query:device.list.v1":
         return home.devices;
+      case "query:switch.list.v1":
+        return { devices: [] };
       case "query:spoke.list.v1":
         return { hub: null, spokes: [], refused: [] };
       case "query:command.list.v1":

@@ -68,6 +68,16 @@ export class Mosquitto {
     return async () => (await lines.next()).value;
   }
 
+  /** Plays a device that reports each command as its new state. */
+  async obey(commandTopic: string, stateTopic: string): Promise<void> {
+    const next = await this.listen(commandTopic);
+    const follow = async () => {
+      for (let word = await next(); word; word = await next()) await this.publish(stateTopic, word);
+    };
+    // The broker may end during a report.
+    follow().catch(() => {});
+  }
+
   private login(): string[] {
     return ["-h", "127.0.0.1", "-p", String(this.port), "-u", LOGIN.user, "-P", LOGIN.password];
   }

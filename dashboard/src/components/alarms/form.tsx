@@ -2,6 +2,7 @@ import { useEffect, useState } from "preact/hooks";
 import { type Draft, inputOf, lacksProgram, nameOf, useAlarms } from "../../alarms.ts";
 import { useAnswer } from "../../answer.ts";
 import { useInstallation } from "../../install.ts";
+import { decimalFault, writeDecimal } from "../../numbers.ts";
 import { useReadings } from "../../readings.ts";
 import { to } from "../../route.ts";
 import { useSender } from "../../send.ts";
@@ -121,14 +122,24 @@ function Condition({ draft, change }: Part) {
         </select>
         {now?.value != null && !now.stale && (
           <small>
-            Now {now.value} {plain(now.unit)}
+            {now.undated ? "Last known:" : "Now"} {writeDecimal(now.value)} {plain(now.unit)}
           </small>
         )}
       </label>
       <Problem error={error} />
       <div class="pair">
-        <Text label={`is above${unit}`} value={draft.above} set={(above) => change({ above })} />
-        <Text label={`or below${unit}`} value={draft.below} set={(below) => change({ below })} />
+        <Text
+          label={`is above${unit}`}
+          value={draft.above}
+          fault={decimalFault(draft.above)}
+          set={(above) => change({ above })}
+        />
+        <Text
+          label={`or below${unit}`}
+          value={draft.below}
+          fault={decimalFault(draft.below)}
+          set={(below) => change({ below })}
+        />
       </div>
       <Check label="or stops reporting" isOn={draft.silent} set={(silent) => change({ silent })} />
     </>
@@ -168,6 +179,7 @@ function Text(props: {
   value: string;
   set: (text: string) => void;
   required?: true;
+  fault?: string;
 }) {
   return (
     <label class="field">
@@ -177,6 +189,7 @@ function Text(props: {
         required={props.required ?? false}
         autocomplete="off"
         autocapitalize="off"
+        ref={(input) => input?.setCustomValidity(props.fault ?? "")}
         onInput={(event) => props.set(event.currentTarget.value)}
       />
     </label>

@@ -1,11 +1,21 @@
 // The inputs inside a sentence. The words around each input explain it, so its label is only for screen readers.
 
-import { readDecimal } from "../../numbers.ts";
+import type { ComponentChildren } from "preact";
+import type { Draft } from "../../automations/draft.ts";
+import type { Offers } from "../../automations/offers.ts";
+import { decimalFault } from "../../numbers.ts";
 import { plain, spanWords } from "../../words.ts";
 
 export type Option = [value: string, words: string];
 
-interface Blank {
+/** What each part of the form gets. */
+export interface Part {
+  draft: Draft;
+  change: (fields: Partial<Draft>) => void;
+  offers: Offers;
+}
+
+export interface Blank {
   label: string;
   value: string;
   set: (value: string) => void;
@@ -38,8 +48,8 @@ interface Chosen {
   wide?: true;
 }
 
-export function spanOptions(among: number[], chosen: number): Option[] {
-  const all = [...new Set([...among, chosen])];
+export function spanOptions(among: number[], chosen: number | null): Option[] {
+  const all = [...new Set(chosen === null ? among : [...among, chosen])];
   return all.sort((one, other) => one - other).map((each) => [String(each), spanWords(each)]);
 }
 
@@ -66,8 +76,6 @@ export function Text({
 
 export function Amount(props: Blank & { unit: string; placeholder?: string }) {
   const { label, value, set, required, unit, placeholder } = props;
-  const read = readDecimal(value);
-  const fault = value.trim() !== "" && read instanceof Error ? read.message : "";
   return (
     <span class="together">
       <input
@@ -79,7 +87,7 @@ export function Amount(props: Blank & { unit: string; placeholder?: string }) {
         inputMode={unit === "%" ? "decimal" : "text"}
         autocomplete="off"
         value={value}
-        ref={(input) => input?.setCustomValidity(fault)}
+        ref={(input) => input?.setCustomValidity(decimalFault(value))}
         onInput={(event) => set(event.currentTarget.value)}
       />
       {plain(unit)}
@@ -87,14 +95,57 @@ export function Amount(props: Blank & { unit: string; placeholder?: string }) {
   );
 }
 
-export function Clock({ label, value, set, required }: Blank) {
+export function seriesOptions({ series, titles }: Offers, chosen: string): Option[] {
+  const all = chosen === "" || series.includes(chosen) ? series : [chosen, ...series];
+  return all.map((each) => [each, titles.series(each)]);
+}
+
+interface DurationProps {
+  label: string;
+  among: number[];
+  /** The words for choosing no duration, if that is possible. */
+  unset: string | null;
+  seconds: number | null;
+  set: (seconds: number | null) => void;
+}
+
+export function Duration({ label, among, unset, seconds, set }: DurationProps) {
+  const spans = spanOptions(among, seconds);
   return (
-    <input
-      type="time"
-      aria-label={label}
-      required={required ?? false}
-      value={value}
-      onInput={(event) => set(event.currentTarget.value)}
+    <Choice
+      label={label}
+      value={String(seconds ?? "")}
+      options={unset === null ? spans : [["", unset], ...spans]}
+      set={(value) => set(value === "" ? null : Number(value))}
     />
+  );
+}
+
+export function Check(props: { words: string; isOn: boolean; set: (isOn: boolean) => void }) {
+  return (
+    <label class="check">
+      <input
+        type="checkbox"
+        checked={props.isOn}
+        onChange={(event) => props.set(event.currentTarget.checked)}
+      />
+      {props.words}
+    </label>
+  );
+}
+
+export function Add({ add, children }: { add: () => void; children: ComponentChildren }) {
+  return (
+    <button type="button" class="quiet add" onClick={add}>
+      {children}
+    </button>
+  );
+}
+
+export function Remove({ label, remove }: { label: string; remove: () => void }) {
+  return (
+    <button type="button" class="quiet remove" aria-label={`Remove: ${label}`} onClick={remove}>
+      ×
+    </button>
   );
 }

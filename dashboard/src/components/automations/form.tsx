@@ -1,16 +1,28 @@
 import { useRef, useState } from "preact/hooks";
-import { type Draft, fitted, freeName, ruleOf, suggestedName } from "../../automations/draft.ts";
+import { useAccess } from "../../access.ts";
+import {
+  type Draft,
+  fitted,
+  followsSun,
+  freeName,
+  ruleOf,
+  suggestedName,
+} from "../../automations/draft.ts";
 import { type Say, sayerOf, useOffers } from "../../automations/offers.ts";
-import { recordSwitches } from "../../automations/record.ts";
+import { recordableInputs, recordSwitch } from "../../automations/record.ts";
+import { silentChoiceOf, type Target, targetsOf } from "../../automations/targets.ts";
 import type { Trial } from "../../automations/types.ts";
+import type { SafeState } from "../../devices.ts";
 import { useSender } from "../../send.ts";
 import { nameNew } from "../../titles/store.ts";
 import { TITLE_CHARS_MAX, titleOf } from "../../titles/titles.ts";
 import { count, isolated } from "../../words.ts";
 import { Failure } from "../failure.tsx";
 import { Events } from "./parts.tsx";
-import { RareParts, Sentence } from "./sentence.tsx";
-import { switchesOn } from "./step.tsx";
+import { RareParts } from "./rare-parts.tsx";
+import { TargetFields, WhenSilent } from "./safety.tsx";
+import { Sentence } from "./sentence.tsx";
+import { Place } from "./times.tsx";
 
 interface Props {
   first: Draft;
@@ -24,9 +36,12 @@ export function AutomationForm({ first, taken, done }: Props) {
   const [typedTitle, setTypedTitle] = useState("");
   const [isSaving, setSaving] = useState(false);
   const offers = useOffers();
-  // The node's default is the second action, with which a drowned leak sensor would turn the water on.
-  const silent = typed.silent || (switchesOn(typed.off, offers.switches) ? "keep" : "");
-  const draft = fitted({ ...typed, silent }, offers.kindOf(typed.series));
+  const draft = fitted(typed, offers.kindOf(typed.series));
+  const rule = ruleOf(draft);
+  const targets = targetsOf(rule, offers.switched, recordableInputs(offers, useAccess()));
+  const [answers, setAnswers] = useState<Record<string, SafeState>>({});
+  const answered = targets.map((it) => ({ ...it, safe: it.safe ?? answers[it.name] ?? null }));
+  const silentChoice = silentChoiceOf(rule, answered);
   const title = titleOf(typedTitle);
   const saving = useSender();
   const trying = useSender<"query:automation.try.v1">();
@@ -36,6 +51,7 @@ export function AutomationForm({ first, taken, done }: Props) {
     setTyped((last) => ({ ...last, ...fields }));
     saving.forget();
   };
+  const part = { draft, change, offers };
   const isNamesake = (name: string) => offers.titles.automation(name) === isolated(title);
   const isTaken = !isSaving && (taken?.some(isNamesake) ?? false);
   // `taken` may be old or not yet known, and a wrong guess would replace another automation.
@@ -44,13 +60,21 @@ export function AutomationForm({ first, taken, done }: Props) {
     const names = listed?.automations.map(({ rule }) => rule.name);
     return names ? freeName(draft, title, names) : null;
   };
+  const prepare = async ({ name, isRecorded, safe: stored }: Target) => {
+    if (!isRecorded && !(await recordSwitch(name, offers, saving.send))) return false;
+    const safe = answers[name];
+    if (stored !== null || safe === undefined) return true;
+    return (await saving.send("action:switch.configure.v1", { name, safe })) !== null;
+  };
   const store = async () => {
     const name = taken ? await newName() : draft.name;
     if (name === null) return;
-    const rule = ruleOf({ ...draft, name });
-    if (!(await saving.send("action:automation.set.v1", rule))) return;
+    // The devices come first, so that the rule never runs without their safe states.
+    for (const target of targets) {
+      if (!(await prepare(target))) return;
+    }
+    if (!(await saving.send("action:automation.set.v1", { ...rule, name }))) return;
     if (title !== "" && title !== name) await nameNew({ kind: "automation", id: name, title });
-    await recordSwitches(rule, offers);
     done(name);
   };
   const save = async (event: SubmitEvent) => {
@@ -63,13 +87,25 @@ export function AutomationForm({ first, taken, done }: Props) {
     if (!form?.reportValidity()) return;
     setTried(typed);
     const name = taken ? freeName(draft, title, taken) : draft.name;
-    void trying.send("query:automation.try.v1", { rule: ruleOf({ ...draft, name }), days: 7 });
+    void trying.send("query:automation.try.v1", { rule: { ...rule, name }, days: 7 });
   };
   // A browser cannot point at an invalid field inside a closed section.
   const unfold = () => rare.current?.setAttribute("open", "");
   return (
     <form class="card sentence" onSubmit={save}>
-      <Sentence draft={draft} change={change} offers={offers} />
+      <Sentence {...part} />
+      {followsSun(draft) && !offers.hasPlace && <Place {...part} />}
+      {targets.map((target) => (
+        <TargetFields
+          key={target.name}
+          target={target}
+          answer={answers[target.name] ?? null}
+          set={(safe) => setAnswers({ ...answers, [target.name]: safe })}
+          offers={offers}
+        />
+      ))}
+      {/* A stored rule can always be saved as it is. */}
+      {silentChoice === "needed" && <WhenSilent {...part} required={taken !== undefined} />}
       {taken && (
         <p class="clause">
           Call it
@@ -87,7 +123,8 @@ export function AutomationForm({ first, taken, done }: Props) {
       )}
       <details ref={rare} onInvalidCapture={unfold}>
         <summary>More conditions</summary>
-        <RareParts draft={draft} change={change} offers={offers} />
+        <RareParts {...part} />
+        {silentChoice === "optional" && <WhenSilent {...part} required={false} />}
       </details>
       <div aria-live="polite">
         {isTaken && <p class="problem">Another automation has this name.</p>}
@@ -110,7 +147,7 @@ export function AutomationForm({ first, taken, done }: Props) {
       <div aria-live="polite">
         {tried === typed && <Failure sending={trying.sending} />}
         {tried === typed && trying.sending.state === "done" && (
-          <TrialResult trial={trying.sending.answer} say={sayerOf(ruleOf(draft), offers)} />
+          <TrialResult trial={trying.sending.answer} say={sayerOf(rule, offers)} />
         )}
       </div>
     </form>

@@ -25,6 +25,16 @@ const KINDS: Record<string, string> = {
   note: "",
 };
 
+export function History({ events, say }: { events: AutomationEvent[]; say: Say }) {
+  return (
+    <section aria-label="History">
+      <h2>History</h2>
+      {events.length === 0 && <p class="soft">Nothing has happened yet.</p>}
+      <Events events={events} say={say} />
+    </section>
+  );
+}
+
 /** The newest first. */
 export function Events({ events, say }: { events: AutomationEvent[]; say: Say }) {
   const [isWhole, setWhole] = useState(false);

@@ -1,13 +1,19 @@
-// The fields for one of an automation's two actions.
+// The fields for the actions of an automation.
 
 import { useAnswer } from "../../answer.ts";
-import type { Step } from "../../automations/draft.ts";
+import { NO_STEP, type Step } from "../../automations/draft.ts";
 import type { Offers } from "../../automations/offers.ts";
 import type { Json, JsonObject } from "../../json.ts";
-import { POSITIONS, type Position, type Switch, switchWords } from "../../switches.ts";
+import {
+  POSITIONS,
+  type Position,
+  positionWords,
+  type Switch,
+  switchWords,
+} from "../../switches.ts";
 import { plain } from "../../words.ts";
 import { JsonText } from "../json-text.tsx";
-import { Choice, type Option, Text } from "./fields.tsx";
+import { Add, Check, Choice, type Option, Remove, Text } from "./fields.tsx";
 
 interface Offer {
   value: string;
@@ -37,21 +43,17 @@ function switchingOf(step: Step, switches: Switch[]): Switching | null {
   return null;
 }
 
-export function switchesOn(step: Step, switches: Switch[]): boolean {
-  return switchingOf(step, switches)?.position === "on";
-}
-
 /** The value of a switching's option in the menu. */
 function optionValueOf({ target, position }: Switching): string {
   return `${target.series} ${position}`;
 }
 
-/** The step that undoes `step`. It does nothing unless `step` sets a known switch. */
-export function opposite(step: Step, switches: Switch[]): Step {
-  const switching = switchingOf(step, switches);
-  if (switching === null) return { kind: "none" };
-  const position = switching.position === "on" ? "off" : "on";
-  return stepFor({ target: switching.target, position });
+/** The steps that undo those of `steps` that set a known switch. */
+export function opposites(steps: Step[], switches: Switch[]): Step[] {
+  const undoing = steps
+    .flatMap((step) => switchingOf(step, switches) ?? [])
+    .map(({ target, position }) => stepFor({ target, position: position === "on" ? "off" : "on" }));
+  return undoing.length > 0 ? undoing : [NO_STEP];
 }
 
 function offer(words: string, step: Step): Offer {
@@ -64,7 +66,7 @@ function switchOffers({ switches, titles }: Offers): Offer[] {
     for (const position of POSITIONS) {
       offers.push({
         value: optionValueOf({ target, position }),
-        words: `switch ${switchWords(target, switches, titles)} ${position}`,
+        words: `switch ${switchWords(target, switches, titles)} ${positionWords(position, target)}`,
         step: stepFor({ target, position }),
       });
     }
@@ -94,9 +96,42 @@ function offersOf(offers: Offers, current: Step): Offer[] {
       input: { topic: "", payload: "" },
       isTyped: true,
     }),
-    offer("start a job", { kind: "job", input: { type: "" }, json: "" }),
+    offer("start a job", { kind: "job", input: { type: "", arguments: {} }, json: "" }),
     offer("call an operation", { kind: "other", operation: "", json: "" }),
   ];
+}
+
+interface StepsProps {
+  label: string;
+  steps: Step[];
+  set: (steps: Step[]) => void;
+  offers: Offers;
+  required?: true;
+}
+
+export function Steps({ label, steps, set, offers, required }: StepsProps) {
+  const isAlone = steps.length === 1;
+  return (
+    <>
+      {steps.map((step, at) => (
+        <StepFields
+          key={at}
+          word={at === 0 ? "then" : "and"}
+          label={at === 0 ? label : `${label}, action ${at + 1}`}
+          step={step}
+          set={(next) => set(steps.with(at, next))}
+          remove={isAlone ? null : () => set(steps.toSpliced(at, 1))}
+          offers={offers}
+          required={required ?? !isAlone}
+        />
+      ))}
+      {steps.at(-1)?.kind !== "none" && (
+        <Add add={() => set([...steps, NO_STEP])}>
+          Add an action<span class="unseen"> to {label}</span>
+        </Add>
+      )}
+    </>
+  );
 }
 
 interface Props {
@@ -107,17 +142,18 @@ interface Props {
   step: Step;
   set: (step: Step) => void;
   offers: Offers;
-  required?: true;
+  remove: (() => void) | null;
+  required: boolean;
 }
 
-export function StepFields({ word, label, step, set, offers, required }: Props) {
+function StepFields({ word, label, step, set, remove, offers, required }: Props) {
   const all = offersOf(offers, step);
   const switching = switchingOf(step, offers.switches);
   const kind = step.kind === "none" ? "" : step.kind;
   const options = all.map(({ value, words }): Option => [value, words]);
   const choose = (chosen: string) => {
     const found = all.find(({ value }) => value === chosen);
-    set(found?.step ?? { kind: "none" });
+    set(found?.step ?? NO_STEP);
   };
   return (
     <>
@@ -127,11 +163,12 @@ export function StepFields({ word, label, step, set, offers, required }: Props) 
         <Choice
           wide
           label={label}
-          required={required ?? false}
+          required={required}
           value={switching ? optionValueOf(switching) : kind}
           options={[["", required ? "choose an action" : "do nothing"], ...options]}
           set={choose}
         />
+        {remove && <Remove label={label} remove={remove} />}
       </p>
       {switching === null && step.kind !== "none" && (
         <fieldset class="detail" aria-label={`${label}: details`}>
@@ -214,19 +251,6 @@ function textOf(value: Json | undefined): string {
 
 function optionsOf(names: string[]): Option[] {
   return [...new Set(names)].map((name) => [name, plain(name)]);
-}
-
-function Check(props: { words: string; isOn: boolean; set: (isOn: boolean) => void }) {
-  return (
-    <label class="check">
-      <input
-        type="checkbox"
-        checked={props.isOn}
-        onChange={(event) => props.set(event.currentTarget.checked)}
-      />
-      {props.words}
-    </label>
-  );
 }
 
 function Message({ input, put }: Fields) {

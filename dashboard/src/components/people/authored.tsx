@@ -13,7 +13,10 @@ export function Authored({ author, automations }: { author: string; automations:
   return (
     <div class="notice authored" role="alert">
       <b>These automations act as this person.</b>
-      <span>Unless you take one over, it stops switching, and its device stays as it is.</span>
+      <span>
+        Unless you take one over, it stops switching, and holds its devices in their safe state. A
+        device without one is left to its other rules.
+      </span>
       <ul class="plain">
         {shown.map(({ rule, sentence, author: present }) => (
           <li key={rule.name}>

@@ -1,6 +1,7 @@
 import { useId, useState } from "preact/hooks";
 import { useAccess } from "../../access.ts";
 import type { JsonObject } from "../../json.ts";
+import { writeDecimal } from "../../numbers.ts";
 import { readField, useCorrection } from "../../receipts/correction.ts";
 import type { Reading, Source } from "../../receipts/reading.ts";
 import { FIELDS, type Field, type Receipt, textIn } from "../../receipts/receipt.ts";
@@ -37,8 +38,10 @@ export function Fields({ receipt, sources }: { receipt: Receipt; sources: Readin
     setEdits(new Map(edits).set(field, text));
     setFault(null);
   };
-  const stored = (field: Field) =>
-    (receipt.isPending && textIn(correction[field])) || receipt[field];
+  const stored = (field: Field) => {
+    const text = (receipt.isPending && textIn(correction[field])) || receipt[field];
+    return field === "total" || field === "tax" ? writeDecimal(text) : text;
+  };
   return (
     <form
       class="card"

@@ -14,7 +14,8 @@ use althing_automations::api::{
 use althing_node::api::Titles;
 use std::io::{IsTerminal as _, Write as _, stderr, stdin};
 
-const CHOICES: &str = "off for a heater or a water valve, on for a freezer, none for a lamp";
+const CHOICES: &str =
+    "off for a heater or a water valve, on for a freezer, none for a lamp or a lock";
 
 /// Show why a device is on or off, name its safe state, or switch it by hand
 #[derive(Debug, clap::Args)]
@@ -75,6 +76,10 @@ pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
         Command::Release(device) => remote.answer(SWITCH_RELEASE, &named(device).await?).await?,
         Command::Safe { device, state, by_hand } => {
             let device = name_safe_state(remote, &device.device, state, by_hand).await?;
+            if device.safe != Some(SafeState::None) {
+                let state = safe_state(&device);
+                remote.out.note(&format!("it is switched {state} whenever a sensor of its rules fails, and nobody can overrule a rule that wants it {state}"));
+            }
             return remote.out.show(&device, || {
                 format!("device {}: its safe state is {}", device.name, safe_state(&device))
             });

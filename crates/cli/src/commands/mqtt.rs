@@ -8,6 +8,7 @@ use crate::{
     prelude::*,
     values::{self, Source, seconds},
 };
+use althing_automations::api::AUTOMATION_LIST;
 use althing_mqtt::{
     CERTIFICATES_BYTES_MAX, Input, InputKind, Inputs, MOVING, NODE, State, Status,
     api::{
@@ -121,11 +122,32 @@ pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
         Some(Command::Add(args)) => return add::run(&remote, args).await,
         Some(Command::Switch(args)) => return switch::run(&remote, args).await,
         Some(Command::Remove { name }) => {
+            note_dependants(&remote, &name).await?;
             let done = format!("input {name}: removed");
             (remote.transact(MQTT_REMOVE, &RemoveInput { name, sign: false }).await, done)
         }
     };
     context.out.show(&json!({ "index": changed? }), || done)
+}
+
+/// Names the automations that watch or switch the input `name`.
+async fn note_dependants(remote: &Remote, name: &str) -> Result<()> {
+    let name = name.trim_start_matches(&format!("{NODE}/"));
+    let series = format!("{NODE}/{name}");
+    for one in
+        remote.send_if_offered(AUTOMATION_LIST).await?.into_iter().flat_map(|list| list.automations)
+    {
+        if one.rule.all_series().contains(&&series)
+            || one.devices.iter().any(|device| device.name == name)
+        {
+            remote.out.note(&format!(
+                "the automation {} uses this input, so set it again or remove it; without a sensor, it keeps its devices in \
+                 their safe states",
+                one.rule.name
+            ));
+        }
+    }
+    Ok(())
 }
 
 /// The inputs. There are none for a caller who may not see them.

@@ -138,6 +138,9 @@ async fn last_writes(context: &Context, args: &Args) -> Outcome {
     let remote = context.own_remote().await?;
     let realm = remote.send(REALM_STATUS, &Nothing {}).await?.realm.parse()?;
     let LastWrites { stranded, others } = LastWrites::read(&data, &realm)?;
+    if stranded.is_empty() && others.is_empty() {
+        context.out.note("this machine has set no files or keys aside; for a split, see `althing salvage --help`");
+    }
     let failures = others.iter().map(|step| format!("{step}: repeat it if you need it")).collect();
     let mut summary = Summary { dry_run: args.dry_run, failures, ..Summary::default() };
     // Nobody knows whether their conditions held, so they replace nothing.

@@ -296,6 +296,10 @@ async fn one_rule_watches_many_sensors_and_runs_several_actions() {
     )
     .await;
     assert_eq!(home.witness.count("alarms/notice"), 2);
+
+    home.house.says("mqtt add floor-c/value floor-c");
+    assert!(home.house.says("automation show leak").contains("added later"));
+    home.reports("The automation leak may not hear").await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -325,4 +329,30 @@ async fn a_device_reveals_no_private_series() {
     assert_ne!(house.run("--token-file ben device safe plug none").code, 0);
     house.says("private add /readings/mqtt-in/plug local");
     assert!(!house.says("--token-file ben device").contains("plug"));
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_heater_that_is_left_on_by_a_removed_rule_is_reported() {
+    let mut home = Home::with(&["room"]).await;
+    home.house.says(&format!("automation set heat {HEAT}"));
+    home.send("room", "17").await;
+    home.shows("It is on").await;
+    home.house.says("automation rm heat");
+    home.reports("was left outside its safe state").await;
+    home.house.says("device release plug");
+    assert!(!home.house.problems().contains("The device"));
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_leak_sensor_whose_message_may_have_been_lost_is_reported_until_it_speaks() {
+    let mut home = Home::with(&["floor"]).await;
+    home.house.says("mqtt add floor/value floor --kind state");
+    home.house.says(&format!("automation set leak --series floor/value {LEAK}"));
+    home.house.broker.publish("floor", &["-q", "0", "-m", "OFF"]).await;
+    home.shows("It is on").await;
+    home.house.stop();
+    home.house.start();
+    home.reports("The automation leak may not hear").await;
+    home.send("floor", "OFF").await;
+    until("no problem", async || !home.house.problems().contains("The automation")).await;
 }

@@ -21,6 +21,8 @@ pub(crate) struct Automation {
     pub(crate) zone: String,
     /// The units that the series had when the rule was set.
     pub(crate) units: Units,
+    /// The names with a `*` from which the series of its trigger came.
+    pub(crate) patterns: Vec<String>,
     /// The recorded switches that its actions command, by `DEVICE/NAME`, with the commands that those had last.
     pub(crate) switches: BTreeMap<String, Command>,
     /// The paths at which its key has grants. Empty if no action needs an instruction.

@@ -23,6 +23,7 @@ pub(crate) async fn automation(
 ) -> Result<Automation> {
     rule.check()?;
     let draft = Draft { automations, context, house };
+    let patterns = draft.patterns(&rule);
     draft.resolve_series(&mut rule).await?;
     rule.place = draft.place(&rule)?;
     rule.days.sort();
@@ -41,6 +42,7 @@ pub(crate) async fn automation(
         rule,
         author: Author { key: context.caller.key.to_string(), name: caller_name(&context.caller) },
         zone,
+        patterns,
         granted_paths: Vec::new(),
         is_paused: false,
         state: State::default(),
@@ -105,6 +107,19 @@ struct Draft<'a> {
 }
 
 impl Draft<'_> {
+    /// Saving a stored rule again keeps its patterns.
+    fn patterns(&self, rule: &AutomationRule) -> Vec<String> {
+        match self.house.rules.get(&rule.name) {
+            Some(old) if old.rule.trigger_series() == rule.trigger_series() => old.patterns.clone(),
+            _ => rule
+                .trigger_series()
+                .iter()
+                .filter(|it| it.contains('*'))
+                .map(|it| Self::whole_name(it))
+                .collect(),
+        }
+    }
+
     /// Replaces short names and patterns with whole names.
     async fn resolve_series(&self, rule: &mut AutomationRule) -> Result<()> {
         for condition in rule.only_if.iter_mut().chain(&mut rule.also_if) {
@@ -202,7 +217,7 @@ impl Draft<'_> {
 }
 
 /// Each of the three parts of `pattern` may have one `*`.
-fn matches(pattern: &str, series: &str) -> bool {
+pub(crate) fn matches(pattern: &str, series: &str) -> bool {
     let fits = |(wanted, part): (&str, &str)| match wanted.split_once('*') {
         Some((start, end)) => part.strip_prefix(start).is_some_and(|rest| rest.ends_with(end)),
         None => wanted == part,

@@ -3,13 +3,13 @@
 use crate::automation::Automation;
 use crate::evidence::Trust;
 use crate::rule::When;
-use crate::wiring::{House, Wiring};
-use crate::{Automations, acting, device};
+use crate::wiring::{House, Wiring, series_of};
+use crate::{Automations, acting, device, draft};
 use althing_context::{Problem, records::NAME_BYTES_MAX, titles::TitleKind};
 use althing_mqtt::{Deafness, Reception};
 use althing_operations::text::on_one_line;
 use althing_protocol::Result;
-use althing_realm::{Freshness, View, now_us};
+use althing_realm::{Freshness, View, access::is_private, now_us};
 use std::{collections::BTreeMap, sync::Arc};
 
 /// Those of the devices come first.
@@ -54,6 +54,7 @@ pub(crate) async fn deaf_rules(
 ) -> Result<BTreeMap<String, String>> {
     let is_cut_off = !house.rules.is_empty() && automations.mqtt.is_cut_off(now_us()).await?;
     let house = Arc::clone(house);
+    let (grants, _) = automations.node.realm.grants()?;
     let read = move |view: &View| {
         let reception = Reception::read(view)?;
         let mut deaf = BTreeMap::new();
@@ -70,9 +71,29 @@ pub(crate) async fn deaf_rules(
                     series,
                     now_us(),
                 )?);
+                // Each restart leaves a gap, which is worth a problem only if something dangerous depends on it.
+                let cause = cause.filter(|cause| {
+                    *cause != Deafness::Gap || house.wiring.is_safe_when_on(automation).is_some()
+                });
                 deaf.extend(
                     cause.map(|cause| (name.clone(), format!("{series} {}", cause.explanation()))),
                 );
+            }
+            let watched = automation.rule.trigger_series();
+            let is_new = |series: &String| {
+                !watched.contains(&series)
+                    && !is_private(&grants, &althing_readings::need(series).path, now_us())
+            };
+            for pattern in &automation.patterns {
+                if house
+                    .wiring
+                    .inputs
+                    .keys()
+                    .map(|name| series_of(name))
+                    .any(|series| draft::matches(pattern, &series) && is_new(&series))
+                {
+                    deaf.insert(name.clone(), format!("{pattern} matches an input that was added later; set the rule again to include it"));
+                }
             }
         }
         Ok(deaf)
@@ -146,13 +167,12 @@ impl Fault {
             ),
             Self::Silent => (
                 "gets no readings",
-                "A sensor that it depends on is offline or silent. Its device is kept in its safe state. Without one, \
-                 the rule says what happens.",
+                "A sensor that it depends on is offline or silent. Any of its devices that has a safe state is kept there.",
                 "Check the sensor.",
             ),
             Self::Deaf => (
                 "may not hear its sensor",
-                "Messages may be lost between the sensor and the realm.",
+                "It may have missed a message, or may miss the next one.",
                 FIND_OUT,
             ),
             Self::Undated => (

@@ -185,7 +185,8 @@ impl AutomationRule {
         self.only_if.iter().chain(&self.also_if)
     }
 
-    pub(crate) fn all_series(&self) -> Vec<&String> {
+    /// Those of the trigger, and then those of the conditions.
+    pub fn all_series(&self) -> Vec<&String> {
         let of_conditions = self.conditions().map(|condition| &condition.series);
         self.trigger_series().into_iter().chain(of_conditions).collect()
     }

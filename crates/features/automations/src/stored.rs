@@ -40,6 +40,8 @@ pub(crate) struct AutomationV1 {
     /// Of `also_if`.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     also_units: Vec<String>,
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    patterns: Vec<String>,
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     switches: BTreeMap<String, Command>,
     paths: Vec<String>,
@@ -108,6 +110,7 @@ impl From<AutomationV1> for Automation {
             zone: stored.zone,
             units,
             switches: stored.switches,
+            patterns: stored.patterns,
             granted_paths: stored.paths,
             is_paused: stored.is_paused,
             state: stored.state.into(),
@@ -135,6 +138,7 @@ impl From<Automation> for AutomationV1 {
             units,
             also_units,
             switches: automation.switches,
+            patterns: automation.patterns,
             paths: automation.granted_paths,
             is_paused: automation.is_paused,
             state,

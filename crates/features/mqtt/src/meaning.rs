@@ -102,7 +102,9 @@ impl Tracked {
             };
             self.doubt = Some(Doubt { cause, since_us: message.time_us });
         } else if input.availability.len() == 1 || !message.topic.ends_with(BRIDGE_STATE) {
-            self.doubt.take_if(|doubt| doubt.cause != Deafness::Overflow);
+            self.doubt.take_if(|doubt| {
+                matches!(doubt.cause, Deafness::Withdrawn | Deafness::UnknownWord)
+            });
         }
         is_online
     }
@@ -166,6 +168,8 @@ impl Tracked {
             News::Value(sources.find_map(|source| read(source.field.as_deref())?.ok())?)
         };
         if message.is_retained {
+            // With several sources, the retained message may be older than a change.
+            self.doubt.take_if(|doubt| doubt.cause == Deafness::Gap && input.also.is_empty());
             return self.hear_retained(news, is_main_source);
         }
         self.is_reliable = message.receipt.is_some();

@@ -25,6 +25,8 @@ pub enum Deafness {
     UnknownWord,
     /// The broker's queue was full, and the device has not reported since.
     Overflow,
+    /// It sends only changes, the broker has kept none while no node was connected, and it has not reported since.
+    Gap,
 }
 
 impl Deafness {
@@ -42,6 +44,10 @@ impl Deafness {
             }
             Self::UnknownWord => {
                 "says neither online nor offline at its availability topic; correct that with `althing mqtt add`"
+            }
+            Self::Gap => {
+                "may have changed while no node was connected; check it and make it report. \
+                 With QoS 1, the broker would keep its messages"
             }
             Self::Overflow => {
                 "may have lost a message in the broker's full queue; make the sensor report again"

@@ -140,7 +140,10 @@ impl Recording {
             refused,
         } = holder.inbox.take(is_cycle);
         let noted = match reconnection {
-            Some(reconnection) => self.note_gap(reconnection).await,
+            Some(reconnection) => {
+                self.doubt_states(&inputs, reconnection);
+                self.note_gap(reconnection).await
+            }
             None => Ok(()),
         };
         if is_connected {
@@ -229,6 +232,22 @@ impl Recording {
             doubt.take_if(|doubt| doubt.cause == Deafness::Undelivered);
             if has_overflowed && input.kind != InputKind::Button {
                 doubt.get_or_insert(Doubt { cause: Deafness::Overflow, since_us: now_us() });
+            }
+        }
+    }
+
+    /// A measurement comes again, but a leak sensor speaks once.
+    fn doubt_states(
+        &mut self,
+        inputs: &Inputs,
+        Reconnection { time_us, is_resumed }: Reconnection,
+    ) {
+        for (name, _) in
+            inputs.iter().filter(|(_, it)| it.kind == InputKind::State && it.off_delay_s.is_none())
+        {
+            let tracked = self.tracked.entry(name.clone()).or_default();
+            if !(is_resumed && tracked.is_reliable) {
+                tracked.doubt.get_or_insert(Doubt { cause: Deafness::Gap, since_us: time_us });
             }
         }
     }

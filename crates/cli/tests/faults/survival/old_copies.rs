@@ -449,7 +449,6 @@ async fn salvage_as_told(cluster: &mut Cluster) -> &'static str {
 async fn a_key_written_between_an_image_and_a_power_cut_is_kept() {
     let mut cluster = image_just_before("kv put /last acknowledged").await;
     let path = salvage_as_told(&mut cluster).await;
-    eprintln!("salvaged to {path}");
     assert_eq!(says(cluster.running(), &format!("kv get {path}")), "acknowledged");
 }
 
@@ -457,6 +456,5 @@ async fn a_key_written_between_an_image_and_a_power_cut_is_kept() {
 async fn a_file_written_between_an_image_and_a_power_cut_is_kept() {
     let mut cluster = image_just_before("file put NOTE /last").await;
     let path = salvage_as_told(&mut cluster).await;
-    eprintln!("salvaged to {path}");
     assert_eq!(says(cluster.running(), &format!("file get {path}")), "acknowledged");
 }

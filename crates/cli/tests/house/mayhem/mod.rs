@@ -305,7 +305,11 @@ impl Run {
         for _ in 0..2 {
             self.presses += 1;
             self.broker.publish("button", &["-m", "single"]).await;
-            self.until_none(|run, _| run.bell_fault().into_iter().collect()).await;
+            let has_rung = async || {
+                self.home.follow(&self.broker, &self.witness).await;
+                self.witness.all("bell").len() >= self.presses
+            };
+            until("the bell", has_rung).await;
         }
     }
 

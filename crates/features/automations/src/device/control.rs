@@ -1,7 +1,7 @@
 //! While this node leads: takes a step for each device, and sends the commands that are owed.
 
 use super::step::{Progress, Report, START_UP_US};
-use super::{Device, Position};
+use super::{Cause, Device, Leftover, Position};
 use crate::Automations;
 use crate::sensor::Scene;
 use crate::wiring::{House, series_of};
@@ -17,6 +17,7 @@ use tokio_util::task::AbortOnDropHandle;
 const RESEND_BACKOFF: Backoff = Backoff::new(Duration::from_secs(3), Duration::from_secs(30));
 /// The pause after the broker has not taken a command, and between two markers.
 const RETRY: Duration = Duration::from_secs(1);
+const LATE_REPORT: Duration = Duration::from_secs(30);
 
 /// What one term remembers about the devices.
 pub(crate) struct Controller {
@@ -38,6 +39,8 @@ struct Effort {
     backoff: Backoff,
     /// The command waits for this marker, or a later one.
     awaited_marker: Option<u64>,
+    /// Until then, the device may still be following the opposite command, so its old report confirms nothing.
+    overtakes_until: Option<Instant>,
 }
 
 /// A message on its way to the broker.
@@ -86,8 +89,13 @@ impl Reports {
                 report.position = position_of(&reading);
                 report.is_offline = reading.offline;
                 report.is_moving = reading.value == Some(MOVING);
-                report.may_be_by_hand =
-                    !reading.undated && reading.time_us > online_us + START_UP_US;
+                // Once it has reported another state, its start is over.
+                let has_started = reading.time_us > online_us + START_UP_US
+                    || reading
+                        .values_since(view, online_us)?
+                        .iter()
+                        .any(|earlier| earlier.value != reading.value);
+                report.may_be_by_hand = !reading.undated && has_started;
                 reports.seen_us.insert(switch.clone(), reading.time_us);
             }
             reports.by_switch.insert(switch.clone(), report);
@@ -129,10 +137,13 @@ impl Controller {
             else {
                 continue;
             };
-            let mut effort =
-                known.remove(&switch).filter(|effort| Some(effort.position) == old.position());
-            let progress =
+            let mut effort = Effort::towards(old, known.remove(&switch), now_ms);
+            let mut progress =
                 effort.as_mut().map(|effort| effort.progress(&report)).unwrap_or_default();
+            if let Some(Leftover::Running(name)) = &old.leftover {
+                progress.is_abandoned =
+                    house.rules_of(&switch).all(|it| it.rule.name != *name || it.is_paused);
+            }
             let mut new = old.clone();
             new.step(&house.demands(automations, &switch, now_ms), &report, progress, now_ms);
             let stored = automations.devices.swap(&switch, old, &new).await;
@@ -141,10 +152,8 @@ impl Controller {
                 self.efforts.extend(effort.map(|effort| (switch, effort)));
                 continue;
             }
-            let Some(position) = new.position() else { continue };
-            let mut effort = effort
-                .filter(|effort| effort.position == position)
-                .unwrap_or_else(|| Effort::new(position));
+            let Some(mut effort) = Effort::towards(&new, effort, now_ms) else { continue };
+            let position = effort.position;
             if new.confirmed_ms.is_some()
                 || new.returned_us != old.returned_us
                 || new.relapses_ms != old.relapses_ms
@@ -204,7 +213,31 @@ impl Effort {
             next_try,
             backoff: RESEND_BACKOFF,
             awaited_marker: None,
+            overtakes_until: None,
         }
+    }
+
+    /// Continues the `last` effort, unless the desired state of `device` has changed.
+    fn towards(device: &Device, last: Option<Self>, now_ms: u64) -> Option<Self> {
+        let position = device.position()?;
+        let mut effort = Self::new(position);
+        match last {
+            Some(last) if last.position == position => return Some(last),
+            Some(last) if last.is_sent || last.sending.is_some() => {
+                effort.overtakes_until = Some(Instant::now() + LATE_REPORT)
+            }
+            _ => {}
+        }
+        // The node that a person called has sent the command already.
+        let just_by_hand = device
+            .hold
+            .as_ref()
+            .filter(|it| matches!(it.cause, Cause::Person(_)) && now_ms < it.since_ms + 2_000);
+        if just_by_hand.is_some_and(|hold| hold.position == position) {
+            effort.is_sent = true;
+            effort.next_try += effort.backoff.pause();
+        }
+        Some(effort)
     }
 
     fn is_due(&self) -> bool {
@@ -217,10 +250,14 @@ impl Effort {
             self.is_sent |= is_sent;
             self.next_try = Instant::now() + if is_sent { self.backoff.pause() } else { RETRY };
         }
+        self.overtakes_until.take_if(|until| {
+            *until <= Instant::now() || report.passed.last() == Some(&Some(self.position))
+        });
         let differs = report.position != Some(self.position);
         self.differs_since = differs.then(|| self.differs_since.unwrap_or_else(Instant::now));
         Progress {
-            is_sent: self.is_sent,
+            is_sent: self.is_sent && self.overtakes_until.is_none(),
+            is_abandoned: false,
             is_held_back: self.awaited_marker.is_some() && !self.is_sent,
             differs_ms: self.differs_since.map_or(0, |since| since.elapsed().as_millis() as u64),
         }

@@ -106,6 +106,7 @@ pub(crate) struct Device {
     switchings_ms: Vec<u64>,
     /// Until then its rules are ignored, because they kept switching it.
     rests_until_ms: Option<u64>,
+    leftover: Option<Leftover>,
     fault: Option<Fault>,
     history: History,
 }
@@ -131,6 +132,7 @@ impl Device {
             relapses_ms: Vec::new(),
             switchings_ms: Vec::new(),
             rests_until_ms: None,
+            leftover: None,
             fault: None,
             history: History::default(),
         }
@@ -179,6 +181,16 @@ struct Hold {
     overrules: Option<Position>,
 }
 
+/// A state that a rule has caused, and that perhaps nothing will undo.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+enum Leftover {
+    /// This automation took the device out of its safe state, and now demands nothing.
+    Running(String),
+    /// The device was taken to its safe state, because a sensor could not be relied on.
+    Stopped,
+}
+
 /// Why a device is not where it should be.
 #[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
@@ -194,4 +206,8 @@ enum Fault {
     LeftByHand,
     /// Its rules have only values of unknown age.
     Unverified,
+    /// The rule that took it out of its safe state is paused or gone.
+    Abandoned,
+    /// The reason for caution is over, but no rule takes it out of its safe state.
+    StillStopped,
 }

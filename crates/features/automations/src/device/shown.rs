@@ -1,6 +1,8 @@
 //! Devices as callers see them.
 
-use super::{Cause, Demand, Device, Ground, Position, SafeState, control::position_of, words};
+use super::{
+    Cause, Demand, Device, Fault, Ground, Position, SafeState, control::position_of, words,
+};
 use crate::automation::Automation;
 use crate::shown::AutomationEvent;
 use crate::wiring::{House, series_of};
@@ -79,8 +81,12 @@ impl Facts<'_> {
         let rules: Vec<_> =
             self.house.rules_of(self.switch).map(|automation| self.rule(automation)).collect();
         let problem = device.and_then(|device| device.fault).map(words::of_fault);
-        let is_releasable =
-            |it: &Device| it.hold.is_some() || it.rests_until_ms.is_some() || it.is_fighting();
+        let is_releasable = |it: &Device| {
+            it.hold.is_some()
+                || it.rests_until_ms.is_some()
+                || it.is_fighting()
+                || matches!(it.fault, Some(Fault::Abandoned | Fault::StillStopped))
+        };
         Some(DeviceShown {
             name: self.switch.to_owned(),
             series: series_of(self.switch),

@@ -1,7 +1,7 @@
 //! One step of the loop that keeps a device in its desired state. Knows no realm and no clock.
 
 use super::decide::{contradiction, decide, veto};
-use super::{Cause, Demand, Desired, Device, Fault, Ground, Hold, Position, words};
+use super::{Cause, Demand, Desired, Device, Fault, Ground, Hold, Leftover, Position, words};
 use crate::history::EventKind;
 
 const MINUTE_MS: u64 = 60_000;
@@ -47,6 +47,8 @@ pub(super) struct Progress {
     pub(super) is_held_back: bool,
     /// For how long the device has not been known to be in its desired state.
     pub(super) differs_ms: u64,
+    /// Whether the automation that left the device running no longer works on it.
+    pub(super) is_abandoned: bool,
 }
 
 impl Device {
@@ -63,7 +65,9 @@ impl Device {
         self.take_report(demands, report, progress, now_ms);
         self.review_hold(demands, now_ms);
         let before = self.position();
-        self.aim(self.choose(demands), now_ms);
+        let desired = self.choose(demands);
+        self.leftover = self.leftover_after(desired.as_ref(), demands, report);
+        self.aim(desired, now_ms);
         let progress = if self.position() == before { progress } else { Progress::default() };
         let fault = self.find_fault(demands, report, progress, now_ms);
         if let Some(fault) = fault.filter(|_| fault != self.fault) {
@@ -118,6 +122,7 @@ impl Device {
         }
         self.rests_until_ms = None;
         self.fault = None;
+        self.leftover = None;
         self.relapses_ms.clear();
         self.switchings_ms.clear();
         self.aim(self.choose(demands), now_ms);
@@ -144,9 +149,9 @@ impl Device {
         progress: Progress,
         now_ms: u64,
     ) {
-        let Some(wanted) = self.position() else { return };
         let has_returned =
             std::mem::replace(&mut self.returned_us, report.returned_us) != report.returned_us;
+        let Some(wanted) = self.position() else { return };
         let has_followed = report.position == Some(wanted)
             || report.passed.iter().any(|position| *position != Some(!wanted));
         if progress.is_sent && has_followed {
@@ -198,7 +203,14 @@ impl Device {
                 !self.is_safe(hold.position) && veto(self.safe.position(), demands).is_some();
             let is_undelivered =
                 is_by_hand && self.confirmed_ms.is_none() && now_ms > hold.since_ms + DELIVERY_MS;
-            let is_overtaken = !hold.is_timed && of_rules.is_some() && of_rules != hold.overrules;
+            let is_news = |it: &Demand| {
+                it.ground == Ground::Trigger
+                    && it.position != hold.position
+                    && it.since_ms > hold.since_ms
+            };
+            let is_overtaken = !hold.is_timed
+                && of_rules.is_some()
+                && (of_rules != hold.overrules || demands.iter().any(is_news));
             is_expired || is_vetoed || is_undelivered || is_overtaken
         };
         self.hold = (!has_ended).then(|| Hold { overrules: of_rules, ..hold.clone() });
@@ -235,6 +247,31 @@ impl Device {
                 _ => last,
             });
         decide(safe, demands, self.hold.as_ref()).or(left_safe)
+    }
+
+    fn leftover_after(
+        &self,
+        desired: Option<&Desired>,
+        demands: &[Demand],
+        report: &Report,
+    ) -> Option<Leftover> {
+        let safe = self.safe.position()?;
+        let is_running = report.position != Some(safe);
+        if desired.is_none() {
+            return match (&self.desired, &self.leftover) {
+                (Some(Desired { cause: Cause::Demand(name), .. }), _) => {
+                    Some(Leftover::Running(name.clone()))
+                }
+                (_, leftover) => {
+                    leftover.clone().filter(|it| is_running && *it != Leftover::Stopped)
+                }
+            };
+        }
+        let is_only_caution =
+            self.hold.is_none() && demands.iter().all(|demand| demand.ground == Ground::Caution);
+        let stops_now = !demands.is_empty() && report.position == Some(!safe);
+        (is_only_caution && (stops_now || self.leftover == Some(Leftover::Stopped)))
+            .then_some(Leftover::Stopped)
     }
 
     fn aim(&mut self, desired: Option<Desired>, now_ms: u64) {
@@ -284,6 +321,10 @@ impl Device {
             .is_some_and(|hold| hold.until_ms.is_some_and(|until_ms| now_ms >= until_ms))
         {
             Some(Fault::LeftByHand)
+        } else if progress.is_abandoned && matches!(self.leftover, Some(Leftover::Running(_))) {
+            Some(Fault::Abandoned)
+        } else if demands.is_empty() && self.leftover == Some(Leftover::Stopped) {
+            Some(Fault::StillStopped)
         } else {
             let is_stuck =
                 report.position == safe && decide(safe, demands, self.hold.as_ref()).is_none();

@@ -176,3 +176,24 @@ fn a_rule_that_undoes_itself_comes_to_rest_in_the_safe_state() {
     assert!(bench.commands <= 21);
     assert_eq!((bench.after(1), bench.device.fault), (Some(Off), Some(Fault::Restless)));
 }
+
+#[test]
+fn a_rule_that_turns_on_later_ends_a_change_by_hand() {
+    let mut bench = Bench::new(SafeState::None, &[demand("motion", Off, Ground::Rest)]);
+    bench.flip(On);
+    assert_eq!(bench.after(10), Some(On));
+    bench.demands.push(Demand { since_ms: bench.now_ms, ..demand("away", Off, Ground::Trigger) });
+    assert_eq!(bench.after(2), Some(Off));
+}
+
+#[test]
+fn water_that_a_silent_sensor_has_shut_off_is_reported_until_a_person_decides() {
+    let mut bench = Bench::new(SafeState::Off, &[]);
+    bench.flip(On);
+    bench.demands.push(demand("leak", Off, Ground::Caution));
+    bench.after(5);
+    bench.demands.clear();
+    assert_eq!((bench.after(5), bench.device.fault), (Some(Off), Some(Fault::StillStopped)));
+    bench.by_hand(On, None);
+    assert_eq!((bench.after(5), bench.device.fault), (Some(On), None));
+}

@@ -12,7 +12,9 @@ pub(super) fn reason(Desired { position, cause }: &Desired) -> String {
         Cause::Button(name) => {
             format!("the button of the automation {name} switched it {position}")
         }
-        Cause::Outside => format!("it was switched {position} at the device, or by another system"),
+        Cause::Outside => {
+            format!("it was switched {position} at the device, by a toggle, or by another system")
+        }
         Cause::Itself => format!("it went back to {position} right after a command"),
         Cause::Timer => format!("its time to be {} is over", !*position),
         Cause::Restlessness => "its rules kept switching it".to_owned(),
@@ -67,6 +69,16 @@ pub(super) fn of_fault(fault: Fault) -> FaultWords {
             "is still switched by hand",
             "Somebody took it to its safe state at the device, and may be working on it. Its rules want it back.",
             "If that is safe, hand it back with `althing device release`.",
+        ],
+        Fault::Abandoned => [
+            "was left outside its safe state",
+            "The automation that switched it is paused, changed or removed, so that rule will not switch it back.",
+            "Switch it by hand, or resume the rule. To leave it as it is, run `althing device release`.",
+        ],
+        Fault::StillStopped => [
+            "is still in its safe state",
+            "It went there while a rule could not rely on its sensor. That is over, but no rule switches it back.",
+            "Switch it by hand. To leave it as it is, run `althing device release`.",
         ],
         Fault::Unverified => [
             "is waiting for a fresh reading",

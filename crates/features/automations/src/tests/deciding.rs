@@ -26,6 +26,7 @@ pub(super) fn dry(fields: serde_json::Value) -> Automation {
         zone: BERLIN.into(),
         units: Units([("a/b/c".into(), "%".into()), ("a/b/t".into(), "°C".into())].into()),
         switches: BTreeMap::new(),
+        patterns: Vec::new(),
         granted_paths: Vec::new(),
         is_paused: false,
         state: State::default(),

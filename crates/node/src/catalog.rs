@@ -11,12 +11,17 @@ const METHOD: &str = "operation_list";
 ///
 /// # Errors
 /// `internal` when a name is there twice.
-pub(crate) fn registry(
-    mut operations: Vec<Operation>,
-    listed: &Arc<OnceLock<Vec<Arc<Descriptor>>>>,
-) -> Result<Registry> {
-    operations.push(list(Arc::clone(listed)));
+pub(crate) fn registry(mut operations: Vec<Operation>) -> Result<Registry> {
+    let listed = Arc::new(OnceLock::new());
+    operations.push(list(Arc::clone(&listed)));
     let registry = Registry::new(operations).map_err(internal)?;
+    // Extensions would ask for a grant with that whole text as its method.
+    let methods = || registry.operations().flat_map(|operation| &operation.requirement().methods);
+    if let Some(prose) = methods().find(|method| method.contains(' ')) {
+        return Err(internal(format_args!(
+            "{prose:?} is not a single method; use a `Requirement`"
+        )));
+    }
     listed.set(registry.shared()).map_err(|_| internal("the list was filled in twice"))?;
     Ok(registry)
 }

@@ -101,7 +101,8 @@ impl Host {
         operations.extend(board::operations(&tickets, features.drivers.as_ref()));
         let listed = Arc::default();
         operations.extend(althing_mcp::operations(&features.capsules, &listed));
-        let registry = catalog::registry(operations, &listed)?;
+        let registry = catalog::registry(operations)?;
+        listed.get_or_init(|| althing_mcp::Listed::from(&registry));
         Ok(Arc::new(Self {
             metrics: Metrics::new(),
             watches: watch::Hub::new(Arc::clone(&realm)),

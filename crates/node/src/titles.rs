@@ -4,7 +4,7 @@ use crate::{api, names};
 use althing_context::records::check_name;
 use althing_context::titles::{self, TITLES_MAX, TitleKind};
 use althing_context::{Feature, NodeContext, words::quoted};
-use althing_operations::{Context, GrantTemplate, Nothing, Operation, RequiredGrant, text, with};
+use althing_operations::{Context, Nothing, Operation, RequiredGrant, Requirement, text, with};
 use althing_protocol::{Error, Result, SYS};
 use althing_readings::transfer::is_name;
 use althing_realm::{Freshness, View, access::ReadCheck};
@@ -58,7 +58,7 @@ impl Feature for TitleStore {
                 api::TITLE_SET,
                 "Names a device or a series. Also names an automation, which requires sys/automation instead, or a \
                  person, which requires sys/role_add. The id does not change.",
-                GrantTemplate::new(SYS, "put at /readings/ID"),
+                Requirement::new(SYS, "put").at_name("/readings/", "ID"),
                 required_grant,
                 with(&self, set),
             )

@@ -40,6 +40,7 @@ mod operation;
 pub mod presets;
 mod rate;
 mod registry;
+mod requirement;
 pub mod session;
 pub mod shown;
 pub mod sys;
@@ -59,6 +60,7 @@ pub use op::Op;
 pub use operation::{Nothing, Operation, present, with};
 pub use rate::RateLimit;
 pub use registry::{Registry, RegistryError};
+pub use requirement::{Quantifier, Requirement, Scope};
 
 /// Every replicated action: all that becomes instructions.
 pub fn actions() -> Vec<Operation> {

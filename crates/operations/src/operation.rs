@@ -1,7 +1,7 @@
 //! One operation: its descriptor and what it does.
 
 use crate::{
-    Context, Descriptor, GrantTemplate, Op, OperationKind, RequiredGrant,
+    Context, Descriptor, GrantTemplate, Op, OperationKind, RequiredGrant, Requirement,
     descriptor::{input_schema, output_schema},
 };
 use althing_protocol::{Error, Kind, Result, limits, v1};
@@ -24,6 +24,7 @@ enum Body {
 /// A named thing that the node can do.
 pub struct Operation {
     pub(crate) descriptor: Arc<Descriptor>,
+    requirement: Requirement,
     body: Body,
 }
 
@@ -33,7 +34,7 @@ impl Operation {
     pub fn query<I, N, O, F>(
         name: impl Into<Op<I, O>>,
         summary: &str,
-        grant: GrantTemplate,
+        grant: impl Into<Requirement>,
         need: impl Fn(&I) -> Result<N> + Send + Sync + 'static,
         run: impl Fn(Context, I) -> F + Send + Sync + 'static,
     ) -> Self
@@ -44,7 +45,9 @@ impl Operation {
         F: Future<Output = Result<O>> + Send + 'static,
     {
         let name = name.into().name();
-        let descriptor = describe::<I, O>(name, OperationKind::Query, false, summary, grant);
+        let requirement = grant.into();
+        let descriptor =
+            describe::<I, O>(name, OperationKind::Query, false, summary, (&requirement).into());
         let (run, need) = (Arc::new(run), Arc::new(need));
         let only_need = Arc::clone(&need);
         let needs: GrantForInput =
@@ -62,14 +65,14 @@ impl Operation {
                 encode(&run(context, input).await?)
             })
         });
-        Self { descriptor, body: Body::Direct(direct, needs) }
+        Self { descriptor, requirement, body: Body::Direct(direct, needs) }
     }
 
     /// An action on this node only, never on the realm. `need` as for a query.
     pub fn local_action<I, N, O, F>(
         name: impl Into<Op<I, O>>,
         summary: &str,
-        grant: GrantTemplate,
+        grant: impl Into<Requirement>,
         need: impl Fn(&I) -> Result<N> + Send + Sync + 'static,
         run: impl Fn(Context, I) -> F + Send + Sync + 'static,
     ) -> Self
@@ -97,9 +100,10 @@ impl Operation {
         F: Future<Output = Result<O>> + Send + 'static,
     {
         let op: Op<I, O> = name.into();
-        let at = if need.path.is_empty() { "" } else { " at " };
-        let method = format!("{}{at}{}", need.method, need.path.escape_ascii());
-        let grant = GrantTemplate::new(&need.program, method);
+        let mut grant = Requirement::new(&need.program, &need.method);
+        if !need.path.is_empty() {
+            grant = grant.at_path(&need.path.escape_ascii().to_string());
+        }
         let need = move |_: &I| Ok(need.clone());
         match op.name().starts_with("action:") {
             true => Self::local_action::<I, RequiredGrant, O, F>(op, summary, grant, need, run),
@@ -112,7 +116,7 @@ impl Operation {
     pub fn action<I, O>(
         name: impl Into<Op<I, O>>,
         summary: &str,
-        grant: GrantTemplate,
+        grant: impl Into<Requirement>,
         plan: impl Fn(I) -> Result<Vec<v1::Instruction>> + Send + Sync + 'static,
         render: impl Fn(&[v1::Outcome]) -> Result<O> + Send + Sync + 'static,
     ) -> Self
@@ -121,10 +125,16 @@ impl Operation {
         O: Serialize + JsonSchema + 'static,
     {
         let name = name.into().name();
-        let descriptor = describe::<I, O>(name, OperationKind::Action, true, summary, grant);
+        let requirement = grant.into();
+        let descriptor =
+            describe::<I, O>(name, OperationKind::Action, true, summary, (&requirement).into());
         let plan: Plan = Box::new(move |input| plan(decode(name, input)?));
         let render: Render = Box::new(move |outcomes| encode(&render(outcomes)?));
-        Self { descriptor, body: Body::Replicated { plan, render, renders_failures: false } }
+        Self {
+            descriptor,
+            requirement,
+            body: Body::Replicated { plan, render, renders_failures: false },
+        }
     }
 
     /// The same action, whose `render` sees failures too.
@@ -144,6 +154,11 @@ impl Operation {
     /// What the registry says about it.
     pub fn descriptor(&self) -> &Descriptor {
         &self.descriptor
+    }
+
+    /// The grants that it requires.
+    pub fn requirement(&self) -> &Requirement {
+        &self.requirement
     }
 
     /// The grant that a query or a local action asks for before it runs. Fails if `input` is wrong.

@@ -76,6 +76,11 @@ impl Registry {
         self.operations.values().map(Operation::descriptor)
     }
 
+    /// All operations, sorted by name.
+    pub fn operations(&self) -> impl Iterator<Item = &Operation> {
+        self.operations.values()
+    }
+
     /// The same descriptors, to keep. Their schemas take megabytes, so they are not copied.
     pub fn shared(&self) -> Vec<Arc<Descriptor>> {
         self.operations.values().map(|operation| Arc::clone(&operation.descriptor)).collect()

@@ -4,7 +4,7 @@ use crate::names::{NAMES, Names};
 use crate::{Address, Authority, Standing, api};
 use althing_capsules::{Change, Concluded, write_need};
 use althing_context::records;
-use althing_operations::{Context, GrantTemplate, Nothing, Operation, RequiredGrant, with};
+use althing_operations::{Context, Nothing, Operation, RequiredGrant, Requirement, with};
 use althing_protocol::{Result, SYS};
 use althing_realm::{Freshness, View};
 use schemars::JsonSchema;
@@ -70,7 +70,7 @@ pub struct AddressSignInput {
 }
 
 pub(crate) fn all(address: &Arc<Address>) -> Vec<Operation> {
-    let template = || GrantTemplate::new(SYS, format!("put at {NAMES}"));
+    let template = || Requirement::new(SYS, "put").at_path(NAMES);
     let need = |input: &AddressSignInput| Ok(write_need(NAMES, input.sign));
     vec![
         Operation::needing(

@@ -2,7 +2,7 @@
 
 use crate::{Alarms, access::MANAGE, api, receivers, words};
 use althing_operations::{
-    Context, GrantTemplate, Nothing, Operation, RequiredGrant, text::on_one_line, with,
+    Context, Nothing, Operation, RequiredGrant, Requirement, text::on_one_line, with,
 };
 use althing_protocol::{Error, Result, SYS};
 use schemars::JsonSchema;
@@ -36,7 +36,7 @@ pub(crate) fn operation(alarms: &Arc<Alarms>) -> Operation {
         }
         Ok(RequiredGrant::new(SYS, MANAGE).at(NAME))
     };
-    let grant = GrantTemplate::new(SYS, format!("{MANAGE} at {NAME}"));
+    let grant = Requirement::new(SYS, MANAGE).at_path(NAME);
     Operation::local_action(
         api::ALARM_NOTIFY,
         "Sends a notice.",

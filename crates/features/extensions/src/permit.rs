@@ -11,7 +11,7 @@ use crate::{
     topic,
 };
 use althing_capsules::path::{self, SCRATCH};
-use althing_operations::{Descriptor, GrantTemplate, Registry, text::steers};
+use althing_operations::{Operation, Registry, Requirement, Scope, text::steers};
 use althing_outbound::http::place;
 use althing_protocol::{
     ACTOR, Error, ProgramId, RequiredGrant, Result, SYS, is_prefix, jobs, limits::METHOD_BYTES_MAX,
@@ -210,14 +210,16 @@ fn of_pattern(
     registry: &Registry,
 ) -> Result<Vec<Permit>> {
     let Some(start) = pattern.strip_suffix('*') else {
-        return of_operation(registry.resolve(pattern)?.descriptor(), request, name);
+        return of_operation(registry.resolve(pattern)?, request, name);
     };
-    let matching = registry.list().filter(|operation| operation.name.starts_with(start));
+    let matching =
+        registry.operations().filter(|operation| operation.descriptor().name.starts_with(start));
     // A manifest from before jobs must not ask for more than it did.
     let means_jobs = start.contains(":jobs") || !request.job_types.is_empty();
-    let matching = matching.filter(|operation| means_jobs || !operation.name.contains(":jobs."));
-    let of_meant = |operation: &Descriptor| match of_operation(operation, request, name) {
-        Ok(permits) if !outside::is_meant(start, &operation.name, &permits) => None,
+    let matching =
+        matching.filter(|operation| means_jobs || !operation.descriptor().name.contains(":jobs."));
+    let of_meant = |operation: &Operation| match of_operation(operation, request, name) {
+        Ok(permits) if !outside::is_meant(start, &operation.descriptor().name, &permits) => None,
         result => Some(result),
     };
     let results: Vec<_> = matching.filter_map(of_meant).collect();
@@ -229,9 +231,9 @@ fn of_pattern(
     results.into_iter().next().unwrap_or_else(unknown)
 }
 
-fn of_operation(operation: &Descriptor, request: &Request, name: &str) -> Result<Vec<Permit>> {
+fn of_operation(operation: &Operation, request: &Request, name: &str) -> Result<Vec<Permit>> {
     let permits = outside::of(operation, request, name)
-        .unwrap_or_else(|| of_grant(&operation.grant, request))?;
+        .unwrap_or_else(|| of_grant(operation.requirement(), request))?;
     permits.iter().try_for_each(Permit::check).map(|()| permits)
 }
 
@@ -249,8 +251,8 @@ fn of_dispatch(request: &Request) -> Result<Vec<Permit>> {
     Ok(prefixes.map(|prefix| Permit::new(SYS, jobs::REQUEST, prefix)).collect())
 }
 
-fn of_grant(grant: &GrantTemplate, request: &Request) -> Result<Vec<Permit>> {
-    if grant.method == jobs::REQUEST {
+fn of_grant(grant: &Requirement, request: &Request) -> Result<Vec<Permit>> {
+    if grant.methods == [jobs::REQUEST] {
         return of_dispatch(request);
     }
     let program = match grant.program.as_str() {
@@ -258,15 +260,15 @@ fn of_grant(grant: &GrantTemplate, request: &Request) -> Result<Vec<Permit>> {
         program => program,
     };
     let mut permits = Vec::new();
-    for method in grant.methods() {
+    for method in grant.methods.iter().map(String::as_str) {
         let method =
             if method == "{method}" { request.method.as_deref().unwrap_or("*") } else { method };
-        let is_on_tree =
-            program == SYS && (grant.path.is_some() || matches!(method, "get" | "put"));
+        let is_on_tree = program == SYS
+            && (matches!(grant.scope, Scope::Input(_)) || matches!(method, "get" | "put"));
         // A reserved path makes the fence refuse the request. Anywhere else, the manifest's own path decides.
-        let reserved = grant.fixed_path().filter(|fixed| fixed.starts_with(path::RESERVED));
+        let reserved = grant.scope.sample_path().filter(|fixed| fixed.starts_with(path::RESERVED));
         let prefix = match (reserved, request.path.as_deref()) {
-            (Some(fixed), _) => fixed.to_owned(),
+            (Some(fixed), _) => fixed,
             (_, Some(path)) if is_on_tree => path::rooted(path),
             (_, None) if is_on_tree => return Err(lacks("path = \"/notes\"")),
             (_, Some(actor)) if program == ACTOR => actor.to_owned(),

@@ -9,7 +9,7 @@ use crate::{
 };
 use althing_capsules::{Change, Concluded, write_need};
 use althing_context::records::encode;
-use althing_operations::{Context, GrantTemplate, Operation, RequiredGrant, with};
+use althing_operations::{Context, GrantTemplate, Operation, RequiredGrant, Requirement, with};
 use althing_outbound::{credentials, stored::delete_need};
 use althing_protocol::{Error, Result, SYS, limits::within};
 use althing_realm::Freshness;
@@ -43,7 +43,7 @@ pub(crate) fn operations(mail: &Arc<Mail>) -> Vec<Operation> {
         Operation::local_action(
             api::MAIL_CONNECT,
             "Has one node follow an IMAP mailbox from now on. Replaces an account of that name.",
-            GrantTemplate::new(SYS, "put at /.althing/mail/ACCOUNT"),
+            Requirement::new(SYS, "put").at_name("/.althing/mail/", "ACCOUNT"),
             |input: &ConnectInput| Ok(write_need(&source::key(&input.account)?, input.sign)),
             with(mail, connect),
         )
@@ -51,7 +51,7 @@ pub(crate) fn operations(mail: &Arc<Mail>) -> Vec<Operation> {
         Operation::local_action(
             api::MAIL_DISCONNECT,
             "Forgets a mail account. Its messages and its credential stay.",
-            GrantTemplate::new(SYS, "delete at /.althing/mail/ACCOUNT"),
+            Requirement::new(SYS, "delete").at_name("/.althing/mail/", "ACCOUNT"),
             |input: &DisconnectInput| Ok(delete_need(&source::key(&input.account)?, input.sign)),
             with(mail, disconnect),
         )

@@ -20,6 +20,6 @@ mod picks;
 mod reach;
 mod server;
 
-pub use operations::operations;
+pub use operations::{Listed, operations};
 pub use picks::Picks;
 pub use server::{Node, Server};

@@ -8,25 +8,45 @@ use crate::{
 };
 use althing_capsules::{Capsules, Change, Concluded, write_need};
 use althing_operations::{
-    Context, Descriptor, GrantTemplate, Operation, RequiredGrant, text::on_one_line, with,
+    Context, Descriptor, GrantTemplate, Operation, Registry, RequiredGrant, Requirement,
+    text::on_one_line, with,
 };
 use althing_protocol::{Error, Result, SYS};
 use althing_realm::View;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
-use std::sync::{Arc, OnceLock};
+use std::{
+    collections::BTreeMap,
+    sync::{Arc, OnceLock},
+};
+
+/// The node's operations, from which the tools are chosen.
+pub struct Listed {
+    descriptors: Vec<Arc<Descriptor>>,
+    /// By the name of the operation.
+    requirements: BTreeMap<String, Requirement>,
+}
+
+impl From<&Registry> for Listed {
+    fn from(registry: &Registry) -> Self {
+        let requirement = |operation: &Operation| {
+            (operation.descriptor().name.clone(), operation.requirement().clone())
+        };
+        Self {
+            descriptors: registry.shared(),
+            requirements: registry.operations().map(requirement).collect(),
+        }
+    }
+}
 
 struct Toolbox {
     capsules: Arc<Capsules>,
-    listed: Arc<OnceLock<Vec<Arc<Descriptor>>>>,
+    listed: Arc<OnceLock<Listed>>,
 }
 
 /// All operations of this crate. The node fills in `listed` before it serves.
-pub fn operations(
-    capsules: &Arc<Capsules>,
-    listed: &Arc<OnceLock<Vec<Arc<Descriptor>>>>,
-) -> Vec<Operation> {
+pub fn operations(capsules: &Arc<Capsules>, listed: &Arc<OnceLock<Listed>>) -> Vec<Operation> {
     let toolbox = Arc::new(Toolbox { capsules: Arc::clone(capsules), listed: Arc::clone(listed) });
     vec![
         Operation::query(
@@ -40,7 +60,7 @@ pub fn operations(
         Operation::local_action(
             api::MCP_PICK,
             "Picks the tools that the realm offers to assistants. Replaces the earlier picks.",
-            GrantTemplate::new(SYS, format!("put at {KEY}")),
+            Requirement::new(SYS, "put").at_path(KEY),
             |input: &PickInput| Ok(write_need(KEY, input.sign)),
             with(&toolbox, pick),
         )
@@ -98,10 +118,12 @@ pub struct PickInput {
 }
 
 impl Toolbox {
+    fn listed(&self) -> Result<&Listed> {
+        self.listed.get().ok_or_else(|| Error::unavailable("this node is starting; try again"))
+    }
+
     fn catalog(&self) -> Result<Catalog<'_>> {
-        let listed =
-            self.listed.get().ok_or_else(|| Error::unavailable("this node is starting; try again"));
-        Ok(names::catalog(listed?))
+        Ok(names::catalog(&self.listed()?.descriptors))
     }
 
     /// Blocks.
@@ -114,7 +136,8 @@ impl Toolbox {
             catalog = [catalog.remove_entry(name).ok_or_else(|| not_offered(name))?].into();
         } else {
             let reach = Reach::of(context, realm, view)?;
-            catalog.retain(|_, operation| reach.has(&operation.grant));
+            let requirements = &self.listed()?.requirements;
+            catalog.retain(|_, operation| reach.has(&requirements[&operation.name]));
         }
         let tools = catalog.into_iter().map(|(name, operation)| Tool {
             is_picked: picks.has(&name, operation),

@@ -2,17 +2,15 @@
 //!
 //! The answer only chooses the tools that a list shows. Each call is checked again, with its real paths.
 
-use althing_operations::{Context, GrantTemplate, RequiredGrant};
+use althing_operations::{Context, Quantifier, RequiredGrant, Requirement, Scope};
 use althing_protocol::{ACTOR, Result, SYS, v1};
 use althing_realm::{Realm, View};
 
-/// In a [`GrantTemplate`], these stand for fields of the input.
+/// In a [`Requirement`], these stand for fields of the input.
 const ANY_PROGRAM: &str = "{program}";
 const ANY_METHOD: &str = "{method}";
 /// Methods in grants that show things about a program, and call none of its code.
 const ABOUT_PROGRAMS: [&str; 3] = ["describe", "events", "logs"];
-/// The `path` of a transaction, which needs only the methods that its steps use.
-const EACH_KEY: &str = "each key";
 
 /// A caller, with the grants that name its key, its roles or everybody.
 pub(crate) struct Reach<'a> {
@@ -31,22 +29,22 @@ impl<'a> Reach<'a> {
         Ok(Self { context, grants })
     }
 
-    pub(crate) fn has(&self, needed: &GrantTemplate) -> bool {
-        let mut methods = needed.methods();
-        if needed.path.as_deref() == Some(EACH_KEY) {
-            methods.any(|method| method != "get" && self.has_method(needed, method))
-        } else if needed.program.is_empty() || needed.method.contains(" and ") {
-            methods.all(|method| self.has_method(needed, method))
-        } else {
-            // In a list like `http_get, http_post`, the input chooses one method.
-            methods.any(|method| self.has_method(needed, method))
+    pub(crate) fn has(&self, needed: &Requirement) -> bool {
+        let mut methods = needed.methods.iter();
+        match needed.quantifier {
+            // A transaction that may only read is no use as a tool.
+            Quantifier::PerStep => {
+                methods.any(|method| method != "get" && self.has_method(needed, method))
+            }
+            Quantifier::One => methods.any(|method| self.has_method(needed, method)),
+            _ => methods.all(|method| self.has_method(needed, method)),
         }
     }
 
     /// The grants only suggest needs. The authority decides, because it knows expiry and exclusive grants.
-    fn has_method(&self, needed: &GrantTemplate, method: &str) -> bool {
-        let plain =
-            RequiredGrant::new(&needed.program, method).at(needed.fixed_path().unwrap_or_default());
+    fn has_method(&self, needed: &Requirement, method: &str) -> bool {
+        let plain = RequiredGrant::new(&needed.program, method)
+            .at(needed.scope.sample_path().unwrap_or_default());
         let suggested = self.grants.iter().filter_map(|grant| within(grant, needed, method));
         let Context { authority, caller, .. } = self.context;
         [plain].into_iter().chain(suggested).any(|need| authority.allow(caller, &need).is_ok())
@@ -54,7 +52,7 @@ impl<'a> Reach<'a> {
 }
 
 /// A need that the operation can have, and that lies within `grant`.
-fn within(grant: &v1::Grant, needed: &GrantTemplate, method: &str) -> Option<RequiredGrant> {
+fn within(grant: &v1::Grant, needed: &Requirement, method: &str) -> Option<RequiredGrant> {
     let program = match needed.program.as_str() {
         ANY_PROGRAM if [SYS, ACTOR, "node"].contains(&grant.program.as_str()) => return None,
         ANY_PROGRAM => grant.program.as_str(),
@@ -67,9 +65,12 @@ fn within(grant: &v1::Grant, needed: &GrantTemplate, method: &str) -> Option<Req
         method => granted.any(|one| one == "*" || one == method).then_some(method)?,
     };
     let is_on_tree = matches!(method, "get" | "list" | "put" | "delete");
-    let takes_prefix = match needed.fixed_path() {
-        Some(fixed) => grant.prefix.starts_with(fixed.trim_end_matches("NAME").as_bytes()),
-        None => grant.prefix.is_empty() || program != SYS || is_on_tree || needed.path.is_some(),
+    let takes_prefix = match &needed.scope {
+        Scope::Fixed(prefix) | Scope::Named { prefix, .. } => {
+            grant.prefix.starts_with(prefix.as_bytes())
+        }
+        Scope::Input(_) => true,
+        _ => grant.prefix.is_empty() || program != SYS || is_on_tree,
     };
     takes_prefix.then(|| RequiredGrant::new(program, method).at(grant.prefix.clone()))
 }

@@ -6,13 +6,13 @@ use crate::{
     companions, thumbnails, timeline,
 };
 use althing_capsules::{need, path::rooted};
-use althing_operations::{GrantTemplate, Operation, RequiredGrant, with};
+use althing_operations::{GrantTemplate, Operation, Quantifier, RequiredGrant, Requirement, with};
 use althing_protocol::SYS;
 use serde_json::json;
 use std::sync::Arc;
 
 pub(crate) fn all(media: &Arc<Media>) -> Vec<Operation> {
-    let at_path = |methods: &str| GrantTemplate::new(SYS, methods).at("path");
+    let at_path = |method: &str| GrantTemplate::new(SYS, method).at("path");
     vec![
         Operation::query(
             api::MEDIA_THUMBNAIL,
@@ -51,7 +51,7 @@ pub(crate) fn all(media: &Arc<Media>) -> Vec<Operation> {
         Operation::local_action(
             api::MEDIA_SET_DATE,
             "Corrects the date of a picture or a video. The bytes of the file do not change.",
-            at_path("get and put"),
+            Requirement::of(Quantifier::All, SYS, &["get", "put"]).at_input("path"),
             |input: &SetDateInput| Ok(need("put", &rooted(&input.path))),
             with(media, timeline::set_date),
         )

@@ -8,7 +8,9 @@ use crate::{
 };
 use althing_capsules::{Change, Concluded, write_need};
 use althing_context::{records, words::quoted};
-use althing_operations::{Context, GrantTemplate, Nothing, Operation, RequiredGrant, with};
+use althing_operations::{
+    Context, GrantTemplate, Nothing, Operation, RequiredGrant, Requirement, with,
+};
 use althing_outbound::{credentials, stored::delete_need};
 use althing_protocol::{Error, Result, SYS};
 use althing_realm::{Freshness, kv};
@@ -38,7 +40,7 @@ pub(crate) fn all(mqtt: &Arc<Mqtt>) -> Vec<Operation> {
         Operation::local_action(
             api::MQTT_SET,
             "Sets the MQTT broker that receives all readings of the realm. Replaces all earlier settings.",
-            GrantTemplate::new(SYS, "put at /.althing/mqtt/broker"),
+            Requirement::new(SYS, "put").at_path("/.althing/mqtt/broker"),
             |input: &SetInput| Ok(write_need(BROKER, input.sign)),
             with(mqtt, set),
         )
@@ -46,14 +48,14 @@ pub(crate) fn all(mqtt: &Arc<Mqtt>) -> Vec<Operation> {
         Operation::local_action(
             api::MQTT_OFF,
             "Ends the connection to the MQTT broker, and forgets the broker. The inputs stay.",
-            GrantTemplate::new(SYS, "delete at /.althing/mqtt/broker"),
+            Requirement::new(SYS, "delete").at_path("/.althing/mqtt/broker"),
             |input: &OffInput| Ok(delete_need(BROKER, input.sign)),
             with(mqtt, off),
         ),
         Operation::local_action(
             api::MQTT_ADD,
             "Records the messages of a topic as the series mqtt-in/DEVICE/NAME. Replaces an input of that name.",
-            GrantTemplate::new(SYS, "put at /.althing/mqtt/inputs/NAME"),
+            Requirement::new(SYS, "put").at_name("/.althing/mqtt/inputs/", "NAME"),
             |input: &AddInput| Ok(write_need(&input::key(input::short(&input.name))?, input.sign)),
             with(mqtt, add),
         )
@@ -61,7 +63,7 @@ pub(crate) fn all(mqtt: &Arc<Mqtt>) -> Vec<Operation> {
         Operation::local_action(
             api::MQTT_REMOVE,
             "Removes an input. The history of its series stays.",
-            GrantTemplate::new(SYS, "delete at /.althing/mqtt/inputs/NAME"),
+            Requirement::new(SYS, "delete").at_name("/.althing/mqtt/inputs/", "NAME"),
             |input: &RemoveInput| Ok(delete_need(&input::key(input::short(&input.name))?, input.sign)),
             with(mqtt, remove),
         )

@@ -8,7 +8,7 @@ use crate::{
     refusal::{Answer, Refusal},
 };
 use althing_capsules::{Capsules, Concluded, path::SECRETS, write_need};
-use althing_operations::{Context, Freshness, GrantTemplate, Operation, with};
+use althing_operations::{Context, Freshness, Operation, Requirement, with};
 use althing_protocol::{AccessToken, BEARER_PREFIX, Error, PublicKey, Result, SYS};
 use s3s::{
     S3ErrorCode as Code, S3Result,
@@ -47,7 +47,7 @@ pub(crate) fn operations(capsules: &Arc<Capsules>) -> Vec<Operation> {
     vec![Operation::local_action(
         api::TOKEN_SEAL,
         "Stores a token's secret in the realm, sealed, so that every node accepts it as S3 credentials.",
-        GrantTemplate::new(SYS, "put at /.althing"),
+        Requirement::new(SYS, "put").at_path("/.althing"),
         |input: &SealInput| Ok(write_need(SECRETS, input.sign)),
         with(capsules, seal),
     ).example(json!({"token": "althing_..."}))]

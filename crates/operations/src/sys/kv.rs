@@ -8,7 +8,7 @@ use super::{
     leases::{Required, step_result},
     only, only_output,
 };
-use crate::{GrantTemplate, Operation, api, text};
+use crate::{GrantTemplate, Operation, Quantifier, Requirement, api, text};
 use althing_protocol::{Error, Result, SYS, capsules, sys, v1};
 
 use schemars::JsonSchema;
@@ -35,7 +35,7 @@ pub(super) fn actions() -> Vec<Operation> {
         Operation::action(
             api::KV_CAS,
             "Writes a key if it is in the expected state, else fails with a conflict.",
-            GrantTemplate::new(SYS, "get and put").at("key"),
+            Requirement::of(Quantifier::All, SYS, &["get", "put"]).at_input("key"),
             |input: CasInput| Ok(vec![sys::compare_and_swap(&compare_and_swap(input)?)]),
             written,
         )
@@ -43,7 +43,7 @@ pub(super) fn actions() -> Vec<Operation> {
         Operation::action(
             api::KV_TXN,
             "Runs one list of operations if all conditions hold, else another list; all or nothing.",
-            GrantTemplate::new(SYS, "get, put and delete").at("each key"),
+            Requirement::of(Quantifier::PerStep, SYS, &["get", "put", "delete"]).at_input("each key"),
             plan_txn,
             txn_output,
         )
@@ -55,7 +55,7 @@ pub(super) fn actions() -> Vec<Operation> {
         Operation::action(
             api::CAPSULE_WRITE,
             "Runs a transaction like kv.txn. A key in a mount like /zfs is passed to the mount's program.",
-            GrantTemplate::new(SYS, "get, put and delete").at("each key"),
+            Requirement::of(Quantifier::PerStep, SYS, &["get", "put", "delete"]).at_input("each key"),
             plan_write,
             txn_output,
         )

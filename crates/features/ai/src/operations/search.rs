@@ -3,7 +3,7 @@
 use super::check_text;
 use crate::{Ai, api, index};
 use althing_capsules::need;
-use althing_operations::{Context, GrantTemplate, Operation, RequiredGrant, with};
+use althing_operations::{Context, Operation, Quantifier, RequiredGrant, Requirement, with};
 use althing_protocol::{Error, Result, SYS, limits::within};
 use althing_vdfs::similar::{NewEmbedding, Similar, Vector};
 use althing_vdfs::{folder, limits::EMBEDDINGS_AT_ONCE_MAX};
@@ -19,7 +19,7 @@ pub(super) fn operations(ai: &Arc<Ai>) -> [Operation; 3] {
         Operation::query(
             api::VDFS_SEARCH_SIMILAR,
             "Finds the indexed entries below a folder that are nearest in meaning to a text.",
-            GrantTemplate::new(SYS, "get and list").at("path"),
+            Requirement::of(Quantifier::All, SYS, &["get", "list"]).at_input("path"),
             |input: &SearchInput| Ok(need("list", &folder(&input.path))),
             with(ai, search),
         )
@@ -27,7 +27,7 @@ pub(super) fn operations(ai: &Arc<Ai>) -> [Operation; 3] {
         Operation::local_action(
             api::VDFS_INDEX_ENTRIES,
             "Computes embeddings for new and changed files below a folder, a page at a time.",
-            GrantTemplate::new(SYS, "get, list and put").at("path"),
+            Requirement::of(Quantifier::All, SYS, &["get", "list", "put"]).at_input("path"),
             |input: &IndexInput| Ok(need("list", &folder(&input.path))),
             with(ai, index::page),
         )
@@ -35,7 +35,7 @@ pub(super) fn operations(ai: &Arc<Ai>) -> [Operation; 3] {
         Operation::local_action(
             "action:vdfs.set_embeddings.v1",
             "Sets the embeddings of entries from texts that the caller provides.",
-            GrantTemplate::new(SYS, "get and put").at("entries"),
+            Requirement::of(Quantifier::All, SYS, &["get", "put"]).at_input("entries"),
             |_: &SetInput| Ok(None::<RequiredGrant>),
             with(ai, set),
         )

@@ -3,7 +3,9 @@
 use super::{LOCAL, check_text};
 use crate::{Ai, PromptProvider, api, labels, prompts::Question};
 use althing_ocr::model::EMBEDDINGS;
-use althing_operations::{Context, GrantTemplate, Nothing, Operation, RequiredGrant, with};
+use althing_operations::{
+    Context, Nothing, Operation, Quantifier, RequiredGrant, Requirement, with,
+};
 use althing_protocol::{Error, Result};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -20,7 +22,7 @@ pub(super) fn operations(ai: &Arc<Ai>) -> [Operation; 3] {
         Operation::query(
             api::AI_CLASSIFY_TEXT,
             "Chooses a label for a text, or has a language model answer a prompt about it in JSON.",
-            GrantTemplate::new(NODE, format!("{LABELS} or {PROMPT}")),
+            Requirement::of(Quantifier::One, NODE, &[LABELS, PROMPT]),
             |input: &ClassifyInput| {
                 Ok(RequiredGrant::new(NODE, if input.prompt.is_some() { PROMPT } else { LABELS }))
             },

@@ -5,7 +5,7 @@
 use super::{Permit, lacks};
 use crate::{Request, fence::NODE, topic};
 use althing_capsules::path;
-use althing_operations::Descriptor;
+use althing_operations::Operation;
 use althing_outbound::{
     credentials,
     http::place::{self, Allowed, PRIVATE},
@@ -29,7 +29,7 @@ pub(super) fn is_meant(start: &str, operation: &str, permits: &[Permit]) -> bool
 
 /// The permits for an operation of the extension `name`. None if the operation stays inside the realm.
 pub(super) fn of(
-    operation: &Descriptor,
+    operation: &Operation,
     request: &Request,
     name: &str,
 ) -> Option<Result<Vec<Permit>>> {
@@ -38,7 +38,7 @@ pub(super) fn of(
         request.topics.iter().try_for_each(|name| topic::check(name))?;
         at_each(method, &request.topics, "topics = [\"orders/new\"]")
     };
-    Some(match operation.name.as_str() {
+    Some(match operation.descriptor().name.as_str() {
         HTTP_QUERY | "action:http.request.v1" => of_http(operation, request),
         "action:credentials.store.v1" => Ok(vec![own("credential_store"), own("credential_use")]),
         "action:credentials.delete.v1" | "query:credentials.list.v1" => {
@@ -77,16 +77,16 @@ fn on_tree<'a>(methods: &'a [&str], place: &'a str) -> impl Iterator<Item = Perm
     methods.iter().map(|method| Permit::new(SYS, method, &path::rooted(place)))
 }
 
-fn of_http(operation: &Descriptor, request: &Request) -> Result<Vec<Permit>> {
+fn of_http(operation: &Operation, request: &Request) -> Result<Vec<Permit>> {
     if request.allowed_domains.is_empty() {
         return Err(lacks("allowed_domains = [\"api.example.com\"]"));
     }
     let mut permits = on_credentials("credential_use", request)?;
-    let is_query = operation.name == HTTP_QUERY;
+    let is_query = operation.descriptor().name == HTTP_QUERY;
     for item in &request.allowed_domains {
         let Allowed { methods, origin, prefix } = Allowed::parse(item)?;
         let methods: Vec<_> = match methods.is_empty() {
-            true => operation.grant.methods().map(str::to_owned).collect(),
+            true => operation.requirement().methods.clone(),
             false => methods.iter().map(place::granted_as).collect(),
         };
         permits.extend(methods.iter().map(|method| Permit::new(NODE, method, &prefix)));

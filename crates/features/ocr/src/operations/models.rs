@@ -8,7 +8,7 @@ use crate::{
 };
 use althing_capsules::{Capsules, Change, Concluded, Upload, collect, path::RESERVED, write_need};
 use althing_operations::{
-    Context, GrantTemplate, Operation, RequiredGrant, task::spawn_blocking, with,
+    Context, GrantTemplate, Operation, RequiredGrant, Requirement, task::spawn_blocking, with,
 };
 use althing_protocol::{Error, Result, SYS};
 use schemars::JsonSchema;
@@ -18,7 +18,7 @@ use std::sync::Arc;
 
 pub(super) fn operations(runner: &Arc<Runner>) -> [Operation; 3] {
     let capsules = &runner.capsules;
-    let of_owner = || GrantTemplate::new(SYS, format!("put at {RESERVED}"));
+    let of_owner = || Requirement::new(SYS, "put").at_path(RESERVED);
     let uploads = OCR.files.each_ref().map(|file| json!({"name": "first", "size": file.size}));
     [
         Operation::local_action(

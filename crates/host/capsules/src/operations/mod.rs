@@ -15,7 +15,7 @@ pub mod trash;
 pub mod trust;
 
 use crate::Capsules;
-use althing_operations::{GrantTemplate, Operation, with};
+use althing_operations::{GrantTemplate, Operation, Requirement, with};
 use althing_protocol::SYS;
 use std::sync::Arc;
 
@@ -42,6 +42,6 @@ fn on_sys(method: &str) -> GrantTemplate {
 }
 
 /// The grant of the realm's owner.
-fn of_owner() -> GrantTemplate {
-    on_sys("put at /.althing")
+fn of_owner() -> Requirement {
+    Requirement::new(SYS, "put").at_path("/.althing")
 }

@@ -8,7 +8,7 @@ use crate::{
     path::{self, IMAGES, POLICIES, RESERVED, rooted},
     pin::{self, Pinned},
 };
-use althing_operations::{Context, Nothing, Operation};
+use althing_operations::{Context, Nothing, Operation, Requirement};
 use althing_protocol::{Error, Result, prefix};
 use althing_realm::{Freshness, View, kv};
 use althing_transforms::{Policy, Trigger};
@@ -59,7 +59,7 @@ pub(super) fn operations(capsules: &Arc<Capsules>) -> Vec<Operation> {
         Operation::query(
             api::POLICY_LIST,
             "Lists all policies.",
-            on_sys("list at /.althing/policies"),
+            Requirement::from(on_sys("list")).at_path("/.althing/policies"),
             |_: &Nothing| Ok(need("list", POLICIES)),
             with(capsules, list),
         ),

@@ -7,7 +7,7 @@ use crate::{
     api, path,
     wire::Question,
 };
-use althing_operations::{Context, GrantTemplate, Nothing, Operation, RequiredGrant};
+use althing_operations::{Context, Nothing, Operation, RequiredGrant, Requirement};
 use althing_protocol::{Result, SYS};
 use althing_realm::{Freshness, access::is_private};
 use futures::{FutureExt, future::BoxFuture};
@@ -38,7 +38,7 @@ pub(super) fn operations(capsules: &Arc<Capsules>) -> Vec<Operation> {
         Operation::local_action(
             api::CAPSULE_DRAIN,
             "Moves the data of a member to other members, for as long as it is called once a minute.",
-            GrantTemplate::new(NODE, "leave, or sys/member_remove for another member"),
+            Requirement::new(NODE, "leave").remark("or sys/member_remove for another member"),
             |input: &DrainInput| match input.member {
                 None => Ok(RequiredGrant::new(NODE, "leave")),
                 Some(_) => Ok(RequiredGrant::new(SYS, "member_remove")),

@@ -8,7 +8,7 @@ use crate::{
     path::{PUBLISHERS, RESERVED},
     pin::trusted_keys,
 };
-use althing_operations::{Context, Nothing, Operation, text};
+use althing_operations::{Context, Nothing, Operation, Requirement, text};
 use althing_protocol::{Error, Result};
 use althing_realm::{Freshness, kv};
 use schemars::JsonSchema;
@@ -37,7 +37,7 @@ pub(super) fn operations(capsules: &Arc<Capsules>) -> Vec<Operation> {
         Operation::query(
             api::TRUST_LIST,
             "Lists the trusted publishers.",
-            on_sys("list at /.althing/publishers"),
+            Requirement::from(on_sys("list")).at_path("/.althing/publishers"),
             |_: &Nothing| Ok(need("list", PUBLISHERS)),
             with(capsules, list),
         ),

@@ -13,7 +13,10 @@ use super::{
 };
 use crate::{Outbound, credentials};
 use althing_capsules::{Announced, Attributes, Body, collect, path, write_need};
-use althing_operations::{Context, GrantTemplate, Operation, RateLimit, RequiredGrant, text, with};
+use althing_operations::{
+    Context, GrantTemplate, Operation, Quantifier, RateLimit, RequiredGrant, Requirement, text,
+    with,
+};
 use althing_protocol::{Error, PublicKey, Result};
 use parking_lot::Mutex;
 use schemars::JsonSchema;
@@ -42,8 +45,8 @@ pub fn operations(outbound: &Arc<Outbound>, guard: Guard) -> Vec<Operation> {
         Operation::local_action(
             "action:http.request.v1",
             "Sends a request with any method to a web server. The response can be stored as a file.",
-            GrantTemplate::new(PROGRAM, "http_get, http_post, http_put, http_patch, http_delete")
-                .at("url"),
+            Requirement::of(Quantifier::One, PROGRAM, &["http_get", "http_post", "http_put", "http_patch", "http_delete"])
+                .at_input("url"),
             |_: &Input| Ok(None::<RequiredGrant>),
             with(&gateway, request),
         )

@@ -12,7 +12,7 @@ pub use unread::Unread;
 
 use crate::tree::Tree;
 use althing_capsules::{Announced, Received, Upload, body_of};
-use althing_operations::{Context, GrantTemplate, Operation, RequiredGrant};
+use althing_operations::{Context, Operation, Quantifier, RequiredGrant, Requirement};
 use althing_protocol::{Error, Result, SYS};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -49,8 +49,8 @@ impl From<(u64, (uuid::Uuid, String))> for Changed {
     }
 }
 
-fn on_sys(methods: &str, field: &str) -> GrantTemplate {
-    GrantTemplate::new(SYS, methods).at(field)
+fn on_sys(methods: &[&str], field: &str) -> Requirement {
+    Requirement::of(Quantifier::All, SYS, methods).at_input(field)
 }
 
 /// Only the state knows the path of a UUID. So each [`Place`](crate::tree::Place) checks the grants when it is made.

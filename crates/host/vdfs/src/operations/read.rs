@@ -21,7 +21,7 @@ pub(super) fn operations(tree: &Arc<Tree>) -> Vec<Operation> {
         Operation::query(
             api::VDFS_GET_ENTRY,
             "Describes an entry of the tree.",
-            on_sys("get", "entry"),
+            on_sys(&["get"], "entry"),
             by_place,
             with(tree, get),
         )
@@ -29,7 +29,7 @@ pub(super) fn operations(tree: &Arc<Tree>) -> Vec<Operation> {
         Operation::query(
             "query:vdfs.list_entries.v1",
             "Lists the entries and folders in a folder, in order, a page at a time.",
-            on_sys("list", "path"),
+            on_sys(&["list"], "path"),
             |input: &ListInput| Ok(need("list", &folder(&input.path))),
             with(tree, list),
         )
@@ -37,7 +37,7 @@ pub(super) fn operations(tree: &Arc<Tree>) -> Vec<Operation> {
         Operation::query(
             api::VDFS_SEARCH,
             "Finds entries below a folder by text, type and metadata, a page at a time.",
-            on_sys("list", "path"),
+            on_sys(&["list"], "path"),
             |input: &SearchInput| Ok(need("list", &folder(&input.path))),
             with(tree, search),
         )

@@ -25,7 +25,7 @@ pub(super) fn operations(tree: &Arc<Tree>) -> Vec<Operation> {
         Operation::local_action(
             api::VDFS_WRITE_SIDECAR,
             "Writes the caller's sidecar of this name. Sidecars of other writers are not changed.",
-            on_sys("get and put", "entry"),
+            on_sys(&["get", "put"], "entry"),
             by_place,
             with(tree, write),
         )
@@ -33,7 +33,7 @@ pub(super) fn operations(tree: &Arc<Tree>) -> Vec<Operation> {
         Operation::query(
             api::VDFS_READ_SIDECAR,
             "Reads a sidecar, a piece at a time.",
-            on_sys("get", "entry"),
+            on_sys(&["get"], "entry"),
             by_place,
             with(tree, read),
         )
@@ -41,7 +41,7 @@ pub(super) fn operations(tree: &Arc<Tree>) -> Vec<Operation> {
         Operation::query(
             api::VDFS_LIST_SIDECARS,
             "Lists the sidecars of an entry, of all writers.",
-            on_sys("get", "entry"),
+            on_sys(&["get"], "entry"),
             by_place,
             with(tree, list),
         )

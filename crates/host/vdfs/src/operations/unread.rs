@@ -27,7 +27,7 @@ pub(super) fn operations(tree: &Arc<Tree>) -> Vec<Operation> {
         Operation::query(
             api::VDFS_COUNT_UNREAD,
             "Counts the entries below a folder whose hash is not the field content of a namespace.",
-            on_sys("list", "path"),
+            on_sys(&["list"], "path"),
             |input: &UnreadInput| Ok(need("list", &folder(&input.path))),
             with(tree, count),
         )

@@ -20,7 +20,7 @@ pub(super) fn operations(tree: &Arc<Tree>) -> Vec<Operation> {
         Operation::local_action(
             "action:vdfs.create_entry.v1",
             "Creates an entry at a free path. Its content is a capsule, which may be empty.",
-            on_sys("get and put", "path"),
+            on_sys(&["get", "put"], "path"),
             by_place,
             with(tree, create),
         )
@@ -28,7 +28,7 @@ pub(super) fn operations(tree: &Arc<Tree>) -> Vec<Operation> {
         Operation::local_action(
             api::VDFS_UPDATE_METADATA,
             "Sets and removes fields in one namespace of an entry's metadata.",
-            on_sys("get and put", "entry"),
+            on_sys(&["get", "put"], "entry"),
             by_place,
             with(tree, Tree::update_metadata),
         )
@@ -38,7 +38,7 @@ pub(super) fn operations(tree: &Arc<Tree>) -> Vec<Operation> {
         Operation::local_action(
             "action:vdfs.move_entry.v1",
             "Moves an entry to a free path, with its UUID, its metadata and its sidecars.",
-            on_sys("get, put and delete", "entry and to"),
+            on_sys(&["get", "put", "delete"], "entry and to"),
             by_place,
             with(tree, rename),
         )
@@ -46,7 +46,7 @@ pub(super) fn operations(tree: &Arc<Tree>) -> Vec<Operation> {
         Operation::local_action(
             "action:vdfs.delete_entry.v1",
             "Deletes an entry, with its metadata and its sidecars.",
-            on_sys("get and delete", "entry"),
+            on_sys(&["get", "delete"], "entry"),
             by_place,
             with(tree, delete),
         )

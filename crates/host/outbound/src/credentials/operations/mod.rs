@@ -13,7 +13,7 @@ use super::{
 };
 use crate::{Outbound, stored};
 use althing_capsules::{Change, Concluded, write_need};
-use althing_operations::{Context, GrantTemplate, Operation, RequiredGrant, with};
+use althing_operations::{Context, Operation, RequiredGrant, Requirement, with};
 use althing_protocol::{Error, Result, SYS};
 use althing_realm::{Freshness, kv};
 use connect::connect;
@@ -27,12 +27,13 @@ use store::store;
 const STORE: &str = "credential_store";
 
 pub(crate) fn all(outbound: &Arc<Outbound>) -> Vec<Operation> {
-    let or_own = |grant: &str| format!("{grant}, or {NODE}/{STORE} at ext:EXTENSION/NAME");
+    let or_own =
+        |grant: Requirement| grant.remark(format!("or {NODE}/{STORE} at ext:EXTENSION/NAME"));
     vec![
         Operation::local_action(
             api::CREDENTIALS_STORE,
             "Stores the address of a webhook, a password or an API key, encrypted with the realm keys.",
-            GrantTemplate::new(SYS, or_own("put at /.althing/credentials/NAME")),
+            or_own(Requirement::new(SYS, "put").at_name("/.althing/credentials/", "NAME")),
             |input: &StoreInput| change_need(&input.name, input.sign, write_need),
             with(outbound, store),
         )
@@ -40,7 +41,8 @@ pub(crate) fn all(outbound: &Arc<Outbound>) -> Vec<Operation> {
         Operation::local_action(
             api::CREDENTIALS_CONNECT,
             "Exchanges an OAuth 2 authorization code for tokens, and stores them as a credential.",
-            GrantTemplate::new(NODE, "credential_connect at NAME, and sys/put at /.althing/credentials/NAME"),
+            Requirement::new(NODE, "credential_connect").at_name("", "NAME")
+                .remark("and sys/put at /.althing/credentials/NAME"),
             |input: &ConnectInput| need("credential_connect", &input.name),
             with(outbound, connect),
         )
@@ -52,7 +54,7 @@ pub(crate) fn all(outbound: &Arc<Outbound>) -> Vec<Operation> {
         Operation::local_action(
             api::CREDENTIALS_DELETE,
             "Deletes a credential.",
-            GrantTemplate::new(SYS, or_own("delete at /.althing/credentials/NAME")),
+            or_own(Requirement::new(SYS, "delete").at_name("/.althing/credentials/", "NAME")),
             |input: &DeleteInput| change_need(&input.name, input.sign, stored::delete_need),
             with(outbound, delete),
         )
@@ -60,14 +62,14 @@ pub(crate) fn all(outbound: &Arc<Outbound>) -> Vec<Operation> {
         Operation::query(
             api::CREDENTIALS_LIST,
             "Lists the names, kinds and states of the credentials, without their secrets.",
-            GrantTemplate::new(SYS, or_own("list at /.althing/credentials")),
+            or_own(Requirement::new(SYS, "list").at_path("/.althing/credentials")),
             list_need,
             with(outbound, list),
         ),
         Operation::query(
             api::CREDENTIALS_GET,
             "Returns the secret of a credential. An access token that is about to expire is refreshed first.",
-            GrantTemplate::new(NODE, "credential_get at NAME"),
+            Requirement::new(NODE, "credential_get").at_name("", "NAME"),
             |input: &GetInput| get_need(&input.name),
             with(outbound, get),
         )

@@ -32,6 +32,7 @@ use prost::Message;
 use serde_json::Value;
 use std::sync::Arc;
 use tokio_util::sync::CancellationToken;
+use tracing::Instrument as _;
 
 /// After these operations, each extension has a new key.
 const ROTATIONS: [&str; 2] = ["action:keys.rotate.v1", "action:keys.import.v1"];
@@ -191,7 +192,8 @@ impl Host {
             }
             Ok(output)
         };
-        self.metrics.observe(name, run).await
+        let span = tracing::warn_span!("call", operation = name, caller = caller.name);
+        self.metrics.observe(name, run).instrument(span).await
     }
 
     /// Admits and counts a request that carries bytes, and so is no operation. `run` keeps the permit until the last

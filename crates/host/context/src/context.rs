@@ -10,6 +10,7 @@ use parking_lot::Mutex;
 use std::{sync::Arc, time::Duration};
 use tokio::time::sleep;
 use tokio_util::{sync::CancellationToken, task::TaskTracker};
+use tracing::Instrument as _;
 
 /// Between two looks at the leadership. The realm's answer may be as old.
 const LEADER_LOOK: Duration = Duration::from_millis(500);
@@ -78,10 +79,12 @@ impl NodeContext {
 
     /// A task that ends leaves the list, unless it has panicked.
     fn list_and_spawn(&self, name: String, task: BoxFuture<'static, ()>) {
+        // A task outlives the call that may have started it.
+        let span = tracing::warn_span!(parent: None, "task", name);
         let (status, statuses) = (task::status(name), Arc::clone(&self.statuses));
         statuses.lock().push(Arc::clone(&status));
         self.tracker.spawn(async move {
-            if task::run(&status, task).await {
+            if task::run(&status, task).instrument(span).await {
                 statuses.lock().retain(|other| !Arc::ptr_eq(other, &status));
             }
         });

@@ -109,7 +109,8 @@ impl Automation {
             sentence: reworded(words::sentence(&self, &house.wiring)),
             why: reworded(format!("It is {state}, because {explanation}.")),
             state: state.into(),
-            owes: self.state.is_pending,
+            owes: self.state.is_pending
+                || house.wiring.devices.values().any(|it| it.owes_to(&self.rule.name)),
             failure: self.state.failure,
             history: self.state.history.events.into_iter().map(event).collect(),
             rule: self.rule,

@@ -198,6 +198,8 @@ fn actions(automation: &Automation, turns_on: bool) -> String {
 /// Says "is on" in place of "is above 0.5" for a series that is only ever on or off. The stored texts have the number,
 /// because the kind of a series can change.
 pub(crate) fn with_positions(mut text: String, rule: &AutomationRule, wiring: &Wiring) -> String {
+    // A comparison may end the text.
+    text.push(' ');
     for series in rule.all_series() {
         if wiring.kind_of(series) != Some(InputKind::State) {
             continue;
@@ -213,6 +215,7 @@ pub(crate) fn with_positions(mut text: String, rule: &AutomationRule, wiring: &W
             }
         }
     }
+    text.pop();
     text
 }
 

@@ -121,6 +121,13 @@ impl Record for Device {
 }
 
 impl Device {
+    /// Whether it has yet to confirm what the automation `name` wants.
+    pub(crate) fn owes_to(&self, name: &str) -> bool {
+        let cause = self.desired.as_ref().map(|desired| &desired.cause);
+        self.confirmed_ms.is_none()
+            && matches!(cause, Some(Cause::Demand(it) | Cause::Moment(it) | Cause::Button(it)) if it == name)
+    }
+
     pub(crate) fn new(safe: SafeState) -> Self {
         Self {
             safe,

@@ -10,7 +10,9 @@ use crate::{Automations, acting::MANAGE, api};
 use althing_alarms::series;
 use althing_context::words::quoted;
 use althing_mqtt::CommandGuard as _;
-use althing_operations::{Context, GrantTemplate, Nothing, Operation, RequiredGrant, with};
+use althing_operations::{
+    Context, GrantTemplate, Nothing, Operation, Quantifier, RequiredGrant, Requirement, with,
+};
 use althing_protocol::{Error, Result, SYS};
 use althing_realm::{Freshness, View};
 use schemars::JsonSchema;
@@ -56,6 +58,8 @@ pub struct DeviceSwitchInput {
 
 pub(crate) fn all(automations: &Arc<Automations>) -> Vec<Operation> {
     let see = || RequiredGrant::new(SYS, SEE);
+    // The topic is known only from the device, so `open` checks that grant.
+    let to_switch = || Requirement::of(Quantifier::All, SYS, &[SEE, PUBLISH]);
     vec![
         Operation::needing(
             api::SWITCH_LIST,
@@ -76,16 +80,16 @@ pub(crate) fn all(automations: &Arc<Automations>) -> Vec<Operation> {
         Operation::local_action(
             api::SWITCH_TURN,
             "Switches a device by hand, unless a rule keeps it in its safe state. Does not wait for its report.",
-            GrantTemplate::new(SYS, PUBLISH),
-            |_: &DeviceSwitchInput| Ok(RequiredGrant::new(SYS, PUBLISH)),
+            to_switch(),
+            |_: &DeviceSwitchInput| Ok(RequiredGrant::new(SYS, SEE)),
             with(automations, switch),
         )
         .example(json!({"name": "heater/power", "state": "off", "for_seconds": 7_200})),
         Operation::local_action(
             api::SWITCH_RELEASE,
             "Ends a change by hand, so that the rules of a device take over.",
-            GrantTemplate::new(SYS, PUBLISH),
-            |_: &DeviceInput| Ok(RequiredGrant::new(SYS, PUBLISH)),
+            to_switch(),
+            |_: &DeviceInput| Ok(RequiredGrant::new(SYS, SEE)),
             with(automations, release),
         )
         .example(json!({"name": "heater/power"})),

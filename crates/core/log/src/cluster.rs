@@ -20,7 +20,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
-/// How long one step of a change of members may take to be decided.
+/// Timeout for committing one step of a membership change.
 const CHANGE_WAIT: Duration = Duration::from_secs(10);
 /// The largest lag of a node that takes over leadership, in entries. Writes stall while it catches up.
 const TRANSFER_LAG_MAX: u64 = 4_096;
@@ -245,7 +245,7 @@ impl<R: Replica, T: AsyncRuntime> Log<R, T> {
     /// follower helps to elect no leader that lacks them, which the caller must ensure.
     pub async fn allow_reversion(&self, follower: u64) -> Result<()> {
         let allowed = self.engine.trigger().allow_next_revert(&follower, true).await;
-        // The engine refuses only if it has no progress of that follower to forget.
+        // The engine only refuses if it has no progress to reset for that follower.
         allowed.map(drop).map_err(|fatal| self.fault.error(fatal))
     }
 
@@ -327,7 +327,7 @@ fn members(stored: &StoredMembership, is_decided: bool) -> Members {
 }
 
 impl LogConfig {
-    /// How long a leader that a quorum has answered can be sure that nobody else is elected.
+    /// How long after a quorum's acknowledgement a leader can be sure that no other node is elected.
     pub(crate) fn lease(&self) -> Duration {
         Duration::from_millis(self.election_max_ms())
     }

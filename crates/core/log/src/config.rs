@@ -16,16 +16,15 @@ pub(crate) const APPEND_ENTRIES_MAX: u64 = 1_024;
 pub struct LogConfig {
     /// The log's directory; it belongs to the log alone.
     pub dir: PathBuf,
-    /// Raft id of this node: given out by the realm, never reused, at most [`NODE_MAX`]. Written
-    /// into the directory.
+    /// Raft id of this node: assigned by the realm, never reused, at most [`NODE_MAX`]. Stored in the directory.
     pub node: u64,
     /// If several appends shared the last flush, the next flush waits this long for more, in microseconds. A
     /// lone writer never waits.
     pub flush_wait_us: u64,
     /// A segment is closed when it has grown past this many bytes.
     pub segment_bytes_max: usize,
-    /// The index of the segments is saved whenever the log has grown by this many bytes, and opening the log reads only
-    /// the segments behind it. With `None`, opening checks every record.
+    /// The segment index is saved whenever the log has grown by this many bytes, and opening the log reads only the
+    /// segments written since. With `None`, opening checks every record.
     pub index_interval_bytes: Option<NonZeroU64>,
     /// The newest entries that are kept in memory, in bytes; older ones are read from disk.
     pub cache_bytes_max: usize,
@@ -36,10 +35,10 @@ pub struct LogConfig {
     /// that has heard nothing for a whole lease stands for election after 1 to 1.5 more timeouts. So a lost leader has
     /// a successor after about 2.75 timeouts. A candidate that meets a longer log than its own waits up to 3 more.
     pub election_ms: u64,
-    /// How long opening a log whose only voter is this node waits until it leads, in milliseconds.
-    /// Replaying entries is not bounded.
+    /// How long opening the log waits for leadership if this node is the only voter, in milliseconds. Replay has no
+    /// time limit.
     pub leader_wait_ms: u64,
-    /// How long a proposal waits to be decided and applied, in milliseconds. A proposal that times out may still take
+    /// How long a proposal waits to be committed and applied, in milliseconds. A proposal that times out may still take
     /// effect.
     pub decide_wait_ms: u64,
     /// Followers get a snapshot in place of the entries up to this index. This node can still read those entries.
@@ -90,7 +89,7 @@ impl LogConfig {
             enable_leader_restore: Some(false),
             // The store also bounds an append in bytes: see `limited_get_log_entries`.
             max_payload_entries: APPEND_ENTRIES_MAX,
-            // The pauses between attempts to reach a lost node.
+            // Backoff between attempts to contact an unreachable node.
             backoff: Some("50ms 100ms 200ms ...1s".into()),
             // A removed leader stays long enough to tell the others of its removal.
             removed_leader_step_down: StepDownPolicy::After(self.election_ms),

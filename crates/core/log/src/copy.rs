@@ -1,4 +1,4 @@
-//! Builds a log from the decided entries of another log, to restore a backup.
+//! Builds a log from the committed entries of another log, to restore a backup.
 
 use crate::Log;
 use crate::config::LogConfig;
@@ -11,20 +11,20 @@ use std::path::{Path, PathBuf};
 use std::sync::mpsc;
 
 impl<R: Replica, T: AsyncRuntime> Log<R, T> {
-    /// The last entry that is purged. A copy of the log begins behind it.
+    /// The last purged entry. A copy of the log starts after it.
     pub fn purged(&self) -> Result<Option<Id>> {
         Ok(self.state()?.purged)
     }
 }
 
-/// A new log on disk that takes decided entries. All functions block.
+/// A new log on disk that is filled with committed entries. All functions block.
 pub struct LogCopy {
     dir: PathBuf,
     storage: Box<Segments>,
 }
 
 impl LogCopy {
-    /// Begins the log of `node` in `dir`, behind the entry `purged`.
+    /// Creates the log of `node` in `dir`, starting after the entry `purged`.
     pub fn begin(dir: &Path, node: u64, purged: Option<Id>) -> Result<Self> {
         let config = LogConfig { cache_bytes_max: 0, ..LogConfig::new(dir, node) };
         let mut storage = Box::new(Segments::open(Dir::create(dir, node)?, &config)?);
@@ -32,17 +32,17 @@ impl LogCopy {
         Ok(Self { dir: dir.to_owned(), storage })
     }
 
-    /// Adds entries behind the last one, and waits until they are on disk.
+    /// Appends entries, and waits until they are on disk.
     pub fn append(&mut self, records: Vec<Record>) -> Result<()> {
         append_durably(&mut *self.storage, records).map_err(failed(&self.dir))
     }
 
-    /// Notes that all entries are decided, and closes the files.
+    /// Marks all entries as committed, and closes the files.
     pub fn finish(self) -> Result<()> {
         let Self { dir, mut storage } = self;
         let close = || {
             if let Some(last) = storage.state().last {
-                // A node that has a leader's entries has heard of its term.
+                // A node that has a leader's entries must also have seen its term.
                 storage.save_vote(Vote { term: last.term, node: last.node, committed: false })?;
                 storage.save_committed(last)?;
             }

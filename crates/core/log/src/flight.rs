@@ -6,7 +6,7 @@ use std::ops::Deref;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::task::{Context, Poll, Waker};
 
-/// The most unanswered requests in one exchange, on the sending and on the receiving side.
+/// Maximum number of in-flight requests per exchange, on both the sending and the receiving side.
 pub(crate) const REQUESTS_MAX: usize = 64;
 /// No request is taken while the unanswered ones have this many bytes. The last one taken may exceed the limit.
 pub(crate) const BYTES_MAX: usize = 8 << 20;
@@ -146,7 +146,7 @@ mod tests {
     }
 
     #[test]
-    fn as_many_as_there_is_room_for() {
+    fn in_flight_requests_are_limited() {
         let flight = Flight::new(stream::repeat(1));
         for _ in 0..REQUESTS_MAX {
             assert_eq!(next(&flight), Some(Some(1)));
@@ -158,7 +158,7 @@ mod tests {
     }
 
     #[test]
-    fn none_is_taken_while_they_are_held() {
+    fn no_request_is_taken_while_paused() {
         let flight = Flight::new(stream::repeat(1));
         assert_eq!((next(&flight), next(&flight)), (Some(Some(1)), Some(Some(1))));
         assert_eq!(flight.land_and_hold(), Some(1));
@@ -170,7 +170,7 @@ mod tests {
     }
 
     #[test]
-    fn a_large_one_is_alone() {
+    fn a_large_request_blocks_further_requests() {
         let flight = Flight::new(stream::iter([3 * BYTES_MAX, 1, 2]));
         assert_eq!(next(&flight), Some(Some(3 * BYTES_MAX)));
         assert_eq!(next(&flight), None);
@@ -192,7 +192,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn whoever_reads_no_more_answers_drops_the_source_and_wakes() {
+    async fn dropping_the_reader_drops_the_source_and_wakes_the_sender() {
         let alive = Arc::new(());
         let held = alive.clone();
         let source = stream::pending::<usize>().map(move |size| {

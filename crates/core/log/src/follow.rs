@@ -1,7 +1,7 @@
-//! Entries that others have decided, for a log that is no member of their cluster.
+//! Feeds entries committed by a cluster to a log that is not a member of it.
 //!
-//! No leader knows such a log, so its owner brings the entries. The engine takes them as it takes those
-//! of a leader: it writes them, and applies them. It never votes, because no membership names its node.
+//! No leader knows about such a log, so its owner supplies the entries. The engine writes and applies them as if they
+//! came from a leader. It never votes, because its node is not in any membership.
 
 use crate::machine::parts;
 use crate::replica::{Replica, SnapshotFile};
@@ -24,8 +24,8 @@ impl<R: Replica, T: AsyncRuntime> Log<R, T> {
         self.written(range.start..range.end.min(committed), bytes_max).await
     }
 
-    /// Takes entries that are decided elsewhere, and returns when they are on disk here. Those that are here
-    /// already are left out.
+    /// Appends entries that were committed elsewhere, and returns once they are on disk. Skips entries that the log
+    /// already has.
     ///
     /// # Errors
     /// `conflict` when there is a gap before them, or an earlier leader proposed them.
@@ -66,7 +66,7 @@ impl<R: Replica, T: AsyncRuntime> Log<R, T> {
         })
     }
 
-    /// Replaces the state with a snapshot that is decided elsewhere. The log continues after the snapshot.
+    /// Replaces the state with a snapshot that was committed elsewhere. The log continues after the snapshot.
     ///
     /// # Errors
     /// `invalid` when the snapshot's position is malformed.

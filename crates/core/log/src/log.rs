@@ -43,7 +43,7 @@ pub struct Log<R: Replica, T: AsyncRuntime = TokioRuntime> {
     pub(crate) replica: Arc<R>,
     pub(crate) fault: FirstFault,
     pub(crate) config: Arc<LogConfig>,
-    /// Held by the compaction that runs.
+    /// Held while a compaction runs.
     pub(crate) compacting: Arc<Mutex<()>>,
     /// Serializes reads, so that any number of readers use one thread.
     pub(crate) reading: Arc<Mutex<()>>,
@@ -68,7 +68,7 @@ impl<R: Replica, T: AsyncRuntime> Clone for Log<R, T> {
     }
 }
 
-/// Asks another node, over the transport.
+/// Calls another node over the transport.
 pub(crate) type Call =
     Arc<dyn Fn(u64, Bytes, Duration) -> BoxFuture<'static, io::Result<Bytes>> + Send + Sync>;
 
@@ -80,8 +80,8 @@ impl<R: Replica, T: AsyncRuntime> Log<R, T> {
         answers.pop().unwrap_or_else(|| Err(undecided(&self.config).into()))
     }
 
-    /// Proposes entries as one message to the engine, which is the cheapest way for many. They enter the log in this
-    /// order. Each has its own result.
+    /// Proposes entries in a single engine message, which is the cheapest way to propose many. They enter the log in
+    /// this order. Each has its own result.
     pub async fn propose_all(
         &self,
         entries: Vec<Bytes>,
@@ -125,7 +125,7 @@ impl<R: Replica, T: AsyncRuntime> Log<R, T> {
         read.collect::<io::Result<_>>().map_err(unreadable)
     }
 
-    /// [`records`](Self::records), with entries that are not committed, and may never be.
+    /// Like [`records`](Self::records), but includes uncommitted entries, which may never commit.
     pub async fn written(&self, range: Range<u64>, bytes_max: usize) -> Result<Vec<Record>> {
         let store = self.store.clone();
         let bytes_max = bytes_max.min(READ_BYTES_MAX);
@@ -140,7 +140,7 @@ impl<R: Replica, T: AsyncRuntime> Log<R, T> {
         self.store.read_page(range, bytes_max.min(READ_BYTES_MAX)).map_err(unreadable)
     }
 
-    /// Waits until all that was written is on disk.
+    /// Waits until all writes are on disk.
     pub async fn flush(&self) -> Result<()> {
         self.store.durably(|_| Ok(())).await.map_err(|error| self.fault.error(error))
     }
@@ -156,7 +156,7 @@ impl<R: Replica, T: AsyncRuntime> Log<R, T> {
         Ok(state.purged.map_or(0, |id| id.index + 1))
     }
 
-    /// The last entry written, committed or not; none in a log that was never begun.
+    /// The last entry written, committed or not. `None` if the log was never initialized.
     pub fn last(&self) -> Result<Option<u64>> {
         Ok(self.state()?.last.map(|id| id.index))
     }

@@ -1,4 +1,4 @@
-//! Inspects the log of a stopped node, and fits it to the state or the entries of another node.
+//! Inspects the log of a stopped node, and reconciles it with the state or the entries of another node.
 
 use crate::config::LogConfig;
 use crate::copy::append_durably;
@@ -9,7 +9,7 @@ use std::io;
 use std::ops::Range;
 use std::path::{Path, PathBuf};
 
-/// The extent of a log. A successful read shows that the log lacks nothing that its node had acknowledged.
+/// The range of entries in a log. A successful read proves that no acknowledged entry is missing.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct LogExtent {
     /// Raft id of its node.
@@ -36,11 +36,11 @@ impl LogExtent {
     }
 }
 
-/// Makes the log in `dir` continue after a state at `at`, which other nodes have decided. The vote never goes back.
-/// Later entries stay if the log has the entry at `at`.
+/// Makes the log in `dir` continue after a state at `at`, which other nodes have committed. The vote never decreases.
+/// Later entries are kept if the log has the entry at `at`.
 ///
 /// # Errors
-/// `conflict` when the log is purged past `at`, or its decided entries contradict the state. Also fails when the log
+/// `conflict` when the log is purged past `at`, or its committed entries contradict the state. Also fails when the log
 /// cannot be read or written.
 pub fn fit(dir: &Path, at: &Position) -> Result<()> {
     let (_, mut storage) = open(dir)?;
@@ -93,7 +93,7 @@ pub(crate) fn fit_storage(storage: &mut dyn Storage, at: &Position) -> io::Resul
     hear_of_leader(storage, at)
 }
 
-/// A node that has a leader's entries has heard of its term.
+/// A node that has a leader's entries must also have seen its term.
 fn hear_of_leader(storage: &mut dyn Storage, entry: Id) -> io::Result<()> {
     let heard = Vote { term: entry.term, node: entry.node, committed: false };
     let vote = storage.state().vote;
@@ -131,7 +131,7 @@ mod tests {
         Position { index, term, node: 1, membership: b"members".to_vec() }
     }
 
-    /// A log of node 7 with these entries by term, purged up to an index.
+    /// Builds a log for node 7 with one entry per element of `terms`, purged up to `purged`.
     fn log(terms: &[u64], purged: Option<u64>) -> TempDir {
         let dir = TempDir::new().unwrap();
         let config = LogConfig::new(dir.path(), 7);
@@ -159,14 +159,14 @@ mod tests {
     }
 
     #[test]
-    fn a_log_says_what_it_keeps() {
+    fn extent_reports_the_retained_entries() {
         let kept = |purged| LogExtent::read(log(&[1, 1, 2, 2], purged).path()).unwrap();
         assert_eq!(kept(None), LogExtent { node: 7, first: 0, last: 3 });
         assert_eq!(kept(Some(1)), LogExtent { node: 7, first: 2, last: 3 });
     }
 
     #[test]
-    fn a_log_that_lost_something_says_so() {
+    fn extent_reports_lost_data() {
         let dir = log(&[1, 1, 2, 2], None);
         fs::remove_dir_all(dir.path().join("wal")).unwrap();
         let error = LogExtent::read(dir.path()).unwrap_err();
@@ -182,13 +182,13 @@ mod tests {
     /// The log has four entries, of the terms 1, 1, 4, 4. Each case gives the purged index, the state's term and index,
     /// and the expected purged index, last index and term of the vote.
     #[test]
-    fn only_what_cannot_be_decided_goes() {
+    fn fit_removes_only_entries_that_cannot_commit() {
         for (purged, (term, index), expected) in [
-            // The state lies within, and at the end of the log.
+            // The state is in the middle of the log, then at its end.
             (None, (1, 1), (None, 3, 4)),
             (None, (4, 3), (None, 3, 4)),
             (Some(1), (1, 1), (Some(1), 3, 4)),
-            // The state lies past the end. Its leader is the same, a later one, and an earlier one.
+            // The state is past the end, with the same leader, a later one, and an earlier one.
             (None, (4, 9), (Some(9), 9, 4)),
             (None, (5, 9), (Some(9), 9, 5)),
             (Some(1), (3, 9), (Some(9), 9, 4)),

@@ -1,4 +1,4 @@
-//! A stopped log whose other voters are gone for good.
+//! Recovers a stopped log whose other voters are permanently lost.
 
 use crate::config::LogConfig;
 use crate::copy::append_durably;
@@ -17,8 +17,8 @@ use std::path::{Path, PathBuf};
 /// Entries are read and copied in pages of this size, in bytes.
 const PAGE_BYTES: usize = 4 << 20;
 
-/// The entries of a log that a state lacks, in pages. The node may not know whether they were decided. But a
-/// leader may have acknowledged each of them, so a node that goes on alone keeps them all.
+/// Pages through the log entries that a state has not applied. The node may not know whether they were committed. But a
+/// leader may have acknowledged any of them, so a node that continues alone keeps them all.
 pub struct Rest {
     dir: PathBuf,
     storage: Box<dyn Storage>,
@@ -26,7 +26,7 @@ pub struct Rest {
 }
 
 impl Rest {
-    /// Opens the log in `dir` behind the state at `at`.
+    /// Opens the log in `dir` to read the entries after `at`.
     pub fn open(dir: &Path, at: &Position) -> Result<Self> {
         let (_, mut storage) = open(dir)?;
         if !at.is_start() {
@@ -36,7 +36,7 @@ impl Rest {
         Ok(Self { dir: dir.to_owned(), storage, next })
     }
 
-    /// The next entries; none at the end of the log.
+    /// Returns the next page, which is empty at the end of the log.
     ///
     /// # Errors
     /// When the disk fails, or an entry is damaged.
@@ -64,14 +64,14 @@ pub fn owner(dir: &Path) -> Result<u64> {
     Dir::owner(dir)
 }
 
-/// Makes a log of `node` in the new directory `to`. It has the entries of the log in `from` up to the state at
-/// `at`. One more entry makes `node` the only member; the result is the position of that entry. Without `from`,
-/// or if that log ends before the state, the new log begins behind the state.
+/// Creates a log for `node` in the new directory `to`, with the entries of the log in `from` up to `at`. Appends an
+/// entry that makes `node` the only member, and returns its position. Without `from`, or if that log ends before `at`,
+/// the new log starts after `at`.
 ///
-/// The log is copied, because no log gives up entries that it knows to be decided.
+/// The log is copied because a log never truncates entries that it knows are committed.
 ///
 /// # Errors
-/// `conflict` when the log contradicts the state; the error of a disk that fails.
+/// `conflict` when the log contradicts the state. Also fails on a disk error.
 pub fn go_on_alone(from: Option<&Path>, to: &Path, node: u64, at: &Position) -> Result<Position> {
     let end = Id { term: at.term, node: at.node, index: at.index };
     let mut new = Box::new(Segments::open(Dir::create(to, node)?, &LogConfig::new(to, node))?);
@@ -109,7 +109,7 @@ fn copy(old: &dyn Storage, new: &mut dyn Storage, end: Id) -> io::Result<()> {
         let page = old.read(next..end.index + 1, PAGE_BYTES)?;
         let missing = || io::Error::other(format!("entry {next} is missing"));
         next = page.last().ok_or_else(missing)?.id.index + 1;
-        // Without the wait, the whole log could lie in memory.
+        // Without waiting for the flush, the whole log could pile up in memory.
         append_durably(new, page)?;
     }
     Ok(())

@@ -2,7 +2,7 @@
 
 use althing_protocol::Error;
 
-/// Why the log did not answer a proposal, or a question that only a leader answers.
+/// Why a proposal or a leader-only request failed.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum Refusal {
     /// This node does not lead, and did nothing: ask the leader, when one is known.

@@ -37,13 +37,13 @@ type RpcResult<V, R, T> = Result<V, RPCError<Config<R, T>>>;
 type Appended<R, T> = RpcResult<AppendResult<Config<R, T>>, R, T>;
 type Appends<R, T> = BoxStream<'static, Append<R, T>>;
 
-/// Makes the remotes of a log.
+/// Creates a client for each peer.
 pub(crate) struct Remotes<R, X> {
     pub(crate) replica: Arc<R>,
     pub(crate) transport: X,
 }
 
-/// One other node.
+/// The client for one peer.
 pub(crate) struct Remote<R, X> {
     replica: Arc<R>,
     transport: X,
@@ -68,13 +68,13 @@ enum Phase<R: Replica, T: AsyncRuntime> {
     Over,
 }
 
-/// Appends sent without waiting for the answers to those before.
+/// Pipelined appends: each is sent without waiting for earlier responses.
 struct Exchange<R: Replica, T: AsyncRuntime> {
     sent: Landing<Appends<R, T>, Flying<T>>,
     answers: BoxStream<'static, io::Result<Bytes>>,
 }
 
-/// An append on its way.
+/// An append in flight.
 struct Flying<T: AsyncRuntime> {
     sent: Sent,
     at: T::Instant,

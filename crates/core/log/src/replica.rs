@@ -8,7 +8,7 @@ use std::path::PathBuf;
 /// A committed entry, to be applied.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Committed {
-    /// Place in the log. Consecutive, counted from 0.
+    /// Position in the log. Consecutive, starting at 0.
     pub index: u64,
     /// Term of the leader that proposed it.
     pub term: u64,
@@ -41,7 +41,7 @@ impl Position {
     }
 }
 
-/// A reason to stop for good: the state cannot follow the log any further.
+/// A fatal error: the state cannot apply any further entries.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("{0}")]
 pub struct Halt(pub String);
@@ -63,14 +63,14 @@ pub trait Replica: Send + Sync + 'static {
     /// The last position applied. At start this is the durable position, and the log replays the later entries.
     fn applied(&self) -> Position;
 
-    /// Applies entries, in order, and gives one response for each that has bytes.
-    /// Never called twice at a time. An error stops the log for good.
+    /// Applies entries in order, and returns one response for each entry that has bytes. Never called concurrently. An
+    /// error stops the log permanently.
     fn apply(
         &self,
         entries: Vec<Committed>,
     ) -> impl Future<Output = Result<Vec<Self::Response>, Halt>> + Send;
 
-    /// The most entries that the next call of `apply` should get. Their proposers wait for the last of them.
+    /// Maximum number of entries for the next `apply` call. Their proposers wait for the whole batch.
     fn batch_entries_max(&self) -> usize {
         usize::MAX
     }
@@ -79,9 +79,9 @@ pub trait Replica: Send + Sync + 'static {
     /// The state on disk is the snapshot; no file is written.
     fn snapshot(&self) -> impl Future<Output = Result<SnapshotFile, Halt>> + Send;
 
-    /// Previews a proposal when it is appended, before it is decided. The entry may still be replaced; if not, it also
-    /// goes to `apply`. Entries that the log holds on opening are not previewed. The engine waits for this call, so it
-    /// must not block.
+    /// Previews a proposal when it is appended, before it is committed. The entry may still be replaced; if not, it
+    /// also goes to `apply`. Entries already in the log when it opens are not previewed. The engine waits for this
+    /// call, so it must not block.
     fn appended(&self, index: u64, bytes: &Bytes) {
         let _ = (index, bytes);
     }

@@ -19,7 +19,7 @@ impl<R: Replica, T: AsyncRuntime> Log<R, T> {
     pub async fn handle_call(&self, from: u64, message: Bytes) -> Result<Bytes> {
         Ok(match Ask::<R::Response, T>::decode(from, message)? {
             Ask::Vote(mut request) => {
-                // A successor stands in the term after its leader's. A late request must not end a newer lease.
+                // A successor campaigns in the term after its leader's. A late request must not end a newer lease.
                 let leader = self.raft_metrics().vote;
                 let is_successor = |own: &RaftVote| own.leader_id.term == leader.leader_id.term + 1;
                 request.leadership_transfer_from =

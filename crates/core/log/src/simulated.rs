@@ -14,7 +14,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 /// Injected durability bugs that a simulation has to find.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Bugs {
-    /// A flush is answered at once, and done by the next one.
+    /// A flush is acknowledged immediately, but only carried out by the next flush.
     pub acknowledges_before_flush: bool,
     /// A vote is kept in memory only.
     pub forgets_votes: bool,
@@ -108,7 +108,7 @@ impl Disk {
         self.inner().wake = wake;
     }
 
-    /// Flushes now: all operations that were handed over, with one sync. Returns how many flushes it answered.
+    /// Flushes all queued operations with one sync. Returns the number of flushes completed.
     pub fn complete(&self) -> usize {
         self.sync(usize::MAX)
     }

@@ -31,21 +31,22 @@ pub enum Begin {
 /// The expected contents of the storage, and how the log starts with them.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Start {
-    /// Nothing is there, or a log whose creation was cut short. The log begins with this node as its only voter.
+    /// The storage is empty, or its creation was interrupted. The log starts with this node as its only voter.
     Create,
-    /// Nothing is there, or a log that other nodes have begun. A new log waits until a leader adds it to a realm.
+    /// The storage is empty, or holds a log that other nodes started. A new log waits until a leader adds it to a
+    /// realm.
     Join,
-    /// A log is there. If there are other voters, it waits for no leader, and replays only the entries that this node
-    /// knew to be committed. After a crash, the replica may then be ahead of the log.
+    /// The log exists. If there are other voters, it does not wait for a leader, and replays only the entries that this
+    /// node knew to be committed. After a crash, the replica may then be ahead of the log.
     Open,
-    /// Nothing is there, and the replica was restored from a snapshot. The log begins behind the position of the
-    /// replica. The membership of that position must have this node as its only voter.
+    /// The storage is empty, and the replica was restored from a snapshot. The log starts after the replica's position,
+    /// whose membership must have this node as its only voter.
     Restore,
 }
 
 impl<R: Replica, T: AsyncRuntime> Log<R, T> {
-    /// Starts over a storage that the caller made, for simulators and tests: a log is begun where
-    /// the storage is empty. The directory of `config` is not touched.
+    /// Starts on a storage that the caller supplies, for simulators and tests. Initializes the log if the storage is
+    /// empty. The directory of `config` is not touched.
     pub async fn start_on<X: Transport>(
         config: LogConfig,
         replica: Arc<R>,
@@ -178,7 +179,7 @@ impl<R: Replica, T: AsyncRuntime> Log<R, T> {
             self.fault
                 .error(format_args!("node {} did not become leader: {error}", self.config.node))
         })?;
-        // Replays all that was committed before.
+        // Replays all previously committed entries.
         let replayed = self.engine.ensure_linearizable(ReadPolicy::ReadIndex).await;
         replayed.map(|_| ()).map_err(|error| self.read_refusal(error).into())
     }
@@ -233,12 +234,12 @@ fn check(config: &LogConfig, start: Start, state: &State, applied: &Position) ->
         }
         return Ok(());
     };
-    // A creation that was cut short has left the first entry, and nothing applied yet.
+    // An interrupted creation leaves the first entry, with nothing applied yet.
     if start == Start::Create && (last.index > 0 || state.purged.is_some()) {
         return Err(begun(config));
     }
     // With other voters, the state can become durable before a leader's own flush, or before the purge that follows a
-    // snapshot. The whole state is decided, so the log continues after it.
+    // snapshot. The whole state is committed, so the log continues after it.
     if !applied.is_start() && applied.index > last.index && is_alone(config, applied) {
         return Err(Error::internal(format!(
             "the state has applied entry {}, but the log in {dir} ends with entry {}: acknowledged entries are gone; restore the node from a snapshot",
@@ -255,7 +256,7 @@ fn check(config: &LogConfig, start: Start, state: &State, applied: &Position) ->
     }
 }
 
-/// Whether the state knows no other voter.
+/// Whether this node is the only voter in the state's membership.
 fn is_alone(config: &LogConfig, applied: &Position) -> bool {
     parts(applied).is_ok_and(|(_, stored)| stored.voter_ids().eq([config.node]))
 }

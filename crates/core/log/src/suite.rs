@@ -128,7 +128,7 @@ proptest! {
     #![proptest_config(ProptestConfig { cases: 48, ..ProptestConfig::default() })]
 
     #[test]
-    fn the_simulated_storage_holds_what_the_real_one_holds(
+    fn simulated_storage_matches_real_storage(
         steps in proptest::collection::vec(steps(), 1..40),
     ) {
         let dir = tempfile::tempdir().unwrap();
@@ -156,7 +156,7 @@ proptest! {
 
     /// A crash keeps all flushed entries, a prefix of those being flushed, and none of the others.
     #[test]
-    fn a_crash_keeps_what_was_flushed_and_a_first_part_of_what_was_handed_over(
+    fn a_crash_keeps_flushed_entries_and_a_prefix_of_queued_ones(
         flushed in 0..20_u64, handed in 0..20_u64, written in 0..20_u64, seed: u64,
     ) {
         let disk = Disk::default();
@@ -179,10 +179,10 @@ proptest! {
 }
 
 #[test]
-fn the_known_bugs_lose_what_they_promised() {
+fn injected_bugs_lose_acknowledged_data() {
     let vote = Vote { term: 3, node: 2, committed: false };
     let record = Record { id: Id { term: 3, node: 2, index: 0 }, body: Body::Blank };
-    // A seed by which nothing unflushed survives.
+    // With this seed, nothing unflushed survives.
     let lost = 0;
     let after = |bugs| {
         let disk = Disk::new(bugs);
@@ -202,9 +202,9 @@ fn the_known_bugs_lose_what_they_promised() {
     assert_eq!(after(hasty), (None, None));
 }
 
-/// A snapshot of an earlier term goes beyond entries that a later leader left undecided.
+/// A snapshot from an earlier term extends past a later leader's uncommitted entries.
 #[test]
-fn a_purge_beyond_an_undecided_end_takes_it_along() {
+fn purging_past_an_uncommitted_tail_removes_it() {
     let dir = tempfile::tempdir().unwrap();
     for storage in [segments(dir.path()), Disk::default().open(None)] {
         let (mut store, _) = parts(storage);
@@ -223,7 +223,7 @@ fn a_purge_beyond_an_undecided_end_takes_it_along() {
 }
 
 #[tokio::test]
-async fn a_backlog_waits_without_its_commands_and_apply_gets_them_whole() {
+async fn backlog_commands_are_stripped_and_restored_for_apply() {
     use crate::store::{Refill, entry};
     use crate::types::{Command, Entry, Payload};
     use futures::TryStreamExt as _;

@@ -41,7 +41,7 @@ enum AskBody {
     Append(AppendMessage),
     #[prost(message, tag = "4")]
     Transfer(TransferMessage),
-    /// Whether the node would take over.
+    /// Asks whether the node would accept leadership.
     #[prost(message, tag = "5")]
     Willing(()),
 }
@@ -76,7 +76,7 @@ struct AppendMessage {
     prev: Option<Id>,
     #[prost(message, optional, tag = "3")]
     commit: Option<Id>,
-    /// Their indexes count on from `prev`.
+    /// Their indexes continue from `prev`.
     #[prost(message, repeated, tag = "4")]
     entries: Vec<EntryMessage>,
 }

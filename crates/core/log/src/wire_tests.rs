@@ -66,7 +66,7 @@ fn assert_same(a: &Request, b: &Request) {
 
 proptest! {
     #[test]
-    fn an_append_survives_alone_and_in_an_exchange(request in requests()) {
+    fn an_append_round_trips_as_a_call_and_in_an_exchange(request in requests()) {
         let from = sender(&request);
         let bytes = encode_append(request.clone());
         assert_same(&request, &decode_append(from, bytes.clone()).unwrap());
@@ -79,7 +79,7 @@ proptest! {
     }
 
     #[test]
-    fn damage_is_refused_or_says_something_as_long(
+    fn a_damaged_message_is_rejected_or_reencodes_to_the_same_length(
         request in requests(), place: prop::sample::Index, bit in 0..8_u32, cut: prop::sample::Index,
     ) {
         let from = sender(&request);
@@ -98,7 +98,7 @@ proptest! {
     }
 
     #[test]
-    fn noise_is_no_message(noise in proptest::collection::vec(any::<u8>(), 0..200), from in 0..=NODE_MAX) {
+    fn decoding_handles_random_bytes(noise in proptest::collection::vec(any::<u8>(), 0..200), from in 0..=NODE_MAX) {
         let bytes = Bytes::from(noise);
         let _ = AnyAsk::decode(from, bytes.clone());
         let _ = decode_append::<u64, TokioRuntime>(from, bytes.clone());
@@ -108,7 +108,7 @@ proptest! {
     }
 
     #[test]
-    fn votes_survive(leader in leaders(), last in proptest::option::of(ids()), yes: bool) {
+    fn votes_round_trip(leader in leaders(), last in proptest::option::of(ids()), yes: bool) {
         let vote = RaftVote { leader_id: leader, committed: false };
         let mut request = VoteRequest::new(vote, last);
         request.leadership_transfer_from = yes.then_some(vote);
@@ -122,7 +122,7 @@ proptest! {
     }
 
     #[test]
-    fn an_offer_survives(leader in leaders(), index in 0..=INDEX_MAX) {
+    fn an_offer_round_trips(leader in leaders(), index in 0..=INDEX_MAX) {
         let vote = RaftVote { leader_id: leader, committed: true };
         let members = Membership::new_with_defaults(vec![BTreeSet::from([1, 2])], [3]);
         let stored = crate::types::StoredMembership::new(Some(LogId::new(leader, index)), members);
@@ -137,7 +137,7 @@ proptest! {
 
 /// An answer is accepted only if it matches the request.
 #[test]
-fn answers_fit_what_was_sent() {
+fn responses_must_match_the_request() {
     let id = |term, index| LogId::new(LeaderId { term, node_id: 1 }, index);
     let raft_vote = |term| RaftVote { leader_id: LeaderId { term, node_id: 1 }, committed: true };
     let sent = Sent { vote: raft_vote(3), prev: Some(id(2, 4)), last: Some(id(3, 9)) };
@@ -162,7 +162,7 @@ fn answers_fit_what_was_sent() {
     }
 }
 
-/// Eight million entries fit into a frame of the network; they would take a thousand megabytes.
+/// Eight million entries fit into one network frame, and would take a gigabyte once decoded.
 #[test]
 fn entries_are_counted_before_they_are_read() {
     let message = |count: u64| AppendMessage {
@@ -188,7 +188,7 @@ fn entries_are_counted_before_they_are_read() {
 }
 
 #[test]
-fn what_no_log_can_hold_is_refused() {
+fn messages_that_no_valid_log_could_send_are_rejected() {
     let check = |change: fn(&mut AppendMessage)| {
         let entry = |term| EntryMessage { term, node: 1, body: None };
         let mut message = AppendMessage {

@@ -17,8 +17,8 @@ use std::sync::{Arc, RwLock, RwLockReadGuard, RwLockWriteGuard};
 
 /// The size limit of a read that may stop early.
 pub(super) const READ_BYTES_MAX: usize = 1 << 20;
-/// Beyond this, an append waits for the disk. A leader decides with its followers alone, so its own disk can fall
-/// behind without end. The limit is high, because a leader that waits sends no heartbeats.
+/// Beyond this, an append waits for the disk. A leader can commit using only its followers, so its own disk could fall
+/// behind indefinitely. The limit is high, because a waiting leader sends no heartbeats.
 const UNFLUSHED_BYTES_MAX: usize = 128 << 20;
 /// The size limit of one read from disk. Such a read may hold the storage's lock, which blocks appends.
 const SLICE_BYTES_MAX: usize = 64 << 10;
@@ -112,7 +112,7 @@ impl Store {
         })
     }
 
-    /// Reads in slices, between which the engine appends.
+    /// Reads in slices, so that the engine can append in between.
     pub(crate) fn read_page(
         &self,
         mut range: Range<u64>,
@@ -248,7 +248,7 @@ impl<A: Send + Sync + 'static, T: AsyncRuntime> RaftLogReader<Types<A, T>> for S
         self.fetch::<T>(start..end, READ_BYTES_MAX).await
     }
 
-    /// The engine keeps all of this stream in memory until it is applied. So the entries may come [`hollow`].
+    /// The engine keeps this whole stream in memory until it is applied, so commands may be stripped: see [`hollow`].
     async fn entries_stream<B>(
         &mut self,
         range: B,
@@ -340,8 +340,8 @@ impl<A: Send + Sync + 'static, T: AsyncRuntime> RaftLogStorage<Types<A, T>> for 
         self.with_mut(|storage| storage.truncate_after(last.as_ref().map(id_of)))
     }
 
-    /// A snapshot may reach past the last entry. The log may then end with undecided entries of a later, deposed
-    /// leader. These are truncated first, or their higher id would stay the last id of the log.
+    /// A snapshot may reach past the last entry. The log may then end with uncommitted entries from a later, deposed
+    /// leader. These are truncated first, or their higher id would remain the log's last id.
     async fn purge(&mut self, upto: LogId) -> io::Result<()> {
         let upto = id_of(&upto);
         let purge = |storage: &mut dyn Storage| {

@@ -1,14 +1,14 @@
-//! Fits a log to a state that other nodes have decided.
+//! Reconciles a log with a state that other nodes have committed.
 
 use super::{Id, State, Storage};
 use std::io;
 
 /// Makes a log continue after a state that ends with the entry `at`.
 ///
-/// A crash between a snapshot's installation and the purge can leave a log that lacks `at`. Its entries from that index
-/// on will never be decided, because all later leaders have `at`. Those between its last decided entry and the state
-/// may be stale too. The engine would refuse to run with them, or treat them as decided. So they are removed, and the
-/// log begins after the state.
+/// A crash between installing a snapshot and purging can leave a log that lacks `at`. Its entries from that index on
+/// will never commit, because all later leaders have `at`. Those between its last committed entry and the state may be
+/// stale too. The engine would refuse to run with them, or treat them as committed. So they are removed, and the log
+/// starts after the state.
 pub(crate) fn go_on_behind(storage: &mut dyn Storage, at: Id) -> io::Result<()> {
     let State { committed, purged, .. } = storage.state();
     let found = storage.read(at.index..at.index + 1, 0)?.first().map(|record| record.id);

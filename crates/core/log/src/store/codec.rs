@@ -1,4 +1,4 @@
-//! The bytes of a segment: one change after the other. All numbers are big-endian.
+//! The segment format: a sequence of changes. All numbers are big-endian.
 //!
 //! ```text
 //! change    type u32, fields, CRC-32 of type and fields as u64
@@ -20,7 +20,7 @@ const COMMIT: u32 = 2;
 const TRUNCATE: u32 = 3;
 const PURGE: u32 = 4;
 const BEGIN: u32 = 5;
-/// The bytes around the state that begins a segment: a version, and an optional field that is never there.
+/// The framing of the state at the start of a segment: a version, and an optional field that is always absent.
 const BEGIN_FRAME: (u8, u8) = (1, 0);
 
 const NODE_BITS: u32 = (NODE_MAX + 1).trailing_zeros();
@@ -40,7 +40,7 @@ pub(super) enum Change {
     Commit(Id),
     TruncateAfter(Option<Id>),
     Purge(Id),
-    /// Each segment begins with the whole state, so that older segments can go.
+    /// Each segment starts with the full state, so that older segments can be deleted.
     Begin(State),
 }
 
@@ -122,10 +122,10 @@ fn put_state(out: &mut Vec<u8>, state: &State) -> io::Result<()> {
     Ok(())
 }
 
-/// Reads changes, up to the first one that is torn or damaged. The entries share the memory of the bytes.
+/// Decodes changes up to the first torn or damaged one, without copying the entries.
 pub(super) struct Changes<'a> {
     bytes: &'a Bytes,
-    /// The offset behind the last whole change.
+    /// The offset after the last complete change.
     pub(super) end: usize,
 }
 
@@ -149,7 +149,7 @@ impl Iterator for Changes<'_> {
     }
 }
 
-/// Each method gives none if the bytes end early or make no sense.
+/// Each method returns `None` if the input is truncated or invalid.
 struct Fields<'a> {
     all: &'a Bytes,
     rest: &'a [u8],
@@ -272,7 +272,7 @@ mod tests {
         #![proptest_config(ProptestConfig { cases: 2_000, rng_seed: RngSeed::Fixed(1), ..Default::default() })]
 
         #[test]
-        fn a_change_survives_and_a_damaged_one_does_not(
+        fn changes_round_trip_and_damage_is_detected(
             change in changes(), place: prop::sample::Index, bit in 0..8_u32,
         ) {
             let mut bytes = Vec::new();
@@ -286,7 +286,7 @@ mod tests {
     }
 
     #[test]
-    fn a_term_or_node_without_room_is_refused() {
+    fn an_out_of_range_term_or_node_is_rejected() {
         for (term, node) in [(TERM_MAX + 1, 0), (0, NODE_MAX + 1)] {
             assert!(Change::Commit(Id { term, node, index: 0 }).encode(&mut Vec::new()).is_err());
         }

@@ -10,7 +10,7 @@ use std::path::{Path, PathBuf};
 /// Version of the directory that this binary writes and reads.
 pub(crate) const VERSION: u32 = 1;
 
-/// A directory that this process alone has open, until it is dropped.
+/// A directory that this process holds exclusively until the value is dropped.
 #[derive(Debug)]
 pub(crate) struct Dir {
     path: PathBuf,
@@ -72,7 +72,7 @@ pub(crate) fn io_error(what: &str, path: &Path, error: &std::io::Error) -> Error
     ))
 }
 
-/// Makes names in a directory durable.
+/// Fsyncs a directory, so that its entries are durable.
 pub(crate) fn sync(path: &Path) -> Result<(), Error> {
     File::open(path).and_then(|dir| dir.sync_all()).map_err(|error| io_error("flush", path, &error))
 }

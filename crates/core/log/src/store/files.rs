@@ -1,4 +1,4 @@
-//! The files of the segments, as readers and the writing thread share them.
+//! The segment files, shared by readers and the writer thread.
 
 use super::codec::{Change, Changes};
 use super::index::{Index, SavedIndex, Stretch};
@@ -58,7 +58,7 @@ impl Files {
 
     /// Adds the entries of a range, as long as there is room. If a purge overtakes the reader, the page ends early.
     pub(super) fn read(&self, range: Range<u64>, page: &mut Page) -> io::Result<()> {
-        // The next start must find the damage, although no program has changed the segment.
+        // The next start must detect the damage, even though the segment looks unmodified.
         self.read_stretches(range, page)
             .inspect_err(|_| self.saved.iter().for_each(SavedIndex::discard))
     }

@@ -24,7 +24,7 @@ pub(crate) struct Damage {
     pub(crate) what: &'static str,
 }
 
-/// The whole records that a segment begins with.
+/// The intact records at the start of a segment.
 struct Whole {
     end: usize,
     last: Option<Id>,
@@ -94,7 +94,7 @@ fn walk(bytes: &Bytes) -> Whole {
     Whole { end: changes.end, last }
 }
 
-/// Whether a record behind `from` says that the log was durable beyond `from` when it was written.
+/// Whether a record after `from` shows that the log was durable beyond `from` when it was written.
 fn durable_beyond(bytes: &Bytes, from: usize, start: u64, salt: u64) -> bool {
     let append = APPEND.to_be_bytes();
     let behind = from + 1;

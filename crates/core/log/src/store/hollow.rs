@@ -9,12 +9,12 @@ use bytes::Bytes;
 use openraft::AsyncRuntime;
 use std::{collections::VecDeque, io};
 
-/// The engine reads so many entries ahead. It takes a longer range only as a whole.
+/// How many entries the engine reads ahead. It reads a longer range only in one piece.
 const AHEAD_ENTRIES_MAX: u64 = 1_024;
-/// A smaller command stays in its entry, so that a usual write is read once.
+/// Smaller commands are not stripped, so that a typical write is read only once.
 const CARRIED_BYTES_MAX: usize = 4 << 10;
 
-/// `entry` as the engine may keep it, in a range of `count` entries.
+/// Strips the command from `entry` if it would use too much memory in a range of `count` entries.
 pub(super) fn for_backlog(mut entry: Entry, count: u64) -> Entry {
     if let Payload::Normal(Command(bytes)) = &mut entry.payload
         && (count > AHEAD_ENTRIES_MAX || bytes.len() > CARRIED_BYTES_MAX)
@@ -24,7 +24,7 @@ pub(super) fn for_backlog(mut entry: Entry, count: u64) -> Entry {
     entry
 }
 
-/// Gives the entries of one committed range their commands back, in the order of the log.
+/// Restores the stripped commands of one committed range, in log order.
 pub(crate) struct Refill {
     store: Store,
     piece: VecDeque<Entry>,

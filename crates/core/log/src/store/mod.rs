@@ -30,8 +30,8 @@ use codec::Change;
 use std::io;
 use std::ops::Range;
 
-/// Names an entry. Ordered as the engine orders: by leader, then by index.
-/// Its protobuf encoding is stored in memberships and backups, and sent to other nodes.
+/// Identifies an entry. Sorts like the engine's ids: by leader, then by index. Its protobuf encoding is stored in
+/// memberships and backups, and sent to other nodes.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, prost::Message)]
 pub struct Id {
     /// Term of the leader.
@@ -40,7 +40,7 @@ pub struct Id {
     /// The leader.
     #[prost(uint64, tag = "2")]
     pub node: u64,
-    /// Place in the log.
+    /// Position in the log.
     #[prost(uint64, tag = "3")]
     pub index: u64,
 }
@@ -99,7 +99,7 @@ pub struct Record {
 pub struct State {
     /// The last vote saved.
     pub vote: Option<Vote>,
-    /// The last entry, or the last purged where none is kept.
+    /// The last entry, or the last purged entry if the log is empty.
     pub last: Option<Id>,
     /// The last commit saved. It may lag behind the cluster's.
     pub committed: Option<Id>,
@@ -192,13 +192,13 @@ pub type Later = Box<dyn FnOnce() -> io::Result<Vec<Record>> + Send>;
 pub trait Storage: Send + Sync + 'static {
     /// The current state, durable or not.
     fn state(&self) -> State;
-    /// Adds entries behind the last.
+    /// Appends entries.
     fn append(&mut self, records: Vec<Record>) -> io::Result<()>;
     /// Removes all entries after `last`, or all entries if `last` is `None`.
     fn truncate_after(&mut self, last: Option<Id>) -> io::Result<()>;
     /// Removes all entries up to and including `upto`, which may lie past the last entry.
     fn purge(&mut self, upto: Id) -> io::Result<()>;
-    /// Keeps a vote.
+    /// Saves a vote.
     fn save_vote(&mut self, vote: Vote) -> io::Result<()>;
     /// Saves the last committed id. Losing it only makes a restart slower.
     fn save_committed(&mut self, committed: Id) -> io::Result<()>;
@@ -215,7 +215,7 @@ pub trait Storage: Send + Sync + 'static {
     /// The first index of the newest segments that fit into `bytes_max` together, or 0 if all fit. The segment that is
     /// being written always counts as fitting.
     fn first_within(&self, bytes_max: u64) -> u64;
-    /// The index from which reads need no disk.
+    /// The first index that can be read without disk access.
     fn first_in_memory(&self) -> u64;
     /// Statistics of the flushes.
     fn stats(&self) -> FlushStats;

@@ -15,7 +15,7 @@ impl Page {
         Self { records: Vec::new(), bytes: 0, bytes_max, is_full: false }
     }
 
-    /// Takes a record if there is room for it. After a record without room, or after a gap, nothing more comes in.
+    /// Adds a record if it fits. After a gap, or a record that does not fit, the page accepts no more.
     pub(crate) fn take(&mut self, record: Record) -> bool {
         self.bytes = self.bytes.saturating_add(record.body.len());
         self.is_full |= self.bytes > self.bytes_max && !self.records.is_empty();

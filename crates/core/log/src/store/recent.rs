@@ -93,7 +93,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_not_written_stays() {
+    fn unwritten_entries_are_not_evicted() {
         let mut recent = Recent::new(0, 9, 100);
         (0..4).for_each(|index| recent.append(record(index, 60)));
         recent.trim(3);
@@ -111,7 +111,7 @@ mod tests {
     }
 
     #[test]
-    fn what_was_cut_off_is_not_there() {
+    fn removed_entries_are_not_returned() {
         let mut recent = Recent::new(0, 9, 100);
         (0..6).for_each(|index| recent.append(record(index, 10)));
         recent.truncate(4);

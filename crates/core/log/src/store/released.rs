@@ -1,5 +1,5 @@
-//! The released binary keeps its log with the crate raft-log, and a node can go back to that binary. So here
-//! raft-log and [`Segments`] take turns at one directory, and both must agree with a model in memory.
+//! The released binary stores its log with the crate raft-log, and a node can downgrade to that binary. So raft-log and
+//! [`Segments`] take turns on one directory here, and both must agree with an in-memory model.
 #![allow(clippy::unwrap_used)]
 
 use super::codec::Change;
@@ -12,7 +12,7 @@ use std::io;
 use std::path::Path;
 use std::sync::{Arc, mpsc};
 
-/// A segment has a few stretches of the index.
+/// Large enough for a few index stretches per segment.
 const SEGMENT_BYTES_MAX: usize = 80 << 10;
 
 /// The released types as tuples, which have the same bytes.
@@ -157,7 +157,7 @@ proptest! {
     #![proptest_config(ProptestConfig { cases: 24, rng_seed: RngSeed::Fixed(1), ..Default::default() })]
 
     #[test]
-    fn each_side_goes_on_with_the_files_of_the_other(turns in vec(vec(any::<Step>(), 1..80), 4)) {
+    fn both_implementations_can_continue_from_each_others_files(turns in vec(vec(any::<Step>(), 1..80), 4)) {
         let (dir, mut model) = (tempfile::tempdir().unwrap(), Model::default());
         for pair in turns.chunks(2) {
             our_turn(dir.path(), &mut model, &pair[0]);

@@ -21,7 +21,7 @@ use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
 
-/// The most entries in the cache, however small they are.
+/// Maximum number of cached entries, however small they are.
 const CACHE_ENTRIES_MAX: usize = 100_000;
 
 /// Stores entries and votes in segments. Each call updates the state and the cache at once, and a thread writes the
@@ -252,7 +252,7 @@ mod tests {
     }
 
     #[test]
-    fn entries_of_an_earlier_term_behind_those_of_a_later_one_can_be_read() {
+    fn entries_of_an_earlier_term_written_after_a_later_term_are_readable() {
         let dir = tempfile::tempdir().unwrap();
         let mut log = open(dir.path());
         let size = 64 << 10;

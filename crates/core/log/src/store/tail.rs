@@ -1,4 +1,4 @@
-//! The end of the log on disk. This file has the order of writes and flushes, on which `guard.rs` relies.
+//! The end of the log on disk. Defines the order of writes and flushes, which `guard.rs` relies on.
 
 use super::codec::Change;
 use super::files::{self, Files};
@@ -27,7 +27,7 @@ pub(super) struct Tail {
 }
 
 impl Tail {
-    /// Goes on behind the last change. If there is no segment, makes the first one.
+    /// Opens the newest segment for appending. Creates the first one if there is none.
     pub(super) fn open(
         files: Arc<Files>,
         mark: Mark,
@@ -70,7 +70,7 @@ impl Tail {
         Ok(())
     }
 
-    /// Makes all changes durable, marks them so, and shows them to readers.
+    /// Makes all changes durable, advances the durable mark, and publishes them to readers.
     pub(super) fn flush(&mut self) -> io::Result<()> {
         self.file.write_all(&self.buffer)?;
         self.file.sync_data()?;

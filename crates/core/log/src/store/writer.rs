@@ -1,7 +1,7 @@
 //! The thread that writes the log.
 //!
-//! A flush or a new segment takes long on a slow card, and a leader that waits sends no heartbeats. So the engine
-//! queues its changes here, and goes on. All jobs that wait share one `fdatasync`.
+//! Flushing or creating a segment takes a long time on a slow SD card, and a waiting leader sends no heartbeats. So the
+//! engine queues its changes here and continues. All queued jobs share one `fdatasync`.
 
 use super::codec::Change;
 use super::tail::Tail;
@@ -12,10 +12,10 @@ use std::sync::{Arc, mpsc};
 use std::thread::{self, JoinHandle};
 use std::time::Duration;
 
-/// Jobs that share one flush, at most.
+/// Maximum number of jobs per flush.
 const JOBS_MAX: usize = 2_048;
 
-/// Changes that are to become durable.
+/// Changes to write and flush.
 pub(super) struct Job {
     pub(super) changes: Vec<Change>,
     pub(super) done: Done,
@@ -23,7 +23,7 @@ pub(super) struct Job {
 
 #[derive(Default)]
 struct Progress {
-    /// Entries that readers find in the files, of those that were appended since the log opened.
+    /// How many of the entries appended since opening can be read from the files.
     entries: AtomicU64,
     flushes: AtomicU64,
 }
@@ -64,7 +64,7 @@ impl Writer {
         FlushStats { flushes, entries: self.entries_written() }
     }
 
-    /// Waits for the jobs that are queued. Gives the first failure of the thread.
+    /// Waits for the queued jobs. Returns the thread's first error.
     pub(super) fn finish(&mut self) -> io::Result<()> {
         let Some((queue, thread)) = self.running.take() else { return Ok(()) };
         drop(queue);
@@ -74,7 +74,7 @@ impl Writer {
 
 impl Drop for Writer {
     fn drop(&mut self) {
-        // Each job has got its own result.
+        // Each job has already received its own result.
         let _ = self.finish();
     }
 }
@@ -91,7 +91,7 @@ struct Writing {
 
 impl Writing {
     fn run(mut self, queue: &mpsc::Receiver<Job>) -> io::Result<()> {
-        // After a failure, nobody knows which bytes are on disk. So all later jobs fail too.
+        // After a failure, the contents of the disk are unknown, so all later jobs fail too.
         let mut health = Ok(());
         let mut is_crowded = false;
         while let Ok(first) = queue.recv() {

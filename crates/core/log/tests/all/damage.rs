@@ -10,14 +10,14 @@ use std::os::unix::fs::FileExt;
 use std::path::{Path, PathBuf};
 use tempfile::TempDir;
 
-/// Sizes of all kinds, and bytes that look like a record's type.
+/// Values of varying size, with bytes that look like a record type.
 fn value(i: usize) -> Bytes {
     let mut bytes = command(i).to_vec();
     bytes.extend([0, 0, 0, 1].repeat(i * 7 % 40));
     bytes.into()
 }
 
-/// A small generator: the places that a run damages are the same in every run.
+/// A small deterministic generator, so that every run damages the same offsets.
 struct Places(u64);
 
 impl Places {
@@ -121,7 +121,7 @@ async fn refused(dir: &Path, file: &Path) {
 }
 
 #[tokio::test]
-async fn a_tail_cut_anywhere_behind_the_last_flush_is_dropped() {
+async fn a_tail_torn_anywhere_after_the_last_flush_is_dropped() {
     let machine = Machine::run(1 << 20).await;
     let flushed = len(&last(&machine.path("before")));
     let written = len(&last(&machine.path("after")));
@@ -154,7 +154,7 @@ async fn a_batch_that_reached_the_disk_in_the_wrong_order_is_dropped() {
 }
 
 #[tokio::test]
-async fn a_new_segment_that_did_not_come_to_be_is_dropped() {
+async fn a_partly_created_segment_is_dropped() {
     let machine = Machine::run(1 << 20).await;
     for left in [0, 1, 20] {
         let dir = machine.copy("after");
@@ -170,7 +170,7 @@ async fn a_new_segment_that_did_not_come_to_be_is_dropped() {
 }
 
 #[tokio::test]
-async fn acknowledged_bytes_that_are_cut_off_are_missed() {
+async fn truncation_of_acknowledged_bytes_is_detected() {
     let machine = Machine::run(1 << 20).await;
     let flushed = len(&last(&machine.path("before")));
     let mut places = Places(3);
@@ -212,7 +212,7 @@ async fn a_flipped_bit_is_found_without_the_mark() {
 }
 
 #[tokio::test]
-async fn a_missing_segment_is_missed() {
+async fn a_missing_segment_is_detected() {
     let machine = Machine::run(1_500).await;
     let count = segments(&machine.path("after")).len();
     for gone in 0..count {
@@ -224,7 +224,7 @@ async fn a_missing_segment_is_missed() {
 }
 
 #[tokio::test]
-async fn a_damaged_mark_harms_nothing() {
+async fn a_damaged_mark_is_harmless() {
     let machine = Machine::run(1 << 20).await;
     for at in 0..len(&machine.path("after").join("durable")) {
         let dir = machine.copy("after");
@@ -250,7 +250,7 @@ fn forged(mark: u64) -> Vec<u8> {
 /// An author cannot put a record into a value that makes a torn tail look acknowledged, for lack
 /// of the log's salt. With the salt it would.
 #[tokio::test]
-async fn a_forged_record_in_a_torn_tail_is_no_witness() {
+async fn a_forged_record_cannot_make_a_torn_tail_look_acknowledged() {
     let machine = Machine::run(1 << 20).await;
     let format = fs::read_to_string(machine.path("live").join("format")).unwrap();
     let salt = format.lines().find_map(|line| line.strip_prefix("salt ")).unwrap();
@@ -261,7 +261,7 @@ async fn a_forged_record_in_a_torn_tail_is_no_witness() {
         let log = toy::open(config(&dir), Toy::new()).await.unwrap();
         let flushed = len(&last(&dir));
         let mut value = vec![b' '; 4_000];
-        // The reopened log wrote a little of its own before this.
+        // The reopened log has written a few records of its own before this.
         let end = flushed + 500;
         value.extend(forged((end + 1) ^ mask));
         log.propose(value.into()).await.unwrap();

@@ -6,7 +6,7 @@ use althing_log::LogConfig;
 use althing_protocol::Kind;
 
 #[tokio::test]
-async fn two_cannot_open_it() {
+async fn the_directory_cannot_be_opened_twice() {
     let dir = tempfile::tempdir().unwrap();
     let log = toy::create(config(dir.path()), Toy::new()).await.unwrap();
     let error = toy::open(config(dir.path()), Toy::new()).await.err().unwrap();
@@ -45,7 +45,7 @@ async fn another_nodes_directory_is_refused() {
 }
 
 #[tokio::test]
-async fn it_is_created_once_and_opened_only_where_it_is() {
+async fn create_needs_a_new_log_and_open_needs_an_existing_one() {
     let dir = tempfile::tempdir().unwrap();
     let error = toy::open(config(dir.path()), Toy::new()).await.err().unwrap();
     assert_eq!(error.kind, Kind::NotFound);
@@ -62,7 +62,7 @@ async fn it_is_created_once_and_opened_only_where_it_is() {
 }
 
 #[tokio::test]
-async fn a_creation_that_was_cut_short_goes_on() {
+async fn an_interrupted_creation_resumes() {
     let dir = tempfile::tempdir().unwrap();
     toy::create(config(dir.path()), Toy::new()).await.unwrap().shutdown().await.unwrap();
     // As after a crash before the first flush: the format is there, the log is empty.

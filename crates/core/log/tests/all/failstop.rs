@@ -13,7 +13,7 @@ use std::thread::{self, ThreadId};
 /// The faults that a test injects, and the calls that it observes.
 #[derive(Default)]
 struct Control {
-    /// Flushes that are not answered yet; None: they are answered at once.
+    /// Pending flushes. With `None`, flushes complete immediately.
     held: Option<Vec<Done>>,
     /// Why flushes fail.
     broken: Option<&'static str>,
@@ -167,7 +167,7 @@ async fn nothing_is_acknowledged_before_its_flush() {
 }
 
 #[tokio::test]
-async fn a_failed_flush_stops_the_log_and_everyone_hears_why() {
+async fn a_failed_flush_stops_the_log_and_all_callers_get_the_reason() {
     let control = Arc::default();
     let (log, toy) = start(&control).await;
     log.propose(command(0)).await.unwrap();
@@ -233,7 +233,7 @@ async fn a_log_that_is_shut_down_has_not_failed() {
 
 /// Entries on disk are read in small slices on a blocking thread. The test's own thread is the reactor's only one.
 #[tokio::test]
-async fn only_what_is_in_memory_is_read_on_the_reactor() {
+async fn disk_reads_do_not_run_on_the_reactor() {
     let control: Arc<Mutex<Control>> = Arc::default();
     let (log, toy) = start(&control).await;
     for (place, first_in_memory) in [0, u64::MAX].into_iter().enumerate() {
@@ -251,9 +251,9 @@ async fn only_what_is_in_memory_is_read_on_the_reactor() {
     log.shutdown().await.unwrap();
 }
 
-/// A compaction that takes too long is no fault: the log runs.
+/// A compaction timeout is not a fault: the log keeps running.
 #[tokio::test(start_paused = true)]
-async fn a_compaction_that_waits_says_so() {
+async fn a_stalled_compaction_reports_a_timeout() {
     let control: Arc<Mutex<Control>> = Arc::default();
     let (log, toy) = start(&control).await;
     log.propose_all((0..100).map(command).collect()).await.unwrap();
@@ -272,7 +272,7 @@ async fn a_compaction_that_waits_says_so() {
 }
 
 #[tokio::test]
-async fn a_vote_that_cannot_be_flushed_elects_nobody() {
+async fn no_leader_is_elected_if_the_vote_cannot_be_flushed() {
     let control =
         Arc::new(Mutex::new(Control { broken: Some("Input/output error"), ..Control::default() }));
     let memory = Memory { records: Vec::new(), state: State::default(), control };

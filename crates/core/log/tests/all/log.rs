@@ -1,4 +1,4 @@
-//! A log that runs: proposes, applies, restarts, compacts.
+//! Tests proposing, applying, restarting and compacting.
 #![allow(clippy::unwrap_used, clippy::expect_used)]
 
 use crate::toy::{self, Toy, command, config};
@@ -35,7 +35,7 @@ async fn propose_concurrently(
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn thousands_at_once_are_applied_once_and_in_order_over_restarts() {
+async fn concurrent_proposals_are_applied_once_and_in_order_across_restarts() {
     let dir = tempfile::tempdir().unwrap();
     let toy = Toy::new();
     let log = toy::create(config(dir.path()), toy.clone()).await.unwrap();
@@ -70,7 +70,7 @@ async fn thousands_at_once_are_applied_once_and_in_order_over_restarts() {
 }
 
 #[tokio::test]
-async fn proposals_of_one_call_lie_in_order() {
+async fn propose_all_preserves_order() {
     let dir = tempfile::tempdir().unwrap();
     let toy = Toy::new();
     let log = toy::create(config(dir.path()), toy.clone()).await.unwrap();
@@ -125,7 +125,7 @@ async fn compaction_keeps_what_the_state_has_not_saved() {
 }
 
 #[tokio::test]
-async fn what_the_newest_segments_have_can_be_kept() {
+async fn compaction_can_keep_the_newest_segments() {
     let dir = tempfile::tempdir().unwrap();
     let toy = Toy::new();
     let config = LogConfig { segment_bytes_max: 4_096, ..config(dir.path()) };
@@ -149,9 +149,9 @@ async fn what_the_newest_segments_have_can_be_kept() {
     log.shutdown().await.unwrap();
 }
 
-/// A page is made of slices; entries of all sizes come once each, however it is cut.
+/// A page is read in slices. Entries of any size are returned exactly once, wherever the boundaries fall.
 #[tokio::test]
-async fn pages_leave_nothing_out() {
+async fn paging_skips_no_entries() {
     let dir = tempfile::tempdir().unwrap();
     let log = toy::create(config(dir.path()), Toy::new()).await.unwrap();
     let sizes =
@@ -177,7 +177,7 @@ async fn pages_leave_nothing_out() {
 }
 
 #[tokio::test]
-async fn a_log_goes_on_behind_a_snapshot() {
+async fn a_log_continues_after_a_snapshot() {
     let dir = tempfile::tempdir().unwrap();
     let position = Position { index: 700, term: 9, node: 4, membership: toy::alone(1).await };
     let state = toy::State { position, entries: vec![(700, command(0))] };
@@ -205,7 +205,7 @@ async fn a_log_goes_on_behind_a_snapshot() {
 }
 
 #[tokio::test]
-async fn a_halt_stops_the_log_and_everyone_hears_why() {
+async fn a_halt_stops_the_log_and_all_callers_get_the_reason() {
     let dir = tempfile::tempdir().unwrap();
     let toy = Toy::new();
     let log = toy::create(config(dir.path()), toy.clone()).await.unwrap();

@@ -1,7 +1,6 @@
 //! The log over real files and over a network of threads.
 //!
-//! All files are modules of one program: each program of its own would compile the consensus engine
-//! anew.
+//! All files are modules of one test binary, because each separate binary would recompile the consensus engine.
 #![allow(missing_docs)]
 
 mod cluster;

@@ -1,4 +1,4 @@
-//! Members come, change and go; leadership is handed over.
+//! Membership changes and leadership transfers.
 #![allow(clippy::unwrap_used, clippy::expect_used)]
 
 use crate::cluster::{Cluster, Link, propose};
@@ -25,7 +25,7 @@ async fn a_lone_node_grows_and_shrinks() {
     propose(&cluster.node(1), 0..100).await;
     assert_eq!(cluster.node(1).membership(), decided([1], []));
 
-    // A learner follows, and decides nothing.
+    // A learner replicates, but does not vote.
     cluster.start(2, Begin::Join).await;
     let mut watch = cluster.node(1).watch();
     cluster.node(1).change_members(ids([1]), ids([2])).await.unwrap();
@@ -61,7 +61,7 @@ async fn a_lone_node_grows_and_shrinks() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_leader_that_is_removed_gives_way() {
+async fn a_removed_leader_steps_down() {
     let cluster = Cluster::of(3).await;
     let leader = cluster.leader().await;
     let rest: Vec<_> = (1..=3).filter(|id| *id != leader).collect();
@@ -75,7 +75,7 @@ async fn a_leader_that_is_removed_gives_way() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn nonsense_is_refused() {
+async fn invalid_membership_requests_are_rejected() {
     let cluster = Cluster::of(3).await;
     let leader = cluster.leader().await;
     for voters in [ids([]), ids([1, 1 << 20])] {
@@ -89,7 +89,7 @@ async fn nonsense_is_refused() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn leadership_goes_where_it_is_sent() {
+async fn leadership_transfers_to_the_requested_node() {
     let cluster = Cluster::of(3).await;
     let mut leader = cluster.leader().await;
     for round in 0..6_usize {
@@ -105,7 +105,7 @@ async fn leadership_goes_where_it_is_sent() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn leadership_is_not_sent_to_who_cannot_take_it() {
+async fn leadership_is_not_transferred_to_an_ineligible_node() {
     let mut cluster = Cluster::of(3).await;
     cluster.start(4, Begin::Join).await;
     let leader = cluster.leader_of(&[1, 2, 3]).await;

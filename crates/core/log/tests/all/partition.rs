@@ -43,7 +43,7 @@ async fn a_leader_that_is_cut_off_answers_no_linearizable_read() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_silent_follower_wedges_nobody_and_catches_up() {
+async fn a_silent_follower_does_not_block_others_and_catches_up() {
     let cluster = Cluster::of(3).await;
     let leader = cluster.leader().await;
     let silent = leader % 3 + 1;
@@ -65,7 +65,7 @@ async fn a_silent_follower_wedges_nobody_and_catches_up() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_node_that_is_cut_off_disturbs_nobody_when_it_comes_back() {
+async fn a_partitioned_node_rejoins_without_disruption() {
     let cluster = Cluster::of(3).await;
     let leader = cluster.leader().await;
     let away = leader % 3 + 1;
@@ -82,7 +82,7 @@ async fn a_node_that_is_cut_off_disturbs_nobody_when_it_comes_back() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_dead_peer_is_tried_seldom() {
+async fn a_dead_peer_is_retried_with_backoff() {
     let mut cluster = Cluster::of(3).await;
     let leader = cluster.leader().await;
     let dead = leader % 3 + 1;
@@ -102,7 +102,7 @@ async fn a_dead_peer_is_tried_seldom() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_leader_that_hears_nobody_refuses_until_it_does() {
+async fn a_leader_refuses_requests_until_it_hears_from_its_followers() {
     for link in [Link::Silent, Link::Refused] {
         let cluster = Cluster::of(3).await;
         let deaf = cluster.leader().await;

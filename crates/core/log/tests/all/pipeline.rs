@@ -15,7 +15,7 @@ const LATENCY: Duration = Duration::from_millis(15);
 const SHORT: Duration = Duration::from_millis(5);
 
 #[tokio::test(start_paused = true)]
-async fn appends_are_on_their_way_together() {
+async fn appends_are_pipelined() {
     let cluster = Cluster::of(3).await;
     let leader = cluster.leader().await;
     cluster.latency(LATENCY);
@@ -34,7 +34,7 @@ async fn appends_are_on_their_way_together() {
     for client in clients {
         client.await.unwrap();
     }
-    // Each write is one round trip, also while the others' are on their way.
+    // Each write takes one round trip, even while other writes are in flight.
     let ideal = Duration::from_millis(200) + LATENCY * 2 * 20;
     assert!(start.elapsed() < ideal * 3 / 2, "{:?}", start.elapsed());
     for follower in (1..=3).filter(|id| *id != leader) {
@@ -46,7 +46,7 @@ async fn appends_are_on_their_way_together() {
 /// Two appends in flight end with the same entry, and the second only carries the commit index. The answer to the first
 /// was sent before the read, so it must not count as an answer to the second.
 #[tokio::test(start_paused = true)]
-async fn an_answer_to_an_earlier_append_makes_no_read_fresh() {
+async fn a_response_to_an_earlier_append_does_not_confirm_a_read() {
     let cluster = Cluster::of(3).await;
     let leader = cluster.leader().await;
     let node = cluster.node(leader);
@@ -83,9 +83,9 @@ async fn an_answer_to_an_earlier_append_makes_no_read_fresh() {
     assert!(reading.await.unwrap().is_err(), "nobody has said who leads since it was asked");
 }
 
-/// A follower that answers nothing gets no more than the bytes of one window.
+/// An unresponsive follower is sent at most one window of bytes.
 #[tokio::test(start_paused = true)]
-async fn bytes_on_their_way_are_bounded() {
+async fn bytes_in_flight_are_bounded() {
     let cluster = Cluster::of(3).await;
     let leader = cluster.leader().await;
     cluster.latency(LATENCY);
@@ -101,7 +101,7 @@ async fn bytes_on_their_way_are_bounded() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn what_is_malformed_is_refused_and_harms_nobody() {
+async fn malformed_messages_are_rejected_without_harm() {
     let cluster = Cluster::of(3).await;
     let leader = cluster.leader().await;
     propose(&cluster.node(leader), 0..10).await;

@@ -10,7 +10,7 @@ use std::time::Duration;
 use tokio::time::Instant;
 
 #[tokio::test(start_paused = true)]
-async fn three_nodes_elect_one_and_agree() {
+async fn three_nodes_elect_a_leader_and_agree() {
     let cluster = Cluster::of(3).await;
     let leader = cluster.leader().await;
     propose(&cluster.node(leader), 0..500).await;
@@ -120,7 +120,7 @@ async fn a_follower_whose_entries_are_purged_gets_a_snapshot() {
     assert!(cluster.counts(away).snapshots.load(std::sync::atomic::Ordering::Relaxed) >= 1);
     assert!(cluster.node(away).first_kept().unwrap() > 100);
 
-    // The state came from the snapshot; it is all that is there after a crash.
+    // The state came from the snapshot, and nothing else remains after a crash.
     cluster.crash(away, 7).await;
     cluster.start(away, Begin::Join).await;
     propose(&cluster.node(leader), 250..260).await;
@@ -150,7 +150,7 @@ async fn a_realm_that_was_restored_grows() {
 
 /// A crash right after a snapshot is installed: the state is new, but the log is not purged yet.
 #[tokio::test(start_paused = true)]
-async fn a_state_ahead_of_its_log_goes_on() {
+async fn a_node_recovers_when_its_state_is_ahead_of_its_log() {
     let mut cluster = Cluster::of(3).await;
     let leader = cluster.leader().await;
     let away = leader % 3 + 1;
@@ -165,12 +165,12 @@ async fn a_state_ahead_of_its_log_goes_on() {
     assert!(node.first_kept().unwrap() > 20);
 }
 
-/// A crash between a snapshot's installation and the purge leaves undecided entries of a deposed leader. Starting
-/// removes them, whatever their last index and their leader.
+/// A crash between installing a snapshot and purging leaves uncommitted entries from a deposed leader. Startup removes
+/// them, whatever their last index and their leader.
 #[tokio::test(start_paused = true)]
-async fn what_a_snapshot_contradicts_is_cut_at_the_start() {
+async fn entries_that_contradict_a_snapshot_are_truncated_at_startup() {
     const SHARED: u64 = 10;
-    // Whether the state's leader is later than that of the undecided entries, and their last index.
+    // Whether the state's leader is later than that of the uncommitted entries, and their last index.
     for (is_later, end) in [(false, SHARED + 4), (false, 60), (true, SHARED + 4), (true, 60)] {
         let mut cluster = Cluster::of(3).await;
         assert_eq!((cluster.leader().await, cluster.node(1).standing().term), (1, 1));
@@ -188,7 +188,7 @@ async fn what_a_snapshot_contradicts_is_cut_at_the_start() {
         let machine = cluster.machines.get_mut(&3).unwrap();
         let mut records = machine.disk.records();
         records.truncate(SHARED as usize);
-        // In the same term a greater node may lead, too.
+        // A node with a higher id may lead in the same term.
         let undecided = |index| Record { id: Id { term: 1, node: 3, index }, body: Body::Blank };
         records.extend((SHARED..=end).map(undecided));
         machine.disk = Disk::default();

@@ -1,6 +1,6 @@
-//! Where the entries lie in the segments.
+//! Maps entries to their offsets in the segments.
 //!
-//! The index notes stretches of a file, and not single entries. So a gigabyte of log takes about 2 MiB of memory,
+//! The index records stretches of a file rather than single entries. So a gigabyte of log takes about 2 MiB of memory,
 //! however small the entries are.
 
 mod saved;
@@ -35,20 +35,20 @@ struct Segment {
     last: Option<Id>,
 }
 
-/// The sum of all changes that are in the files.
+/// The combined effect of all changes in the files.
 #[derive(Debug, Default, PartialEq)]
 pub(super) struct Index {
     pub(super) state: State,
-    /// The offset behind the last change.
+    /// The offset after the last change.
     pub(super) end: u64,
     segments: VecDeque<Segment>,
     stretches: VecDeque<Stretch>,
-    /// The entries that all truncations and purges so far have left alone. None if there was neither.
+    /// The range of entries that no truncation or purge has removed. `None` if neither has happened.
     spared: Option<Range<u64>>,
 }
 
 impl Index {
-    /// Notes a change that lies at `bytes`, behind all earlier changes.
+    /// Records a change stored at `bytes`, after all earlier changes.
     pub(super) fn note(&mut self, change: &Change, bytes: Range<u64>) -> io::Result<()> {
         self.state.change(change)?;
         self.end = bytes.end;
@@ -64,8 +64,8 @@ impl Index {
         Ok(())
     }
 
-    /// Goes on with the index of the segments that follow. Each segment begins with the whole state, so only
-    /// truncations and purges reach back.
+    /// Appends the index of the following segments. Each segment starts with the full state, so only truncations and
+    /// purges affect earlier segments.
     pub(super) fn extend(&mut self, later: Self) {
         if let Some(spared) = later.spared {
             self.keep(spared);
@@ -112,7 +112,8 @@ impl Index {
         self.segments.back().map(|segment| segment.start)
     }
 
-    /// If the oldest segment holds only purged entries, forgets it and gives its offset. The newest one stays.
+    /// If the oldest segment holds only purged entries, removes it and returns its offset. Always keeps the newest
+    /// segment.
     pub(super) fn take_purged(&mut self) -> Option<u64> {
         let purged = self.state.purged.filter(|_| self.segments.len() > 1)?;
         self.segments.pop_front_if(|oldest| oldest.last <= Some(purged)).map(|oldest| oldest.start)

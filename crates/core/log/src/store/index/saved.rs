@@ -1,7 +1,7 @@
 //! The file `index`: a copy of the index up to the end of a closed segment, so that a start need not read the whole log.
 //!
-//! The copy is only a cache, and is never flushed. It counts as long as its checksum is right, and none of its segments has
-//! changed. Layout: the CRC-32 of the rest as u32le, then a `Stored` in protobuf.
+//! The copy is only a cache, and is never flushed. It is valid as long as its checksum matches and none of its segments
+//! has changed. Layout: the CRC-32 of the rest as u32le, then a `Stored` in protobuf.
 
 use super::{Index, Segment, Stretch};
 use crate::store::{Id, State, Vote, files};
@@ -48,7 +48,7 @@ struct SavedSegment {
     stamp: Option<Stamp>,
 }
 
-/// Changes whenever a program writes or replaces the file. Unlike the time of modification, no program can set it back.
+/// Changes whenever the file is written or replaced. Unlike the mtime, it cannot be set back by a program.
 #[derive(PartialEq, Message)]
 struct Stamp {
     #[prost(uint64, tag = "1")]
@@ -75,7 +75,7 @@ struct SavedStretch {
     is_cut: bool,
 }
 
-/// An index that is ready to be saved. Making one takes no access to the disk, so the index may be locked meanwhile.
+/// An index that is ready to be saved. Building one needs no disk access, so it can be done under the index lock.
 pub(in crate::store) struct Unsaved(Stored);
 
 impl Index {
@@ -132,7 +132,7 @@ impl SavedIndex {
 
     /// Makes the next start check all segments.
     pub(in crate::store) fn discard(&self) {
-        // If the disk refuses, the next read of the damaged place finds it again.
+        // If this fails, the next read of the damaged bytes detects the damage again.
         let _ = fs::remove_file(&self.file);
     }
 

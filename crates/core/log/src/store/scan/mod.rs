@@ -1,7 +1,7 @@
-//! Checks the records of the segments on opening, and notes where the entries lie.
+//! Verifies the segments' records on opening, and builds the index.
 //!
-//! A start waits for this, and a log may have a gigabyte. So the segments that the saved index covers are not read, and
-//! several threads each take a run of the others.
+//! Startup waits for this, and a log may be a gigabyte. So segments covered by the saved index are skipped, and the
+//! rest are split into runs across several threads.
 
 #[cfg(test)]
 mod tests;
@@ -20,7 +20,7 @@ use std::thread;
 
 /// More threads would only wait for the memory or the disk.
 const THREADS_MAX: usize = 4;
-/// So many bytes are still in the processor's cache when they are checked.
+/// Small enough that the bytes are still in the CPU cache when they are checked.
 const WINDOW_BYTES: u64 = 256 << 10;
 
 const GAP: &str = "the segment before it is missing or has the wrong length: the log has a gap";
@@ -62,7 +62,7 @@ fn scan_on(
         for (run, scan) in runs.iter().zip(scans) {
             match scan.join().map_err(|_| io::Error::other("a thread panicked"))?? {
                 Ok(later) if follows(&index, run[0]) => index.extend(later),
-                // Only a scan that knows the runs before can name the last entry before the damage.
+                // Reporting the last entry before the damage needs a scan that includes the earlier runs.
                 _ => match scan_run(wal, run, index)? {
                     Ok(longer) => index = longer,
                     Err(damage) => return Ok(Err(damage)),
@@ -73,7 +73,7 @@ fn scan_on(
     })
 }
 
-/// Whether a segment that begins at the offset `start` leaves no gap behind `index`.
+/// Whether a segment at the offset `start` follows `index` without a gap.
 fn follows(index: &Index, start: u64) -> bool {
     index.newest().is_none() || index.end == start
 }
@@ -105,7 +105,7 @@ fn scan_segment(
     let _ = fadvise(file, 0, None, Advice::WillNeed);
     let length = file.metadata()?.len();
     let mut window_bytes = WINDOW_BYTES;
-    // The offset in the file behind the last whole record.
+    // The file offset after the last complete record.
     let mut checked = 0;
     loop {
         let from = checked;
@@ -131,7 +131,7 @@ fn scan_segment(
     }
 }
 
-/// Reads into the memory that `window` has already, because fresh pages are slow.
+/// Reuses the allocation of `window`, because fresh pages are slow.
 fn read(file: &File, offset: u64, length: usize, window: &mut Bytes) -> io::Result<()> {
     let mut buffer = Vec::from(std::mem::take(window));
     buffer.resize(length, 0);

@@ -66,7 +66,7 @@ fn scan_all(wal: &Path, threads: usize) -> Result<Index, Damage> {
 }
 
 #[test]
-fn any_number_of_threads_finds_the_index_that_the_writer_had() {
+fn scan_rebuilds_the_writers_index_with_any_thread_count() {
     for seed in 0..40 {
         let wal = tempfile::tempdir().unwrap();
         let expected = random_log(wal.path(), seed);
@@ -78,7 +78,7 @@ fn any_number_of_threads_finds_the_index_that_the_writer_had() {
 }
 
 #[test]
-fn any_number_of_threads_names_the_same_damage() {
+fn scan_reports_the_same_damage_with_any_thread_count() {
     let wal = tempfile::tempdir().unwrap();
     random_log(wal.path(), 0);
     let starts = files::list(wal.path()).unwrap();
@@ -128,7 +128,7 @@ fn records_across_windows_and_larger_than_a_window_are_checked() {
     }
 }
 
-/// A random log, whose index was saved behind so many segments.
+/// A random log whose index was saved after `segments` segments.
 fn saved_log(dir: &Path, seed: u8, segments: usize) -> (SavedIndex, Vec<u64>) {
     let saved =
         SavedIndex { file: dir.join("index"), wal: dir.join("wal"), interval_bytes: 1 << 30 };
@@ -140,7 +140,7 @@ fn saved_log(dir: &Path, seed: u8, segments: usize) -> (SavedIndex, Vec<u64>) {
     (saved, starts)
 }
 
-/// Everything that the log asks of an index.
+/// The results of every query that the log makes on an index.
 fn answers(found: Result<Index, Damage>) -> Result<impl PartialEq + std::fmt::Debug, Damage> {
     found.map(|mut index| {
         let places = Vec::from_iter((0..64).map(|at| index.find(&(at..at + 1)).cloned()));
@@ -156,7 +156,7 @@ fn assert_as_if_all_were_read(saved: &SavedIndex) {
 }
 
 #[test]
-fn a_saved_index_gives_the_same_log_also_after_its_oldest_segments_are_gone() {
+fn a_saved_index_matches_a_full_scan_even_after_a_purge() {
     for seed in 0..40 {
         let dir = tempfile::tempdir().unwrap();
         let segments = 1 + usize::from(seed % 7);
@@ -171,7 +171,7 @@ fn a_saved_index_gives_the_same_log_also_after_its_oldest_segments_are_gone() {
 }
 
 #[test]
-fn a_saved_index_hides_no_segment_that_was_cut_or_removed() {
+fn a_saved_index_does_not_hide_a_truncated_or_missing_segment() {
     let cut = |file: &Path| File::options().write(true).open(file)?.set_len(100);
     for change in [cut, |file: &Path| fs::remove_file(file)] {
         let dir = tempfile::tempdir().unwrap();

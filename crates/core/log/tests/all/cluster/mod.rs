@@ -35,7 +35,7 @@ pub struct Counts {
     pub calls: AtomicUsize,
     pub exchanges: AtomicUsize,
     pub snapshots: AtomicUsize,
-    /// Frames without an answer, and the most there were.
+    /// The current and the peak number of unanswered frames.
     pub open: AtomicUsize,
     pub open_max: AtomicUsize,
 }
@@ -190,7 +190,7 @@ impl Cluster {
         log
     }
 
-    /// Takes in a node that was started elsewhere.
+    /// Adds a node that was started elsewhere.
     pub fn adopt(&mut self, id: u64, toy: Arc<Toy>, log: Node) {
         self.machines.insert(id, Machine { disk: Disk::default(), toy });
         self.shared.nodes.lock().unwrap().insert(id, log);
@@ -247,7 +247,7 @@ impl Cluster {
         });
     }
 
-    /// The one node among `ids` that leads, when the others agree.
+    /// Waits until the nodes `ids` agree on a leader among them, and returns it.
     pub async fn leader_of(&self, ids: &[u64]) -> u64 {
         let nodes: Vec<_> = ids.iter().map(|id| self.node(*id)).collect();
         let agreed = || {
@@ -290,7 +290,7 @@ pub async fn eventually<V>(what: &str, mut look: impl FnMut() -> Option<V>) -> V
     panic!("not within a minute: {what}");
 }
 
-/// Proposes commands one after the other, until they are refused; gives those acknowledged.
+/// Proposes commands one at a time until one is refused. Returns the acknowledged ones.
 pub async fn propose_until_refused(node: Node, first: usize, step: usize) -> Vec<usize> {
     let mut done = Vec::new();
     for i in (first..).step_by(step) {

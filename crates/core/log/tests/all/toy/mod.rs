@@ -64,7 +64,7 @@ impl Toy {
         self.0.lock().unwrap().halt_at = Some(index);
     }
 
-    /// The appended commands, decided or not.
+    /// The appended commands, committed or not.
     pub fn shown(&self) -> Vec<(u64, Bytes)> {
         self.0.lock().unwrap().shown.clone()
     }
@@ -147,7 +147,7 @@ impl Replica for Toy {
     }
 }
 
-/// Begins the log of a node that has no peers.
+/// Creates the log of a node that has no peers.
 pub async fn create(config: LogConfig, toy: Arc<Toy>) -> Result<Log<Toy>, Error> {
     Log::start_in_dir(config, toy, Alone, Start::Create).await
 }
@@ -157,7 +157,7 @@ pub async fn open(config: LogConfig, toy: Arc<Toy>) -> Result<Log<Toy>, Error> {
     Log::start_in_dir(config, toy, Alone, Start::Open).await
 }
 
-/// Begins the log of a node that has no peers behind the state of the toy.
+/// Creates the log of a node that has no peers, starting after the toy's state.
 pub async fn restore(config: LogConfig, toy: Arc<Toy>) -> Result<Log<Toy>, Error> {
     Log::start_in_dir(config, toy, Alone, Start::Restore).await
 }

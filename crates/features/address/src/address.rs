@@ -19,7 +19,7 @@ use tokio::time::{sleep, timeout};
 
 /// Limits how often a busy realm's directory is read.
 const READ_PAUSE: Duration = Duration::from_millis(500);
-/// Before a record that could not be written is tried again.
+/// Delay before a failed write is retried.
 const WRITE_PAUSE: Duration = Duration::from_secs(3);
 /// A question waits at most this long for a node that has just started, or whose name has just changed.
 const SETTLE_WAIT: Duration = Duration::from_secs(5);
@@ -27,7 +27,7 @@ const SETTLE_WAIT: Duration = Duration::from_secs(5);
 const TAKEN: &str = "address-taken";
 const UNREADABLE: &str = "address-unreadable";
 
-/// Gets each new directory before anybody else does. It may block.
+/// Called with each new directory before it is published. May block.
 pub type OnChange = Arc<dyn Fn(&Directory) + Send + Sync>;
 
 /// How this node listens on the network.
@@ -38,11 +38,11 @@ pub struct Listener {
     pub hosts: Vec<String>,
     /// The port at which other machines reach its S3.
     pub s3_port: Option<u16>,
-    /// `HOST:PORT`, if the owner has given the node a name beyond home. Links prefer it to the name for mDNS.
+    /// `HOST:PORT`, if the owner has given the node a public name. Links prefer it to the mDNS name.
     pub given_address: Option<String>,
     /// Whether it may answer by mDNS.
     pub may_announce: bool,
-    /// Renews its certificates. None if it shows its owner's.
+    /// Renews its certificates. None if it uses a certificate supplied by its owner.
     pub certify: Option<OnChange>,
 }
 
@@ -143,7 +143,7 @@ impl Address {
             return true;
         }
         let directory = self.directory();
-        // A member tells its address only after its start.
+        // A member publishes its address only after it has started.
         !matches!(self.standing(), Standing::Listening | Standing::Silent(Silence::NoMember))
             && directory.members.iter().any(|member| member.id == self.node.realm.me())
             && *self.standing_for.borrow() == directory.names.local
@@ -209,7 +209,7 @@ impl Address {
         Ok(())
     }
 
-    /// This member's presence, if the directory has another one.
+    /// This member's presence, if it differs from the one in the directory.
     fn unwritten_presence(&self, directory: &Directory) -> Option<Presence> {
         let Listener { address, hosts, s3_port, .. } = self.listener.as_ref()?;
         let me = directory.members.iter().find(|member| member.id == self.node.realm.me())?;

@@ -29,7 +29,7 @@ const AUTHORITIES: &str = "/.althing/nodes/address/authority/";
 pub struct Authority {
     /// People find it by this name among the authorities that they have installed.
     subject: String,
-    /// Names beyond home that it may vouch for.
+    /// The public names that it may certify.
     names: Vec<String>,
     expires_s: u64,
     /// PEM, like the key.
@@ -48,7 +48,7 @@ impl Authority {
         Self::sign(format!("Althing house {realm} no. {number}"), names, &key)
     }
 
-    /// The authority that should replace this one, if this one does not fit. The key stays, so phones go on trusting it.
+    /// A replacement, unless this authority is still usable. The key is reused, so phones keep trusting it.
     pub(crate) fn renewed(&self, names: &Names) -> Result<Option<Self>> {
         if self.fits(names) {
             return Ok(None);
@@ -87,12 +87,12 @@ impl Authority {
         KeyPair::from_pem(&self.key).map_err(failed)
     }
 
-    /// Certifies the authority of a node, which has `params` and `key`. Gives the certificate in PEM.
+    /// Signs a node's authority, given its `params` and `key`. Returns the certificate in PEM.
     ///
     /// # Errors
     /// `internal` if the certificate cannot be made.
     pub fn vouch_for(&self, mut params: CertificateParams, key: &KeyPair) -> Result<String> {
-        // Some clients ignore the limits of an installed authority, but none ignores those of one in the middle.
+        // Some clients ignore the name constraints of a root, but none ignores those of an intermediate.
         params.name_constraints = Some(certificates::constraints(&self.names));
         params.use_authority_key_identifier_extension = true;
         params.serial_number = Some(new_serial());
@@ -182,7 +182,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_name_beyond_home_changes_the_certificate_and_keeps_the_key() {
+    fn a_public_name_changes_the_certificate_and_keeps_the_key() {
         let (realm, names) = (RealmId([1; 32]), Names::default());
         let first = Authority::new(&realm, &names).unwrap();
         assert!(first.renewed(&names.clone().with("house.lan").unwrap()).unwrap().is_none());

@@ -12,12 +12,12 @@ use std::time::{Duration, SystemTime, UNIX_EPOCH};
 pub const DAY_S: u64 = 24 * 3_600;
 /// The lifetime of an authority.
 pub const AUTHORITY_S: u64 = 20 * 365 * DAY_S;
-/// A machine whose clock is behind takes a new certificate too.
+/// Certificates are backdated by this much, so that a machine with a slow clock accepts them.
 const CLOCK_SLACK_S: u64 = 2 * DAY_S;
 
-/// Domains that nobody can register, which homes use.
+/// Domains that nobody can register, which recognises_private_names_and_addresses use.
 pub const HOME_DOMAINS: [&str; 4] = ["local", "lan", "home.arpa", "internal"];
-/// Addresses that mean something else in every house, and those of this machine.
+/// Private and loopback address ranges.
 const HOME_NETWORKS: [(&str, u8); 8] = [
     ("10.0.0.0", 8),
     ("172.16.0.0", 12),
@@ -65,7 +65,7 @@ pub(crate) fn is_clock_set() -> bool {
     now_s() >= althing_realm::CLOCK_US_MIN / 1_000_000
 }
 
-/// Whether `name` means a machine at home in every house.
+/// Whether `name` is a private name or address.
 pub fn is_home(name: &str) -> bool {
     if let Ok(address) = name.parse::<IpAddr>() {
         return home_networks().any(|(network, bits)| is_within(address, network, bits));
@@ -102,7 +102,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn homes() {
+    fn recognises_private_names_and_addresses() {
         for home in ["192.168.1.7", "10.1.2.3", "fd00::7", "127.0.0.1", "pi.lan", "a.pi.home.arpa"]
         {
             assert!(is_home(home), "{home}");

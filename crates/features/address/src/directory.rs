@@ -77,7 +77,7 @@ impl Directory {
         let mut all = capsules.realm().members()?;
         all.sort_by_key(|member| (!member.is_voter(), member.id));
         let members = all.iter().filter_map(|member| Member::read(view, member).transpose());
-        // The task that keeps the authority reports a failure. Until then, the node shows its own.
+        // The task that maintains the authority reports failures. Meanwhile the node presents its own authority.
         let stored = names.as_ref().and_then(|names| Stored::read(capsules, view, names).ok());
         Ok(Self {
             members: members.collect::<Result<_>>()?,
@@ -95,7 +95,7 @@ impl Directory {
         ports().min_by_key(|&(id, port)| (Reverse(users(port)), id)).map(|(_, port)| port)
     }
 
-    /// The place of member `id` among those that answer for the name. Clients of S3 need a member that serves S3.
+    /// The rank of member `id` among those that answer for the name. S3 clients need a member that serves S3.
     pub(crate) fn rank(&self, id: u64) -> usize {
         let mut answering = Vec::from_iter(self.members.iter().filter(|it| it.answers()));
         answering

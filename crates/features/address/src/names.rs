@@ -43,12 +43,12 @@ impl Names {
         self.all().any(|name| name == host)
     }
 
-    /// The name that an authority can vouch for only if it lists it.
+    /// The public name, if any. An authority must list it explicitly to certify it.
     pub fn beyond_home(&self) -> Option<&String> {
         self.dns.as_ref().filter(|name| !is_home(name))
     }
 
-    /// With `typed` in place of the name of its kind.
+    /// Replaces the mDNS name or the DNS name, depending on the form of `typed`.
     pub(crate) fn with(self, typed: &str) -> Result<Self> {
         let name = read(typed)?;
         Ok(match name.ends_with(LOCAL) {
@@ -57,13 +57,13 @@ impl Names {
         })
     }
 
-    /// Whether both are names. They go into headers, and `kv put` can write anything.
+    /// Whether both names are valid. They go into headers, and `kv put` can write anything.
     pub(crate) fn are_sound(&self) -> bool {
         self.local.ends_with(LOCAL) && self.all().all(|name| read(name).as_ref() == Ok(name))
     }
 }
 
-/// A name as people type or paste it. A single word gets the ending `.local`.
+/// Parses a typed or pasted name. A single word gets the suffix `.local`.
 fn read(typed: &str) -> Result<String> {
     let refused = |why: &str| Err(Error::invalid(format!("name {}: {why}", quoted(typed))));
     let lower = typed.trim().to_ascii_lowercase();

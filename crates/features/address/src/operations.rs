@@ -142,7 +142,7 @@ async fn unset(
     change(&address, &context, input.sign, |names| Ok(Names { dns: None, ..names })).await
 }
 
-/// The caller only counts up. A member that listens on the network then makes the authority.
+/// The caller only increments the generation. A member that listens on the network then creates the authority.
 async fn new_authority(
     address: Arc<Address>,
     context: Context,

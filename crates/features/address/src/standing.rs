@@ -2,7 +2,7 @@
 
 use std::{fmt, net::Ipv4Addr};
 
-/// The part of this node in answering for the name.
+/// This node's role in answering for the name.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Standing {
     /// It is finding out whether the name is free.
@@ -34,11 +34,11 @@ pub enum Silence {
     Loopback,
     /// `http.announce` is off.
     SwitchedOff,
-    /// It shows its owner's certificate.
+    /// It uses a certificate supplied by its owner.
     OwnCertificate,
     /// It is an observer, or has been removed.
     NoMember,
-    /// A name leads to addresses, and not to ports.
+    /// It uses a different port from most members, and a name resolves only to addresses.
     OtherPort {
         /// The port of most members.
         realm: u16,

@@ -1,4 +1,5 @@
-//! Whether the name is this realm's. A newcomer leaves it to whoever has it. A holder keeps it, and reports the rival.
+//! Tracks whether this realm owns the name. A new realm yields to the current owner. An owner keeps the name and
+//! reports the conflict.
 
 use crate::{Silence, Standing};
 use std::{net::Ipv4Addr, time::Duration};
@@ -6,9 +7,9 @@ use tokio::time::Instant;
 
 /// Long enough for the answer of another realm whose first member is dead.
 const LISTEN: Duration = Duration::from_secs(2);
-/// Between two questions for the name. Without them, two holders might never hear each other.
+/// Interval between probes for the name. Without probes, two owners might never notice each other.
 const CALM: Duration = Duration::from_secs(60);
-/// The same while something is wrong.
+/// The probe interval while there is a problem.
 const TROUBLED: Duration = Duration::from_secs(5);
 /// A rival that has not answered for this long is gone.
 const RIVAL_LASTS: Duration = Duration::from_secs(14);
@@ -118,7 +119,7 @@ mod tests {
     }
 
     #[test]
-    fn a_holder_and_its_new_members_go_on_beside_a_rival() {
+    fn an_owner_and_its_new_members_keep_answering_despite_a_conflict() {
         let (mut holder, mut member) = (asked(), asked());
         assert_eq!(after(1, &mut holder), Standing::Answers { rival: None });
         member.note_member();
@@ -129,7 +130,7 @@ mod tests {
     }
 
     #[test]
-    fn a_deaf_node_claims_nothing() {
+    fn a_node_that_receives_no_packets_claims_nothing() {
         let standing = after(3, &mut Claim::new(Instant::now()));
         assert!(matches!(standing, Standing::Silent(Silence::NoMulticast(_))), "{standing:?}");
     }

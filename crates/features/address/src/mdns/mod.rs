@@ -25,14 +25,14 @@ use std::{convert::Infallible, io, net::SocketAddrV4, time::Duration};
 use tokio::time::{Instant, sleep, sleep_until};
 use turns::{Reply, Turns};
 
-/// Between two looks at the networks of this machine, and between two tries after a failure.
+/// Interval for polling this machine's networks, and for retrying after a failure.
 const LOOK: Duration = Duration::from_secs(10);
 /// The largest packet of mDNS.
 const PACKET_BYTES_MAX: usize = 9_000;
 /// After this many packets, the node rests for [`REST`]. The kernel drops the excess of a flood.
 const BURST: u32 = 100;
 const REST: Duration = Duration::from_millis(100);
-/// How long a look at the realm's health counts.
+/// How long the realm's health is cached.
 const HEALTH_LASTS: Duration = Duration::from_secs(1);
 
 /// The name to answer for, and where.
@@ -101,7 +101,7 @@ async fn carry_out(address: &Address, Plan { name, links }: &Plan) {
     sleep(LOOK).await;
 }
 
-/// Whether this member could serve a client that it attracts.
+/// Whether this member could serve a client that resolves the name to it.
 #[derive(Clone, Copy)]
 enum Health {
     Ready,

@@ -9,7 +9,7 @@ use std::{io, net::Ipv4Addr};
 
 /// A resolver keeps the address of a dead machine for this many seconds. The usual 120 would be the length of the outage.
 const TTL_S: u32 = 5;
-/// The key in the text record that tells a member's answer from a stranger's.
+/// The TXT record key that distinguishes a member's answer from another host's.
 const MARK: &str = "althing-realm";
 
 /// The realm's name.
@@ -29,7 +29,7 @@ pub(super) struct Asked {
 #[derive(Debug, PartialEq)]
 pub(super) enum Heard {
     Question(Asked),
-    /// Somebody has given an address for the name. `address` is none if that is one of IPv6.
+    /// A host has answered for the name. `address` is `None` for an IPv6 address.
     Answer {
         mark: Mark,
         address: Option<Ipv4Addr>,
@@ -65,7 +65,7 @@ impl Subject {
         }
         let (mut has_address, mut address, mut mark) = (false, None, Mark::Missing);
         let records = packet.answers.iter().chain(&packet.additional_records);
-        // A record without a lifetime says goodbye.
+        // A TTL of 0 marks a goodbye record.
         for record in records.filter(|record| record.ttl > 0 && self.is(&record.name)) {
             match &record.rdata {
                 RData::A(a) => (has_address, address) = (true, Some(a.address.into())),
@@ -96,11 +96,11 @@ impl Subject {
         packet.build_bytes_vec().map_err(unwritable)
     }
 
-    /// For all who listen. It replaces the address that they have, which may be that of another member.
+    /// The multicast answer. It replaces any cached address, which may be another member's.
     pub(super) fn answer(&self, address: Ipv4Addr) -> io::Result<Vec<u8>> {
         let text =
             TXT::new().with_attribute(MARK, Some(self.realm.as_bytes())).map_err(unwritable)?;
-        // Without this list, a resolver waits some seconds for an address of IPv6.
+        // Without this list, a resolver waits several seconds for an IPv6 address.
         let kinds = NSEC::from_types(Name::new_unchecked(&self.name), &[TYPE::A, TYPE::TXT]);
         let record = |data| self.record(data).with_cache_flush(true);
         let mut packet = reply(0);
@@ -151,7 +151,7 @@ mod tests {
     }
 
     #[test]
-    fn a_member_is_told_from_another_realm_and_from_another_name() {
+    fn distinguishes_members_from_other_realms_and_names() {
         let own = subject("home.local", 1);
         let heard = |from: Subject| own.read(&from.answer(ADDRESS).unwrap());
         let answer = |mark| Some(Heard::Answer { mark, address: Some(ADDRESS) });

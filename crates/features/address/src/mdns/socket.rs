@@ -9,7 +9,7 @@ use tokio::net::UdpSocket;
 pub(super) const GROUP: SocketAddrV4 = SocketAddrV4::new(Ipv4Addr::new(224, 0, 0, 251), 5353);
 /// Linux lets one socket join this many groups.
 const LINKS_MAX: usize = 20;
-/// Receivers may drop a packet with a lower number, as one that has passed a router.
+/// Receivers may drop a packet with a lower TTL, assuming that it has passed a router.
 const HOPS: u32 = 255;
 const IFF_MULTICAST: u32 = 0x1000;
 
@@ -43,7 +43,7 @@ pub(super) fn links(listening: IpAddr) -> Result<Vec<Link>, String> {
     }
 }
 
-/// A tunnel has none. An interface whose flags cannot be read gets a try.
+/// Tunnels lack multicast. An interface with unreadable flags is assumed to have it.
 fn has_multicast(interface: &str) -> bool {
     let flags = fs::read_to_string(format!("/sys/class/net/{interface}/flags")).unwrap_or_default();
     let flags = u32::from_str_radix(flags.trim().trim_start_matches("0x"), 16);
@@ -56,7 +56,7 @@ impl Socket {
     pub(super) fn open(links: &[Link]) -> io::Result<Self> {
         let socket = socket2::Socket::new(Domain::IPV4, Type::DGRAM, Some(Protocol::UDP))?;
         socket.set_reuse_address(true)?;
-        // A packet for this machine alone goes to only one socket. Bound to the group, ours takes none from Avahi.
+        // A unicast packet reaches only one socket. Binding to the group avoids stealing those from Avahi.
         socket.bind(&GROUP.into())?;
         for link in links {
             match socket.join_multicast_v4(GROUP.ip(), &link.address) {

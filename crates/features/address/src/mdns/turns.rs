@@ -6,7 +6,7 @@ use tokio::time::Instant;
 
 /// The time that each member gets for its answer.
 const TURN: Duration = Duration::from_millis(250);
-/// The protocol allows one answer to all in this time.
+/// The protocol's minimum interval between multicast answers.
 const GAP: Duration = Duration::from_secs(1);
 /// Plain resolvers get at most this many answers in one [`GAP`]. Their addresses may be forged.
 const DIRECT_MAX: usize = 64;
@@ -17,10 +17,10 @@ pub(super) enum Reply {
     ToOne(SocketAddrV4, Asked),
 }
 
-/// The answers that wait for their turn. A link is a place in the list of networks.
+/// Scheduled answers. A link is an index into the list of networks.
 pub(super) struct Turns {
     waiting: Vec<Waiting>,
-    /// By link: when a member last answered to all.
+    /// For each link, the time of the last multicast answer by a member.
     answered: Vec<Option<Instant>>,
     /// When the last questions of plain resolvers came.
     direct: Vec<Instant>,
@@ -43,7 +43,7 @@ impl Turns {
         Self { waiting: Vec::new(), answered: vec![None; links], direct: Vec::new() }
     }
 
-    /// Plans an answer behind `turn` other members.
+    /// Schedules an answer after those of `turn` other members.
     pub(super) fn plan(&mut self, link: usize, reply: Reply, turn: usize, now: Instant) {
         self.direct.retain(|asked| now < *asked + GAP);
         let first = match reply {
@@ -59,7 +59,7 @@ impl Turns {
         self.waiting.push(Waiting { due, link, reply });
     }
 
-    /// A member has answered to all, so this one need not.
+    /// Records a member's multicast answer, which makes ours unnecessary.
     pub(super) fn note_answer(&mut self, link: usize, now: Instant) {
         self.answered[link] = Some(now);
         self.waiting.retain(|waiting| !waiting.is_to_all_on(link));

@@ -12,12 +12,12 @@ use althing_operations::{Nothing, Op};
 
 /// Labels a text, or answers a prompt about it.
 pub const AI_CLASSIFY_TEXT: Op<ClassifyInput, Classified> = Op::new("query:ai.classify_text.v1");
-/// Turns a text into numbers.
+/// Computes the embedding of a text.
 pub const AI_GENERATE_EMBEDDING: Op<EmbedInput, Embedding> =
     Op::new("query:ai.generate_embedding.v1");
 /// Says where a prompt would go.
 pub const AI_PROVIDERS: Op<Nothing, Providers> = Op::new("query:ai.providers.v1");
 /// Searches by meaning.
 pub const VDFS_SEARCH_SIMILAR: Op<SearchInput, Similar> = Op::new("query:vdfs.search_similar.v1");
-/// Gives files their embeddings.
+/// Computes and stores embeddings for files.
 pub const VDFS_INDEX_ENTRIES: Op<IndexInput, Indexed> = Op::new("action:vdfs.index_entries.v1");

@@ -26,7 +26,7 @@ const BEGINNING_BYTES_MAX: usize = 4 << 10;
 pub(crate) struct Embeddings {
     runner: Arc<Runner>,
     queue: Queue,
-    /// An executable pins one model, so the text alone names a result.
+    /// Each executable pins one model, so the text alone is the cache key.
     cache: Cache<Hash>,
     /// Calls take turns text by text.
     keeper: Keeper,
@@ -50,7 +50,7 @@ impl Embeddings {
         this
     }
 
-    /// The member that ran the model, and the meaning of each text.
+    /// Returns the member that ran the model, and each text's embedding.
     pub(crate) async fn of(&self, texts: &[&str], read: Freshness) -> Result<(u64, Vec<Meaning>)> {
         let _place = self.queue.enter(EMBEDDINGS.title)?;
         let (texts, cuts): (_, Vec<_>) = texts.iter().map(|text| beginning(text)).unzip();
@@ -116,7 +116,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn layout_takes_no_room_and_a_long_text_is_cut_between_characters() {
+    fn collapses_whitespace_and_truncates_at_a_character_boundary() {
         let padded = format!("{}rye\r\n\tbread", " ".repeat(100_000));
         assert_eq!(beginning(&padded), ("rye bread ".into(), false));
         let (words, is_cut) = beginning(&"€".repeat(100_000));

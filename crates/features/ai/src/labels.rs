@@ -20,12 +20,12 @@ pub struct Labelled {
     pub truncated: bool,
 }
 
-/// The nearness of a label to a text.
+/// The similarity of a label to a text.
 #[derive(Debug, Serialize, Deserialize)]
 pub struct LabelScore {
     /// The label.
     pub label: String,
-    /// The cosine similarity, from -1 to 1. It is no probability.
+    /// The cosine similarity, from -1 to 1. It is not a probability.
     pub score: f64,
 }
 

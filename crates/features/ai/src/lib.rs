@@ -80,7 +80,7 @@ impl Ai {
         }))
     }
 
-    /// This node's way to the program `althing-models`.
+    /// This node's runner for the `althing-models` program.
     pub fn runner(&self) -> &Arc<Runner> {
         &self.runner
     }
@@ -124,7 +124,7 @@ impl Queue {
         Self(Arc::new(Semaphore::new(limits::QUEUE_CALLS_MAX)))
     }
 
-    /// Room for one call, until the result is dropped.
+    /// Reserves a slot for one call until the permit is dropped.
     fn enter(&self, model: &str) -> Result<OwnedSemaphorePermit> {
         Arc::clone(&self.0).try_acquire_owned().map_err(|_| {
             Error::exhausted(format!("model {model}: its queue is full; try again later"))
@@ -139,7 +139,7 @@ mod tests {
     use althing_protocol::Kind;
 
     #[test]
-    fn a_queue_is_bounded_and_room_comes_back() {
+    fn a_queue_is_bounded_and_slots_are_released() {
         let queue = Queue::new();
         let places: Vec<_> = (0..1_000).map_while(|_| queue.enter("m").ok()).collect();
         assert_eq!(places.len(), limits::QUEUE_CALLS_MAX);

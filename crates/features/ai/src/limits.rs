@@ -22,9 +22,9 @@ pub const ANSWER_BYTES_MAX: usize = 64 << 10;
 pub const ANSWER_TOKENS_MAX: u32 = 4_096;
 /// Requests that one node has open at its endpoint.
 pub const REQUESTS_MAX: usize = 4;
-/// Calls that run or wait on one node: so many for embeddings, and so many for prompts.
+/// Running or waiting calls per node, counted separately for embeddings and prompts.
 pub const QUEUE_CALLS_MAX: usize = 64;
-/// Bytes that a node keeps in memory: so many of embeddings, and so many of answers.
+/// Bytes cached in memory per node, counted separately for embeddings and answers.
 pub const CACHE_BYTES_MAX: usize = 16 << 20;
 /// Entries that one call indexes. Each may need OCR.
 pub const INDEX_ENTRIES_MAX: usize = 8;

@@ -54,7 +54,7 @@ impl Default for Settings {
 }
 
 impl Settings {
-    /// Checks what types alone do not say.
+    /// Validates the settings.
     ///
     /// # Errors
     /// `invalid`, with the key and the remedy.

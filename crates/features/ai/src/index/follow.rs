@@ -67,7 +67,7 @@ async fn index(ai: &Ai, context: &Context, entries: Vec<Entry>) -> Result<()> {
             let (begun, new) = (Instant::now(), embed(ai, context, &entry, drop));
             let kept = async { ai.tree.embed(context, vec![new.await?]).await };
             let _ = kept.await.inspect_err(note_error);
-            // Half of the time belongs to the callers of the models.
+            // Leave half of the time for other users of the models.
             sleep(begun.elapsed()).await;
         }
     }

@@ -1,4 +1,4 @@
-//! Gives the entries of a folder their embeddings, a page at a time, with the caller's grants.
+//! Computes embeddings for a folder's entries, a page at a time, with the caller's grants.
 
 mod content;
 pub(crate) mod follow;
@@ -17,8 +17,8 @@ use std::sync::Arc;
 
 /// Name and metadata leave the model room for the content.
 const DESCRIPTION_BYTES_MAX: usize = 512;
-/// If a grant or a model for the content is missing, an embedding keeps only so much of its source. That satisfies
-/// the leader, which would else read each photo again and again. A caller's run tries the entry again.
+/// If a grant or a model for the content is missing, an embedding stores only this many bytes of its source. The leader
+/// accepts that, or it would reread each photo endlessly. A run started by a caller retries the entry.
 const PARTIAL_SOURCE_BYTES: usize = 32;
 
 /// One page of indexing.
@@ -66,7 +66,7 @@ pub(crate) async fn page(ai: Arc<Ai>, context: Context, input: IndexInput) -> Re
     Ok(Indexed { indexed, unchanged: current + (count - indexed), unread, next: page.next })
 }
 
-/// One file that cannot be read must not stop a folder. So `note` gets the reason, and the rest of the entry counts.
+/// An unreadable file must not stop a folder, so `note` gets the reason and the rest of the entry is indexed.
 async fn embed(
     ai: &Ai,
     context: &Context,

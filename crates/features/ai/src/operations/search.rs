@@ -1,4 +1,4 @@
-//! Giving entries their embeddings, and searching by meaning. The grants of the tree decide.
+//! Indexing and semantic search. The tree's grants control access.
 
 use super::check_text;
 use crate::{Ai, api, index};

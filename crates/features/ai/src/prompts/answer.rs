@@ -1,10 +1,10 @@
-//! From the words of a language model to JSON that fits the schema.
+//! Parses a language model's reply into JSON that matches the schema.
 
 use crate::limits::ANSWER_BYTES_MAX;
 use althing_protocol::json;
 use serde_json::Value;
 
-/// The JSON in `content`, or the fault of the answer in words that the model can act on.
+/// Returns the JSON in `content`, or an error message that the model can act on.
 ///
 /// JSON inside prose is not taken: the prose may say that the JSON is only an example, or quote the text.
 pub(super) fn read(content: &str, schema: Option<&Value>) -> Result<Value, String> {
@@ -22,7 +22,7 @@ pub(super) fn read(content: &str, schema: Option<&Value>) -> Result<Value, Strin
     Ok(value)
 }
 
-/// Without the reasoning that some models put first, and without a fence of Markdown.
+/// Strips the reasoning that some models put first, and a Markdown code fence.
 fn unwrapped(content: &str) -> &str {
     let text = content.trim();
     let thought = text.strip_prefix("<think>").and_then(|rest| rest.split_once("</think>"));
@@ -40,7 +40,7 @@ mod tests {
     use serde_json::json;
 
     #[test]
-    fn json_may_be_wrapped_but_not_buried() {
+    fn accepts_wrapped_json_but_not_json_inside_prose() {
         for content in
             [" {\"a\":1}\n", "```json\n{\"a\":1}\n```", "<think>{}</think>\n```{\"a\":1}```"]
         {

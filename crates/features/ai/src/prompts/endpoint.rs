@@ -1,4 +1,4 @@
-//! One request to a server that speaks the chat completions of OpenAI.
+//! One request to an OpenAI-compatible chat completions server.
 
 use crate::limits::{ANSWER_TOKENS_MAX, RESPONSE_BYTES_MAX};
 use althing_outbound::{
@@ -29,7 +29,7 @@ pub(crate) struct Endpoint {
 pub(super) struct Chat<'a> {
     outbound: &'a Arc<Outbound>,
     endpoint: &'a Endpoint,
-    /// The wish for JSON. None once the server has refused a request with wishes.
+    /// The requested response format. None once the server has rejected a request with optional parameters.
     format: Option<Value>,
 }
 
@@ -46,18 +46,18 @@ impl<'a> Chat<'a> {
         outbound: &'a Arc<Outbound>,
         schema: Option<&Value>,
     ) -> Self {
-        // llama.cpp passes over the format `json_object`, so an answer without a schema gets the widest one.
+        // llama.cpp ignores the `json_object` format, so default to the most permissive schema.
         let schema = schema.cloned().unwrap_or_else(|| json!({"type": "object"}));
         let format =
             json!({"type": "json_schema", "json_schema": {"name": "answer", "schema": schema}});
         Self { outbound, endpoint: to, format: Some(format) }
     }
 
-    /// The words of the model's next message.
+    /// Returns the text of the model's next message.
     pub(super) async fn reply(&mut self, messages: &[Value]) -> Result<String> {
         let replied = async {
             let mut response = self.post(messages).await?;
-            // Servers differ in the wishes that they take, and in the status with which they refuse a wish.
+            // Servers differ in the optional parameters they accept, and in the status they reject them with.
             if matches!(response.status.as_u16(), 400 | 422 | 500) && self.format.take().is_some() {
                 response = self.post(messages).await?;
             }
@@ -77,7 +77,7 @@ impl<'a> Chat<'a> {
         let texts = messages.iter().filter_map(|message| message["content"].as_str());
         // Each word takes a token at least.
         let is_short = tokens < texts.flat_map(str::split_whitespace).count() as u64;
-        // A context has a round size. A count near such a size is no chance if a longer prompt counts no more.
+        // Context sizes are round numbers. A count near one means truncation if a longer prompt does not raise it.
         if is_short || tokens < 1_016 || (9..1_016).contains(&(tokens % 1_024)) {
             return Ok(is_short);
         }
@@ -113,8 +113,8 @@ fn blame_setup(error: Error) -> Error {
     if error.kind == Kind::Unavailable { error } else { Error::conflict(error.message) }
 }
 
-/// The model's words, and the tokens that it has read, or 0 if the server does not tell.
-/// No error repeats the server's words. Some servers quote the key in them.
+/// Returns the reply and the prompt's token count, or 0 if the server reports none. Errors never quote the server,
+/// because some servers include the key in their messages.
 fn content(response: &Response) -> Result<(String, u64)> {
     let status = response.status;
     let answers = |remedy: &str| format!("returned {status}; {remedy}");

@@ -173,7 +173,7 @@ mod tests {
         #![proptest_config(ProptestConfig { rng_seed: RngSeed::Fixed(6), ..ProptestConfig::default() })]
 
         #[test]
-        fn a_comma_never_gives_another_number_than_a_point(value in -1e4..1e4_f64, digits in 0..6_usize) {
+        fn a_decimal_comma_never_parses_to_a_different_number(value in -1e4..1e4_f64, digits in 0..6_usize) {
             let text = format!("{value:.digits$}");
             let read = number(&text.replace('.', ","));
             prop_assert!(read == number(&text) || (read.is_err() && digits == 3));

@@ -61,7 +61,7 @@ impl Watch {
         }
     }
 
-    /// The series gives `reading` for so long.
+    /// Feeds `reading` to the evaluator for `for_ms`.
     fn gives(&mut self, mut reading: Reading, for_ms: u64) -> &mut Self {
         for _ in 0..for_ms / INTERVAL_MS {
             reading.time_us = if reading.stale { 0 } else { self.now_ms * 1_000 };
@@ -113,7 +113,7 @@ impl Watch {
 }
 
 #[test]
-fn the_actor_hears_only_changes_and_the_limit_itself_is_no_trouble() {
+fn only_changes_are_sent_and_a_value_at_the_limit_does_not_trigger() {
     let mut watch = Watch::new(rule(0));
     watch.gives(value(-15.0), MINUTE_MS).gives(value(-14.9), HOUR_MS).gives(value(-18.0), HOUR_MS);
     assert_eq!(watch.sent, [(60, Some(Cause::Above)), (3_720, None)]);
@@ -122,7 +122,7 @@ fn the_actor_hears_only_changes_and_the_limit_itself_is_no_trouble() {
 }
 
 #[test]
-fn a_day_of_flutter_floods_neither_history_nor_receiver() {
+fn a_day_of_flapping_floods_neither_history_nor_receiver() {
     for for_ms in [0, 10 * SECOND_MS, 10 * MINUTE_MS] {
         for half_ms in [INTERVAL_MS, 65 * SECOND_MS, 3 * MINUTE_MS, 11 * MINUTE_MS] {
             let mut watch = Watch::new(rule(for_ms));
@@ -159,7 +159,7 @@ fn after_a_power_cut_a_sensor_has_time_to_come_back() {
 }
 
 #[test]
-fn one_failed_read_is_no_silence_and_many_are() {
+fn only_repeated_failed_reads_count_as_silence() {
     let mut watch = Watch::new(rule(0));
     watch
         .gives(value(-18.0), 10 * SECOND_MS)

@@ -45,7 +45,7 @@ impl Leader {
 }
 
 #[test]
-fn other_words_are_the_same_need_and_write_nothing() {
+fn a_reworded_problem_causes_no_write() {
     let mut leader = Leader::new(0);
     assert_eq!(leader.poll(&["a b", "a"]), "+a+b");
     let before = leader.record.clone();
@@ -54,14 +54,14 @@ fn other_words_are_the_same_need_and_write_nothing() {
 }
 
 #[test]
-fn an_unknown_need_has_not_ended() {
+fn a_problem_with_unknown_status_stays_open() {
     let mut leader = Leader::new(0);
     let events = ["ab", "", "?a*", "?ab", "-", "-", "?a", ""].map(|ids| leader.poll(&[ids]));
     assert_eq!(events, ["+ab", "", "", "", "", "", "", "-ab"]);
 }
 
 #[test]
-fn only_a_member_that_saw_a_need_ends_it_unless_that_member_has_left() {
+fn only_a_member_that_saw_a_problem_ends_it_unless_it_has_left() {
     let mut leader = Leader::new(0);
     assert_eq!(leader.poll(&["shared", "shared own"]), "+shared+own");
     assert_eq!([(); 3].map(|()| leader.poll(&["", "-"])), ["", "-shared", ""]);
@@ -69,14 +69,14 @@ fn only_a_member_that_saw_a_need_ends_it_unless_that_member_has_left() {
 }
 
 #[test]
-fn a_short_need_is_not_sent_and_a_returning_need_doubles_the_calm() {
+fn a_brief_problem_is_not_sent_and_a_recurring_one_doubles_the_calm_period() {
     let mut leader = Leader::new(60_000);
     let events = ["a", "", "a", "a", "", "", "a", "a", "", "", ""].map(|ids| leader.poll(&[ids]));
     assert_eq!(events, ["", "", "", "+a", "", "-a", "", "+a", "", "", "-a"]);
 }
 
 #[test]
-fn another_rule_tells_only_its_new_receiver() {
+fn a_changed_rule_notifies_only_its_new_receiver() {
     let mut leader = Leader::new(0);
     leader.poll(&["a"]);
     let rule = Rule { receivers: vec!["mqtt".into(), "webhook:new".into()], ..rule(0) };

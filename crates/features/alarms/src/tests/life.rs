@@ -5,7 +5,7 @@ use crate::data::{Cause, Delivery, FIRINGS_MAX, Fate, Message, Trouble};
 use crate::evaluator::REASON_CHARS_MAX;
 
 #[tokio::test]
-async fn an_alarm_waits_comes_once_and_ends_once_whoever_leads() {
+async fn an_alarm_waits_then_fires_and_clears_once_across_leader_changes() {
     let mut world = World::new().await;
     let set = world.set(json!({"above": "-15,5", "for_seconds": 2, "mqtt": true})).await.unwrap();
     assert_eq!(set["rule"], "kitchen/dht22/temperature is above -15.5 °C for 2s");
@@ -40,7 +40,7 @@ async fn an_idle_realm_with_alarms_writes_nothing() {
     world.shows("/history/0/deliveries/0/state", "sent").await;
     let index = *world.realm.applied().borrow();
     world.restart().await;
-    // No condition marks that nothing happens. A slow machine only makes fewer polls.
+    // There is no condition to wait for, since nothing should happen. A slow machine just polls less often.
     tokio::time::sleep(4 * crate::watch::POLL_INTERVAL).await;
     assert_eq!(*world.realm.applied().borrow(), index);
 }
@@ -81,7 +81,7 @@ async fn a_change_and_a_removal_end_an_alarm_that_is_on() {
 }
 
 #[tokio::test]
-async fn a_second_removal_drops_notices_that_nobody_takes() {
+async fn a_second_removal_drops_undeliverable_notices() {
     let world = World::new().await;
     world.inbox.down.lock().unwrap().insert("phone");
     world.set(json!({"above": -99})).await.unwrap();
@@ -146,7 +146,7 @@ async fn a_value_that_was_there_for_a_moment_fires_only_an_alarm_without_a_wait(
     let world = World::new().await;
     world.set(json!({})).await.unwrap();
     world.set(json!({"name": "patient", "for_seconds": 1, "webhooks": ["tablet"]})).await.unwrap();
-    // This alarm comes on at once, which shows that the node has looked at the series.
+    // This alarm fires immediately, which proves that the node has polled the series.
     world.set(json!({"name": "looked", "above": -99, "webhooks": ["bell"]})).await.unwrap();
     world.inbox.events("bell", 1).await;
     let begin_us = now_us();

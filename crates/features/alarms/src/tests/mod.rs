@@ -32,7 +32,7 @@ pub(crate) fn rule(for_ms: u64) -> Rule {
     Rule { name, condition, for_ms, calm_ms: 60_000, receivers: vec!["mqtt".into()], by }
 }
 
-/// Each webhook exists, but `nowhere`.
+/// Every webhook exists except `nowhere`.
 #[derive(Default)]
 struct Inbox {
     got: Mutex<Vec<(String, Value)>>,
@@ -69,7 +69,7 @@ impl Inbox {
         got.iter().filter(|(at, _)| at == to).map(|(_, body)| body.clone()).collect()
     }
 
-    /// Waits until `to` has so many bodies, and gives their events.
+    /// Waits until `to` has received `count` bodies, and returns their events.
     async fn events(&self, to: &str, count: usize) -> Vec<String> {
         until(&format!("{to} has {count}"), async || self.of(to).len() >= count).await;
         self.of(to).iter().map(|body| body["event"].as_str().unwrap().to_owned()).collect()

@@ -29,7 +29,7 @@ impl World {
 }
 
 #[tokio::test]
-async fn an_unreadable_alarm_on_needs_is_reported_until_a_person_removes_it() {
+async fn an_unreadable_problem_alarm_is_reported_until_removed() {
     let key = format!("{PREFIX}house");
     let world = World::with_record(&key, "{}").await;
     let name = json!({"name": "house"});

@@ -55,7 +55,7 @@ async fn bad_input_is_named_and_sets_nothing() {
 }
 
 #[tokio::test]
-async fn setting_takes_the_right_to_see_the_series_and_only_nodes_tell_the_actor() {
+async fn setting_requires_read_access_to_the_series_and_only_nodes_message_the_actor() {
     let world = World::new().await;
     let set = async |fields| world.call_as(2, "action:alarm.set.v1", freezer(fields)).await;
     refused(set(json!({})).await, "sys/alarm at freezer");
@@ -79,7 +79,7 @@ async fn setting_takes_the_right_to_see_the_series_and_only_nodes_tell_the_actor
 }
 
 #[tokio::test]
-async fn an_older_realm_is_told_each_command() {
+async fn errors_in_an_older_realm_name_each_setup_command() {
     let world = World::bare(Vec::new()).await;
     refused(world.set(json!({})).await, "run: althing grant role:node '*/spawn|");
     world.run(sys::grant(&crate::grants()[0])).await;
@@ -125,7 +125,7 @@ async fn all_alarms_that_a_realm_may_have_fire_at_once() {
 }
 
 #[tokio::test]
-async fn alarms_on_needs_take_the_right_to_see_the_house_a_free_name_and_room() {
+async fn problem_alarms_require_the_status_grant_a_free_name_and_a_free_slot() {
     let world = World::new().await;
     let (subject, program, method) = ("role:node".into(), "sys".into(), "get|put|delete".into());
     let prefix = "/.althing/nodes".into();

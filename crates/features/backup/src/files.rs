@@ -15,10 +15,10 @@ const ALWAYS: [&str; 5] = [SETTINGS, "config/permission.toml", "hub.pin", "pages
 const SECRET: [&str; 5] = ["callers", "config", "node.key", "tls.toml", "worker.token"];
 /// One file, in bytes.
 pub(crate) const FILE_BYTES_MAX: usize = 64 << 20;
-/// Links may lead in a circle, so the depth of folders has a limit.
+/// Limits the folder depth, because symlinks may form a cycle.
 const DEPTH_MAX: usize = 16;
 
-/// The paths of the files below `dir`, and a sentence for each file that is left out.
+/// Returns the file paths under `dir`, and a warning for each skipped file.
 pub(crate) fn list(dir: &Path, with_secrets: bool) -> (Vec<String>, Vec<String>) {
     let (mut paths, mut gaps) = (Vec::new(), Vec::new());
     let mut open = Vec::from(ALWAYS.map(String::from));
@@ -55,7 +55,7 @@ fn children(dir: &Path, path: &str) -> io::Result<Option<Vec<String>>> {
     fs::read_dir(dir.join(path))?.map(inside).collect::<io::Result<_>>().map(Some)
 }
 
-/// The bytes of a file, or the sentence that says why the file is left out.
+/// Returns a file's contents, or the reason for skipping it.
 pub(crate) fn read(dir: &Path, path: &str, with_secrets: bool) -> Result<Vec<u8>, String> {
     let bytes = fs::read(dir.join(path)).map_err(|error| left_out(path, &error))?;
     if with_secrets || path != SETTINGS {
@@ -81,11 +81,11 @@ pub(crate) fn check_path(path: &str) -> Result<()> {
     )))
 }
 
-/// Removes the settings for which `goes(section, key, value)` holds, and gives their names. If none goes, the bytes
-/// stay as they are, with their comments.
+/// Removes the settings for which `goes(section, key, value)` is true, and returns their names. If there are none, the
+/// bytes are unchanged, including comments.
 ///
 /// # Errors
-/// `invalid` when the bytes are no TOML.
+/// `invalid` if the bytes are not valid TOML.
 pub fn without(
     settings: Vec<u8>,
     goes: impl Fn(&str, &str, &Value) -> bool,
@@ -143,7 +143,7 @@ mod tests {
     }
 
     #[test]
-    fn no_path_leads_out_of_the_files_of_a_backup() {
+    fn rejects_paths_outside_the_backed_up_files() {
         assert_eq!(check_path("pages/a/index.html"), Ok(()));
         for path in ["", "/pages/a", "pages/../../a", "../pages", "realm/id", "pagesx/a"] {
             assert!(check_path(path).is_err(), "{path}");

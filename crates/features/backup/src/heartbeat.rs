@@ -1,4 +1,4 @@
-//! Calls a webhook after each good backup. A service outside misses the call when the whole house is dead.
+//! Calls a webhook after each good backup, so that an external monitor notices if the whole realm is down.
 
 use crate::{Backups, archive::Backup};
 use althing_protocol::{Kind, Result};

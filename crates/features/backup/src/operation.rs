@@ -31,7 +31,7 @@ pub struct TakeInput {
     pub secrets: bool,
 }
 
-/// `operator` is the name of the caller on the node's own machine. `usual` gives the place of the node's settings.
+/// `operator` is the name of the caller on the node's own machine. `usual` returns the configured place.
 pub fn operation(
     backups: &Arc<Backups>,
     operator: &'static str,

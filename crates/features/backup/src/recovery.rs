@@ -73,7 +73,7 @@ fn with_reservation(key: &PublicKey, exclusive: bool) -> Vec<v1::Grant> {
     grants
 }
 
-/// A grant without path and end.
+/// A grant with no path and no expiry.
 fn lasting(subject: &str, program: &str, method: &str) -> v1::Grant {
     let (subject, program, method) = (subject.into(), program.into(), method.into());
     v1::Grant { subject, program, method, ..v1::Grant::default() }

@@ -1,4 +1,4 @@
-//! The streams of a backup, in the order in which they lie there.
+//! The streams of a backup, in storage order.
 
 use althing_protocol::{Error, Hash, Result};
 use std::fmt;
@@ -16,7 +16,7 @@ pub(crate) enum Stream {
     Keys,
     /// The stored bytes of a chunk.
     Chunk(Hash),
-    /// Sentences about the things that the backup lacks, as a list of JSON. This stream is always the last one.
+    /// A JSON list of messages about missing items. Always the last stream.
     Gaps,
 }
 

@@ -23,13 +23,13 @@ pub struct Source {
     /// The backup.
     pub backup: Backup,
     reader: Reader,
-    /// The stream at which the reader stands.
+    /// The reader's current stream.
     stream: Option<Stream>,
     /// In a partial restore: the damaged streams that were left out.
     skipped: Option<Vec<Stream>>,
 }
 
-/// The realm that a backup gave.
+/// The result of a restore.
 #[derive(Clone, Debug)]
 pub struct Unpacked {
     /// The checks of log and state.
@@ -40,14 +40,14 @@ pub struct Unpacked {
     pub images: u64,
     /// The number of chunks.
     pub chunks: u64,
-    /// Sentences about the things that the backup lacks.
+    /// Messages about items missing from the backup.
     pub gaps: Vec<String>,
     /// After a partial restore: the paths of the capsules that are not whole.
     pub lost: Vec<String>,
 }
 
 impl Source {
-    /// Opens `backup` with the recovery key. A partial restore goes on behind damage, unless state or log has it.
+    /// Opens `backup` with the recovery key. A partial restore skips damage, except in the state or the log.
     ///
     /// # Errors
     /// When the backup is damaged, or needs another key.
@@ -81,7 +81,7 @@ impl Source {
         Ok(())
     }
 
-    /// The next file of the data directory: its path there, and its bytes. None behind the last file.
+    /// Returns the next data directory file's relative path and contents. None after the last file.
     ///
     /// # Errors
     /// When the backup is damaged.
@@ -97,7 +97,7 @@ impl Source {
         Ok(None)
     }
 
-    /// Whether the two streams without which there is no restore are whole.
+    /// Whether the state and the log, which every restore needs, are intact.
     pub fn has_state_and_log(mut self) -> bool {
         while let Ok(Some(_)) = self.next_file() {}
         let read = |due| self.read(&due, |bytes| Ok(io::copy(bytes, &mut io::sink()))).is_ok();
@@ -179,7 +179,7 @@ impl Source {
         Ok(Unpacked { verified, recovered, images, chunks, gaps, lost })
     }
 
-    /// Hands the stream that must come now to `take`.
+    /// Passes the expected next stream to `take`.
     fn read<T>(
         &mut self,
         due: &Stream,
@@ -196,7 +196,7 @@ impl Source {
     }
 }
 
-/// Chunks and images are named by their capsules and programs.
+/// Missing chunks and images are reported through their capsules and programs.
 fn left_out(stream: &Stream) -> Option<String> {
     match stream {
         Stream::File(path) => Some(format!("the file {path} is damaged in the backup; write it again")),

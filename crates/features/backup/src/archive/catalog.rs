@@ -1,4 +1,4 @@
-//! The catalog of a backup: each stream's name, followed by its pieces. It lies in packs, in blocks of whole records.
+//! A backup's catalog: each stream's name, followed by its pieces. It is stored in packs, in blocks of whole records.
 
 use super::{
     damaged,

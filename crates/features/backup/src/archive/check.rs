@@ -8,7 +8,7 @@ use super::{
 };
 use althing_protocol::{Hash, Result};
 
-/// Reads the packs of `manifest` that are `chosen`. Gives the bytes read.
+/// Reads the `chosen` packs of `manifest`. Returns the number of bytes read.
 pub(super) fn check(
     medium: &dyn Medium,
     manifest: &Manifest,

@@ -12,11 +12,11 @@ use ring::aead::{Aad, LessSafeKey};
 use serde::{Deserialize, Serialize};
 use std::{cmp::Reverse, collections::BTreeMap, sync::Arc};
 
-/// An index has the name of its pack, and this ending.
+/// An index is named after its pack, with this suffix.
 pub(super) const ENDING: &str = ".index";
 /// This is enough for a pack of the smallest pieces.
 const INDEX_BYTES_MAX: u64 = 64 << 20;
-/// Unfinished runs whose packs stay. The runs with the fewest packs go first.
+/// How many unfinished runs keep their packs. Those with the fewest packs are dropped first.
 pub(super) const RUNS_MAX: usize = 100;
 
 #[derive(Serialize, Deserialize)]
@@ -57,7 +57,7 @@ impl Indexer {
     }
 }
 
-/// Learns the packs of unfinished runs. Gives each indexed pack, and whether it may hold capsules.
+/// Loads the indexes of unfinished runs. Returns each indexed pack, and whether it may hold capsules.
 pub(super) fn learn(
     medium: &dyn Medium,
     plan: &Plan,
@@ -89,7 +89,7 @@ fn load(medium: &dyn Medium, plan: &Plan, id: PackId, bytes: u64) -> Result<Opti
     Ok(plain.ok().and_then(|plain| serde_json::from_slice(plain).ok()))
 }
 
-/// Removes the indexes of the runs beyond [`RUNS_MAX`]. Says whether there were any.
+/// Removes the indexes of runs beyond [`RUNS_MAX`]. Returns whether there were any.
 pub(super) fn trim(medium: &dyn Medium) -> Result<bool> {
     let mut runs = BTreeMap::<Run, Vec<PackId>>::new();
     pack::list(medium)?.indexes.into_keys().for_each(|id| runs.entry(id.run).or_default().push(id));

@@ -27,7 +27,7 @@ pub(super) struct KnownPieces {
     /// The pieces of the streams with a version, in their order.
     lists: File,
     listed: u64,
-    /// The packs that the known pieces lie in, and the wrapped keys of their runs.
+    /// The packs that contain the known pieces, and the wrapped keys of their runs.
     pub(super) packs: BTreeMap<PackId, Pack>,
     pub(super) keys: BTreeMap<Run, String>,
 }
@@ -45,7 +45,7 @@ impl KnownPieces {
         })
     }
 
-    /// Learns the pieces of an earlier backup. If its catalog does not open, the new backup is only larger.
+    /// Loads the pieces of an earlier backup. If its catalog is unreadable, the new backup is just larger.
     pub(super) fn learn(
         &mut self,
         medium: &dyn Medium,
@@ -53,7 +53,7 @@ impl KnownPieces {
         base: &Manifest,
     ) -> Result<()> {
         let stored = pack::sound(medium)?;
-        // A pack that is mostly garbage is not shared again. Its pieces move on, and retention frees it.
+        // A pack that is mostly garbage is not reused. Its live pieces are stored again, and retention frees it.
         let is_worth = |id: &PackId| {
             let pack = base.packs.get(id).filter(|_| base.keys.contains_key(&id.run));
             pack.is_some_and(|it| stored.get(id) == Some(&it.bytes) && it.used >= it.bytes / 2)

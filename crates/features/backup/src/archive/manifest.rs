@@ -123,9 +123,9 @@ impl Manifest {
         medium.put(Group::Backups, &self.backup.id, text.into_bytes())
     }
 
-    /// The catalog's key is wrapped for these bytes. So the key does not open under another header or catalog.
+    /// The context for wrapping the catalog key, which binds the key to this header and catalog.
     pub(super) fn context(&self) -> Vec<u8> {
-        // Versions that know no gaps must come to the same bytes.
+        // Versions without the `gaps` field must compute the same bytes.
         let backup = Backup { gaps: 0, ..self.backup.clone() };
         serde_json::to_vec(&(&backup, &self.catalog)).unwrap_or_default()
     }
@@ -136,7 +136,7 @@ impl Manifest {
     }
 }
 
-/// Without a recipient, the key lies in the clear. So both kinds of backup have one format.
+/// Without a recipient, the key is stored in plaintext, so both kinds of backup share one format.
 pub(super) fn wrap(recipient: Option<&PublicKey>, context: &[u8], key: &Key) -> Result<String> {
     let Some(recipient) = recipient else { return Ok(BASE64.encode(&**key)) };
     wrap_key(recipient, context, key)?.ok_or_else(|| {
@@ -160,7 +160,7 @@ pub(super) fn new_id(number: u64, time_us: u64, run: Run) -> String {
     format!("{number:06}-{time}-{:04x}", run.0 >> 48)
 }
 
-/// None if `id` is no id of a backup.
+/// None if `id` is not a backup id.
 pub(super) fn number_of(id: &str) -> Option<u64> {
     match id.split('-').collect::<Vec<_>>()[..] {
         [number, time, random] if time.len() == 16 && random.len() == 4 => number.parse().ok(),

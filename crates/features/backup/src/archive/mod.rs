@@ -1,4 +1,4 @@
-//! Where backups lie: a file, a folder or a bucket. A backup is a header and a list of named streams.
+//! Backup storage: a file, a folder or a bucket. A backup is a header and a list of named streams.
 //!
 //! ```text
 //!   streams ─> write ─> pieces, cut by content ─> pack ─┐
@@ -11,7 +11,7 @@
 //!   index          the packs of unfinished runs
 //! ```
 //!
-//! Start at [`Archive`]. All calls block. `docs/internals/backups.md` has the bytes and the reasons.
+//! Start at [`Archive`]. All calls block. `docs/internals/backups.md` describes the format and its rationale.
 //!
 //! Does not know: the contents of the streams.
 
@@ -45,7 +45,7 @@ use medium::{Group, Medium};
 use std::{collections::HashSet, sync::Arc, time::Duration};
 use tokio_util::sync::CancellationToken;
 
-/// [`Archive::check_part`] divides the packs into parts of about this many or more, and into at most so many parts.
+/// The approximate minimum of packs per part, and the maximum number of parts, for [`Archive::check_part`].
 const PART_PACKS_MIN: usize = 8;
 const PARTS_MAX: usize = 30;
 
@@ -113,7 +113,7 @@ impl Archive {
         Writer::begin(medium::open(&self.place, &self.retry, Some(&plan))?, plan)
     }
 
-    /// Reads each pack of `backup` back, and compares it with its hash. Needs no secret. Gives the bytes read.
+    /// Verifies each pack of `backup` against its hash. Needs no secret. Returns the number of bytes read.
     ///
     /// # Errors
     /// `invalid`, with the names of the packs that are missing, cut or altered. No later backup builds on these.
@@ -156,8 +156,8 @@ impl Archive {
         Picker::open(medium, manifest, key)
     }
 
-    /// Deletes the scheduled backups that `retention` does not keep, and then the packs that no backup needs.
-    /// Gives the ids of the deleted backups.
+    /// Deletes the scheduled backups that `retention` does not keep, then all unreferenced packs. Returns the ids of
+    /// the deleted backups.
     ///
     /// # Errors
     /// `invalid` if a manifest is damaged. Nobody knows which packs that backup needs, so all packs stay.
@@ -171,8 +171,8 @@ impl Archive {
             }
             all.push(manifest.backup);
         }
-        // A worse backup pushes no better one out. One bad pack is less of a loss than a missing disk, so backups
-        // without gaps keep their places even if they are damaged.
+        // A worse backup never evicts a better one. One bad pack is a smaller loss than a missing disk, so backups
+        // without gaps keep their slots even if damaged.
         let mut expired = retention.expired(&all);
         let mut spare = |class: &[Backup]| {
             let gone = retention.expired(class);
@@ -203,7 +203,7 @@ pub(crate) fn split_damage<T>(read: Result<T>) -> Result<Result<T>> {
     }
 }
 
-/// An error names no more damaged packs.
+/// The maximum number of damaged packs listed in an error.
 const FAULTS_SHOWN_MAX: usize = 10;
 
 fn damaged(medium: &dyn Medium, id: &str, faults: &[String]) -> Error {

@@ -1,4 +1,4 @@
-//! Packs: objects that hold encrypted pieces, one behind the other.
+//! Packs: objects that hold a sequence of encrypted pieces.
 
 use super::{
     Place,
@@ -26,12 +26,12 @@ pub(super) const PIECE_BYTES_MAX: usize = 1 << 20;
 /// so each pack costs about twice its size.
 const PACKS_UNDER_WAY_MAX: usize = 2;
 const TAG_BYTES: usize = 16;
-/// An empty object with a pack's name and this ending marks the pack as damaged.
+/// An empty object with a pack's name and this suffix marks the pack as damaged.
 const MARK: &str = ".damaged";
 
 pub(super) type Key = Zeroizing<[u8; 32]>;
 
-/// One try of a backup. It has a random number, and a key of its own.
+/// One backup attempt. It has a random number and its own key.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(into = "String", try_from = "String")]
 pub(super) struct Run(pub(super) u64);
@@ -43,11 +43,11 @@ pub(super) struct PackId {
     number: u32,
 }
 
-/// A part of a stream, and its place.
+/// A part of a stream, and its location.
 #[derive(Clone, Copy, Serialize, Deserialize)]
 #[serde(into = "String", try_from = "String")]
 pub(super) struct Piece {
-    /// Of the plain bytes.
+    /// The hash of the plaintext.
     pub(super) hash: Hash,
     pub(super) pack: PackId,
     offset: u32,
@@ -55,7 +55,7 @@ pub(super) struct Piece {
     pub(super) plain_bytes: u32,
 }
 
-/// Gives a type the text that names it in manifests and in folders.
+/// Implements the text form used in manifests and file names.
 macro_rules! as_text {
     ($($name:ident),*) => {$(
         impl From<$name> for String {
@@ -68,7 +68,7 @@ macro_rules! as_text {
             type Error = String;
 
             fn try_from(text: String) -> Result<Self, String> {
-                // Only the exact text counts, so a sweep never takes a stranger's file for a pack.
+                // Only the canonical form parses, so a sweep never mistakes an unrelated file for a pack.
                 Self::parse(&text).filter(|value| value.to_string() == text).ok_or(text)
             }
         }
@@ -90,7 +90,7 @@ impl fmt::Display for Run {
 }
 
 impl PackId {
-    /// A number that never changes, and that the packs of a run have in a row.
+    /// A stable number that is consecutive for the packs of a run.
     pub(super) fn ordinal(self) -> u64 {
         self.run.0.wrapping_add(self.number.into())
     }
@@ -148,12 +148,12 @@ impl Piece {
         u64::from(self.offset)..u64::from(self.offset) + u64::from(self.stored_bytes)
     }
 
-    /// A key serves one run, and a run fills each place once. So the place is a safe nonce.
+    /// Each run has its own key and writes each location once, so the location is a safe nonce.
     fn nonce(&self) -> Nonce {
         nonce([self.pack.number, self.offset, 0])
     }
 
-    /// The plain bytes, if `stored` was encrypted for this place. The caller compares them with a hash.
+    /// Returns the plaintext if `stored` was encrypted for this location. The caller verifies the hash.
     pub(super) fn decrypt(&self, cipher: &LessSafeKey, mut stored: BytesMut) -> Option<Bytes> {
         let length = cipher.open_in_place(self.nonce(), Aad::empty(), &mut stored).ok()?.len();
         let (mut plain, plain_bytes) = (stored.freeze().slice(..length), self.plain_bytes as usize);
@@ -215,7 +215,7 @@ pub(super) fn unmark(medium: &dyn Medium, id: PackId) -> Result<()> {
     medium.remove(Group::Packs, &format!("{id}{MARK}"))
 }
 
-/// The bytes in `range` of a pack, or its fault. A bucket that does not answer is no fault of a pack.
+/// Returns `range` of a pack, or describes the damage. An unreachable bucket does not count as damage.
 pub(super) fn fetch(
     medium: &dyn Medium,
     id: PackId,
@@ -310,7 +310,7 @@ impl Packer {
         Ok(())
     }
 
-    /// Writes the last pack, and gives all packs.
+    /// Writes the last pack, and returns all packs.
     pub(super) fn finish(&mut self) -> Result<BTreeMap<PackId, Pack>> {
         if !self.pieces.is_empty() {
             self.send()?;

@@ -16,7 +16,7 @@ use std::{
     sync::Arc,
 };
 
-/// An open backup. It gives only bytes that it has compared with their hash.
+/// An open backup. It returns only bytes that match their hash.
 pub struct Picker {
     medium: Arc<dyn Medium>,
     manifest: Manifest,
@@ -83,7 +83,7 @@ impl Picker {
         Ok(found)
     }
 
-    /// The stream with this name. None only if a whole catalog says that there is none.
+    /// Finds a stream by name. Returns `None` only if the catalog is intact and does not list it.
     ///
     /// # Errors
     /// `invalid` if a damaged block may have had the stream.
@@ -116,7 +116,7 @@ impl Picker {
 
     /// The stored bytes from the start of `first` to `end`.
     pub(super) fn fetch(&self, first: &Piece, end: u64) -> Result<BytesMut> {
-        // A bucket would answer a range behind the end with an error of its own.
+        // A bucket would return its own error for a range past the end.
         let fetched = match self.stored.get(&first.pack) {
             Some(bytes) if *bytes < end => Err("is truncated"),
             _ => pack::fetch(&*self.medium, first.pack, first.range().start..end)?,

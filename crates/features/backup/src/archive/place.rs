@@ -25,7 +25,7 @@ impl fmt::Debug for S3 {
     }
 }
 
-/// Where backups lie.
+/// Where backups are stored.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Place {
     /// One whole backup. The file is never overwritten.
@@ -79,7 +79,7 @@ impl Place {
         place.check().map(|()| place)
     }
 
-    /// A bucket has no default server, so a slip never sends a backup to a stranger.
+    /// There is no default endpoint, so a mistake never sends a backup to a third party.
     pub(super) fn check(&self) -> Result<()> {
         let Self::Bucket { s3, .. } = self else { return Ok(()) };
         let host = ["https://", "http://"].iter().find_map(|it| s3.endpoint.strip_prefix(it));

@@ -17,12 +17,12 @@ const BATCH_BYTES: u32 = 1 << 20;
 const BATCHES_AHEAD_MAX: usize = 4;
 
 enum Item {
-    /// The name of the next stream. None behind the last stream.
+    /// The name of the next stream. None after the last stream.
     Stream(Option<String>),
     Piece(Piece, Bytes),
 }
 
-/// An open backup. It gives only bytes that it has compared with their hash.
+/// An open backup. It returns only bytes that match their hash.
 pub struct Reader {
     picker: Arc<Picker>,
     items: Flatten<mpsc::IntoIter<Vec<Result<Item>>>>,
@@ -102,7 +102,7 @@ impl Reader {
         if hasher.finalize() == hash.0 {
             return Ok(pieces.into_iter().map(|(_, plain)| plain).collect());
         }
-        // A wrong piece names and marks its pack.
+        // Find the corrupt piece, to report and mark its pack.
         for (piece, plain) in pieces {
             self.picker.verify(&piece, plain)?;
         }
@@ -126,7 +126,7 @@ fn send_all(picker: &Picker, send: impl Fn(Vec<Result<Item>>) -> Result<()>) -> 
         let mut open = |piece: &Piece, later: &[Record]| {
             if fetched.is_empty() {
                 let row = split_damage(picker.fetch(piece, end_of_row(piece, later)))?;
-                // The damage may lie behind this piece.
+                // The damage may be after this piece.
                 fetched = row.or_else(|_| picker.fetch(piece, piece.range().end))?;
             }
             let plain = picker.decrypt(piece, fetched.split_to(piece.stored_bytes as usize))?;

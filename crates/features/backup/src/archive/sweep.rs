@@ -30,7 +30,7 @@ pub(super) fn sweep(medium: &dyn Medium) -> Result<()> {
     unneeded.keys().try_for_each(|id| medium.remove(Group::Packs, &id.to_string()))?;
     let mut healed = damaged.into_iter().filter(|id| unneeded.contains_key(id));
     healed.try_for_each(|id| pack::unmark(medium, id))?;
-    // A mark that looked dead may have been one that its writer had not locked yet.
+    // A marker may have looked stale only because its writer had not locked it yet.
     for mark in &marks {
         if !medium.is_running(&mark.name)? {
             medium.remove(Group::Running, &mark.name)?;

@@ -1,4 +1,4 @@
-//! A hash table in a temporary file. A terabyte has millions of pieces, which must not lie in memory.
+//! A hash table in a temporary file. A terabyte has millions of pieces, too many to keep in memory.
 
 use super::pack::Piece;
 use althing_protocol::Hash;

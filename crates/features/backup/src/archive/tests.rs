@@ -99,7 +99,7 @@ impl Store {
 }
 
 #[test]
-fn streams_come_back_from_a_file_and_from_a_folder() {
+fn streams_round_trip_through_a_file_and_a_folder() {
     let (large, text) = (noise(1, 9 * MIB + 1), "on and on ".repeat(200_000));
     for store in [Store::at("b"), Store::at("b/")] {
         let streams = [&large[..], b"", text.as_bytes(), &large[..MIB], b"x"];
@@ -149,7 +149,7 @@ fn an_increment_stores_only_the_change_and_outlives_its_base() {
 }
 
 #[test]
-fn a_known_version_is_not_read_again_even_behind_a_backup_without_capsules() {
+fn a_known_version_is_not_reread_even_after_a_backup_without_capsules() {
     // The names fill several blocks of the catalog, and the tables grow.
     const STREAMS: u64 = 1_200;
     let store = Store::at("b/");
@@ -236,7 +236,7 @@ fn no_backup_builds_on_a_pack_in_which_any_read_has_found_damage() {
 }
 
 #[test]
-fn a_backup_with_gaps_pushes_no_complete_one_out() {
+fn a_backup_with_gaps_does_not_evict_a_complete_one() {
     let (store, video) = (Store::at("b/"), noise(1, 99_999));
     let take = |streams: &[&[u8]], gaps| {
         let mut plan = store.plan();
@@ -261,7 +261,7 @@ fn a_backup_with_gaps_pushes_no_complete_one_out() {
 }
 
 #[test]
-fn a_backup_with_gaps_pushes_out_no_backup_that_has_only_a_damaged_pack() {
+fn a_backup_with_gaps_does_not_evict_one_with_only_a_damaged_pack() {
     let store = Store::at("b/");
     let damaged = store.take(&[&noise(1, 9_999)]);
     flip(&store.files("b/packs")[0], 5);
@@ -274,7 +274,7 @@ fn a_backup_with_gaps_pushes_out_no_backup_that_has_only_a_damaged_pack() {
 }
 
 #[test]
-fn a_backup_without_capsules_pushes_out_none_with_capsules() {
+fn a_backup_without_capsules_does_not_evict_one_with_capsules() {
     let store = Store::at("b/");
     let ids = [true, true, false, false].map(|capsules| {
         let mut plan = store.plan();
@@ -350,7 +350,7 @@ fn an_archive_belongs_to_one_realm() {
 }
 
 #[test]
-fn retention_beside_a_running_backup_leaves_the_packs_that_it_shares() {
+fn retention_keeps_packs_shared_by_a_running_backup() {
     let (store, bytes) = (Store::at("b/"), noise(1, 9_999));
     store.take(&[&bytes]);
     let running = store.begin(store.plan(), &[&bytes]);
@@ -365,7 +365,7 @@ fn retention_beside_a_running_backup_leaves_the_packs_that_it_shares() {
 }
 
 #[test]
-fn an_interrupted_backup_leaves_nothing_or_goes_with_the_next_one() {
+fn an_interrupted_backup_is_cleaned_up_by_itself_or_the_next_one() {
     let store = Store::at("b/");
     let mut writer = store.begin(store.plan(), &[]);
     writer.add("large", None, Content::Sealed, &noise(1, 9 * MIB)[..]).unwrap();
@@ -419,7 +419,7 @@ fn names_and_parts_have_limits() {
 }
 
 #[test]
-fn a_bucket_needs_a_server_credentials_and_encryption_and_may_be_away() {
+fn a_bucket_needs_endpoint_credentials_and_encryption_and_may_be_unreachable() {
     let port = TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap();
     let (access_key, secret_key) = ("a".into(), "hidden".into());
     let s3 = S3 { endpoint: format!("http://{port}"), access_key, secret_key, ..S3::default() };
@@ -443,7 +443,7 @@ fn a_bucket_needs_a_server_credentials_and_encryption_and_may_be_away() {
 }
 
 #[test]
-fn retention_counts_backups_and_spares_those_by_hand() {
+fn retention_counts_backups_and_keeps_manual_ones() {
     let kept = |hours: &[u64], retention: Retention| {
         let backup = |hour: &u64| {
             let header =
@@ -464,7 +464,7 @@ fn retention_counts_backups_and_spares_those_by_hand() {
         [5, 263, 431, 455, 478, 479]
     );
     assert_eq!(kept(&hourly, Retention { last: 0, daily: 0, weekly: 0 }), [5, 479]);
-    // A clock that was a year ahead costs one place.
+    // A clock that was a year ahead wastes one slot.
     assert_eq!(
         kept(&[0, 24, 48, 8_760, 72], Retention { last: 1, daily: 4, weekly: 0 }),
         [24, 48, 8_760, 72]

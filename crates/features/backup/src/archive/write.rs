@@ -29,12 +29,12 @@ const PIECE_BYTES_USUAL: usize = 128 << 10;
 const BUFFER_BYTES: usize = 4 * PIECE_BYTES_MAX;
 const COMPRESSION_LEVEL: i32 = 1;
 const MARK_RENEWAL: Duration = Duration::from_secs(60);
-/// The search for the last backup with capsules reads no more manifests.
+/// The maximum number of manifests read to find the last backup with capsules.
 const BASES_SEARCHED_MAX: usize = 100;
 
 /// The settings of one backup.
 pub struct Plan {
-    /// The facts that stay readable.
+    /// The unencrypted metadata.
     pub header: Header,
     /// The public half of the recovery key. Without it, the backup is not encrypted.
     pub recipient: Option<PublicKey>,
@@ -42,7 +42,7 @@ pub struct Plan {
     pub secret: [u8; 32],
     /// A folder for temporary files. They have no names, so a crash leaves none.
     pub scratch: PathBuf,
-    /// The free bytes that the backup leaves, if it lies on the disk of `scratch`.
+    /// The space to leave free if the backup is on the same disk as `scratch`.
     pub reserve_bytes: u64,
 }
 
@@ -171,8 +171,8 @@ impl Writer {
         Ok(())
     }
 
-    /// Takes a stream from an earlier backup, if that backup had this `version` of it. Says whether it did.
-    /// One name and one version must always mean the same bytes.
+    /// Reuses a stream from an earlier backup that has this `version` of it, and returns whether it did. A name and
+    /// version must always identify the same bytes.
     ///
     /// # Errors
     /// When the place or the temporary files fail.
@@ -187,7 +187,7 @@ impl Writer {
         Ok(true)
     }
 
-    /// Adds a stream, and gives its size. With a `version`, the next backup can [reuse](Self::reuse) the stream.
+    /// Adds a stream, and returns its size. With a `version`, the next backup can [reuse](Self::reuse) the stream.
     ///
     /// # Errors
     /// When `source` or the place fails. The backup cannot be finished then.

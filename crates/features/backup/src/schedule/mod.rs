@@ -47,13 +47,13 @@ pub struct Options {
     pub retention: Retention,
 }
 
-/// Runs the schedule of this node, and tells the status of the realm's backups.
+/// Runs this node's schedule, and reports the status of the realm's backups.
 pub struct Schedule {
     /// Takes the backups, also those that a person asks for.
     pub backups: Arc<Backups>,
     /// The options in force, and the token that a change or the node's stop cancels.
     options: Mutex<(Option<Options>, CancellationToken)>,
-    /// The state that the realm has not taken. Without it, the node would take one backup after the other.
+    /// State that could not be written to the realm. Without it, the node would back up continuously.
     unwritten: Mutex<Option<Scheduled>>,
     recovery_key: recovery::Cache,
 }
@@ -66,7 +66,7 @@ impl Schedule {
         Arc::new(Self { backups, options, unwritten, recovery_key })
     }
 
-    /// Goes on with other `options`. A scheduled backup that is under way ends.
+    /// Switches to new `options`, and cancels any running scheduled backup.
     pub fn change(&self, options: Option<Options>) {
         let next = (options, self.backups.node.stopping().child_token());
         std::mem::replace(&mut *self.options.lock(), next).1.cancel();

@@ -1,4 +1,4 @@
-//! The schedule that a restore has brought along.
+//! A schedule carried over by a restore.
 //!
 //! It does not resume by itself. The restore may be a drill while the old machine still runs, and this node's retention
 //! would then delete that machine's backups.

@@ -37,7 +37,7 @@ fn of_other_key(status: &Status) -> Option<Problem> {
     })
 }
 
-/// A fault that may pass needs nobody until the last backup is two intervals old.
+/// A transient fault is not reported until the last backup is two intervals old.
 fn of_schedule(status: &Status, now_us: u64) -> Option<Problem> {
     let schedule = status.schedule.as_ref()?;
     let Scheduled { to, trouble, .. } = schedule;
@@ -79,7 +79,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_passing_fault_needs_a_person_after_two_intervals_and_another_fault_at_once() {
+    fn transient_faults_are_reported_after_two_intervals_and_others_immediately() {
         let title = |trouble: Option<&str>, may_pass, now_us| {
             let trouble = trouble.map(str::to_owned);
             let schedule = Scheduled {

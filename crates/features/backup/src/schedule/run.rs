@@ -1,4 +1,4 @@
-//! The life of a member towards the schedule: it waits until a backup is due, takes the lease, backs up, and prunes.
+//! A member's schedule loop: wait until a backup is due, take the lease, back up, and prune.
 
 use super::{Options, Paused, SCHEDULE, Schedule, Scheduled, TimeOfDay, status::commit};
 use crate::{
@@ -20,7 +20,7 @@ const LEASE: &str = "althing/backup";
 /// A lease lasts one interval, but within these bounds.
 const LEASE_TIME_MIN: Duration = Duration::from_secs(5);
 const LEASE_TIME_MAX: Duration = Duration::from_secs(120);
-/// Between two looks while a backup is due, and another node has the lease or the realm has no leader.
+/// Poll interval while a backup is due but another node has the lease, or the realm has no leader.
 const LOOK: Duration = Duration::from_secs(1);
 /// A longer wait would miss that the machine has slept, or that its clock was set.
 const WAIT_MAX: Duration = Duration::from_secs(60);
@@ -109,14 +109,14 @@ impl Member<'_> {
             && lease::missing_grant(&backups.node, LEASE).is_none()
     }
 
-    /// The state of the schedule. If the realm has none, or this node's settings have changed, the state is that
-    /// of a new schedule, and the realm is told so.
+    /// Returns the schedule's state. Creates and stores a new one if the realm has none, or this node's settings have
+    /// changed.
     async fn state(&self, read: Freshness) -> Result<Scheduled> {
         let is_valid = |state: &Scheduled| {
             state.member != self.schedule.backups.node.realm.me()
                 || *state == self.as_own(state.clone())
         };
-        // The local state may be old, and must not overwrite the news of another member.
+        // The local state may be stale, and must not overwrite another member's update.
         for read in [read, Freshness::Linearizable] {
             if let Some(state) = self.schedule.status(read).await?.schedule.filter(is_valid) {
                 return Ok(state);
@@ -136,7 +136,7 @@ impl Member<'_> {
         }
     }
 
-    /// After a change of the recovery key, a backup is due at once: the new words open none yet.
+    /// A backup is due immediately after the recovery key changes, because the new key opens no existing backup.
     async fn time_left(&self, read: Freshness) -> Result<Duration> {
         let (state, key) =
             (self.state(read).await?, self.schedule.status(read).await?.recovery_key);
@@ -164,7 +164,7 @@ impl Member<'_> {
 
     async fn back_up(&self, state: &mut Scheduled) -> Result<()> {
         let Options { place, capsules, retention, interval, .. } = self.options.clone();
-        // The problem of an overdue backup should name the fault, so a try ends before that.
+        // Retries end before the backup is overdue, so that the problem report can include the error.
         let retry_time = RETRY_TIME.min(interval);
         let archive =
             Archive::open(&place)?.retrying(retry_time, self.schedule.backups.node.stopping());
@@ -199,7 +199,7 @@ impl Member<'_> {
     }
 }
 
-/// The time until the next backup. If the last one lies far in the future, a clock was wrong, and a backup is due.
+/// The time until the next backup. If the last one is far in the future, a clock was wrong, and a backup is due.
 fn time_left(
     last_us: Option<u64>,
     interval: Duration,

@@ -122,7 +122,7 @@ impl Status {
     }
 }
 
-/// A value that somebody has spoilt counts as none. The next backup replaces it.
+/// A corrupt value is treated as missing. The next backup replaces it.
 fn read<T: DeserializeOwned>(view: &View, key: &str) -> Result<Option<T>> {
     Ok(kv::get(view, key)?.and_then(|stored| serde_json::from_slice(&stored.value).ok()))
 }
@@ -137,7 +137,7 @@ impl Scheduled {
     }
 }
 
-/// Tells the realm of a backup. Only a backup without `gaps` becomes the last good one.
+/// Records a backup in the realm. Only a backup without `gaps` becomes the last good one.
 ///
 /// # Errors
 /// `denied`, with the command, if the realm lacks the nodes' grant.

@@ -41,7 +41,7 @@ impl TimeOfDay {
         Ok(Self { time, zone: named.copied(), days: (interval.as_secs() / DAY.as_secs()) as usize })
     }
 
-    /// The start of the backup that follows the one of `last_us`. None beyond the calendar.
+    /// The start of the next backup after `last_us`. None if the date is out of range.
     pub(super) fn next_us(self, last_us: u64) -> Option<u64> {
         match self.zone {
             Some(zone) => self.next_in(&zone, last_us),
@@ -83,7 +83,7 @@ mod tests {
     }
 
     #[test]
-    fn a_slip_names_its_setting() {
+    fn errors_name_the_invalid_setting() {
         for (at, zone, interval, words) in [
             ("24:00", "", DAY, "backup.at"),
             ("03:00", "Berlin", DAY, "backup.zone"),

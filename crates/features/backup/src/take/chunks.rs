@@ -1,4 +1,4 @@
-//! The chunks of capsules on their way into a backup: whole, wherever their copies or shards lie.
+//! Copies whole chunks into a backup, wherever their copies or shards are stored.
 
 use super::Work;
 use crate::{
@@ -19,7 +19,7 @@ const AHEAD: usize = 4;
 /// Lost capsules that a warning names.
 const PATHS_NAMED_MAX: usize = 10;
 
-/// Gives the bytes of a chunk, unless no member has the chunk.
+/// Returns a chunk's bytes, or `None` if no member has it.
 type Fetch = JoinHandle<Result<Option<Vec<u8>>>>;
 
 struct Copying<'a> {
@@ -31,7 +31,7 @@ struct Copying<'a> {
     lost: HashSet<Hash>,
 }
 
-/// Adds all chunks that exist. If chunks are lost, gives a sentence about their capsules.
+/// Adds all available chunks. If any are lost, returns a warning about their capsules.
 pub(super) fn add(work: &Work, writer: &mut Writer, needed: &Needed) -> Result<Option<String>> {
     let (listed, fetches, lost) = Default::default();
     let mut copying = Copying { work, writer, listed, fetches, lost };

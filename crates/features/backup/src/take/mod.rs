@@ -24,7 +24,7 @@ use std::{
 use tokio::{runtime::Handle, sync::Semaphore};
 use tokio_util::sync::CancellationToken;
 
-/// A pipe of Linux holds so many bytes.
+/// The capacity of a Linux pipe.
 const PIPE_BYTES: usize = 64 << 10;
 
 /// Takes the backups of one node.
@@ -83,7 +83,7 @@ impl Backups {
         Arc::new(Self { node, capsules, outbound, webhook, dir, reserve_bytes, turn })
     }
 
-    /// Takes a backup, and tells the realm of it. If the future is dropped, the work ends and leaves no backup.
+    /// Takes a backup and records it in the realm. Dropping the future cancels the work and leaves no backup.
     ///
     /// # Errors
     /// When the place refuses the backup, or a silent member has a part of the realm.
@@ -100,7 +100,8 @@ impl Backups {
             Err(error) if error.kind == Kind::Unavailable && realm.stopped().is_none() => false,
             fresh => fresh.map(|_| true)?,
         };
-        // Recent deletions are in no state before this step. A realm that takes no writes needs its backup all the more.
+        // Recently deleted files are not in the state until this step. A realm that rejects writes needs its backup all
+        // the more.
         if is_fresh && let Err(error) = self.capsules.fill_trash(Freshness::Local).await {
             tracing::warn!(%error, "the newest files in the trash are missing from the backup");
         }
@@ -127,7 +128,7 @@ impl Backups {
         Ok(Taken { place: place.to_string(), backup, warnings })
     }
 
-    /// A warning for a place that the loss of this machine's disk would take along.
+    /// Returns a warning if `place` would be lost together with this machine's disk.
     fn doubt_of(&self, place: &Place) -> Option<String> {
         let (Place::File(path) | Place::Folder(path)) = place else { return None };
         let (path, data) = (path.canonicalize().ok()?, self.dir.canonicalize().ok()?);
@@ -141,7 +142,7 @@ impl Backups {
         Some(format!("{place}: {fault}"))
     }
 
-    /// Gives the backup and its gaps. Blocks.
+    /// Returns the backup and its gaps. Blocks.
     fn write(&self, work: &Work, is_fresh: bool) -> Result<(Backup, Vec<String>)> {
         let (realm, capsules) = (&self.node.realm, &self.capsules);
         let archive =
@@ -242,7 +243,7 @@ impl Work {
         if self.stop.is_cancelled() { Err(stopped()) } else { Ok(()) }
     }
 
-    /// Adds the bytes that `write` makes. The archive pulls and the realm pushes, so a thread stands between them.
+    /// Adds the output of `write`. The archive pulls and the realm pushes, so this needs a thread.
     fn add_written(
         &self,
         writer: &mut Writer,

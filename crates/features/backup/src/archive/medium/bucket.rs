@@ -1,4 +1,4 @@
-//! Objects in a bucket of S3.
+//! Objects in an S3 bucket.
 
 use super::{Group, Medium, Object};
 use crate::archive::{Place, Retry, S3};
@@ -16,14 +16,14 @@ use std::{
 };
 use tokio::runtime::{Builder, Runtime};
 
-/// The bucket has this long for an answer, plus the time of the bytes.
+/// The request timeout, excluding transfer time.
 const ANSWER_WAIT: Duration = Duration::from_secs(30);
-/// A slower transfer counts as a bucket that is away.
+/// Below this rate, the bucket counts as unreachable.
 const BYTES_PER_SECOND_MIN: u64 = 16 << 10;
 const PAUSES: Backoff = Backoff::new(Duration::from_millis(500), Duration::from_secs(30));
 /// A bucket has no locks. If a mark was not renewed for this long, its writer counts as dead.
 const MARK_SECONDS_MAX: i64 = 6 * 3_600;
-/// Writing this object tells the bucket's time. So the clocks of the members do not matter.
+/// Written to find out the bucket's time, so that the members' clocks do not matter.
 const CLOCK: &str = "clock";
 
 pub(super) struct Bucket {
@@ -33,7 +33,7 @@ pub(super) struct Bucket {
     /// The callers are plain threads. Only `drop` takes the runtime.
     runtime: Option<Runtime>,
     retry: Retry,
-    /// Until the first answer, silence more likely means a wrong address than a broken line.
+    /// Before the first response, a wrong address is more likely than a network outage.
     has_answered: AtomicBool,
 }
 
@@ -74,7 +74,7 @@ impl Bucket {
         self.repeat(async || self.once(bytes, request()).await)
     }
 
-    /// Runs `attempt` until it succeeds, its fault is a lasting one, or the time for retries has ended.
+    /// Runs `attempt` until it succeeds, fails permanently, or the retry time is up.
     fn repeat<T>(&self, attempt: impl AsyncFn() -> Result<T, Fault>) -> Result<T> {
         let runtime = self.runtime.as_ref().ok_or_else(|| self.failed("is closed"))?;
         let (Retry { time, stop }, mut pauses, mut since) = (&self.retry, PAUSES, None);
@@ -134,7 +134,7 @@ impl Fault {
     fn of(error: &object_store::Error, has_answered: bool) -> Self {
         let first: &(dyn std::error::Error + 'static) = error;
         let causes = || std::iter::successors(Some(first), |&it| it.source());
-        // The innermost cause says most: "Connection refused", or the server's own words.
+        // The innermost cause is the most useful: "Connection refused", or the server's message.
         let text = causes().last().map(ToString::to_string).unwrap_or_default();
         let between = |start, end| Some(text.split_once(start)?.1.split_once(end)?.0);
         // The library keeps the type with the status private.

@@ -64,7 +64,7 @@ impl OneFile {
         Ok(Self::of(path, file, Reserve::default(), Contents { table, ..Contents::default() }))
     }
 
-    /// The temporary name is always the same, so the next try takes over the remains of a crash.
+    /// The temporary name is fixed, so the next attempt reuses a file left by a crash.
     pub(super) fn create(path: &Path, plan: &Plan) -> Result<Self> {
         check_is_free(path)?;
         let name = path.file_name().unwrap_or_default().to_string_lossy();
@@ -94,7 +94,7 @@ impl OneFile {
         Self { place, path: path.into(), file, reserve, contents: Mutex::new(contents) }
     }
 
-    /// Gives the start of the bytes.
+    /// Returns the offset of the appended bytes.
     fn append(&self, bytes: &[u8]) -> io::Result<u64> {
         self.reserve.allow(&self.file, bytes.len())?;
         let mut contents = self.contents.lock();

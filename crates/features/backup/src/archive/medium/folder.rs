@@ -16,7 +16,7 @@ pub(super) struct Folder {
     place: Place,
     path: PathBuf,
     reserve: Reserve,
-    /// The mark of this writer, and its lock. The kernel ends the lock with the process.
+    /// This writer's marker file and its lock, which the kernel releases when the process exits.
     mark: OnceLock<(PathBuf, File)>,
 }
 
@@ -110,7 +110,7 @@ impl Medium for Folder {
         while self.mark.get().is_none() {
             let file = create(&path).map_err(failed(&self.path))?;
             file.lock().map_err(failed(&path))?;
-            // Before the lock, a sweep may have taken the mark for a dead one.
+            // Before it was locked, a sweep may have deleted the marker as stale.
             if path.exists() {
                 self.mark.get_or_init(|| (path.clone(), file));
             }

@@ -42,10 +42,10 @@ pub(super) struct Object {
 pub(super) trait Medium: Send + Sync {
     fn place(&self) -> &Place;
 
-    /// The objects in any order. Files of other people may be among them.
+    /// Lists the objects in any order. May include unrelated files.
     fn list(&self, group: Group) -> Result<Vec<Object>>;
 
-    /// Gives fewer bytes if the object ends within `range`.
+    /// Returns fewer bytes if the object ends within `range`.
     fn get(&self, group: Group, name: &str, range: Range<u64>) -> Result<Vec<u8>>;
 
     /// An object of [`Group::Backups`] appears whole, and only after all earlier objects are durable.

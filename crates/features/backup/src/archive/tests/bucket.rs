@@ -35,7 +35,7 @@ fn with_capsules(store: &Store, bytes: &[u8]) -> Result<Backup> {
 }
 
 #[test]
-fn puts_lists_and_gets_outlast_a_passing_fault() {
+fn puts_lists_and_gets_survive_a_transient_fault() {
     let (store, server) = bucket();
     fail(&server, "PUT /b/packs", 503, FAILURES);
     let backup = store.take(&[b"bytes"]);
@@ -46,7 +46,7 @@ fn puts_lists_and_gets_outlast_a_passing_fault() {
 }
 
 #[test]
-fn a_refusal_a_wrong_address_a_stop_and_the_time_end_the_retries() {
+fn retries_end_on_rejection_wrong_address_stop_or_timeout() {
     let ((store, server), stop) = (bucket(), CancellationToken::new());
     let ends = |status, time| {
         fail(&server, "", status, FAILURES);

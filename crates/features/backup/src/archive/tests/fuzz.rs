@@ -56,7 +56,7 @@ fn is_intact(archive: &Archive) -> Result<bool> {
     Ok(checked.is_ok() && !streams.is_empty() && streams.values().all(Result::is_ok))
 }
 
-/// Goes on behind damage, as a partial restore does.
+/// Continues after damage, as a partial restore does.
 fn read_all(mut reader: Reader) -> Result<Streams> {
     let mut streams = Streams::new();
     loop {

@@ -1,10 +1,10 @@
-//! Chunks on their way from an archive into the folder of a stopped node.
+//! Restoring chunks from an archive into a stopped node's folder.
 
 use super::*;
 use althing_capsules::backup::Refill;
 use bytes::Bytes;
 
-/// The streams, each with a reader that stands at its start.
+/// Returns a reader positioned at the start of each stream.
 fn at_start<const N: usize>(store: &Store, streams: [&[u8]; N]) -> [Reader; N] {
     let mut writer = store.begin(store.plan(), &[]);
     for bytes in streams {
@@ -19,7 +19,7 @@ fn at_start<const N: usize>(store: &Store, streams: [&[u8]; N]) -> [Reader; N] {
 }
 
 #[test]
-fn a_stream_with_a_known_hash_comes_only_with_that_hash_and_within_its_limit() {
+fn reading_by_hash_checks_the_hash_and_the_size_limit() {
     let (store, chunk) = (Store::at("b/"), noise(1, MIB + 9));
     let [mut whole, mut other, mut large] = at_start(&store, [&chunk[..]; 3]);
     let name = Hash::of(&chunk);
@@ -31,7 +31,7 @@ fn a_stream_with_a_known_hash_comes_only_with_that_hash_and_within_its_limit() {
     assert_eq!(store.files("b/packs").len(), 1, "a whole pack gets no mark");
 }
 
-/// Each file below `chunks` has the hash of its name. Gives their number.
+/// Asserts that each file under `chunks` hashes to its name. Returns the file count.
 fn named_chunks(dir: &Path) -> usize {
     let folders = fs::read_dir(dir.join("chunks")).into_iter().flatten();
     let files = folders.flat_map(|folder| fs::read_dir(folder.unwrap().path()).unwrap());
@@ -50,7 +50,7 @@ fn name(number: usize) -> Hash {
 }
 
 #[test]
-fn a_chunk_is_whole_whenever_it_has_its_name_and_the_next_restore_clears_the_rest() {
+fn chunks_appear_atomically_and_the_next_restore_removes_temporary_files() {
     const CHUNKS: usize = 500;
     let dir = tempfile::tempdir().unwrap();
     let dir = dir.path().join("capsules");
@@ -63,7 +63,7 @@ fn a_chunk_is_whole_whenever_it_has_its_name_and_the_next_restore_clears_the_res
     drop(failed);
     assert_eq!(named_chunks(&dir), CHUNKS, "no thread outlives the restore");
 
-    // A power cut tears the files without a name.
+    // A power cut leaves torn temporary files.
     fs::write(dir.join("scratch/.tmp1"), "torn").unwrap();
     let mut next = Refill::begin(&dir).unwrap();
     assert!((0..CHUNKS).all(|number| next.has(name(number))) && !next.has(name(CHUNKS)));

@@ -1,4 +1,4 @@
-//! A server of S3 in memory, with faults to order.
+//! An in-memory S3 server with fault injection.
 
 use parking_lot::Mutex;
 use std::{
@@ -12,7 +12,7 @@ use std::{
 /// In place of a status: the connection ends without an answer.
 pub(super) const CUT: u16 = 0;
 
-/// Gives the status with which a request fails, from the request's first line.
+/// Maps a request line to the status to fail with.
 type Fault = Box<dyn FnMut(&str) -> Option<u16> + Send>;
 
 #[derive(Default)]
@@ -26,7 +26,7 @@ fn between<'a>(text: &'a str, start: &str, ends: &[char]) -> Option<&'a str> {
 }
 
 impl Server {
-    /// Serves the bucket `b`. Gives the endpoint too.
+    /// Serves the bucket `b`. Also returns the endpoint.
     pub(super) fn start() -> (Arc<Mutex<Self>>, String) {
         let (listener, server) =
             (TcpListener::bind("127.0.0.1:0").unwrap(), Arc::<Mutex<Self>>::default());

@@ -1,5 +1,4 @@
-//! What a board may be asked for. Every board checks here, so a plugin meets the same limits on
-//! each.
+//! Request validation. All boards share it, so a plugin has the same limits on each.
 
 use std::ops::RangeInclusive;
 
@@ -24,7 +23,7 @@ pub const BAUD: RangeInclusive<u32> = 50..=4_000_000;
 
 const ADDRESS_MAX: u8 = 0x7F;
 
-/// A conversation on the I²C bus.
+/// Validates an I²C conversation.
 pub fn i2c(address: u8, steps: &[Step]) -> Result<(), Fault> {
     if address > ADDRESS_MAX {
         return invalid(format!(
@@ -57,7 +56,7 @@ pub fn i2c(address: u8, steps: &[Step]) -> Result<(), Fault> {
     Ok(())
 }
 
-/// The speed of the serial line.
+/// Validates a baud rate.
 pub fn baud(rate: u32) -> Result<(), Fault> {
     if BAUD.contains(&rate) {
         return Ok(());
@@ -69,7 +68,7 @@ pub fn baud(rate: u32) -> Result<(), Fault> {
     ))
 }
 
-/// Recording the changes of a line.
+/// Validates a request to record edges.
 pub fn edges(low_us: u32, window_us: u32) -> Result<(), Fault> {
     let longest = low_us.max(window_us);
     if longest > EDGES_US_MAX {
@@ -78,7 +77,7 @@ pub fn edges(low_us: u32, window_us: u32) -> Result<(), Fault> {
     Ok(())
 }
 
-/// Switching a line in a fixed rhythm.
+/// Validates PWM settings.
 pub fn pwm(frequency_hz: u32, duty: f64) -> Result<(), Fault> {
     if frequency_hz == 0 {
         return invalid("PWM cannot run at 0 Hz: set the pin high or low instead".into());
@@ -86,7 +85,7 @@ pub fn pwm(frequency_hz: u32, duty: f64) -> Result<(), Fault> {
     share("the duty", duty)
 }
 
-/// A sound.
+/// Validates a beep.
 pub fn beep(frequency_hz: u32, duration_ms: u32) -> Result<(), Fault> {
     if frequency_hz == 0 {
         return invalid("a sound of 0 Hz cannot be heard".into());
@@ -97,12 +96,12 @@ pub fn beep(frequency_hz: u32, duration_ms: u32) -> Result<(), Fault> {
     Ok(())
 }
 
-/// The speed of a fan.
+/// Validates a fan speed.
 pub fn fan(speed: f64) -> Result<(), Fault> {
     share("the speed", speed)
 }
 
-/// Colours for a row of `count` LEDs.
+/// Validates colours for a strip of `count` LEDs.
 pub fn leds(colours: &[Colour], count: usize) -> Result<(), Fault> {
     if colours.len() > count {
         return invalid(format!("colours for {} LEDs: this board has {count}", colours.len()));
@@ -127,7 +126,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn limits_hold_and_what_reaches_them_passes() {
+    fn values_at_the_limits_are_accepted() {
         let most = [Step::Write(vec![0; 1024]), Step::Read(I2C_BYTES_MAX - 1024)];
         assert_eq!(i2c(0x7F, &most), Ok(()));
         assert_eq!(i2c(0, &vec![Step::Delay(7_000); I2C_STEPS_MAX]), Ok(()));
@@ -139,7 +138,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_beyond_a_limit_is_invalid() {
+    fn values_beyond_the_limits_are_invalid() {
         let refused = [
             i2c(0x80, &[]),
             i2c(0x10, &vec![Step::Read(0); I2C_STEPS_MAX + 1]),

@@ -1,6 +1,6 @@
-//! A board: the buses, pins and LEDs that plugins reach. It is real, or simulated with its devices.
+//! A board: the buses, pins and LEDs that plugins access. It is either real or simulated.
 //!
-//! It knows nothing of plugins. What a device's bytes mean is the business of its driver, a plugin.
+//! This crate knows nothing about plugins. Interpreting a device's bytes is up to its driver plugin.
 
 pub mod check;
 pub mod linux;
@@ -26,7 +26,7 @@ pub enum Step {
     Delay(u32),
 }
 
-/// A change of a line.
+/// A level change on a GPIO line.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Edge {
     /// The line is high from then on.
@@ -56,7 +56,7 @@ pub struct Climate {
     pub humidity_percent: f64,
 }
 
-/// What an LED shows.
+/// An LED colour.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Colour {
     /// 0 to 255.
@@ -91,8 +91,8 @@ fn absent<T>(what: &str) -> Result<T, Fault> {
     Err(Fault::Absent(format!("this machine has no {what}: board.kind is \"machine\"")))
 }
 
-/// The hardware of a machine. Each call keeps its bus until it is done; calls to other buses go on.
-/// The defaults are those of a [`Machine`] without a board.
+/// A machine's hardware. Each call holds its bus until done, without blocking other buses. The defaults are those of a
+/// [`Machine`] without a board.
 pub trait Board: Send + Sync {
     /// The same board, with the bus `name` in place of the first bus of its kind.
     fn on_bus(&self, name: &str) -> Result<Arc<dyn Board>, Fault> {
@@ -106,7 +106,7 @@ pub trait Board: Send + Sync {
     fn spi(&self, _data: &[u8]) -> Result<Vec<u8>, Fault> {
         absent("SPI bus")
     }
-    /// What has arrived, at most `len_max` bytes.
+    /// Returns up to `len_max` received bytes.
     fn uart_read(&self, _len_max: usize) -> Result<Vec<u8>, Fault> {
         absent("serial line")
     }
@@ -139,11 +139,11 @@ pub trait Board: Send + Sync {
     fn dht22(&self, _pin: u8) -> Result<Option<Climate>, Fault> {
         Ok(None)
     }
-    /// Switches the line `frequency_hz` times a second, high for `duty` (0 to 1) of the time.
+    /// Drives the line with PWM at `frequency_hz`, high for `duty` (0 to 1) of the time.
     fn gpio_pwm(&self, _pin: u8, _frequency_hz: u32, _duty: f64) -> Result<(), Fault> {
         absent("pins")
     }
-    /// How many LEDs its row has.
+    /// The number of LEDs in the strip.
     fn led_count(&self) -> usize {
         0
     }
@@ -163,11 +163,11 @@ pub trait Board: Send + Sync {
     fn cpu_temperature(&self) -> Result<f64, Fault> {
         Machine::here().cpu_temperature()
     }
-    /// Whether the temperature of the processor is made up.
+    /// Whether the CPU temperature is simulated.
     fn is_cpu_simulated(&self) -> bool {
         false
     }
-    /// Whether what this board measures is made up.
+    /// Whether this board's measurements are simulated.
     fn is_simulated(&self) -> bool {
         false
     }

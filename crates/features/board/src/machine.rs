@@ -12,13 +12,13 @@ const PROCESSOR_SENSORS: [&str; 8] =
 /// Memory of the machine.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Memory {
-    /// All of it.
+    /// Total memory.
     pub total_bytes: u64,
-    /// What programs could still get.
+    /// Memory still available to programs.
     pub available_bytes: u64,
 }
 
-/// The computer itself. As a board, it lets plugins reach what the system says, and nothing else.
+/// The computer itself. As a board, it offers plugins only system information.
 pub struct Machine {
     /// The system files are below this path.
     root: PathBuf,
@@ -41,7 +41,7 @@ impl Machine {
             .ok_or_else(|| Fault::Absent("this machine has no processor temperature sensor".into()))
     }
 
-    /// Processes that ran or waited to run, on average over the last minute.
+    /// The one-minute load average.
     pub fn load(&self) -> Result<f64, Fault> {
         self.first_number("proc/loadavg")
     }

@@ -11,7 +11,7 @@ pub(crate) struct Tally {
     reported: [u64; 3],
 }
 
-/// Where a wait began. Each wait has its own mark, so all waits at one time report the same edge.
+/// The start of a wait. Each wait has its own mark, so concurrent waits all report the same edge.
 #[derive(Clone, Copy)]
 pub(crate) struct Mark {
     slope: Slope,
@@ -45,7 +45,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn all_waits_at_one_time_report_an_edge_and_a_later_wait_does_not() {
+    fn concurrent_waits_all_report_an_edge_and_a_later_wait_does_not() {
         let mut tally = Tally::default();
         let marks =
             [Slope::Rising, Slope::Rising, Slope::Both, Slope::Falling].map(|s| tally.mark(s));

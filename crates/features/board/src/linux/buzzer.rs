@@ -42,7 +42,7 @@ impl Buzzer {
 }
 
 impl Drop for Buzzer {
-    /// Waits for silence: a channel of PWM goes on after the end of the process.
+    /// Waits until the buzzer is off, because a PWM channel keeps running after the process exits.
     fn drop(&mut self) {
         if let Some((sounds, thread)) = self.thread.take() {
             drop(sounds);

@@ -114,14 +114,14 @@ mod tests {
     use super::*;
 
     #[test]
-    fn frost_is_read_in_both_codes() {
+    fn negative_temperatures_are_read_in_both_encodings() {
         let read = [-3258.7, -3276.7, -3236.8, -3236.7, -18.1, 21.5].map(with_frost);
         assert_eq!(format!("{read:?}"), "[-18.1, -0.1, -40.0, -3236.7, -18.1, 21.5]");
     }
 
     /// No ordinary file fails with `ETIMEDOUT`. The tests of the board make `EIO`.
     #[test]
-    fn a_timeout_of_the_driver_is_worth_a_second_question() {
+    fn a_driver_timeout_is_retried() {
         assert!(garbling(&Errno::TIMEDOUT.into()).is_some());
         assert!(garbling(&Errno::ACCESS.into()).is_none());
     }

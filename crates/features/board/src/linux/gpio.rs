@@ -104,7 +104,7 @@ impl Chip {
         }
     }
 
-    /// If the pin is not requested yet, requests it in the mode `first`. An error gives the pin back.
+    /// Requests the pin in mode `first` unless it is already requested. An error releases the pin.
     fn with_line<T: Send + 'static>(
         &self,
         pin: u8,

@@ -29,7 +29,7 @@ const BYTE: Duration = Duration::from_millis(1);
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Exchange {
     pub(super) write: Option<Vec<u8>>,
-    /// Has the length to read, and takes the bytes. Empty for no read.
+    /// The read buffer, sized to the requested length. Empty for no read.
     pub(super) read: Vec<u8>,
 }
 
@@ -97,7 +97,7 @@ fn exchanges(steps: &[Step]) -> Vec<Exchange> {
     let mut all: Vec<Exchange> = Vec::new();
     for step in steps {
         match (step, all.last_mut()) {
-            // After a read of nothing, a device may hold the data line.
+            // After a zero-length read, a device may hold the data line.
             (Step::Read(0) | Step::Delay(_), _) => {}
             (Step::Write(data), _) => {
                 all.push(Exchange { write: Some(data.clone()), read: vec![] })
@@ -169,7 +169,7 @@ fn unreached(path: &Path, address: u8, error: &io::Error) -> Fault {
     ))
 }
 
-/// Each adapter has its own number for the same event.
+/// Adapters use different error numbers for the same failure.
 fn failed(path: &Path, error: &io::Error) -> Fault {
     match Errno::from_io_error(error) {
         Some(Errno::NXIO | Errno::REMOTEIO | Errno::NODEV) => Fault::NoAnswer,

@@ -19,7 +19,7 @@ impl Pins {
         Pins { chip: Chip::new(&wiring.gpio), channels: channels.collect() }
     }
 
-    /// The chip, unless `pin` has PWM: a request of the line would take the pin from its channel.
+    /// Returns the chip, unless `pin` uses PWM: requesting the line would detach the pin from its channel.
     pub(super) fn input(&self, pin: u8) -> Result<&Chip, Fault> {
         if self.channels.contains_key(&pin) {
             let reason = format!(

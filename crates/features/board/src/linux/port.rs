@@ -1,8 +1,8 @@
-//! A device whose callers take turns, and wait for a limited time.
+//! Serializes access to a device, with timeouts.
 //!
-//! Nothing can interrupt a call that hangs in a driver of the kernel. So a transfer runs on a thread of
-//! its own, and its caller leaves at the deadline. The thread keeps the turn until the kernel returns.
-//! A device therefore has at most one thread, and no transfer begins after its caller has left.
+//! A call that hangs in a kernel driver cannot be interrupted, so each transfer runs on its own thread and the caller
+//! returns at the deadline. The thread holds the device until the kernel returns. A device therefore has at most one
+//! thread, and no transfer starts after its caller has timed out.
 
 use parking_lot::{Condvar, Mutex};
 use std::collections::{BTreeMap, VecDeque};

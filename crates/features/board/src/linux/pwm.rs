@@ -40,7 +40,7 @@ pub(super) fn set(port: &Port<()>, frequency_hz: u32, duty: f64) -> Result<(), F
     })
 }
 
-/// Asks the kernel for the folder of the channel, unless the folder is there. Whether the folder is new.
+/// Exports the channel unless its folder exists. Returns whether the folder is new.
 fn export(channel: &Path) -> Result<bool, Fault> {
     if channel.exists() {
         return Ok(false);
@@ -54,7 +54,7 @@ fn export(channel: &Path) -> Result<bool, Fault> {
 fn program(channel: &Path, period_ns: u32, high_ns: u32) -> io::Result<()> {
     let old = fs::read_to_string(channel.join("period"))?;
     if old.trim() != period_ns.to_string() {
-        // The kernel refuses a period below the time high, and any time high without a period.
+        // The kernel rejects a period shorter than the duty cycle, and any duty cycle without a period.
         if old.trim() != "0" {
             write(&channel.join("duty_cycle"), 0)?;
         }

@@ -1,4 +1,4 @@
-//! Turns an error of the system into a fault that names the file and the remedy.
+//! Converts an OS error into a fault that names the file and the fix.
 
 use std::io::{self, ErrorKind};
 use std::path::Path;
@@ -7,9 +7,9 @@ use rustix::io::Errno;
 
 use crate::Fault;
 
-/// What helps with one kind of file.
+/// Setup hints for one kind of device file.
 pub(super) struct Remedy {
-    /// The line of a Raspberry Pi's `config.txt` that makes the file.
+    /// The line in a Raspberry Pi's `config.txt` that enables the device.
     line: &'static str,
     /// The key of `[board]` that names the file.
     key: &'static str,
@@ -23,7 +23,7 @@ pub(super) const SPI: Remedy = Remedy { line: "`dtparam=spi=on`", key: "spi", gr
 pub(super) const STRIP: Remedy = Remedy { key: "led_spi", ..SPI };
 pub(super) const UART: Remedy = Remedy { line: "`enable_uart=1`", key: "uart", group: "dialout" };
 pub(super) const PWM: Remedy = Remedy { line: "`dtoverlay=pwm-2chan`", key: "pwm", group: "gpio" };
-/// The chip needs no line.
+/// The GPIO chip needs no `config.txt` line.
 pub(super) const GPIO: Remedy = Remedy { line: "", key: "gpio", group: "gpio" };
 
 impl Remedy {
@@ -59,9 +59,9 @@ pub(super) fn is(error: &io::Error, errno: Errno) -> bool {
 mod tests {
     use super::*;
 
-    /// Tests may run as root, and root has every right.
+    /// Tests may run as root, which bypasses permission checks.
     #[test]
-    fn a_missing_right_names_the_file_and_the_group() {
+    fn a_permission_error_names_the_file_and_the_group() {
         let fault = UART.fault(Path::new("/dev/ttyS0"), &Errno::ACCESS.into()).to_string();
         assert!(fault.starts_with("/dev/ttyS0: ") && fault.contains("-aG dialout"), "{fault}");
     }

@@ -1,4 +1,4 @@
-//! The call of SMBus that puts the same bytes on the wire as an exchange of I²C.
+//! Maps an I²C exchange to the SMBus call that puts the same bytes on the wire.
 
 use std::io;
 

@@ -25,7 +25,7 @@ pub(super) struct Bus {
     clock: Option<Clock>,
 }
 
-/// Sends `data` in one piece, with the device selected all the time. Gives the bytes that came in.
+/// Sends `data` in one transfer, with chip select held throughout. Returns the received bytes.
 pub(super) fn transfer(
     port: &Port<Option<Bus>>,
     remedy: &'static Remedy,

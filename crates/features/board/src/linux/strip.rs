@@ -1,4 +1,4 @@
-//! The bytes on SPI that make a strip of LEDs show colours.
+//! Encodes colours as SPI frames for an LED strip.
 
 use super::spi::Clock;
 use super::wiring::LedChip;
@@ -17,7 +17,7 @@ const ONE: u8 = 0b1110;
 const RESET_BYTES: usize = (300 * WS2812_HZ as usize).div_ceil(8 * 1_000_000);
 
 const APA102_HZ: u32 = 1_000_000;
-/// The mark of a colour, with full brightness.
+/// The header byte of a colour, at full brightness.
 const APA102_MARK: u8 = 0xFF;
 
 pub(super) fn frame(chip: LedChip, colours: &[Colour]) -> (Clock, Vec<u8>) {
@@ -36,8 +36,7 @@ fn ws2812(colours: &[Colour]) -> Vec<u8> {
     [0; RESET_BYTES].into_iter().chain(patterns).chain([0; RESET_BYTES]).collect()
 }
 
-/// Each LED hands the data on half a clock late, so the frame ends with more clocks. The SK9822, a relative,
-/// needs 32 more.
+/// Each LED forwards the data half a clock late, so the frame ends with extra clocks. The related SK9822 needs 32 more.
 fn apa102(colours: &[Colour]) -> Vec<u8> {
     let mut frame = vec![0; 4];
     frame.extend(colours.iter().flat_map(|led| [APA102_MARK, led.blue, led.green, led.red]));
@@ -58,7 +57,7 @@ mod tests {
         (0..=u8::MAX).map(colour).collect()
     }
 
-    /// Reads the line as a WS2812B does, and holds each time to the bounds of its data sheet.
+    /// Decodes the signal like a WS2812B, and checks each pulse against the data sheet's limits.
     fn decode(frame: &[u8], hz: f64) -> Vec<Colour> {
         let levels: Vec<u8> =
             frame.iter().flat_map(|byte| (0..8).rev().map(move |bit| byte >> bit & 1)).collect();

@@ -19,7 +19,7 @@ const CHUNK_BYTES: usize = 256;
 pub(super) struct Line {
     /// The file, and its speed.
     open: Option<(TTYPort, u32)>,
-    /// The speed that a plugin has set. It lasts when the file is opened again.
+    /// The baud rate set by a plugin. It survives reopening the file.
     wanted: Option<u32>,
 }
 
@@ -47,7 +47,7 @@ pub(super) fn set_baud(port: &Port<Line>, baud: u32) -> Result<(), Fault> {
     })
 }
 
-/// Repeats `step` until `len` bytes are done or the line is not ready. How many bytes are done.
+/// Repeats `step` until `len` bytes are transferred or the line is not ready. Returns the byte count.
 fn while_ready(len: usize, mut step: impl FnMut(usize) -> io::Result<usize>) -> io::Result<usize> {
     let mut done = 0;
     while done < len {
@@ -56,7 +56,7 @@ fn while_ready(len: usize, mut step: impl FnMut(usize) -> io::Result<usize>) -> 
             Err(error) if matches!(error.kind(), ErrorKind::TimedOut | ErrorKind::Interrupted) => {
                 break;
             }
-            // The next call meets the error again, and these bytes must not be lost.
+            // The next call will hit the error again, and these bytes must not be lost.
             _ if done > 0 => break,
             Ok(_) => return Err(ErrorKind::BrokenPipe.into()),
             Err(error) => return Err(error),

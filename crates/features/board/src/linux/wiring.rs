@@ -1,4 +1,4 @@
-//! Which file of the kernel leads to which part of the board.
+//! Maps the parts of the board to kernel device files.
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;

@@ -2,7 +2,7 @@
 
 use super::*;
 
-/// A tree with these files, gone at the end of the test.
+/// A temporary directory tree with these files.
 fn machine(files: &[(&str, &str)]) -> (tempfile::TempDir, Machine) {
     let folder = tempfile::tempdir().unwrap();
     for (path, text) in files {
@@ -48,7 +48,7 @@ fn load_memory_and_uptime_are_read() {
 }
 
 #[test]
-fn what_a_machine_does_not_have_is_absent_with_a_reason() {
+fn missing_information_is_reported_as_absent_with_a_reason() {
     let (_folder, machine) = machine(&[]);
     let Err(Fault::Absent(reason)) = machine.cpu_temperature() else {
         panic!("a temperature out of nothing")
@@ -61,7 +61,7 @@ fn what_a_machine_does_not_have_is_absent_with_a_reason() {
 }
 
 #[test]
-fn files_of_another_form_are_named() {
+fn errors_name_the_malformed_file() {
     let (_folder, machine) = machine(&[
         ("proc/loadavg", ""),
         ("proc/meminfo", "MemTotal: 5 kB\n"),

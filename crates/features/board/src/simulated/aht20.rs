@@ -38,7 +38,7 @@ impl Aht20 {
 }
 
 impl Model for Aht20 {
-    /// The chip takes no notice of what it does not know.
+    /// The chip ignores unknown commands.
     fn write(&mut self, data: &[u8], moment: &Moment) {
         self.catch_up(moment.now);
         if data == MEASURE {
@@ -82,7 +82,7 @@ mod tests {
     }
 
     #[test]
-    fn a_measurement_takes_its_time() {
+    fn a_measurement_is_ready_only_after_a_delay() {
         let mut chip = Aht20::default();
         assert_eq!(chip.read(1, &at_ms(0)), [0x18]);
         chip.write(&MEASURE, &at_ms(0));
@@ -97,7 +97,7 @@ mod tests {
     }
 
     #[test]
-    fn other_bytes_start_nothing() {
+    fn unknown_commands_start_no_measurement() {
         let mut chip = Aht20::default();
         for data in [&[0xAC][..], &[0xAC, 0x33], &[0xAC, 0x33, 0x00, 0x00], &[0x71], &[]] {
             chip.write(data, &at_ms(0));
@@ -106,8 +106,8 @@ mod tests {
     }
 
     #[test]
-    fn the_checksum_is_the_usual_one() {
-        // The check value of CRC-8/NRSC-5, which has this polynomial and this start.
+    fn the_checksum_matches_the_standard_crc() {
+        // The check value of CRC-8/NRSC-5, which has the same polynomial and initial value.
         assert_eq!(checksum(b"123456789"), 0xF7);
         let mut chip = Aht20::default();
         let good = chip.read(7, &at_ms(0));

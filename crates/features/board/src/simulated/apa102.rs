@@ -1,25 +1,24 @@
 //! A strip of APA102 LEDs on the SPI bus.
 //!
-//! Each LED takes the first colour that comes and hands on the rest, half a clock later. So the
-//! last colours only arrive when the host clocks on: drivers send some more bytes. With up to
-//! sixteen LEDs, one byte is enough.
+//! Each LED keeps the first colour it receives and forwards the rest half a clock later. The last colours arrive only
+//! if the host keeps clocking, so drivers send extra bytes. One byte is enough for up to sixteen LEDs.
 
 use crate::Colour;
 
 pub(super) const STRIP_LEN: usize = 8;
 
-/// A new round of colours begins after so many zeros.
+/// This many zeros start a new frame.
 const START_LEN: usize = 4;
 const COLOUR_MARK: u8 = 0b1110_0000;
 
 #[derive(Default)]
 pub(super) struct Strip {
     pub(super) colours: [Colour; STRIP_LEN],
-    /// The zeros that came in a row, outside of colours.
+    /// Consecutive zeros received outside a colour.
     zeros: usize,
     /// The LED whose colour comes next. None before a start.
     next: Option<usize>,
-    /// What has come of its colour.
+    /// The bytes of its colour received so far.
     frame: Vec<u8>,
     /// A colour that waits for the clock.
     arriving: Option<(usize, Colour)>,
@@ -72,7 +71,7 @@ mod tests {
     }
 
     #[test]
-    fn colours_come_after_a_start_and_need_the_clock() {
+    fn colours_need_a_start_frame_and_trailing_clocks() {
         let mut data = vec![0, 0, 0, 0, 0xFF, 0, 0, 255, 0xE0 | 12, 255, 0, 0];
         assert_eq!(shown(&data), [RED]);
         data.push(0);
@@ -91,7 +90,7 @@ mod tests {
     }
 
     #[test]
-    fn more_colours_than_leds_run_off_the_end() {
+    fn excess_colours_are_dropped() {
         let data = [&[0; 4][..], &[0xFF, 0, 0, 255].repeat(STRIP_LEN + 3), &[0; 4]].concat();
         let mut strip = Strip::default();
         strip.take(&data);

@@ -1,9 +1,8 @@
-//! The BME680: temperature, pressure, humidity, and a hot plate whose resistance tells how clean
-//! the air is.
+//! The BME680: temperature, pressure, humidity, and a hot plate whose resistance indicates air quality.
 //!
-//! The registers and the course of a measurement are those of its data sheet. What the chip measures
-//! was checked against two drivers: the BME68x Sensor API of Bosch and bme680-python of Pimoroni. The
-//! tests of the latter know the trimming values of a real chip, which this one has too.
+//! The registers and the measurement sequence follow the data sheet. The measurements were checked against two drivers:
+//! Bosch's BME68x Sensor API and Pimoroni's bme680-python. The trimming values are those of a real chip, from the
+//! latter's tests.
 
 use std::time::Duration;
 
@@ -32,7 +31,7 @@ const STATUS_GAS_RUNS: u8 = 1 << 6;
 const STATUS_RUNS: u8 = 1 << 5;
 const HEATER_OFF: u8 = 1 << 3;
 const RUN_GAS: u8 = 1 << 4;
-/// A gas measurement without a plate that is hot has this bit only.
+/// The only bit set by a gas measurement if the plate is not hot.
 const GAS_VALID: u8 = 1 << 5;
 const PLATE_STABLE: u8 = 1 << 4;
 
@@ -46,7 +45,7 @@ const PRESSURE: [i32; 10] = [36673, -10515, 88, 7310, -129, 30, 46, -3177, -2379
 /// H1 to H7.
 const HUMIDITY: [i32; 7] = [676, 1029, 0, 45, 20, 120, -100];
 
-/// A measurement that goes on.
+/// A measurement in progress.
 struct Run {
     gas_from: Duration,
     until: Duration,
@@ -166,7 +165,7 @@ impl Chip for Bme680 {
     }
 
     fn set_register(&mut self, address: u8, value: u8, moment: &Moment) {
-        // Bits that mean nothing stay zero.
+        // Unused bits stay zero.
         let meaning = match address {
             REGISTER_SETTINGS..=0x6D | REGISTER_MEASURE => 0xFF,
             REGISTER_HEATER => HEATER_OFF,
@@ -203,12 +202,12 @@ fn factory() -> Factory {
     let words = Factory::new().words(0xE9, &[t1]).words(0x8A, &[t2]).words(0x8E, &[p1, p2]);
     let words = words.words(0x94, &[p4, p5]).words(0x9C, &[p8, p9]);
     let air = words.byte(0x8C, t3).byte(0x92, p3).bytes(0x98, &[p7, p6]).byte(0xA0, p10);
-    // H1 and H2 have twelve bits each and lie in three registers.
+    // H1 and H2 have twelve bits each and share three registers.
     let shared = (h2 & 0xF) << 4 | h1 & 0xF;
     plate::factory(air.bytes(0xE1, &[h2 >> 4, shared, h1 >> 4, h3, h4, h5, h6, h7]))
 }
 
-/// The relative humidity behind a raw value, in percent.
+/// Converts a raw value to relative humidity, in percent.
 fn humidity(raw: u32, temperature: f64) -> f64 {
     let [h1, h2, h3, h4, h5, h6, h7] = HUMIDITY.map(f64::from);
     let above_zero = f64::from(raw) - 16.0 * h1 - h3 / 2.0 * temperature;

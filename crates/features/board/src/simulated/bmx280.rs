@@ -1,7 +1,7 @@
 //! The BMP280 (temperature, pressure) and the BME280 (humidity too).
 //!
-//! The registers are those of their data sheets, and the measuring time follows the example in the
-//! BME280's. All descriptions were checked against the driver bme280-python of Pimoroni.
+//! The registers follow the data sheets, and the measurement time follows the example in the BME280's. All formulas
+//! were checked against Pimoroni's bme280-python driver.
 
 use std::time::Duration;
 
@@ -43,10 +43,10 @@ pub(super) const BME280: Words = Words {
     humidity: Some([75, 376, 0, 286, 50, 30]),
 };
 
-/// Measurements that go on, or the one that was asked for.
+/// Continuous measurements, or a single forced one.
 struct Run {
     since: Duration,
-    /// From one measurement to the next. None: there is only one.
+    /// The time between measurements. None for a single measurement.
     period: Option<Duration>,
     done: u64,
     /// The air when the run began.
@@ -58,7 +58,7 @@ pub(super) struct Bmx280 {
     factory: Factory,
     converter: Converter,
     humidity: u8,
-    /// A new setting for humidity counts from the next write to the register of measuring.
+    /// A new humidity setting takes effect at the next write to the measurement control register.
     humidity_active: u8,
     measure: u8,
     config: u8,
@@ -195,7 +195,7 @@ impl Chip for Bmx280 {
                 self.humidity_active = self.humidity;
                 self.start(moment);
             }
-            // While measurements go on, the chip takes no new configuration. Bit 1 is reserved.
+            // The chip ignores configuration writes while measuring continuously. Bit 1 is reserved.
             REGISTER_CONFIG if self.measure & 3 != 3 => {
                 self.config = value & !2;
                 self.converter.forget();
@@ -212,12 +212,12 @@ impl Chip for Bmx280 {
 fn factory(words: &Words) -> Factory {
     let factory = Factory::new().words(0x88, &words.air);
     let Some([h1, h2, h3, h4, h5, h6]) = words.humidity else { return factory };
-    // H4 and H5 have twelve bits each and lie in three registers.
+    // H4 and H5 have twelve bits each and share three registers.
     let shared = h4 & 0xF | (h5 & 0xF) << 4;
     factory.byte(0xA1, h1).words(0xE1, &[h2]).bytes(0xE3, &[h3, h4 >> 4, shared, h5 >> 4, h6])
 }
 
-/// The relative humidity behind a raw value, in percent.
+/// Converts a raw value to relative humidity, in percent.
 fn humidity(words: &[i32; 6], raw: u32, warmth: f64) -> f64 {
     let [h1, h2, h3, h4, h5, h6] = words.map(f64::from);
     let warmth = warmth - 76_800.0;

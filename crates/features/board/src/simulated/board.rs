@@ -18,7 +18,7 @@ const WRONG_BITS: u8 = 0x55;
 const LOOK: Duration = Duration::from_millis(10);
 
 impl Simulated {
-    /// The world as a device with this fault sees it.
+    /// The time and air as seen by a device with this fault.
     fn moment(&self, fault: Option<DeviceFault>) -> Moment {
         let now = self.clock.steady();
         let air = self.climate.air(self.clock.date());
@@ -49,7 +49,7 @@ impl Simulated {
         Ok(act(model.as_mut(), &self.moment(device.fault)))
     }
 
-    /// Takes in what the GPS has sent until now.
+    /// Buffers the bytes that the GPS has sent so far.
     fn hear_gps(&self) {
         let mut state = self.state();
         let fault = state.fault(Bus::Uart);
@@ -68,7 +68,7 @@ impl Simulated {
     }
 }
 
-/// The place of a pin, if the board has it.
+/// The index of a pin, if the board has it.
 fn place(pin: u8) -> Result<usize, Fault> {
     let place = usize::from(pin);
     if place < PIN_COUNT {
@@ -114,7 +114,7 @@ impl Board for Simulated {
         Ok(self.state().gps.read(len_max))
     }
 
-    /// The receiver has no settings, so it takes no notice.
+    /// The receiver has no settings, so it ignores writes.
     fn uart_write(&self, data: &[u8]) -> Result<usize, Fault> {
         Ok(data.len())
     }

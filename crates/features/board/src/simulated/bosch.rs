@@ -1,10 +1,8 @@
-//! What the sensors of Bosch share: registers behind I²C, and the path from the air to the raw
-//! values of temperature and pressure.
+//! Code shared by the Bosch sensors: I²C registers, and conversion of temperature and pressure to raw values.
 //!
-//! The registers are those of the data sheets (BST-BMP280-DS001, BST-BME280-DS002 and
-//! BST-BME680-DS001). The first also describes temperature and pressure as functions of real
-//! numbers. Drivers calculate with integers, and the models search for the raw value that gives the
-//! true one. So a slip in a driver does not hide behind the same slip here.
+//! The registers follow the data sheets (BST-BMP280-DS001, BST-BME280-DS002 and BST-BME680-DS001). The first also has
+//! floating-point formulas for temperature and pressure. Drivers use integers, while the models search for the raw
+//! value that yields the true value. So a bug in a driver cannot be masked by the same bug here.
 
 use std::time::Duration;
 
@@ -16,20 +14,20 @@ pub(super) const REGISTER_RESET: u8 = 0xE0;
 pub(super) const RESET_WORD: u8 = 0xB6;
 /// After a reset, the chip copies its trimming values. Until then, they read as zero.
 pub(super) const STARTUP: Duration = Duration::from_millis(2);
-/// What a measurement that is switched off leaves: 0x80000.
+/// The value of a disabled measurement: 0x80000.
 pub(super) const SKIPPED: [u8; 3] = [0x80, 0, 0];
 
 /// The data registers before the first measurement: pressure, temperature, humidity.
 pub(super) const NO_DATA: [u8; 8] = [SKIPPED[0], 0, 0, SKIPPED[0], 0, 0, SKIPPED[0], 0];
 const RAW_MAX: u32 = (1 << 20) - 1;
 
-/// A chip that is all registers.
+/// A chip accessed only through registers.
 pub(super) trait Chip: Send {
-    /// Finishes what was due before this moment.
+    /// Advances the simulation to `moment`.
     fn catch_up(&mut self, moment: &Moment);
     fn register(&self, address: u8, now: Duration) -> u8;
     fn set_register(&mut self, address: u8, value: u8, moment: &Moment);
-    /// Everything as after power came on.
+    /// Restores the power-on state.
     fn reset(&mut self, now: Duration);
 }
 
@@ -82,13 +80,13 @@ pub(super) struct Trim {
 }
 
 impl Trim {
-    /// The temperature behind a raw value, in 1/5120 °C. The other measurements depend on it.
+    /// Converts a raw value to a temperature, in 1/5120 °C. The other measurements depend on it.
     pub(super) fn warmth(&self, raw: u32) -> f64 {
         let distance = f64::from(raw) / 16.0 - self.t[0];
         distance / 1024.0 * self.t[1] + (distance / 8192.0).powi(2) * self.t[2]
     }
 
-    /// The pressure behind a raw value, in pascals.
+    /// Converts a raw value to a pressure, in pascals.
     pub(super) fn pressure(&self, raw: u32, warmth: f64) -> f64 {
         let p = &self.p;
         let warmth = warmth / 2.0 - 64_000.0;
@@ -109,7 +107,7 @@ pub(super) struct Settings {
     /// The registers' codes for the number of samples. Zero measures nothing.
     pub(super) temperature: u8,
     pub(super) pressure: u8,
-    /// A new value moves the output by one part in so many.
+    /// The filter coefficient: a new value has a weight of `1 / smoothing`.
     pub(super) smoothing: f64,
     /// With smoothing, all 20 bits of the output count.
     pub(super) smooth_is_fine: bool,
@@ -173,7 +171,7 @@ pub(super) fn samples(code: u8) -> u32 {
     }
 }
 
-/// What a chip's memory holds from its factory on.
+/// A chip's factory-programmed memory.
 pub(super) struct Factory([u8; 256]);
 
 impl Factory {

@@ -1,5 +1,5 @@
-//! The room around a simulated board. Its air follows from the date and a seed alone, so two boards
-//! with one seed measure the same, and a test knows the truth that a sensor has to find.
+//! The room around a simulated board. Its air depends only on the date and a seed, so boards with the same seed agree,
+//! and a test knows the value that a sensor should report.
 
 use std::f64::consts::TAU;
 use std::time::Duration;
@@ -16,7 +16,7 @@ pub(super) struct Air {
     pub(super) humidity: f64,
     /// In pascals.
     pub(super) pressure: f64,
-    /// What a hot plate of metal oxide resists in this air, in ohms. Bad air conducts.
+    /// The resistance of a metal oxide hot plate in this air, in ohms. Lower in polluted air.
     pub(super) gas: f64,
 }
 
@@ -37,7 +37,7 @@ impl Climate {
 
         let slow = 1.6 * warmth + 0.7 * drift(0, 5.0 * HOUR_S);
         let temperature = 21.0 + slow + 0.08 * drift(1, 300.0) + 0.01 * drift(2, 1.0);
-        // Warm air holds more water, so the same water is a smaller share.
+        // Warm air holds more water, so relative humidity falls as it warms.
         let humidity = 46.0 - 2.2 * slow + 7.0 * drift(3, 9.0 * HOUR_S) + 0.05 * drift(4, 1.0);
         let tide = 55.0 * (hour / 12.0 * TAU).sin();
         let weather = 1400.0 * drift(5, 2.5 * DAY_S);
@@ -48,7 +48,7 @@ impl Climate {
         Air { temperature, humidity, pressure, gas: 90_000.0 * freshness.exp() }
     }
 
-    /// The same air, seen by a sensor on a bad line: nothing is right any more.
+    /// Adds heavy noise to every value, like a sensor with a bad connection.
     pub(super) fn scattered(self, air: Air, now: Duration) -> Air {
         let random = |channel| self.random(channel, now.as_micros() as u64);
         Air {
@@ -59,7 +59,7 @@ impl Climate {
         }
     }
 
-    /// Wanders between -1 and 1. It has a new goal at each whole `time`.
+    /// Drifts between -1 and 1, with a new target at each integer `time`.
     fn drift(self, channel: u64, time: f64) -> f64 {
         let step = time.floor();
         let (from, to) = (self.random(channel, step as u64), self.random(channel, step as u64 + 1));
@@ -87,7 +87,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_room_stays_a_room_all_year() {
+    fn values_stay_in_indoor_ranges_all_year() {
         for seed in 0..4 {
             let climate = Climate { seed };
             let mut coldest = f64::MAX;

@@ -5,9 +5,9 @@ use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
 
 /// Where a simulated board takes its time from.
 pub trait Clock: Send + Sync {
-    /// Time since some fixed moment. It never goes back.
+    /// Monotonic time since some fixed moment.
     fn steady(&self) -> Duration;
-    /// Time since the Unix epoch, as people set it.
+    /// Wall-clock time since the Unix epoch.
     fn date(&self) -> Duration;
     /// Returns when `duration` has passed.
     fn sleep(&self, duration: Duration);

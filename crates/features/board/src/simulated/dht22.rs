@@ -8,11 +8,11 @@ use std::time::Duration;
 use super::climate::Air;
 use crate::Edge;
 
-/// A shorter call does not wake the sensor.
+/// A shorter start pulse does not wake the sensor.
 const CALL_US_MIN: u32 = 1000;
 /// The pull-up needs a moment to raise the line.
 const RISE_US: u32 = 2;
-/// Until the sensor answers.
+/// The delay before the sensor responds.
 const WAIT_US: u32 = 30;
 const ANSWER_US: u32 = 80;
 const GAP_US: u32 = 50;
@@ -28,7 +28,7 @@ pub(super) struct Dht22 {
 }
 
 impl Dht22 {
-    /// The line after the host let go of it.
+    /// Returns the edges after the host releases the line.
     pub(super) fn answer(&mut self, low_us: u32, now: Duration, air: &Air, wrong: u8) -> Vec<Edge> {
         if low_us < CALL_US_MIN {
             return release(low_us);
@@ -54,7 +54,7 @@ impl Dht22 {
     }
 }
 
-/// A line that nobody holds goes up.
+/// A released line is pulled high.
 pub(super) fn release(low_us: u32) -> Vec<Edge> {
     if low_us == 0 { Vec::new() } else { vec![Edge { high: true, at_us: RISE_US }] }
 }
@@ -90,7 +90,7 @@ mod tests {
     }
 
     #[test]
-    fn two_messages_that_are_known() {
+    fn encodes_two_reference_messages() {
         assert_eq!(message(&air(35.1, 65.2)), [0x02, 0x8C, 0x01, 0x5F, 0xEE]);
         assert_eq!(message(&air(-10.1, 0.0))[2..4], [0x80, 0x65]);
     }
@@ -104,7 +104,7 @@ mod tests {
     }
 
     #[test]
-    fn a_short_call_and_a_quick_one() {
+    fn a_short_start_pulse_is_ignored_and_an_early_read_repeats_the_last_values() {
         let mut sensor = Dht22::default();
         let at = Duration::from_millis;
         assert_eq!(sensor.answer(999, at(0), &air(20.0, 50.0), 0), release(999));

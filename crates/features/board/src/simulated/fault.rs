@@ -14,9 +14,9 @@ pub enum DeviceFault {
     NoAnswer,
     /// It holds its line, and with it everything else on the bus.
     Stuck,
-    /// Its checksums do not fit what it sends.
+    /// It sends wrong checksums.
     BadChecksum,
-    /// What it measures scatters widely.
+    /// Its measurements are very noisy.
     Noise,
 }
 
@@ -77,7 +77,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn names_are_read_as_they_are_written() {
+    fn names_round_trip() {
         for fault in DeviceFault::ALL {
             assert_eq!(fault.to_string().parse(), Ok(fault));
         }

@@ -1,5 +1,4 @@
-//! A receiver for GPS on the serial line. Once a second it says where it is, in sentences of NMEA
-//! 0183.
+//! A GPS receiver on the serial line. It reports its position once a second, in NMEA 0183 sentences.
 
 use std::collections::VecDeque;
 use std::time::{Duration, UNIX_EPOCH};
@@ -10,11 +9,11 @@ use chrono::{DateTime, Utc};
 const BAUD: u32 = 9600;
 /// Ten bits carry a byte.
 const BYTES_A_SECOND: u128 = BAUD as u128 / 10;
-/// What the host keeps until it is read. Older bytes are lost.
+/// The size of the host's receive buffer. Older bytes are dropped.
 const BUFFER_BYTES: usize = 4096;
 /// Seconds whose sentences surely fill the buffer.
 const BUFFER_S: u64 = 60;
-/// After power came on, the receiver looks for satellites.
+/// Time from power-on to the first fix.
 const SEARCH_S: u64 = 30;
 
 /// Where the first althing met.
@@ -26,7 +25,7 @@ const LONGITUDE: &str = "02107.798,W";
 pub(super) struct Trouble {
     pub(super) silent: bool,
     pub(super) bad_checksum: bool,
-    /// The position jumps about by so many minutes of latitude, -1 to 1.
+    /// Position noise in minutes of latitude, -1 to 1.
     pub(super) jump: Option<f64>,
 }
 
@@ -40,7 +39,7 @@ pub(super) struct Gps {
     second: u64,
     text: String,
     sent: usize,
-    /// The second from which on the receiver knows where it is.
+    /// The second at which the receiver gets its fix.
     found: u64,
 }
 
@@ -53,8 +52,7 @@ impl Gps {
         self.found = now.as_secs() + SEARCH_S;
     }
 
-    /// Takes in what arrived until `now`, a time that never goes back. `date` is the same moment
-    /// for people.
+    /// Buffers the bytes sent up to the monotonic time `now`. `date` is the matching wall-clock time.
     pub(super) fn catch_up(&mut self, now: Duration, date: Duration, trouble: Trouble) {
         let oldest = now.as_secs().saturating_sub(BUFFER_S);
         if self.second < oldest {
@@ -89,7 +87,7 @@ impl Gps {
     }
 }
 
-/// What a host that listens at another speed takes a byte for.
+/// Garbles `byte` if the host uses the wrong baud rate.
 fn heard(byte: u8, baud: u32) -> u8 {
     if baud == BAUD { byte } else { byte.reverse_bits() | 0x80 }
 }
@@ -130,13 +128,13 @@ mod tests {
     }
 
     #[test]
-    fn a_checksum_that_is_known() {
+    fn the_checksum_matches_a_reference_value() {
         let text = "GPGGA,123519,4807.038,N,01131.000,E,1,08,0.9,545.4,M,46.9,M,,";
         assert_eq!(sentence(text, 0), format!("${text}*47\r\n"));
     }
 
     #[test]
-    fn the_calendar_knows_leap_years() {
+    fn dates_handle_leap_years() {
         for (days, day) in
             [(0, "010170"), (11_016, "290200"), (11_017, "010300"), (20_717, "210926")]
         {
@@ -158,7 +156,7 @@ mod tests {
     }
 
     #[test]
-    fn who_never_reads_loses_the_oldest_bytes() {
+    fn a_full_buffer_drops_the_oldest_bytes() {
         let mut gps = Gps::new();
         let text = heard_until(&mut gps, 86_400_900, Trouble::default());
         assert_eq!(text.len(), BUFFER_BYTES);
@@ -167,7 +165,7 @@ mod tests {
     }
 
     #[test]
-    fn a_cold_receiver_searches_and_another_speed_gives_rubbish() {
+    fn a_cold_receiver_has_no_fix_and_a_wrong_baud_rate_garbles_data() {
         let mut gps = Gps::new();
         gps.power_on(Duration::ZERO);
         assert!(heard_until(&mut gps, 900, Trouble::default()).contains(",V,,,,,"));

@@ -1,5 +1,5 @@
-//! A board that needs no hardware. Its devices are models that answer byte for byte, in the time
-//! that the real ones take, and measure the air of a room that does not exist.
+//! A board that needs no hardware. Its device models match the real bytes and timing, and measure the air of a
+//! simulated room.
 //!
 //! | file | what |
 //! |---|---|
@@ -78,7 +78,7 @@ pub struct Beep {
 }
 
 impl Simulated {
-    /// A board with these devices only. Boards with one `seed` stand in one room.
+    /// A board with only these devices. Boards with the same `seed` measure the same air.
     ///
     /// # Errors
     /// A name is unknown, or appears twice.
@@ -119,7 +119,7 @@ impl Simulated {
         Ok(())
     }
 
-    /// What the board's row of LEDs shows.
+    /// The colours of the board's LEDs.
     pub fn leds(&self) -> Vec<Colour> {
         self.state().leds.to_vec()
     }

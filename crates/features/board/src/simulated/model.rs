@@ -4,10 +4,10 @@ use std::time::Duration;
 
 use super::climate::Air;
 
-/// The world at the time of a call.
+/// The simulated conditions at the time of a call.
 #[derive(Clone, Copy)]
 pub(super) struct Moment {
-    /// From a clock that never goes back.
+    /// Monotonic time.
     pub(super) now: Duration,
     pub(super) air: Air,
     /// The device has to send wrong checksums.
@@ -20,7 +20,7 @@ pub(super) trait Model: Send {
     fn write(&mut self, data: &[u8], moment: &Moment);
     /// The host wants `len` bytes.
     fn read(&mut self, len: usize, moment: &Moment) -> Vec<u8>;
-    /// A new model gets its power at `now`, later than the board.
+    /// Powers a new model on at `now`, after the board has started.
     fn power_on(&mut self, _now: Duration) {}
     /// The picture that a display shows, in PNG.
     fn screen(&self) -> Option<Vec<u8>> {
@@ -28,9 +28,8 @@ pub(super) trait Model: Send {
     }
 }
 
-/// The raw value from 0 to `raw_max` for which a driver arrives at `wanted`. `measured` is the
-/// physics of the chip, which rises or falls all the way. A value out of reach gives the nearest
-/// end.
+/// Finds the raw value in `0..=raw_max` that a driver converts to `wanted`. `measured` is the chip's conversion, and
+/// must be monotonic. Out-of-range values are clamped.
 pub(super) fn raw_for(raw_max: u32, wanted: f64, measured: impl Fn(u32) -> f64) -> u32 {
     let rises = measured(raw_max) > measured(0);
     let (mut low, mut high) = (0, raw_max);

@@ -19,7 +19,7 @@ use crate::{Colour, Fault};
 
 use DeviceFault::{BadChecksum, NoAnswer, Noise, Stuck, Unplugged};
 
-/// Where a device is connected. No two have the same place.
+/// Where a device is connected. Unique per device.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Bus {
     I2c(u8),
@@ -56,13 +56,13 @@ const DISPLAY: Bus = Bus::I2c(0x3C);
 
 const WITHOUT_CHECKSUM: &[DeviceFault] = &[Unplugged, NoAnswer, Stuck, Noise];
 
-/// All devices. Each has a place of its own.
+/// All devices, each on its own bus or address.
 pub(super) static PARTS: [Part; 9] = [
     part("bme680", Bus::I2c(0x77), WITHOUT_CHECKSUM, || Some(Box::new(OnBus::new(Bme680::new())))),
     part("bmp280", Bus::I2c(0x76), WITHOUT_CHECKSUM, || {
         Some(Box::new(OnBus::new(Bmx280::new(BMP280))))
     }),
-    // The other two have both addresses that it can take. So it sits behind an address translator.
+    // The other two use both of its possible addresses, so it sits behind an address translator.
     part("bme280", Bus::I2c(0x75), WITHOUT_CHECKSUM, || {
         Some(Box::new(OnBus::new(Bmx280::new(BME280))))
     }),
@@ -138,7 +138,7 @@ impl State {
         Some(device.model.as_ref().filter(|_| device.fault != Some(Unplugged))?.as_ref())
     }
 
-    /// What is wrong at this place. A device that the board does not have is not plugged in.
+    /// The fault of the device at `bus`. A missing device counts as unplugged.
     pub(super) fn fault(&self, bus: Bus) -> Option<DeviceFault> {
         let device = self.devices.iter().find(|device| device.part.bus == bus);
         device.map_or(Some(Unplugged), |device| device.fault)

@@ -6,10 +6,10 @@ use super::fault::DeviceFault;
 use super::parts::{Bus, DHT22_PIN, State};
 use crate::tally::Tally;
 
-/// A line of the board's pins, as the host left it.
+/// The state of a pin, as last set by the host.
 #[derive(Clone, Copy, Default)]
 pub(super) enum Line {
-    /// Nobody holds it, and a resistor pulls it up.
+    /// Not driven, and pulled up.
     #[default]
     Free,
     Held(bool),

@@ -1,5 +1,5 @@
-//! The hot plate of the BME680. It has to reach 200 to 400 °C. Then oxygen sits on its metal oxide,
-//! which resists, and other gases take the oxygen away, so that it conducts.
+//! The BME680's hot plate, which must reach 200 to 400 °C. Oxygen then binds to its metal oxide and raises the
+//! resistance. Other gases remove the oxygen and lower it.
 
 use std::time::Duration;
 
@@ -11,7 +11,7 @@ use super::model::raw_for;
 const HEATER: [i32; 3] = [-30, -24754, 18];
 const HEATER_RANGE: i32 = 1;
 const HEATER_VALUE: i32 = 48;
-/// A number with a sign, in the upper half of a byte.
+/// A signed number in the high nibble.
 const SWITCHING_ERROR: i32 = -1;
 
 /// How much the span of each measuring range is off, in percent.
@@ -22,9 +22,9 @@ const ENDS_OFF: [f64; 16] =
     [0.0, 0.0, 0.0, 0.0, 0.1, 0.7, 0.0, -0.8, -0.1, 0.0, 0.0, 0.0, 0.0, 0.0, 0.0, 0.0];
 const RAW_MAX: u32 = 1023;
 
-/// The heat at which [`Air::gas`] counts, in degrees Celsius.
+/// The plate temperature at which [`Air::gas`] applies, in degrees Celsius.
 const USUAL_HEAT: f64 = 320.0;
-/// A hotter plate conducts better: by so many degrees to a third of its resistance.
+/// The resistance falls to a third when the plate gets this many degrees hotter.
 const HEAT_FOR_A_THIRD: f64 = 90.0;
 const HEAT_MIN: f64 = 190.0;
 const HEAT_MAX: f64 = 410.0;
@@ -34,7 +34,7 @@ const HEATING_S: f64 = 0.006;
 pub(super) struct Plate {
     /// In ohms.
     pub(super) resistance: f64,
-    /// It reached the heat that was asked for.
+    /// Whether it reached the target temperature.
     pub(super) stable: bool,
 }
 
@@ -64,7 +64,7 @@ pub(super) fn factory(factory: Factory) -> Factory {
     heater.byte(0x00, HEATER_VALUE).byte(0x02, HEATER_RANGE << 4).byte(0x04, SWITCHING_ERROR << 4)
 }
 
-/// The resistance behind a raw value, in ohms.
+/// Converts a raw value to a resistance, in ohms.
 fn resistance(raw: u32, range: u8, switching_error: f64) -> f64 {
     let [span_off, end_off] = [SPANS_OFF, ENDS_OFF].map(|all| all[usize::from(range & 0xF)]);
     let span = (1340.0 + 5.0 * switching_error) * (1.0 + span_off / 100.0);
@@ -72,7 +72,7 @@ fn resistance(raw: u32, range: u8, switching_error: f64) -> f64 {
     middle / (1.0 + (f64::from(raw) - 512.0) / span)
 }
 
-/// What the host writes so that the plate gets as hot as `target`, in degrees Celsius.
+/// The register value that heats the plate to `target` degrees Celsius.
 fn heater_code(target: f64, ambient: f64) -> f64 {
     let [g1, g2, g3] = HEATER.map(f64::from);
     let by_heat = 1.0 + target * (0.00235 + 0.0005 * g2 / 32_768.0);
@@ -86,12 +86,12 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_description_gives_what_a_known_driver_gives() {
+    fn the_formulas_match_a_reference_driver() {
         assert!((resistance(0, 0, 0.0) - 12_946_860.0).abs() < 1.0);
     }
 
     #[test]
-    fn every_resistance_finds_a_range() {
+    fn every_resistance_fits_a_range() {
         for step in 0..200 {
             let ohms = 300.0 * 1.05_f64.powi(step);
             let (range, raw) = raw(ohms);

@@ -1,7 +1,7 @@
-//! The SSD1306 with a display of 128 × 64 dots, mounted as on the usual small modules: upright when
-//! the driver turns both directions around (A1, C8).
+//! The SSD1306 with a 128 × 64 pixel display, mounted as on common small modules: upright when the driver flips both
+//! axes (A1, C8).
 //!
-//! Scrolling commands are taken, and nothing moves.
+//! Scrolling commands are accepted but ignored.
 
 use super::model::{Model, Moment};
 
@@ -11,10 +11,10 @@ const ROWS: usize = 8 * PAGES;
 
 const CONTINUES: u8 = 1 << 7;
 const IS_DATA: u8 = 1 << 6;
-/// What the chip answers to a read when its display is off.
+/// The status byte while the display is off.
 const STATUS_OFF: u8 = 1 << 6;
 
-/// In which order data fill the memory.
+/// The memory addressing mode.
 #[derive(Clone, Copy, Default, PartialEq)]
 enum Order {
     /// Along a page, then the next page.
@@ -26,7 +26,7 @@ enum Order {
     OnePage,
 }
 
-/// From and to, both included.
+/// An inclusive range.
 type Window = (usize, usize);
 
 #[derive(Default)]
@@ -49,7 +49,7 @@ pub(super) struct Ssd1306 {
     inverse: bool,
     all_on: bool,
     is_on: bool,
-    /// The display has no other source of its voltage.
+    /// The charge pump, which is the display's only voltage source.
     pump: bool,
 }
 
@@ -127,7 +127,7 @@ impl Ssd1306 {
         }
     }
 
-    /// Whether a dot shines, seen from the upper left corner.
+    /// Whether a pixel is lit. The origin is the top left corner.
     fn shines(&self, x: usize, y: usize) -> bool {
         if !self.is_on || !self.pump {
             return false;
@@ -178,14 +178,14 @@ impl Model for Ssd1306 {
     }
 }
 
-/// Steps on inside of a window, in a memory of `len` places. True when the window begins again.
+/// Advances within a window, in a memory of `len` positions. Returns true when it wraps around.
 fn advance(place: &mut usize, (from, to): Window, len: usize) -> bool {
     let at_end = *place == to;
     *place = if at_end { from } else { (*place + 1) % len };
     at_end
 }
 
-/// How many bytes belong to a command after the first.
+/// The number of argument bytes of a command.
 fn arguments(command: u8) -> usize {
     match command {
         0x26 | 0x27 => 6,

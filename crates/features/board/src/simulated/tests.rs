@@ -6,7 +6,7 @@ use std::time::Duration;
 use super::*;
 use crate::{Board, Slope, Step};
 
-/// A clock that stands still, except when somebody sleeps.
+/// A clock that advances only in `sleep`.
 #[derive(Default)]
 struct HandClock {
     passed: Mutex<Duration>,
@@ -45,7 +45,7 @@ fn chip_id(board: &Simulated, address: u8) -> Result<Vec<u8>, Fault> {
 }
 
 #[test]
-fn every_device_is_at_its_place() {
+fn every_device_responds_at_its_address() {
     let (board, _clock) = board();
     let devices: Vec<_> = board.devices().into_iter().map(|view| (view.name, view.bus)).collect();
     let expected = [
@@ -84,7 +84,7 @@ fn a_board_has_the_devices_that_it_is_given() {
 }
 
 #[test]
-fn delays_pass_and_two_boards_in_one_room_agree() {
+fn delays_advance_the_clock_and_boards_with_the_same_seed_agree() {
     let (first, clock) = board();
     let answer = aht20(&first).unwrap();
     assert_eq!(clock.steady(), Duration::from_millis(80));
@@ -118,7 +118,7 @@ fn faults_of_a_sensor_show_on_the_bus() {
 }
 
 #[test]
-fn a_device_without_power_forgets() {
+fn unplugging_resets_a_device() {
     let (board, _clock) = board();
     let measure = [write(&[0xF4]), Step::Read(1)];
     board.i2c(0x76, &[write(&[0xF4, 0b001_001_11])]).unwrap();
@@ -140,7 +140,7 @@ fn a_device_without_power_forgets() {
 }
 
 #[test]
-fn faults_that_cannot_be_are_refused_in_words() {
+fn impossible_faults_are_rejected_with_a_reason() {
     let (board, _clock) = board();
     let refused = |device, fault| board.set_fault(device, Some(fault)).unwrap_err().to_string();
     let text = refused("bme680", DeviceFault::BadChecksum);
@@ -171,7 +171,7 @@ fn the_dht22_answers_on_its_pin_only() {
 }
 
 #[test]
-fn pins_keep_what_is_written() {
+fn pins_read_back_the_written_level() {
     let (board, clock) = board();
     board.gpio_write(17, false).unwrap();
     assert_eq!(board.gpio_read(17), Ok(false));
@@ -189,7 +189,7 @@ fn pins_keep_what_is_written() {
 }
 
 #[test]
-fn the_other_parts_show_what_they_were_told() {
+fn output_devices_show_the_values_set() {
     let (board, clock) = board();
     assert_eq!(board.spi(&[0, 0, 0, 0, 0xFF, 1, 2, 3, 0]).unwrap(), [0; 9]);
     assert_eq!(board.strip()[0], Colour { red: 3, green: 2, blue: 1 });
@@ -208,7 +208,7 @@ fn the_other_parts_show_what_they_were_told() {
 }
 
 #[test]
-fn what_is_beyond_a_limit_reaches_no_device() {
+fn requests_beyond_a_limit_reach_no_device() {
     let (board, clock) = board();
     let refused = [
         board.i2c(0x38, &[Step::Delay(1_000_001)]).err(),
@@ -240,7 +240,7 @@ fn an_edge_between_two_waits_is_reported_once() {
 }
 
 #[test]
-fn a_switched_line_has_edges_however_short_its_pulses_are() {
+fn a_pwm_line_has_edges_however_short_its_pulses_are() {
     let (board, clock) = board();
     board.gpio_pwm(18, 1, 0.0001).unwrap();
     clock.sleep(Duration::from_millis(5));
@@ -249,7 +249,7 @@ fn a_switched_line_has_edges_however_short_its_pulses_are() {
 }
 
 #[test]
-fn every_name_of_a_bus_leads_to_the_same_devices() {
+fn all_bus_names_map_to_the_same_devices() {
     let (board, _clock) = board();
     let shed = board.on_bus("shed").unwrap();
     let chip_id = || shed.i2c(0x77, &[write(&[0xD0]), Step::Read(1)]);

@@ -1,4 +1,4 @@
-//! The helpers of the tests of the real board.
+//! Helpers for testing the Linux board.
 
 use std::path::Path;
 use std::time::{Duration, Instant};
@@ -9,7 +9,7 @@ use rustix::fs::{CWD, Mode, mkfifoat};
 
 pub(crate) const LONG: Duration = Duration::from_secs(30);
 
-/// A wiring whose files all lie in `dir`, so that no test touches real hardware.
+/// A wiring with all its files in `dir`, so that no test touches real hardware.
 pub(crate) fn wiring(dir: &Path) -> Wiring {
     let (i2c, spi, uart) = (dir.join("i2c"), dir.join("spi"), dir.join("uart"));
     Wiring {

@@ -62,7 +62,7 @@ fn after_eio_the_sensor_is_asked_again_two_seconds_later() {
     pipe(&temperature);
     garble(&folder.join(HUMIDITY));
     let (board, begun) = (Linux::new(wiring(dir.path())), Instant::now());
-    // A pipe opens when the board asks.
+    // Opening the pipe blocks until the board reads it.
     let question = || File::options().write(true).open(&temperature).unwrap();
     thread::scope(|scope| {
         let call = scope.spawn(|| board.dht22(4));

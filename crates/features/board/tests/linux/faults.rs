@@ -32,7 +32,7 @@ fn a_missing_device_names_its_file_and_the_remedy() {
 }
 
 #[test]
-fn a_file_that_is_no_device_is_named_and_stays_as_it_is() {
+fn a_non_device_file_is_reported_and_left_unchanged() {
     let dir = tempfile::tempdir().unwrap();
     let files = ["i2c", "spi", "gpiochip", "uart"].map(|name| dir.path().join(name));
     files.iter().for_each(|file| fs::write(file, "notes").unwrap());
@@ -53,7 +53,7 @@ fn no_plugin_sends_on_the_bus_of_the_strip() {
 }
 
 #[test]
-fn a_device_that_hangs_in_the_kernel_fails_in_time_and_the_others_go_on() {
+fn a_hung_device_times_out_without_blocking_others() {
     let dir = tempfile::tempdir().unwrap();
     let (hung, sound) = (channel(dir.path(), "pwm0"), channel(dir.path(), "pwm1"));
     pipe(&hung.join("period"));

@@ -62,7 +62,7 @@ fn a_channel_is_exported_at_its_first_use() {
 }
 
 #[test]
-fn a_sound_ends_by_itself_with_the_board_and_after_a_crash() {
+fn a_beep_ends_on_timeout_on_drop_and_after_a_crash() {
     let dir = tempfile::tempdir().unwrap();
     let folder = channel(dir.path(), "pwm0");
     let is_silent = || shown(&folder)[1] == "0";

@@ -10,7 +10,7 @@ use serialport::{SerialPort as _, TTYPort};
 
 use crate::{LONG, assert_says, until, wiring};
 
-/// Plugs a line in at `link`. Gives the other end, which shares the speed of the line.
+/// Creates a pty at `link`. Returns the other end, which shares its baud rate.
 pub(crate) fn plug(link: &Path) -> TTYPort {
     let (mut device, line) = TTYPort::pair().unwrap();
     fs::remove_file(link).ok();
@@ -46,7 +46,7 @@ fn every_byte_passes_unchanged_in_both_directions() {
 }
 
 #[test]
-fn a_full_line_takes_less_and_loses_nothing() {
+fn a_full_buffer_causes_a_short_write_and_loses_nothing() {
     let dir = tempfile::tempdir().unwrap();
     let (mut device, board) = (plug(&dir.path().join("uart")), Linux::new(wiring(dir.path())));
     let bytes: Vec<u8> = (0..251).cycle().take(4 * UART_READ_BYTES_MAX).collect();
@@ -77,7 +77,7 @@ fn a_line_that_is_plugged_in_again_gets_its_speed_back() {
 }
 
 #[test]
-fn a_name_leads_to_its_own_line() {
+fn a_named_bus_uses_its_own_serial_line() {
     let dir = tempfile::tempdir().unwrap();
     let mut wiring = wiring(dir.path());
     let gps = Buses { uart: dir.path().join("gps"), baud: 38_400, ..wiring.buses.clone() };

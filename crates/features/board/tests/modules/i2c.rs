@@ -10,7 +10,7 @@ use althing_board::{Board, Fault, Linux, Step};
 use crate::module::{Module, modprobe};
 use crate::{assert_says, until, wiring};
 
-/// Makes `link` lead to the device of the stub, whose number is new with each load.
+/// Points `link` at the stub's device, whose number changes with each load.
 fn link_stub(link: &Path) {
     modprobe(&["i2c-dev"]).unwrap();
     let mut adapters = fs::read_dir("/sys/class/i2c-dev").unwrap().flatten();

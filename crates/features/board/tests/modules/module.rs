@@ -3,7 +3,7 @@
 use std::path::Path;
 use std::process::Command;
 
-/// A module that the test has loaded. It is removed with this value.
+/// A kernel module loaded by the test. It is unloaded on drop.
 pub(crate) struct Module(&'static str);
 
 impl Module {

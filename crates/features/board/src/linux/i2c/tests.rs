@@ -64,7 +64,7 @@ fn only_a_delay_ends_a_transaction() {
 }
 
 #[test]
-fn an_adapter_gets_the_best_form_that_it_takes() {
+fn uses_the_best_transaction_form_that_the_adapter_supports() {
     let reads_last = |all: &[Exchange]| all.iter().rev().skip(1).all(|one| one.read.is_empty());
     assert_eq!(noted(reads_last, &measurement()), ["w2 w2", "w1 r1", "w1 r6"]);
     let calls = ["smbus w2", "smbus w2", "smbus w1 r1", "smbus w1 r6"];
@@ -72,7 +72,7 @@ fn an_adapter_gets_the_best_form_that_it_takes() {
 }
 
 #[test]
-fn the_limit_of_messages_parts_no_read_from_its_write() {
+fn the_message_limit_never_separates_a_read_from_its_write() {
     let messages = |writes: usize| {
         let steps = [vec![write(2); writes], vec![write(1), Step::Read(1)]].concat();
         noted(|_| true, &steps).iter().map(|one| one.split(' ').count()).collect::<Vec<_>>()

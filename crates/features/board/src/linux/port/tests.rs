@@ -27,7 +27,7 @@ fn until(port: &Log, holds: impl Fn(&Queue) -> bool) {
 }
 
 #[test]
-fn behind_a_transfer_that_hangs_nothing_piles_up() {
+fn calls_do_not_pile_up_after_a_hung_transfer() {
     let port = Log::new(Path::new("/dev/i2c-7"));
     let (release, end) = mpsc::channel();
     let fault = blocked(&port, Duration::from_millis(20), end).unwrap_err();
@@ -59,7 +59,7 @@ fn callers_get_their_turns_in_the_order_of_their_calls() {
 }
 
 #[test]
-fn a_caller_waits_for_a_long_transfer_only_so_long() {
+fn waiting_for_a_long_transfer_times_out() {
     let port = &Log::new(Path::new("bus"));
     let (release, end) = mpsc::channel();
     thread::scope(|scope| {

@@ -13,7 +13,7 @@ fn read(chip: &mut OnBus<Bme680>, register: u8, len: usize, ms: u64) -> Vec<u8> 
     chip.read(len, &at_ms(ms))
 }
 
-/// The chip after it was told to heat its plate for 100 ms, towards the heat of `code`.
+/// A chip set to heat its plate for 100 ms, to the temperature encoded by `code`.
 fn heated(code: u8) -> OnBus<Bme680> {
     let mut chip = OnBus::new(Bme680::new());
     let wait_100_ms = 0x40 | 25;
@@ -33,7 +33,7 @@ fn resistance(gas: &[u8]) -> f64 {
 }
 
 #[test]
-fn the_description_gives_what_a_known_driver_gives() {
+fn the_formulas_match_a_reference_driver() {
     let trim = trim();
     let warmth = trim.warmth(501_240);
     assert!((warmth - 136_667.0).abs() < 2.0, "{warmth}");
@@ -66,7 +66,7 @@ fn a_measurement_heats_the_plate_and_then_has_new_data() {
 }
 
 #[test]
-fn the_trimming_values_lie_where_drivers_look() {
+fn the_trimming_values_are_in_the_expected_registers() {
     let mut chip = OnBus::new(Bme680::new());
     let low = read(&mut chip, 0x8A, 23, 0);
     let word = |bytes: &[u8]| i16::from_le_bytes([bytes[0], bytes[1]]);

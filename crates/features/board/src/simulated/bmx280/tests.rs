@@ -14,7 +14,7 @@ fn read(chip: &mut OnBus<Bmx280>, register: u8, len: usize, ms: u64) -> Vec<u8> 
     chip.read(len, &at_ms(ms))
 }
 
-/// Temperature in °C and pressure in Pa, by whole numbers as a driver calculates them.
+/// Temperature in °C and pressure in Pa, computed with integers as a driver does.
 fn compensated(chip: &mut OnBus<Bmx280>, ms: u64) -> (f64, f64) {
     let words = read(chip, 0x88, 24, ms);
     let word = |place: usize| u16::from_le_bytes([words[2 * place], words[2 * place + 1]]);
@@ -38,7 +38,7 @@ fn compensated(chip: &mut OnBus<Bmx280>, ms: u64) -> (f64, f64) {
 }
 
 #[test]
-fn the_description_gives_the_well_known_example() {
+fn the_formulas_match_the_worked_example() {
     let trim = Bmx280::new(BMP280).converter.trim;
     let warmth = trim.warmth(519_888);
     assert!((warmth / 5120.0 - 25.08).abs() < 0.005, "{warmth}");
@@ -47,7 +47,7 @@ fn the_description_gives_the_well_known_example() {
 }
 
 #[test]
-fn the_description_gives_what_a_known_driver_gives() {
+fn the_formulas_match_a_reference_driver() {
     let trim = Bmx280::new(BME280).converter.trim;
     let warmth = trim.warmth(529_191);
     assert!((warmth / 5120.0 - 24.789_487_767_6).abs() < 1e-6, "{warmth}");
@@ -58,7 +58,7 @@ fn the_description_gives_what_a_known_driver_gives() {
 }
 
 #[test]
-fn a_driver_finds_the_air() {
+fn a_driver_reads_back_the_simulated_values() {
     for place in 0..20 {
         let (words, step) = (if place % 2 == 0 { BMP280 } else { BME280 }, f64::from(place));
         let air = Air { temperature: 5.0 * step - 30.0, pressure: 4000.0 * step + 32_000.0, ..AIR };
@@ -91,7 +91,7 @@ fn a_forced_measurement_takes_its_time_and_happens_once() {
 }
 
 #[test]
-fn what_is_switched_off_reads_as_skipped() {
+fn disabled_measurements_read_as_skipped() {
     let mut chip = OnBus::new(Bmx280::new(BME280));
     chip.write(&[REGISTER_MEASURE, 0b001_000_01], &at_ms(0));
     let data = read(&mut chip, REGISTER_DATA, 8, 50);

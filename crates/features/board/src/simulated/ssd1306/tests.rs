@@ -3,7 +3,7 @@
 use super::super::model::tests::at_ms;
 use super::*;
 
-/// What drivers for these modules send first.
+/// The usual initialization sequence for these modules.
 const START: [u8; 6] = [0x00, 0x8D, 0x14, 0xA1, 0xC8, 0xAF];
 
 fn display(messages: &[&[u8]]) -> Ssd1306 {
@@ -14,7 +14,7 @@ fn display(messages: &[&[u8]]) -> Ssd1306 {
     display
 }
 
-/// The dots that shine, at most ten of them.
+/// Up to ten lit pixels.
 fn dots(display: &Ssd1306) -> Vec<(usize, usize)> {
     let all = (0..ROWS).flat_map(|y| (0..COLUMNS).map(move |x| (x, y)));
     all.filter(|(x, y)| display.shines(*x, *y)).take(10).collect()
@@ -33,20 +33,20 @@ fn data_fill_a_window_in_the_order_that_is_set() {
 }
 
 #[test]
-fn a_module_that_is_not_turned_around_stands_on_its_head() {
+fn the_picture_is_upside_down_unless_flipped() {
     let display = display(&[&[0x00, 0x8D, 0x14, 0xAF], &[0x40, 0b1]]);
     assert_eq!(dots(&display), [(127, 63)]);
 }
 
 #[test]
-fn the_picture_moves_down_the_lines() {
+fn the_picture_can_be_shifted_vertically() {
     let moved = display(&[&START, &[0x40, 0b1], &[0x00, 0x40 | 60]]);
     assert_eq!(dots(&moved), [(0, 4)]);
 }
 
 #[test]
 fn control_bytes_mix_commands_and_data() {
-    // A command may come in pieces, each behind a control byte of its own.
+    // A command may be split into pieces, each with its own control byte.
     let mixed =
         display(&[&START, &[0x80, 0xB1], &[0x80, 0x81, 0x80], &[0x80, 0xFF, 0xC0, 1, 0x40, 2]]);
     assert_eq!(dots(&mixed), [(0, 8), (1, 9)]);
@@ -75,7 +75,7 @@ fn the_picture_is_a_png() {
 }
 
 #[test]
-fn no_bytes_are_too_strange() {
+fn arbitrary_bytes_cause_no_panic() {
     let mut display = Ssd1306::new();
     let mut byte = 1_u8;
     for len in 0..2000 {

@@ -1,4 +1,4 @@
-//! From an address to its download.
+//! Resolves a download address.
 
 use crate::{
     limits::ZIP_FILES_AT_ONCE_MAX,
@@ -20,7 +20,7 @@ pub struct Downloads {
     pub(crate) room: Arc<Semaphore>,
 }
 
-/// What an address opens.
+/// The content at a download address.
 pub enum Download {
     /// One file.
     File {

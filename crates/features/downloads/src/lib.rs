@@ -8,7 +8,8 @@
 //!   names        names that are safe on each file system
 //! ```
 //!
-//! A ticket names its caller, and gives no right by itself. So it ends with the caller's token and grants.
+//! A ticket identifies its caller and grants nothing by itself, so it works only while the caller's token and grants
+//! do.
 //!
 //! Does not know: HTTP, tokens, chunks.
 
@@ -25,7 +26,7 @@ pub use ticket::{ROOT, Ticket};
 
 /// Limits of downloads. Units come last.
 pub mod limits {
-    /// The time in which an address takes new requests. A response that has begun may take longer.
+    /// How long an address accepts new requests. A response in progress may take longer.
     pub const ADDRESS_LIFE_US: u64 = 3_600 * 1_000_000;
     /// Chosen paths of one ZIP.
     pub const SELECTION_PATHS_MAX: usize = 10_000;
@@ -33,12 +34,12 @@ pub mod limits {
     pub const SELECTION_BYTES_MAX: usize = 1 << 20;
     /// Selections that a node remembers.
     pub const SELECTIONS_MAX: usize = 32;
-    /// Those of one caller.
+    /// Selections remembered per caller.
     pub const SELECTIONS_EACH_MAX: usize = 8;
     /// Files of one ZIP. Its table of contents comes last, and stays in memory until then.
     pub const ZIP_FILES_MAX: usize = 100_000;
     /// Files of all ZIPs that a node sends at once.
     pub const ZIP_FILES_AT_ONCE_MAX: usize = 2 * ZIP_FILES_MAX;
-    /// For both limits, a file counts once for each so many bytes of its path.
+    /// For both limits, a file counts once per this many bytes of its path.
     pub const ZIP_PATH_BYTES: usize = 128;
 }

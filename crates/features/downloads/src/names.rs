@@ -1,22 +1,22 @@
-//! Names that stay in their folder, and apart from each other, on Linux, macOS and Windows.
+//! File names that are unique and cannot escape their folder on Linux, macOS and Windows.
 
 use althing_vdfs::fold;
 use std::collections::HashMap;
 
 /// File systems take 255 bytes. The rest is room for a number.
 const NAME_BYTES_MAX: usize = 240;
-/// A longer text behind the last dot is no ending.
+/// Longer text after the last dot is not treated as an extension.
 const ENDING_BYTES_MAX: usize = 16;
 /// Windows forbids the first nine. Its old code pages turn the others into a slash, a backslash, a colon or a dot.
 const FORBIDDEN: &str = "/\\:*?\"<>|／＼：．∕∖⁄∶¥₩";
 
-/// `name` as one part of a path.
+/// Sanitizes `name` for use as a single path component.
 pub(crate) fn portable(name: &str) -> String {
     let name = name.replace(|it: char| it.is_control() || FORBIDDEN.contains(it), "_");
     let (stem, ending) = split_ending(&name);
     let stem = &stem[..stem.floor_char_boundary(NAME_BYTES_MAX - ending.len())];
     let mut name = format!("{stem}{ending}");
-    // Windows drops dots and spaces at the end, which would make `..` of `.. `.
+    // Windows strips trailing dots and spaces, which would turn `.. ` into `..`.
     if name.is_empty() || name.ends_with(['.', ' ']) {
         name.push('_');
     }
@@ -31,7 +31,7 @@ fn split_ending(name: &str) -> (&str, &str) {
     name.split_at(dot.unwrap_or(name.len()))
 }
 
-/// On Windows, these names open a device in any folder and with any ending.
+/// On Windows, these names open a device in any folder and with any extension.
 fn is_device(name: &str) -> bool {
     let stem = name.split('.').next().unwrap_or_default().trim_end().to_ascii_uppercase();
     match stem.strip_suffix(char::is_numeric) {
@@ -44,7 +44,7 @@ fn is_device(name: &str) -> bool {
 #[derive(Default)]
 pub(crate) struct ArchiveNames {
     top: Taken,
-    /// The folders around the last path, from the outside in.
+    /// The ancestors of the last path, outermost first.
     open: Vec<Folder>,
 }
 
@@ -121,7 +121,7 @@ mod tests {
     }
 
     #[test]
-    fn names_that_a_file_system_takes_for_equal_get_numbers() {
+    fn colliding_names_are_numbered() {
         let mut names = ArchiveNames::default();
         for (path, name) in [
             ("A (2).jpg", "A (2).jpg"),

@@ -29,7 +29,7 @@ pub fn operations(downloads: &Arc<Downloads>) -> Vec<Operation> {
             "query:download.zip.v1",
             "Makes an address that streams a folder or chosen files as one ZIP, for an hour. Each file requires sys/get.",
             GrantTemplate::new(SYS, "list").at("folder"),
-            // The list decides, because a guest with a link to chosen files has no grant for their folder.
+            // The listing checks access, because a guest with a link to selected files has no grant for their folder.
             |_: &DownloadZipInput| Ok(None::<RequiredGrant>),
             with(downloads, zip),
         )
@@ -83,7 +83,7 @@ struct DownloadZipInput {
 }
 
 impl DownloadZipInput {
-    /// `/a//` is not `/a/`, so no slash is taken away.
+    /// `/a//` is not `/a/`, so no slash is stripped.
     fn folder(&self) -> String {
         let folder = path::rooted(&self.folder);
         if folder.ends_with('/') { folder } else { folder + "/" }

@@ -49,7 +49,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_busy_caller_pushes_out_only_its_own_selections() {
+    fn a_busy_caller_evicts_only_its_own_selections() {
         let selections = Selections::default();
         let remember = |caller| selections.remember(PublicKey([caller; 32]), Vec::new());
         let quiet = remember(100);

@@ -9,9 +9,9 @@ use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 
-/// Each address begins so.
+/// The prefix of every address.
 pub const ROOT: &str = "/v1/downloads/";
-/// Has the version of the format. Stored values are sealed for their keys, which begin with a slash.
+/// Includes the format version. Stored values are sealed for their keys, which start with a slash.
 const PURPOSE: &str = "download ticket v1";
 const ENCODED: &AsciiSet = &NON_ALPHANUMERIC.remove(b'.').remove(b'-').remove(b'_');
 
@@ -36,7 +36,7 @@ impl Ticket {
         Self { key: caller.key.0, caller: caller.name.clone(), expires_us, target }
     }
 
-    /// The caller whose token and grants decide.
+    /// The caller whose token and grants authorize the download.
     pub fn caller(&self) -> Caller {
         Caller { key: PublicKey(self.key), name: self.caller.clone() }
     }

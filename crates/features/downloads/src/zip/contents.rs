@@ -12,7 +12,7 @@ use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 
 pub(crate) struct Contents {
     pub(super) folder: String,
-    /// In the order of their bytes. Each begins with the folder.
+    /// Sorted bytewise. Each starts with the folder.
     pub(super) paths: Vec<String>,
     room: OwnedSemaphorePermit,
 }
@@ -26,7 +26,7 @@ impl Contents {
         chosen: Option<&[String]>,
     ) -> Result<Self> {
         let capsules = &downloads.capsules;
-        // One question to the leader is enough for all files.
+        // One round trip to the leader is enough for all files.
         capsules.realm().view(context.read).await?;
         let context = Context { read: Freshness::Local, ..context.clone() };
         let mut contents = Self::empty(folder, &downloads.room)?;
@@ -104,7 +104,7 @@ mod tests {
     use althing_protocol::Kind;
 
     #[test]
-    fn one_archive_and_all_archives_have_a_limit() {
+    fn limits_apply_per_archive_and_in_total() {
         let room = Arc::new(Semaphore::new(ZIP_FILES_AT_ONCE_MAX));
         let mut large = [(); 2].map(|()| Contents::empty("/", &room).unwrap());
         for contents in &mut large {

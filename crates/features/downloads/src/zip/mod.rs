@@ -19,12 +19,12 @@ use std::{
     sync::Arc,
 };
 
-/// Without a mode of Unix, `unzip` reads the names in a code page of DOS.
+/// Without a Unix mode, `unzip` decodes the names with a DOS code page.
 const FILE_MODE: u32 = 0o100_644;
 const FOLDER_MODE: u32 = 0o040_755;
 /// The chunks of a file are copied in pieces of this size, so that no chunk is in memory twice.
 const PIECE_BYTES: usize = 128 << 10;
-/// A guest's archive names the files that it lacks, in a file of this name and with this beginning.
+/// The name and heading of the note that lists the files omitted from a guest's archive.
 const NOTE_NAME: &str = "Missing files.txt";
 const NOTE_HEADING: &str =
     "These files were left out, because their GPS positions could not be removed:";
@@ -37,7 +37,7 @@ pub(crate) fn stream(capsules: Arc<Capsules>, context: &Context, contents: Conte
     let writing = async move {
         let writer = Writer::new(sender.clone());
         if let Err(error) = writer.write(&capsules, &context, &contents).await {
-            // This fails only if nobody reads any more.
+            // This fails only if the reader is gone.
             let _ = sender.send(Err(error)).await;
         }
     };

@@ -106,7 +106,7 @@ async fn a_guests_archive_names_the_files_whose_positions_cannot_be_removed() {
 }
 
 #[tokio::test]
-async fn a_wrong_selection_gets_no_address() {
+async fn an_invalid_selection_gets_no_address() {
     let house = House::with(&["/p/a", "/p/private/b"]).await;
     for (paths, kind, words) in [
         (json!(["/p/private/b"]), Kind::Denied, "sys/get"),
@@ -124,7 +124,7 @@ async fn a_wrong_selection_gets_no_address() {
 }
 
 #[tokio::test]
-async fn an_archive_that_loses_a_file_or_its_grant_is_no_archive() {
+async fn losing_a_file_or_the_grant_midway_leaves_an_invalid_archive() {
     let house = House::with(&["/p/a", "/p/b", "/p/c", "/p/d"]).await;
     for (operation, input, kind) in [
         ("action:capsule.remove.v1", json!({"path": "/p/d"}), Kind::NotFound),

@@ -4,7 +4,7 @@ use crate::drivers::{Drivers, Shared};
 use althing_board::{Colour, Fault};
 use althing_protocol::{Error, Result};
 
-/// Commands may wait for a bus, so they are not for an async task. A command that fails has no effect.
+/// Commands may block on a bus, so do not call them from an async task. A failed command has no effect.
 ///
 /// The errors are `not-found` when the board lacks the device, `invalid` for a value that the device does not take,
 /// and `unavailable` when the device fails.

@@ -41,15 +41,15 @@ pub(crate) struct Cycle<R> {
     record: R,
     /// Wakes the thread that writes the LEDs.
     leds: SyncSender<()>,
-    /// All intervals count from here. So polls that fall due together make one entry of the log.
+    /// All intervals count from here, so polls that are due together share one log entry.
     epoch: Instant,
     ticked: Instant,
     next_tick: Instant,
     next_scan: Instant,
-    /// Readings that wait for those of other plugins, and the end of that wait.
+    /// Readings buffered until the other plugins report, and the deadline for that.
     readings: Vec<Measurement>,
     readings_until: Option<Instant>,
-    /// The polls under way are those of a cycle.
+    /// Whether the running polls belong to a cycle.
     is_in_cycle: bool,
     /// Until then, the LEDs wait for displays.
     leds_until: Option<Instant>,
@@ -116,7 +116,7 @@ impl<R: Fn(Vec<Measurement>)> Cycle<R> {
             && self.is_over(self.leds_until, now, |plugin| &mut plugin.update)
         {
             self.leds_until = None;
-            // If the thread still writes, it takes the newest colours next.
+            // If the thread is still writing, it picks up the newest colours next.
             let _ = self.leds.try_send(());
         }
     }

@@ -66,7 +66,7 @@ pub(crate) struct Shared {
     pub(crate) lights: Lights,
     /// Locked while the board is written, so that no plugin overtakes a command.
     pub(crate) fan: Mutex<Fan>,
-    /// After the last cycle, nobody listens.
+    /// The receiver is gone after the last cycle.
     events: Sender<Event>,
     pub(crate) overview: Mutex<Overview>,
 }
@@ -80,18 +80,18 @@ pub(crate) struct Overview {
 }
 
 impl Drivers {
-    /// Starts the cycles. `record` gets what each one measured, which may be nothing, and must not wait. It
-    /// also gets the readings that come between two cycles.
+    /// Starts the cycles. `record` receives each cycle's readings, possibly none, and must not block. It also receives
+    /// readings taken between cycles.
     ///
     /// # Errors
-    /// When the cache cannot be used, or the system gives no thread.
+    /// If the cache is unusable, or a thread cannot be spawned.
     pub fn start(
         options: Options,
         record: impl Fn(Vec<Measurement>) + Send + 'static,
     ) -> Result<Self> {
         let (events, receiver) = mpsc::channel();
         let shared = Arc::new(Shared::new(options, events)?);
-        // The owner finds the file as soon as the node answers.
+        // The file must exist by the time the node answers requests.
         shared.permissions.refresh();
         let (leds, wakes) = mpsc::sync_channel(1);
         let of_leds = Arc::clone(&shared);
@@ -148,7 +148,7 @@ impl Shared {
         })
     }
 
-    /// How long the readings of a cycle wait for each other.
+    /// How long a cycle waits to collect all readings.
     pub(crate) fn gather(&self) -> Duration {
         limits::GATHER_MAX.min(self.options.interval / 2)
     }

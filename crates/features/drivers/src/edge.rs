@@ -11,7 +11,7 @@ use std::{
     time::Duration,
 };
 
-/// After this time without an edge, the thread asks whether it must end, and whether it still may watch.
+/// After this long without an edge, the thread checks for a stop and rechecks its permission.
 const WAIT: Duration = Duration::from_millis(250);
 
 /// The thread that waits for edges ends when this sender is dropped.

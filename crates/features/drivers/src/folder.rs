@@ -14,7 +14,7 @@ use std::{
 
 /// The interpreter for plugins in Python, below the folder.
 pub(crate) const INTERPRETER: &str = "interpreters/python.wasm";
-/// What the node keeps for plugins, below the folder.
+/// The subfolder for the plugins' saved state.
 pub(crate) const SAVED: &str = "saved";
 /// Entries that the node, `althing plugins` or Python make.
 const EXPECTED: [&str; 4] = ["interpreters", SAVED, "installed-once", "__pycache__"];
@@ -52,7 +52,7 @@ impl File {
     }
 }
 
-/// The files of the folder, by their names without the ending.
+/// The folder's files, by name without extension.
 #[derive(Debug, Default)]
 pub(crate) struct Listing {
     pub(crate) programs: BTreeMap<String, File>,
@@ -62,7 +62,7 @@ pub(crate) struct Listing {
     pub(crate) notices: Vec<String>,
 }
 
-/// What is in `dir`. A folder that is not there has nothing.
+/// Lists `dir`. A missing folder counts as empty.
 pub(crate) fn list(dir: &Path) -> io::Result<Listing> {
     let Some(entries) = if_exists(fs::read_dir(dir))? else { return Ok(Listing::default()) };
     let mut paths = entries.map(|entry| Ok(entry?.path())).collect::<io::Result<Vec<_>>>()?;
@@ -104,7 +104,7 @@ impl Listing {
 /// Reads a file of at most `bytes_max`.
 ///
 /// # Errors
-/// In words for the machine's owner.
+/// A message for the machine's owner.
 pub(crate) fn read(path: &Path, bytes_max: u64) -> Result<Vec<u8>, String> {
     let failed = |error: io::Error| format!("{}: {error}", path.display());
     let metadata = fs::metadata(path).map_err(failed)?;
@@ -123,12 +123,12 @@ pub(crate) fn read(path: &Path, bytes_max: u64) -> Result<Vec<u8>, String> {
     Ok(bytes)
 }
 
-/// Reads a text that a person has saved.
+/// Reads a hand-edited text file.
 pub(crate) fn read_text(path: &Path, bytes_max: u64) -> Result<String, String> {
     text_of(&path.display().to_string(), read(path, bytes_max)?).map_err(|error| error.message)
 }
 
-/// Writes a file whole or not at all: the machine may lose its power at any moment.
+/// Writes a file atomically, because the machine may lose power at any time.
 pub(crate) fn write(path: &Path, text: &str) -> io::Result<()> {
     let dir = path.parent().unwrap_or(path);
     fs::create_dir_all(dir)?;

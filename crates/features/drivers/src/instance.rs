@@ -1,4 +1,4 @@
-//! A plugin that runs. Each call waits for the answer, until the plugin's deadline.
+//! A running plugin. Each call blocks until it returns or the plugin's deadline passes.
 
 use crate::{
     instance_host::InstanceHost,
@@ -32,7 +32,7 @@ pub(crate) struct CallOutput<T> {
 /// None if the plugin lacks the export. After an error, the instance is unusable.
 pub(crate) type CallResult<T> = Option<Result<CallOutput<T>, Ended>>;
 
-/// A plugin that runs.
+/// A running plugin.
 pub(crate) struct Instance {
     pub(crate) version: Arc<Version>,
     guest: Guest<InstanceHost>,
@@ -40,7 +40,7 @@ pub(crate) struct Instance {
     display: Option<Display>,
     page: Option<Page>,
     memory: Option<Memory>,
-    /// The world that a program names. A component has no need to.
+    /// The world that a Python program declares. Components need not declare one.
     pub(crate) world: Option<String>,
 }
 
@@ -76,7 +76,7 @@ impl Instance {
         Ok(instance)
     }
 
-    /// Runs a program in the interpreter, and keeps to its world and its kinds.
+    /// Runs a program in the interpreter, and restricts the instance to the program's world and kinds.
     fn interpret(&mut self, source: String) -> Result<(), String> {
         let interpreter = Interpreter::new(self.version.program.linked())
             .map_err(|error| format!("the interpreter is not valid: {error:#}"))?;
@@ -99,7 +99,7 @@ impl Instance {
         Ok(())
     }
 
-    /// The kinds of plugin that it is.
+    /// The plugin kinds that it implements.
     pub(crate) fn kinds(&self) -> Vec<&'static str> {
         let mut kinds = Vec::new();
         if self.driver.is_some() {
@@ -214,8 +214,8 @@ fn count_calls(instance_host: &mut InstanceHost) -> Result<(), String> {
     Ok(())
 }
 
-/// The guest's last words say more than the engine does: SDKs log an error, and Python writes a traceback
-/// to stderr.
+/// The guest's last output is more useful than the engine's error: SDKs log an error, and Python writes a traceback to
+/// stderr.
 fn last_words(said: &[Line]) -> Option<String> {
     let last = |level| said.iter().rev().take(limits::LAST_WORDS).find(|line| line.level == level);
     last(Level::Error).or_else(|| last(Level::Warn)).map(|line| line.text.clone())
@@ -257,9 +257,9 @@ mod tests {
         Arc::new(shared.loader.load(plan, reach).unwrap())
     }
 
-    /// `ALTHING_POLLS=1000000` makes it long.
+    /// Set `ALTHING_POLLS=1000000` for a long run.
     #[test]
-    fn memory_stays_as_it_is_poll_after_poll() {
+    fn memory_does_not_grow_across_polls() {
         let polls = env::var("ALTHING_POLLS").map_or(3_000, |polls| polls.parse::<u64>().unwrap());
         let version = version(tempfile::tempdir().unwrap().path());
         let start = || Instance::start(&version).unwrap();

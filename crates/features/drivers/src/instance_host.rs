@@ -1,4 +1,4 @@
-//! What stands between an instance and the board: its world, its settings, its permissions, and a count.
+//! Mediates an instance's access to the board: its world, settings, permissions and call count.
 
 use crate::{
     lights::Colours,
@@ -11,7 +11,7 @@ use althing_board::{Board, Colour};
 use althing_plugins::State;
 use std::sync::Arc;
 
-/// The interfaces that a plugin's world may lack. Each world of single devices has its own.
+/// The optional interfaces of each world. Each single-device world has its own set.
 pub(crate) const WORLDS: &[(&str, &[&str])] = &[
     ("dht22-plugin", &["gpio", "leds"]),
     ("pi-monitor-plugin", &["system", "leds", "fan"]),
@@ -35,9 +35,9 @@ pub(crate) struct InstanceHost {
     /// The pin that the setting `pin` replaces: the first one that the plugin asks for.
     replaced_pin: Option<u8>,
     pub(crate) lights: Colours,
-    /// Whether something that is simulated has answered.
+    /// Whether any value came from simulated hardware.
     pub(crate) is_simulated: bool,
-    /// Calls of the board within the plugin's present call.
+    /// Board calls made during the current plugin call.
     pub(crate) calls: usize,
 }
 
@@ -49,7 +49,7 @@ impl InstanceHost {
         Self { version, world, replaced_pin: None, lights, is_simulated: false, calls: 0 }
     }
 
-    /// Leaves only what the world called `name` imports.
+    /// Restricts the instance to the imports of the world `name`.
     ///
     /// # Errors
     /// When there is no such world.
@@ -61,7 +61,7 @@ impl InstanceHost {
         Ok(())
     }
 
-    /// Begins each call of `interface`. A flood of calls ends the instance.
+    /// Called at the start of each call to `interface`. Too many calls stop the instance.
     pub(crate) fn of<'a>(state: &'a mut State<Self>, interface: &str) -> Answer<&'a mut Self> {
         let instance_host = &mut state.data;
         instance_host.calls += 1;
@@ -100,7 +100,7 @@ impl InstanceHost {
         Ok(self.version.plan.settings.address.map_or(asked, |address| address.0))
     }
 
-    /// Begins each call of `gpio`. Gives the real pin for the one that the plugin `asked` for.
+    /// Called at the start of each `gpio` call. Maps the pin that the plugin `asked` for to the real pin.
     pub(crate) fn at_pin(state: &mut State<Self>, asked: u8) -> Answer<(&mut Self, u8)> {
         let instance_host = Self::of(state, "gpio")?;
         let Some(pin) = instance_host.version.plan.settings.pin else {

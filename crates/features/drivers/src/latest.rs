@@ -20,7 +20,7 @@ pub(crate) struct LatestReadings {
 }
 
 impl LatestReadings {
-    /// Takes the readings of one poll of `plugin`. If it has too many series, the oldest go.
+    /// Stores the readings of one poll of `plugin`. If it has too many series, the oldest are dropped.
     pub(crate) fn add(&self, plugin: &str, poll: &[Measurement]) {
         let mut readings = self.readings.lock();
         let series = readings.entry(plugin.into()).or_default();
@@ -41,7 +41,7 @@ impl LatestReadings {
         self.readings.lock().remove(plugin);
     }
 
-    /// All of them, by plugin and name, as those of the machine `node`.
+    /// All readings, sorted by plugin and name, attributed to the machine `node`.
     pub(crate) fn all(&self, node: &str) -> Vec<Measured> {
         let now_us = now_us();
         let measured = |reading: &Measurement| Measured {

@@ -72,7 +72,7 @@ pub mod limits {
         1 << 20..=althing_plugins::limits::MEMORY_BYTES_MAX as u64;
     /// The readings of a cycle wait this long for each other, or half an interval if that is shorter.
     pub const GATHER_MAX: Duration = Duration::from_secs(1);
-    /// After an edge, the next edge causes a poll no sooner. Each poll is an entry of the log.
+    /// The minimum time between edge-triggered polls. Each poll is a log entry.
     pub const EDGE_PAUSE: Duration = Duration::from_millis(100);
     /// A node that stops waits this long for its plugins to save their state.
     pub const STOP_MAX: Duration = Duration::from_secs(5);
@@ -88,7 +88,7 @@ pub mod limits {
     pub const REASON_CHARS_MAX: usize = 2_000;
     /// Size of a plugin's saved state.
     pub const SAVED_BYTES_MAX: usize = 64 << 10;
-    /// What a plugin saves is on disk after this time, also if the machine loses its power.
+    /// A plugin's state is flushed to disk at this interval, so that it survives a power cut.
     pub const SAVED_EVERY: Duration = Duration::from_secs(600);
     /// How many of the last log lines are searched for the reason for a failure.
     pub const LAST_WORDS: usize = 10;

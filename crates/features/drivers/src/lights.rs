@@ -1,4 +1,4 @@
-//! The row of LEDs. What plugins ask for is collected and shown at once, so that nothing flickers.
+//! The LED strip. Plugins' colours are collected and written together, to avoid flicker.
 
 use crate::plan::{Rank, rank};
 use althing_board::{Board, Colour, Fault};
@@ -20,7 +20,7 @@ pub(crate) struct Lights {
 struct Row {
     /// A colour lasts from cycle to cycle, so the winner does not depend on which poll ends last.
     wishes: BTreeMap<Rank, Colours>,
-    /// None at first: LEDs may still shine from an earlier start.
+    /// None at first, because LEDs may still be lit from an earlier run.
     shown: Option<Vec<Colour>>,
     fault: Option<Fault>,
 }
@@ -37,7 +37,7 @@ impl Lights {
         }
     }
 
-    /// Leaves `plugin` only the LEDs that `keeps` names.
+    /// Drops the colours of `plugin`, except for LEDs where `keeps` is true.
     pub(crate) fn retain(&self, plugin: &str, keeps: impl Fn(usize) -> bool) {
         let mut row = self.row.lock();
         let rank = rank(plugin);

@@ -35,7 +35,7 @@ pub(crate) struct Loader {
 }
 
 impl Loader {
-    /// Fails if an interface is defined twice: a defect.
+    /// Fails if an interface is defined twice, which is a bug.
     pub(crate) fn new(engine: Engine) -> wasmtime::Result<Self> {
         let mut linker = engine.linker();
         // The world of the interpreter imports each interface.
@@ -43,7 +43,7 @@ impl Loader {
         Ok(Self { linker, engine, python: Mutex::default() })
     }
 
-    /// It may take long: a component that is new here is compiled first.
+    /// May be slow, because an uncached component is compiled first.
     pub(crate) fn load(&self, plan: Plan, reach: Arc<Reach>) -> Result<Version, String> {
         let options = &reach.shared.options;
         let board = match &plan.settings.bus {

@@ -14,7 +14,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::json;
 use std::{future::ready, sync::Arc};
 
-/// What grants name as the program of a node's own operations.
+/// The program name in grants for node-local operations.
 const PROGRAM: &str = "node";
 
 /// The board of a machine, and its plugins.
@@ -43,7 +43,7 @@ pub struct Devices {
     pub notices: Vec<String>,
 }
 
-/// The operations on `drivers`. A machine without plugins has them too, and says that it has none.
+/// The operations on `drivers`. They also exist on a machine without plugins, and report none.
 pub fn operations(drivers: Option<&Arc<Drivers>>) -> Vec<Operation> {
     let shared = Arc::new(drivers.map(|drivers| Arc::clone(&drivers.shared)));
     vec![

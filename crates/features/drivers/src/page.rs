@@ -15,11 +15,11 @@ use std::{
     time::{Duration, Instant},
 };
 
-/// A reader waits this long for a page, which waits for a poll of its plugin.
+/// The render timeout, which includes waiting for the plugin's current poll.
 const RENDER_MAX: Duration = Duration::from_secs(5);
 
 impl Drivers {
-    /// HTML of the page plugin `name`. It waits for the plugin, so it is not for an async task.
+    /// Renders the page plugin `name` to HTML. Blocks, so do not call it from an async task.
     ///
     /// # Errors
     /// `not-found` when no page plugin of this name runs, `guest-failed` when it fails.

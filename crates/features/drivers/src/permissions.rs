@@ -15,7 +15,7 @@ use std::{
 };
 use toml::Spanned;
 
-/// The file that a machine gets: a section for each shipped plugin.
+/// The default file, with a section for each shipped plugin.
 const SHIPPED: &str = include_str!("permission.toml");
 
 /// The sections, by plugin name.
@@ -54,7 +54,7 @@ impl Permissions {
         Self { path, state: Mutex::default() }
     }
 
-    /// Reads the file. Returns whether other permissions may be in force now.
+    /// Reads the file. Returns whether the permissions may have changed.
     pub(crate) fn refresh(&self) -> bool {
         let found = match fs::symlink_metadata(&self.path) {
             Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(None),

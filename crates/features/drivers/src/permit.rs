@@ -26,7 +26,7 @@ pub(crate) enum Access {
 }
 
 impl Access {
-    /// Its key in `permission.toml`, and its name for people.
+    /// Its key in `permission.toml`, and its display name.
     fn names(&self) -> (&'static str, &'static str) {
         match self {
             Self::Bus(_) => ("allow_buses", "the bus"),
@@ -47,7 +47,7 @@ impl Access {
         self.names().0
     }
 
-    /// How the list of its key names it. None if the key must be `true`.
+    /// Its item in the key's list. None if the key must be `true`.
     fn item(&self) -> Option<String> {
         match self {
             Self::Bus(name) => Some(toml::Value::from(name.as_str()).to_string()),
@@ -66,7 +66,7 @@ impl fmt::Display for Access {
     }
 }
 
-/// What one plugin may reach.
+/// The permissions of one plugin.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize)]
 #[serde(deny_unknown_fields, default, expecting = "a section [plugins.NAME]")]
 pub(crate) struct Permit {

@@ -42,7 +42,7 @@ pub(crate) struct Plan {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum DesiredState {
     Off,
-    /// The error says why its settings give no plan.
+    /// The error explains why its settings are invalid.
     On(Result<Box<Plan>, String>),
 }
 
@@ -103,7 +103,7 @@ fn desired_state(
     if !settings.is_enabled() {
         return Ok(file.map(|_| DesiredState::Off));
     }
-    // A file with a mistake may have named another program, so the plugin stays if it runs.
+    // An invalid file may have named another program, so a running plugin is kept.
     if let Some(mistake) = mistake.or_else(|| settings.watched().err()) {
         return Ok(Some(DesiredState::On(Err(mistake))));
     }
@@ -152,7 +152,7 @@ mod tests {
     }
 
     #[test]
-    fn plugins_have_their_order_and_other_files_a_notice() {
+    fn plugins_are_ordered_and_other_files_get_a_notice() {
         let files = ["oled.py", "bme680.wasm", "bme680.py", "dht22.py", "Ä.py", "a.toml", "b.PY"];
         let quiet = [".x.py", "oled.py~", "installed-once"];
         let files: Vec<_> = files.iter().chain(&quiet).map(|name| (*name, "")).collect();
@@ -174,7 +174,7 @@ mod tests {
     }
 
     #[test]
-    fn the_host_wins_key_by_key() {
+    fn host_settings_override_key_by_key() {
         let beside = "\u{feff}pin = 5\r\naddress = 0x76\r\nbus = 'two'\r\nenabled = false";
         let plans = plans(&[("a.py", ""), ("a.toml", beside)], "[a]\npin = 6\nenabled = true");
         let Plan { settings, foreign_bus, .. } = *plan(&plans, "a").unwrap();

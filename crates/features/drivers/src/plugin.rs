@@ -39,7 +39,7 @@ pub(crate) enum Order {
     Poll,
     /// Answered with [`PluginEvent::Updated`].
     Update,
-    /// A plugin that is not a page drops `html`. Nobody waits after `until`.
+    /// A plugin that is not a page drops `html`. The caller stops waiting at `until`.
     Render { json: String, until: Instant, html: Sender<Result<String, Ended>> },
     /// The file or the settings have changed.
     Change(Result<Box<Plan>, String>),
@@ -61,7 +61,7 @@ pub(crate) struct Plugin {
     /// An instance of `version`. None while the plugin fails.
     instance: Option<Instance>,
     watch: Option<Watch>,
-    /// What the folder has, if that is not `version`.
+    /// The version in the folder, if it differs from `version`.
     next: Option<PendingVersion>,
     is_loading: bool,
     /// The owner was told that `version` cannot hand over its state.
@@ -142,7 +142,7 @@ impl Plugin {
         }
     }
 
-    /// Does what is due without an order.
+    /// Runs any timed work that is due.
     fn tend(&mut self) {
         let is_old = self.age >= limits::POLLS_MAX;
         if self.instance.is_some() && (is_old || self.saved.is_due()) {
@@ -171,7 +171,7 @@ impl Plugin {
         }
     }
 
-    /// Lets `instance` answer from now on. Its start `took` this time.
+    /// Makes `instance` the active one. `took` is its startup time.
     fn run(&mut self, instance: Instance, took: Duration) {
         self.shown.kinds = instance.kinds().into_iter().map(str::to_owned).collect();
         self.shown.world.clone_from(&instance.world);
@@ -210,7 +210,7 @@ impl Plugin {
         }
     }
 
-    /// Makes a call of the instance, and notes what came of it.
+    /// Calls the instance and records the result.
     fn call<T>(&mut self, call: impl FnOnce(&Instance) -> CallResult<T>) -> CallResult<T> {
         let mut called = call(self.instance.as_ref()?)?;
         match &mut called {
@@ -261,7 +261,7 @@ impl Plugin {
         tracing::warn!(plugin = self.name, "{text}");
     }
 
-    /// Authors know their file by its own name, and a list shows one line.
+    /// Shortens `reason` to one line for the list, using the file name that the author knows.
     fn in_short(&self, reason: &str) -> String {
         let own = format!("\"{}\"", self.shown.file.as_deref().unwrap_or(&self.name));
         // Python underlines the place of an error, which says nothing without the line above.
@@ -300,7 +300,7 @@ impl Plugin {
         own.map_or(self.shared.options.interval, Duration::from_secs)
     }
 
-    /// The list is up to date before anybody hears the `news`.
+    /// Publishes the status first, so the list is current when `news` arrives.
     fn answer(&self, news: PluginEvent) {
         self.publish();
         self.shared.notify(&self.name, news);

@@ -5,8 +5,8 @@ use althing_plugins::{Level, Lines};
 use parking_lot::Mutex;
 use std::{collections::BTreeSet, sync::Arc};
 
-/// Decides each access of a plugin. It lasts through restarts, so that a denial is logged once. A reload
-/// brings a new one, since the new version may not ask for the same.
+/// Authorizes each access by a plugin. It survives restarts, so a denial is logged once. A reload replaces it, since
+/// the new version may need different access.
 pub(crate) struct Reach {
     pub(crate) name: String,
     pub(crate) shared: Arc<Shared>,

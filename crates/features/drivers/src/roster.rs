@@ -1,4 +1,4 @@
-//! Keeps the plugins that run in step with the folder and with `permission.toml`.
+//! Keeps the running plugins in sync with the folder and `permission.toml`.
 
 use crate::{
     drivers::{Overview, Shared},
@@ -49,7 +49,7 @@ pub(crate) struct Roster {
 }
 
 impl Roster {
-    /// Looks for plugins and permissions that came, changed or went.
+    /// Scans for added, changed or removed plugins and permissions.
     pub(crate) fn refresh(&mut self, shared: &Arc<Shared>) {
         if shared.permissions.refresh() {
             self.plugins.values().for_each(|plugin| plugin.handle.order(Order::Permit));
@@ -170,7 +170,7 @@ impl RunningPlugin {
 }
 
 impl Call {
-    /// Gives `order` if the call is due and can begin. Returns whether it did.
+    /// Sends `order` if the call is due and not already running. Returns whether it did.
     pub(crate) fn begin(&mut self, handle: &PluginHandle, order: Order) -> bool {
         let begins = self.is_due && !self.is_under_way;
         if begins {

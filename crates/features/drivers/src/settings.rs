@@ -12,7 +12,7 @@ use serde::{Deserialize, Serialize};
 pub struct Settings {
     /// Whether the plugin runs.
     pub enabled: Option<bool>,
-    /// The name of its file, without the ending. By default the plugin's own name.
+    /// Its file name without the extension. Defaults to the plugin's name.
     pub plugin: Option<String>,
     /// A bus of `[board]`, in place of the first bus of that kind.
     pub bus: Option<String>,
@@ -26,9 +26,9 @@ pub struct Settings {
     pub edge: Option<Slope>,
     /// The line of `edge`. By default `pin`.
     pub edge_pin: Option<u8>,
-    /// The plugin's memory.
+    /// The plugin's memory limit.
     pub memory_bytes_max: Option<u64>,
-    /// The time for one call of the plugin.
+    /// The timeout for one plugin call.
     pub call_ms_max: Option<u64>,
 }
 
@@ -63,7 +63,7 @@ impl Settings {
         self.enabled.unwrap_or(true)
     }
 
-    /// Checks what types alone do not say about the settings of the plugin `name`.
+    /// Validates the settings of the plugin `name`.
     ///
     /// # Errors
     /// Names the key, the reason and the remedy.

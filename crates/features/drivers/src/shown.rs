@@ -1,4 +1,4 @@
-//! What other threads know of a plugin.
+//! A plugin's status, shared with other threads.
 
 use crate::{
     latest::micros,
@@ -101,7 +101,7 @@ pub(crate) struct Status {
     /// Its next call will probably take long, so nobody should wait for it.
     pub(crate) is_slow: bool,
     pub(crate) is_display: bool,
-    /// Of the version that runs, and of the next one.
+    /// Access state of the running version and of the pending one.
     pub(crate) reaches: Vec<Arc<Reach>>,
 }
 

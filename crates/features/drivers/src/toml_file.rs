@@ -7,7 +7,7 @@ use std::path::Path;
 
 /// Characters of the faulty line that an error quotes.
 const QUOTE_CHARS_MAX: usize = 80;
-/// Characters of the parser's own words. They repeat keys and values, which may be long.
+/// The maximum length of the parser's message, which quotes keys and values that may be long.
 const CAUSE_CHARS_MAX: usize = 300;
 /// A name that differs in more characters is probably not a typo.
 const TYPO_DISTANCE_MAX: usize = 2;

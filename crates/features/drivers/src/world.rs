@@ -166,7 +166,7 @@ impl fan::Host for HostState {
 
 impl sensors::Host for HostState {
     fn latest(&mut self) -> Vec<Measured> {
-        // The interface has no fault. The owner still sees the denial.
+        // This interface cannot return an error. The owner still sees the denial.
         let may =
             InstanceHost::of(self, "sensors").and_then(|it| it.may(&Access::Sensors).map(drop));
         let shared = &self.data.version.reach.shared;

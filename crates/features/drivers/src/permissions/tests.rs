@@ -55,7 +55,7 @@ fn an_error_names_the_line_and_the_mistake() {
 }
 
 #[test]
-fn a_file_counts_once_it_is_settled_and_has_no_mistake() {
+fn a_file_takes_effect_once_stable_and_valid() {
     let dir = tempfile::tempdir().unwrap();
     let path = dir.path().join("permission.toml");
     fs::write(&path, "[plugins.oled]\nallow_spi = yes").unwrap();
@@ -95,7 +95,7 @@ proptest! {
     #![proptest_config(ProptestConfig { rng_seed: RngSeed::Fixed(19), ..ProptestConfig::default() })]
 
     #[test]
-    fn the_line_of_a_denial_grants_it_and_takes_nothing_away(first in access(), second in access()) {
+    fn the_suggested_line_grants_the_access_and_revokes_nothing(first in access(), second in access()) {
         let before = permit(&Permit::default().line(first.key(), [&first].into_iter()));
         prop_assert!(before.allows(&first));
         let after = permit(&before.line(second.key(), [&second].into_iter()));
@@ -104,7 +104,7 @@ proptest! {
     }
 
     #[test]
-    fn a_damaged_file_is_read_or_refused_on_one_line(at in 0..SHIPPED.len(), damage in "\\PC{0,9}\n?") {
+    fn a_damaged_file_parses_or_fails_with_a_one_line_error(at in 0..SHIPPED.len(), damage in "\\PC{0,9}\n?") {
         if let Err(error) = parsed(&format!("{}{damage}{}", &SHIPPED[..at], &SHIPPED[at + 1..])) {
             prop_assert!(error.starts_with("permission.toml, line ") && !error.contains('\n'));
         }

@@ -92,7 +92,7 @@ impl Plugin {
                 // No instance survives a trap. The old version starts again at once.
                 self.retry = Some(Instant::now());
             }
-            // If this always held the new version back, nobody could repair a `save`.
+            // If this always blocked the new version, a broken `save` could never be fixed.
             if !std::mem::replace(&mut self.is_state_given_up, true) {
                 return Err(format!(
                     "the old version could not save its state: {reason}; to continue from the last saved state, \
@@ -119,7 +119,7 @@ impl Plugin {
         Ok(())
     }
 
-    /// The next version does not run. If there is an old version, that stays.
+    /// Rejects the pending version. Any old version stays.
     fn refuse(&mut self, reason: &str) {
         if self.version.is_none() {
             self.fail(reason);

@@ -17,8 +17,8 @@ const RUNNING: &str = "running";
 pub(super) struct Report {
     shared: Arc<Shared>,
     plugin: String,
-    /// A series that ends looks like a silent sensor. So once the plugin has [`RUNNING`], the series goes
-    /// on, and this file remembers that over a restart.
+    /// A series that stops looks like a silent sensor, so [`RUNNING`] continues once it exists. This file remembers
+    /// that across restarts.
     marker: PathBuf,
     has_running: bool,
     /// The known series are those of an earlier version.
@@ -38,7 +38,7 @@ impl Report {
         self.is_outdated = true;
     }
 
-    /// The readings of a plugin that runs. A plugin that is no driver has no `poll`.
+    /// The readings of a running plugin. Only drivers have a `poll`.
     pub(super) fn measured(
         &mut self,
         poll: Option<CallOutput<Vec<Reading>>>,

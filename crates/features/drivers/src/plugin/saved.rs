@@ -30,7 +30,7 @@ impl SavedState {
             return Err(format!("`save` returned {bytes} bytes, and the limit is {max}"));
         }
         self.unwritten = None;
-        // A memory card lasts longer without writes that change nothing.
+        // Skip redundant writes to reduce wear on memory cards.
         if self.state().is_ok_and(|old| old.unwrap_or_default() == state) {
             return Ok(());
         }

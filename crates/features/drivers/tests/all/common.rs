@@ -16,7 +16,7 @@ use std::{
 };
 use tempfile::TempDir;
 
-/// Compiling an interpreter takes a while where nothing is kept yet.
+/// Compiling an interpreter is slow with a cold cache.
 const PATIENCE: Duration = Duration::from_secs(240);
 
 pub struct Machine {
@@ -72,14 +72,14 @@ pub fn value(cycle: &[Measurement], plugin: &str, name: &str) -> Option<f64> {
     reading(cycle, plugin, name)?.value
 }
 
-/// Whether `value` is a text with these `words`.
+/// Whether `value` is a string containing `words`.
 pub fn says(value: &Value, words: &str) -> bool {
     value.as_str().is_some_and(|text| text.contains(words))
 }
 
 impl Machine {
-    /// A machine with these `files` in its folder of plugins. `host.toml` has the sections of plugins, without
-    /// `plugins.`. That file and `permission.toml` lie elsewhere.
+    /// A machine with these `files` in its plugins folder. `host.toml` has the plugin sections, without `plugins.`.
+    /// That file and `permission.toml` are stored elsewhere.
     pub fn with(files: &[(&str, &str)], interval: Duration) -> Self {
         let dir = tempfile::tempdir().unwrap();
         let interpreter = althing_testing::built("plugins/python");
@@ -163,7 +163,7 @@ impl Machine {
         }
     }
 
-    /// Waits for a cycle that fits.
+    /// Waits for a cycle that matches `fits`.
     pub fn until(&self, what: &str, fits: impl Fn(&[Measurement]) -> bool) -> Vec<Measurement> {
         let begun = Instant::now();
         loop {
@@ -175,7 +175,7 @@ impl Machine {
         }
     }
 
-    /// What `query:device.list.v1` says.
+    /// The output of `query:device.list.v1`.
     pub fn devices(&self) -> Value {
         let name = "anybody".to_owned();
         let caller = Caller { key: SecretKey::from_seed(&[1; 32]).public(), name };

@@ -12,7 +12,7 @@ capped.memory_bytes_max = 25165824
 rattles.call_ms_max = 60000
 ";
 
-/// Programs that misbehave, and words of the error that their owner reads.
+/// Misbehaving programs, each with part of the expected error.
 const BAD: &[(&str, &str, &str)] = &[
     ("loops", "def poll():\n    while True: pass", "did not finish within"),
     ("sleeps", "import time\ndef poll():\n    time.sleep(10**6)", "did not finish within"),
@@ -97,7 +97,7 @@ fn a_poll_or_a_save_that_hangs_holds_up_no_other_plugin() {
 }
 
 #[test]
-fn a_failure_reaches_the_series_of_the_plugin_and_ends() {
+fn a_failure_shows_in_the_plugins_series_until_it_recovers() {
     let source = "from althing.plugin import Reading\npolls = 0\ndef poll():\n    global polls\n    \
                   polls += 1\n    return [Reading('n', 1 / (2 - polls), 'V')]";
     let machine = Machine::with(&[("a.py", source), ("b.py", "x = (")], INTERVAL);
@@ -115,7 +115,7 @@ fn a_failure_reaches_the_series_of_the_plugin_and_ends() {
 }
 
 #[test]
-fn a_page_that_traps_starts_anew() {
+fn a_page_that_traps_is_restarted() {
     let machine = Machine::with(&[("a.py", "def render(text):\n    return 1 / 0")], INTERVAL);
     machine.hear("a", "state", "running");
     assert!(machine.drivers.render("a").unwrap_err().message.contains("ZeroDivision"));

@@ -15,8 +15,8 @@ const UART: &str = r#"
     (export "write" (func (param "data" (list u8)) (result (result u32 (error string)))))
     (export "set-baud" (func (param "rate" u32) (result (result (error string)))))"#;
 
-/// A driver that calls `function` of `import` with `arguments`; `text` lies at the address 16. Its reading
-/// `a` is bad, with the error as the reason, or good, with an answer's text as the unit.
+/// A driver that calls `function` of `import` with `arguments`; `text` is stored at address 16. Its reading `a` is
+/// either bad, with the error as the reason, or good, with the returned text as the unit.
 fn driver(import: &str, types: &str, function: &str, arguments: &[u32], text: &str) -> Vec<u8> {
     let parameters = "i32 ".repeat(arguments.len() + 1);
     let arguments: Vec<_> = arguments.iter().map(|it| format!("(i32.const {it})")).collect();
@@ -118,7 +118,7 @@ fn a_bad_transfer_is_an_error_of_that_call() {
 }
 
 #[test]
-fn a_component_that_does_not_fit_learns_our_names() {
+fn the_error_for_an_incompatible_component_lists_our_names() {
     let machine = Machine::with(&[], INTERVAL);
     for (name, component, words) in [
         ("room", driver("a:b/gpio-provider", UART, "read", &[4], ""), "althing:driver/gpio"),
@@ -142,7 +142,7 @@ class Dht22Logic:
 ";
 
 #[test]
-fn python_with_the_other_names_measures_with_and_without_its_led() {
+fn python_with_foreign_names_measures_with_and_without_its_led() {
     let pin = "[plugins.room]\nallow_gpio = [4]\n";
     let files = [("room.py", ROOM), ("permission.toml", pin)];
     let machine = Machine::with(&files, Duration::from_secs(2));
@@ -198,7 +198,7 @@ fn python_for_the_bindings_of_the_other_host_runs_under_our_permissions() {
 }
 
 #[test]
-fn python_that_needs_more_of_the_other_host_is_sent_to_the_manual() {
+fn the_error_for_an_unsupported_foreign_api_points_to_the_manual() {
     let imports = ATTIC.replace("import buzzer_controller", "import camera");
     let calls = ATTIC.replace("read_dht22", "read_dht11");
     let machine = Machine::with(&[("imports.py", &*imports), ("calls.py", &*calls)], INTERVAL);
@@ -209,7 +209,7 @@ fn python_that_needs_more_of_the_other_host_is_sent_to_the_manual() {
 }
 
 #[test]
-fn a_denied_led_costs_no_reading() {
+fn a_denied_led_does_not_lose_the_reading() {
     let two_keys = "[plugins.dht22]\nallow_i2c = []\nallow_gpio = [4]\n\
                     [plugins.bme680]\nallow_i2c = [0x77]\nallow_gpio = []";
     let machine = Machine::with(&[("permission.toml", two_keys)], Duration::from_secs(2));

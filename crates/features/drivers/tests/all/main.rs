@@ -1,4 +1,4 @@
-//! Plugins on a simulated board: those that we ship, and those that nobody wants.
+//! Shipped and misbehaving plugins on a simulated board.
 //!
 //! All tests share the compiled interpreter for Python, in `target/compiled`.
 #![allow(missing_docs)]

@@ -14,7 +14,7 @@ fn doing(action: &str) -> String {
 }
 
 #[test]
-fn of_two_plugins_for_one_led_the_later_wins_and_the_owner_is_told() {
+fn the_later_plugin_wins_an_led_conflict_and_the_conflict_is_reported() {
     // The loser answers last, and sets its LED more often.
     let (a, b) =
         (doing("time.sleep(0.05); leds.all((255, 0, 0))"), counter(1, "leds.set(1, (0, 0, 255))"));
@@ -31,7 +31,7 @@ fn of_two_plugins_for_one_led_the_later_wins_and_the_owner_is_told() {
 }
 
 #[test]
-fn a_command_holds_against_plugins_until_it_is_taken_back() {
+fn a_command_overrides_plugins_until_released() {
     let source = doing("leds.set(0, (255, 0, 0)); fan.set(0.25)");
     let permitted = ("permission.toml", "[plugins.a]\nallow_leds = [0]\nallow_fan = true");
     let machine = Machine::with(&[("a.py", &source), permitted], INTERVAL);

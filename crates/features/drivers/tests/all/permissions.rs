@@ -3,7 +3,7 @@
 use crate::common::{INTERVAL, Machine, counter, says, value};
 use serde_json::{Value, json};
 
-/// Tries each interface, and tells for each one whether it answered.
+/// Tries each interface, and reports whether it answered.
 const TRIES: &str = "
 from althing.plugin import *
 from althing.plugin import buzzer, fan, gpio, i2c, leds, sensors, spi, system, uart
@@ -24,7 +24,7 @@ def poll():
     return [Reading('answered', answered)]
 ";
 
-/// The text that an owner makes of the denials of `plugin`.
+/// The permission file that grants everything `plugin` was denied.
 fn granted(plugin: &Value) -> String {
     let denials = plugin["denials"].as_array().unwrap();
     let lines = denials.iter().map(|denial| denial["line"].as_str().unwrap());

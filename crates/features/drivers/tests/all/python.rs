@@ -12,7 +12,7 @@ def poll():
 ";
 
 #[test]
-fn each_start_draws_other_numbers() {
+fn each_start_gets_different_random_numbers() {
     let drawn = |machine: &Machine| {
         let cycle = machine.cycle();
         ["random", "uuid"].map(|name| value(&cycle, "draws", name).unwrap())
@@ -38,7 +38,7 @@ def poll():
 ";
 
 #[test]
-fn what_the_build_accepts_can_be_imported_late() {
+fn modules_accepted_by_the_build_can_be_imported_lazily() {
     let machine = Machine::with(&[("late.py", IMPORTS_LATE)], INTERVAL);
     let cycle = machine.cycle();
     assert_eq!(value(&cycle, "late", "day"), Some(24.0), "{cycle:?}");

@@ -6,7 +6,7 @@ use std::{fs, time::Duration};
 
 const PINS: (&str, &str) = ("permission.toml", "plugins.a.allow_gpio = true");
 
-/// Takes each value of `a` after `last`, until a step of 1,000 comes. No step may be lost or repeated.
+/// Consumes the values of `a` after `last`, until one increases by 1,000. No step may be lost or repeated.
 fn follow(machine: &Machine, mut last: f64) -> f64 {
     loop {
         let n = machine.next("a", "n");
@@ -40,7 +40,7 @@ fn the_old_version_polls_until_the_new_one_has_started_and_no_poll_is_lost() {
 }
 
 #[test]
-fn a_plugin_that_is_replaced_during_a_poll_ends_the_poll() {
+fn a_plugin_replaced_during_a_poll_finishes_the_poll() {
     let waits = "count = poll\ndef poll():\n    print('polls')\n    \
                  while gpio.read(5): time.sleep(0.02)\n    return count()";
     let host = ("host.toml", "a.call_ms_max = 60000");
@@ -113,7 +113,7 @@ fn a_save_that_traps_leaves_the_old_version_until_the_owner_insists() {
 }
 
 #[test]
-fn half_a_component_waits_for_the_other_half() {
+fn a_partly_written_component_loads_once_complete() {
     let whole = althing_testing::component("plugins/bme280");
     let half = &whole[..whole.len() / 2];
     let machine = Machine::with(&[], INTERVAL);
@@ -127,7 +127,7 @@ fn half_a_component_waits_for_the_other_half() {
 }
 
 #[test]
-fn files_that_are_passed_over_are_named_up_to_a_limit() {
+fn ignored_files_are_reported_up_to_a_limit() {
     let machine = Machine::with(&[("My Sensor.py", "")], INTERVAL);
     machine.wait("a notice", || says(&machine.devices()["notices"][0], "My Sensor.py: is ignored"));
     let max = althing_drivers::limits::NOTICES_MAX;

@@ -4,7 +4,7 @@ use crate::common::{INTERVAL, Machine, counter, reading, value};
 use althing_board::Board;
 use std::time::Duration;
 
-/// Reads the id of the chip at the address that its author had.
+/// Reads the chip id at a hard-coded address.
 const CHIP: &str = "from althing.plugin import Reading, i2c\ndef poll():\n    \
                     return [Reading('id', i2c.write_read(0x77, b'\\xd0', 1)[0])]";
 
@@ -25,7 +25,7 @@ fn two_sections_of_one_file_reach_two_addresses_under_their_own_names() {
 }
 
 #[test]
-fn a_pin_replaces_one_pin() {
+fn the_pin_setting_remaps_only_one_pin() {
     let (one, two) = (counter(1, "gpio.write(5, False)"), counter(1, "gpio.read(5)\ngpio.read(6)"));
     let permitted = ("permission.toml", "[plugins]\none.allow_gpio = [17]\ntwo.allow_gpio = [18]");
     let host = ("host.toml", "one.pin = 17\ntwo.pin = 18");
@@ -36,7 +36,7 @@ fn a_pin_replaces_one_pin() {
 }
 
 #[test]
-fn plugins_of_one_interval_arrive_together_and_others_keep_their_own() {
+fn plugins_with_equal_intervals_report_together_and_others_separately() {
     let source = counter(1, "");
     let host = "b.plugin = 'a'\nrare = { plugin = 'a', interval_seconds = 3600 }";
     let machine = Machine::with(&[("a.py", &source), ("host.toml", host)], INTERVAL);

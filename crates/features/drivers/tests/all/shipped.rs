@@ -4,7 +4,7 @@ use crate::common::{Machine, checkout, reading, value};
 use althing_readings::{Measurement, Quality};
 use std::{fs, time::Duration};
 
-/// The models and the drivers were written apart: they agree only if both are right.
+/// The models and the drivers were written independently, so they agree only if both are right.
 #[test]
 fn every_sensor_measures_the_same_room() {
     let names = ["dht22", "bme680", "pi-monitor", "aht20", "bmp280", "oled", "apa102", "dashboard"];

@@ -49,7 +49,7 @@ pub(crate) async fn allow_preparing(
     })
 }
 
-/// The grants of a new realm. They reserve policies and keys for `owners`, and give nodes their corner.
+/// The grants of a new realm. They reserve policies and keys for `owners`, and give nodes their own prefix.
 pub fn grants(owners: &[PublicKey]) -> Vec<v1::Grant> {
     let grant = |subject, method: &str, prefix: &str| v1::Grant {
         subject,

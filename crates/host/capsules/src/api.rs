@@ -35,21 +35,21 @@ pub const CAPSULE_READ: Op<ReadInput, Piece> = Op::new("query:capsule.read.v1");
 pub const CAPSULE_STAT: Op<StatInput, Stat> = Op::new("query:capsule.stat.v1");
 /// Lists capsules and folders.
 pub const CAPSULE_LIST: Op<ListInput, CapsulePage> = Op::new("query:capsule.list.v1");
-/// Makes a capsule of an upload.
+/// Creates a capsule from an upload.
 pub const CAPSULE_PUT: Op<PutInput, Concluded> = Op::new("action:capsule.put.v1");
 /// Gives a capsule one more path.
 pub const CAPSULE_COPY: Op<CopyInput, Concluded> = Op::new("action:capsule.copy.v1");
-/// Gives a capsule another path.
+/// Moves a capsule to another path.
 pub const CAPSULE_MOVE: Op<CopyInput, Concluded> = Op::new("action:capsule.move.v1");
 /// Removes one path of a capsule.
 pub const CAPSULE_REMOVE: Op<RemoveInput, Concluded> = Op::new("action:capsule.remove.v1");
-/// Ends a change that the client has signed.
+/// Completes a change that the client has signed.
 pub const CAPSULE_CONFIRM: Op<ConfirmInput, Nothing> = Op::new("action:capsule.confirm.v1");
-/// Says where a capsule lies, and why.
+/// Explains where a capsule is stored, and why.
 pub const CAPSULE_EXPLAIN: Op<ExplainInput, Explanation> = Op::new("query:capsule.explain.v1");
 /// Reports on the store of each member.
 pub const CAPSULE_STATUS: Op<Nothing, Answers<Report>> = Op::new("query:capsule.status.v1");
-/// Says whether all capsules are whole.
+/// Reports whether all capsules are intact.
 pub const CAPSULE_HEALTH: Op<Nothing, Health> = Op::new("query:capsule.health.v1");
 /// Moves the data off a member.
 pub const CAPSULE_DRAIN: Op<DrainInput, Drained> = Op::new("action:capsule.drain.v1");
@@ -70,7 +70,7 @@ pub const FOLDER_SNAPSHOTS: Op<SnapshotListInput, FolderSnapshots> =
     Op::new("query:folder.snapshots.v1");
 /// Makes a new realm key.
 pub const KEYS_ROTATE: Op<RotateInput, Concluded> = Op::new("action:keys.rotate.v1");
-/// Gives the realm keys in the clear.
+/// Exports the realm keys in plaintext.
 pub const KEYS_EXPORT: Op<Nothing, Export> = Op::new("action:keys.export.v1");
 /// Brings exported realm keys back.
 pub const KEYS_IMPORT: Op<ImportInput, Concluded> = Op::new("action:keys.import.v1");
@@ -82,7 +82,7 @@ pub const POLICY_SET: Op<PolicySetInput, Concluded> = Op::new("action:policy.set
 pub const POLICY_TEST: Op<PolicySetInput, Trial> = Op::new("action:policy.test.v1");
 /// Removes the policy of a prefix.
 pub const POLICY_REMOVE: Op<PolicyRemoveInput, Concluded> = Op::new("action:policy.remove.v1");
-/// Gives the policy of a path.
+/// Returns the policy of a path.
 pub const POLICY_GET: Op<PolicyGetInput, Rule> = Op::new("query:policy.get.v1");
 /// Lists all policies.
 pub const POLICY_LIST: Op<Nothing, Policies> = Op::new("query:policy.list.v1");
@@ -96,7 +96,7 @@ pub const TRASH_UNDELETE: Op<UndeleteInput, TrashStep> = Op::new("action:trash.u
 pub const TRASH_EMPTY: Op<EmptyInput, TrashStep> = Op::new("action:trash.empty.v1");
 /// Trusts a publisher.
 pub const TRUST_ADD: Op<TrustAddInput, Concluded> = Op::new("action:trust.add.v1");
-/// Ends the trust in a publisher.
+/// Stops trusting a publisher.
 pub const TRUST_REMOVE: Op<TrustRemoveInput, Concluded> = Op::new("action:trust.remove.v1");
 /// Lists the trusted publishers.
 pub const TRUST_LIST: Op<Nothing, Trusted> = Op::new("query:trust.list.v1");

@@ -16,7 +16,7 @@ use std::{collections::BTreeMap, ops::ControlFlow, sync::Arc};
 /// Which capsules of a backup to read.
 #[derive(Clone, Copy, Debug)]
 pub enum Wanted {
-    /// Those that had their paths. If there are none, the deleted ones.
+    /// Capsules that still had a path. Falls back to deleted capsules if there are none.
     Present,
     /// For each path, its newest version in the trash.
     Deleted,
@@ -28,7 +28,7 @@ pub struct Archived {
     pub path: String,
     /// The time of its put, in microseconds since the Unix epoch.
     pub modified_us: u64,
-    /// Whether it lay in the trash.
+    /// Whether it was in the trash.
     pub is_deleted: bool,
     links: Vec<Link>,
     keys: Arc<Keys>,
@@ -96,7 +96,7 @@ impl Archived {
         self.links.iter().map(|link| link.name)
     }
 
-    /// Puts its chunks in the place of each list. `stored` gives the bytes of a chunk.
+    /// Replaces each list with its chunks. `stored` returns the bytes of a chunk.
     ///
     /// # Errors
     /// Those of `stored`. The capsule is unchanged then.

@@ -1,8 +1,8 @@
 //! Keys that are attached to a path: its metadata and its sidecars.
 //!
-//! They lie below `PATH/.vdfs/`, so a grant for the path covers them. Lists of capsules leave them out. They move
-//! with the path, and go with it. Only `kv del` leaves them behind, so an attached key counts only if it is no older
-//! than the key at its path.
+//! They are stored below `PATH/.vdfs/`, so a grant for the path covers them. Capsule listings omit them. They are moved
+//! and deleted with the path. Only `kv del` leaves them behind, so an attached key is valid only if it is no older than
+//! the key at its path.
 
 use crate::{Capsules, Change, mount, record::Record};
 use althing_protocol::{Error, Result, limits::TXN_OPS_MAX};
@@ -52,7 +52,7 @@ impl Capsules {
     /// The change that replaces the attached keys of `to` by those of `from`. Blocks.
     ///
     /// # Errors
-    /// When this node lacks the realm keys; `conflict` if `from` has attached keys and `to` lies in a mount.
+    /// When this node lacks the realm keys; `conflict` if `from` has attached keys and `to` is in a mount.
     pub fn reattach(&self, view: &View, from: &str, to: &str) -> Result<Change> {
         let head = key(from, HEAD);
         let revision = kv::revision(view, &head)?;

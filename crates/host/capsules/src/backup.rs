@@ -1,4 +1,4 @@
-//! Gives a backup the realm keys and the stored chunks, and takes them back on a stopped node.
+//! Exports the realm keys and stored chunks for a backup, and restores them on a stopped node.
 
 use crate::{
     Capsules,
@@ -15,7 +15,7 @@ use zeroize::Zeroizing;
 
 pub use crate::store::{Refill, Root};
 
-/// A stored chunk, in bytes.
+/// Maximum size of a stored chunk.
 pub const CHUNK_BYTES_MAX: usize = STORED_BYTES_MAX;
 
 /// The chunks that the records of one state name. No collection deletes them while this value lives.
@@ -25,7 +25,7 @@ pub struct Needed {
 }
 
 impl Needed {
-    /// Hands each root to `take`, once: copies and versions of a file share their roots. Blocks.
+    /// Calls `take` once per root: copies and versions of a file share their roots. Blocks.
     ///
     /// # Errors
     /// When the temporary file or `take` fails.
@@ -43,7 +43,7 @@ impl Capsules {
     /// Returns once the trash has all records that were dropped up to a state as fresh as `read`.
     ///
     /// # Errors
-    /// When the realm takes no write.
+    /// When the realm is not accepting writes.
     pub async fn fill_trash(&self, read: Freshness) -> Result<()> {
         self.trash.fill(read).await
     }

@@ -140,7 +140,7 @@ impl Capsules {
     }
 }
 
-/// The node's house asks for the needs of capsules by itself.
+/// The node's house module queries capsule problems directly.
 impl Feature for Capsules {
     fn name(&self) -> &'static str {
         "capsules"

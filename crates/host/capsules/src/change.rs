@@ -36,7 +36,7 @@ pub struct Change {
     holds: Vec<Arc<Hold>>,
     /// If the change began as the put or copy of one capsule, the version that it writes.
     pub version_id: VersionId,
-    /// The target of that put or copy. So the later steps need no further look at the state.
+    /// The target of that put or copy, so that later steps need not read the state again.
     pub(crate) target: Option<Box<Target>>,
 }
 
@@ -72,7 +72,7 @@ impl Change {
         self
     }
 
-    /// A collection that passes this node over after this entry may miss a hold of this change.
+    /// A collection that skips this node after this entry may miss a hold of this change.
     fn unwitnessed_since(&self) -> Option<u64> {
         self.holds.iter().map(|hold| hold.unwitnessed_since).min()
     }
@@ -155,7 +155,7 @@ impl Change {
         blocking(compare).await
     }
 
-    /// Makes the change in the name of this node. An empty change takes no entry.
+    /// Submits the change signed by this node. An empty change writes no entry.
     pub(crate) async fn submit_as(self, realm: &Realm, node: &SecretKey) -> Result<()> {
         if self.is_empty() {
             return Ok(());
@@ -224,10 +224,10 @@ impl Pending {
 }
 
 impl Capsules {
-    /// Makes a change with the key that this node keeps for the caller. Gives the index of the entry.
+    /// Commits a change with the key that this node keeps for the caller. Returns the index of the entry.
     ///
     /// # Errors
-    /// `conflict` when a path does not have the expected revision, and the refusals of the realm.
+    /// `conflict` when a path does not have the expected revision, and any error from the realm.
     pub async fn commit(self: &Arc<Self>, context: &Context, change: Change) -> Result<u64> {
         let instructions = change.instructions(self.is_for_mount(&change).await?);
         change.check_holds(&self.realm, Freshness::Local).await?;
@@ -235,7 +235,7 @@ impl Capsules {
         // A task, because the holds must outlast a client that hangs up.
         let commit = async move {
             match context.authority.submit(&context.caller, instructions).await {
-                // The entry may be committed yet.
+                // The entry may still be committed.
                 Err(error) if error.kind == Kind::Unavailable => {
                     drop(this.pending.add(change));
                     Err(error)
@@ -249,7 +249,7 @@ impl Capsules {
         self.tasks.spawn(commit).await
     }
 
-    /// Makes a change in the name of this node, which may write below [`NODES`](crate::path::NODES).
+    /// Commits a change signed by this node, which may write below [`NODES`](crate::path::NODES).
     pub async fn commit_as_node(&self, change: Change) -> Result<()> {
         self.records.commit(change).await
     }
@@ -274,7 +274,7 @@ impl Capsules {
         Ok(Concluded { index: None, unsigned: Some(unsigned) })
     }
 
-    /// Whether `change` names a path in a mount. All other changes stay transactions that each realm takes.
+    /// Whether `change` touches a path in a mount. Other changes remain plain transactions, which every realm accepts.
     async fn is_for_mount(self: &Arc<Self>, change: &Change) -> Result<bool> {
         let expected = change.expected.iter().map(|(path, _)| path);
         let paths: Vec<_> = expected.chain(change.writes.keys()).cloned().collect();

@@ -26,7 +26,7 @@ const LIST_HEAD: [u8; HEAD_BYTES] = [VERSION, LIST, PLAIN, PLAIN];
 const ZSTD_LEVEL: i32 = 1;
 /// If this much from the middle of a chunk does not shrink, the chunk is stored as it is.
 const SAMPLE_BYTES: usize = 16 << 10;
-/// A stored chunk, in bytes.
+/// Maximum size of a stored chunk.
 pub(crate) const STORED_BYTES_MAX: usize = HEAD_BYTES + LABEL_BYTES + CHUNK_BYTES_MAX + TAG_BYTES;
 
 /// The part of a policy that says how chunks are stored.
@@ -52,7 +52,7 @@ impl Packing {
         self.encryption != Encryption::None
     }
 
-    /// An encrypted capsule must never share a chunk that lies in the clear, so the prints of the two differ.
+    /// An encrypted capsule must never share an unencrypted chunk, so their fingerprints differ.
     pub(crate) fn print(self, keys: &Keys, plain: &[u8]) -> Option<Print> {
         let purpose = match (self.is_exact, self.encrypts()) {
             (true, _) => &format!("{:?} {:?} chunk", self.compression, self.encryption),
@@ -98,7 +98,7 @@ fn algorithm(encryption: u8) -> Option<&'static Algorithm> {
     }
 }
 
-/// A chunk in the clear has a salt too. So no put makes a name that a collection is about to delete.
+/// Unencrypted chunks are salted too, so that a put never recreates a name that a collection is about to delete.
 fn salted(head: [u8; HEAD_BYTES], payload: &[u8]) -> Vec<u8> {
     [&head[..], &rand::random::<[u8; LABEL_BYTES]>(), payload].concat()
 }
@@ -160,7 +160,7 @@ mod tests {
     }
 
     #[test]
-    fn each_packing_gives_the_bytes_back_and_compresses_only_where_it_pays() {
+    fn each_packing_round_trips_and_compresses_only_when_it_helps() {
         let keys = Keys::of(Secret::random());
         let mut noise = vec![0; 100_000];
         blake3::Hasher::new().finalize_xof().fill(&mut noise);
@@ -181,7 +181,7 @@ mod tests {
     }
 
     #[test]
-    fn a_flipped_or_cut_chunk_and_a_wrong_key_give_no_bytes() {
+    fn unpack_rejects_corruption_truncation_and_a_wrong_key() {
         let keys = Keys::of(Secret::random());
         for packing in packings().filter(|packing| packing.encrypts()) {
             let stored = packing.pack(&keys, &[7; 200]).unwrap();

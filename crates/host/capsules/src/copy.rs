@@ -7,8 +7,8 @@ use althing_realm::{Freshness, now_us};
 use std::sync::Arc;
 
 impl Capsules {
-    /// The change that gives the original at `from` the path `to` as well, perhaps with other `attributes`. Bytes are
-    /// stored anew only if the policy of `to` demands encryption or transforms that the original has not had.
+    /// The change that copies the original at `from` to `to`, optionally with new `attributes`. The bytes are stored
+    /// again only if the policy of `to` requires encryption or transforms that the original has not had.
     ///
     /// # Errors
     /// `denied` unless the caller may read the original; those of [`receive`](Self::receive).
@@ -77,7 +77,7 @@ impl Capsules {
         Ok(rule.policy.transform == found.rule.policy.transform)
     }
 
-    /// The change that copies a capsule and removes its old path. The attached keys go along.
+    /// The change that copies a capsule and removes its old path. The attached keys move with it.
     pub async fn rename(
         self: &Arc<Self>,
         context: &Context,

@@ -62,7 +62,7 @@ pub struct Capsule {
     pub notes: serde_json::Value,
 }
 
-/// A capsule with its policy, as one state has them. Later writes do not change it.
+/// A capsule and its policy, as of one state. Later writes do not change it.
 #[derive(Clone)]
 pub struct Found {
     pub(crate) path: String,
@@ -73,16 +73,16 @@ pub struct Found {
     pub(crate) keys: Arc<Keys>,
     pub(crate) rule: Rule,
     pub(crate) trust: Result<()>,
-    /// Names the result of the `on-read` transforms. None if a read gives the original.
+    /// Identifies the result of the `on-read` transforms. None if a read returns the original.
     pub(crate) result: Option<Hash>,
     pub(crate) measured: Option<Measured>,
-    /// If the capsule lies in a snapshot of a mount, its path outside the snapshot. The grants there count too.
+    /// If the capsule is in a snapshot of a mount, its path outside the snapshot. The grants there apply too.
     pub(crate) live: Option<String>,
-    /// If `rule` is that of the path at which a mount's contract took the capsule, this path.
+    /// The path at which a mount's contract first held the capsule, if `rule` comes from that path.
     pub(crate) first_path: Option<String>,
     /// Whether the reader sees positions. See [`Capsules::for_reader`].
     pub(crate) positions: Positions,
-    /// Whether the top folder is known to have no versioning. Only [`Capsules::open`] looks.
+    /// Whether the top folder is known to have no versioning. Only [`Capsules::open`] checks.
     pub is_unversioned: bool,
 }
 
@@ -96,7 +96,7 @@ impl Found {
         revision: u64,
         rule: Rule,
     ) -> Result<Self> {
-        // Without dedupe, not even the names of results tell that two originals are equal.
+        // Without dedupe, not even result names reveal that two originals are equal.
         let input = (&record.details.hash, (!rule.policy.dedupe).then_some(record.details.id));
         // The name covers input, modules, arguments and limits. So no result outlives a change of its policy.
         let result = rule.has(Trigger::OnRead).then(|| {
@@ -158,13 +158,13 @@ impl Found {
         }
     }
 
-    /// The number of bytes that a read gives, if that is known without running transforms.
+    /// The number of bytes that a read returns, if known without running transforms.
     pub fn size(&self) -> Option<u64> {
         let measured = self.measure().map(|measure| measure.size);
         measured.or(self.rule.seekable.then(|| self.record.size()))
     }
 
-    /// Names the bytes that a read gives. Unlike the ETag of S3, this name is known before transforms run.
+    /// Identifies the bytes that a read returns. Unlike the S3 ETag, it is known before transforms run.
     pub fn version(&self) -> String {
         let source = self.source_version();
         match self.positions {
@@ -173,7 +173,7 @@ impl Found {
         }
     }
 
-    /// Names the bytes before positions are removed. A guest must not see this name.
+    /// Identifies the bytes before positions are removed. A guest must not see this value.
     pub(crate) fn source_version(&self) -> String {
         self.result.map_or_else(|| self.record.details.hash.clone(), |result| result.to_string())
     }
@@ -192,7 +192,7 @@ impl Found {
 
     /// The stored bytes in `range`. No transform runs.
     pub(crate) fn original(&self, store: &Arc<Store>, range: Range<u64>) -> Body {
-        // Most files of the default placement still lie where their put left them.
+        // Most default-placement files are still where their put stored them.
         let placed = self.record.details.placed.as_ref().filter(|placed| placed.is_default());
         store.read(&self.keys, &self.record.links, placed.and_then(|it| it.layout.as_ref()), range)
     }
@@ -210,7 +210,7 @@ impl Found {
 }
 
 impl Capsules {
-    /// Finds the capsule at `path`. With `raw`, reads give the original.
+    /// Finds the capsule at `path`. With `raw`, reads return the original.
     ///
     /// # Errors
     /// `denied`; `not-found`; the reason why this node lacks the realm keys.
@@ -224,7 +224,7 @@ impl Capsules {
             Ok((live, this.records.require(view, &path).map(|it| Found { is_unversioned, ..it })))
         });
         let (live, found) = looked.await?;
-        // Before `not-found`, which would tell the names in a snapshot.
+        // Checked before `not-found`, which would reveal the names in a snapshot.
         if let Some(live) = live {
             context.allow(&need("get", &live)).await?;
         }
@@ -232,7 +232,7 @@ impl Capsules {
         if raw { found.raw(context).await } else { Ok(found) }
     }
 
-    /// `text` itself, or a path of the capsule whose UUID `text` is.
+    /// Resolves a UUID to a path of its capsule. Any other `text` is taken as a path.
     pub(crate) async fn locate(&self, context: &Context, text: &str) -> Result<String> {
         let Some(id) = Uuid::try_parse(text).ok().filter(|_| text.contains('-')) else {
             return Ok(text.to_owned());
@@ -253,7 +253,7 @@ impl Capsules {
     /// there. A later failure is the last item of the body.
     ///
     /// # Errors
-    /// `denied`, `guest-failed`, or a chunk that no node gives.
+    /// `denied`, `guest-failed`, or a chunk that no node can supply.
     pub async fn read(&self, context: &Context, found: &Found, range: Range<u64>) -> Result<Body> {
         let (context, path) = (context.clone(), found.path.clone());
         let needs: Vec<_> = found.paths().map(|path| need("get", path)).collect();
@@ -285,7 +285,7 @@ impl Capsules {
     }
 }
 
-/// `body` as a response of HTTP, which holds `permit`. An error only breaks the connection, so the log has the reason.
+/// Wraps `body` for an HTTP response, holding `permit`. An error only breaks the connection, so the reason is logged.
 pub fn download(body: Body, permit: tokio::sync::OwnedSemaphorePermit) -> Body {
     let logged = body.inspect_err(move |error| {
         let _until_the_stream_ends = &permit;
@@ -294,7 +294,7 @@ pub fn download(body: Body, permit: tokio::sync::OwnedSemaphorePermit) -> Body {
     logged.boxed()
 }
 
-/// Waits for the first piece, so that an early failure is an ordinary error and no broken stream.
+/// Waits for the first piece, so that an early failure is an ordinary error rather than a broken stream.
 pub(crate) async fn started(body: Body) -> Result<Body> {
     let mut body = body.fuse();
     let first = body.try_next().await?;

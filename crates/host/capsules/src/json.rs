@@ -3,7 +3,7 @@
 use althing_protocol::{Error, Result};
 use serde::{Serialize, de::DeserializeOwned};
 
-/// For values whose maps have texts as keys, so encoding cannot fail.
+/// Only for values whose map keys are strings, so that encoding cannot fail.
 pub fn encode(value: &impl Serialize) -> Vec<u8> {
     serde_json::to_vec(value).unwrap_or_default()
 }

@@ -24,7 +24,7 @@ pub fn body_of(bytes: Vec<u8>) -> Body {
     stream::iter((!bytes.is_empty()).then(|| Ok(bytes.into()))).boxed()
 }
 
-/// All bytes of `body`, which people know as `name`.
+/// Reads all of `body`. `name` is used in errors.
 ///
 /// # Errors
 /// Those of `body`; `invalid` as soon as there are more than `bytes_max`.
@@ -56,7 +56,7 @@ impl Capsules {
         self.uploads.finish(&id, upload.size).await.inspect(|_| self.uploads.forget(&id))
     }
 
-    /// Gives the bytes of an upload to `work`. After a fault that clients answer with another try, the upload stays.
+    /// Passes the bytes of an upload to `work`. The upload is kept after errors that clients retry.
     ///
     /// # Errors
     /// Those of [`uploaded`](Self::uploaded), and of `work`.
@@ -80,7 +80,7 @@ impl Capsules {
         self.read_part(&received.content)
     }
 
-    /// The change that makes a capsule at the reserved `path`, of bytes that were received for a reserved path.
+    /// The change that creates a capsule at the reserved `path`, from bytes received for a reserved path.
     ///
     /// # Errors
     /// When the cipher fails.

@@ -1,10 +1,10 @@
-//! Where the chunks of a capsule lie, and in which form.
+//! Where the chunks of a capsule are stored, and in which form.
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use std::{collections::BTreeSet, fmt};
 
-/// Members of one layout. A read asks all of them side by side.
+/// Maximum members of one layout. A read asks all of them in parallel.
 pub(crate) const MEMBERS_MAX: usize = 32;
 
 /// Any `data` of the `data + parity` shards of a chunk are enough to rebuild it.
@@ -53,7 +53,7 @@ impl Form {
         matches!(self, Self::Shard { stripe, index } if index >= stripe.data)
     }
 
-    /// Whether `forms` give the chunk back: a copy does, and so do enough different shards of one stripe.
+    /// Whether `forms` can rebuild the chunk: one copy, or enough distinct shards of one stripe.
     pub(crate) fn suffice(forms: impl IntoIterator<Item = Self>) -> bool {
         let forms = BTreeSet::from_iter(forms);
         let count = |stripe| forms.iter().filter(|form| form.stripe() == Some(stripe)).count();
@@ -61,7 +61,7 @@ impl Form {
         forms.iter().any(|form| form.stripe().is_none_or(is_enough))
     }
 
-    /// The shard whose text is `text`.
+    /// Parses a shard form.
     pub(crate) fn of_shard(text: &str) -> Option<Self> {
         let (data, rest) = text.split_once('+')?;
         let (parity, index) = rest.split_once('.')?;
@@ -91,7 +91,7 @@ impl Layout {
         Self { stripe: None, members }
     }
 
-    /// If no store can follow this layout, gives the reason.
+    /// Fails with the reason if no store can use this layout.
     pub(crate) fn check(&self) -> Result<(), String> {
         let count = self.members.len();
         let fault = match self.stripe {

@@ -16,7 +16,7 @@
 //!   decide/                       placement programs
 //!   contents/                     the bytes that contracts read and write
 //!   attached                      sidecars        kept                  capsules of other features
-//!   notes                         facts of S3     lossy                 marks of copies that lost bytes
+//!   notes                         S3 metadata     lossy                 marks of copies that lost bytes
 //!   backup, archived              into a backup, and out of it
 //! ```
 //!
@@ -94,7 +94,7 @@ pub use stranded::{Stranded, StrandedContent, StrandedFile};
 pub use trash::{INGEST_SOURCE, PathVersion, VersionId, VersionListing, Versioning};
 pub use uploads::UploadId;
 
-/// The error for holds and mounts that this node's state cannot give.
+/// The error for holds and mounts that cannot be read from this node's state.
 fn halted(halt: impl std::fmt::Display) -> althing_protocol::Error {
     althing_protocol::Error::internal(format!("held capsules: {halt}"))
 }

@@ -19,24 +19,24 @@ pub(crate) const COPIES_MAX: usize = 3;
 pub(crate) const COPIES_MIN: usize = 2;
 /// Capsules and folders on one page of a list.
 pub const PAGE_ITEMS_MAX: usize = 1_000;
-/// Puts that take bytes at once on a node; one more waits.
+/// Concurrent puts on a node. Further puts wait.
 pub(crate) const PUTS_MAX: usize = 64;
 /// Uploads that can be resumed on a node. Each counts as a put.
 pub const UPLOADS_MAX: usize = 32;
-/// Uploads of one caller, beyond which `action:capsule.append.v1` takes no piece of a further one.
+/// Uploads per caller. Beyond this, `action:capsule.append.v1` rejects new ones.
 pub const UPLOADS_EACH_MAX: usize = 8;
 /// An upload for the scratch path, in bytes.
 pub const SCRATCH_BYTES_MAX: u64 = 64 << 20;
 /// Transactions that wait for a client's signature on a node.
 pub(crate) const UNSIGNED_MAX: usize = 1_024;
-/// A node forgets an upload, or a transaction without signature, that nobody touches for this long.
+/// A node discards an upload or unsigned transaction that has been idle for this long.
 pub const IDLE_MAX: Duration = Duration::from_secs(30 * 60);
-/// A client or another node must send or take the next bytes within this time. Work waits for its turn as long.
+/// A client or another node must send or accept the next bytes within this time. Also the timeout for queued work.
 pub const STALL_MAX: Duration = Duration::from_secs(60);
 pub(crate) const CACHED_RESULTS_MAX: usize = 16_384;
-/// Versions in the trash, without those of snapshots and of versioning. Beyond this number, the oldest ones go.
+/// Versions in the trash, excluding those kept by snapshots or versioning. Beyond this, the oldest are deleted.
 pub(crate) const TRASH_VERSIONS_MAX: usize = 1_000_000;
-/// Snapshots of folders that people have taken. All schedules together keep as many again.
+/// Manual folder snapshots. Scheduled snapshots have a separate total limit of the same size.
 pub(crate) const SNAPSHOTS_MAX: usize = 1_000;
 /// Chosen files and folders of one shared link. Each takes a grant.
 pub(crate) const LINK_PATHS_MAX: usize = 200;

@@ -24,13 +24,13 @@ const PAGE_ITEMS_DEFAULT: usize = 100;
 pub struct Selection {
     /// Only paths that begin with this text.
     pub prefix: String,
-    /// Paths that have this text behind the prefix become one folder, which ends with the text.
+    /// Paths that contain this text after the prefix are grouped into a folder that ends with it.
     pub delimiter: Option<String>,
     /// Only capsules and folders after this path.
     pub after: Option<String>,
     /// Capsules and folders together, up to [`PAGE_ITEMS_MAX`].
     pub limit: usize,
-    /// Whether the originals are meant.
+    /// Whether to list the originals.
     pub raw: bool,
 }
 
@@ -170,7 +170,7 @@ impl Capsules {
         }
     }
 
-    /// The next path outside the mounts that a list shows. `start` moves behind the path, or behind its folder.
+    /// The next listed path outside the mounts. Advances `start` past the path, or past its folder.
     fn next_ordinary(
         &self,
         view: &View,
@@ -186,12 +186,12 @@ impl Capsules {
             let Some(path) = next.filter(|path| path.starts_with(&selection.prefix)) else {
                 return Ok(None);
             };
-            // Before the folder is left behind: a sidecar must not hide the capsules that follow it there.
+            // Check this before skipping the folder: a sidecar must not hide the capsules that follow it there.
             if attached::split(&path).is_some() {
                 *start = format!("{path}\0");
                 continue;
             }
-            // One step leaves the whole folder behind.
+            // Skip the whole folder in one step.
             let behind = selection.folder(&path).map(|folder| format!("{folder}{}", char::MAX));
             *start = behind.unwrap_or_default().max(path.to_string()) + "\0";
             let is_hidden = path::is_reserved(&path) && !selection.prefix.starts_with(RESERVED);

@@ -1,4 +1,4 @@
-//! Marks on capsules of which a copy has stored only a result. Such a copy may be the first half of a move.
+//! Marks capsules whose copy stored only the transform result. Such a copy may be the first half of a move.
 
 use crate::{Capsules, Change, Found, json};
 use althing_protocol::{Hash, Result};

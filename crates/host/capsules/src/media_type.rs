@@ -1,8 +1,8 @@
-//! Tells PDF and pictures by their first bytes, because names and given types are often wrong.
+//! Detects PDFs and images by their first bytes, because names and declared types are often wrong.
 
 pub(crate) const HEAD_BYTES: usize = 12;
 
-/// The media type and the usual ending of a file that begins with `head`. OCR reads each of these formats.
+/// The media type and usual extension of a file that begins with `head`. OCR supports all of these formats.
 pub fn sniff(head: &[u8]) -> Option<(&'static str, &'static str)> {
     let word = |at: usize| head.get(at..at + 4).unwrap_or_default();
     match (word(0), word(4), word(8)) {

@@ -6,7 +6,7 @@ use althing_protocol::{Error, Result};
 use serde_json::Value;
 
 impl Change {
-    /// Gives `notes` to the record of the put or copy with which the change began. Also tells whether its chunks are
+    /// Sets `notes` on the record of the put or copy that began the change. Also returns whether its chunks are
     /// encrypted.
     pub fn annotate(mut self, notes: Value) -> Result<(Self, bool)> {
         let lost = || Error::internal("notes: the change has no record for them");

@@ -11,16 +11,16 @@ pub const RESERVED: &str = "/.althing";
 /// The module of a policy is uploaded for this path, where no policy changes it.
 pub const IMAGES: &str = "/.althing/images";
 pub(crate) const PUBLISHERS: &str = "/.althing/publishers/";
-/// Each sealed secret lies at this path and its name.
+/// Each sealed secret is stored at this prefix followed by its name.
 pub const SECRETS: &str = "/.althing/secrets/";
-/// The files of each model lie below this path.
+/// The files of each model are stored below this path.
 pub const MODELS: &str = "/.althing/models";
 /// Bytes that one operation reads, and that never get a record, are uploaded for this path.
 pub const SCRATCH: &str = "/.althing/scratch";
 /// Nodes write below this path, too.
 pub const NODES: &str = "/.althing/nodes";
-/// The number of a member that was removed during a split follows. The key is empty, and lasts until that side's writes
-/// have been copied.
+/// Followed by the id of a member that was removed during a split. The key has an empty value, and exists until that
+/// side's writes have been copied.
 pub const UNSALVAGED: &str = "/.althing/nodes/unsalvaged/";
 pub(crate) const KEYS: &str = "/.althing/nodes/keys";
 pub(crate) const RESULTS: &str = "/.althing/nodes/results/";
@@ -48,7 +48,7 @@ pub fn parse(text: &str) -> Result<String> {
     }
 }
 
-/// The reason why no capsule may have `path`.
+/// Why `path` is not a valid capsule path, if it is not.
 pub(crate) fn fault(path: &str) -> Option<&'static str> {
     if path == "/" {
         Some("has no name; use a path like /photos/a.jpg")
@@ -98,7 +98,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_path_gains_a_slash_and_nothing_else() {
+    fn parse_only_adds_a_leading_slash() {
         for text in ["a", "a/b", "a//b", "é +%", "a/", "..a"] {
             assert_eq!(parse(text), Ok(format!("/{text}")));
         }
@@ -108,7 +108,7 @@ mod tests {
     }
 
     #[test]
-    fn of_the_reserved_paths_only_a_task_takes_a_capsule() {
+    fn task_paths_are_the_only_reserved_paths_that_accept_capsules() {
         assert_eq!(check_is_for_capsules("/.althing/tasks/photo-thumbnails"), Ok(()));
         for rest in ["tasks", "tasks/", "tasks/a/b", "tasksa", "nodes/keys"] {
             assert!(check_is_for_capsules(&format!("{RESERVED}/{rest}")).is_err(), "{rest}");

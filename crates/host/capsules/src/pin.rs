@@ -1,4 +1,4 @@
-//! From a policy as its author wrote it to a rule: each module is read, checked, compiled, and pinned.
+//! Turns a policy as written into a rule: each module is read, checked, compiled and pinned.
 //!
 //! The rule gets its own record of each module. So a module that is later replaced or removed changes no policy.
 
@@ -52,7 +52,7 @@ impl Capsules {
             let hold = self.store.ledger.hold(&record.links);
             let module = self.chains.module(&keys, &record.links).await.map_err(named)?;
             let (hash, module) = blocking(move || Ok((sha256(&module), module))).await?;
-            // The compiler refuses a module that has another hash than the author wrote.
+            // The compiler rejects a module whose hash differs from the one in the policy.
             transform.verification.sha256.get_or_insert(hash).make_ascii_lowercase();
             let publisher = transform.publisher(&trusted)?;
             if publisher.is_none() && rule.policy.require_signature {

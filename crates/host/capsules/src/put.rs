@@ -24,10 +24,10 @@ use md5::{Digest, Md5};
 use parking_lot::Mutex;
 use std::{collections::BTreeMap, io, sync::Arc};
 
-/// The things that a writer says about a capsule.
+/// The attributes that a writer sets on a capsule.
 #[derive(Clone, Debug, Default)]
 pub struct Attributes {
-    /// The media type. Without one, the first bytes decide, or else the ending of the path.
+    /// The media type. Defaults to detection by the first bytes, then by the file extension.
     pub content_type: Option<String>,
     /// Names and values.
     pub metadata: BTreeMap<String, String>,
@@ -131,7 +131,7 @@ impl Received {
     pub(crate) fn record(&self, attributes: Attributes) -> Record {
         let hash = self.content.hash.to_string();
         let content_type = attributes.content_type(&self.target.path, &self.head);
-        // MD5 would be the slowest stage of a put. Clients of S3 do not take an ETag with a dash for an MD5.
+        // MD5 would be the slowest stage of a put. S3 clients do not treat an ETag with a dash as an MD5.
         let etag_of = |hash: &str| attributes.etag.unwrap_or_else(|| format!("{}-1", &hash[..32]));
         let (etag, sent) = match &self.transformed {
             Some((sent, md5)) if *sent != hash => {
@@ -185,7 +185,7 @@ impl Capsules {
         body: Body,
     ) -> Result<Content> {
         let mut target = Target { announced, ..self.target(context, path, false).await? };
-        // Bytes that a transform has yet to redact never lie in the clear.
+        // Bytes that a transform has yet to redact are never stored unencrypted.
         if target.transforms() {
             target.rule.policy = Policy::default();
         }
@@ -197,7 +197,7 @@ impl Capsules {
         self.store.read(&part.keys, &part.links, None, WHOLE)
     }
 
-    /// The change that makes a capsule of received bytes.
+    /// The change that creates a capsule from received bytes.
     ///
     /// # Errors
     /// `invalid` for the attributes; `conflict` when the policy has changed since the first byte.
@@ -275,7 +275,7 @@ impl Capsules {
     async fn store_placed(&self, target: &Target, body: Body) -> Result<(Content, Option<Plan>)> {
         // The sender does not know the size of a transform's output.
         let known_size = target.announced.size.filter(|_| !target.transforms());
-        // The whole of an upload in parts shares most chunks with its parts.
+        // A completed multipart upload shares most chunks with its parts.
         let new_bytes = known_size.filter(|_| target.announced.upload.is_none()).unwrap_or(0);
         self.care.repair.await_prints().await;
         let (_place, mut plan, mut body) = match target.rule.policy.placement {

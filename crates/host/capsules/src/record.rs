@@ -1,6 +1,6 @@
 //! The record of a capsule: the value at the capsule's path.
 //!
-//! The links lie in the clear. The details are encrypted, and bound to the path and the links: that is the seal.
+//! The links are stored in plaintext. The details are encrypted, and bound to the path and the links: that is the seal.
 
 use crate::{
     chunk::Link,
@@ -48,7 +48,7 @@ pub(crate) struct Details {
     /// See [`Capsule::notes`](crate::Capsule::notes).
     #[serde(default, skip_serializing_if = "serde_json::Value::is_null")]
     pub(crate) notes: serde_json::Value,
-    /// Present while the capsule lies in the trash.
+    /// Present while the capsule is in the trash.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) origin: Option<Origin>,
 }

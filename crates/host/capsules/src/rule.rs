@@ -24,7 +24,7 @@ pub struct Rule {
     pub seekable: bool,
 }
 
-/// A rule as its key has it. Older nodes refuse an unknown field in the policy, and ignore one beside it.
+/// A rule as stored. Older nodes reject an unknown field inside the policy, but ignore one next to it.
 #[derive(Serialize, Deserialize)]
 struct StoredRule {
     #[serde(flatten)]

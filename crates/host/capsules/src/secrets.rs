@@ -49,7 +49,7 @@ impl Capsules {
         keys.seal(key.as_bytes(), plain)
     }
 
-    /// The bytes that [`seal_value`](Self::seal_value) got. None if no node sealed `value` for `key`. Blocks.
+    /// Reverses [`seal_value`](Self::seal_value). None if no node sealed `value` for `key`. Blocks.
     ///
     /// # Errors
     /// When this node lacks the realm keys.

@@ -24,7 +24,7 @@ impl Bulk for Capsules {
     }
 
     fn size(&self, view: &View, key: &[u8], value: &[u8]) -> Option<u64> {
-        // Most values are no records, and need no look at the keys.
+        // Most values are not records, so avoid loading the keys for them.
         let size = claimed_size(value)?;
         // A node without the keys cannot check the seal. It must not pass a record off as the file.
         let Ok(keys) = self.keyring.get(view) else { return Some(size) };

@@ -16,7 +16,7 @@ use std::{collections::BTreeMap, fs, ops::ControlFlow, path::Path, sync::Arc};
 pub struct Stranded {
     /// The path. That of a key may be any bytes.
     pub path: Vec<u8>,
-    /// Whether it lay in a private folder.
+    /// Whether it was in a private folder.
     pub is_private: bool,
     /// What it holds. An error if that is a file whose record cannot be opened.
     pub content: Result<StrandedContent>,
@@ -43,8 +43,8 @@ pub struct StrandedFile {
 }
 
 impl Stranded {
-    /// Hands each path that an entry after `shared` wrote to `take`. Sidecars and the realm's own keys are left out.
-    /// `node` is the stopped node's key, and `dir` its folder of capsules.
+    /// Calls `take` for each path written by an entry after `shared`, except sidecars and the realm's own keys. `node`
+    /// is the stopped node's key, and `dir` its capsule folder.
     pub fn each(
         replayed: &Replayed,
         shared: u64,

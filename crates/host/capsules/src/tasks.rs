@@ -1,4 +1,4 @@
-//! Tasks that end with the node, and turns for bounded work.
+//! Tasks that end with the node, and concurrency limits.
 
 use crate::{Body, limits::STALL_MAX};
 use althing_context::NodeContext;
@@ -41,7 +41,7 @@ impl Tasks {
 /// allocator keeps a megabyte or two for each.
 pub(crate) struct FewThreads(Semaphore);
 
-/// For looks at a few keys.
+/// For short lookups of a few keys.
 pub(crate) static STATE_LOOKS: FewThreads = FewThreads::new();
 
 impl FewThreads {
@@ -56,7 +56,7 @@ impl FewThreads {
     }
 }
 
-/// Waits for a place in `room`. `work` names the work that fills the room.
+/// Waits for a permit from `room`. `work` names the work that the semaphore limits.
 pub(crate) async fn turn(room: &Arc<Semaphore>, work: &str) -> Result<OwnedSemaphorePermit> {
     let place = timeout(STALL_MAX, Arc::clone(room).acquire_owned()).await;
     place.ok().and_then(Result::ok).ok_or_else(|| {
@@ -75,7 +75,7 @@ pub(crate) async fn in_time<T>(party: &str, step: impl Future<Output = Result<T>
     })?
 }
 
-/// The body of a client, which fails if the client stalls. An empty piece is a sign of life, and goes no further.
+/// Wraps a client's body so that it fails if the client stalls. Empty pieces are keep-alives, and are not forwarded.
 pub(crate) fn timed(body: Body) -> Body {
     let next = |mut body: Body| async move {
         Ok(in_time("sender", body.try_next()).await?.map(|piece| (piece, body)))

@@ -19,11 +19,11 @@ use std::{collections::HashMap, sync::Arc, time::Instant};
 use tokio::sync::mpsc;
 
 const NAME_BYTES_MAX: usize = 128;
-/// Pieces between a request and the put.
+/// Pieces buffered between a request and the put.
 const PIECES_MAX: usize = 16;
 const TAKEN_OVER: &str = "another request has ended it; send it again from offset 0";
 
-/// Names an upload. No other caller reaches it.
+/// Identifies an upload. Other callers cannot access it.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct UploadId {
     caller: PublicKey,
@@ -74,7 +74,7 @@ impl Uploads {
         self.0.lock().len()
     }
 
-    /// An extension must not take all places of the node.
+    /// Keeps an extension from using all of the node's upload slots.
     pub(crate) fn check_share(&self, new: &UploadId) -> Result<()> {
         let all = self.0.lock();
         let others = all.iter().filter(|(id, _)| id.caller == new.caller && *id != new);
@@ -145,11 +145,11 @@ impl Uploads {
 }
 
 impl Capsules {
-    /// Adds `body` to an upload at `offset`, and gives the next offset. Offset 0 restarts the upload; only there
-    /// do `raw` and `announced` count. If `body` breaks, the bytes before the break stay.
+    /// Appends `body` to an upload at `offset`, and returns the next offset. Offset 0 restarts the upload; `raw` and
+    /// `announced` apply only then. If `body` fails, the bytes received so far are kept.
     ///
     /// # Errors
-    /// `conflict` for another offset than the node's; those of [`receive`](Self::receive).
+    /// `conflict` if the offset differs from the node's; the errors of [`receive`](Self::receive).
     pub async fn append(
         self: &Arc<Self>,
         context: &Context,
@@ -189,7 +189,7 @@ impl Capsules {
         let mut all = self.uploads.0.lock();
         all.remove(id);
         if all.len() >= UPLOADS_MAX {
-            // Uploads that were given up must not lock out those that run.
+            // Abandoned uploads must not lock out active ones.
             all.retain(|_, upload| upload.touched.elapsed() < STALL_MAX);
         }
         if all.len() >= UPLOADS_MAX {

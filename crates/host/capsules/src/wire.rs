@@ -32,16 +32,16 @@ pub(crate) enum Request {
 #[derive(Clone, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case", deny_unknown_fields)]
 pub(crate) enum Question {
-    /// Say how often each capsule was read in the last day.
+    /// Report how often each capsule was read in the last day.
     Reads,
-    /// Say of which of these capsules you have all parts, as of entry `index` or later.
+    /// Report which of these capsules have all their local parts, as of entry `index` or later.
     Complete { index: u64, ids: Vec<Uuid> },
     /// Read your parts of these capsules, because one of them is missing or damaged.
     Doubt { ids: Vec<Uuid> },
-    /// Say which work you have left, as of entry `index` or later.
+    /// Report the remaining work, as of entry `index` or later.
     // The name is part of the message between nodes.
     Standing { index: u64 },
-    /// Say how your store is, as of entry `index` or later.
+    /// Report the status of the store, as of entry `index` or later.
     Report { index: u64 },
     /// Delete your unused chunks.
     Collect,
@@ -132,7 +132,7 @@ impl Line {
     }
 }
 
-/// Names the member in an error that came from it, or from the way to it.
+/// Adds the member to an error from it or from the connection to it.
 pub(crate) fn of_member(member: u64) -> impl Fn(Error) -> Error {
     move |error| error.at(format_args!("member {member}"))
 }

@@ -6,24 +6,24 @@ use crate::{
 };
 use std::collections::BTreeMap;
 
-/// The room is low if it is less than this part of the files that are stored, which is a fifth of the whole.
+/// Space is low below the stored bytes divided by this, which is a fifth of the total.
 const LOW_DIVISOR: u64 = 4;
-/// Data moves only if that raises the room by this part, which is more than the reports of the members can be off.
+/// Data moves only if free space grows by this fraction, which exceeds the error in the members' reports.
 const GAIN_DIVISOR: u64 = 8;
 const GAIN_BYTES_MIN: u64 = 4 << 20;
 
-/// The room of a realm. All sizes are those of the files, not of their copies. `u64::MAX` stands for no bound.
+/// The capacity of a realm. Sizes count files, not their copies. `u64::MAX` means unlimited.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Capacity {
     /// The copies that a file should get: one on each keeper, and at most three.
     pub copies: usize,
     /// The files with the default placement, before compression and dedupe. The trash counts too.
     pub stored_bytes: u64,
-    /// The room now.
+    /// The current free space.
     pub free_bytes: u64,
     /// The room once the files have moved to where they fit best.
     pub balanced_bytes: u64,
-    /// The room now, for files with only two copies.
+    /// The current free space for files with only two copies.
     pub two_copies_bytes: u64,
     /// The room after the join of a keeper whose disk is large enough for all files.
     pub grown_bytes: u64,
@@ -53,7 +53,7 @@ impl Capacity {
         }
     }
 
-    /// Whether `room_bytes` are little beside the files that are stored.
+    /// Whether `room_bytes` is low relative to the stored bytes.
     pub fn is_low(&self, room_bytes: u64) -> bool {
         room_bytes < self.stored_bytes / LOW_DIVISOR
     }

@@ -54,7 +54,7 @@ impl Capsules {
 
     /// Lets `member` take data again, because it stays after all.
     pub async fn cancel_hand_over(&self, member: u64) {
-        // The mark also ends by itself.
+        // The mark also expires on its own.
         if let Err(error) = self.records.unmark_leaving(member).await {
             tracing::debug!(%error, member, "the member still counts as leaving");
         }

@@ -31,7 +31,7 @@ pub(super) struct Roster {
     pub(super) gone: BTreeSet<u64>,
     /// Members that answer again. They keep their parts until the leader has decided again.
     pub(super) returning: BTreeSet<u64>,
-    /// Each member with the end of its mark.
+    /// The expiry time of each member's leaving mark.
     pub(super) leaving: BTreeMap<u64, u64>,
 }
 
@@ -62,7 +62,7 @@ pub(crate) struct Fleet {
     pub(super) members: Vec<u64>,
     /// Those of them that offer to keep chunks.
     pub(super) willing: Vec<u64>,
-    /// The members that nobody misses.
+    /// The members that are expected to be offline often.
     pub(super) often_off: Vec<u64>,
     /// The members whose release does not place by room.
     pub(super) older: Vec<u64>,
@@ -147,7 +147,7 @@ impl Fleet {
     }
 }
 
-/// The members that `layout` can still lose if only those that pass `has` give their parts. Below 0, data is lost.
+/// How many more members `layout` can lose if only those matching `has` supply their parts. Negative if data is lost.
 pub(super) fn spare(layout: &Layout, has: impl Fn(u64) -> bool) -> isize {
     let givers = layout.members.iter().filter(|member| has(**member)).count();
     givers.cast_signed() - layout.stripe.map_or(1, |stripe| isize::from(stripe.data))
@@ -193,7 +193,7 @@ impl Records {
                 *until_us = now_us() + LEAVING_US;
             }
         });
-        // A released command line takes a conflict for a node that cannot drain, and would let the member go.
+        // Released CLIs interpret a conflict as a node that cannot drain, and would remove the member.
         mark.await.map_err(|error| Error::unavailable(error.message))
     }
 
@@ -237,7 +237,7 @@ pub(super) async fn watch_members(
     records.catch_up(Freshness::Local).await?;
     let members = store.placement()?.members;
     let mut silences = records.realm.silences().await?;
-    // A new leader has not missed anybody yet, so a member is back only if it answers.
+    // A new leader has not observed any silence yet, so a member is back only if it responds.
     let mut back = Vec::from_iter(records.index().census.fleet.roster.gone.clone());
     back.retain(|member| !silences.contains_key(member));
     let question = Question::Doubt { ids: Vec::new() };

@@ -1,4 +1,4 @@
-//! The health of all capsules, as `query:capsule.health.v1` gives it.
+//! The health of all capsules, as returned by `query:capsule.health.v1`.
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};

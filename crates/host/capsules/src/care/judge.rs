@@ -1,4 +1,4 @@
-//! Makes one health out of the layouts and the backlogs of the members.
+//! Computes overall health from the layouts and the members' backlogs.
 
 use super::{
     Affected, Care, Census, Drained, Fleet, Health, MemberHealth, Presence, State, Warning,
@@ -130,7 +130,7 @@ fn member(fleet: &Fleet, member: u64, backlog: &Result<RepairBacklog>) -> Member
     MemberHealth { member, state, left_bytes, obstacle }
 }
 
-/// The state of each capsule: by its shape, unless a member knows worse.
+/// The state of each capsule, derived from its shape unless a member reports a worse one.
 struct Verdicts<'a> {
     census: &'a Census,
     by_shape: HashMap<&'a Shape, State>,

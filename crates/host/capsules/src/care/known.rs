@@ -38,7 +38,7 @@ pub(super) struct Known {
 }
 
 impl Known {
-    /// The capsules `ids` in this node's state of now.
+    /// Reads the capsules `ids` from this node's current state.
     pub(super) async fn read(records: &Arc<Records>, ids: Vec<Uuid>) -> Result<Vec<Self>> {
         records
             .inspect(Freshness::Local, move |records, view| Self::read_in(records, view, ids))
@@ -107,7 +107,7 @@ fn records_of(
     Ok(records)
 }
 
-/// Hands each held capsule to `take`. Blocks.
+/// Calls `take` for each held capsule. Blocks.
 pub(crate) fn each_held(
     view: &View,
     mut take: impl FnMut(&holds::Capsule) -> Result<()>,
@@ -121,8 +121,8 @@ pub(crate) fn each_held(
     }
 }
 
-/// Hands path, value and links of each value that looks like a record to `take`: keys, then holds. No seal is
-/// checked. Blocks.
+/// Calls `take` with the path, value and links of everything that looks like a record: keys, then holds. Does not check
+/// seals. Blocks.
 pub(crate) fn each_record(
     view: &View,
     mut take: impl FnMut(&[u8], &[u8], Vec<Link>) -> Result<()>,

@@ -1,18 +1,18 @@
-//! The work that keeps capsules whole while nobody asks.
+//! Background maintenance that keeps capsules intact.
 //!
 //! ```text
 //!   all nodes    repair/   obtains the parts that the layouts give this node, and replaces damaged ones
 //!                surplus   deletes the parts that they give other members
 //!                collect/  deletes chunks that nothing needs; saved: the capsules in snapshots
 //!                space     free space; reads: the reads of a day
-//!   the leader   fleet     writes down the members that are gone
+//!   the leader   fleet     records the members that are gone
 //!                review/   decides again, begins moves and records their end; step: whether data moves now
 //!                balance/  the same for the default placement; rooms: its choice of members
-//!   on request   departure  whether a member may go without taking a file along
+//!   on request   departure  whether a member can leave without data loss
 //!   state        row       the layout in force; census, queue, known: all capsules, and their work
-//!   reports      judge     makes the health of the realm out of each member's repair backlog
-//!                report    says how this node's store is
-//!                redundancy  says what the capsules would be without some members; capacity: how many more fit
+//!   reports      judge     computes the realm's health from each member's repair backlog
+//!                report    the status of this node's store
+//!                redundancy  the effect of losing some members; capacity: how much more fits
 //! ```
 
 mod balance;
@@ -78,15 +78,15 @@ use std::{path::PathBuf, sync::Arc, time::Duration};
 use surplus::Surplus;
 use tokio::time::{Instant, sleep, sleep_until};
 
-/// Between two looks for new work.
+/// Interval for polling for new work.
 const LOOK: Duration = Duration::from_millis(500);
 /// After a failure, the pause doubles up to this many times its usual length.
 const BACKOFF_MAX: u32 = 16;
-/// Between two looks for work that is seldom there.
+/// Interval for polling for rare work.
 const SLOW_LOOK: Duration = Duration::from_secs(5);
 const SCHEDULE_LOOK: Duration = Duration::from_secs(60);
 
-/// The parts of the work on one node. A start makes all of them anew.
+/// The maintenance components of one node, recreated at every start.
 pub(crate) struct Care {
     records: Arc<Records>,
     store: Arc<Store>,
@@ -192,7 +192,7 @@ fn repeat<P: Send + Sync + 'static, F: Future<Output = Result<()>> + Send>(
                 continue;
             };
             althing_context::note_error(&error);
-            // An election fails a round or two. A fault that lasts is told once.
+            // An election fails a round or two. A persistent fault is logged once.
             if backoff == 8 {
                 let reason = error.message;
                 tracing::warn!(reason, "capsules: {work} failed; the node will keep trying");
@@ -223,7 +223,7 @@ async fn if_due<T>(
     blocking(move || write_whole(&stamp, b"")).await
 }
 
-/// Holds work to a number of bytes per second.
+/// Limits work to a number of bytes per second.
 struct Pace {
     bytes_per_second: Option<u64>,
     free_at: Mutex<Instant>,

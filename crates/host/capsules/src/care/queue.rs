@@ -4,10 +4,10 @@ use crate::packed::{Packed, PackedMap};
 use std::sync::atomic::{AtomicU64, Ordering};
 use uuid::Uuid;
 
-/// Stamps are unique in the process, so work that outlives a queue ends nothing in the next queue.
+/// Stamps are unique in the process, so work that outlives a queue cannot complete an item in the next one.
 static STAMPS: AtomicU64 = AtomicU64::new(0);
 
-/// A capsule stays in its queue during the work. If it is queued again meanwhile, the ticket ends nothing.
+/// A capsule stays queued while it is processed. Queuing it again invalidates the ticket.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Ticket {
     pub(super) id: Uuid,
@@ -54,7 +54,7 @@ impl<T: Packed> Queue<T> {
         self.push_since(id, None, work);
     }
 
-    /// Queues work that goes on from work in another queue, which has waited `since` then.
+    /// Queues work carried over from another queue, keeping its original position `since`.
     pub(super) fn push_since(&mut self, id: Uuid, since: Option<Mark>, work: T) {
         let stamp = Mark::now();
         let since = self.since(id).into_iter().chain(since).min().unwrap_or(stamp);
@@ -74,7 +74,7 @@ impl<T: Packed> Queue<T> {
         self.0.remove(id.as_bytes()).map(|slot| slot.work)
     }
 
-    /// The next tickets behind the capsule `after`.
+    /// The tickets that follow the capsule `after`.
     pub(super) fn page(&self, after: Option<Uuid>, count: usize) -> Vec<Ticket> {
         let rest = self.0.by_uuid(after.unwrap_or_default()).filter(|(id, _)| Some(*id) != after);
         rest.take(count).map(|(id, slot)| Ticket { id, stamp: slot.stamp }).collect()
@@ -133,7 +133,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_capsule_that_is_queued_again_outdates_its_ticket_and_keeps_its_age() {
+    fn requeuing_invalidates_the_ticket_and_keeps_the_age() {
         let mut queue = Queue::default();
         queue.push(Uuid::nil(), 1_u64);
         queue.push(Uuid::max(), 2);

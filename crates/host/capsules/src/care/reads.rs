@@ -1,4 +1,4 @@
-//! Counts the reads of each capsule, for placement programs. The counts lie only in memory.
+//! Counts the reads of each capsule, for placement programs. The counts are kept only in memory.
 
 use crate::{record::Record, store::Store, wire::Question};
 use futures::FutureExt;

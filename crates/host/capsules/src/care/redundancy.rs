@@ -1,5 +1,4 @@
-//! What the capsules would be without some members. It goes by the shapes of the census, so it costs as little for a
-//! million capsules as for ten.
+//! Estimates the effect of losing some members. Works on census shapes, so a million capsules cost no more than ten.
 
 use super::{Capacity, Fleet, census::Shape, fleet::spare};
 use crate::{Capsules, Layout, limits::COPIES_MAX, store::Placement};
@@ -11,18 +10,18 @@ use std::{
     sync::Arc,
 };
 
-/// One member's word on its own store.
+/// A member's report on its own store.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Holding {
     /// The capsules of which it may lack a part that it should have.
     pub lacking: u64,
-    /// Those of them for which the members that answered had too little at the last try.
+    /// How many of those could not be rebuilt from the responding members at the last attempt.
     pub unobtainable: u64,
     /// Capsules in which it has found a chunk that no member has.
     pub damaged: u64,
     /// Whether it takes new chunks.
     pub has_room: bool,
-    /// How many bytes it takes, or `u64::MAX` for no bound. None from an older node, and for a missing disk.
+    /// Free bytes, or `u64::MAX` if unlimited. None for an older node or a missing disk.
     #[serde(default)]
     pub room_bytes: Option<u64>,
     /// The bytes that it should have, and has no room for.
@@ -41,20 +40,20 @@ pub struct Redundancy {
     /// The bytes that the default placement gives each member, and the size of those capsules together.
     loads: BTreeMap<u64, u64>,
     stored_bytes: u64,
-    /// The room of this node, under its number.
+    /// This node's free space, keyed by its member id.
     own_room: BTreeMap<u64, u64>,
 }
 
-/// The capsules without some members. Those in the trash count too.
+/// The effect of losing some members. Includes capsules in the trash.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Exposure {
     /// Capsules that no other member can have.
     pub lost: u64,
-    /// At most so many more may be lost: the other members that should have them are silent, or lack parts.
+    /// Upper bound on further losses: the other members that should have these capsules are silent or lack parts.
     pub at_risk: u64,
-    /// Capsules that the members which answer cannot give, the lost ones included.
+    /// Capsules that the responding members cannot serve, including lost ones.
     pub unreadable: u64,
-    /// Those of them that no member can give, even if all answer.
+    /// How many of those no member can serve, even if all respond.
     pub damaged: u64,
     /// Whether too few keepers with room answer for a put.
     pub refuses_puts: bool,
@@ -116,7 +115,7 @@ impl Redundancy {
         self.shapes.iter().any(|(shape, _)| shape.is_default()).then_some(keeper)
     }
 
-    /// The room on the keepers among `answering`. None if there is no such keeper, or one has not given its word.
+    /// The capacity of the keepers among `answering`. None if there are none, or one has not reported.
     pub fn capacity(&self, answering: &BTreeMap<u64, Option<Holding>>) -> Option<Capacity> {
         let (fleet, mut free) = (&self.fleet, BTreeMap::new());
         let (keepers, mut loads) = (fleet.keepers(), self.loads.clone());
@@ -145,8 +144,8 @@ impl Redundancy {
         older.filter(|_| fleet.willing.len() > COPIES_MAX)
     }
 
-    /// The capsules if the `absent` members never came back. `answering` has the members that answer now, each with
-    /// its word if it has given one.
+    /// The effect of losing the `absent` members for good. `answering` holds the responding members, each with its
+    /// report, if any.
     pub fn without(
         &self,
         absent: &BTreeSet<u64>,
@@ -160,7 +159,7 @@ impl Redundancy {
         case.correct_by_repair(&mut exposure);
 
         let Fleet { members, willing, often_off, older, .. } = self.fleet.clone();
-        // A put at an older node takes no stand-in.
+        // Puts on older nodes do not use substitutes.
         let takers = if self.fleet.is_upgraded() { willing.len() } else { COPIES_MAX };
         let takers = case.takers(&willing[..willing.len().min(takers)]);
         let placement = Placement { willing, members, older, often_off };
@@ -201,7 +200,7 @@ impl Case<'_> {
             return;
         }
         if !suffice(&possible, |id| self.stays(id)) {
-            // The parts that the layout's members say they lack may lie with such a stand-in.
+            // Parts that the layout's members report missing may be on such a substitute.
             let words = holders().filter(|_| shape.layout.is_some());
             let gaps = words.filter_map(|id| self.holding(id)).map(|holding| holding.lacking);
             let gaps = gaps.fold(0, u64::saturating_add).min(count);
@@ -225,7 +224,7 @@ impl Case<'_> {
         }
         exposure.unreadable = exposure.unreadable.max(missing);
         if self.absent.iter().all(|id| self.answering.contains_key(id)) {
-            // Members that answer cannot take with them what none of them has.
+            // Losing responding members cannot lose data that none of them has.
             let of_lost = missing.min(exposure.lost);
             exposure.lost -= of_lost;
             exposure.at_risk = exposure.at_risk.saturating_sub(missing - of_lost);
@@ -253,7 +252,7 @@ impl Case<'_> {
         self.answering.get(&id).copied().flatten()
     }
 
-    /// A member that has given no word may lack everything.
+    /// A member that has not reported may lack everything.
     fn lacking(&self, id: u64) -> u64 {
         self.holding(id).map_or(u64::MAX, |holding| holding.lacking)
     }
@@ -268,7 +267,7 @@ impl Case<'_> {
     }
 }
 
-/// The layouts that may give the capsules with `shape`: during a move, the old one too. None is the default.
+/// The layouts that can serve capsules with `shape`, including the old one during a move. None is the default.
 fn sources(shape: &Shape) -> impl Iterator<Item = Option<&Layout>> {
     let before = shape.moving_from.iter().map(|source| source.layout.as_ref());
     before.chain([shape.layout.as_ref()])
@@ -319,7 +318,7 @@ mod tests {
     }
 
     #[test]
-    fn the_only_keeper_takes_all_capsules_with_it() {
+    fn losing_the_only_keeper_loses_all_capsules() {
         let (capsules, all) = (ten(&[1], None), whole(&[1, 2, 3]));
         let lost = Exposure { lost: 10, unreadable: 10, refuses_puts: true, ..Exposure::default() };
         assert_eq!(capsules.without(&[1].into(), &all), lost);
@@ -328,7 +327,7 @@ mod tests {
     }
 
     #[test]
-    fn shards_outlive_as_many_members_as_they_have_parity() {
+    fn shards_tolerate_one_lost_member_per_parity_shard() {
         let layout = Layout { stripe: Some(Stripe { data: 2, parity: 1 }), members: vec![1, 2, 4] };
         let (capsules, all) = (ten(&[1, 2, 3, 4, 5], Some(layout)), whole(&[1, 2, 3, 4, 5]));
         let lost = |absent: [u64; 2]| capsules.without(&absent.into(), &all).lost;
@@ -359,7 +358,7 @@ mod tests {
     }
 
     #[test]
-    fn the_parts_that_a_full_member_lacks_may_lie_with_any_stand_in() {
+    fn parts_missing_on_a_full_member_may_be_on_any_substitute() {
         let capsules = ten(&[1, 2], Some(Layout { stripe: None, members: vec![2] }));
         let mut answering = whole(&[1]);
         answering.insert(2, Some(Holding { lacking: 3, has_room: false, ..WHOLE }));
@@ -368,7 +367,7 @@ mod tests {
     }
 
     #[test]
-    fn beside_a_full_keeper_the_next_failure_stops_puts() {
+    fn with_a_full_keeper_the_next_failure_stops_puts() {
         let mut answering = whole(&[1, 2]);
         answering.insert(3, Some(Holding { lacking: 1, has_room: false, ..WHOLE }));
         let refuses = |id| ten(&[1, 2, 3], None).without(&[id].into(), &answering).refuses_puts;
@@ -376,7 +375,7 @@ mod tests {
     }
 
     #[test]
-    fn a_placement_that_a_full_member_prevents_already_stops_no_puts() {
+    fn a_placement_already_blocked_by_a_full_member_does_not_stop_puts() {
         let capsules = ten(&[1, 2], Some(Layout { stripe: None, members: vec![1, 2] }));
         let refuses = |candidates| {
             let capsules = Redundancy { candidates, ..capsules.clone() };

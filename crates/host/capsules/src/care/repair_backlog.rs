@@ -8,9 +8,9 @@ use std::{sync::Arc, time::Duration};
 use tokio::time::{Instant, sleep};
 use uuid::Uuid;
 
-/// Capsules of each kind that a backlog names.
+/// Maximum capsules of each kind that a backlog lists by id.
 const NAMED_MAX: usize = 1_000;
-/// A report waits so long for the checks and decisions that are due, and looks so often.
+/// Timeout and poll interval for a report that waits for pending checks and decisions.
 const CHECK_WAIT: Duration = Duration::from_secs(1);
 const CHECK_LOOK: Duration = Duration::from_millis(25);
 
@@ -30,7 +30,7 @@ pub(crate) struct RepairBacklog {
     pub(super) repairing: Sample,
     /// The same, if the last try failed.
     pub(super) stuck: Sample,
-    /// Capsules with a chunk of which the members that answered had too little.
+    /// Capsules with a chunk that the responding members could not rebuild.
     pub(super) unreadable: Sample,
     /// Capsules with a chunk that no member has.
     pub(super) damaged: Sample,
@@ -66,7 +66,7 @@ impl FromIterator<Uuid> for Sample {
 }
 
 impl Care {
-    /// The backlog once this node has noted the capsules up to entry `index`.
+    /// The backlog once this node has indexed the capsules up to entry `index`.
     pub(crate) async fn repair_backlog(self: &Arc<Self>, index: u64) -> Result<RepairBacklog> {
         self.records.catch_up(Freshness::AtLeast(index)).await?;
         self.reviewer.queue_decisions().await?;

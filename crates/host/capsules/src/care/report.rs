@@ -84,7 +84,7 @@ impl Capsules {
     /// The health of all capsules. Asks all members.
     ///
     /// # Errors
-    /// When the realm has stopped, or this node is no member.
+    /// When the realm has stopped, or this node is not a member.
     pub async fn health(&self, read: Freshness) -> Result<Health> {
         Ok(self.care.survey_members(read, None).await?.health)
     }
@@ -103,11 +103,11 @@ impl Capsules {
         self.report_from_catalog(is_stale).await
     }
 
-    /// The same, once this node has noted the capsules up to entry `index`.
+    /// The report once this node has indexed the capsules up to entry `index`.
     pub(crate) async fn report_at(self: &Arc<Self>, index: u64) -> Result<Report> {
         let noted = self.records.catch_up(Freshness::AtLeast(index)).await;
         let report = self.report_from_catalog(noted.is_err()).await?;
-        // A node that has not noted the capsules must not say that it lacks none.
+        // A node that has not indexed the capsules must not report that none are missing.
         if report.needs_import { Ok(report) } else { noted.map(|()| report) }
     }
 

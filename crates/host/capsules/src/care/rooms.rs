@@ -1,4 +1,4 @@
-//! The default placement: three copies, on keepers that are drawn by their room.
+//! The default placement: three copies, on keepers chosen with their free space as the weight.
 
 use super::{Fleet, Row, space};
 use crate::{
@@ -19,7 +19,7 @@ pub(crate) struct Rooms {
     pub(crate) fleet: Fleet,
     /// The bytes that each keeper can still take. Absent keepers are left out.
     pub(super) free: BTreeMap<u64, u64>,
-    /// False while one of them has not reported its room, and so sets no bound.
+    /// False while any keeper has not reported its free space, and so counts as unlimited.
     pub(super) are_reported: bool,
 }
 
@@ -62,7 +62,7 @@ impl Rooms {
         if row.is_default() {
             return row.layout().cloned();
         }
-        // The answer must stay the same while a failing program has its time of grace.
+        // The answer must stay the same during a failing program's grace period.
         let earlier = row.next.as_ref().filter(|next| next.warning.is_some() && self.has_choice());
         let earlier = earlier.and_then(|next| next.layout.clone());
         earlier
@@ -101,7 +101,7 @@ impl Rooms {
     }
 }
 
-/// Capsules that share their first chunk draw the same lots, and so move together.
+/// Capsules with the same first chunk get the same seed, and so move together.
 pub(super) fn seed_of(record: &Record) -> Uuid {
     let first = record.links.first().filter(|link| !link.is_list).map(|link| link.name);
     let name = first.or_else(|| record.details.hash.parse().ok());

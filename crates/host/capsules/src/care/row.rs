@@ -1,4 +1,4 @@
-//! The current layout. A record names the layout of its put, and a row of the leader overrides that layout.
+//! The current layout. A record stores the layout chosen at its put; a row written by the leader overrides it.
 //!
 //! The key of a row has the capsule's UUID. So a capsule keeps its layout when it is copied, renamed or held.
 
@@ -14,7 +14,7 @@ use althing_realm::{View, kv};
 use serde::{Deserialize, Serialize};
 use uuid::Uuid;
 
-/// The row of a capsule lies at this path and the UUID.
+/// A capsule's row is stored at this prefix followed by its UUID.
 pub(crate) const LAYOUTS: &str = "/.althing/nodes/layouts/";
 
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
@@ -24,7 +24,7 @@ pub(crate) struct Row {
     /// Present until each member of the layout has read its parts back.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(super) moving_from: Option<Source>,
-    /// Present while the placement program gives another answer, which has yet to last.
+    /// Present while the placement program returns a different answer that has not been stable for long enough.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(super) next: Option<Next>,
 }
@@ -89,7 +89,7 @@ impl Row {
         Draw { seed: id, old: self.layout(), silent: &[], by_size }
     }
 
-    /// False while the data is on its way.
+    /// False while the data is being moved.
     pub(crate) fn is_settled(&self) -> bool {
         self.moving_from.is_none()
     }

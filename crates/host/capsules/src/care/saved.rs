@@ -67,7 +67,7 @@ async fn has_all(local_chunks: &LocalChunks, links: Vec<Link>) -> Result<bool> {
         let Some(more) = stored.as_deref().and_then(chunk::unpack_list) else { return Ok(false) };
         leaves.extend(more);
     }
-    // No member has two shards of one stripe, so only a copy gives a chunk without the other members.
+    // No member has two shards of one stripe, so only a full copy is readable without the other members.
     let copies = leaves.iter().map(|leaf| Part::copy(leaf.name)).collect();
     Ok(local_chunks.lacking(copies).await?.is_empty())
 }

@@ -1,4 +1,4 @@
-//! Looks at this node's disk: reports the free space as a label, and notices a disk that was replaced.
+//! Monitors this node's disk: reports the free space as a label, and detects a replaced disk.
 
 use crate::{
     Options,
@@ -11,22 +11,22 @@ use althing_realm::blocking;
 use parking_lot::Mutex;
 use std::{fs, sync::Arc, time::SystemTime};
 
-/// The label with the bytes that a member can still take. A member without the label sets no bound.
+/// The label for a member's free bytes. A member without it counts as unlimited.
 pub(super) const LABEL: &str = "capsules_free";
-/// A full disk counts as full until it has this much room again, or this part of its size.
+/// A disk counts as full until this many bytes, or this fraction of its size, are free again.
 const REOPEN_BYTES_MAX: u64 = 64 << 20;
 const REOPEN_DIVISOR: u64 = 64;
-/// Each report is an entry of the log, so the room must first change by this part of itself.
+/// Each report costs a log entry, so the free space must first change by this fraction.
 const STEP_DIVISOR: u64 = 16;
 /// Some file systems change their size a little all the time, so the label has only its first bits.
 const SIZE_BITS: u32 = 5;
 /// The folders of the store that hold parts.
 const FOLDERS: [&str; 2] = ["chunks", "shards"];
 
-/// For each of the folders that exists, the time at which it was made, if the file system knows that time.
+/// The creation time of each folder that exists, if the file system records it.
 type Births = [Option<Option<SystemTime>>; FOLDERS.len()];
 
-/// The room to report for a disk of `size`, which has `said` another figure before.
+/// The free space to report for a disk of `size`. `said` is the previously reported value.
 fn step(free: u64, said: Option<u64>, size: u64) -> u64 {
     match said {
         Some(0) if free < REOPEN_BYTES_MAX.min(size / REOPEN_DIVISOR) => 0,
@@ -108,7 +108,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_disk_that_wavers_says_nothing_new() {
+    fn small_fluctuations_in_free_space_are_not_reported() {
         const GIB: u64 = 1 << 30;
         let step = |free, said| step(free, said, 100 * GIB);
         assert_eq!(step(32 * GIB, None), 32 * GIB);

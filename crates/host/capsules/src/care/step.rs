@@ -1,4 +1,4 @@
-//! From the answer of a placement program to the next row: data moves now, later or not at all.
+//! Computes the next row from a placement program's answer: data moves now, later or not at all.
 
 use super::{
     Fleet, Row,
@@ -10,7 +10,7 @@ use crate::{Layout, decide::Placed};
 pub(super) struct Situation<'a> {
     pub(super) fleet: &'a Fleet,
     pub(super) now_us: u64,
-    /// For this long an answer must stay the same.
+    /// How long an answer must stay the same.
     pub(super) steady_us: u64,
 }
 
@@ -30,7 +30,7 @@ impl Situation<'_> {
         let since_us = earlier.map_or(self.now_us, |next| next.since_us);
         let warning = Fault::of(new);
         let is_due = self.now_us >= since_us.saturating_add(self.steady_us);
-        // A program that fails may be mended soon, so only a member that goes for good overrules the wait.
+        // A failing program may be fixed soon, so only a member that leaves for good skips the wait.
         let is_urgent = warning.is_none()
             && (is_blocked
                 || !same_origin(old, new)
@@ -63,7 +63,7 @@ impl Situation<'_> {
             && (row.moving_from.is_some() || self.tolerance(target) > self.tolerance(row.layout()))
     }
 
-    /// Whether `placed` was a makeshift for the absence of a member that is back now.
+    /// Whether `placed` was a workaround for an absent member that has since returned.
     fn is_outdated(&self, placed: Option<&Placed>) -> bool {
         let is_back = |id| self.fleet.stays(id) && self.fleet.is_there(id);
         let facts = placed.and_then(|placed| placed.facts.as_ref()?.open());
@@ -111,7 +111,7 @@ mod tests {
     }
 
     #[test]
-    fn another_answer_moves_data_only_if_it_lasts_for_a_day() {
+    fn a_changed_answer_moves_data_only_after_a_stable_day() {
         let fleet = Fleet::of(&[1, 2, 3, 4, 5], &[]);
         let ask =
             |now_us, row: &Row, members| step(&fleet, now_us, row, Some(answer("a", members)));

@@ -1,4 +1,4 @@
-//! Deletes the parts that no layout gives this node, although capsules need their chunks.
+//! Deletes parts that no layout assigns to this node, although their chunks are still in use.
 //!
 //! The order of the steps keeps each chunk readable; `docs/internals/capsules.md` says why.
 
@@ -29,7 +29,7 @@ use std::{
 use tokio::time::{Instant, timeout};
 use uuid::Uuid;
 
-/// A pass reads all records. The pause behind the pass is so many times as long as that took.
+/// A pass reads all records. The pause after it is this many times the duration of that read.
 const PAUSE_FACTOR: u32 = 20;
 
 pub(super) struct Surplus {
@@ -45,7 +45,7 @@ pub(super) struct Surplus {
 #[derive(Default)]
 struct Parts {
     new: HashSet<Part>,
-    /// The parts of the pass that runs.
+    /// The number of parts in the running pass.
     taken: usize,
     /// Parts that a put or a read needed in the last pass.
     held: HashSet<Part>,
@@ -61,8 +61,8 @@ impl Surplus {
         self.parts.lock().new.extend(parts);
     }
 
-    /// A test that fails for the parts whose form every layout in force gives this node. A pass costs memory for
-    /// each part.
+    /// Returns a filter that excludes parts whose form every current layout assigns to this node. A pass uses memory
+    /// for each part.
     pub(super) fn doubts(&self) -> impl Fn(Part) -> bool + use<> {
         let (me, census) = (self.records.realm.me(), &self.records.index().census);
         let layouts = census.tally.keys().map(|it| census.fleet.resolve(it.layout.as_ref()));
@@ -92,14 +92,14 @@ struct Claim {
     is_list: bool,
 }
 
-/// The parts that must lie elsewhere before a part goes, each with its member and one capsule that needs it.
+/// The parts that must exist elsewhere before a part is deleted, each with its member and one capsule that needs it.
 type Proofs = HashMap<(u64, Part), Uuid>;
 
 #[derive(Default)]
 struct Pass {
     freed: Vec<Part>,
     held: HashSet<Part>,
-    /// Parts whose successors are not all there yet.
+    /// Parts whose replacements are not all stored yet.
     early: Vec<Part>,
     /// Members that did not answer, or lacked a part. They are not asked again in this pass.
     failed: HashSet<u64>,
@@ -112,7 +112,7 @@ impl Surplus {
         if is_due { self.shed(Vec::new()).await.map(drop) } else { Ok(()) }
     }
 
-    /// Looks at the parts that were noted and at `more`, and gives those that it has deleted.
+    /// Checks the recorded candidates and `more`, and returns the parts that it deleted.
     pub(super) async fn shed(self: &Arc<Self>, more: Vec<Part>) -> Result<Vec<Part>> {
         let mut next = self.turn.lock().await;
         if !self.records.index().census.fleet.may_shed(self.records.realm.me()) {
@@ -240,7 +240,7 @@ impl Surplus {
         Ok(linked)
     }
 
-    /// Whether each member has read its part back just now. A member whose part is bad is told to mend it.
+    /// Whether each member has just verified its part. A member with a bad part is told to repair it.
     async fn is_proven(&self, proofs: &Proofs, failed: &mut HashSet<u64>) -> bool {
         if proofs.keys().any(|(member, _)| failed.contains(member)) {
             return false;
@@ -263,7 +263,7 @@ impl Surplus {
         !proofs.keys().any(|(member, _)| failed.contains(member))
     }
 
-    /// Has the other members note their holds. Without the holds of a silent member, each chunk still stays readable.
+    /// Asks the other members to record their holds. Every chunk stays readable even without a silent member's holds.
     async fn call_witnesses(&self, pass: &mut Pass) -> Result<Vec<Line>> {
         let (mut others, fleet) =
             (self.store.placement()?.members, self.records.index().census.fleet.clone());
@@ -281,7 +281,7 @@ impl Surplus {
     }
 }
 
-/// None if `part` is no surplus on the member `me`. A chunk without a claim is the business of gc.
+/// None if `part` is not surplus on the member `me`. Unclaimed chunks are left to gc.
 fn proofs(me: u64, part: Part, claims: &[Claim]) -> Option<Proofs> {
     let mut proofs = Proofs::new();
     for claim in claims {

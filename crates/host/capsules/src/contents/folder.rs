@@ -1,7 +1,7 @@
 //! The chunks that entries need: `contents/ID/NAME`, a directory for each capsule. All functions block.
 //!
-//! The file `entry` in a directory has the index of the last entry that opened the capsule. The directory's time of
-//! change is the time of the last use.
+//! The file `entry` in a directory holds the index of the last entry that opened the capsule. The directory's mtime is
+//! the time of the last use.
 
 use crate::store::{Part, failed, read_file, write_whole};
 use althing_protocol::{Hash, Result, if_exists};
@@ -22,7 +22,7 @@ pub(super) const GRACE: Duration = Duration::from_secs(10 * 60);
 
 pub(super) struct Folder {
     dir: PathBuf,
-    /// Keeps a use from falling between the last look at a directory and its removal.
+    /// Prevents a use between the last check of a directory and its removal.
     using: Mutex<()>,
 }
 
@@ -83,7 +83,7 @@ impl Folder {
         write_whole(&self.file(id, name), stored)
     }
 
-    /// Gives a file of the local store a second name here, which costs no space. [`flush`](Self::flush) makes it durable.
+    /// Hard-links a file from the local store, which uses no space. [`flush`](Self::flush) makes the link durable.
     pub(super) fn link(&self, id: &Hash, name: &Hash, shelved: &Path) -> io::Result<()> {
         fs::create_dir_all(self.of(id))?;
         if_exists(fs::remove_file(self.file(id, name)))?;
@@ -147,7 +147,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_capsule_goes_when_no_entry_and_no_recent_use_needs_it() {
+    fn a_capsule_is_deleted_unless_an_entry_or_recent_use_needs_it() {
         let dir = tempfile::tempdir().unwrap();
         let (folder, id, name) =
             (Folder::new(dir.path().into()), Hash([1; 32]), Hash::of(b"chunk"));

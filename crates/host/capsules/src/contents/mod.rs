@@ -4,7 +4,7 @@
 //!   quorum   the leader waits for the voters       stock    a member fetches and checks a whole capsule
 //!   read     a contract's reader                   write    a contract's writer
 //!   sources  finds chunks and keys                 serve    lends them to other nodes
-//!   folder   the chunks that entries need          sweep    deletes them when the log begins behind the entries
+//!   folder   the chunks that entries need          sweep    deletes them once those entries leave the log
 //! ```
 
 mod folder;
@@ -33,11 +33,11 @@ use std::{
 /// The method of `sys` whose grant gives an observer the realm keys and all chunks.
 pub const GET_KEYS: &str = "get_keys";
 
-/// Supplies the entries of one node with chunks and keys. It exists before [`Capsules`], because a node that starts
-/// runs entries again.
+/// Supplies chunks and keys to the entries that a node applies. Created before [`Capsules`], because a node replays
+/// entries at startup.
 pub struct Supplier {
     fellows: Fellows,
-    /// Of an observer.
+    /// Set only on an observer.
     outside: Option<Arc<dyn Outside>>,
     /// Weak, because the capsules hold the realm, and the realm holds the supplier.
     capsules: OnceLock<Weak<Capsules>>,

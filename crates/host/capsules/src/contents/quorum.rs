@@ -17,14 +17,14 @@ use tokio::{
     time::{Instant, sleep, timeout_at},
 };
 
-/// How long a quorum may take. The voters work on after that, so a later try finds more.
+/// Timeout for reaching a quorum. The voters keep fetching afterwards, so a retry gets further.
 const QUORUM_WAIT: Duration = Duration::from_secs(60);
-/// Before a member that was not reached is asked again.
+/// Delay before retrying an unreachable member.
 const ASK_AGAIN: Duration = Duration::from_millis(200);
-/// Open questions to one member. Pipes share the connection of the log, so their number is bounded.
+/// Maximum pending requests to one member. Limited because pipes share the log's connection.
 const ASKS_MAX: usize = 8;
 
-/// Bounds the questions to each member.
+/// Limits concurrent requests to each member.
 #[derive(Default)]
 pub(super) struct Asks(Mutex<HashMap<u64, Arc<Semaphore>>>);
 
@@ -111,7 +111,7 @@ impl Leader {
         answer.unwrap_or_else(|_| Err(last.retry_after_ms(5_000)))
     }
 
-    /// A question that has its turn goes on when the leader no longer waits for it. So a slow member fetches too.
+    /// A started request continues after the leader stops waiting for it, so slow members fetch too.
     async fn ask(&self, member: u64) -> Result<bool> {
         if member == self.capsules.realm.me() {
             return self.supplier.has_soon(&self.order).await;

@@ -11,7 +11,7 @@ pub(super) struct Reading {
     supplier: Arc<Supplier>,
     patience: Patience,
     wanted: ChunkRequest,
-    /// The capsule, in messages.
+    /// The capsule's name in error messages.
     thing: String,
     links: Vec<Link>,
 }

@@ -16,7 +16,7 @@ pub(super) enum Request {
     Chunk { id: String, name: String },
     /// Send the realm keys, wrapped for all members.
     Keys,
-    /// Fetch these things, and say soon whether you have them.
+    /// Fetch these items, and report promptly whether they are available.
     Stock(Order),
 }
 
@@ -33,7 +33,7 @@ impl Supplier {
         Line::new(pipe, counters.unwrap_or_default())
     }
 
-    /// Opens a line to another member, and says the request.
+    /// Opens a connection to another member, and sends the request.
     pub(super) async fn ask(&self, member: u64, request: &Request) -> Result<Line> {
         let mut line = self.line(self.fellows.pipe(member).await?);
         line.say(request).await.map(|()| line)
@@ -56,7 +56,7 @@ impl Supplier {
     /// The stored chunk `name` of the capsule `id`. None if it is lost. The caller checks the grant.
     ///
     /// # Errors
-    /// `unavailable` if the chunk may lie on a member that does not answer.
+    /// `unavailable` if the chunk may be on a member that is not responding.
     pub async fn lend_chunk(self: &Arc<Self>, id: Hash, name: Hash) -> Result<Option<Vec<u8>>> {
         match self.stored_here(ChunkRequest { id, stays: false }, name).await? {
             None => self.member()?.stored_chunk(name).await,

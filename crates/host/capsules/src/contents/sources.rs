@@ -16,7 +16,7 @@ use std::sync::{Arc, atomic::Ordering};
 /// Stands for this node's store among the sources. No member has this number.
 const STORE: u64 = 0;
 
-/// The way of an observer to the members.
+/// An observer's connection to the members.
 pub trait Outside: Send + Sync {
     /// The stored chunk `name` of the capsule `id`, with its hash checked.
     fn chunk(&self, id: Hash, name: Hash) -> BoxFuture<'_, Result<Vec<u8>>>;
@@ -132,8 +132,8 @@ impl Supplier {
         blocking(move || Ok((Hash::of(&stored) == name).then(|| stored.into()))).await
     }
 
-    /// Tries `work` with the known keys, then with the keys of this node's keyring, then with those of other nodes.
-    /// None if `work` gives nothing with all keys that the realm has.
+    /// Tries `work` with the known keys, then this node's keyring, then other nodes' keys. None if `work` returns None
+    /// with all of the realm's keys.
     pub(super) async fn with_keys<T, F: Future<Output = Result<Option<T>>>>(
         self: &Arc<Self>,
         mut work: impl FnMut(Arc<Keys>) -> F,
@@ -154,7 +154,7 @@ impl Supplier {
         trouble.map_or(Ok(None), Err)
     }
 
-    /// Only the key `id`, with salts that follow from `seed`.
+    /// Only the key `id`, with salts derived from `seed`.
     pub(super) async fn key(self: &Arc<Self>, id: &[u8], seed: Hash) -> Result<Keys> {
         let found = self.with_keys(|keys| std::future::ready(Ok(keys.seeded(id, seed)))).await?;
         found.ok_or_else(keyless)
@@ -184,7 +184,7 @@ impl Supplier {
             learned.await.map_err(of_member(member))
         };
         let answers = futures::future::join_all(self.fellows.others().into_iter().map(learn)).await;
-        // A member must never take a refusal for final: only an observer can do without the keys.
+        // A member must never treat a refusal as final: only an observer can do without the keys.
         let learned = answers.into_iter().collect::<Result<()>>();
         learned.map_err(|error| Error { kind: Kind::Unavailable, ..error })
     }

@@ -25,16 +25,16 @@ use tokio::{sync::Semaphore, time::timeout};
 
 /// Capsules that a node fetches or checks at once.
 const RUNNING_MAX: usize = 512;
-/// Chunks that all of them work on at once. They take turns, so a large capsule holds up no small one.
+/// Chunks in flight across all capsules. They take turns, so a large capsule does not block small ones.
 const CHUNKS_MAX: usize = 3;
 /// Capsules whose last check a node remembers.
 const CHECKED_MAX: usize = 4_096;
-/// Rot changes no time of a file. So after this long, the chunks are read again.
+/// Bit rot does not change file timestamps, so the chunks are read again after this long.
 const CHECK_LASTS: Duration = Duration::from_secs(60 * 60);
-/// A node answers the leader after this long, and works on.
+/// A node replies to the leader after this long, and keeps working.
 const ANSWER_WAIT: Duration = Duration::from_secs(1);
 
-/// The things that an entry needs.
+/// The key and capsules that an entry needs.
 #[derive(Clone, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(super) struct Order {
@@ -68,7 +68,7 @@ pub(super) struct Stock {
     /// The time of each check, and the stamp of the capsule's files then.
     checked: Mutex<HashMap<Hash, (Instant, u64)>>,
     turns: Semaphore,
-    /// A capsule came that no entry may ever open.
+    /// Set when a capsule arrives, since no entry may ever open it.
     has_news: AtomicBool,
 }
 
@@ -100,7 +100,7 @@ impl Stock {
 }
 
 impl Supplier {
-    /// Whether this node has all of `order` within a moment. If not, the work goes on.
+    /// Whether this node has all of `order` after a short wait. If not, fetching continues.
     pub(super) async fn has_soon(self: &Arc<Self>, order: &Order) -> Result<bool> {
         let capsules = self.member()?;
         // The call may write.
@@ -111,7 +111,7 @@ impl Supplier {
         timeout(ANSWER_WAIT, all).await.map_or(Ok(false), |done| done.map(|_| true))
     }
 
-    /// The work for one capsule, begun or found.
+    /// Starts the job for one capsule, or returns the running one.
     fn job(self: &Arc<Self>, capsules: &Arc<Capsules>, item: &Item) -> Result<Shared<Task<()>>> {
         let id: Hash = item.id.parse()?;
         let record = BASE64.decode(item.record.as_bytes()).unwrap_or_default();

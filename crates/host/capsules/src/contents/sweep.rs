@@ -9,12 +9,12 @@ use althing_realm::{Freshness, Realm, blocking_with};
 use std::{sync::Arc, time::Duration};
 use tokio::time::{Instant, sleep};
 
-/// Between two looks at the beginning of the log.
+/// Interval for polling the start of the log.
 const LOOK: Duration = Duration::from_secs(1);
 /// After a sweep, the node rests this many times as long as the sweep took.
 const REST: u32 = 20;
 
-/// Sweeps when the log was cut, and when a grace has ended. So an idle node reads no directory.
+/// Sweeps only when the log is truncated or a grace period ends, so an idle node reads no directories.
 pub(super) async fn run(supplier: Arc<Supplier>, realm: Arc<Realm>) {
     let (mut swept_to, mut due) = (None, None);
     loop {
@@ -37,7 +37,7 @@ pub(super) async fn run(supplier: Arc<Supplier>, realm: Arc<Realm>) {
     }
 }
 
-/// Says whether a capsule stays only because of a recent use.
+/// Returns whether any capsule is kept only because it was used recently.
 async fn sweep(supplier: &Arc<Supplier>, realm: &Realm, first_kept: u64) -> Result<bool> {
     let look = blocking_with(supplier, move |this| {
         let (mut unneeded, mut has_more) = (Vec::new(), false);

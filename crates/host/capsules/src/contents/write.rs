@@ -80,14 +80,14 @@ impl Packer {
         Self { key, new, piece: Vec::new(), hasher: blake3::Hasher::new(), links: Vec::new() }
     }
 
-    /// Gives the bytes for which the piece has no room.
+    /// Returns the bytes that do not fit into the piece.
     fn fill<'a>(&mut self, bytes: &'a [u8]) -> &'a [u8] {
         let (taken, rest) = bytes.split_at(bytes.len().min(PIECE_BYTES - self.piece.len()));
         self.piece.extend_from_slice(taken);
         rest
     }
 
-    /// Ends the piece, and gives its stored chunk.
+    /// Finishes the piece, and returns its stored chunk.
     fn pack(&mut self) -> Result<Vec<u8>> {
         let stored = PACKING.pack(&self.key, &self.piece)?;
         let size = self.piece.len() as u64;

@@ -17,17 +17,17 @@ use uuid::Uuid;
 const FIRST_BYTES: usize = 4 << 20;
 /// Files that begin with the same bytes get the same members by default, so that they can share their chunks.
 const SEED_BYTES: usize = 64 << 10;
-/// The leader is asked this often, at most, which members do not answer.
+/// How long the leader's list of unresponsive members is cached.
 const SILENCE_AGE_MAX: Duration = Duration::from_secs(1);
 
-/// The things that a sender says before the bytes. A placement program uses them. Nothing compares them with the bytes.
+/// Metadata that a sender declares before the body, for placement programs. It is not verified against the body.
 #[derive(Clone, Debug, Default)]
 pub struct Announced {
     /// The number of bytes to come.
     pub size: Option<u64>,
     /// The type and the metadata.
     pub attributes: Attributes,
-    /// The parts of an upload and their whole have the same name here, and so get the same members.
+    /// The parts of an upload and the assembled file share this name, and so get the same members.
     pub upload: Option<String>,
 }
 
@@ -57,7 +57,8 @@ pub(crate) struct Plan {
 }
 
 impl Decisions {
-    /// Gives the whole body again. Its first bytes may lie in memory, so the caller keeps the place until it is stored.
+    /// Also returns the complete body. Its first bytes may be buffered, so the caller holds the permit until it is
+    /// stored.
     pub(crate) async fn plan(
         self: &Arc<Self>,
         target: &Target,
@@ -126,7 +127,7 @@ impl Decisions {
     }
 }
 
-/// Up to `count` bytes, and the whole body again.
+/// Peeks at up to `count` bytes. Returns them and the complete body.
 async fn first_bytes(body: Body, count: usize) -> Result<(Bytes, Body)> {
     let (mut body, mut first) = (body.fuse(), Vec::new());
     while first.len() < count
@@ -135,7 +136,7 @@ async fn first_bytes(body: Body, count: usize) -> Result<(Bytes, Body)> {
         first.extend_from_slice(&piece);
     }
     let first = Bytes::from(first);
-    // The cuts of the network must not change the facts.
+    // How the network splits the body must not change the facts.
     Ok((first.slice(..first.len().min(count)), stream::iter([Ok(first)]).chain(body).boxed()))
 }
 

@@ -60,7 +60,7 @@ impl Scheme {
         size.div_ceil(self.stripe().map_or(1, |stripe| stripe.data.max(1).into()))
     }
 
-    /// Refuses a scheme that no cluster can follow.
+    /// Rejects a scheme that no cluster can satisfy.
     pub(super) fn check(self) -> Result<(), String> {
         let fault = match self {
             Self::Replicate(0) => "no node would keep the capsule".to_owned(),

@@ -108,7 +108,7 @@ mod tests {
     }
 
     #[test]
-    fn the_facts_of_six_nodes_take_few_bytes_and_come_back() {
+    fn facts_for_six_nodes_are_compact_and_round_trip() {
         let recorded = Recorded::of(&facts(Labels::new())).unwrap();
         assert!(recorded.0.len() < 400, "{}", recorded.0.len());
         assert_eq!(recorded.open(), Some(facts(Labels::new())));

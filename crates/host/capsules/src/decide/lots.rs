@@ -1,8 +1,8 @@
 //! Weighted rendezvous hashing for several copies.
 //!
-//! A member can take each file only once, so room beyond the [`usable`] amount gives it no more weight. Below that,
-//! its chance is its part of that amount, and all disks fill up together. Ranking by odds (Pareto sampling) keeps those
-//! chances when several members are drawn at once.
+//! A member can store each file only once, so space beyond the [`usable`] amount adds no weight. Below that, its
+//! probability is its fraction of that amount, and all disks fill up together. Ranking by odds (Pareto sampling)
+//! preserves those probabilities when several members are drawn at once.
 
 use std::cmp::Reverse;
 use uuid::Uuid;
@@ -16,7 +16,7 @@ pub(crate) fn usable(rooms: impl IntoIterator<Item = u64>, width: usize) -> u64 
     (0..width).map(bound).min().unwrap_or(0).try_into().unwrap_or(u64::MAX)
 }
 
-/// The place of a member in the draw for one file. The least rank wins.
+/// A member's rank for one file. The lowest rank wins.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct Rank {
     /// The bits of a float that is not negative, which sort like the float.
@@ -25,14 +25,14 @@ pub(crate) struct Rank {
 }
 
 impl Rank {
-    /// All members have the same chance. Other bytes here would move all data of all realms.
+    /// Gives all members the same probability. Changing the hashed bytes would move all data in all realms.
     pub(crate) fn even(seed: Uuid, member: u64) -> Self {
         let mut hasher = blake3::Hasher::new();
         hasher.update(&seed.as_bytes()[..8]).update(&member.to_le_bytes());
         Self { odds: 0, lot: Reverse(hasher.finalize().into()) }
     }
 
-    /// The member has the chance `room` in `usable`.
+    /// Gives the member the probability `room / usable`.
     pub(crate) fn weighted(seed: Uuid, member: u64, room: u64, usable: u64) -> Self {
         let even = Self::even(seed, member);
         if room >= usable {

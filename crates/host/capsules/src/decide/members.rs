@@ -1,4 +1,4 @@
-//! From a decision to members.
+//! Chooses the members for a placement decision.
 //!
 //! Each member draws a lot for each capsule, and the highest lots win (rendezvous hashing). So a new member takes its
 //! share, and no other data moves. The weights are the sizes of the disks. Free space would change with each put, and
@@ -9,12 +9,12 @@ use crate::Layout;
 use std::collections::BTreeSet;
 use uuid::Uuid;
 
-/// The things that count in the choice of members, and that the program does not see.
+/// Inputs to member selection that the program does not see.
 #[derive(Clone, Copy, Default)]
 pub(crate) struct Draw<'a> {
     /// The UUID of the capsule. Only its first half counts, which the parts of an upload know in advance.
     pub(crate) seed: Uuid,
-    /// The layout that the capsule has now. Members that stay keep their shards, and an unchanged answer gives it again.
+    /// The capsule's current layout. Members that stay keep their shards, and an unchanged answer reproduces it.
     pub(crate) old: Option<&'a Layout>,
     /// Members that do not answer now. They come last.
     pub(crate) silent: &'a [u64],
@@ -199,7 +199,7 @@ mod tests {
     }
 
     #[test]
-    fn the_impossible_is_named() {
+    fn an_impossible_decision_reports_the_reason() {
         let erasure = |data, parity| decision(Scheme::Erasure(Stripe { data, parity }));
         let spread = |name: &str| Decision { spread_by: Some(name.into()), ..decision(TWO_ONE) };
         for (decision, count, words) in [

@@ -1,4 +1,4 @@
-//! Asks the placement program of a policy where a capsule lies.
+//! Asks a policy's placement program where to store a capsule.
 //!
 //! ```text
 //!   facts ─> program ─> decision ─> members ─> layout
@@ -34,10 +34,10 @@ use std::{
 };
 use tokio::sync::Semaphore;
 
-/// The node's log gets one warning in this time. The counter and the records have all of them.
+/// Minimum interval between logged warnings. The counter and the records include all of them.
 const WARN_EVERY: Duration = Duration::from_secs(60);
 
-/// A decision with its grounds, as a record keeps it.
+/// A decision and its inputs, as stored in a record.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Placed {
     /// Empty if the policy names none.
@@ -45,7 +45,7 @@ pub(crate) struct Placed {
     /// The active image, in hex. None if the program had none.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) image: Option<String>,
-    /// Names the program, the image and the arguments together.
+    /// Identifies the combination of program, image and arguments.
     pub(crate) origin: String,
     /// None if the program gave no answer.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -82,9 +82,9 @@ impl Placed {
 pub(crate) struct Decisions {
     records: Arc<Records>,
     counters: Arc<Counters>,
-    /// Bounds the first bytes of puts in memory.
+    /// Limits the memory used to buffer the first bytes of puts.
     puts: Arc<Semaphore>,
-    /// The members that did not answer, and the time of that news.
+    /// The unresponsive members, and when that list was fetched.
     silent: tokio::sync::Mutex<Option<(Instant, Vec<u64>)>>,
     warned: LastWarning,
     /// The image that was missing last, and the time at which its fetch began.

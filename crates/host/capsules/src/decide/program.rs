@@ -11,7 +11,7 @@ use std::{
     time::{Duration, Instant},
 };
 
-/// A fetch asks all members, and a failed one is logged. So not each decision may begin one.
+/// Fetches are rate-limited, because each one asks all members and is logged if it fails.
 const FETCH_EVERY: Duration = Duration::from_secs(10);
 
 impl Decisions {

@@ -31,7 +31,7 @@ use tokio::sync::watch;
 use uuid::Uuid;
 
 const PACKING: Packing = Packing::plainly(Encryption::Aes256Gcm);
-/// Pieces of a chain that one block takes, if they are there at once.
+/// Maximum pieces of a chain's output to merge into one block, if they are ready together.
 const BLOCK_PIECES_MAX: usize = 16;
 /// A small block counts as this many bytes, which bounds the number of blocks in memory.
 const BLOCK_COST_BYTES_MIN: u64 = 4 << 10;
@@ -175,7 +175,7 @@ impl Entry {
         Ok(End::Whole)
     }
 
-    /// None if the cache or the disk does not take the block. Blocks.
+    /// None if the cache or the disk rejects the block. Blocks.
     fn append(&self, plain: &[u8]) -> Option<()> {
         let Self { cache, run, .. } = self;
         let stored = PACKING.pack(&cache.keys, plain).ok()?;
@@ -197,7 +197,7 @@ impl Entry {
         Some(())
     }
 
-    /// The bytes in `range`, as soon as the run has them. `compute` gives the bytes that the cache cannot give.
+    /// Streams `range` as the run produces it. `compute` supplies any bytes that the cache cannot.
     pub(super) fn read(
         self,
         range: Range<u64>,

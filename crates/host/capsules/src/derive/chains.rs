@@ -19,7 +19,7 @@ use tokio::sync::{OnceCell, OwnedSemaphorePermit, Semaphore, mpsc};
 
 /// Compiled chains in memory. The engine keeps their code on disk, too.
 const COMPILED_MAX: usize = 32;
-/// Pieces between a chain and its reader.
+/// Pieces buffered between a chain and its reader.
 const PIECES_MAX: usize = 16;
 
 pub(crate) struct Chains {
@@ -30,7 +30,7 @@ pub(crate) struct Chains {
     /// Made at the first use: most nodes never run a transform.
     engine: OnceCell<Arc<Transforms>>,
     compiled: Mutex<HashMap<Hash, Arc<OnceCell<Chain>>>>,
-    /// Reads and puts have their own places, because a copy needs one of each.
+    /// Reads and puts have separate permits, because a copy needs one of each.
     reading: Arc<Semaphore>,
     writing: Arc<Semaphore>,
 }
@@ -91,7 +91,7 @@ impl Chains {
         blocking(move || engine.chain(transforms, module)).await
     }
 
-    /// Sends `input` through `chain`, once a place is free.
+    /// Sends `input` through `chain` once a permit is free.
     pub(crate) async fn run(&self, chain: &Chain, trigger: Trigger, input: Body) -> Result<Body> {
         let room = if trigger == Trigger::OnRead { &self.reading } else { &self.writing };
         let place = turn(room, "transforms (capsules.chains_max)").await?;
@@ -99,7 +99,7 @@ impl Chains {
         Ok(self.lend(place, chain.stream(input)))
     }
 
-    /// Keeps `place` while `body` is read. A reader that stalls loses the place, and gets an error.
+    /// Holds the permit `place` while `body` is read. A stalled reader loses it, and gets an error.
     pub(super) fn lend(&self, place: OwnedSemaphorePermit, mut body: Body) -> Body {
         let (sender, mut pieces) = mpsc::channel(PIECES_MAX);
         let pump = self.records.tasks.spawn(async move {

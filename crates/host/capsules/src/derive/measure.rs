@@ -1,4 +1,4 @@
-//! Size and ETag of results. Lists of S3 need both before anybody reads, so the realm keeps them.
+//! Size and ETag of transform results. S3 listings need both before the first read, so the realm stores them.
 
 use super::Results;
 use crate::{
@@ -60,7 +60,7 @@ fn key(result: &Hash) -> String {
 }
 
 impl Found {
-    /// Whether the read that has `measure` gives the original, or the bytes that the writer sent.
+    /// Whether the read described by `measure` returns the original, or the bytes that the writer sent.
     pub fn is_lossless(&self, measure: &Measure) -> bool {
         let details = &self.record.details;
         measure.etag == details.etag
@@ -110,7 +110,7 @@ impl Results {
         if let Some(key) = found.result.as_ref().map(key).filter(|_| is_news) {
             let sealed = found.keys.seal(key.as_bytes(), &json::encode(&measured))?;
             let (this, change) = (Arc::clone(self), Change::default().put(&key, sealed));
-            // If the realm takes no write now, the measure is right all the same.
+            // The measure is correct even if the realm is not accepting writes.
             drop(self.records.tasks.spawn(async move { this.records.commit(change).await }).await);
         }
         found.measure_of(measured)
@@ -127,8 +127,8 @@ impl Results {
         Ok(Measured::Whole { size: hasher.count(), hash, md5 })
     }
 
-    /// Runs the transforms of capsules whose result has no measure yet. A capsule that fails stays in the backlog,
-    /// and holds up no other one.
+    /// Runs the transforms of capsules whose result has not been measured. A failing capsule stays in the backlog and
+    /// does not block the others.
     pub(crate) async fn measure_backlog(self: Arc<Self>) -> Result<()> {
         if !self.records.realm.leads() {
             return Ok(());
@@ -156,7 +156,7 @@ impl Results {
         {
             return Err(error);
         }
-        // The path leaves only now, so a report counts it during the work. A write meanwhile brings it back.
+        // Dequeue the path only now, so that reports count it while in progress. A concurrent write requeues it.
         self.records.index().to_measure.remove(&path);
         if self.records.fetch(Freshness::Local, &path).await?.as_ref().map(version) != before {
             self.records.index().to_measure.insert(path);

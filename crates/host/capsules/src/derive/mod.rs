@@ -1,11 +1,11 @@
-//! What is derived from capsules, like the results of `on-read` transforms: where it is computed, and how often.
+//! Data derived from capsules, like the results of `on-read` transforms: where it is computed, and how often.
 //!
 //! ```text
 //!   chains   compiles the transforms of a policy, and bounds their runs
 //!   cache    lets one run serve many readers
 //!   measure  size and ETag of a result, kept in the realm
-//!   facts    what other features have read from a capsule, kept in the realm
-//!   product  what other features have made of a capsule, kept in the cache
+//!   facts    metadata that other features extract from a capsule, kept in the realm
+//!   product  data that other features generate from a capsule, kept in the cache
 //! ```
 
 mod cache;
@@ -38,7 +38,7 @@ use tokio::sync::Semaphore;
 /// Reads that other nodes transform for this one at once. Each takes a pipe of the log's connection.
 const ELSEWHERE_MAX: usize = 32;
 
-/// Gives the bytes of reads, and runs each transform as seldom as it can.
+/// Serves reads, running each transform as rarely as possible.
 pub(crate) struct Results {
     records: Arc<Records>,
     store: Arc<Store>,
@@ -55,7 +55,7 @@ impl Results {
         Self { records, store, chains, cache, elsewhere }
     }
 
-    /// The bytes that a read of `found` gives. No grant is checked.
+    /// The bytes that a read of `found` returns. Checks no grants.
     pub(crate) async fn bytes(self: &Arc<Self>, found: &Found, range: Range<u64>) -> Result<Body> {
         let Some(result) = found.result else { return Ok(found.original(&self.store, range)) };
         found.trust.clone()?;
@@ -63,7 +63,7 @@ impl Results {
         if !keepers.contains(&self.records.realm.me()) {
             for keeper in keepers {
                 match self.derive_at(keeper, found, result, range.clone()).await {
-                    // The keeper is away, or has a newer capsule. At worst, the chunks come here.
+                    // The keeper is offline or has a newer capsule. At worst, this node fetches the chunks.
                     Err(error) if matches!(error.kind, Kind::Unavailable | Kind::Conflict) => {}
                     answer => return answer,
                 }
@@ -149,7 +149,7 @@ impl Results {
             self.store.counters.cache_hits.add(1);
         }
         let (this, found) = (Arc::clone(self), found.clone());
-        // Transforms have no clock and no chance, so a second run goes on where the cache ends.
+        // Transforms have no clock or randomness, so a second run can continue where the cache ends.
         entry.read(range, move |rest| this.compute(&found, rest))
     }
 

@@ -1,6 +1,7 @@
-//! Bytes that another feature makes of a capsule, like a thumbnail.
+//! Data that another feature generates from a capsule, like a thumbnail.
 //!
-//! A product has no path. The only way to it is a [`Found`], so it has the rights of its capsule, wherever that moves.
+//! A product has no path. It is reachable only through a [`Found`], so it inherits its capsule's permissions, even
+//! after a move.
 
 use crate::{Body, Capsules, Found, WHOLE, json};
 use althing_protocol::Result;

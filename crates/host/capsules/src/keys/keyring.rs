@@ -45,7 +45,7 @@ impl Keyring {
         Ok(Some(Arc::clone(&opened.insert((stored.modify, Arc::new(keys))).1)))
     }
 
-    /// A light observer does not even see the wrapped keys, and must not take the realm for one without capsules.
+    /// A light observer cannot see the wrapped keys, and must not conclude that the realm has no capsules.
     pub(crate) fn check_is_member(&self) -> Result<()> {
         let observer =
             || Error::conflict("capsules: an observer has none; ask a member of the realm");
@@ -82,7 +82,7 @@ impl Keyring {
         self: &Arc<Self>,
         reader: impl FnOnce(View, Arc<Keys>) -> Result<T> + Clone + Send + 'static,
     ) -> Result<T> {
-        // The second round finds the key of the node that was first.
+        // The second round finds the key of the node that won the race.
         for _ in 0..2 {
             let view = self.realm.view(Freshness::Linearizable).await?;
             let missing = access::missing_grants(&self.realm, &self.node.public());
@@ -144,7 +144,7 @@ impl Keyring {
         Ok(written(modify, &Wrapped::new(&self.realm.id(), keys, &self.members()?)?))
     }
 
-    /// Adds `imported`, and then a new key that only the members of now get. None in a realm without keys. Blocks.
+    /// Adds `imported`, and then a new key that only current members get. None in a realm without keys. Blocks.
     pub(crate) fn rotate(&self, view: &View, imported: Vec<Secret>) -> Result<Option<Change>> {
         let Some((modify, wrapped)) = stored(view)? else { return Ok(None) };
         let held = match self.get(view) {

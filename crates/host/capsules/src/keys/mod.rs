@@ -20,7 +20,7 @@ const ID_BYTES: usize = 8;
 const SALT_BYTES: usize = 24;
 /// Id of the key and salt, in front of each encrypted message.
 pub(crate) const LABEL_BYTES: usize = ID_BYTES + SALT_BYTES;
-/// The tag behind each encrypted message.
+/// The tag after each encrypted message.
 pub(crate) const TAG_BYTES: usize = 16;
 
 #[derive(Clone)]
@@ -79,14 +79,14 @@ impl Keys {
         Zeroizing::new(self.held.iter().flat_map(|key| *key.bytes).collect())
     }
 
-    /// None if `exposed` is no output of [`expose`](Self::expose).
+    /// None if `exposed` is not valid output of [`expose`](Self::expose).
     pub(crate) fn from_exposed(exposed: &[u8]) -> Option<Self> {
         let (all @ [_, ..], []) = exposed.as_chunks() else { return None };
         let held = all.iter().copied().map(Secret::new).collect();
         Some(Self { held, lost: Vec::new(), seed: None })
     }
 
-    /// Only the key `id`, with salts that follow from `seed`. None if that key is not here.
+    /// Only the key `id`, with salts derived from `seed`. None if this node lacks that key.
     pub(crate) fn seeded(&self, id: &[u8], seed: Hash) -> Option<Self> {
         let secret = self.held.iter().find(|secret| secret.id == id)?;
         Some(Self { seed: Some(seed), ..Self::of(secret.clone()) })
@@ -113,7 +113,7 @@ impl Keys {
         &self.held[self.held.len() - 1]
     }
 
-    /// A hash that tells nothing without the keys. The oldest key makes it, so a rotation does not change it.
+    /// A keyed hash that reveals nothing without the keys. It uses the oldest key, so rotation does not change it.
     pub(crate) fn hash(&self, purpose: &str, bytes: &[u8]) -> Hash {
         self.held[0].hash(purpose, bytes)
     }
@@ -163,7 +163,7 @@ impl Keys {
         self.encrypt(&CHACHA20_POLY1305, context, plain, &mut sealed).map(|()| sealed)
     }
 
-    /// The value that [`seal`](Self::seal) got, if the seal is valid for `context`.
+    /// Reverses [`seal`](Self::seal), if the seal is valid for `context`.
     pub(crate) fn unseal(
         &self,
         context: &[u8],

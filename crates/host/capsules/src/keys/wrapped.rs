@@ -41,7 +41,7 @@ impl Wrapped {
         Ok(wrapped)
     }
 
-    /// Wraps the newest key for those of `nodes` that lack it, and says whether there were any.
+    /// Wraps the newest key for those of `nodes` that lack it, and returns whether there were any.
     pub(super) fn add(
         &mut self,
         realm: &RealmId,
@@ -63,7 +63,7 @@ impl Wrapped {
         self.nodes.contains_key(&node.to_string())
     }
 
-    /// Whether a machine that is none of `nodes` has the newest key.
+    /// Whether a machine outside `nodes` has the newest key.
     pub(super) fn is_known_beyond(&self, nodes: &[PublicKey]) -> bool {
         nodes.iter().filter(|node| self.is_for(node)).count() < self.nodes.len()
     }
@@ -91,8 +91,8 @@ impl Wrapped {
     }
 }
 
-/// Encrypts `key` so that only the secret half of `recipient` opens it, and only for `context`. Gives base64.
-/// None if `recipient` is no usable key.
+/// Encrypts `key` so that only `recipient`'s secret key decrypts it, and only for `context`. Returns base64, or None if
+/// `recipient` is not a usable key.
 ///
 /// # Errors
 /// `internal` if the cipher fails.
@@ -106,7 +106,7 @@ pub fn wrap_key(recipient: &PublicKey, context: &[u8], key: &[u8; 32]) -> Result
     Ok(Some(BASE64.encode(&[&public.0[..], &wrapper.seal(context, key)?].concat())))
 }
 
-/// The key that [`wrap_key`] got, if `wrap` is for `recipient` and `context`.
+/// Reverses [`wrap_key`], if `wrap` is for `recipient` and `context`.
 pub fn unwrap_key(
     recipient: &SecretKey,
     context: &[u8],

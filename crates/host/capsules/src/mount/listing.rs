@@ -1,4 +1,4 @@
-//! The items that mounts add to a list. A contract is asked only when the list has come as far as its mount.
+//! The items that mounts add to a listing. A contract is queried only when the listing reaches its mount.
 
 use super::{Item, ask, fault};
 use crate::{Selection, halted, limits::PAGE_ITEMS_MAX, path, records::Records};
@@ -12,7 +12,7 @@ use std::{
     time::{Duration, Instant},
 };
 
-/// After this time, one page of a list begins no further query. A contract could give pages without end.
+/// A page of a listing starts no further query after this time. A contract could return pages forever.
 const ASKING_MAX: Duration = Duration::from_secs(5);
 
 #[derive(Default, Deserialize)]
@@ -32,7 +32,7 @@ pub(crate) struct Mounted<'a> {
     items: VecDeque<Item>,
     /// Whether the first mount has no items beyond `items`.
     is_last_page: bool,
-    /// The last path that a contract gave.
+    /// The last path that a contract returned.
     after: String,
     /// The time of the first query.
     since: Option<Instant>,

@@ -1,9 +1,9 @@
-//! Mounts: folders at the root whose names a contract keeps, like `/zfs`.
+//! Mounts: top-level folders whose names a contract manages, like `/zfs`.
 //!
-//! The contract answers with ids, and the records lie in the contract's holds. The node trusts no answer: it checks
-//! order, holds and seals, and decides on grants and policies itself.
+//! The contract returns ids, and the records are stored in its holds. The node does not trust the answers: it checks
+//! order, holds and seals, and applies grants and policies itself.
 //!
-//! Files lie in the folders of a mount. `FOLDER@NAME` is a snapshot of `FOLDER`, and no writer changes it.
+//! Files are stored in the folders of a mount. `FOLDER@NAME` is a read-only snapshot of `FOLDER`.
 
 mod listing;
 
@@ -27,12 +27,12 @@ pub(crate) struct Item {
     revision: u64,
 }
 
-/// The mount that `path` lies below. Blocks.
+/// The mount that contains `path`. Blocks.
 pub(crate) fn of(view: &View, path: &str) -> Result<Option<Mount>> {
     machine::mount_of(view, path).map_err(halted)
 }
 
-/// Whether `path` lies below a mount. Blocks.
+/// Whether `path` is inside a mount. Blocks.
 pub fn is_mounted(view: &View, path: &str) -> Result<bool> {
     Ok(of(view, path)?.is_some())
 }
@@ -50,7 +50,7 @@ pub fn check_may_have_entry(view: &View, path: &str) -> Result<()> {
     )))
 }
 
-/// Refuses the paths of a mount that take no writes. Blocks.
+/// Rejects the read-only paths of a mount. Blocks.
 pub(crate) fn check_is_writable(view: &View, path: &str) -> Result<()> {
     let Some(mount) = of(view, path)? else { return Ok(()) };
     let top = &mount.path;
@@ -69,7 +69,7 @@ pub(crate) fn check_is_writable(view: &View, path: &str) -> Result<()> {
     Ok(())
 }
 
-/// If `path` lies in a snapshot, the same path in the snapshot's folder. Its grants and its policy count.
+/// Maps a `path` in a snapshot to the same path in the live folder, whose grants and policy apply.
 pub(crate) fn live(mount: &Mount, path: &str) -> Option<String> {
     let inside = path.strip_prefix(&mount.path)?.strip_prefix('/')?;
     let (first, rest) = inside.split_at(inside.find('/').unwrap_or(inside.len()));
@@ -91,7 +91,7 @@ impl Records {
         self.open_in(view, mount, &Item { path: path.to_owned(), ..item })
     }
 
-    /// The capsule that `item` names. None if the seal of its record is false. Blocks.
+    /// The capsule that `item` refers to. None if its record's seal is invalid. Blocks.
     pub(crate) fn open_in(&self, view: &View, mount: &Mount, item: &Item) -> Result<Option<Found>> {
         let id = item.id.as_deref().and_then(|id| id.parse::<Hash>().ok());
         let held = id.map(|id| machine::held_by(view, &mount.program, &id)).transpose();

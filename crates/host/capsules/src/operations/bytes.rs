@@ -11,7 +11,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::json;
 use std::sync::Arc;
 
-/// Bytes of one piece that is read.
+/// Maximum bytes returned by one read.
 pub const PIECE_BYTES_MAX: usize = 1 << 20;
 
 pub(super) fn operations(capsules: &Arc<Capsules>) -> Vec<Operation> {

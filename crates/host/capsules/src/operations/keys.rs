@@ -94,7 +94,7 @@ async fn import(
             "keys: belong to another realm; import an export of realm {realm}"
         )));
     }
-    // The error of the parser would repeat the secret.
+    // The parser's error would include the secret.
     let parse = |text: &String| text.parse().ok().map(|Hash(bytes)| Secret::new(bytes));
     let secrets: Option<Vec<_>> = input.export.keys.iter().map(parse).collect();
     let secrets = secrets.filter(|all| !all.is_empty()).ok_or_else(|| {

@@ -1,7 +1,7 @@
 //! The operations on capsules, policies, publishers and keys. Their outputs are public, for the command line.
 //!
-//! An action here needs the realm keys, so a node prepares it. With `sign`, the action changes nothing, and gives
-//! the transaction for the client's own key.
+//! These actions need the realm keys, so a node prepares them. With `sign`, an action changes nothing, and returns the
+//! transaction for the client to sign.
 
 pub mod bytes;
 pub mod capsule;

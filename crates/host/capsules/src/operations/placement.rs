@@ -287,7 +287,7 @@ async fn test(capsules: Arc<Capsules>, context: Context, input: TestInput) -> Re
     let listing = capsules.list(&context, selection).await?;
     let reads = capsules.care.reads.of_all_members(&capsules.store).await;
     let forecasts = capsules.inspect(context.read, move |this, view| {
-        // A wrong image is the caller's mistake, and no warning for each capsule.
+        // A bad image is the caller's error, not a warning for each capsule.
         this.decisions.placement_program(&image)?;
         let (nodes, rooms, mut all) =
             (this.records.nodes(view)?, this.records.rooms(view)?, Vec::new());

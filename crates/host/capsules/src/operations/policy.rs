@@ -196,7 +196,7 @@ async fn remove(
     let typed = path::prefix(&input.prefix)?;
     capsules.trash.fill(Freshness::Linearizable).await?;
     let change = capsules.inspect(Freshness::Linearizable, move |_, view| {
-        // A policy that was stored with a star goes before the policy of its folder.
+        // A policy that was stored with a star is removed before the policy of its folder.
         let is_stored = kv::get(view, &Rule::key(&typed))?.is_some();
         let prefix = if is_stored { typed } else { prefix::read(&typed)? };
         match kv::get(view, &Rule::key(&prefix))? {

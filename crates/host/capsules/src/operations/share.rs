@@ -1,4 +1,4 @@
-//! Tells the maker of a link which files its guest could not open.
+//! Tells the creator of a link which files its guest could not open.
 
 use super::{on_sys, with};
 use crate::{
@@ -19,7 +19,7 @@ use std::{
     time::{Duration, Instant},
 };
 
-/// After this time, a page takes no further file.
+/// A page checks no more files after this time.
 const PAGE_TIME_MAX: Duration = Duration::from_secs(2);
 
 pub(super) fn operations(capsules: &Arc<Capsules>) -> Vec<Operation> {

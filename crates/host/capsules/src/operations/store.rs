@@ -16,9 +16,9 @@ use serde::{Deserialize, Serialize, de::DeserializeOwned};
 use std::{collections::BTreeSet, sync::Arc, time::Duration};
 use tokio::time::timeout;
 
-/// The program in the grants for acts on one node.
+/// The program name in grants for node-local actions.
 const NODE: &str = "node";
-/// A page must not wait long for a member that is off.
+/// The web page must not wait long for an offline member.
 const REPORT_WAIT: Duration = Duration::from_secs(3);
 
 pub(super) fn operations(capsules: &Arc<Capsules>) -> Vec<Operation> {
@@ -175,7 +175,7 @@ async fn verify(
 async fn collect(capsules: Arc<Capsules>, _: Context, _: Nothing) -> Result<Answers<Collected>> {
     let own = capsules.care.collector.collect().boxed();
     let mut answers = ask_all(&capsules, Question::Collect, Duration::MAX, own).await?;
-    // A member that is passed over collects by itself when it runs.
+    // A skipped member runs its own collection when it is back.
     let fleet = capsules.inspect(Freshness::Local, |this, view| this.records.fleet(view)).await?;
     let silent = capsules.realm.silences().await?;
     answers

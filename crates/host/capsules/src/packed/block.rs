@@ -1,15 +1,16 @@
-//! Sorted pairs, one behind the other.
+//! Sorted key-value pairs, stored contiguously with prefix compression.
 //!
 //! ```text
 //! pair    the length that its key shares with the key before, the rest of the key, the value
 //! ```
 //!
-//! The rest and the value each begin with their length. Before the first pair stands the block's lower bound.
+//! The key suffix and the value are each length-prefixed. The block's lower bound serves as the key before the first
+//! pair.
 
 use super::value::{Packed, pack_slice, unpack_slice};
 use std::{cmp::Ordering, iter};
 
-/// A pair as it lies in a block.
+/// A pair as stored in a block.
 struct Pair<'a> {
     shared: usize,
     rest: &'a [u8],
@@ -46,7 +47,7 @@ pub(super) struct Spot<'a> {
 }
 
 impl<'a> Spot<'a> {
-    /// `key` must not be smaller than `bound`. The search puts no key together.
+    /// `key` must not be smaller than `bound`. The search does not reconstruct any keys.
     pub(super) fn find(bound: &[u8], block: &'a [u8], key: &'a [u8]) -> Self {
         let mut shared = shared_length(bound, key);
         let mut unread = block;
@@ -76,7 +77,8 @@ impl<'a> Spot<'a> {
         if let Some(value) = value {
             Pair { shared: self.shared, rest: &self.key[self.shared..], value }.write(&mut middle);
         }
-        // The next pair may get another key before it. Whatever it shares with its old one, it shares with `key`.
+        // The next pair's predecessor may change. Any prefix that it shared with the old one, it also shares with
+        // `key`.
         let mut behind = self.behind;
         if let Some(next) = Pair::read(&mut behind) {
             let key = [&self.key[..next.shared], next.rest].concat();

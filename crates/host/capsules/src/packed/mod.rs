@@ -1,5 +1,4 @@
-//! A sorted map for millions of pairs. A key costs only the bytes that the key before it lacks, and a value only
-//! the bytes that it [packs](Packed) into.
+//! A sorted map for millions of pairs. Keys are prefix-compressed, and values are [packed](Packed).
 
 mod block;
 mod numbering;
@@ -78,7 +77,7 @@ impl<V: Packed> PackedMap<V> {
         value.pack(&mut packed);
         let last = self.blocks.range_mut::<[u8], _>((Unbounded, Included(key))).next_back();
         let Some((bound, block)) = last else {
-            // The empty bound lets all later keys that are as small join this block.
+            // The empty bound lets any later small key join this block.
             self.blocks.insert(Box::default(), Spot::find(&[], &[], key).with(Some(&packed)));
             self.len += 1;
             return;

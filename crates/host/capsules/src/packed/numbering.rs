@@ -1,4 +1,4 @@
-//! Small numbers for values that many packed values share.
+//! Interns values that many packed values share, as small numbers.
 
 use super::packed_fields;
 use std::{borrow::Borrow, collections::HashMap, hash::Hash, sync::Arc};
@@ -29,7 +29,7 @@ impl<T: ?Sized> Default for Numbering<T> {
 }
 
 impl<T: ?Sized + Hash + Eq> Numbering<T> {
-    /// Counts one more user of `value`.
+    /// Interns `value` and increments its reference count.
     pub(crate) fn take(&mut self, value: impl Borrow<T> + Into<Arc<T>>) -> Number {
         if let Some(&number) = self.numbers.get(value.borrow())
             && let Some(slot) = &mut self.slots[number.slot as usize]
@@ -47,7 +47,7 @@ impl<T: ?Sized + Hash + Eq> Numbering<T> {
         number
     }
 
-    /// Counts one user less. The value goes with its last user.
+    /// Decrements the reference count, and drops the value at zero.
     pub(crate) fn release(&mut self, number: Number) {
         let unused = self.slots[number.slot as usize].take_if(|slot| {
             slot.users -= 1;

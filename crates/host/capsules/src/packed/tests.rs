@@ -7,7 +7,7 @@ fn a_packed_map_agrees_with_a_plain_one() {
     let mut blocks_max = 0;
     for step in 0..8_000_u32 {
         let [folder, name, length, chance, size, tail, ..] = Hash::of(&step.to_le_bytes()).0;
-        // The empty key, keys that begin other keys, and keys that are longer than a block.
+        // The empty key, keys that are prefixes of other keys, and keys longer than a block.
         let mut key = vec![folder % 3; [0, 1, 40, 300][usize::from(length % 4)]];
         key.extend(vec![name % 12; [0, 1, 2, 2_500][usize::from(length / 4 % 4)]]);
         key.extend((tail < 128).then_some(tail % 3));
@@ -44,7 +44,7 @@ fn the_paths_of_a_folder_take_a_few_bytes_each_in_any_order() {
 }
 
 #[test]
-fn numbers_of_each_length_come_back() {
+fn numbers_of_every_length_round_trip() {
     for number in (0..64).flat_map(|bit| [(1 << bit) - 1, 1 << bit]).chain([u64::MAX]) {
         let mut bytes = Vec::new();
         number.pack(&mut bytes);
@@ -55,7 +55,7 @@ fn numbers_of_each_length_come_back() {
 }
 
 #[test]
-fn a_value_keeps_its_number_until_its_last_user_goes() {
+fn a_value_keeps_its_number_until_the_last_release() {
     let mut numbering = Numbering::<String>::default();
     let first = numbering.take("a".to_owned());
     let second = numbering.take("a".to_owned());

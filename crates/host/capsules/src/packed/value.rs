@@ -1,4 +1,4 @@
-//! Values as few bytes. These bytes never leave the memory, so their form may change freely.
+//! Compact encoding of values. It is only used in memory, so the format may change freely.
 
 use althing_protocol::Hash;
 use std::sync::Arc;
@@ -12,7 +12,7 @@ pub(crate) trait Packed: Sized {
     fn unpack(bytes: &mut &[u8]) -> Option<Self>;
 }
 
-/// Packs a struct as its fields, one behind the other.
+/// Packs a struct as the sequence of its fields.
 macro_rules! packed_fields {
     ($name:ident { $($field:ident),+ $(,)? }) => {
         impl $crate::packed::Packed for $name {
@@ -36,7 +36,7 @@ impl Packed for () {
     }
 }
 
-/// Seven bits in each byte, the lowest first. The eighth says that more follow.
+/// A varint: seven bits per byte, lowest first. The high bit marks a continuation.
 impl Packed for u64 {
     fn pack(&self, out: &mut Vec<u8>) {
         let mut rest = *self;

@@ -186,7 +186,7 @@ impl Records {
     pub(crate) async fn catch_up(self: &Arc<Self>, read: Freshness) -> Result<()> {
         self.realm.view(read).await?;
         let this = Arc::clone(self);
-        // A task, because a client that hangs up must not part the index from its position.
+        // Runs as a task, so that a disconnecting client cannot leave the index out of step with its position.
         self.tasks.spawn(async move { this.advance().await }).await
     }
 
@@ -231,7 +231,7 @@ impl Records {
         Ok(())
     }
 
-    /// Notes the new holds, and gives the ended ones and the count of changes. None if the state has lost track. Blocks.
+    /// Indexes new holds, and returns the released ones and the change count. None if the state has lost track. Blocks.
     fn follow_holds(&self, view: &View, keys: &Keys) -> Result<Option<(Vec<Hash>, u64)>> {
         let seen = self.index().hold_changes;
         let Some(changed) = holds::changed_since(view, seen).map_err(halted)? else {
@@ -247,7 +247,7 @@ impl Records {
         Ok(Some((ids, holds::changes(view).map_err(halted)?)))
     }
 
-    /// Notes the changes of some entries. Blocks.
+    /// Applies the changes of `entries` to the index. Blocks.
     fn follow(&self, keys: &Keys, entries: Vec<LogEntry>) -> Result<()> {
         for entry in entries {
             let (changes, mut index) = (changed_keys(&entry)?, self.index());
@@ -282,7 +282,7 @@ mod tests {
     use crate::{chunk::Link, keys::Secret, record::Details};
 
     #[test]
-    fn a_path_leaves_only_its_own_capsule_among_those_with_a_like_uuid() {
+    fn removing_a_path_does_not_affect_capsules_with_a_similar_uuid() {
         const PATHS: [&str; 5] = ["/a", "/b", "/c/a", "/c/b", "/d"];
         let keys = Keys::of(Secret::random());
         let ids = [0, 1, 2, u128::MAX - 1, u128::MAX].map(Uuid::from_u128);
@@ -306,7 +306,7 @@ mod tests {
     }
 
     #[test]
-    fn a_photo_takes_at_most_120_bytes_with_the_queues_of_a_start() {
+    fn a_photo_takes_at_most_120_bytes_including_the_startup_queues() {
         const PHOTOS: usize = 3_000;
         let keys = Keys::of(Secret::random());
         let mut index = Index::default();

@@ -101,12 +101,12 @@ impl Records {
         })
     }
 
-    /// Makes a change in the name of this node.
+    /// Commits a change signed by this node.
     pub(crate) async fn commit(&self, change: Change) -> Result<()> {
         change.submit_as(&self.realm, &self.tasks.0.key).await
     }
 
-    /// Deletes `keys` in the name of this node, in as many transactions as they need.
+    /// Deletes `keys` as this node, in as many transactions as needed.
     pub(crate) async fn delete(&self, keys: Vec<String>) -> Result<()> {
         for some in keys.chunks(TXN_OPS_MAX) {
             let change = some.iter().fold(Change::default(), |change, key| change.delete(key));

@@ -11,9 +11,9 @@ use parking_lot::Mutex;
 use std::{collections::HashMap, ops::Range, sync::Arc};
 use tokio::sync::{Semaphore, mpsc, oneshot};
 
-/// Files that a node searches for positions at once. One more waits.
+/// Files that a node scans for positions concurrently. Further scans wait.
 const SCANS_MAX: usize = 4;
-/// The memory for verdicts. When it is full, the node forgets them all.
+/// Size of the verdict cache, which is cleared when full.
 const VERDICTS_BYTES_MAX: usize = 4 << 20;
 
 type Verdict = std::result::Result<Arc<Blanks>, Obstacle>;
@@ -82,7 +82,7 @@ impl Capsules {
         Ok(Found { positions: Rights::of(&self.realm, context)?.positions(&found), ..found })
     }
 
-    /// Tells ahead of a read whether a position would stop it.
+    /// Checks before a read whether a position would block it.
     ///
     /// # Errors
     /// `denied` if the caller may not see the file's position, and it cannot be removed.
@@ -90,7 +90,7 @@ impl Capsules {
         self.blanks_for(context, found).await.map(drop).map_err(|error| found.named(error))
     }
 
-    /// A copy is made of the stored bytes, and may lie where the caller sees positions.
+    /// A copy uses the stored bytes, and may end up where the caller can see positions.
     pub(crate) async fn allow_copying(&self, context: &Context, found: &Found) -> Result<()> {
         match self.blanks_for(context, found).await.map_err(|error| found.named(error))? {
             None => Ok(()),
@@ -139,7 +139,7 @@ impl Capsules {
         Ok(Some(blanks).filter(|blanks| !blanks.is_empty()))
     }
 
-    /// Searches the bytes that a read gives. No grant is checked.
+    /// Scans the bytes that a read returns. Checks no grants.
     pub(crate) async fn find_positions(&self, found: &Found) -> Result<Verdict> {
         let version = found.source_version();
         if let Some(known) = self.scans.verdicts.lock().by_version.get(&version) {

@@ -36,7 +36,7 @@ pub struct Link {
 
 impl Link {
     /// # Errors
-    /// `invalid` if there are no `chosen` paths or too many, or if one lies outside `folder`.
+    /// `invalid` if `chosen` is empty or too long, or has a path outside `folder`.
     pub fn new(folder: &str, chosen: Option<&[String]>) -> Result<Self> {
         let chosen = chosen.map(|paths| parse_chosen(folder, paths)).transpose()?;
         Ok(Self { folder: folder.to_owned(), chosen })
@@ -50,7 +50,7 @@ impl Link {
         }
     }
 
-    /// The guest's grants. `grants_at` gives the rights of a guest at one path.
+    /// The guest's grants. `grants_at` returns a guest's grants for one path.
     ///
     /// # Errors
     /// Those of `grants_at`.

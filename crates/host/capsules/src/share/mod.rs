@@ -1,4 +1,4 @@
-//! Shared links: which files a guest sees, and that the guest does not see where they were made.
+//! Shared links: limits which files a guest sees, and hides where they were taken.
 //!
 //! ```text
 //!   link       makes the grants of a link
@@ -6,7 +6,7 @@
 //!   blanking   removes positions from a read
 //! ```
 //!
-//! A link's choices are words among the methods of its grants, as `present` is. `*` includes none of them.
+//! A link's options are pseudo-methods in its grants, like `present`. `*` includes none of them.
 
 mod blanking;
 mod link;
@@ -20,8 +20,8 @@ pub(crate) use rights::Rights;
 const POSITIONS: &str = "positions";
 /// Hides positions, for a guest whose grant does not name `present`.
 const NO_POSITIONS: &str = "no_positions";
-/// Opens the lists of a folder, which then show only the files that the caller has other grants for. An older node
-/// does not know the word, and refuses these lists.
+/// Allows listing a folder, showing only the files that the caller has other grants for. Older nodes do not know this
+/// method, and reject such listings.
 pub(crate) const BROWSE: &str = "browse";
 
 fn names(grant: &althing_protocol::v1::Grant, word: &str) -> bool {

@@ -14,13 +14,13 @@ use serde::de::DeserializeOwned;
 use std::{collections::BTreeMap, time::Duration};
 use tokio::time::timeout;
 
-/// Neither a page nor a move must wait long for a member that is off.
+/// Neither the web page nor a move should wait long for an offline member.
 pub(crate) const ANSWER_WAIT: Duration = Duration::from_secs(4);
 /// The leader has waited for a silent member already.
 const SILENT_WAIT: Duration = Duration::from_millis(250);
 
 impl Store {
-    /// The answers of `members`, by their numbers. If this node is among them, `own` gives its answer.
+    /// The answers of `members`, by id. If this node is among them, `own` produces its answer.
     pub(crate) async fn ask_each<T: DeserializeOwned>(
         &self,
         members: Vec<u64>,
@@ -34,7 +34,7 @@ impl Store {
         self.ask_within(waits, question, own).await
     }
 
-    /// The same, with a time for each member. No time bounds `own`.
+    /// Like `ask_each`, with a timeout per member. `own` has no timeout.
     pub(crate) async fn ask_within<T: DeserializeOwned>(
         &self,
         mut waits: BTreeMap<u64, Duration>,

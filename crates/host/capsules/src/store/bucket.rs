@@ -15,7 +15,7 @@ use std::time::Duration;
 /// A bucket that holds the chunks of a node in place of its disk.
 #[derive(Clone)]
 pub struct BucketOptions {
-    /// `https://HOST/BUCKET`, perhaps with a folder behind it.
+    /// `https://HOST/BUCKET`, optionally followed by a folder.
     pub url: String,
     /// The region of the bucket.
     pub region: String,
@@ -82,7 +82,7 @@ impl Bucket {
         Ok(Self { client, url: url.to_owned(), folder: format!("{folder}/{realm}/{member}") })
     }
 
-    /// Some servers take a `+` in a key for a space, so a `-` stands for it.
+    /// Some servers read a `+` in a key as a space, so `-` is used instead.
     fn object(&self, Part { name, form }: Part) -> Path {
         let shard =
             || format!("{}/{}", self.shards_folder(name), form.to_string().replace('+', "-"));
@@ -138,7 +138,7 @@ impl Bucket {
         self.found(self.client.delete(&self.object(part)).await).map(drop)
     }
 
-    /// Hands each part to `take`, with its size.
+    /// Calls `take` with each part and its size.
     pub(super) async fn each(&self, take: impl FnMut(Part, u64)) -> Result<()> {
         self.each_in(self.folder.clone(), take).await
     }

@@ -56,7 +56,7 @@ impl Disk {
         self.dir.join("keys.json")
     }
 
-    /// Holds files that are not whole yet, and the cache. A start empties it.
+    /// Holds incomplete files and the cache. Emptied at startup.
     fn scratch(&self) -> PathBuf {
         self.dir.join("scratch")
     }
@@ -65,7 +65,7 @@ impl Disk {
         if_exists(fs::remove_dir_all(self.scratch())).map(drop).map_err(failed(&self.dir))
     }
 
-    /// A file that goes when it is dropped.
+    /// A file that is deleted on drop.
     pub(crate) fn temporary(&self) -> io::Result<NamedTempFile> {
         make_folder(&self.scratch())?;
         NamedTempFile::new_in(self.scratch())
@@ -83,13 +83,13 @@ impl Disk {
         self.file_system().map(|disk| disk.f_blocks.saturating_mul(disk.f_frsize))
     }
 
-    /// The bytes that chunks may still take. None if the disk does not say, or is not mounted.
+    /// The bytes still available for chunks. None if the disk does not report them, or is not mounted.
     pub(super) fn room_bytes(&self) -> Option<u64> {
         let free = self.free_bytes().filter(|_| !disk_id::is_other_disk(&self.dir))?;
         Some(free.saturating_sub(self.free_bytes_min))
     }
 
-    /// The log may lie on the same disk, and a leader whose disk runs low gives up. So chunks stop earlier.
+    /// The log may be on the same disk, and a leader with low disk space steps down, so chunks are rejected earlier.
     pub(crate) fn check_room(&self, bytes: u64) -> Result<()> {
         if self.free_bytes().is_none_or(|free| free.saturating_sub(bytes) >= self.free_bytes_min) {
             return Ok(());
@@ -142,7 +142,7 @@ impl Disk {
         Ok(())
     }
 
-    /// None if the part is missing, or if its file has other bytes.
+    /// None if the part is missing or corrupt.
     pub(crate) fn get(&self, part: Part) -> Result<Option<Vec<u8>>> {
         Ok(read_file(&self.file(part)).map_err(failed(&self.dir))?.filter(|bytes| part.is(bytes)))
     }
@@ -177,7 +177,7 @@ impl Disk {
         if_exists(fs::remove_file(self.file(part))).map(drop).map_err(failed(&self.dir))
     }
 
-    /// Hands each part to `take`, with its size.
+    /// Calls `take` with each part and its size.
     pub(super) fn each(&self, mut take: impl FnMut(Part, u64)) -> io::Result<()> {
         self.each_entry(|part, entry| {
             if let Some(file) = if_exists(entry.metadata())? {
@@ -235,7 +235,7 @@ fn make_folder(folder: &Path) -> io::Result<()> {
     File::open(parent)?.sync_all()
 }
 
-/// Writes a small file, whole or not at all.
+/// Writes a small file atomically.
 pub(crate) fn write_whole(path: &Path, bytes: &[u8]) -> Result<()> {
     let folder = path.parent().unwrap_or(path);
     let write = || {

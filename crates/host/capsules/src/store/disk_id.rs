@@ -1,4 +1,4 @@
-//! Tells the disk of the capsules from its bare mount point. All functions block.
+//! Distinguishes the capsule disk from its empty mount point. All functions block.
 //!
 //! A folder that is a link or a mount point gets a random id: in `FOLDER/id`, and beside the folder in `FOLDER.id`.
 //! A plain folder needs none, because no mount brings its chunks back.
@@ -13,19 +13,19 @@ const ID: &str = "id";
 /// Two first puts must not write two ids.
 static CLAIMING: Mutex<()> = Mutex::new(());
 
-/// Whether `dir` exists, and lies on another disk than its parent.
+/// Whether `dir` exists and is on a different disk from its parent.
 pub fn is_top_of_disk(dir: &Path) -> bool {
     let device = |path: &Path| fs::metadata(path).ok().map(|it| it.dev());
     device(dir).is_some_and(|own| Some(own) != dir.parent().and_then(device))
 }
 
-/// Whether `dir` lies below a usual place for disks, and no disk is mounted on the way there.
+/// Whether `dir` is below a usual mount location, with no disk mounted along its path.
 pub fn lacks_disk(dir: &Path) -> bool {
     let mut on_same_disk = dir.ancestors().take_while(|it| !is_top_of_disk(it));
     on_same_disk.any(|it| ["/mnt", "/media", "/run/media"].map(Path::new).contains(&it))
 }
 
-/// Whether `dir` is another folder than the one that got this node's chunks.
+/// Whether `dir` differs from the folder in which this node stored its chunks.
 pub fn is_other_disk(dir: &Path) -> bool {
     fs::read(dir.with_extension(ID)).is_ok_and(|id| fs::read(dir.join(ID)).ok() != Some(id))
 }
@@ -33,7 +33,7 @@ pub fn is_other_disk(dir: &Path) -> bool {
 /// Lets the node fill the folder that is at `dir` now. The node may be running.
 ///
 /// # Errors
-/// When `dir` is a link to nothing, or the data directory cannot be written.
+/// When `dir` is a dangling symlink, or the data directory cannot be written.
 pub fn accept_disk(dir: &Path) -> Result<()> {
     if dir.is_symlink() && !dir.is_dir() {
         return Err(Error::not_found(format!(

@@ -1,4 +1,4 @@
-//! Requests about parts, both sides of each. A request to this node itself takes no pipe.
+//! Client and server sides of part requests. A request to this node itself uses no pipe.
 
 use super::{BATCH_BYTES, BATCHES_MAX, Part, Store, read::note_streamed, workers::compute};
 use crate::{
@@ -21,15 +21,15 @@ const ASKED_MAX: usize = 64;
 #[derive(Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case", deny_unknown_fields)]
 pub(crate) enum PartRequest {
-    /// Say which of these parts you lack. Then store and flush those, which follow.
+    /// Report which of these parts are missing, then receive, store and flush them.
     Keep(Vec<Part>),
     /// Send the part, or an empty frame. The receiver checks the bytes.
     Fetch(Part),
-    /// Say in which forms you have each of these chunks.
+    /// Report the stored forms of each of these chunks.
     Forms(Vec<String>),
-    /// Read this part back, and say its size if it is whole.
+    /// Read this part back, and report its size if it is intact.
     Check(Part),
-    /// Say how many bytes you can still take. An older node refuses this request.
+    /// Report the free bytes. Older nodes reject this request.
     Room,
 }
 
@@ -52,8 +52,7 @@ impl Store {
         }
     }
 
-    /// Has `member` flush `parts`. A send that has its turn goes on when nobody waits for it. A send that still
-    /// waits is dropped.
+    /// Has `member` flush `parts`. A started send continues if the caller stops waiting. A queued send is dropped.
     pub(super) async fn send_in_turn(
         self: Arc<Self>,
         member: u64,
@@ -161,7 +160,7 @@ impl Store {
         Ok(all)
     }
 
-    /// Has `member` read `part` back from its medium. Gives the size of a whole part.
+    /// Has `member` read `part` back from its storage. Returns the size if the part is intact.
     pub(crate) async fn check_at(&self, member: u64, part: Part) -> Result<Option<u64>> {
         if member == self.realm.me() {
             return self.local_chunks.read_back(part).await;

@@ -1,4 +1,4 @@
-//! Small parts that arrive together go to the disk together: one thread, one look at the disk, and joined flushes.
+//! Writes small concurrent parts as a group: one thread, one disk check, and merged flushes.
 
 use super::{Disk, Part};
 use althing_operations::task::spawn_blocking;

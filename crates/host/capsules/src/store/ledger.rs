@@ -131,13 +131,14 @@ impl Ledger {
         is_fresh
     }
 
-    /// Whether the prints may lead to chunks of a collection that passed this node over at entry `index`.
+    /// Whether the fingerprints may point to chunks deleted by a collection that skipped this node at entry `index`.
     pub(crate) fn predates(&self, index: u64) -> bool {
         let pages = self.0.lock();
         pages.applied.is_none() && pages.returned_at < index
     }
 
-    /// Forgets all prints, and learns only from states since the entry `index`. Returns whether any was forgotten.
+    /// Clears all fingerprints, and accepts new ones only from states since the entry `index`. Returns whether there
+    /// were any.
     pub(crate) fn return_at(&self, index: u64) -> bool {
         let mut pages = self.0.lock();
         if pages.returned_at >= index {
@@ -206,8 +207,8 @@ pub(crate) struct Witness {
 }
 
 impl Witness {
-    /// Takes `unused`, which no record names at entry `index`, out of the reach of puts. Gives the chunks that were
-    /// held at any time since the witness began.
+    /// Stops puts from reusing `unused`, which no record references at entry `index`. Returns the chunks held at any
+    /// time since the witness began.
     pub(crate) fn retire(self, unused: &HashSet<Hash>, index: u64) -> Held {
         let mut pages = self.ledger.0.lock();
         pages.collected_at = pages.collected_at.max(index);
@@ -263,7 +264,7 @@ mod tests {
     }
 
     #[test]
-    fn a_print_takes_at_most_56_bytes() {
+    fn a_fingerprint_takes_at_most_56_bytes() {
         let ledger = Ledger::default();
         for number in 0..3_000_u32 {
             let name = Hash::of(&number.to_le_bytes());

@@ -14,7 +14,7 @@ pub(crate) struct LocalChunks {
     pub(crate) disk: Arc<Disk>,
     bucket: Option<Bucket>,
     looks: FewThreads,
-    /// Surplus parts that may go. Work that begins to rely on a part takes the part out of this set.
+    /// Surplus parts pending deletion. Work that starts to rely on a part removes it from this set.
     doomed: Mutex<HashSet<Part>>,
 }
 
@@ -40,7 +40,7 @@ impl LocalChunks {
         }
     }
 
-    /// None if the part is missing, or if its file has other bytes.
+    /// None if the part is missing or corrupt.
     pub(crate) async fn read(&self, part: Part) -> Result<Option<Vec<u8>>> {
         match (blocking_with(&self.disk, move |disk| disk.get(part)).await?, &self.bucket) {
             (None, Some(bucket)) => {
@@ -60,7 +60,7 @@ impl LocalChunks {
         }
     }
 
-    /// The size of the part, if the medium itself gives it back whole.
+    /// The size of the part, if it reads back intact from the storage medium.
     pub(crate) async fn read_back(&self, part: Part) -> Result<Option<u64>> {
         self.pardon(vec![part]).await;
         let uncache = move |disk: &Disk| {
@@ -113,7 +113,7 @@ impl LocalChunks {
 
     /// Removes a doomed part. False if some work has begun to rely on the part.
     pub(crate) async fn remove_doomed(&self, part: Part) -> Result<bool> {
-        // The lock lasts through the removal, so that work which comes now finds no file.
+        // Hold the lock during the removal, so that work that starts now finds no file.
         let mut doomed = self.doomed.lock().await;
         if !doomed.remove(&part) {
             return Ok(false);
@@ -126,7 +126,7 @@ impl LocalChunks {
         parts.iter().for_each(|part| _ = doomed.remove(part));
     }
 
-    /// Has `add` put each part into `sum`, with its stored size.
+    /// Folds each part and its stored size into `sum` with `add`.
     pub(crate) async fn fold<S, F>(&self, mut sum: S, add: F) -> Result<S>
     where
         S: Send + 'static,

@@ -6,7 +6,7 @@
 //!   part       a copy or a shard of a chunk        shard      the bytes of shards
 //!   exchange   parts from node to node             rebuild    makes missing parts again
 //!   pulse      the members that answer late        room       the free space of the keepers
-//!   placement  the keepers                         ledger     prints for dedupe, and holds
+//!   placement  the keepers                         ledger     fingerprints for dedupe, and holds
 //!   local_chunks  the parts of this node: disk, or bucket
 //!   group_commit  small parts that arrive together
 //!   roots      the chunks that a backup holds
@@ -154,7 +154,7 @@ impl Store {
         self.placement().map(|placement| placement.members).unwrap_or_default()
     }
 
-    /// Opens a line to another member, and says the request.
+    /// Opens a connection to another member, and sends the request.
     pub(crate) async fn ask(&self, member: u64, request: &Request) -> Result<Line> {
         let mut line = Line::new(self.realm.pipe(member).await?, Arc::clone(&self.counters));
         line.say(request).await.map(|()| line)

@@ -24,7 +24,7 @@ impl Part {
         Self { name, form: Form::Copy }
     }
 
-    /// Whether `bytes` are this part, and whole. Hashes all of them.
+    /// Whether `bytes` are an intact copy of this part. Hashes all of them.
     pub(crate) fn is(self, bytes: &[u8]) -> bool {
         match self.form {
             Form::Copy => Hash::of(bytes) == self.name,

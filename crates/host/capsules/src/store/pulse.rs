@@ -1,4 +1,4 @@
-//! How promptly each member answers. So a silent member costs one wait, and not one wait for each chunk.
+//! Tracks how promptly each member responds, so that a silent member costs one timeout rather than one per chunk.
 
 use althing_protocol::{Hash, Kind, Result};
 use parking_lot::Mutex;
@@ -53,18 +53,18 @@ impl Pulses {
         });
     }
 
-    /// A read asks the member with the lowest rank for a copy of the chunk `name`. The name weighs the last fetch
-    /// 1 to 5 times. So members of about the same speed share a read, and a slow member does not hold it up.
+    /// A read asks the lowest-ranked member for a copy of the chunk `name`. The rank is the last fetch time, scaled by
+    /// 1 to 5 depending on the name. So members of similar speed share a read, and a slow one does not delay it.
     pub(super) fn rank(&self, member: u64, name: Hash) -> Duration {
         self.with(member, |pulse| pulse.last_fetch) * (64 + u32::from(name.0[member as usize % 32]))
     }
 
-    /// The time at which a question of a read, asked now, is late.
+    /// The deadline for a read request sent now.
     pub(super) fn read_deadline(&self, member: u64) -> Instant {
         Instant::now() + self.with(member, |pulse| READ_PATIENCE + SLOWDOWN_MAX * pulse.last_fetch)
     }
 
-    /// The time at which a send that has `begun` is late. On a slow line, each step moves this time on.
+    /// The deadline for a send started at `begun`. On a slow link, any progress extends it.
     pub(super) fn write_deadline(&self, member: u64, begun: Instant) -> Instant {
         self.with(member, |pulse| match pulse.is_suspect {
             true => begun + SUSPECT_PATIENCE,

@@ -63,7 +63,7 @@ impl Store {
         loads.try_buffered(if memory::is_scarce() { AHEAD / 2 } else { AHEAD }).boxed()
     }
 
-    /// The plaintext of a chunk of data. A whole copy on this disk costs only one change of threads.
+    /// The plaintext of a data chunk. An intact local copy costs only one thread switch.
     async fn plain(&self, keys: Arc<Keys>, trail: &Trail, link: Link) -> Result<Bytes> {
         let unpack = move |stored: Bytes| chunk::unpack(&keys, stored, link.size);
         let unpack_here = unpack.clone();
@@ -99,7 +99,7 @@ pub(crate) fn within(links: &[Link], range: &Range<u64>) -> Vec<(Link, Range<u64
     links.iter().filter_map(part).collect()
 }
 
-/// Not `not-found`: a client that mirrors a folder would take the capsule for deleted.
+/// Not `not-found`: a client that mirrors a folder would conclude that the capsule was deleted.
 pub(crate) fn lost(link: &Link) -> Error {
     Error::internal(format!(
         "chunk {}: is missing or damaged on every node, or too many of its shards are; if a disk is missing, mount it. \

@@ -1,18 +1,18 @@
-//! Makes missing or damaged parts again. No key is needed, and each repair of a part writes the same bytes.
+//! Rebuilds missing or damaged parts. No key is needed, and every repair of a part writes the same bytes.
 
 use super::{Chunk, Part, Store, workers::compute};
 use crate::layout::Form;
 use althing_protocol::Result;
 
 impl Store {
-    /// Rebuilds a part on this node, and gives its size. None if the chunk is lost.
+    /// Rebuilds a part on this node, and returns its size. None if the chunk is lost.
     pub(crate) async fn obtain(&self, part: Part) -> Result<Option<u64>> {
         let Some(found) = self.gather(&self.trail, part.name).await? else { return Ok(None) };
         let chunk = Chunk { name: part.name, bytes: found.bytes };
         self.mend(chunk, vec![part.form]).await.map(Some)
     }
 
-    /// Writes these forms of `chunk` on this node, and gives their size.
+    /// Writes these forms of `chunk` on this node, and returns their size.
     pub(super) async fn mend(&self, chunk: Chunk, forms: Vec<Form>) -> Result<u64> {
         let parts = compute(chunk.bytes.len(), move || chunk.parts(&forms)).await?;
         let sum = parts.iter().map(|(_, bytes)| bytes.len() as u64).sum();

@@ -6,7 +6,7 @@ use althing_protocol::{Cause, Error, Result};
 use futures::{StreamExt, stream::FuturesUnordered};
 use std::time::Duration;
 
-/// A smaller put meets a full disk soon enough by itself.
+/// A smaller put hits a full disk soon enough without this check.
 const ASKED_BYTES_MIN: u64 = 64 << 20;
 const ANSWER_WAIT: Duration = Duration::from_secs(2);
 

@@ -12,7 +12,7 @@ use std::{
     path::{Path, PathBuf},
 };
 
-/// Names that go to the file, or come from it, at once.
+/// Names written to or read from the file at once.
 const PAGE_NAMES: usize = 1_024;
 
 /// A chunk that a record names: data, or a list of chunks of data.
@@ -48,13 +48,13 @@ pub(crate) struct Roots {
     file: File,
     folder: PathBuf,
     pages: u64,
-    /// The names behind the last full page.
+    /// The names after the last full page.
     newest: Vec<[u8; 32]>,
     chance: [u8; 32],
 }
 
 impl Roots {
-    /// The names will lie in a temporary file in `folder`. Blocks.
+    /// Stores the names in a temporary file in `folder`. Blocks.
     pub(crate) fn new(folder: &Path) -> Result<Self> {
         Ok(Self {
             lists: BTreeSet::new(),
@@ -67,7 +67,7 @@ impl Roots {
         })
     }
 
-    /// Half as long as a name. It is no part of the name, or a forged record could stand in for a real one.
+    /// Half as long as a name. Not a substring of it, or a forged record could collide with a real one.
     fn short_key(&self, name: Hash) -> [u8; 16] {
         let hash = blake3::keyed_hash(&self.chance, &name.0);
         std::array::from_fn(|at| hash.as_bytes()[at])
@@ -103,7 +103,7 @@ impl Roots {
         self.lists.iter().map(|&name| Root { name, is_list: true })
     }
 
-    /// Hands each root to `take`, once. Blocks.
+    /// Calls `take` once per root. Blocks.
     pub(crate) fn each(&self, mut take: impl FnMut(Root) -> Result<()>) -> Result<()> {
         let mut page = vec![[0; 32]; PAGE_NAMES];
         for number in 0..self.pages {

@@ -25,7 +25,7 @@ fn title(name: Hash, stripe: Stripe, index: u8) -> Vec<u8> {
     [&[VERSION, KIND, stripe.data, stripe.parity, index][..], &name.0].concat()
 }
 
-/// The library takes no empty shard.
+/// The library rejects empty shards.
 fn payload_bytes(chunk_bytes: usize, stripe: Stripe) -> usize {
     chunk_bytes.div_ceil(stripe.data.max(1).into()).max(1)
 }
@@ -69,7 +69,7 @@ pub(super) fn cut(chunk: &Chunk, stripe: Stripe) -> Result<Vec<Bytes>> {
     Ok(shards.into_iter().map(end).collect())
 }
 
-/// Whether `shard` is whole, and is this shard of this chunk.
+/// Whether `shard` is intact, and is this shard of this chunk.
 pub(super) fn is(shard: &[u8], name: Hash, stripe: Stripe, index: u8) -> bool {
     let Some((hashed, hash)) = shard.split_last_chunk() else { return false };
     let width = chunk_bytes(hashed).map(|bytes| payload_bytes(bytes, stripe));
@@ -78,10 +78,10 @@ pub(super) fn is(shard: &[u8], name: Hash, stripe: Stripe, index: u8) -> bool {
         && Hash::of(hashed) == Hash(*hash)
 }
 
-/// The chunk of this name. None if `shards` do not give it.
+/// Rebuilds the chunk `name`. None if `shards` cannot reproduce it.
 ///
-/// If memory failed before a shard was hashed, the shard is wrong under a right hash. So with a shard to spare,
-/// each shard is left out in turn.
+/// A memory fault before hashing leaves a wrong shard with a valid hash. So if there is a spare shard, each shard is
+/// left out in turn.
 pub(super) fn join(name: Hash, stripe: Stripe, shards: &Shards) -> Option<Vec<u8>> {
     let without = |left_out: Option<&u8>| {
         let rest = shards.iter().filter(|(index, _)| Some(*index) != left_out);
@@ -145,14 +145,14 @@ mod tests {
         assert_eq!(payloads(FOUR_TWO), [*b"al", *b"th", *b"in", *b"g\0", [56, 27], [119, 126]]);
         let hashed = [&[1, 2, 2, 1, 1][..], &chunk.name.0, &[7, 0, 0, 0], b"ing\0"].concat();
         assert_eq!(cut(&chunk, TWO_ONE).unwrap()[1], [&hashed[..], &Hash::of(&hashed).0].concat());
-        // Long shards take the library's code for vectors.
+        // Long shards exercise the library's SIMD code.
         let all = [TWO_ONE, FOUR_TWO].map(|stripe| cut(&noise(100_003), stripe).unwrap().concat());
         let expected = "1a7e40d5dac53d96fe5ebfe86537ddde3142121c75fa1e02d05c3438658972cf";
         assert_eq!(Hash::of(&all.concat()).to_string(), expected);
     }
 
     #[test]
-    fn any_shards_that_are_as_many_as_the_data_give_the_chunk_and_fewer_do_not() {
+    fn any_k_shards_rebuild_the_chunk_and_fewer_do_not() {
         for stripe in [Stripe { data: 1, parity: 2 }, TWO_ONE, FOUR_TWO] {
             for chunk in [0, 1, 5, 4_096, 10_001].map(noise) {
                 let all = by_index(&cut(&chunk, stripe).unwrap());
@@ -168,7 +168,7 @@ mod tests {
     }
 
     #[test]
-    fn a_flipped_cut_or_swapped_shard_is_not_taken() {
+    fn a_corrupt_truncated_or_swapped_shard_is_rejected() {
         let (chunk, other) = (noise(100), noise(99));
         let shard = &cut(&chunk, TWO_ONE).unwrap()[0];
         for at in 0..shard.len() {
@@ -182,7 +182,7 @@ mod tests {
     }
 
     #[test]
-    fn a_wrong_shard_under_a_right_hash_gives_no_wrong_bytes() {
+    fn a_wrong_shard_with_a_valid_hash_never_yields_wrong_bytes() {
         let chunk = noise(1_000);
         let wrong = Chunk { name: chunk.name, bytes: vec![7; 1_000].into() };
         let mut shards = by_index(&cut(&chunk, TWO_ONE).unwrap());

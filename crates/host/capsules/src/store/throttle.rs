@@ -1,6 +1,6 @@
-//! Bulk work yields to the log. A step begins in a lull of the log, or else alone and after a rest.
+//! Bulk work yields to the log. A step starts while the log is idle, or else runs alone after a pause.
 //!
-//! The rest is a multiple of the last step's time, so the rule holds with any disk, link and processor.
+//! The pause is a multiple of the last step's duration, so the rule works with any disk, link and processor.
 
 use crate::limits::PUTS_MAX;
 use parking_lot::Mutex;
@@ -10,9 +10,9 @@ use tokio::{
     time::{Instant, sleep, sleep_until},
 };
 
-/// A log that has had no entry under way for this long is in a lull.
+/// The log counts as idle after this long with no entry in flight.
 const LULL: Duration = Duration::from_millis(5);
-/// So bulk work has a third of the time beside a steady load.
+/// Gives bulk work a third of the time under a steady load.
 const REST_PER_STEP: u32 = 2;
 /// A step may have waited for a silent member.
 const REST_MAX: Duration = Duration::from_secs(5);
@@ -40,7 +40,7 @@ impl Throttle {
         Self { steps_max: steps_max as u32, places, expected: 0.into(), rest_ends }
     }
 
-    /// `log` gives the last applied and the last written entry. No step waits for an entry that a step `announces`.
+    /// `log` returns the last applied and the last written entry. No step waits for an entry that a step `announces`.
     pub(crate) async fn step(&self, log: impl Fn() -> (u64, u64), announces: bool) -> Step {
         let mut expected = self.expected.lock().await;
         let place = Arc::clone(&self.places).acquire_owned().await.ok();
@@ -73,7 +73,7 @@ impl Throttle {
 }
 
 impl Step {
-    /// Takes the rest that is due for the work so far.
+    /// Sleeps for the pause owed for the work so far.
     pub(super) async fn rest(&mut self) {
         sleep(self.rest_due()).await;
         self.begun = Instant::now();

@@ -7,7 +7,7 @@ use rayon::{ThreadPool, ThreadPoolBuildError, ThreadPoolBuilder};
 use std::sync::LazyLock;
 use tokio::sync::oneshot;
 
-/// Work on this many bytes takes about as long as the way to another thread and back.
+/// Processing this many bytes takes about as long as a round trip to another thread.
 const INLINE_BYTES_MAX: usize = 16 << 10;
 
 /// One thread for each core, from the first put on.
@@ -19,7 +19,7 @@ static POOL: LazyLock<Result<ThreadPool, ThreadPoolBuildError>> = LazyLock::new(
         .build()
 });
 
-/// Runs work that waits for nothing, on `bytes` bytes. Little work stays on the caller's thread.
+/// Runs CPU-bound work on `bytes` bytes. Small inputs stay on the caller's thread.
 pub(super) async fn compute<T: Send + 'static>(
     bytes: usize,
     work: impl FnOnce() -> Result<T> + Send + 'static,

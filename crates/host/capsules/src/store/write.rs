@@ -97,7 +97,7 @@ impl Store {
     }
 }
 
-/// Cuts a stream where its content says.
+/// Splits a stream by content-defined chunking.
 #[derive(Default)]
 struct Cutter {
     buffer: Vec<u8>,
@@ -126,7 +126,7 @@ impl Cutter {
         let cuts = FastCDC::new(&all, CHUNK_BYTES_MIN, CHUNK_BYTES_USUAL, CHUNK_BYTES_MAX);
         let mut pieces: Vec<_> =
             cuts.map(|cut| all.slice(cut.offset..cut.offset + cut.length)).collect();
-        // The end of the buffer is no cut of the content, so the last piece waits for more bytes.
+        // The end of the buffer is not a content-defined boundary, so the last piece waits for more bytes.
         if !self.has_ended {
             self.buffer.reserve_exact(BATCH_BYTES);
             self.buffer.extend_from_slice(&pieces.pop().unwrap_or_default());
@@ -136,7 +136,7 @@ impl Cutter {
     }
 }
 
-/// The things that all batches of one put share.
+/// State shared by all batches of one put.
 #[derive(Clone)]
 struct Writer {
     store: Arc<Store>,
@@ -150,7 +150,7 @@ impl Writer {
     async fn store_batch(self, pieces: Vec<Bytes>, mut step: Option<Step>) -> Result<Vec<Link>> {
         let (mut links, mut chunks) = (Vec::new(), Vec::new());
         for piece in pieces {
-            // Beside a steady load, the log waits behind one chunk, and not behind a batch.
+            // Under steady load, the log waits for one chunk rather than a whole batch.
             if let Some(step) = step.as_mut().filter(|step| step.is_alone && !chunks.is_empty()) {
                 self.store.spread(&self.to, false, mem::take(&mut chunks)).await?;
                 step.rest().await;

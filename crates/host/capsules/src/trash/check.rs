@@ -26,7 +26,7 @@ pub(crate) struct VersionCheck {
     copies: Mutex<HashMap<Uuid, Copies>>,
 }
 
-/// Where a capsule lies, from the caller's point of view.
+/// Where a capsule exists, from the caller's point of view.
 #[derive(Default)]
 struct Copies {
     /// The caller can read the capsule at one of its present paths.

@@ -89,7 +89,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn beyond_the_limit_the_oldest_version_goes_and_ended_ones_do_not_count() {
+    fn over_the_limit_the_oldest_version_is_evicted_and_expired_ones_do_not_count() {
         let version = |index, until_us| Version {
             position: Position { index, number: 0 },
             until_us,

@@ -19,7 +19,7 @@ pub struct PathVersion {
     pub id: VersionId,
     /// None for a delete marker.
     pub found: Option<Found>,
-    /// When the file was written or the deletion.
+    /// When the file was written or deleted.
     pub modified_us: u64,
     /// The number of later versions.
     pub newer: usize,

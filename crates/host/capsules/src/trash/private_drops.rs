@@ -20,7 +20,8 @@ struct PrivateDrop {
 }
 
 impl PrivateDrops {
-    /// A private path that the capsule `id` lost after the entry `index`, which must not fall between calls. Blocks.
+    /// A private path that the capsule `id` lost after the entry `index`, which must not decrease between calls.
+    /// Blocks.
     ///
     /// Ask the catalog first. This reads the newest state, so it then sees every deletion that the catalog has seen.
     pub(super) fn after(

@@ -185,7 +185,7 @@ impl Versions {
         position: Position,
     ) -> Option<Version> {
         let start = match path.split_once('\0') {
-            // Such a cursor lies behind all versions of the path before the 0, and before any other path.
+            // Such a cursor sorts after all versions of the path before the 0, and before any other path.
             Some((before, _)) => [before.as_bytes(), &[1]].concat(),
             None => [path_key(path, position), vec![0]].concat(),
         };

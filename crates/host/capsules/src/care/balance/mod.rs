@@ -1,4 +1,4 @@
-//! The leader keeps the capsules of the default placement on members that are there and have room.
+//! The leader keeps default-placement capsules on available members with free space.
 //!
 //! ```text
 //!   a member is gone, leaves or cannot fetch its copy ─> another one with room takes its place
@@ -30,9 +30,9 @@ use uuid::Uuid;
 
 /// Exists from a join until no further move would help. The value is empty.
 const AFTER_JOIN: &str = "/.althing/nodes/rebalancing";
-/// Between two questions to the members. Their labels follow their disks within this time.
+/// Interval for polling the members. Their labels reflect their disk usage within this time.
 const ASK_EVERY: Duration = Duration::from_millis(1_500);
-/// Work that has stood still for this long holds up no rebalancing.
+/// Work that has stalled for this long no longer blocks rebalancing.
 const STUCK_AFTER: Duration = Duration::from_secs(60);
 /// The pause after a pass that moved nothing is this many times as long as the pass.
 const PAUSE_FACTOR: u32 = 20;
@@ -50,11 +50,11 @@ struct Memory {
     /// The last pass, if it moved nothing, and the end of the pause after it.
     fruitless: Option<(Situation, Instant)>,
     asked: Option<Instant>,
-    /// The amount of work that the members had left at the last question, and since when.
+    /// The members' remaining work at the last poll, and when it last changed.
     work: Option<(u64, Instant)>,
 }
 
-/// All that decides whether a pass finds anything.
+/// The inputs that determine whether a pass finds anything to move.
 #[derive(Clone, PartialEq)]
 struct Situation {
     planner: Planner,
@@ -66,12 +66,12 @@ struct Situation {
     is_join_noted: bool,
 }
 
-/// What the members have said of their work.
+/// The members' progress reports.
 #[derive(Default)]
 struct Answers {
     /// The members that have no room to fetch each capsule.
     blocked: BTreeMap<Uuid, Vec<u64>>,
-    /// Whether the reported rooms show the effect of all earlier moves.
+    /// Whether the reported free space reflects all earlier moves.
     is_quiet: bool,
 }
 
@@ -104,7 +104,7 @@ impl Balancer {
         let is_due = self.is_due(&situation);
         let wants_rebalancing = is_due && situation.planner.level.is_some();
         let Answers { blocked, is_quiet } = self.ask(care, wants_rebalancing).await?;
-        // The rooms may have changed while the members answered.
+        // Free space may have changed while the members answered.
         let Some(situation) = self.situation().await? else { return Ok(()) };
 
         let mut planner = situation.planner.clone();
@@ -157,7 +157,7 @@ impl Balancer {
         self.memory.lock().fruitless.as_ref().is_some_and(|(tried, _)| tried == situation)
     }
 
-    /// A change of the members waits for no pause.
+    /// A membership change skips the pause.
     fn is_due(&self, situation: &Situation) -> bool {
         self.memory.lock().fruitless.as_ref().is_none_or(|(tried, rested)| {
             tried.planner.rooms.fleet != situation.planner.rooms.fleet
@@ -165,7 +165,7 @@ impl Balancer {
         })
     }
 
-    /// Writes a join down for as long as it calls for moves, so that they go on after a restart.
+    /// Persists a join for as long as it requires moves, so that they resume after a restart.
     async fn note_join(&self, situation: &Situation) -> Result<()> {
         let Situation {
             planner: Planner { rooms, level, .. },
@@ -187,7 +187,7 @@ impl Balancer {
         Ok(())
     }
 
-    /// Asks the full members, or with `all` each keeper. Gives no answers if the last question was a moment ago.
+    /// Polls the full members, or every keeper if `all` is set. Returns no answers if the last poll was too recent.
     async fn ask(&self, care: &Arc<Care>, all: bool) -> Result<Answers> {
         let rooms = self.records.inspect(Freshness::Local, Records::rooms).await?;
         let members = if all { rooms.roomiest() } else { rooms.full() };
@@ -237,7 +237,7 @@ fn level(census: &Census, rooms: &Rooms, is_after_join: bool) -> Option<u64> {
     (is_wanted && is_possible && capacity.gains_by_moving()).then_some(capacity.balanced_bytes)
 }
 
-/// The shapes in which the smallest capsule would move. This spares most rounds a look at each capsule.
+/// The shapes whose smallest capsule would move. This lets most rounds skip scanning every capsule.
 fn concerned(census: &Census, planner: &Planner, trash_versions: u64) -> HashMap<Arc<Shape>, u64> {
     let moves = |shape: &Shape, is_deleted| {
         planner

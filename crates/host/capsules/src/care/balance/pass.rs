@@ -33,7 +33,7 @@ struct Pass<'a> {
     moved: usize,
 }
 
-/// Decides for the `blocked` capsules, and with `searches` for all others too. Gives the number of new rows.
+/// Places the `blocked` capsules, and all others too if `searches` is set. Returns the number of new rows.
 pub(super) async fn run(
     records: &Arc<Records>,
     planner: Planner,

@@ -13,8 +13,8 @@ use uuid::Uuid;
 pub(super) struct Planner {
     pub(super) rooms: Rooms,
     pub(super) silent: Vec<u64>,
-    /// While rebalancing: the room that the realm can reach. A keeper with more has room that no new file can use, so
-    /// it takes copies from those with less.
+    /// While rebalancing: the free space that the realm can achieve. New files cannot use a keeper's space beyond that,
+    /// so such a keeper takes copies from those with less.
     pub(super) level: Option<u64>,
 }
 
@@ -24,7 +24,7 @@ pub(super) struct Subject<'a> {
     pub(super) shape: &'a Shape,
     pub(super) seed: Uuid,
     pub(super) size: u64,
-    /// Whether only the trash has it, and only for a time.
+    /// Whether it exists only in the trash, and will expire.
     pub(super) is_deleted: bool,
     /// The members that should have it, and have no room to fetch it.
     pub(super) blocked: &'a [u64],
@@ -65,7 +65,7 @@ impl Planner {
         Some(Move { from, to: Layout::copies(to), is_thinned })
     }
 
-    /// Counts a move of `size` bytes in the rooms.
+    /// Updates the free space for a move of `size` bytes.
     pub(super) fn book(&mut self, from: &Layout, to: &Layout, size: u64) {
         for (id, free) in &mut self.rooms.free {
             match (from.members.contains(id), to.members.contains(id)) {
@@ -122,7 +122,7 @@ impl Planner {
         };
         // A copy that fits nowhere else stays, which keeps its member from leaving.
         let retiring = home.iter().chain(&earlier).copied().filter(is_retiring);
-        // Of several that are leaving, all but one may yet be refused.
+        // If several are leaving, all removals but one may still be refused.
         let leaving = fleet.willing.iter().filter(|id| is_retiring(id)).count();
         let needed = copies.min(home.len()).min(self.rooms.free.len() + leaving.saturating_sub(1));
         fill(&mut to, needed, retiring);
@@ -132,7 +132,7 @@ impl Planner {
         if all_stay && shape.moving_from.is_none() && to.iter().all(|id| home.contains(id)) {
             return Some(home.to_vec());
         }
-        // After a restore, the chunks may lie on a member that has no room for them a second time.
+        // After a restore, the chunks may be on a member that has no room for a second copy.
         if to.is_empty() && blocked.is_empty() {
             to.extend(self.rooms.roomiest().first());
         }

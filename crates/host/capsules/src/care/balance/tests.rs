@@ -9,7 +9,7 @@ use uuid::Uuid;
 
 const FILE_BYTES: u64 = 1 << 20;
 
-/// Members 1, 2 and so on, with room for so many files.
+/// Members 1, 2 and so on, each with room for the given number of files.
 fn planner(rooms: &[u64], gone: &[u64]) -> Planner {
     let mut free = BTreeMap::from_iter((1..).zip(rooms.iter().map(|room| room * FILE_BYTES)));
     let fleet = Fleet::of(&Vec::from_iter(free.keys().copied()), gone);
@@ -43,7 +43,7 @@ fn fill(planner: &mut Planner, files: &mut Vec<Layout>) {
 }
 
 #[test]
-fn unequal_disks_fill_up_together_and_a_join_moves_only_what_the_room_needs() {
+fn unequal_disks_fill_evenly_and_a_join_moves_the_minimum() {
     for (disks, newcomer) in [
         (&[100, 100, 200, 400, 800, 800][..], 800),
         (&[100, 100, 200, 400, 800, 800], 150),
@@ -111,7 +111,7 @@ fn a_leaving_member_keeps_a_copy_that_has_no_other_place_unless_it_is_dead() {
 }
 
 #[test]
-fn of_two_leaving_members_neither_counts_on_the_other_to_go() {
+fn two_leaving_members_do_not_assume_each_others_removal() {
     let mut planner = planner(&[9; 4], &[]);
     planner.rooms.fleet.roster.leaving.extend([(3, u64::MAX), (4, u64::MAX)]);
     planner.rooms.free.retain(|id, _| *id < 3);
@@ -132,7 +132,7 @@ fn the_trash_gives_up_one_copy_if_its_room_is_needed_and_an_undelete_asks_for_it
 }
 
 #[test]
-fn beside_an_older_release_the_files_of_the_first_keepers_get_no_layout() {
+fn files_on_the_first_keepers_get_no_layout_with_an_older_member() {
     let (mut planner, first_keepers) = (planner(&[9; 5], &[2]), Shape::of(&Row::default()));
     assert!(planner.next(subject(&first_keepers)).is_some());
     planner.rooms.fleet.older.push(5);

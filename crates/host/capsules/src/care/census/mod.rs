@@ -37,7 +37,7 @@ pub(super) struct Shape {
     pub(super) moving_from: Option<Source>,
     /// If the default placement chooses the members, the copies that it aims for.
     pub(super) copies: Option<usize>,
-    /// Whether a placement program has had a say, even one that failed.
+    /// Whether a placement program was consulted, even if it failed.
     pub(super) is_placed: bool,
     pub(super) is_waiting: bool,
     pub(super) fault: Option<Fault>,
@@ -100,7 +100,7 @@ packed_fields!(Entry { record, row });
 struct Named {
     size: u64,
     shape: Number,
-    /// Most capsules have no other.
+    /// Most capsules have only one name.
     first_name: ShortName,
 }
 
@@ -115,7 +115,7 @@ struct RowFacts {
 packed_fields!(RowFacts { shape, waits_since_us });
 
 impl Entry {
-    /// Whether a placement program has had a say in the layout, or a row has outlived its capsule.
+    /// Whether a placement program was consulted for the layout, or a row has outlived its capsule.
     fn is_placed(&self, shapes: &Numbering<Shape>) -> bool {
         self.shape(shapes).is_none_or(|shape| shape.is_placed || shape.is_waiting)
     }
@@ -138,7 +138,7 @@ impl Entry {
 #[derive(Default)]
 pub(crate) struct Census {
     entries: PackedMap<Entry>,
-    /// The [keys](Name::key) of the names behind the first of each capsule.
+    /// The [keys](Name::key) of each capsule's names after the first.
     further_names: PackedMap<()>,
     folders: Folders,
     shapes: Numbering<Shape>,
@@ -182,7 +182,7 @@ impl Census {
         self.check(id);
     }
 
-    /// Makes the later of two names a further name, and gives the earlier.
+    /// Stores the later of two names in `further_names`, and returns the earlier.
     fn put_later_behind(&mut self, id: Uuid, one: Name, other: Name) -> Name {
         let (earlier, later) = match one.key(id).cmp(&other.key(id)) {
             Ordering::Equal => return one,
@@ -245,8 +245,8 @@ impl Census {
         }
     }
 
-    /// With other members, this node may have become a keeper, or may be one no longer. While a member leaves, the
-    /// check reads the copies back.
+    /// A membership change may alter whether this node is a keeper. While a member is leaving, the check reads the
+    /// copies back.
     pub(crate) fn set_fleet(&mut self, fleet: Fleet) {
         let is_new = self.fleet.resolve(None) != fleet.resolve(None)
             || self.fleet.is_keeper_leaving() != fleet.is_keeper_leaving();
@@ -308,7 +308,7 @@ impl Census {
         self.select(test).into_iter().for_each(|id| self.check(id));
     }
 
-    /// Has this node read its parts of a capsule, unless other work on the capsule waits.
+    /// Queues verification of this node's parts of a capsule, unless other work on it is pending.
     pub(super) fn doubt(&mut self, id: Uuid) {
         if let Some(record) = self.entry(id).and_then(|entry| entry.record)
             && !self.has_work(id)
@@ -341,7 +341,7 @@ impl Census {
 
     /// Queues all capsules for a decision. Without `has_programs`, a capsule that no program has placed needs none.
     pub(super) fn decide_all(&mut self, has_programs: bool) {
-        // Most realms have no placement at all. They are spared the unpacking of each entry.
+        // Most realms use no placement programs, so skip unpacking every entry.
         if !has_programs && self.rows == 0 && self.count(|shape| shape.is_placed) == 0 {
             return;
         }

@@ -63,7 +63,7 @@ impl Hint {
 /// A name with a number for its folder.
 pub(super) struct ShortName {
     folder: Number,
-    /// The path behind its last slash.
+    /// The path after its last slash.
     file: String,
     place: Place,
 }

@@ -1,4 +1,4 @@
-//! The first step of a collection: the parts of this node, without those that plainly stay.
+//! The first step of a collection: lists this node's parts, except those that are clearly in use.
 //!
 //! Nearly all parts stay, and a list of all would take much memory. Leaving a part out can only keep it, so the
 //! safety of a collection does not depend on this choice.

@@ -1,6 +1,6 @@
 //! Deletes this node's chunks that no record, no snapshot and no running work needs.
 //!
-//! The order of the steps makes this safe beside puts; `docs/internals/capsules.md` says why.
+//! The order of the steps makes this safe with concurrent puts; `docs/internals/capsules.md` explains why.
 
 mod listing;
 mod oldest;
@@ -56,7 +56,7 @@ pub(crate) struct Collector {
     snapshot_dirs: Vec<PathBuf>,
     /// One collection runs on a node at a time.
     collecting: Mutex<()>,
-    /// Two tasks that lack the same room must not both take it from the trash.
+    /// Prevents two tasks from both evicting trash for the same shortfall.
     making_room: Mutex<Option<room::Rest>>,
     has_leftovers: AtomicBool,
 }
@@ -86,7 +86,7 @@ impl Collector {
 
     pub(crate) async fn collect(self: &Arc<Self>) -> Result<Collected> {
         let _alone = self.collecting.lock().await;
-        // If the log takes no write now, the witnesses still protect the records that wait for the trash.
+        // If the log is not accepting writes, the witnesses still protect the records waiting to enter the trash.
         if let Err(error) = self.trash.expire().await {
             tracing::debug!(%error, "gc: could not clean up the trash");
         }
@@ -130,7 +130,7 @@ impl Collector {
         self.store.placement()
     }
 
-    /// The chunks `here` that nothing needs now, and that no later put can find. Then all that no record has.
+    /// Returns the chunks in `here` that are unused and that no later put can find, then all that no record references.
     async fn unused(
         self: &Arc<Self>,
         placement: &Placement,
@@ -242,7 +242,7 @@ fn silent(member: u64) -> impl Fn(Error) -> Error {
     }
 }
 
-/// Removes from `names` the chunks that `links` lead to. Gives the lists that no member has.
+/// Removes the chunks reachable from `links` from `names`. Returns the lists that no member has.
 pub(super) async fn strike(
     store: &Store,
     names: &mut HashSet<Hash>,

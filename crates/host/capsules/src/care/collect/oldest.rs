@@ -1,5 +1,5 @@
-//! Chooses the versions that make room for a put. A version counts with the bytes that its end really frees on this
-//! disk, which compression and shared chunks can make far fewer than its size.
+//! Chooses the versions to evict for a put. Each counts as the bytes that deleting it frees on this disk, which can be
+//! far below its size because of compression and shared chunks.
 
 use super::Collector;
 use crate::{
@@ -12,18 +12,19 @@ use althing_protocol::{Hash, Result};
 use althing_realm::View;
 use std::collections::{BTreeMap, HashMap};
 
-/// So that the next small puts need no collection, this part of the trash goes too, up to the bound.
+/// This fraction of the trash is evicted too, up to the limit, so that the next small puts need no collection.
 const MARGIN_DIVISOR: u64 = 32;
 const MARGIN_BYTES_MAX: u64 = 1 << 30;
 
 impl Collector {
-    /// The oldest versions that free `lack` bytes of this disk, and a margin. Empty if all are too few. Blocks.
+    /// The oldest versions that free `lack` bytes of this disk plus a margin. Empty if all together free too little.
+    /// Blocks.
     pub(super) fn oldest(&self, view: &View, lack: u64, held: &Held) -> Result<Vec<Position>> {
         let (disk, versions) = (&self.store.local_chunks.disk, self.expiring(view, held)?);
         if versions.is_empty() {
             return Ok(Vec::new());
         }
-        // A chunk goes with the newest version that has it, unless some other record has it too.
+        // A chunk is freed with the newest version that uses it, unless another record uses it too.
         let mut freed_by = HashMap::new();
         for (position, names) in &versions {
             freed_by.extend(names.iter().map(|name| (*name, *position)));

@@ -4,8 +4,9 @@
 //! The note comes after the list of chunks, and before the reading of the records. So a put with a listed chunk began
 //! before the note. Either its record came before the note too, and is read, or the member finds the note.
 //!
-//! A later put could still share a listed chunk. A member that is often off shares none. Any other one logs its return,
-//! and learns its prints anew from later states. The collection deletes nothing unless it read the records before that.
+//! A later put could still reuse a listed chunk. A member that is often off never reuses chunks. Any other member logs
+//! its return, and rebuilds its fingerprints from later states. The collection deletes nothing unless it read the
+//! records before that.
 
 use crate::{Change, json, path::NODES, records::Records, store::Ledger, tasks::STATE_LOOKS};
 use althing_protocol::{Error, Result};

@@ -58,7 +58,7 @@ impl Collector {
             if !may_expire {
                 break;
             }
-            // The first collection may free enough. If it fails, no version goes in vain.
+            // The first collection may free enough. If it fails, no version is evicted needlessly.
             if is_collected {
                 self.trash.cut(&versions).await?;
             }
@@ -68,7 +68,7 @@ impl Collector {
         Ok(())
     }
 
-    /// The versions to give up for `lack` bytes. A put that would not fit even then costs none.
+    /// The versions to evict to free `lack` bytes. Empty if the put still would not fit.
     async fn versions_for(self: &Arc<Self>, lack: u64) -> Result<Vec<Position>> {
         self.trash.catch_up(Freshness::Linearizable).await?;
         let index = *self.records.realm.applied().borrow();
@@ -81,7 +81,7 @@ impl Collector {
         Ok(oldest)
     }
 
-    /// A put has found no room, and its first chunks take what was left.
+    /// Records that a put ran out of space, leaving its first chunks on disk.
     pub(crate) fn note_refusal(&self) {
         self.has_leftovers.store(true, Ordering::Relaxed);
     }
@@ -98,7 +98,7 @@ impl Collector {
         Ok(())
     }
 
-    /// A bucket lacks nothing, and neither does a disk that is not mounted.
+    /// The shortfall is zero for a bucket or an unmounted disk.
     async fn lack(&self, bytes: u64) -> Result<u64> {
         Ok(self.store.local_chunks.room_bytes().await?.map_or(0, |room| bytes.saturating_sub(room)))
     }

@@ -1,6 +1,7 @@
 //! Before a node deletes parts, the other members note the chunks that their running work holds.
 //!
-//! The node calls the witnesses, reads the records, and then hears the witnesses. So it misses no hold in between.
+//! The node registers the witnesses, reads the records, and then collects their reports, so it misses no hold in
+//! between.
 
 use super::Collector;
 use crate::{
@@ -16,7 +17,7 @@ use std::{collections::HashSet, sync::Arc};
 /// For a collection: an entry, and the chunks that no record has at that entry. A pass over the surplus has neither.
 pub(crate) type Unrecorded<'a> = Option<(u64, &'a [Hash])>;
 
-/// Makes `member` a witness, until the line is heard or dropped.
+/// Makes `member` a witness until its report is read or the connection is dropped.
 pub(crate) async fn call(store: &Store, member: u64) -> Result<Line> {
     let mut line = store.ask(member, &Request::Witness).await?;
     line.hear::<()>().await.map(|()| line)

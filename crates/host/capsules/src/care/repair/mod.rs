@@ -1,4 +1,4 @@
-//! Gets the parts that the layouts give this node. A quick check finds the work, and a paced job does the work.
+//! Fetches the parts that layouts assign to this node. A quick check finds the work, and a rate-limited job does it.
 
 mod sweep;
 mod verify;
@@ -33,12 +33,12 @@ use std::{
 use tokio::time::{Instant, timeout_at};
 use uuid::Uuid;
 
-/// Parts that a node obtains at once. One at a time would leave network and disk idle by turns.
+/// Parts that a node fetches concurrently. One at a time would leave the network and the disk alternately idle.
 const OBTAINS_MAX: usize = 4;
 /// For this long after a start, puts wait until the node knows which chunks they can share.
 const PRINTS_WAIT: Duration = Duration::from_secs(30);
 
-/// The work since this node last had none.
+/// Progress since this node was last idle.
 #[derive(Clone)]
 pub(super) struct Progress {
     pub(super) began: Instant,
@@ -59,11 +59,11 @@ struct Survey {
     due: Vec<(Part, u64)>,
     /// A list of chunks that no member has.
     lost: Option<Hash>,
-    /// False if a collection has overtaken the state, so that the prints need another try.
+    /// False if a collection has made the state stale, so that the fingerprints must be learned again.
     is_learned: bool,
 }
 
-/// Makes this node's parts whole.
+/// Repairs this node's parts.
 pub(crate) struct Repair {
     records: Arc<Records>,
     store: Arc<Store>,
@@ -97,7 +97,8 @@ impl Repair {
         })
     }
 
-    /// A put that came earlier would store known chunks a second time. It goes on anyway if the checks fail or drag on.
+    /// Waits for the fingerprints, without which a put would store known chunks again. Gives up if the checks fail or
+    /// take too long.
     pub(crate) async fn await_prints(self: &Arc<Self>) {
         let deadline = self.started + PRINTS_WAIT;
         if !self.has_prints.load(Ordering::Relaxed) && Instant::now() < deadline {
@@ -107,12 +108,12 @@ impl Repair {
         }
     }
 
-    /// Learns the prints of new capsules, and finds out which parts this node lacks or has too many.
+    /// Learns the fingerprints of new capsules, and finds this node's missing and surplus parts.
     pub(super) async fn check_backlog(self: Arc<Self>) -> Result<()> {
         let _alone = self.checking.lock().await;
         self.records.catch_up(Freshness::Local).await?;
         passed_over::come_back(&self.records, &self.store.ledger).await?;
-        // One unreadable folder must not keep all capsules from their checks.
+        // One unreadable folder must not block the checks of all capsules.
         if let Err(error) = self.sweep().await {
             tracing::debug!(%error, "capsules: checking them one by one");
         }
@@ -149,7 +150,7 @@ impl Repair {
             || (known.row.layout().is_none()
                 && self.records.index().census.fleet.is_keeper_leaving());
         let job = Job { is_move, ..Job::default() };
-        // A capsule that fails holds up no other one. Its job tries again, and tells the reason.
+        // A failing capsule does not block the others. Its job retries and reports the reason.
         let Ok(survey) = self.survey(known, is_move).await else { return Some(job) };
         let has_work = !survey.due.is_empty() || survey.lost.is_some() || !survey.is_learned;
         let left_bytes = survey.due.iter().map(|(_, bytes)| bytes).sum();
@@ -187,7 +188,7 @@ impl Repair {
             |link: &Link| Some((known.part(link, me)?, if link.is_list { 0 } else { link.size }));
         let mut due: Vec<_> = links.iter().filter_map(weigh).collect();
         if !reads_back {
-            // The forms above cannot serve: only this look keeps a doomed part from its removal.
+            // The forms above are not enough: only this lookup cancels a part's pending deletion.
             let parts = due.iter().map(|(part, _)| *part).collect();
             let lacking: HashSet<_> =
                 self.store.local_chunks.lacking(parts).await?.into_iter().collect();
@@ -196,7 +197,7 @@ impl Repair {
         Ok(Survey { due, lost, is_learned })
     }
 
-    /// Does the jobs. A job that fails stays, and holds up no other one.
+    /// Runs the jobs. A failed job stays queued and does not block the others.
     pub(super) async fn obtain_backlog(self: Arc<Self>) -> Result<()> {
         if self.records.index().census.to_fill() == 0 {
             *self.progress.lock() = Progress::default();
@@ -235,7 +236,7 @@ impl Repair {
         Ok(())
     }
 
-    /// Gives a chunk that no member has.
+    /// Returns a chunk that no member has, if there is one.
     async fn obtain_all(&self, ticket: Ticket) -> Result<Option<Hash>> {
         let Some(known) = Known::read(&self.records, vec![ticket.id]).await?.pop() else {
             return Ok(None);
@@ -248,7 +249,7 @@ impl Repair {
         parts.buffer_unordered(OBTAINS_MAX).try_fold(lost, first).await
     }
 
-    /// Gives the name of the chunk if no member has the chunk.
+    /// Returns the chunk's name if no member has it.
     async fn obtain_one(&self, ticket: Ticket, part: Part, bytes: u64) -> Result<Option<Hash>> {
         let _step = self.obtains.step(|| self.records.realm.log_ends(), false).await;
         let Some(reads_back) = self.reads_back(ticket) else { return Ok(None) };
@@ -262,15 +263,15 @@ impl Repair {
             }
         };
         self.update_job(ticket, |job| (job.is_stuck, job.is_unreadable) = (false, false));
-        // The pause is part of the work. A removal would take a job with no bytes left for one that is stuck.
+        // The pause counts as work. Otherwise a member removal would mistake a job with no bytes left for a stuck one.
         self.pace.spend(spent.unwrap_or(0)).await;
         self.update_job(ticket, |job| job.left_bytes = job.left_bytes.saturating_sub(bytes));
         self.progress.lock().done_bytes += bytes;
         Ok(spent.is_none().then_some(part.name))
     }
 
-    /// Rebuilds `part` here. With `reads_back`, a part that is whole stays, and a new part is read from the disk.
-    /// None if the chunk is lost.
+    /// Rebuilds `part` locally. With `reads_back`, an intact part is kept, and a new one is read back from disk. None
+    /// if the chunk is lost.
     async fn provide(&self, part: Part, reads_back: bool) -> Result<Option<Provided>> {
         if reads_back && let Some(bytes) = self.store.local_chunks.read_back(part).await? {
             return Ok(Some(Provided { bytes, is_mended: false }));
@@ -313,14 +314,14 @@ impl Repair {
     }
 }
 
-/// A part that is whole on this node.
+/// A part that is intact on this node.
 struct Provided {
     /// The bytes that were read for it.
     bytes: u64,
     is_mended: bool,
 }
 
-/// Has this node read its parts of the capsules `ids`.
+/// Queues verification of this node's parts of the capsules `ids`.
 pub(crate) async fn doubt(records: &Records, ids: Vec<Uuid>) -> Result<()> {
     let census = &mut records.index().census;
     ids.into_iter().for_each(|id| census.doubt(id));

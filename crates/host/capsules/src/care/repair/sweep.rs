@@ -1,6 +1,6 @@
 //! Checks most capsules at once, as after a start: one listing of the disk against one walk over the records.
 //!
-//! A sweep only clears the plain cases. Each other capsule stays queued for a check of its own.
+//! A sweep only clears the simple cases. All other capsules stay queued for an individual check.
 
 use super::Repair;
 use crate::{
@@ -14,7 +14,7 @@ use althing_protocol::{Hash, Result};
 use althing_realm::{Freshness, View};
 use std::sync::Arc;
 
-/// A sweep pays if this many capsules are queued, and they are this part of all.
+/// A sweep is worthwhile once this many capsules, and this fraction of the total, are queued.
 const QUEUED_MIN: u64 = 256;
 const QUEUED_DIVISOR: u64 = 4;
 
@@ -53,7 +53,7 @@ impl Names {
     }
 }
 
-/// Names are salted hashes, so no client can make two of them begin alike.
+/// Names are salted hashes, so a client cannot force a prefix collision.
 fn short(name: Hash) -> u64 {
     name.0.first_chunk().copied().map_or(0, u64::from_be_bytes)
 }
@@ -67,7 +67,7 @@ impl Repair {
         if !pays {
             return Ok(());
         }
-        // The listing must not count a part that is about to go.
+        // The listing must not count a part that is about to be deleted.
         let Some(_paused) = self.surplus.try_pause().await else { return Ok(()) };
         let mark = Mark::now();
         // An older state may still have records whose chunks a collection has deleted.

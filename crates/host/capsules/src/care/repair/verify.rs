@@ -1,4 +1,4 @@
-//! Reads this node's copies and shards against their hashes. A scrub is the same work at a slow pace.
+//! Verifies this node's copies and shards against their hashes. A scrub does the same at a limited rate.
 
 use super::{Repair, Survey};
 use crate::{
@@ -31,7 +31,7 @@ pub struct Checked {
 struct Pass {
     checked: Checked,
     pace: Pace,
-    /// Whether each part so far is whole. Capsules share chunks.
+    /// Whether each part seen so far is intact. Capsules share chunks.
     seen: PackedMap<bool>,
 }
 
@@ -55,7 +55,7 @@ impl Repair {
             let Some(known) = Known::read(&self.records, vec![id]).await?.pop() else { continue };
             let is_here = known.layout.members.contains(&self.records.realm.me());
             let Some((path, _)) = known.records.first().filter(|_| is_here) else { continue };
-            // A capsule that cannot be mended now holds up no other one.
+            // A capsule that cannot be repaired now does not block the others.
             match self.verify_one(&known, &mut pass).await {
                 Ok(lost) => {
                     self.records.index().census.set_damaged(id, lost);
@@ -74,7 +74,7 @@ impl Repair {
         outcome.map(|()| pass.checked)
     }
 
-    /// Gives a chunk that no member has.
+    /// Returns a chunk that no member has, if there is one.
     async fn verify_one(&self, known: &Known, pass: &mut Pass) -> Result<Option<Hash>> {
         let _hold = self.store.ledger.hold(&known.links());
         let Survey { due, mut lost, .. } = self.survey(known, true).await?;

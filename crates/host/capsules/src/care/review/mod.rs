@@ -1,4 +1,4 @@
-//! The leader asks the placement programs again, and writes the rows that begin moves.
+//! The leader reruns the placement programs, and writes the rows that start moves.
 
 mod settle;
 
@@ -27,12 +27,12 @@ use std::{collections::HashMap, sync::Arc, time::Duration};
 use tokio::time::Instant;
 use uuid::Uuid;
 
-/// However short the wait for a steady answer is, so much time lies between two reviews without a cause.
+/// Minimum interval between periodic reviews, however short the wait for a stable answer is.
 const PERIOD_MIN: Duration = Duration::from_secs(5);
 /// The first pause before a program that failed is asked again. The pause doubles each time.
 const RETRY_FIRST: Duration = Duration::from_secs(2);
 
-/// The facts whose change makes the leader decide for all capsules again.
+/// When any of these inputs changes, the leader re-evaluates all capsules.
 #[derive(Clone, Default, PartialEq)]
 struct Basis {
     /// Each prefix with a policy, its placement program and the program's active image.
@@ -85,7 +85,7 @@ impl Reviewer {
         Arc::new(Self { records, store, decisions, reads, steady_for, reviews, settled_up_to })
     }
 
-    /// Whether a policy named a placement program at the last look.
+    /// Whether any policy named a placement program at the last check.
     pub(super) fn has_programs(&self) -> bool {
         self.reviews.lock().basis.has_programs()
     }
@@ -179,7 +179,7 @@ impl Reviewer {
         Ok(())
     }
 
-    /// The review has given the members that are back their places, so their other parts are surplus.
+    /// The review has reassigned the returning members, so their remaining parts are surplus.
     async fn end_returns(&self, basis: &Basis) -> Result<()> {
         let returned = &basis.fleet.roster.returning;
         if returned.is_empty() || self.reviews.lock().queued.is_none() {
@@ -245,7 +245,7 @@ impl Reviewer {
     }
 }
 
-/// The things that the decisions of one page share.
+/// State shared by the decisions of one page.
 struct Review<'a> {
     decisions: &'a Decisions,
     view: &'a View,
@@ -296,7 +296,7 @@ impl Review<'_> {
         Some(Placed { layout, facts: Recorded::of(&facts), ..placed })
     }
 
-    /// If a move waits for a full member, the target with a vacancy in the place of each such member.
+    /// If a move is waiting for full members, returns the target with those members' slots left vacant.
     fn without_full_targets(&self, row: &Row) -> Option<Layout> {
         /// No member has this number.
         const VACANT: u64 = 0;

@@ -16,8 +16,8 @@ use std::{collections::HashSet, sync::Arc};
 use uuid::Uuid;
 
 impl Reviewer {
-    /// Goes on until a page has no move that has ended. The next round begins behind that page, so moves that are
-    /// stuck hide no others.
+    /// Continues until a page has no finished move. The next round starts after that page, so stuck moves cannot starve
+    /// others.
     pub(super) async fn settle(&self) -> Result<()> {
         while self.records.realm.leads() {
             let after = self.settled_up_to.lock().take();

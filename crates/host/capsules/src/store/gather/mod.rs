@@ -1,7 +1,7 @@
 //! Finds a chunk without knowing its layout: any copy will do, and so will enough shards on any members.
 //!
-//! A search begins with the parts on this node and the members that gave the last chunk. If those fall short or are
-//! late, the search asks all members for their forms.
+//! A search starts with the local parts and the members that supplied the last chunk. If those are insufficient or
+//! slow, it asks all members for their forms.
 
 mod choice;
 #[cfg(test)]
@@ -48,12 +48,12 @@ impl Trail {
 
 pub(super) struct Gathered {
     pub(super) bytes: Bytes,
-    /// The forms whose files on this node are not whole.
+    /// The forms whose local files are damaged.
     damaged: Vec<Form>,
 }
 
 impl Store {
-    /// The stored bytes of a chunk, checked. None if all members have answered, and their parts do not give it.
+    /// The verified stored bytes of a chunk. None if all members responded and their parts cannot rebuild it.
     pub(crate) async fn get(&self, name: Hash) -> Result<Option<Bytes>> {
         self.get_along(&self.trail, name).await
     }
@@ -64,7 +64,7 @@ impl Store {
             return Ok(None);
         };
         if !damaged.is_empty() {
-            // A reader gets the bytes even if this disk does not take them.
+            // The reader gets the bytes even if the local write fails.
             drop(self.mend(Chunk { name, bytes: bytes.clone() }, damaged).await);
         }
         Ok(Some(bytes))
@@ -94,7 +94,7 @@ enum Answer {
 struct Search<'a> {
     store: &'a Store,
     name: Hash,
-    /// Whole parts, each with the member that gave it.
+    /// Intact parts, each with the member that supplied it.
     parts: BTreeMap<Form, (u64, Bytes)>,
     /// Parts that the search has not asked for yet. Before the survey, they are guesses.
     offers: Vec<Offer>,
@@ -102,7 +102,7 @@ struct Search<'a> {
     prompt: HashMap<Question, Instant>,
     answers: FuturesUnordered<BoxFuture<'a, (Question, Result<Answer>)>>,
     has_surveyed: bool,
-    /// For a stripe whose shards gave other bytes than the chunk: the number of those shards.
+    /// For each stripe whose shards decoded to the wrong bytes, the number of shards used.
     misfits: HashMap<Stripe, usize>,
     failure: Option<Error>,
 }
@@ -146,7 +146,7 @@ impl<'a> Search<'a> {
         self.failure.map_or(Ok(None), |error| Err(out_of_reach(self.name, error)))
     }
 
-    /// Takes the parts of this node. Gives the forms of its damaged files.
+    /// Reads the local parts. Returns the forms whose files are damaged.
     async fn read_here(&mut self) -> Vec<Form> {
         let (store, mut damaged) = (self.store, Vec::new());
         let forms = store.local_chunks.forms(vec![self.name]).await;
@@ -168,7 +168,7 @@ impl<'a> Search<'a> {
         stripe.map_or(1, shards)
     }
 
-    /// The chunk and the stripe that gave it, once the parts are enough.
+    /// The chunk and the stripe that it was rebuilt from, once there are enough parts.
     async fn assemble(&mut self) -> Result<Option<(Bytes, Option<Stripe>)>> {
         let mut stripes = BTreeMap::<_, shard::Shards>::new();
         for (form, (_, bytes)) in &mut self.parts {

@@ -5,7 +5,7 @@ use althing_protocol::{Hash, Kind};
 use futures::future::join_all;
 use std::fs;
 
-/// Puts more parts at once than the usual writers and one group take. Each answer comes after its file.
+/// Puts more parts at once than the usual writers and one group can hold. Each put returns after its file is written.
 async fn put_many(disk: &Arc<Disk>) -> Vec<Result<()>> {
     let put = |number: u8| async move {
         let part = Part::copy(Hash::of(&[number]));
@@ -17,7 +17,7 @@ async fn put_many(disk: &Arc<Disk>) -> Vec<Result<()>> {
 }
 
 #[tokio::test]
-async fn each_put_of_a_group_hears_of_a_failed_disk_and_later_groups_are_written() {
+async fn a_disk_error_fails_the_whole_group_but_not_later_groups() {
     let dir = tempfile::tempdir().unwrap();
     let disk = Arc::new(Disk::new(dir.path().into(), 0));
     let scratch = dir.path().join("scratch");

@@ -20,7 +20,7 @@ pub(super) struct Goal {
 #[derive(Clone, Copy)]
 enum Need {
     Copies(usize),
-    /// So many copies of a list, so that it lasts as long as the shards that it names.
+    /// This many copies of a list, so that it is as durable as the shards that it references.
     List(usize),
     /// Any one member may die.
     Shards,
@@ -63,7 +63,8 @@ impl Goal {
         self.is_met(flushed) && (are_the_rest_late || matches!(self.need, Need::Copies(_)))
     }
 
-    /// Whether `flushed` will do if no further member takes anything. Then the shards have no more to spare either.
+    /// Whether `flushed` is acceptable if no other member accepts anything. The shards then have no more redundancy
+    /// either.
     pub(super) fn is_bearable(&self, flushed: &[Assignment]) -> bool {
         matches!(self.need, Need::List(_)) && outlives_any_one(flushed)
     }
@@ -136,7 +137,7 @@ mod tests {
         Goal::of_layout(&layout, is_list, &Vec::from_iter(1..=willing)).unwrap()
     }
 
-    /// The stand-ins while `away` take nothing. None if the put fails.
+    /// The substitutes chosen while `away` accept nothing. None if the put fails.
     fn stand_ins(goal: &Goal, away: &[u64]) -> Option<String> {
         let mut flushed = goal.assignments.clone();
         flushed.retain(|assignment| !away.contains(&assignment.0));
@@ -177,7 +178,7 @@ mod tests {
     }
 
     #[test]
-    fn as_many_shards_as_the_data_are_not_acknowledged() {
+    fn a_put_without_a_spare_shard_is_not_acknowledged() {
         let goal = goal((4, 2), false, 6);
         assert!(
             !goal.is_over(&goal.assignments[..4], true)

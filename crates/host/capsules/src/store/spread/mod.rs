@@ -1,4 +1,4 @@
-//! Sends the chunks of a put to the members, and finds stand-ins for members that take nothing.
+//! Sends the chunks of a put to the members, and finds substitutes for members that do not accept them.
 
 mod goal;
 mod reclaim;
@@ -23,7 +23,7 @@ pub(crate) struct Destination {
     pub(crate) bytes_left: AtomicU64,
     /// Whether the size of the whole file is known. Otherwise the put might empty the trash, and fail all the same.
     pub(crate) is_sized: bool,
-    /// Whether the bytes belong to an upload in parts, whose whole size nobody announces.
+    /// Whether the bytes belong to a multipart upload, whose total size is not declared.
     pub(crate) is_multipart: bool,
     pub(crate) reclaim: Arc<dyn Reclaim>,
 }
@@ -152,7 +152,7 @@ impl Batch<'_> {
                         self.store.pulses.suspect(assignment.0);
                     }
                     self.full.extend(error.is(Cause::DiskFull).then_some(assignment.0));
-                    // A stand-in that is off too must not hide why the put needed one.
+                    // A substitute that is also offline must not hide why the put needed one.
                     if !last.is(Cause::DiskFull) || goal.assignments.contains(&assignment) {
                         last = error;
                     }

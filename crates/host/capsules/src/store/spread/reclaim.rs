@@ -21,7 +21,7 @@ pub(crate) trait Reclaim: Send + Sync {
 }
 
 impl Store {
-    /// First all full members delete their unused chunks. Only then does the trash give way, on one member at a time.
+    /// First all full members delete their unused chunks. Only then is trash evicted, on one member at a time.
     pub(super) async fn retry_with_room(
         self: &Arc<Self>,
         to: &Destination,

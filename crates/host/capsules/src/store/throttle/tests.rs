@@ -4,7 +4,7 @@ use std::cell::Cell;
 use tokio::time::timeout;
 
 const STEPS_MAX: usize = 3;
-/// The length of a trial, in the times of one step.
+/// The length of a trial, in step durations.
 const ROUNDS: u32 = 300;
 
 fn ms(count: u64) -> Duration {
@@ -18,7 +18,7 @@ fn writes(period: Duration, latency: Duration) -> impl Fn() -> (u64, u64) {
     move || (count(begun.elapsed().saturating_sub(latency)), count(begun.elapsed()))
 }
 
-/// The steps that end in a trial, if more of them wait at all times.
+/// Counts the steps completed in a trial in which the queue is never empty.
 async fn steps(throttle: &Throttle, log: impl Fn() -> (u64, u64), each: Duration) -> u32 {
     let done = Cell::new(0);
     let work = async || {
@@ -34,7 +34,7 @@ async fn steps(throttle: &Throttle, log: impl Fn() -> (u64, u64), each: Duration
 }
 
 #[tokio::test(start_paused = true)]
-async fn beside_an_idle_log_all_places_are_used_all_the_time() {
+async fn an_idle_log_allows_full_concurrency() {
     assert_eq!(steps(&Throttle::new(STEPS_MAX), || (7, 7), ms(60)).await, 3 * ROUNDS);
 }
 
@@ -48,7 +48,7 @@ async fn a_trickle_of_writes_costs_little() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn beside_a_steady_load_single_steps_have_a_third_of_the_time() {
+async fn under_steady_load_steps_run_singly_for_a_third_of_the_time() {
     // One client that writes again at once: with a quick disk, and with a slow one.
     for (latency, each) in [(1, 60), (40, 900)] {
         let throttle = Throttle::new(STEPS_MAX);
@@ -95,7 +95,7 @@ async fn neither_a_stuck_log_nor_a_stuck_step_stops_the_work() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_rest_within_a_step_is_not_taken_again() {
+async fn a_pause_within_a_step_is_not_repeated() {
     let (throttle, log) = (Throttle::new(STEPS_MAX), writes(ms(1), ms(1)));
     let first = throttle.step(&log, false).await;
     assert!(!first.is_alone);

@@ -1,4 +1,4 @@
-//! The things of a node that one feature gets, and the tasks of that feature.
+//! A feature's access to its node, and its background tasks.
 
 use crate::records::{Record, Records};
 use crate::task::{self, TaskStatus};
@@ -11,10 +11,10 @@ use std::{sync::Arc, time::Duration};
 use tokio::time::sleep;
 use tokio_util::{sync::CancellationToken, task::TaskTracker};
 
-/// Between two looks at the leadership. The realm's answer may be as old.
+/// Interval for polling leadership. The realm's answer may be just as stale.
 const LEADER_LOOK: Duration = Duration::from_millis(500);
 
-/// The node, as one feature has it. All clones share the feature's tasks.
+/// One feature's handle to the node. All clones share the feature's tasks.
 #[derive(Clone)]
 pub struct NodeContext {
     /// The realm that the node runs.
@@ -87,7 +87,7 @@ impl NodeContext {
         });
     }
 
-    /// For the short tasks of requests. The feature's stop waits for them, and no list shows them.
+    /// Tracks short per-request tasks. Stopping the feature waits for them, but they are not listed.
     pub fn tracker(&self) -> &TaskTracker {
         &self.tracker
     }
@@ -116,7 +116,7 @@ impl NodeContext {
         }
     }
 
-    /// Tells the tasks to end, at once. The future waits until they have.
+    /// Cancels the tasks immediately. The future waits until they have ended.
     pub fn stop(&self) -> impl Future<Output = ()> {
         self.stopping.cancel();
         self.tracker.close();

@@ -10,7 +10,7 @@ use std::sync::{Arc, Weak};
 
 /// A part of a node above the realm. Its constructor takes a [`NodeContext`] and the features that it uses.
 pub trait Feature: Send + Sync + 'static {
-    /// A noun for people, like `mail accounts`.
+    /// A display name, like `mail accounts`.
     fn name(&self) -> &'static str;
 
     /// The operations that it adds to the registry.
@@ -19,12 +19,12 @@ pub trait Feature: Send + Sync + 'static {
     /// Spawns its tasks, once the registry exists. The reference is weak, because the node holds its features.
     fn start(self: Arc<Self>, _node: Weak<dyn RunningNode>) {}
 
-    /// Describes the needs that [`Self::problems`] can give.
+    /// Describes the problems that [`Self::problems`] can return.
     fn problem_kinds(&self) -> ProblemKinds {
         ProblemKinds::default()
     }
 
-    /// Its needs in this node's state, for the page and `althing status`.
+    /// The feature's problems in this node's state, for the page and `althing status`.
     fn problems(&self, _now_us: u64) -> BoxFuture<'_, Result<Problems>> {
         Box::pin(ok(Problems::default()))
     }
@@ -40,7 +40,7 @@ pub trait Feature: Send + Sync + 'static {
         Box::pin(ok(Vec::new()))
     }
 
-    /// Ends the work that is no task of its context. These tasks have been told to end already.
+    /// Stops any work that is not a task of its context. Those tasks have already been cancelled.
     fn stop(&self) -> BoxFuture<'_, Result<()>> {
         Box::pin(ok(()))
     }
@@ -57,7 +57,7 @@ pub struct NamedKey {
     pub kind: &'static str,
 }
 
-/// The node as a whole, as a feature reaches it.
+/// A feature's interface to the whole node.
 pub trait RunningNode: Send + Sync {
     /// All its operations.
     fn registry(&self) -> &Registry;
@@ -70,11 +70,11 @@ pub trait RunningNode: Send + Sync {
         input: Value,
     ) -> BoxFuture<'static, Result<Value>>;
 
-    /// All needs that the node sees. Fails if the node cannot judge the house now.
+    /// All problems that the node sees. Fails if the node cannot assess the house right now.
     fn problem_report(&self) -> BoxFuture<'_, Result<ProblemReport>>;
 }
 
-/// The features of one node. A feature stands behind the features that it uses.
+/// The features of one node. Each is listed after the features that it uses.
 #[derive(Clone)]
 pub struct Features {
     realm: Arc<Realm>,
@@ -88,7 +88,7 @@ impl Features {
         Self { realm: Arc::clone(realm), key, list: Vec::new() }
     }
 
-    /// Adds the feature that `make` makes of a context of its own.
+    /// Adds the feature that `make` builds from a new context.
     pub fn add<F: Feature>(&mut self, make: impl FnOnce(NodeContext) -> Arc<F>) -> Arc<F> {
         let node = NodeContext::new(&self.realm, self.key.clone());
         let feature = make(node.clone());

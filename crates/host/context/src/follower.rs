@@ -15,7 +15,7 @@ pub struct Follower {
 pub enum Followed<T> {
     /// The index of the page's last entry, and the result of the work on the page.
     Entries(u64, T),
-    /// The log no longer tells the changes of these entries. The caller must read the state instead.
+    /// The log no longer has the changes of these entries. The caller must read the state instead.
     Cut(Error),
 }
 
@@ -23,16 +23,16 @@ impl Follower {
     /// One page of the applied entries from `first` up to `last`. It may be empty.
     ///
     /// # Errors
-    /// `not-found` if the log was cut.
+    /// `not-found` if the log was truncated.
     pub async fn page(&self, realm: &Realm, first: u64, last: u64) -> Result<Vec<LogEntry>> {
         let count = self.entries_max.min(last.saturating_add(1).saturating_sub(first));
         realm.entries(first, count, self.bytes_max).await
     }
 
-    /// Gives one page to `work`. The entry `first` must be applied, and not after `last`.
+    /// Passes one page to `work`. The entry `first` must be applied, and not after `last`.
     ///
     /// # Errors
-    /// The errors of the disk and of `work`. But `not-found` counts as a cut: an entry can outlive its result.
+    /// The errors of the disk and of `work`. But `not-found` counts as truncation: an entry can outlive its result.
     pub async fn follow<T, F: Future<Output = Result<T>>>(
         &self,
         realm: &Realm,
@@ -99,7 +99,7 @@ mod tests {
     }
 
     #[tokio::test(flavor = "multi_thread")]
-    async fn a_lost_result_and_an_empty_page_count_as_a_cut() {
+    async fn a_lost_result_and_an_empty_page_count_as_truncation() {
         let dir = tempfile::tempdir().unwrap();
         let (realm, last) = realm(&dir).await;
         let follow = |first, result| FOLLOWER.follow(&realm, first, last, |_| ready(result));

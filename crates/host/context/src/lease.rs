@@ -1,4 +1,4 @@
-//! Leases of nodes: each gives one piece of work to one member.
+//! Node leases: each assigns one piece of work to one member.
 
 use crate::{NodeContext, note_error, task};
 use althing_operations::uptime;
@@ -10,11 +10,11 @@ use std::{sync::Arc, time::Duration};
 use tokio::time::{sleep, timeout};
 use tokio_util::sync::CancellationToken;
 
-/// The names of the nodes' leases lie below this name: `althing/mqtt`.
+/// The prefix of node lease names, as in `althing/mqtt`.
 const PREFIX: &str = "althing";
-/// Between two tries to take or to renew a lease.
+/// Delay between attempts to take or renew a lease.
 const PAUSE: Duration = Duration::from_millis(500);
-/// A node that stops waits no longer for its release. Without the release, the lease runs out.
+/// How long a stopping node waits for the release. An unreleased lease expires.
 const RELEASE_WAIT: Duration = Duration::from_secs(2);
 
 /// The grant that lets the nodes of a new realm hold their leases.
@@ -57,7 +57,7 @@ pub struct LeaseTerms {
 }
 
 impl NodeContext {
-    /// One try to take the lease. After a crash, the node goes on with its own lease.
+    /// Tries once to take the lease. After a crash, the node resumes its own lease.
     ///
     /// # Errors
     /// `conflict` if another node has the lease. If this node knows that already, it writes nothing.
@@ -85,7 +85,8 @@ impl NodeContext {
 
     /// Competes for a lease until `stop` is cancelled, and runs `work` whenever this node has the lease.
     ///
-    /// Before each try, `ask` gives the terms, and a value for `work`. If it gives none, the next try waits for an entry.
+    /// Before each attempt, `ask` returns the terms and a value for `work`. If it returns None, the next attempt waits
+    /// for a new entry.
     pub async fn while_leased<T, A, W>(
         &self,
         stop: &CancellationToken,
@@ -149,7 +150,7 @@ impl Lease {
     pub async fn hold<T>(self: Arc<Self>, work: impl Future<Output = T>) -> Result<T> {
         task::note_state("has its lease");
         let done = tokio::select! {
-            // A node that wakes from a long sleep must see its deadline before it says a word.
+            // A node that wakes from a long sleep must check its deadline before doing anything else.
             biased;
             lost = self.keep().boxed() => Err(lost),
             done = Box::pin(work) => Ok(done),
@@ -195,7 +196,7 @@ impl Lease {
         }
     }
 
-    /// Tries from the uptime `due` on. Gives the uptime of the try that succeeded.
+    /// Retries from the uptime `due` on. Returns the uptime of the successful attempt.
     async fn renew(&self, due: Duration) -> Result<Duration> {
         uptime::sleep_until(due).await;
         loop {
@@ -219,7 +220,7 @@ impl Lease {
         self.txn(v1::Txn { success: vec![put], ..v1::Txn::default() }, true).await.map(drop)
     }
 
-    /// Runs a transaction, and gives its output. With `bind`, its keys disappear with the lease.
+    /// Runs a transaction, and returns its output. With `bind`, its keys disappear with the lease.
     ///
     /// # Errors
     /// `conflict` for a former holder.

@@ -1,7 +1,7 @@
 //! The seam between a node and its features.
 //!
 //! ```text
-//!   Features ── add ──> Feature          operations, tasks, needs, duties
+//!   Features ── add ──> Feature          operations, tasks, problems, duties
 //!                          │
 //!                          └─> NodeContext    the realm, the node's key, tasks, leases, the leader's work
 //!

@@ -1,4 +1,4 @@
-//! Needs: faults that do not end without a person.
+//! Problems: faults that need a person to fix them.
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -25,7 +25,7 @@ pub struct Problem {
 }
 
 impl Problem {
-    /// A need without a beginning and without a command.
+    /// A problem without a start time or a command.
     pub fn new(
         id: impl Into<String>,
         title: impl Into<String>,
@@ -44,32 +44,32 @@ impl Problem {
             .command("althing members")
     }
 
-    /// The same need, with its beginning.
+    /// Sets the start time.
     pub fn since(self, us: impl Into<Option<u64>>) -> Self {
         Self { since_us: us.into(), ..self }
     }
 
-    /// The same need, with its command.
+    /// Sets the command.
     pub fn command(self, command: impl Into<String>) -> Self {
         Self { command: Some(command.into()), ..self }
     }
 }
 
-/// The needs of one feature at one moment.
+/// The problems of one feature at one moment.
 #[derive(Clone, Debug, Default)]
 pub struct Problems {
     /// The most urgent first.
     pub present: Vec<Problem>,
-    /// Ids of faults within their time of grace. That time may have begun anew, so an earlier need has not ended.
+    /// Ids of faults in their grace period. The period may have restarted, so an earlier problem is not resolved.
     pub pending: Vec<String>,
 }
 
-/// Describes all needs that one feature can have.
+/// Describes all problems that one feature can have.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct ProblemKinds {
-    /// Their ids. A final `*` stands for any rest.
+    /// Their ids. A trailing `*` matches any suffix.
     pub ids: &'static [&'static str],
-    /// Their place among the needs of the house.
+    /// Their rank among the problems of the house.
     pub urgency: Urgency,
     /// Whether a node keeps them in its memory, and so finds them only a while after its start.
     pub are_found_late: bool,
@@ -78,32 +78,32 @@ pub struct ProblemKinds {
 /// The most urgent first.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Urgency {
-    /// A person has asked to be told of this. It stands before a machine that is away.
+    /// A person asked to be notified of this. It ranks above an offline machine.
     Requested,
-    /// Data is not kept, or not worked on.
+    /// Data is not being stored or processed.
     Data,
-    /// Another system is not reached.
+    /// Another system is unreachable.
     #[default]
     Connection,
 }
 
-/// The needs that one member sees.
+/// The problems that one member sees.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub struct ProblemReport {
     /// The most urgent first.
     pub needs: Vec<ReportedProblem>,
-    /// Ids of needs that may go on although `needs` lacks them. A final `*` stands for any rest.
+    /// Ids of problems that may persist although `needs` omits them. A trailing `*` matches any suffix.
     pub unknown: Vec<String>,
 }
 
-/// A need, in the words of `althing status`.
+/// A problem as `althing status` shows it.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct ReportedProblem {
-    /// The same on each member, and for as long as the need lasts.
+    /// The same on every member, and stable while the problem lasts.
     pub id: String,
     /// The fault, in a few words.
     pub title: String,
-    /// Its beginning and its consequence.
+    /// When it began, and its consequence.
     pub reason: String,
     /// The remedy.
     pub remedy: String,
@@ -112,7 +112,7 @@ pub struct ReportedProblem {
 }
 
 impl ProblemReport {
-    /// Whether the member would list the need `id` if the need went on.
+    /// Whether the member would list the problem `id` if it persisted.
     pub fn covers(&self, id: &str) -> bool {
         let names =
             |it: &String| it.strip_suffix('*').map_or(it == id, |head| id.starts_with(head));

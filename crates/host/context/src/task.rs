@@ -48,7 +48,7 @@ pub(crate) fn status(name: String) -> Shared {
     Arc::new(Mutex::new(TaskStatus { name, state: RUNS.into(), ..TaskStatus::default() }))
 }
 
-/// Gives false if `task` has panicked.
+/// Returns false if `task` panicked.
 pub(crate) async fn run(status: &Shared, task: BoxFuture<'static, ()>) -> bool {
     let ended = AssertUnwindSafe(CURRENT.scope(Arc::clone(status), task)).catch_unwind().await;
     if ended.is_err() {
@@ -58,7 +58,7 @@ pub(crate) async fn run(status: &Shared, task: BoxFuture<'static, ()>) -> bool {
     ended.is_ok()
 }
 
-/// Notes an error after which the calling background task goes on. Does nothing in any other task.
+/// Records a non-fatal error of the calling background task. Does nothing in any other task.
 pub fn note_error(error: &Error) {
     let (kind, message) = (error.kind.name().into(), Some(error.message.clone()));
     let error = TaskError { kind, message, time_us: now_us() };

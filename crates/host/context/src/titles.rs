@@ -1,7 +1,7 @@
 //! The names that people give to things, in any script.
 //!
-//! An id never changes, because keys, grants and programs use it. A title stands beside the id, only for display. It has
-//! a key of its own, so that a released node cannot drop it when it rewrites the record of its subject.
+//! An id never changes, because keys, grants and programs use it. A title is only for display. It has a key of its own,
+//! so that a released node cannot drop it when it rewrites the record of its subject.
 
 use crate::NodeContext;
 use crate::records::{self, Folder, Record};
@@ -59,7 +59,7 @@ impl TitleKind {
         Ok(entries.filter_map(|(id, entry)| Some((id, shown(entry)?))).collect())
     }
 
-    /// Stores the title of `id` in the node's name, or deletes it. Checks no grant of a caller.
+    /// Stores or deletes the title of `id`, signed by the node. Does not check the caller's grants.
     pub async fn store(self, node: &NodeContext, id: &str, title: Option<&str>) -> Result<()> {
         let key = self.folder().key(id);
         let instruction = match title {
@@ -87,7 +87,7 @@ pub fn check(title: &str) -> Result<()> {
     )))
 }
 
-/// An id that resembles `title`, such as `kuche-oben` for "Küche oben". Empty if nothing of the title can be spelt.
+/// An id that resembles `title`, such as `kuche-oben` for "Küche oben". Empty if nothing can be transliterated.
 pub fn id_of(title: &str) -> String {
     let latin = deunicode::deunicode_with_tofu(title, " ").to_ascii_lowercase();
     let words = latin.split(|c: char| !c.is_ascii_alphanumeric() && c != '_');

@@ -11,7 +11,7 @@ pub fn count(n: u64) -> String {
     word.map_or_else(|| n.to_string(), |word| (*word).to_owned())
 }
 
-/// `text` with a capital at its beginning.
+/// Capitalizes the first letter of `text`.
 pub fn capital(text: &str) -> String {
     let mut chars = text.chars();
     chars.next().map_or_else(String::new, |first| first.to_uppercase().chain(chars).collect())
@@ -22,7 +22,7 @@ pub fn quoted(text: &str) -> String {
     format!("\"{}\"", on_one_line(text, 60))
 }
 
-/// Makes a sentence of the message of an error.
+/// Formats an error message as a sentence.
 pub fn said(text: &str) -> String {
     let text = text.trim().trim_end_matches('.');
     format!("{}.", capital(text))

@@ -97,7 +97,7 @@ impl Zone {
     }
 }
 
-/// The name of a zone in the upper and lower case of the tables.
+/// The name of a zone, capitalized as in the time zone database.
 fn spelling(tables: &Path, name: &str) -> Option<String> {
     let path = name.split('/').try_fold(PathBuf::new(), |above, part| {
         let mut entries = fs::read_dir(tables.join(&above)).ok()?.flatten();
@@ -142,7 +142,7 @@ mod tests {
     }
 
     #[test]
-    fn changes_after_2038_are_not_those_of_the_rule() {
+    fn transitions_after_2038_mark_a_zone_irregular() {
         let is_irregular =
             |time| Zone::decode(&file(&[0, time], "X0")).map(|zone| zone.is_irregular);
         assert_eq!([(1 << 31) - 1, 1 << 31].map(is_irregular), [Some(false), Some(true)]);
@@ -153,7 +153,7 @@ mod tests {
         #![proptest_config(ProptestConfig { rng_seed: RngSeed::Fixed(1), ..ProptestConfig::default() })]
 
         #[test]
-        fn only_a_whole_file_gives_its_rule(
+        fn only_a_complete_file_decodes_to_a_rule(
             changes: Vec<i64>, rule in "[!-~]{1,40}", at: prop::sample::Index, byte: u8,
         ) {
             let mut bytes = file(&changes, &rule);

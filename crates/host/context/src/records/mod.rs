@@ -158,7 +158,7 @@ impl<T: Record> Folder<T> {
     }
 }
 
-/// Checks that `name` is one part of a path, and one word of a shell.
+/// Checks that `name` is a single path segment and a single shell word.
 pub fn check_name(what: &str, name: &str) -> Result<()> {
     let fits = |b: u8| b.is_ascii_lowercase() || b.is_ascii_digit() || b == b'-' || b == b'_';
     if (1..=NAME_BYTES_MAX).contains(&name.len()) && name.bytes().all(fits) {

@@ -19,7 +19,7 @@ const LEASE: &str = "althing/test";
 /// Longer than a test waits, so only a release frees the lease.
 const TTL: Duration = Duration::from_secs(600);
 
-/// The nodes whose work runs now, by their places in the cluster.
+/// The indices of the nodes that are currently working.
 #[derive(Clone, Default)]
 struct Workers(Arc<Mutex<Vec<usize>>>);
 
@@ -107,7 +107,7 @@ async fn only_the_leader_works_and_its_work_is_dropped_when_the_leadership_moves
         let realm = &nodes[place].realm;
         until("only the leader works", async || {
             if !realm.leads() {
-                // A transfer fails during an election. The next look tries again.
+                // A transfer fails during an election. The next poll retries.
                 realm.transfer_leader(Some(realm.me())).await.ok();
             }
             realm.leads() && workers.now() == [place]

@@ -67,11 +67,11 @@ pub enum MediaRequest {
 /// The kind and the message of an error.
 pub type Failure = (Kind, String);
 
-/// The meaning of one text.
+/// The embedding of one text.
 #[derive(Debug, Serialize, Deserialize)]
 pub struct Meaning {
     /// A vector of length 1.
     pub numbers: Vec<f32>,
-    /// Whether the text goes on behind the part that the model has read.
+    /// Whether the text was truncated before the model read it.
     pub is_cut: bool,
 }

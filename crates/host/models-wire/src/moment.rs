@@ -44,7 +44,7 @@ impl Moment {
 impl FromStr for Moment {
     type Err = String;
 
-    /// Only takes spellings that begin with the year, because the order of day and month would be a guess.
+    /// Accepts only formats that begin with the year, because the order of day and month would be a guess.
     fn from_str(text: &str) -> Result<Self, String> {
         let spelled = text.trim().to_uppercase().replacen(' ', "T", 1);
         let in_utc = spelled.strip_suffix('Z');

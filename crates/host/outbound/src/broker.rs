@@ -4,7 +4,7 @@ use crate::credentials::{HOST_BYTES_MAX, Receiver};
 use althing_protocol::{Error, Result};
 use std::net::Ipv6Addr;
 
-/// Reads `mqtt://HOST[:PORT]` or `mqtts://HOST[:PORT]`. The text may have a password in it, so no error repeats it.
+/// Parses `mqtt://HOST[:PORT]` or `mqtts://HOST[:PORT]`. Errors never include the text, which may contain a password.
 pub fn parse_broker(text: &str) -> Result<Receiver> {
     let fault = match text.contains('@') {
         true => {
@@ -55,7 +55,7 @@ mod tests {
     }
 
     #[test]
-    fn a_wrong_address_is_refused_and_not_repeated() {
+    fn an_invalid_address_is_rejected_without_being_echoed() {
         let long = format!("mqtt://{}", "a".repeat(HOST_BYTES_MAX + 1));
         for text in
             ["nas", "http://nas", "mqtt://", "mqtt://nas:0", "mqtt://nas/a", "mqtt://::1", &long]

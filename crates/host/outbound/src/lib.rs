@@ -1,4 +1,4 @@
-//! The ways out of the house: credentials, and outgoing HTTP.
+//! Access to external systems: credentials and outgoing HTTP.
 //!
 //! Any member may have to talk to another system, so all credentials are keys of `sys`:
 //!

@@ -13,7 +13,7 @@ use std::sync::{Arc, Weak};
 /// Keeps the credentials fresh, and talks to webhooks. No method checks a grant.
 pub struct Outbound {
     pub(crate) node: NodeContext,
-    /// They have the realm keys, which seal the credentials.
+    /// Provides the realm keys, which seal the credentials.
     pub(crate) capsules: Arc<Capsules>,
     pub(crate) refreshes: credentials::Refreshes,
 }

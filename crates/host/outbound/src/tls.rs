@@ -105,8 +105,8 @@ impl MachineTrust {
     }
 }
 
-/// Also takes a server that shows a trusted certificate itself. openssl marks a self-signed certificate as an
-/// issuer's, and rustls takes none of these from a server.
+/// Also accepts a server that presents a trusted certificate directly. openssl marks self-signed certificates as CAs,
+/// and rustls rejects those as server certificates.
 #[derive(Debug)]
 struct Verifier {
     trusted: Certificates,

@@ -1,7 +1,7 @@
-//! The talk with a provider's token endpoint.
+//! Client for a provider's token endpoint.
 //!
-//! The crate `oauth2` refuses answers that providers do give, such as `expires_in` in quotes. A refused answer may
-//! hold the only refresh token that still works, so this file reads the answers itself.
+//! The `oauth2` crate rejects responses that providers do send, such as a quoted `expires_in`. A rejected response may
+//! hold the only valid refresh token, so this file parses responses itself.
 
 use super::{OauthClient, SECRET_BYTES_MAX, oauth::Grant, secret::basic, tokens::Tokens};
 use crate::http::{
@@ -15,14 +15,14 @@ use oauth2::url::form_urlencoded::{Serializer, byte_serialize};
 use serde_json::Value;
 use std::time::Duration;
 
-/// From the look-up of the host to the last byte of the answer.
+/// Timeout from the DNS lookup to the last byte of the response.
 pub(super) const ANSWER_WAIT: Duration = Duration::from_secs(10);
 const ANSWER_BYTES_MAX: u64 = 64 << 10;
-/// The provider's own words in a message.
+/// Maximum provider text quoted in an error message.
 const WORDS_CHARS_MAX: usize = 200;
-/// With these errors, the provider says that it will never take the refresh token. GitHub uses the second.
+/// These errors mean that the refresh token is permanently invalid. GitHub uses the second.
 const FINAL: [&str; 2] = ["invalid_grant", "bad_refresh_token"];
-/// A message repeats only these errors of a refresh, because any other text of the provider may hold a token.
+/// Messages quote only these refresh errors, because any other provider text may contain a token.
 const KNOWN: [&str; 7] = [
     "invalid_request",
     "invalid_client",
@@ -37,7 +37,7 @@ const KNOWN: [&str; 7] = [
 pub(super) struct Refusal {
     /// It has no secret in it.
     pub(super) reason: String,
-    /// False only if the grant has ended.
+    /// Whether the failure may be temporary. False only if the grant has ended.
     pub(super) may_pass: bool,
     /// The provider's `error_description`, which may repeat a secret.
     description: Option<String>,
@@ -77,7 +77,7 @@ pub(super) async fn exchange(
     })
 }
 
-/// The successors of `old`. If the provider sends no refresh token, the old one stays.
+/// Refreshes `old`. If the provider sends no refresh token, the old one is kept.
 pub(super) async fn refresh(grant: &Grant, old: &Tokens) -> Result<Tokens, Refusal> {
     let Some(token) = old.refresh_token.as_deref() else {
         let reason = "the access token has expired, and the provider gave no refresh token";
@@ -127,7 +127,7 @@ fn request(
     Ok(request)
 }
 
-/// RFC 6749 obliges each provider to take basic authentication, with both parts encoded as in a form.
+/// RFC 6749 requires providers to accept basic authentication, with both parts form-encoded.
 fn login(client: &OauthClient, secret: &str) -> String {
     basic(&encoded(&client.client_id), &encoded(secret))
 }
@@ -160,7 +160,7 @@ fn read(answer: &Response, asked_us: u64, old: Option<&Tokens>) -> Result<Tokens
         format!("the token endpoint returned no bearer token of at most {SECRET_BYTES_MAX} bytes");
     match (token("access_token").filter(|_| is_bearer), old) {
         (Some(access_token), _) => Ok(Tokens::new(access_token, refresh_token, asked_us, life_s)),
-        // The provider may have ended the old refresh token.
+        // The provider may have invalidated the old refresh token.
         (None, Some(old)) if refresh_token != old.refresh_token => {
             let mut failed = old.failed(reason, true, now_us());
             failed.refresh_token = refresh_token;
@@ -170,7 +170,7 @@ fn read(answer: &Response, asked_us: u64, old: Option<&Tokens>) -> Result<Tokens
     }
 }
 
-/// Only a clear word of the provider ends a grant. A server in trouble may say anything.
+/// Only an explicit rejection by the provider ends a grant. A failing server may return anything.
 fn refusal(answer: &Response, json: &Value) -> Refusal {
     let (status, error) = (answer.status, json["error"].as_str().unwrap_or_default());
     let may_pass = !FINAL.contains(&error) || !matches!(status.as_u16(), 200 | 400 | 401 | 403);

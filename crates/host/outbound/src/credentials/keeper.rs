@@ -13,11 +13,11 @@ use futures::{StreamExt as _, stream};
 use std::{collections::BTreeSet, sync::Arc, time::Duration};
 use tokio::time::{sleep, timeout};
 
-/// Between two looks at the credentials of a busy realm.
+/// Interval for scanning the credentials of a busy realm.
 const LOOK: Duration = Duration::from_secs(1);
-/// After a fault of the realm itself, such as a missing grant.
+/// Delay after an error in the realm itself, such as a missing grant.
 const FAULT_PAUSE: Duration = Duration::from_secs(10);
-/// Refreshes at one time. A provider that stalls takes only one place.
+/// Maximum concurrent refreshes. A stalled provider occupies only one slot.
 const REFRESHES_MAX: usize = 16;
 
 /// The work that one view asks for.
@@ -55,7 +55,7 @@ async fn keep(outbound: &Arc<Outbound>) {
     }
 }
 
-/// Gives the time of the next refresh.
+/// Returns the time of the next refresh.
 async fn round(outbound: &Arc<Outbound>) -> Result<Option<u64>> {
     let Plan { due, next_us, orphans } = outbound.capsules.inspect(Freshness::Local, plan).await?;
     let renewals = stream::iter(due).map(|(account, revision)| {

@@ -1,11 +1,12 @@
-//! Secrets in the realm, each with the places that may receive it.
+//! Secrets in the realm, each with its allowed receivers.
 //!
-//! The secret and its places are sealed together, and the seal is bound to the key. So a caller who may change other
-//! settings, or copy keys, cannot send a secret elsewhere. Only `query:credentials.get.v1` gives a secret to a client.
+//! A secret and its receivers are sealed together, and the seal is bound to the key. So a caller who may change other
+//! settings, or copy keys, cannot send a secret elsewhere. Only `query:credentials.get.v1` returns a secret to a
+//! client.
 //!
 //! ```text
-//!   sealed, receiver, secret   the stored credential, its places, and the form in which other parts get it
-//!   oauth, endpoint            the settings of an OAuth client, and the talk with its token endpoint
+//!   sealed, receiver, secret   the stored credential, its receivers, and the form in which other parts get it
+//!   oauth, endpoint            the settings of an OAuth client, and requests to its token endpoint
 //!   tokens, refresh, keeper    the newest tokens, one refresh under a lease, and the leader's schedule
 //!   operations, shown          the operations, and a credential without its secret
 //! ```
@@ -43,13 +44,13 @@ use std::sync::Arc;
 
 /// The longest secret.
 pub const SECRET_BYTES_MAX: usize = 8 << 10;
-/// The program in grants for the things that one node does.
+/// The program name in grants for node-local actions.
 const NODE: &str = "node";
 
 /// The grant with which a caller lets the node send the credential to one of its receivers.
 ///
 /// # Errors
-/// `invalid` if `name` is no name of a credential.
+/// `invalid` if `name` is not a valid credential name.
 pub fn use_need(name: &str) -> Result<RequiredGrant> {
     need("credential_use", name)
 }
@@ -57,7 +58,7 @@ pub fn use_need(name: &str) -> Result<RequiredGrant> {
 /// The grant with which a caller sees the secret.
 ///
 /// # Errors
-/// `invalid` if `name` is no name of a credential.
+/// `invalid` if `name` is not a valid credential name.
 pub fn get_need(name: &str) -> Result<RequiredGrant> {
     need("credential_get", name)
 }
@@ -79,8 +80,8 @@ pub fn is_own(name: &str) -> bool {
     name.contains('/')
 }
 
-/// The secret, if the credential names the scheme, host and port of the address `receiver`. An access token near
-/// its end is refreshed first. No grant is checked.
+/// The secret, if the credential allows the scheme, host and port of `receiver`. An access token that is about to
+/// expire is refreshed first. Checks no grants.
 ///
 /// # Errors
 /// `denied` for another receiver, `conflict` in the state `reconnect`, `unavailable` if a later try may succeed.
@@ -104,7 +105,7 @@ pub async fn check_receiver(outbound: &Outbound, name: &str, receiver: &str) -> 
 /// Deletes the credentials that an extension has stored.
 ///
 /// # Errors
-/// `unavailable` if the realm takes no writes.
+/// `unavailable` if the realm is not accepting writes.
 pub async fn remove_of(capsules: &Arc<Capsules>, extension: &str) -> Result<()> {
     let folder = sealed::folder(Some(extension))?;
     let change = capsules.inspect(Freshness::Linearizable, move |_, view| {

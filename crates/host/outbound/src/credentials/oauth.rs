@@ -14,7 +14,7 @@ use zeroize::ZeroizeOnDrop;
 /// All settings of a client together.
 const SETTINGS_BYTES_MAX: usize = 4 << 10;
 
-/// The program that a person has registered with a provider.
+/// The OAuth application that a person has registered with a provider.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct OauthClient {
@@ -27,7 +27,7 @@ pub struct OauthClient {
     /// The permissions to ask for.
     #[serde(default)]
     pub scopes: Vec<String>,
-    /// The port on loopback, if the provider takes the browser back only to a registered port.
+    /// The loopback port, if the provider redirects only to a registered port.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub port: Option<u16>,
 }
@@ -42,12 +42,12 @@ pub(super) struct Grant {
     pub(super) client_secret: Option<String>,
     pub(super) user: Option<String>,
     pub(super) receivers: Vec<String>,
-    /// The tokens count until the first refresh.
+    /// These tokens are used until the first refresh.
     #[zeroize(skip)]
     pub(super) first: Tokens,
 }
 
-/// One visit of a browser to the authorization endpoint.
+/// One authorization request in the browser.
 #[derive(ZeroizeOnDrop)]
 pub struct Login {
     /// The address that the browser opens.
@@ -86,7 +86,7 @@ impl OauthClient {
         endpoint("--token-url", &self.token_url)
     }
 
-    /// A new visit, after which the provider sends the browser to `redirect_uri`.
+    /// Starts an authorization request, after which the provider redirects the browser to `redirect_uri`.
     ///
     /// # Errors
     /// `invalid` if an address is malformed.
@@ -158,7 +158,7 @@ mod tests {
     }
 
     #[test]
-    fn only_loopback_does_without_tls() {
+    fn tls_is_required_except_on_loopback() {
         for (text, is_good) in [
             ("https://a.example/token", true),
             ("http://127.0.0.1:8/token", true),

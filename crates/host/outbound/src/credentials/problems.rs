@@ -38,7 +38,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_short_outage_needs_nobody() {
+    fn a_short_outage_is_not_reported_as_a_problem() {
         let account = |state| Credential {
             state: Some(state),
             since_us: Some(0),

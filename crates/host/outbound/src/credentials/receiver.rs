@@ -46,7 +46,7 @@ pub(super) fn of_address(text: &str) -> Result<String> {
 pub struct Receiver {
     /// `https`, `http`, `imaps`, `imap`, `mqtts` or `mqtt`.
     pub scheme: &'static str,
-    /// In ASCII and lower case. An address of IPv6 has no brackets here.
+    /// Lower-case ASCII. IPv6 addresses have no brackets here.
     pub host: String,
     /// The given port, or the usual port of the scheme.
     pub port: u16,
@@ -57,7 +57,7 @@ impl Receiver {
         let url = Url::parse(address).ok()?;
         let (scheme, usual_port) =
             USUAL_PORTS.into_iter().find(|(scheme, _)| *scheme == url.scheme())?;
-        // The parser knows the rules for hosts only under the schemes of the web.
+        // The parser normalizes hosts only for web schemes.
         let web = Url::parse(&format!("http://{}", url.host_str()?)).ok()?;
         let (host, port) =
             (web.host_str()?.trim_matches(['[', ']']), url.port().unwrap_or(usual_port));
@@ -70,7 +70,7 @@ impl Receiver {
 impl FromStr for Receiver {
     type Err = Error;
 
-    /// A path would look like a limit that the node does not keep.
+    /// Rejects a path, which would suggest a restriction that the node does not enforce.
     fn from_str(text: &str) -> Result<Self> {
         let rest = text.split_once("://").ok_or_else(malformed)?.1;
         if rest.strip_suffix('/').unwrap_or(rest).contains(['/', '\\', '?', '#', '@']) {
@@ -127,7 +127,7 @@ mod tests {
     }
 
     #[test]
-    fn a_wrong_receiver_is_refused_and_not_repeated() {
+    fn an_invalid_receiver_is_rejected_without_being_echoed() {
         let long = format!("https://{}", "sesame.".repeat(HOST_BYTES_MAX / 7 + 1));
         for text in [
             "sesame",

@@ -32,19 +32,19 @@ use tokio::{
 };
 use tokio_util::{sync::CancellationToken, task::TaskTracker};
 
-/// The topic of the event that tells of a credential in the state `reconnect`.
+/// The topic of the event that reports a credential in the state `reconnect`.
 const RECONNECT_TOPIC: &str = "credentials/reconnect";
 /// The lease outlasts the slowest answer of a provider, even if no renewal succeeds.
 const LEASE_TTL: Duration = endpoint::ANSWER_WAIT.saturating_mul(3);
-/// A caller waits so long for a refresh, and a node that stops waits so long for its refreshes.
+/// How long a caller waits for a refresh, and a stopping node for its running refreshes.
 const REFRESH_WAIT: Duration = endpoint::ANSWER_WAIT.saturating_add(Duration::from_secs(5));
-/// Between two looks at another node's refresh, and between two tries of a write.
+/// Interval for polling another node's refresh, and for retrying a write.
 const PAUSE: Duration = Duration::from_millis(200);
 
 /// The refreshes that run on this node.
 #[derive(Default)]
 pub(crate) struct Refreshes {
-    /// By the name of the credential. A lease does not keep the node's own tasks apart.
+    /// Locks by credential name. A lease does not exclude the node's own tasks from each other.
     turns: Mutex<HashMap<String, Weak<Turn<()>>>>,
     tasks: TaskTracker,
     abandoned: CancellationToken,
@@ -74,7 +74,7 @@ pub(super) struct Account {
     pub(super) grant: Grant,
 }
 
-/// Tokens for use now. While refreshes fail, the old access token serves until its end.
+/// Returns usable tokens. While refreshes fail, the old access token is used until it expires.
 pub(super) async fn fresh(outbound: &Arc<Outbound>, account: &Account) -> Result<Tokens> {
     let (name, seen) = (&account.name, read(outbound, account).await?);
     if seen.tokens.due_us().is_none_or(|due_us| due_us > now_us()) {
@@ -105,7 +105,7 @@ fn usable(name: &str, tokens: Tokens) -> Result<Tokens> {
     }
 }
 
-/// Returns when any node has written a successor of the tokens of this `revision`. The successor may tell of a failure.
+/// Returns once any node has replaced the tokens at `revision`. The new value may record a failure.
 pub(super) async fn renew(
     outbound: &Arc<Outbound>,
     account: &Account,
@@ -120,7 +120,7 @@ pub(super) async fn renew(
                 return Ok(());
             }
             let (own_outbound, account) = (Arc::clone(outbound), account.clone());
-            // A task, because a caller that hangs up must not take a new refresh token with it.
+            // Runs as a task, so that a disconnecting caller cannot cause a new refresh token to be lost.
             let task = outbound.refreshes.tasks.spawn(async move {
                 let (_turn, work) = (turn, under_lease(&own_outbound, &account, revision));
                 own_outbound.refreshes.abandoned.run_until_cancelled(Box::pin(work)).await
@@ -206,7 +206,7 @@ async fn under_lease(outbound: &Arc<Outbound>, account: &Account, revision: u64)
     lease.outlast(refresh).await
 }
 
-/// Memory has the only copy of a new refresh token, so the node tries until the realm has the token.
+/// A new refresh token exists only in memory, so the node retries until the realm has stored it.
 async fn ask_and_keep(outbound: &Outbound, account: &Account, old: &Newest) {
     let next = endpoint::refresh(&account.grant, &old.tokens).await.unwrap_or_else(|refusal| {
         tracing::warn!("credential {}: {}", account.name, refusal.reason);
@@ -234,7 +234,7 @@ async fn keep(outbound: &Outbound, account: &Account, old: &Newest, next: &Token
     let mut change = seal(&outbound.capsules, &key, next).await?.expect(&key, Some(now.revision));
     if let Some(Failure { reason, retry_us: None, .. }) = &next.failure {
         let payload = json!({"name": name, "reason": reason, "command": connect_command(name)});
-        // The event is in the transaction that makes it true.
+        // The event is written in the same transaction as the change that it reports.
         let event =
             Announcement { topic: RECONNECT_TOPIC.into(), publisher: "node".into(), payload };
         change = change.put(events::KEY, stored::encode(&event)?);

@@ -57,7 +57,7 @@ pub(super) fn basic(user: &str, password: &str) -> String {
     format!("Basic {}", BASE64.encode(format!("{user}:{password}").as_bytes()))
 }
 
-/// An access token near its end is refreshed first.
+/// An access token that is about to expire is refreshed first.
 pub(super) async fn of(
     outbound: &Arc<Outbound>,
     name: &str,

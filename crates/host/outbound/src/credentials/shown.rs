@@ -22,7 +22,7 @@ pub struct CredentialList {
 /// A credential without its secret.
 #[derive(Clone, Debug, Default, Serialize, Deserialize, JsonSchema)]
 pub struct Credential {
-    /// Its name, which is its handle too. An extension has stored a credential named `EXTENSION/NAME`.
+    /// Its name, which is also its handle. Credentials stored by an extension are named `EXTENSION/NAME`.
     pub name: String,
     /// `webhook`, `password`, `api-key`, `oauth`, or `unreadable` if the seal is not valid.
     pub kind: CredentialKind,

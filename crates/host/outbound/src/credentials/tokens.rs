@@ -7,12 +7,12 @@ use althing_realm::{View, kv};
 use serde::{Deserialize, Serialize};
 use zeroize::ZeroizeOnDrop;
 
-/// Below it lies `NAME/ID`, with the id of the grant.
+/// Followed by `NAME/ID`, with the id of the grant.
 pub(super) const TOKENS: &str = "/.althing/nodes/credentials/tokens/";
 const SECOND_US: u64 = 1_000_000;
-/// A token is refreshed so long before its end, but not in the first half of its life.
+/// A token is refreshed this long before it expires, but not in the first half of its lifetime.
 const AHEAD_US: u64 = 300 * SECOND_US;
-/// The life of a token that can be refreshed, if the provider names none.
+/// The assumed lifetime of a refreshable token, if the provider specifies none.
 const USUAL_LIFE_US: u64 = 3_600 * SECOND_US;
 /// A provider whose tokens live for seconds must not fill the log while nobody uses them.
 const UNUSED_PAUSE_US_MIN: u64 = 60 * SECOND_US;
@@ -125,7 +125,7 @@ mod tests {
     }
 
     #[test]
-    fn a_token_is_refreshed_ahead_of_its_end() {
+    fn a_token_is_refreshed_before_it_expires() {
         let seconds = |us: Option<u64>| us.map(|us| us / SECOND_US);
         for (can_refresh, life_s, due_s, scheduled_s) in [
             (true, Some(3_600), Some(3_300), Some(3_300)),

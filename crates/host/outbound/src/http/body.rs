@@ -1,4 +1,4 @@
-//! The body of an answer, piece by piece. No piece is large, whatever the server sends.
+//! Streams a response body in pieces of bounded size, whatever the server sends.
 
 use super::{echo::Echo, exchange::Deadline, header::CONTENT_ENCODING};
 use althing_capsules::Body;
@@ -10,7 +10,7 @@ use std::{io::Write, mem};
 
 /// A piece has at least this size, unless it is the last one.
 const PIECE_BYTES_MIN: usize = 64 << 10;
-/// gzip makes at most 1,032 bytes of one. So one step makes about 1 MiB.
+/// gzip expands by a factor of at most 1,032, so one step produces about 1 MiB.
 const STEP_BYTES_MAX: usize = 1 << 10;
 
 pub(super) struct Reader {

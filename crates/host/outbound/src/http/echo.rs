@@ -1,6 +1,6 @@
-//! Finds a credential in an answer, because some servers repeat the headers of a request.
+//! Detects a credential in a response, because some servers echo request headers.
 //!
-//! The node withholds such an answer. A mask would change the caller's data in silence.
+//! The node withholds such a response. Masking would silently change the caller's data.
 
 use super::header::HeaderMap;
 use althing_protocol::{Error, Result};
@@ -16,7 +16,7 @@ const ESCAPE_BYTES_MAX: usize = 8;
 /// Watches the answers to one request. Without secrets, it passes everything.
 #[derive(Default)]
 pub(super) struct Echo {
-    /// In small letters, because names of headers and hosts lose their case.
+    /// Lower-case, because header names and hosts do not preserve case.
     needles: Zeroizing<Vec<String>>,
     /// The end of the last piece: a secret may span two pieces.
     tail: Vec<u8>,
@@ -50,7 +50,7 @@ impl Echo {
         if self.needles.is_empty() {
             return Ok(());
         }
-        // Without its zeros, ASCII in UTF-16 is ASCII.
+        // Removing the zero bytes turns UTF-16-encoded ASCII into plain ASCII.
         let text = String::from_utf8_lossy(bytes).replace('\0', "");
         let readings = [
             percent_decode_str(&text).decode_utf8_lossy().into_owned(),
@@ -70,7 +70,7 @@ impl Echo {
     }
 }
 
-/// The characters that only `secret` decides, if `shift` other bytes stand before it in a text in base64.
+/// The base64 characters that depend only on `secret`, when `shift` other bytes precede it.
 fn in_base64(secret: &str, shift: usize) -> [String; 2] {
     let bytes = Zeroizing::new([&[0; 2][..shift], secret.as_bytes()].concat());
     let own = (shift * 8).div_ceil(6)..bytes.len() * 8 / 6;
@@ -78,7 +78,7 @@ fn in_base64(secret: &str, shift: usize) -> [String; 2] {
         .map(|base| base.encode(&bytes).get(own.clone()).unwrap_or_default().to_owned())
 }
 
-/// `read` gets the text behind each `mark`, and gives the character and the length of the escape.
+/// `read` takes the text after each `mark`, and returns the character and the length of the escape.
 fn unescape(mut text: &str, mark: char, read: fn(&str) -> Option<(char, usize)>) -> String {
     let mut plain = String::with_capacity(text.len());
     while let Some((before, behind)) = text.split_once(mark) {
@@ -130,7 +130,7 @@ mod tests {
     }
 
     #[test]
-    fn a_secret_is_found_in_each_spelling_and_across_pieces() {
+    fn a_secret_is_found_in_every_encoding_and_across_pieces() {
         let mut bodies = Vec::from(
             [
                 SECRET,

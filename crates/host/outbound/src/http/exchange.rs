@@ -1,4 +1,4 @@
-//! One request to one address. No error repeats a part of the address or of the answer: either may be a secret.
+//! One request to one URL. Errors never include any part of the URL or the response: either may be secret.
 
 use super::{
     Method, StatusCode, Url,
@@ -34,7 +34,7 @@ impl Request {
     }
 }
 
-/// The whole answer, whatever its status.
+/// The complete response, whatever its status.
 pub struct Response {
     /// The status.
     pub status: StatusCode,
@@ -47,9 +47,9 @@ pub struct Response {
 /// The limits of one request.
 #[derive(Clone, Copy, Debug)]
 pub struct Bounds {
-    /// The body of the answer, after decompression.
+    /// Maximum size of the response body, after decompression.
     pub bytes_max: u64,
-    /// From the look-up of the host to the last byte of the answer.
+    /// Timeout from the DNS lookup to the last byte of the response.
     pub time_max: Duration,
 }
 
@@ -66,7 +66,7 @@ pub async fn send(request: Request, bounds: Bounds) -> Result<Response> {
     Ok(Response { status, headers, body: collect("answer", body, usize::MAX).await? })
 }
 
-/// The end of the time for a request, with all its hops.
+/// The deadline for a request, including all redirects.
 #[derive(Clone, Copy)]
 pub(super) struct Deadline {
     at: Instant,
@@ -90,14 +90,14 @@ impl Deadline {
         self.within(work).await.unwrap_or_else(late)
     }
 
-    /// None if `work` still waits at the end of the time.
+    /// None if `work` is still pending at the deadline.
     pub(super) async fn within<T>(self, work: impl Future<Output = T>) -> Option<T> {
         timeout_at(self.at, work).await.ok()
     }
 }
 
-/// Sends `request`, and waits for the head of the answer. With `pinned`, no resolver is asked. `address` is the
-/// remedy's name for the address.
+/// Sends `request`, and waits for the response headers. `pinned` skips the DNS lookup. `address` is what error hints
+/// call the URL.
 pub(super) async fn begin(
     request: &Request,
     pinned: Option<Vec<SocketAddr>>,
@@ -107,7 +107,7 @@ pub(super) async fn begin(
     let Request { method, url, mut headers, body } = request.clone();
     headers.insert(ACCEPT_ENCODING, HeaderValue::from_static("gzip"));
     let reached = url.clone();
-    // The certificates of the machine are files.
+    // Loading the system certificates reads files.
     let client = blocking(move || client(&reached, pinned.as_deref())).await?;
     // Some servers refuse a POST without a length, and the library sends none for an empty body.
     if body.is_empty() && matches!(method, Method::POST | Method::PUT | Method::PATCH) {
@@ -132,7 +132,7 @@ fn client(url: &Url, pinned: Option<&[SocketAddr]>) -> Result<Client> {
     builder.build().map_err(|error| Error::internal(format!("HTTP: {error}")))
 }
 
-/// The libraries' own words name the host, so this function only sorts them.
+/// Library error messages include the host, so this function only classifies them.
 fn failure(error: &reqwest::Error, address: &str) -> Error {
     let causes = || std::iter::successors(error.source(), |cause| (*cause).source());
     let io = causes().filter_map(|cause| cause.downcast_ref::<io::Error>());

@@ -14,7 +14,7 @@ use std::{
     sync::Arc,
 };
 
-/// Finds the addresses of a host's name.
+/// Resolves a host name.
 pub type Resolver =
     Arc<dyn Fn(String) -> BoxFuture<'static, io::Result<Vec<IpAddr>>> + Send + Sync>;
 
@@ -36,8 +36,8 @@ async fn look_up(host: String) -> io::Result<Vec<IpAddr>> {
 }
 
 impl Guard {
-    /// The addresses to which the caller may send this request. The grant comes first, because a look-up carries
-    /// the name out of the machine.
+    /// The addresses to which the caller may send this request. The grant is checked first, because a DNS lookup leaks
+    /// the name.
     ///
     /// # Errors
     /// `denied`, with the command that gives the grant; `invalid` for the address; `unavailable` for an unknown name.
@@ -103,7 +103,7 @@ impl Guard {
     }
 }
 
-/// The words for an address that needs a grant of its own. None for a public address.
+/// Describes an address that needs its own grant. None for a public address.
 fn restricted(address: IpAddr) -> Result<Option<&'static str>> {
     match scope(address) {
         Scope::Public => Ok(None),

@@ -12,8 +12,8 @@ use schemars::JsonSchema;
 use serde::Deserialize;
 use std::{collections::BTreeMap, time::Duration};
 
-/// The node sets the first ones itself. With the others, a server would take another host, method or path than the
-/// grant names.
+/// The node sets the first few itself. The others could make a server use a different host, method or path than the
+/// grant allows.
 const REFUSED: &str = "host content-length transfer-encoding accept-encoding connection keep-alive upgrade te \
     trailer expect proxy-authorization proxy-connection forwarded x-forwarded-host x-http-method \
     x-http-method-override x-method-override x-original-url x-rewrite-url";
@@ -86,7 +86,7 @@ impl Input {
     fn header(&self, name: &str, value: &str) -> Result<(HeaderName, HeaderValue), &'static str> {
         let name = HeaderName::from_bytes(name.as_bytes())
             .map_err(|_| "is not a valid name; use letters, digits and -")?;
-        // Some servers take `_` for `-`.
+        // Some servers treat `_` as `-`.
         let read_as = name.as_str().replace('_', "-");
         if REFUSED.split(' ').any(|refused| refused == read_as) {
             return Err("only the node may set this header; leave it out");

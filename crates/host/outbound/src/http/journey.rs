@@ -27,12 +27,12 @@ const HARMLESS: [HeaderName; 5] = [
     header::USER_AGENT,
 ];
 
-/// The things that all requests of a node share.
+/// State shared by all requests of a node.
 pub(super) struct Gateway {
     pub(super) outbound: Arc<Outbound>,
     pub(super) guard: Guard,
     pub(super) rate: RateLimit,
-    /// Each caller has turns of its own, so a server that stalls delays no other caller.
+    /// Each caller has its own permits, so a stalled server does not delay other callers.
     pub(super) turns: Mutex<HashMap<PublicKey, Weak<Semaphore>>>,
 }
 
@@ -50,7 +50,7 @@ pub(super) struct Journey {
 }
 
 impl Journey {
-    /// The head of the last answer.
+    /// Returns the final response, with its body unread.
     pub(super) async fn travel(
         &mut self,
         gateway: &Gateway,
@@ -115,7 +115,7 @@ impl Journey {
     }
 }
 
-/// Makes the next hop of `request`, as browsers do.
+/// Rewrites `request` for a redirect, as browsers do.
 fn redirect(request: &mut Request, status: StatusCode, next: Url) {
     let becomes_get = match status {
         StatusCode::SEE_OTHER => request.method != Method::HEAD,
@@ -126,7 +126,7 @@ fn redirect(request: &mut Request, status: StatusCode, next: Url) {
         (request.method, request.body) = (Method::GET, Vec::new());
         request.headers.remove(header::CONTENT_TYPE);
     }
-    // The credential is one of the headers. It stays behind, even if a later hop comes back.
+    // The credential is one of the headers. It is dropped for good, even if a later hop returns to the origin.
     if next.origin() != request.url.origin() {
         let all = request.headers.iter();
         let kept = all.filter(|(name, value)| HARMLESS.contains(name) && !value.is_sensitive());

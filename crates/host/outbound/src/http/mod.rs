@@ -56,7 +56,7 @@ pub mod limits {
 
 /// The address in `text`, if this module can send a request there.
 pub fn address(text: &str) -> Option<Url> {
-    // The parser would take the words behind an address for a part of its path.
+    // The parser would treat any words after the URL as part of its path.
     let url = Url::parse(text).ok().filter(|_| !text.trim().contains(char::is_whitespace))?;
     matches!(url.scheme(), "http" | "https").then_some(url)
 }

@@ -105,13 +105,13 @@ async fn request(gateway: Arc<Gateway>, context: Context, mut input: Input) -> R
             0 => first,
             _ => format!("{first} redirects to {}", place::origin(&journey.request.url)),
         };
-        // With a time to wait, clients take an action for not begun, and repeat it.
+        // Given a retry delay, clients assume that the action never started, and repeat it.
         let retry_after_ms = error.retry_after_ms.filter(|_| !journey.has_begun);
         Error { retry_after_ms, ..error.at(place) }
     })
 }
 
-/// Nothing is sent, and no turn is taken, before the caller has all grants that the input tells.
+/// Checks all grants that the input requires, before anything is sent or a permit is taken.
 async fn allow(context: &Context, journey: &Journey, capsule: Option<&str>) -> Result<()> {
     Guard::allow(context, &journey.request.method, &journey.request.url).await?;
     if let Some(name) = &journey.credential {
@@ -141,7 +141,7 @@ impl Gateway {
             ))
         })?;
         let head = journey.travel(self, context).await?;
-        // The page of an error must not replace the caller's file.
+        // An error page must not replace the caller's file.
         let capsule = capsule.filter(|_| head.status().is_success());
         let (status, headers) = (head.status().as_u16(), shown(head.headers()));
         let bytes_max = if capsule.is_some() { CAPSULE_BYTES_MAX } else { INLINE_BYTES_MAX };
@@ -176,7 +176,7 @@ impl Gateway {
     ) -> Result<()> {
         let content_type = headers.get(header::CONTENT_TYPE.as_str()).cloned();
         let typed = Attributes { content_type, ..Attributes::default() };
-        // If the server's type is malformed, the ending of the path decides.
+        // If the server's content type is malformed, the file extension decides.
         let attributes = if typed.check().is_ok() { typed } else { Attributes::default() };
         let announced = Announced { attributes: attributes.clone(), ..Announced::default() };
         let capsules = &self.outbound.capsules;

@@ -1,6 +1,6 @@
 //! Addresses as the paths of grants: `node/http_get` at `https://HOST[:PORT]/PATH`.
 //!
-//! The grant table compares whole segments. So a grant at `https://a.example` opens neither `https://a.example.org`
+//! The grant table compares whole segments. So a grant at `https://a.example` covers neither `https://a.example.org`
 //! nor `https://a.example:8443`.
 
 use super::{Method, Url};
@@ -12,15 +12,15 @@ use std::net::IpAddr;
 
 /// The program of these grants.
 pub const PROGRAM: &str = "node";
-/// The method of each grant begins so. The method of HTTP follows, in small letters.
+/// The prefix of each grant's method. The HTTP method follows, in lower case.
 pub const METHODS: &str = "http_";
 /// The grant for loopback, private and link-local addresses: at an origin, or at one IP address.
 pub const PRIVATE: &str = "http_private";
-/// An address, in bytes.
+/// Maximum length of a URL.
 pub const URL_BYTES_MAX: usize = 8 << 10;
 const METHOD_BYTES_MAX: usize = 32;
 
-/// The method of HTTP with this name, in any letter case.
+/// Parses an HTTP method, ignoring case.
 ///
 /// # Errors
 /// `invalid` for a method that the node does not send.
@@ -36,7 +36,7 @@ pub fn method(name: &str) -> Result<Method> {
     })
 }
 
-/// The method of the grant. HEAD tells less than GET, so it has no grant of its own.
+/// The grant's method name. HEAD reveals less than GET, so it has no grant of its own.
 pub fn granted_as(method: &Method) -> String {
     let name = if method == Method::HEAD { "GET" } else { method.as_str() };
     format!("{METHODS}{}", name.to_ascii_lowercase())
@@ -76,7 +76,7 @@ pub(super) fn literal(host: &str) -> Option<IpAddr> {
 
 /// The grant for a request. The query plays no part.
 pub(super) fn need(method: &Method, url: &Url) -> RequiredGrant {
-    // A server may read such a path as another path. So only a grant for the whole host opens it.
+    // A server may resolve such a path to a different one, so it requires a grant for the whole host.
     let path = if may_climb(url.path()) { "/" } else { url.path() };
     RequiredGrant::new(PROGRAM, granted_as(method)).at(format!("{}{path}", origin(url)))
 }
@@ -88,7 +88,7 @@ fn may_climb(path: &str) -> bool {
     twice.split(['/', '\\', ';', '?', '#', '\0']).any(|segment| segment.trim() == "..")
 }
 
-/// The other needs that open `need`: the same one at `*.PARENT`, for each parent of its host.
+/// The wildcard grants that also satisfy `need`: the same one at `*.PARENT`, for each parent domain.
 pub fn wider(need: &RequiredGrant) -> Vec<RequiredGrant> {
     let place = String::from_utf8_lossy(&need.path);
     let is_http = need.program == PROGRAM && need.method.starts_with(METHODS);
@@ -156,7 +156,7 @@ mod tests {
     use althing_protocol::is_prefix;
 
     #[test]
-    fn an_item_opens_its_place_and_no_other() {
+    fn an_item_allows_only_matching_urls() {
         let table = [
             ("a.example", "https://a.example", true),
             ("A.Example:443/", "HTTPS://a.EXAMPLE:443/x?y#z", true),

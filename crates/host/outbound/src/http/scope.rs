@@ -1,8 +1,8 @@
-//! The one check of IP addresses.
+//! The only place that classifies IP addresses.
 
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
 
-/// The place to which an address leads.
+/// The kind of network that an address belongs to.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Scope {
     /// The internet.
@@ -11,9 +11,9 @@ pub(super) enum Scope {
     Loopback,
     /// A network of the house, of a company or of a provider.
     Private,
-    /// The next cable. Clouds serve the secrets of a machine here.
+    /// The local link. Cloud providers serve instance secrets here.
     LinkLocal,
-    /// No single server has such an address, so no grant opens it.
+    /// No single server has such an address, so no grant allows it.
     Unusable,
 }
 
@@ -27,14 +27,14 @@ pub(super) fn scope(address: IpAddr) -> Scope {
 
 fn of_v4(address: Ipv4Addr) -> Scope {
     match address.octets() {
-        // Linux takes 0.0.0.0 for this machine. Multicast and broadcast begin at 224.
+        // Linux treats 0.0.0.0 as this machine. Multicast and broadcast begin at 224.
         [0 | 224.., ..] => Scope::Unusable,
         [127, ..] => Scope::Loopback,
         [169, 254, ..] => Scope::LinkLocal,
         [10, ..] | [172, 16..=31, ..] | [192, 168, ..] => Scope::Private,
         // Providers and VPNs share this range.
         [100, 64..=127, ..] => Scope::Private,
-        // The internet does not route the ranges for protocols, benchmarks and documents. A local network may.
+        // The protocol, benchmarking and documentation ranges are not routed on the internet, but may be locally.
         [192, 0, 0 | 2, _] | [192, 88, 99, _] | [198, 18 | 19, ..] => Scope::Private,
         [198, 51, 100, _] | [203, 0, 113, _] => Scope::Private,
         // Azure serves its machines at this one address.
@@ -54,7 +54,7 @@ fn of_v6(address: Ipv6Addr) -> Scope {
         [0xfe80..=0xfebf, ..] => Scope::LinkLocal,
         // Unique local, site-local, and the NAT64 of a local network.
         [0xfc00..=0xfdff | 0xfec0..=0xfeff, ..] | [0x64, 0xff9b, 1, ..] => Scope::Private,
-        // The ranges for protocols, with Teredo, and for documents.
+        // The protocol range, including Teredo, and the documentation ranges.
         [0x2001, 0..=0x1ff | 0xdb8, ..] | [0x3fff, 0..=0xfff, ..] => Scope::Private,
         [0x2000..=0x3fff, ..] => Scope::Public,
         _ => Scope::Unusable,

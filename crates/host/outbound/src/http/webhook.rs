@@ -1,4 +1,4 @@
-//! Posts to a webhook. Its address is a secret, so no error repeats a part of the address or of the answer.
+//! Posts to a webhook. Its URL is a secret, so errors never include any part of the URL or the response.
 
 use super::{
     Method, Request, StatusCode, Url, exchange,
@@ -11,7 +11,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use std::time::Duration;
 
-/// From the look-up of the host to the head of the answer.
+/// Timeout from the DNS lookup to the response headers.
 const ANSWER_WAIT: Duration = Duration::from_secs(10);
 /// Discord refuses a longer message. Slack takes 3,000 characters.
 const TEXT_CHARS_MAX: usize = 2_000;

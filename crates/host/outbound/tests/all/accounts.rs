@@ -49,7 +49,7 @@ async fn nodes_that_refresh_at_once_ask_the_provider_once() {
 }
 
 #[tokio::test]
-async fn nobody_gets_a_token_before_the_realm_has_it_and_no_caller_takes_it_away() {
+async fn a_token_is_stored_before_use_and_survives_a_cancelled_caller() {
     let node = Node::new().await;
     let provider = Provider::connect(&node).await;
     let gate = provider.gate.write().await;
@@ -76,7 +76,7 @@ async fn nobody_gets_a_token_before_the_realm_has_it_and_no_caller_takes_it_away
 }
 
 #[tokio::test]
-async fn a_node_that_stops_first_writes_the_token_that_is_on_its_way() {
+async fn a_stopping_node_first_stores_the_token_in_flight() {
     let node = Node::new().await;
     let provider = Provider::connect(&node).await;
     let gate = provider.gate.write().await;
@@ -90,7 +90,7 @@ async fn a_node_that_stops_first_writes_the_token_that_is_on_its_way() {
 }
 
 #[tokio::test]
-async fn the_grant_outlasts_a_provider_in_trouble_and_the_leader_tries_again_by_itself() {
+async fn the_grant_survives_a_provider_outage_and_the_leader_retries() {
     let faults = [
         (String::new(), "the token endpoint failed"),
         (answer(200, &"<html>Log in to this network</html>"), "200 OK without JSON"),
@@ -119,7 +119,7 @@ async fn the_grant_outlasts_a_provider_in_trouble_and_the_leader_tries_again_by_
 }
 
 #[tokio::test]
-async fn a_slow_provider_holds_no_caller_for_long() {
+async fn a_slow_provider_does_not_block_callers_for_long() {
     let node = Node::new().await;
     let provider = Provider::connect(&node).await;
     let _gate = provider.gate.write().await;
@@ -132,7 +132,7 @@ async fn a_slow_provider_holds_no_caller_for_long() {
 }
 
 #[tokio::test]
-async fn a_revoked_grant_asks_for_a_person_once() {
+async fn a_revoked_grant_requests_a_reconnect_once() {
     let node = Node::new().await;
     let provider = Provider::connect(&node).await;
     provider.books().is_revoked = true;
@@ -173,7 +173,7 @@ async fn the_clients_secret_goes_only_to_its_endpoint() {
 }
 
 #[tokio::test]
-async fn a_realm_that_could_not_refresh_names_the_command_and_spends_no_code() {
+async fn a_realm_that_cannot_refresh_suggests_the_fix_without_using_the_code() {
     let provider = Provider::open().await;
     for (semantics, words) in [(1, "althing semantics 2"), (SEMANTICS, "leases.hold")] {
         let node = Node::found(Vec::new(), semantics).await;

@@ -19,7 +19,7 @@ pub(crate) fn lies_in(path: &Path, text: &str) -> bool {
 }
 
 #[tokio::test]
-async fn a_secret_is_in_no_file_and_outlives_a_rotation() {
+async fn a_secret_is_never_on_disk_in_plaintext_and_survives_key_rotation() {
     let node = Node::new().await;
     node.call(STORE, json!({"name": "phone", "secret": HOOK})).await;
     node.call(STORE, json!({"name": "broker", "secret": "sesame", "receiver": "MQTT://nas"})).await;
@@ -38,7 +38,7 @@ async fn a_secret_is_in_no_file_and_outlives_a_rotation() {
 }
 
 #[tokio::test]
-async fn a_copied_or_plain_value_is_no_credential() {
+async fn a_copied_or_unsealed_value_is_not_a_credential() {
     let node = Node::new().await;
     node.call(STORE, json!({"name": "phone", "secret": HOOK})).await;
     let sealed = node.get("/.althing/credentials/phone").await.unwrap();
@@ -117,7 +117,7 @@ async fn each_kind_becomes_its_header_and_goes_only_to_its_receivers() {
 }
 
 #[tokio::test]
-async fn extensions_have_room_of_their_own() {
+async fn extensions_have_a_separate_quota() {
     let node = Node::new().await;
     let own =
         |name: &str| json!({"name": name, "secret": "sesame", "receiver": "https://a.example"});
@@ -135,7 +135,7 @@ async fn extensions_have_room_of_their_own() {
 }
 
 #[tokio::test]
-async fn a_realm_has_so_many_credentials() {
+async fn the_number_of_credentials_is_limited() {
     let node = Node::new().await;
     let put = |n| node.submit(sys::put(format!("/.althing/credentials/c{n}"), "x"));
     futures::future::join_all((0..256).map(put)).await;

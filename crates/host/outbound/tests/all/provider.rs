@@ -29,7 +29,7 @@ pub(crate) struct Books {
 pub(crate) struct Provider {
     address: String,
     books: Arc<Mutex<Books>>,
-    /// While a test writes here, the provider does its work and holds the answer back.
+    /// While a test holds the write lock, the provider processes requests but withholds the response.
     pub(crate) gate: Arc<RwLock<()>>,
 }
 

@@ -49,7 +49,7 @@ fn shown(service: &str, head: &str, body: &str) -> Option<String> {
     }
 }
 
-/// Posts a notice with `text` to a mock of `service`, and gives the text that the mock shows.
+/// Posts a notice with `text` to a mock of `service`, and returns the text that the mock shows.
 async fn post(node: &Node, service: &str, format: Option<&str>, text: &str) -> Result<String> {
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let address = format!("http://{}/hook", listener.local_addr().unwrap());

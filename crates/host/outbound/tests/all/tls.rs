@@ -1,4 +1,4 @@
-//! The certificates that a node trusts, in handshakes through memory.
+//! Tests which certificates a node trusts, using in-memory handshakes.
 
 use althing_outbound::tls;
 use althing_protocol::tls_failure;
@@ -7,7 +7,7 @@ use rustls::{
     ClientConnection, Connection, ServerConfig, ServerConnection, pki_types::PrivateKeyDer,
 };
 
-/// Marked as an issuer's, as `openssl req -x509` does.
+/// Marked as a CA, as `openssl req -x509` does.
 fn self_signed(names: &[&str], last_year: i32) -> (Certificate, KeyPair) {
     let names: Vec<_> = names.iter().map(|name| (*name).to_owned()).collect();
     let (mut params, key) = (CertificateParams::new(names).unwrap(), KeyPair::generate().unwrap());
@@ -56,7 +56,7 @@ fn a_self_signed_certificate_is_trusted_and_no_other() {
 }
 
 #[test]
-fn the_dates_and_names_of_a_trusted_certificate_count() {
+fn the_dates_and_names_of_a_trusted_certificate_are_checked() {
     for (name, last_year, words) in
         [("nas", 2000, "has expired"), ("other", 4000, "subjectAltName=")]
     {

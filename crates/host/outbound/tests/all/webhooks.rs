@@ -78,7 +78,7 @@ async fn a_failure_says_whether_to_try_again_and_hides_the_address() {
 }
 
 #[tokio::test]
-async fn a_port_without_tls_is_named_in_plain_words() {
+async fn a_port_without_tls_produces_a_clear_error() {
     let (node, listener) = (Node::new().await, TcpListener::bind("127.0.0.1:0").await.unwrap());
     let address = format!("https://{}/sesame", listener.local_addr().unwrap());
     node.call(STORE, json!({"name": "hook", "secret": address})).await;

@@ -29,7 +29,7 @@ pub struct ConnectInput {
     pub receivers: Vec<String>,
     /// The user that goes with the token. IMAP requires it.
     pub user: Option<String>,
-    /// The registered program.
+    /// The registered OAuth application.
     pub client: OauthClient,
     /// Its secret, if it has one. The default is the secret that this credential has for the same id and token endpoint.
     pub client_secret: Option<String>,

@@ -1,4 +1,4 @@
-//! Stores a secret that a person or an extension has at hand.
+//! Stores a secret supplied by a person or an extension.
 
 use super::conclude;
 use crate::{
@@ -20,9 +20,9 @@ use std::sync::Arc;
 
 /// Credentials that one extension stores.
 const OWN_MAX: usize = 16;
-/// The longest user, and the longest name of a header.
+/// Maximum length of a user name or header name.
 const WORD_BYTES_MAX: usize = 256;
-/// These headers steer a request, so they carry no key.
+/// These headers control the request, so they cannot carry an API key.
 const STEERING: [&str; 6] =
     ["host", "connection", "content-length", "transfer-encoding", "upgrade", "accept-encoding"];
 
@@ -114,7 +114,7 @@ pub(super) fn check_user(name: &str, user: Option<&str>) -> Result<()> {
     user.map_or(Ok(()), |user| check_line(name, "user", user, WORD_BYTES_MAX))
 }
 
-/// `what` names the text, which no error repeats.
+/// `what` labels the text in errors, which never include the text itself.
 pub(super) fn check_line(name: &str, what: &str, text: &str, bytes_max: usize) -> Result<()> {
     let fault = if text.is_empty() || text.len() > bytes_max {
         format!("expected a {what} of 1 to {bytes_max} bytes")
@@ -126,7 +126,7 @@ pub(super) fn check_line(name: &str, what: &str, text: &str, bytes_max: usize) -
     Err(Error::invalid(format!("credential {name}: {fault}")))
 }
 
-/// Extensions have a limit of their own, so that they cannot use up the room of people.
+/// Extensions have a separate limit, so that they cannot use up the quota for people.
 pub(super) async fn check_room(outbound: &Outbound, name: &str) -> Result<()> {
     let name = name.to_owned();
     let checked = outbound.capsules.inspect(Freshness::Linearizable, move |_, view| {

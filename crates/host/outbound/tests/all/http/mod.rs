@@ -26,7 +26,7 @@ const OPEN: IpAddr = IpAddr::V4(std::net::Ipv4Addr::new(127, 0, 0, 2));
 /// The machine's resolver has this address for `localhost`.
 const FORBIDDEN: IpAddr = IpAddr::V4(std::net::Ipv4Addr::LOCALHOST);
 
-/// The resolver's next answers. The last one stays.
+/// The resolver's next answers. The last one repeats.
 #[derive(Default)]
 struct Names {
     answers: Vec<Vec<IpAddr>>,

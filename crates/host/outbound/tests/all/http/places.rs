@@ -1,4 +1,4 @@
-//! The places that a request may reach, and the things that travel with it.
+//! Which destinations a request may reach, and what it sends there.
 
 use super::{ACTION, CALLER, FORBIDDEN, OPEN, QUERY, World, refused};
 use crate::until;

@@ -1,11 +1,11 @@
-//! The bounds of one guest, and the count of its time on the processor.
+//! Resource limits and CPU time accounting for one guest.
 
 use crate::limits;
 use rustix::time::{ClockId, clock_gettime};
 use std::time::{Duration, Instant};
 
-/// If the calls that begin within one `WINDOW` compute for longer, the guest is eager, and its thread gets a lower
-/// priority. The system allows no way back.
+/// If the calls that begin within one `WINDOW` use more CPU than this, the guest counts as eager, and its thread's
+/// priority is lowered. The OS does not allow raising it again.
 const EAGER_MAX: Duration = Duration::from_millis(500);
 const WINDOW: Duration = Duration::from_secs(1);
 /// The nice value of the lowest priority.
@@ -18,7 +18,7 @@ pub struct Bounds {
     pub memory_bytes_max: usize,
     /// Bytes that the guest can pass to the host at once, or return to it.
     pub transfer_bytes_max: usize,
-    /// Time on the processor for one call. The guest looks at it whenever the engine's epoch moves.
+    /// CPU time for one call, checked whenever the engine's epoch advances.
     pub cpu_max: Option<Duration>,
     /// The nice value of a guest with `cpu_max`, once it computes most of the time.
     pub eager_niceness: u8,
@@ -35,7 +35,7 @@ impl Default for Bounds {
     }
 }
 
-/// Counts on the guest's own thread.
+/// Measures CPU time on the guest's own thread.
 pub(crate) struct Cpu {
     max: Option<Duration>,
     eager_niceness: u8,
@@ -75,7 +75,7 @@ impl Cpu {
         Ok(())
     }
 
-    /// Gives the thread's time, and lowers the priority of an eager guest.
+    /// Returns the thread's CPU time, and lowers the priority of an eager guest.
     fn poll_cpu_time(&mut self) -> Duration {
         let now = of_thread();
         // On other systems, the priority would be the priority of the whole process.

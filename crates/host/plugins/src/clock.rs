@@ -1,10 +1,10 @@
-//! The thread that makes running guests look at their deadlines. It runs only while a guest runs.
+//! The thread that makes running guests check their deadlines. It runs only while a guest runs.
 
 use althing_protocol::{Error, Result};
 use parking_lot::Mutex;
 use std::{sync::Arc, thread, time::Duration};
 
-/// A guest that has to end runs on for this long at most.
+/// The longest that a guest keeps running after it is told to stop.
 const TICK: Duration = Duration::from_millis(20);
 
 /// The clock of all guests of an engine.
@@ -27,11 +27,11 @@ impl Clock {
         Arc::new(Self { engine: engine.clone(), state: Mutex::default() })
     }
 
-    /// Moves the engine's epoch at each tick, until the result is dropped. One move would not end a guest: if the
-    /// guest is just taking its next deadline, it misses that move.
+    /// Advances the engine's epoch on every tick, until the result is dropped. One increment is not enough: a guest
+    /// that is just setting its next deadline would miss it.
     ///
     /// # Errors
-    /// `unavailable` when the system gives no thread.
+    /// `unavailable` if the thread cannot be spawned.
     pub fn start(self: &Arc<Self>) -> Result<Ticking> {
         let mut state = self.state.lock();
         if !state.has_thread {

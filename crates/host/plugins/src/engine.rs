@@ -45,7 +45,7 @@ impl Engine {
     /// The first compilation of a large component takes a while.
     ///
     /// # Errors
-    /// `invalid` when it does not compile, or imports something that nobody offers.
+    /// `invalid` if it does not compile, or has an unresolved import.
     pub fn load<T: Send + 'static>(
         &self,
         bytes: &[u8],
@@ -59,7 +59,7 @@ impl Engine {
         self.compiler.wasmtime()
     }
 
-    /// Compiles a component, or takes it from the cache, and links it with nothing.
+    /// Compiles a component, or loads it from the cache, without linking it.
     ///
     /// # Errors
     /// `invalid` when it does not compile.
@@ -67,7 +67,7 @@ impl Engine {
         self.compiler.load(bytes).map_err(refused)
     }
 
-    /// Compiles a module that is in no component, or takes it from the cache.
+    /// Compiles a core module, or loads it from the cache.
     ///
     /// # Errors
     /// `invalid` when it does not compile.
@@ -83,14 +83,14 @@ fn refused(error: LoadError) -> Error {
     }
 }
 
-/// A component, compiled and linked. Guests are made of it.
+/// A compiled and linked component, from which guests are instantiated.
 pub struct Program<T: 'static> {
     pub(crate) pre: InstancePre<State<T>>,
     pub(crate) clock: Arc<Clock>,
 }
 
 impl<T> Program<T> {
-    /// What it is linked with, for bindings to find its exports.
+    /// The linked component, in which bindings find the exports.
     pub fn linked(&self) -> &InstancePre<State<T>> {
         &self.pre
     }

@@ -13,10 +13,10 @@ use std::{
 };
 use wasmtime::{Store, UpdateDeadline, component::Instance};
 
-/// A guest's own stack, and what host functions use above it. The system gives pages as they are used.
+/// The guest's stack, plus room for host functions. The OS allocates pages on demand.
 const THREAD_STACK_BYTES: usize = STACK_BYTES_MAX + (2 << 20);
 
-/// A call gets the instance, or the reason why there is none. It says whether the guest lives on.
+/// A call receives the instance, or the reason why there is none. It returns whether the guest can continue.
 type Call<T> = Box<dyn FnOnce(Made<'_, T>) -> bool + Send>;
 type Made<'a, T> = Result<(&'a mut Store<State<T>>, &'a Instance), String>;
 
@@ -45,8 +45,8 @@ pub enum Ended {
     Gone,
 }
 
-/// An instance on a thread of its own, with its memory from call to call. It ends when it is dropped, when
-/// a call fails, or when a call comes late.
+/// An instance on its own thread, which keeps its memory between calls. It ends when it is dropped, or when a call
+/// fails or times out.
 pub struct Guest<T: 'static> {
     calls: Sender<Call<T>>,
     stop: Arc<Stop>,
@@ -54,11 +54,11 @@ pub struct Guest<T: 'static> {
 }
 
 impl<T: Send + 'static> Guest<T> {
-    /// Starts an instance of `program` on a thread called `name`. `data` is what the feature keeps for it.
-    /// The instance itself is made on the thread: the first call tells if that failed.
+    /// Starts an instance of `program` on a thread called `name`. `data` is the feature's state for it. Instantiation
+    /// happens on that thread, so the first call reports any failure.
     ///
     /// # Errors
-    /// `unavailable` when the system gives no thread.
+    /// `unavailable` if the thread cannot be spawned.
     pub fn start(
         bounds: Bounds,
         name: &str,
@@ -82,7 +82,7 @@ impl<T: Send + 'static> Guest<T> {
         Ok(Self { calls, stop, clock })
     }
 
-    /// Begins a call whose caller keeps the deadline, and drops the guest then. `done` gets the answer.
+    /// Starts a call. The caller enforces the deadline by dropping the guest. `done` receives the result.
     pub fn send<R>(
         &self,
         run: impl Run<T, R>,
@@ -119,7 +119,7 @@ impl<T: Send + 'static> Guest<T> {
         run: impl Run<T, R>,
     ) -> Result<R, Ended> {
         let (done, answer) = mpsc::channel();
-        // Nobody may be waiting any more.
+        // The caller may have stopped waiting.
         self.send(run, move |result| drop(done.send(result)));
         match answer.recv_timeout(within) {
             Ok(answer) => answer,
@@ -146,7 +146,7 @@ impl<T: 'static> Drop for Guest<T> {
     }
 }
 
-/// Makes the instance and runs its calls, until one fails or nobody can call any more.
+/// Creates the instance and runs its calls, until one fails or the channel closes.
 fn serve<T: 'static>(
     program: &Program<T>,
     state: State<T>,
@@ -182,13 +182,13 @@ fn serve<T: 'static>(
     }
 }
 
-/// Fuel is counted by the shared configuration, and bounds nothing here: the deadline does.
+/// The shared configuration meters fuel, but here the deadline is the only limit.
 fn refuel<T>(store: &mut Store<State<T>>) -> wasmtime::Result<()> {
     store.data_mut().cpu.begin();
     store.set_fuel(u64::MAX)
 }
 
-/// The cause alone. What the engine says around it is about its insides.
+/// Only the root cause. The engine's added context describes its internals.
 fn reason<T>(store: &Store<State<T>>, error: &wasmtime::Error) -> String {
     let (cause, memory) = (error.root_cause(), &store.data().memory);
     if !memory.was_refused() {
@@ -214,14 +214,14 @@ mod tests {
         let engine = Engine::new(cache.path()).unwrap();
         let text = SPINS.replace("(loop (br 0)))", "(loop (br 0))) (start 0)");
         let program = engine.load(&wat::parse_str(text).unwrap(), &engine.linker()).unwrap();
-        // The instance's data goes with the guest's thread.
+        // The instance's data is dropped when the guest's thread ends.
         let (data, gone) = mpsc::channel::<()>();
         drop(Guest::start(Bounds::default(), "spins", &program, &Arc::default(), data).unwrap());
         assert_eq!(gone.recv_timeout(Duration::from_secs(30)), Err(RecvTimeoutError::Disconnected));
     }
 
     #[test]
-    fn a_late_guest_that_missed_one_move_of_the_epoch_still_ends() {
+    fn a_timed_out_guest_stops_even_if_it_misses_an_epoch_tick() {
         let cache = tempfile::tempdir().unwrap();
         let engine = Engine::new(cache.path()).unwrap();
         let program = engine.load(&wat::parse_str(SPINS).unwrap(), &engine.linker()).unwrap();

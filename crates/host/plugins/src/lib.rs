@@ -4,13 +4,12 @@
 //!   Engine    compiles components, with the configuration and the cache of the sandbox
 //!   Program   a component, linked with WASI and with what a feature offers it
 //!   Guest     an instance on a thread of its own; it lives on between two calls
-//!   Clock     makes each running guest look at its limits
-//!   Lines     what it has logged last
+//!   Clock     makes each running guest check its limits
+//!   Lines     a guest's most recent log lines
 //! ```
 //!
-//! A feature brings the interfaces and the calls. This crate brings what all such guests have in common:
-//! clocks and chance of the system, no files and no network, a bound for memory, and a deadline that ends
-//! a guest even while it sleeps.
+//! A feature provides the interfaces and the calls. This crate provides what all such guests share: system clocks and
+//! randomness, no files or network, a memory limit, and a deadline that stops a guest even while it sleeps.
 
 mod bounds;
 mod clock;
@@ -40,7 +39,7 @@ pub mod limits {
     pub const MEMORY_BYTES_MAX: usize = 64 << 20;
     /// Elements of a table.
     pub const TABLE_ELEMENTS_MAX: usize = 100_000;
-    /// What a guest can pass to the host at once, or return to it.
+    /// Bytes that a guest can pass or return to the host at once.
     pub const TRANSFER_BYTES_MAX: usize = 2 << 20;
     /// Handles that a guest may hold.
     pub const HANDLES_MAX: usize = 1_024;

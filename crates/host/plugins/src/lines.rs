@@ -13,7 +13,7 @@ use std::{
 pub struct Line {
     /// When it was written, in microseconds since the Unix epoch.
     pub time_us: u64,
-    /// How much it matters.
+    /// The severity.
     pub level: Level,
     /// Its text, without control characters.
     pub text: String,
@@ -37,7 +37,7 @@ impl Lines {
         lines.push_back(Line { time_us, level, text });
     }
 
-    /// Removes all lines and gives them, the oldest first.
+    /// Removes and returns all lines, oldest first.
     pub fn take(&self) -> VecDeque<Line> {
         std::mem::take(&mut self.0.lock())
     }
@@ -60,7 +60,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn old_lines_go_and_long_ones_are_cut() {
+    fn old_lines_are_dropped_and_long_ones_truncated() {
         let lines = Lines::default();
         for n in 0..LINES_MAX + 5 {
             lines.add(Level::Info, &n.to_string());

@@ -1,22 +1,22 @@
-//! What the host keeps for an instance.
+//! Host state for an instance.
 
 use crate::{Bounds, Level, Lines, Stop, bounds::Cpu, limits};
 use std::{sync::Arc, time::Instant};
 use wasmtime::{ResourceLimiter, component::ResourceTable};
 
-/// What the host keeps for an instance: the feature's own data, and what every guest has.
+/// Host state for an instance: the feature's data, and the state common to all guests.
 pub struct State<T> {
-    /// What the feature keeps.
+    /// The feature's data.
     pub data: T,
     /// The guest's log.
     pub lines: Arc<Lines>,
-    /// Says when the guest has to end. A host function that waits asks it.
+    /// The stop signal. Host functions that wait must check it.
     pub stop: Arc<Stop>,
     pub(crate) memory: Memory,
     pub(crate) cpu: Cpu,
     pub(crate) handles: ResourceTable,
     pub(crate) started: Instant,
-    /// What was written to stdout and stderr without an end of line.
+    /// Unterminated output on stdout and stderr.
     pub(crate) open_lines: [Vec<u8>; 2],
 }
 

@@ -1,9 +1,9 @@
-//! The end of a guest that did not end by itself.
+//! Stops a guest that does not finish on its own.
 
 use parking_lot::{Condvar, Mutex};
 use std::time::Duration;
 
-/// Told to a guest's thread from outside. It wakes a guest that sleeps.
+/// A stop signal sent to a guest's thread. It wakes a sleeping guest.
 #[derive(Debug, Default)]
 pub struct Stop {
     is_told: Mutex<bool>,
@@ -16,14 +16,14 @@ impl Stop {
         *self.is_told.lock()
     }
 
-    /// Sleeps for `time`, or until the guest has to end. Returns whether it has to.
+    /// Sleeps for `time`, or until the stop signal. Returns whether the guest must stop.
     pub fn sleep(&self, time: Duration) -> bool {
         let mut is_told = self.is_told.lock();
         self.told.wait_while_for(&mut is_told, |is_told| !*is_told, time);
         *is_told
     }
 
-    /// Tells it.
+    /// Signals the guest to stop.
     pub fn tell(&self) {
         *self.is_told.lock() = true;
         self.told.notify_all();

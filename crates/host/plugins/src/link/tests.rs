@@ -4,7 +4,7 @@ use crate::Engine;
 use althing_protocol::Kind;
 
 #[test]
-fn an_import_that_does_not_fit_is_named_with_its_counterpart() {
+fn a_link_error_names_the_import_and_its_replacement() {
     let dir = tempfile::tempdir().unwrap();
     let engine = Engine::new(dir.path()).unwrap();
     let mut linker = engine.linker::<()>();

@@ -1,5 +1,5 @@
-//! WASI preview 2 for guests of this machine: its clocks and its chance. There is no environment, no file,
-//! no socket, and a guest is told so.
+//! WASI preview 2 for local guests: system clocks and randomness. Guests are told that there are no environment
+//! variables, files or sockets.
 
 mod clocks;
 mod streams;
@@ -11,7 +11,7 @@ use wasmtime::{
     component::{Component, Linker, ResourceTableError, Val, types::ComponentFunc},
 };
 
-/// Chance that a guest can ask for at once, in bytes.
+/// Random bytes that a guest can request at once.
 const RANDOM_BYTES_MAX: u64 = 1 << 20;
 
 pub(crate) fn define<T: Send + 'static>(
@@ -22,7 +22,7 @@ pub(crate) fn define<T: Send + 'static>(
     if !ty.imports(&linker.engine().clone()).any(|(name, _)| canonical(name).is_some()) {
         return Ok(());
     }
-    // First everything that it imports as what is not there, then what is there over it.
+    // Stub out every import first, then shadow the stubs with the real implementations.
     linker.allow_shadowing(true);
     define_stubs(linker, component, stub)?;
     clocks::define(linker)?;

@@ -1,4 +1,4 @@
-//! Standard streams: stdin is at its end, stdout and stderr are lines of the guest's log.
+//! Standard streams: stdin is at EOF, and stdout and stderr go to the guest's log.
 
 use crate::{Level, State};
 use althing_sandbox::wasi::{
@@ -10,7 +10,7 @@ use wasmtime::{
     component::{Linker, LinkerInstance, Resource, ResourceType, WasmList},
 };
 
-/// What a guest may write at once.
+/// Bytes that a guest may write at once.
 const PERMIT_BYTES: u64 = 64 << 10;
 
 pub(super) fn define<T: 'static>(linker: &mut Linker<State<T>>) -> Result<()> {

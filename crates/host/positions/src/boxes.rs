@@ -28,7 +28,7 @@ pub(crate) struct Atom {
     is_cut: bool,
 }
 
-/// The boxes in `rest`, up to the first bytes that are no box.
+/// The boxes in `rest`, up to the first bytes that are not a box.
 pub(crate) fn children(scan: &mut Scan, mut rest: Range<u64>) -> Result<Vec<Atom>> {
     let mut atoms = Vec::new();
     let mut fragments = 0;
@@ -88,7 +88,7 @@ fn check_unparsed(scan: &mut Scan, range: Range<u64>) -> Result {
     if keeps_position(scan, range)? { Err(Obstacle::UnknownFormat) } else { Ok(()) }
 }
 
-/// Blanks the pictures at both ends of `range`, and tells whether a sign of a position is left there.
+/// Blanks the pictures at both ends of `range`, and returns whether any sign of a position remains there.
 fn keeps_position(scan: &mut Scan, range: Range<u64>) -> Result<bool> {
     for end in ends(range, 2 * BLOCK_BYTES).into_iter().filter(|end| !end.is_empty()) {
         embedded::blank_pictures(scan, end.clone())?;
@@ -161,7 +161,7 @@ impl Walk {
 
 fn blank_unknown(scan: &mut Scan, atom: &Atom) -> Result {
     if atom.is_cut {
-        // Probably a trailer, and no box at all.
+        // Probably a trailer rather than a box.
         check_unparsed(scan, atom.start..atom.body.end)
     } else if keeps_position(scan, atom.body.clone())? {
         erase(scan, atom)

@@ -1,4 +1,4 @@
-//! Finds metadata by its signature, wherever it lies.
+//! Finds metadata by its signature, anywhere in the file.
 //!
 //! Cameras append further pictures and videos to a photo, each maker with an index of its own. Editors leave old
 //! metadata behind, and damage cuts it off. A search by signature covers all of these.

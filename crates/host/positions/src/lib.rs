@@ -1,11 +1,11 @@
-//! Finds the bytes of a file that tell where it was made. Start at [`find`].
+//! Finds the bytes of a file that reveal where it was made. Start at [`find`].
 //!
 //! The result is a list of [`Blanks`] that keep the file's length, so any range of the file can be served without the
 //! rest. Libraries for metadata give values or rewrite whole files, but don't give these offsets. No picture is
 //! decoded, and nothing is unpacked.
 //!
 //! ```text
-//!   format                         tells the format by the content
+//!   format                         detects the format from the content
 //!   jpeg, png, webp, boxes, heif   containers        tracks   GPS tracks in videos
 //!   tiff, xmp, iptc                metadata          text     sidecars and lists of coordinates
 //!   embedded                       metadata in previews, trailers and damaged files

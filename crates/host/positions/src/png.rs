@@ -60,7 +60,7 @@ fn blank_chunk(scan: &mut Scan, kind: [u8; 4], body: Range<u64>) -> Result {
     Ok(())
 }
 
-/// Metadata that is compressed or in hexadecimal cannot be changed in place, so all of it goes.
+/// Compressed or hex-encoded metadata cannot be edited in place, so all of it is removed.
 fn is_encoded_metadata(keyword: &[u8]) -> bool {
     match keyword.strip_prefix(b"Raw profile type ") {
         Some(profile) => !matches!(profile, b"icc" | b"icm"),

@@ -61,7 +61,7 @@ fn apple_metadata() -> Vec<u8> {
     atom(b"meta", &[&atom(b"keys", &[&[0; 8], &key]), &atom(b"ilst", &[&item])])
 }
 
-/// Its Exif has no signature, and lies in two parts in reverse order.
+/// Its Exif has no signature, and is stored in two parts in reverse order.
 fn heif() -> Vec<u8> {
     let exif = [&[0; 4], &tiff()[..]].concat();
     let (first, second) = exif.split_at(30);
@@ -126,7 +126,7 @@ fn blanked(file: &[u8]) -> Result<Vec<u8>, Obstacle> {
 }
 
 #[test]
-fn the_position_goes_and_the_date_stays() {
+fn the_position_is_removed_and_the_date_is_kept() {
     for (name, file) in samples() {
         assert!(contains(&file, PLACE), "{name}");
         let copy = blanked(&file).unwrap_or_else(|obstacle| panic!("{name}: {obstacle}"));

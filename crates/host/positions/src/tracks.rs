@@ -1,4 +1,4 @@
-//! Recognises GPS tracks in videos. Their samples lie all over the file, so we refuse such a video.
+//! Recognises GPS tracks in videos. Their samples are spread throughout the file, so we reject such a video.
 
 use crate::{
     Obstacle, Result,

@@ -25,7 +25,7 @@ pub(crate) async fn realm(dir: &Path) -> Arc<Realm> {
     Realm::open(options(dir)).await.unwrap()
 }
 
-/// Puts so many keys, each in an entry of its own.
+/// Puts `count` keys, each in its own entry.
 pub(crate) async fn put(realm: &Realm, name: &str, count: u8) {
     for n in 0..count {
         run(realm, sys::put(format!("/{name}/{n}"), [n])).await;

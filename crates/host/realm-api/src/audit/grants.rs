@@ -1,4 +1,4 @@
-//! From the id of a grant to the grant, also after the grant was revoked.
+//! Looks up grants by id, even after they are revoked.
 
 use crate::operations::{
     admin::Grant,

@@ -1,7 +1,7 @@
 //! The audit: a search through the log for instructions, with the grants under which they ran.
 //!
-//! The log has author, time and instruction. Only the grant is kept apart, as a note. One search looks at a
-//! bounded part of the log, and says where the next one goes on.
+//! The log has the author, time and instruction. Only the grant is stored separately, as a note. A search scans a
+//! bounded part of the log, and returns a cursor for the next one.
 
 mod grants;
 #[cfg(test)]
@@ -25,11 +25,11 @@ use std::{ops::Range, sync::Arc};
 const WINDOW_ENTRIES: u64 = 250;
 const WINDOW_BYTES: usize = 4 << 20;
 const LOOKED_ENTRIES_MAX: u64 = 10_000;
-/// A search ends once it has looked at so many bytes of entries.
+/// A search ends after scanning this many bytes of entries.
 const LOOKED_BYTES_MAX: usize = 64 << 20;
-/// A page ends once the texts of its records have so many bytes.
+/// A page ends once the text of its records reaches this size.
 const PAGE_BYTES_MAX: usize = 1 << 20;
-/// Records after which a page ends, at most.
+/// The highest allowed limit on records per page.
 const PAGE_RECORDS_MAX: usize = 1_000;
 
 pub(crate) async fn page(
@@ -99,7 +99,7 @@ impl AuditInput {
     }
 }
 
-/// A search on its way through the log.
+/// A search in progress.
 #[derive(Default)]
 struct Scan {
     search: AuditInput,
@@ -123,7 +123,7 @@ impl Scan {
             || self.looked_bytes >= LOOKED_BYTES_MAX
     }
 
-    /// `entries` lie at the end of `left` at which the search goes on.
+    /// `entries` come from the end of `left` at which the search continues.
     fn examine(&mut self, realm: &Realm, mut entries: Vec<LogEntry>) -> Result<()> {
         if self.search.is_backwards() {
             entries.reverse();

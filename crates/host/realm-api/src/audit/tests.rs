@@ -21,7 +21,7 @@ async fn all(realm: &Arc<Realm>, mut search: AuditInput) -> (Vec<AuditRecord>, u
     }
 }
 
-/// Lets key 2 put below `prefix`. Gives the id of the grant.
+/// Lets key 2 put below `prefix`. Returns the id of the grant.
 async fn grant(realm: &Realm, prefix: &str) -> u64 {
     let grant = v1::Grant {
         subject: format!("key:{}", key(2).public()),
@@ -30,7 +30,7 @@ async fn grant(realm: &Realm, prefix: &str) -> u64 {
         prefix: prefix.into(),
         ..v1::Grant::default()
     };
-    // The second place in its entry, so that the id has a position.
+    // Second in its entry, so that the id has a nonzero position.
     let instructions = vec![sys::put("/before", ""), sys::grant(&grant)];
     realm.submit_as(&key(1), instructions).await.unwrap()[1].index << 8 | 1
 }

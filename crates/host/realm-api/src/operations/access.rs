@@ -13,7 +13,7 @@ use std::{collections::BTreeSet, sync::Arc};
 
 const ON_KEYS: [&str; 4] = ["get", "list", "put", "delete"];
 
-/// The needs that show the contents of a path without a grant for it: method, path and effect.
+/// Permissions that expose the contents of a path without a grant for it: method, path and effect.
 const DETOURS: [(&str, &str, &str); 9] = [
     ("grant", "", "can give itself any grant"),
     ("role_add", "", "can give itself any role"),
@@ -25,7 +25,7 @@ const DETOURS: [(&str, &str, &str); 9] = [
     ("get_keys", "/", "can fetch the realm keys and all chunks"),
     ("jobs.read", "", "sees the paths, logs and answers of all jobs"),
 ];
-/// This program keeps the folder of its name, and its own methods reach all files there.
+/// This program manages the folder of the same name, and its methods can access all files there.
 const ZFS: &str = "zfs";
 
 pub(super) fn operations(realm: &Arc<Realm>) -> Vec<Operation> {

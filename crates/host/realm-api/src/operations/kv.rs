@@ -156,7 +156,7 @@ fn list(realm: &Realm, context: &Context, view: &View, input: ListInput) -> Resu
     let limit = page_limit(input.limit, limits::SCAN_PAIRS_MAX)?;
     let mut after = text::optional_bytes("after", input.after, input.after_base64)?;
     let check = ReadCheck::of_list(realm, context, prefix.clone())?;
-    // A client goes on behind the last key that it got, so only the last page may be empty.
+    // A client resumes after the last key that it received, so only the last page may be empty.
     loop {
         let page = realm.machine().kv_list(view, &prefix, after.as_deref(), limit);
         let page = page.map_err(internal)?;

@@ -71,7 +71,7 @@ pub struct Page {
     pub now_us: u64,
 }
 
-/// A lease counts until an entry has ended it. This node's clock may be ahead of the leader's.
+/// A lease is valid until an entry ends it. This node's clock may be ahead of the leader's.
 async fn get(realm: Arc<Realm>, context: Context, input: GetInput) -> Result<Found> {
     let view = realm.view(context.read).await?;
     realm.check_switched("leases", &view).await?;

@@ -132,7 +132,7 @@ async fn verify(realm: Arc<Realm>, _: Context, _: Nothing) -> Result<Verified> {
     for _ in 0..TRIES {
         let first = realm.first_kept()?;
         let verified = realm.verify(|_, _| {}).await;
-        // Entries that retention has cut off meanwhile are no damage.
+        // Entries that retention truncated in the meantime are not corruption.
         if verified.is_ok() || realm.first_kept()? == first {
             return verified;
         }

@@ -77,7 +77,7 @@ mod tests {
     use prost::Message as _;
 
     #[test]
-    fn what_an_operation_takes_is_what_the_log_shows() {
+    fn the_log_shows_args_like_the_operation_input() {
         let registry = Registry::new(actor::actions()).unwrap();
         for (name, input) in [
             ("spawn", json!({"actor": "a", "program": "p"})),
@@ -103,7 +103,7 @@ mod tests {
     }
 
     #[test]
-    fn outputs_are_told() {
+    fn outputs_are_shown_as_json() {
         let info = v1::ActorInfo { actor: "a".into(), step: 3, ..v1::ActorInfo::default() };
         let done = v1::ActorDone { info: Some(info) }.encode_to_vec();
         assert_eq!(output("spawn", &done).unwrap()["step"], 3);

@@ -1,4 +1,4 @@
-//! An explanation as JSON shows it.
+//! The JSON form of an explanation.
 
 use super::{
     ShownEvent, ShownInstruction, ShownOutcome, failure, is_zero, show_event, show_instruction,
@@ -18,7 +18,7 @@ use prost::Message;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-/// Bytes of a key or a value that are shown; of a longer one, its start.
+/// Keys and values are truncated to this many bytes.
 const SHOWN_BYTES_MAX: usize = 1_024;
 /// Changes of an instruction that are shown; the rest is counted.
 const CHANGES_MAX: usize = 10_000;

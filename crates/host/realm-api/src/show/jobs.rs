@@ -149,7 +149,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn the_log_tells_the_life_of_a_job_and_the_keys_of_its_result() {
+    async fn the_log_shows_a_jobs_lifecycle_and_result_keys() {
         let dir = tempfile::tempdir().unwrap();
         let realm = &realm(dir.path()).await;
         let spec = Some(v1::JobSpec { places: vec!["/out".into()], ..v1::JobSpec::of("shrink") });

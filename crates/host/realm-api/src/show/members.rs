@@ -73,7 +73,7 @@ mod tests {
     use prost::Message as _;
 
     #[test]
-    fn they_read_like_their_operations() {
+    fn member_instructions_are_shown_like_their_operations() {
         let (ab, cd) = ("ab".repeat(32), "cd".repeat(32));
         let gpu = || vec![v1::Label { name: "gpu".into(), value: "yes".into() }];
         let invite = v1::MemberInvite {

@@ -1,4 +1,4 @@
-//! Entries as JSON shows them, to people and to programs that follow the log.
+//! The JSON form of entries, for people and programs that follow the log.
 
 mod actor;
 
@@ -145,7 +145,7 @@ pub struct ShownCheckpoint {
     pub state_hash: String,
 }
 
-/// An entry as JSON shows it.
+/// The JSON form of an entry.
 ///
 /// # Errors
 /// `internal` when the log of this node is malformed.
@@ -160,7 +160,7 @@ pub(crate) fn summary_of(instruction: &v1::Instruction, outcome: Option<v1::Outc
     summary::signed(&[show_instruction(instruction, outcome)])
 }
 
-/// All of an entry but its summary, which is made of the rest.
+/// Everything except the summary, which is derived from the rest.
 fn show_parts(item: &LogEntry) -> Result<ShownEntry> {
     let (index, term) = (item.index, item.term);
     let mut shown = ShownEntry { index, term, kind: "engine".into(), ..Default::default() };
@@ -198,7 +198,7 @@ fn show_parts(item: &LogEntry) -> Result<ShownEntry> {
     Ok(shown)
 }
 
-/// Actors, jobs and leases each have an outcome in a tick. The whole has all events, and the first failure.
+/// Actors, jobs and leases each have an outcome in a tick. The merged outcome has all events and the first failure.
 fn merged(mut whole: v1::Outcome, part: v1::Outcome) -> v1::Outcome {
     whole.events.extend(part.events);
     whole.fuel = whole.fuel.saturating_add(part.fuel);
@@ -223,7 +223,7 @@ pub(crate) fn outcomes(item: &LogEntry) -> Result<impl Iterator<Item = v1::Outco
     Ok(result.unwrap_or_default().outcomes.into_iter())
 }
 
-/// The outcome of `instruction` as JSON shows it.
+/// The JSON form of the outcome of `instruction`.
 pub fn show_outcome(instruction: &v1::Instruction, outcome: v1::Outcome) -> ShownOutcome {
     let (index, fuel) = (outcome.index, outcome.fuel);
     let events = outcome.events.into_iter().map(show_event).collect();
@@ -245,7 +245,7 @@ pub fn show_outcome(instruction: &v1::Instruction, outcome: v1::Outcome) -> Show
     shown
 }
 
-/// An event as JSON shows it.
+/// The JSON form of an event.
 pub fn show_event(event: v1::Event) -> ShownEvent {
     let v1::Event { program, topic, data } = event;
     let json = serde_json::from_slice(&data).ok();
@@ -317,7 +317,7 @@ mod tests {
     }
 
     #[test]
-    fn a_signed_entry_shows_what_was_asked_and_what_it_gave() {
+    fn a_signed_entry_shows_its_args_and_outcomes() {
         let key = SecretKey::from_seed(&[1; 32]);
         let instructions = vec![
             althing_protocol::sys::put("/a", vec![0xff]),

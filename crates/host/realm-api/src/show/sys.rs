@@ -267,7 +267,7 @@ mod tests {
     }
 
     #[test]
-    fn what_manages_a_program_reads_like_its_operation() {
+    fn program_management_is_shown_like_its_operation() {
         let (ab, cd) = ("ab".repeat(32), "cd".repeat(32));
         let rules = v1::ProgramRules {
             program: "counter".into(),
@@ -309,7 +309,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_not_a_message_is_not_shown_as_one() {
+    fn malformed_bytes_are_not_shown_as_a_message() {
         assert_eq!(args("put", &[0xff]), None);
         assert_eq!(args("no_such_method", &[]), None);
         assert_eq!(output("put", &[0xff]), None);

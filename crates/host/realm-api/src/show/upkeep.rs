@@ -1,11 +1,11 @@
-//! Entries that keep the realm going, and tell a person nothing.
+//! Housekeeping entries, which are of no interest to people.
 
 use althing_protocol::{Batch, SYS, v1};
 use althing_realm::LogEntry;
 use prost::Message;
 
-/// Machines write measurements below these prefixes every few seconds. Readings have lists and charts of their own. The
-/// sizes of transformed capsules, the dates of photos and the progress of extensions stand in their lists. The record of
+/// Machines write measurements below these prefixes every few seconds. Readings have their own lists and charts. The
+/// sizes of transformed capsules, photo dates and extension progress appear in their respective lists. The record of
 /// roles only repeats earlier entries.
 const MEASURED: [&[u8]; 7] = [
     b"/readings/",
@@ -17,8 +17,8 @@ const MEASURED: [&[u8]; 7] = [
     b"/.althing/nodes/mqtt/",
 ];
 
-/// Whether an entry only keeps the realm going: ticks, checkpoints, sessions, reports of members and workers, renewals,
-/// and readings. An unreadable entry is no upkeep, so that a person sees it.
+/// Whether an entry is only housekeeping: ticks, checkpoints, sessions, member and worker reports, renewals and
+/// readings. An unreadable entry is not, so that a person sees it.
 pub(crate) fn is_upkeep(item: &LogEntry) -> bool {
     let Some(entry) = item.entry.clone().map(v1::Entry::decode) else { return true };
     let Ok(v1::Entry { kind: Some(kind), .. }) = entry else { return false };
@@ -27,7 +27,7 @@ pub(crate) fn is_upkeep(item: &LogEntry) -> bool {
     batch.is_ok_and(|batch| batch.instructions.iter().all(is_of_machines))
 }
 
-/// Whether an instruction only keeps the realm going.
+/// Whether an instruction is only housekeeping.
 pub(crate) fn is_of_machines(instruction: &v1::Instruction) -> bool {
     let (method, args) = (instruction.method.as_str(), instruction.args.as_slice());
     if instruction.program_id != SYS {

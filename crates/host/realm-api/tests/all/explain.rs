@@ -30,7 +30,7 @@ fn increment(by: u64) -> v1::Instruction {
 }
 
 #[tokio::test]
-async fn what_a_contract_did_is_told() {
+async fn explain_reports_what_a_contract_did() {
     let world = World::new().await;
     deploy(&world).await;
     output(&world.run(increment(2)).await);
@@ -109,7 +109,7 @@ async fn the_grant_of_an_author_is_named() {
 }
 
 #[tokio::test]
-async fn a_snapshot_shortens_the_way() {
+async fn a_snapshot_shortens_the_replay() {
     let world = World::new().await;
     for n in 0..5 {
         output(&world.run(sys::put("/n", n.to_string())).await);
@@ -143,7 +143,7 @@ async fn a_snapshot_shortens_the_way() {
 }
 
 #[tokio::test]
-async fn an_image_that_is_gone_is_named() {
+async fn the_error_names_a_missing_image() {
     let world = World::new().await;
     let image = deploy(&world).await;
     output(&world.run(increment(1)).await);

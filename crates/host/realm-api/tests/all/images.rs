@@ -57,7 +57,7 @@ async fn preparing_ends_with_an_image_or_a_reason() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn many_who_want_one_image_compile_it_once() {
+async fn concurrent_requests_compile_an_image_once() {
     let world = World::new().await;
     let component = contract(DONE, DONE);
     let image = world.realm.blobs().put(&component).unwrap();
@@ -74,7 +74,7 @@ async fn many_who_want_one_image_compile_it_once() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn what_runs_is_ready_soon_after_a_start() {
+async fn active_images_are_ready_soon_after_startup() {
     for keeps_cache in [true, false] {
         let world = World::new().await;
         world.deploy("p", &contract(DONE, DONE)).await;
@@ -96,7 +96,7 @@ async fn what_runs_is_ready_soon_after_a_start() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn an_image_that_is_gone_is_said_and_stops_nothing_before_it_is_called() {
+async fn a_missing_image_is_reported_and_harmless_until_called() {
     let world = World::new().await;
     let component = contract(DONE, DONE);
     world.deploy("p", &component).await;

@@ -1,4 +1,4 @@
-//! A realm is made, takes writes, ends, and is as it was when it opens again.
+//! Creating, writing to, shutting down and reopening a realm.
 #![allow(clippy::unwrap_used, clippy::expect_used)]
 
 use crate::common::{World, founding, key, options, output};
@@ -6,7 +6,7 @@ use althing_protocol::{Kind, sys};
 use althing_realm::{Freshness, Realm, VerifyRange};
 
 #[tokio::test(flavor = "multi_thread")]
-async fn what_was_acknowledged_is_there_after_a_restart() {
+async fn acknowledged_writes_survive_a_restart() {
     let world = World::new().await;
     for n in 0..50_u8 {
         output(&world.run(sys::put(format!("/k/{n:02}"), [n])).await);
@@ -38,7 +38,7 @@ async fn a_second_realm_in_a_directory_is_refused() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn after_shutdown_nothing_is_taken() {
+async fn requests_are_rejected_after_shutdown() {
     let world = World::new().await;
     let session = world.session(&world.founder, 1).await;
     world.realm.shutdown().await.unwrap();

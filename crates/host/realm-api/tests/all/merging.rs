@@ -60,7 +60,7 @@ async fn two_writes_of_a_key_get_two_revisions() {
 }
 
 #[tokio::test]
-async fn after_a_refusal_the_other_calls_go_again_in_their_order_at_any_node() {
+async fn after_a_refusal_the_other_calls_are_retried_in_order_on_any_node() {
     let dir = tempfile::tempdir().unwrap();
     for node in three(dir.path()).await {
         let calls = [put("/a"), call("missing"), put("/b"), put("/a"), put("/c")];
@@ -74,7 +74,7 @@ async fn after_a_refusal_the_other_calls_go_again_in_their_order_at_any_node() {
 }
 
 #[tokio::test]
-async fn the_switch_goes_alone_while_its_key_floods_the_realm() {
+async fn the_switch_gets_its_own_entry_while_its_key_floods_the_realm() {
     let dir = tempfile::tempdir().unwrap();
     let realm = nodes::found_at(dir.path(), 1).await;
     let flood = (0..3 * limits::SESSION_WINDOW).map(|n| put(format!("/{n}")));
@@ -105,7 +105,7 @@ async fn a_caller_that_goes_away_harms_no_other_call() {
 }
 
 #[tokio::test]
-async fn of_a_hundred_callers_one_is_revoked_one_floods_and_one_traps() {
+async fn revoked_flooding_and_trapping_callers_do_not_affect_the_others() {
     let world = World::new().await;
     world.deploy("traps", &contract("(unreachable)", DONE)).await;
     let (revoked, floods) = (10, 11);

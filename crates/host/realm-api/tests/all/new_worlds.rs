@@ -9,7 +9,7 @@ use althing_protocol::{Kind, sys, v1};
 use serde_json::json;
 
 #[tokio::test(flavor = "multi_thread")]
-async fn the_intake_names_the_switch_and_writes_no_entry() {
+async fn intake_reports_the_required_switch_and_writes_no_entry() {
     let dir = tempfile::tempdir().unwrap();
     let realm = found_at(dir.path(), 1).await;
     // Opens the session, which is an entry of its own.

@@ -58,7 +58,7 @@ async fn a_restored_realm_can_be_rolled_back() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_program_is_shown_with_who_manages_it() {
+async fn a_program_is_shown_with_its_managers() {
     let world = World::new().await;
     let publisher = key(7);
     let one = deploy(&world, 1, None).await;
@@ -111,7 +111,7 @@ fn described(json: &str) -> Vec<u8> {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_program_says_what_it_takes() {
+async fn describe_returns_the_programs_description() {
     let world = World::new().await;
     let describe = async |program: &str| {
         ask(&world.realm, "query:program.describe.v1", json!({ "program": program })).await

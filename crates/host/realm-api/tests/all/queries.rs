@@ -1,4 +1,4 @@
-//! Queries of guests leave apply its instances and its time.
+//! Guest queries must not starve apply of instances or time.
 #![allow(clippy::unwrap_used, clippy::expect_used)]
 
 use crate::common::{DONE, FOREVER, World, contract, options, output};
@@ -57,7 +57,7 @@ async fn slow_queries_delay_no_write() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_query_has_the_time_that_the_node_gives() {
+async fn a_query_is_subject_to_the_nodes_time_limit() {
     let world = World::with(|all| Options { query_deadline_ms: 20, ..all }).await;
     world.deploy("slow", &contract(DONE, FOREVER)).await;
     let asked = world.call("query:program.query.v1", json!({"program": "slow", "method": "look"}));

@@ -58,7 +58,7 @@ async fn level(node: &Realm, leader: &Realm) {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn one_voter_switches_and_goes_back_by_the_snapshot() {
+async fn a_single_voter_switches_and_rolls_back_from_the_snapshot() {
     let (dir, again) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
     let (realm, file) = (found_at(dir.path(), 1).await, way_back(dir.path()));
     run(&realm, sys::put("/before", "1")).await;
@@ -184,7 +184,7 @@ async fn members_are_repaired_and_join_across_the_switch() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_call_with_capsules_and_a_write_to_a_mount_name_the_switch() {
+async fn capsule_calls_and_mount_writes_report_the_required_switch() {
     let dir = tempfile::tempdir().unwrap();
     let realm = found_at(dir.path(), 1).await;
     let call = capsules::call(v1::Instruction::new("wc", "count", Vec::new()), vec!["/a".into()]);

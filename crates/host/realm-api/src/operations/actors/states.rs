@@ -114,7 +114,7 @@ pub struct ActorPage {
     pub index: u64,
 }
 
-/// A client goes on behind the last actor that it got, so only the last page may be empty.
+/// A client resumes after the last actor that it received, so only the last page may be empty.
 fn list(realm: &Realm, context: &Context, view: &View, mut input: ListInput) -> Result<ActorPage> {
     let check = ReadCheck::of(realm, context, RequiredGrant::new(ACTOR, "list"))?;
     loop {

@@ -101,8 +101,7 @@ pub(super) fn checkpoint(
 }
 
 impl Queue {
-    /// Hands the jobs after `cursor` to `take`, newest first, while `take` asks for more. If jobs are
-    /// left, gives their cursor.
+    /// Calls `take` for the jobs after `cursor`, newest first, while it asks for more. Returns a cursor if jobs remain.
     pub(super) fn walk(
         &self,
         listed: Listed<'_>,

@@ -21,7 +21,7 @@ use tokio::{
     time::{Instant, timeout_at},
 };
 
-/// A new grant, rule or task changes no count. A poll notices those, and a lost leader, at this pace.
+/// A new grant, rule or task changes no count. A poll checks for those, and for a lost leader, at this interval.
 const RECHECK: Duration = Duration::from_millis(500);
 
 pub(super) fn operation(realm: &Arc<Realm>) -> Operation {
@@ -51,7 +51,7 @@ struct PollRequest {
     ends: Instant,
 }
 
-/// The counts for which a poll knows that there is no news.
+/// The counts at which a poll last found nothing new.
 #[derive(Default)]
 struct CheckedCounts {
     work: Option<Beat>,
@@ -92,7 +92,7 @@ async fn poll(polls: Arc<Polls>, context: Context, input: PollInput) -> Result<P
 }
 
 impl Polls {
-    /// The news; and if another worker has the turn, the end of that turn.
+    /// Returns any updates and, if it is another worker's turn, when that turn ends.
     async fn check(
         &self,
         asked: &Arc<PollRequest>,
@@ -120,7 +120,7 @@ impl Polls {
         Ok((polled, deferred))
     }
 
-    /// A node that is cut off hears of no job, so its silence must not pass as an empty queue.
+    /// A partitioned node sees no new jobs, which must not be mistaken for an empty queue.
     fn check_in_touch(&self) -> Result<()> {
         let leader = self.realm.leader_in_reach()?;
         leader.map(drop).ok_or_else(|| {

@@ -1,5 +1,5 @@
-//! The words for why a job waits. Authors and workers choose the names in them, and a person pastes
-//! the commands.
+//! Messages that explain why a job waits. Authors and workers choose the names in them, and a person pastes the
+//! commands.
 
 use super::survey::Worker;
 use althing_machine::jobs::Brake;
@@ -69,7 +69,7 @@ pub(super) fn grant(worker: &Worker, need: &RequiredGrant) -> JobWait {
     stuck("grant", &text, &command)
 }
 
-/// A worker chooses its name and labels. So a grant as the remedy could open a reserved path to a liar.
+/// A worker chooses its own name and labels, so suggesting a grant could open a reserved path to an impostor.
 pub(super) fn reserved(worker: &Worker, need: &RequiredGrant) -> JobWait {
     let text = format!("{}, which is reserved for other keys", grant(worker, need).text);
     stuck("grant", &text, WORKERS)

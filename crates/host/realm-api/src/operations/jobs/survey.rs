@@ -10,7 +10,7 @@ use althing_protocol::{jobs, v1};
 use althing_state::Key;
 use std::collections::BTreeMap;
 
-/// An idle worker that lives claims a fitting job within this time.
+/// A live, idle worker claims a matching job within this time.
 const CLAIM_US_MAX: u64 = 10_000_000;
 
 /// A worker with the jobs that it holds.
@@ -22,7 +22,7 @@ pub(super) struct Worker {
     pub(super) running: Vec<RunningJob>,
 }
 
-/// The workers, lanes and brakes of a queue.
+/// The workers, lanes, pauses and limits of a queue.
 pub(super) struct Survey<'a> {
     queue: &'a Queue,
     /// By name and key.
@@ -56,7 +56,7 @@ impl<'a> Survey<'a> {
         Ok(fronts)
     }
 
-    /// A reason that needs a person goes before a reason that passes.
+    /// A reason that needs a person takes precedence over a temporary one.
     pub(super) fn why(&self, job: &v1::Job) -> Result<JobWait, Halt> {
         let brake = self.lanes.get(&job.lane).and_then(|lane| self.brakes.brake(lane));
         Ok(match (brake.map(reasons::brake), self.fitting(job.spec.clone())?) {
@@ -84,7 +84,7 @@ impl<'a> Survey<'a> {
         if !present.is_empty() {
             return Ok(Ok(present));
         }
-        // The worker that came nearest to the job has the smallest remedy.
+        // The closest-matching worker needs the smallest fix.
         let nearest = misfits.into_iter().max_by_key(|(worker, misfit)| {
             (matches!(misfit, Misfit::Grant(_)), *misfit != Misfit::Type, !worker.is_away)
         });

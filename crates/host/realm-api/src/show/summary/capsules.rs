@@ -1,4 +1,4 @@
-//! Words for the transactions that write capsules, sidecars, and the things below the reserved path.
+//! Summaries of transactions that write capsules, sidecars and reserved keys.
 
 use super::{Deed, named};
 use althing_operations::text::decode_base64;
@@ -33,7 +33,7 @@ pub(super) fn call(args: &Value) -> Option<Deed> {
     Some(Deed::new("called", "call", object))
 }
 
-/// The deed that all of `ops` make up together. None if the words would leave a write out.
+/// The single action that describes all of `ops`. None if it would omit a write.
 pub(super) fn deed(ops: &[Value]) -> Option<Deed> {
     let mut writes = ops.iter().map(write).collect::<Option<Vec<_>>>()?;
     let keys: Vec<_> = writes.iter().map(|(_, key)| *key).collect();
@@ -48,7 +48,7 @@ pub(super) fn deed(ops: &[Value]) -> Option<Deed> {
     }
 }
 
-/// Whether the words for the key `whole` also cover a write of `part` in the same transaction.
+/// Whether the summary of the key `whole` also covers a write of `part` in the same transaction.
 fn goes_with(part: &str, whole: &str) -> bool {
     if let Some(name) = whole.strip_prefix(EXTENSIONS) {
         return part.starts_with(&format!("/.althing/extensions/components/{name}/"))
@@ -115,7 +115,7 @@ mod tests {
     use serde_json::json;
 
     #[test]
-    fn words_cover_every_write_or_there_are_none() {
+    fn a_summary_covers_every_write_or_is_omitted() {
         let capsule =
             |key: &str| json!({"put": {"key": key, "value_base64": encode_base64(RECORD)}});
         let put = |key: &str| json!({"put": {"key": key, "value": "v"}});

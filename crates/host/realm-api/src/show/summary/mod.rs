@@ -24,7 +24,7 @@ struct Deed {
     past: &'static str,
     /// The verb, as in "failed to delete".
     base: &'static str,
-    /// The object of the deed.
+    /// The object of the verb.
     object: String,
     /// The word for several objects, as in "deleted 3 keys".
     plural: Option<&'static str>,
@@ -39,14 +39,14 @@ impl Deed {
         Self { plural: Some(plural), ..self }
     }
 
-    /// Whether both can be told together: they are the same, or their objects can be counted.
+    /// Whether both can be merged: they are the same, or their objects can be counted.
     fn is_like(&self, other: &Self) -> bool {
         let is_counted = self.plural.is_some() && self.plural == other.plural;
         self == other || (is_counted && self.past == other.past)
     }
 }
 
-/// Deeds of one kind, one after the other.
+/// Consecutive actions of one kind.
 struct Run {
     first: Deed,
     succeeded: bool,
@@ -55,7 +55,7 @@ struct Run {
     is_same: bool,
 }
 
-/// The words for `entry`.
+/// The summary of `entry`.
 pub(super) fn of(entry: &ShownEntry) -> String {
     match entry.kind.as_str() {
         "signed" => signed(&entry.instructions),
@@ -74,7 +74,7 @@ pub(super) fn signed(instructions: &[ShownInstruction]) -> String {
     }))
 }
 
-/// The words for deeds, each with whether it succeeded.
+/// Summarises actions, each paired with whether it succeeded.
 fn in_runs(deeds: impl Iterator<Item = (Deed, bool)>) -> String {
     let mut runs: Vec<Run> = Vec::new();
     for (deed, succeeded) in deeds {
@@ -314,7 +314,7 @@ mod tests {
     }
 
     #[test]
-    fn entries_in_words() {
+    fn entries_have_readable_summaries() {
         let delete = |key: &str| ok("sys", "delete", json!({ "key": key }));
         let put = |key: &str| ok("sys", "put", json!({ "key": key, "value": "v" }));
         let count = || ok("counter", "increment", json!({"by": 1}));

@@ -144,7 +144,7 @@ const ECHO: &str = r#"(component
     (canon lift (core func $i "state") (memory $memory) (realloc $realloc))))"#;
 
 #[tokio::test(flavor = "multi_thread")]
-async fn an_actor_hears_that_a_job_is_done() {
+async fn an_actor_is_notified_when_a_job_is_done() {
     let world = World::new().await.staffed().await;
     world.deploy("echo", &wat::parse_str(ECHO).unwrap()).await;
     world.call("action:actor.spawn.v1", json!({"actor": "a", "program": "echo"})).await.unwrap();
@@ -162,7 +162,7 @@ async fn an_actor_hears_that_a_job_is_done() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn before_the_switch_each_way_in_names_the_switch() {
+async fn before_the_switch_every_entry_point_reports_that_it_is_required() {
     let dir = tempfile::tempdir().unwrap();
     let leader = found_at(dir.path(), 1).await;
     let (follower, key) = (join(&leader, dir.path(), 2).await, founder());

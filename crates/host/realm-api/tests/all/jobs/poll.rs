@@ -58,7 +58,7 @@ async fn a_second_worker_waits_for_the_claim_of_the_first_but_not_for_ever() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_node_that_is_cut_off_sends_its_workers_away() {
+async fn a_partitioned_node_fails_worker_polls() {
     let dir = tempfile::tempdir().unwrap();
     let leader = found(dir.path()).await;
     let follower = join(&leader, dir.path(), 2).await;

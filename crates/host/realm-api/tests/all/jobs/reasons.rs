@@ -11,7 +11,7 @@ impl World {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_job_names_the_thing_that_no_worker_has() {
+async fn a_waiting_job_reports_the_requirement_that_no_worker_meets() {
     let world = World::new().await;
     let plain = world.dispatch(json!({})).await;
     world.waits(plain, "no-worker", "althing worker").await;
@@ -32,7 +32,7 @@ async fn a_job_names_the_thing_that_no_worker_has() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_job_that_fits_names_its_brake() {
+async fn a_job_with_a_matching_worker_reports_what_blocks_it() {
     let world = World::new().await.staffed().await;
     let first = world.dispatch(json!({"backoff_us": 21_600_000_000_u64})).await;
     let (held, second) = (Some(world.claim().await), world.dispatch(json!({})).await);

@@ -1,4 +1,4 @@
-//! The things that a worker gives to a task, and gets back.
+//! The inputs and results that a worker exchanges with a task.
 
 use crate::{Grants, Stop};
 use althing_protocol::{Error, Kind, Result, v1};
@@ -48,18 +48,18 @@ impl Default for Bounds {
 /// The worker's side of an attempt.
 ///
 /// The methods run on the thread that called [`Task::run`](crate::Task::run). Readers and writers are used on the
-/// task's thread. An attempt cannot end while one of them blocks. The task gets an error of the kinds `invalid` and
-/// `not-found` as a permanent failure, and any other as a passing one.
+/// task's thread. An attempt cannot end while one of them blocks. The task sees `invalid` and `not-found` errors as
+/// permanent failures, and all others as transient.
 pub trait Host {
     /// Reads the input with this index from its first byte.
     fn open(&mut self, input: usize) -> Result<Box<dyn Read + Send>>;
-    /// Begins a file of the result. `path` lies within the job's places, and comes once.
+    /// Creates a result file. `path` is within the job's places, and is never repeated.
     fn create(&mut self, path: &str) -> Result<Box<dyn Write + Send>>;
-    /// Takes the newest progress.
+    /// Receives the latest progress.
     fn progress(&mut self, advance: v1::JobAdvance);
-    /// Takes whole lines.
+    /// Receives complete log lines.
     fn log(&mut self, text: &str);
-    /// Takes the bytes with which the next attempt begins.
+    /// Saves the bytes from which the next attempt resumes.
     fn checkpoint(&mut self, bytes: Vec<u8>) -> Result<()>;
 }
 

@@ -38,7 +38,7 @@ enum Stream {
 /// The host's data for one instance.
 pub(crate) struct Gate {
     pub(crate) lines: Arc<Lines>,
-    /// Ends the waits at sockets.
+    /// Interrupts blocked socket operations.
     pub(crate) ended: Arc<Stop>,
     cancelled: Arc<Stop>,
     inputs: Vec<String>,

@@ -13,7 +13,7 @@ use std::{
     time::Duration,
 };
 
-/// How often a wait at a socket looks whether the task has to end.
+/// How often a blocked socket operation checks whether the task must stop.
 const TICK: Duration = Duration::from_millis(100);
 
 /// The parts of a machine that a task may reach. The default is none.
@@ -27,7 +27,7 @@ pub struct Grants {
 }
 
 impl Grants {
-    /// Checks the form only: a disk or a server may come later than the worker.
+    /// Checks only the syntax: a disk or server may become available after the worker starts.
     ///
     /// # Errors
     /// `invalid`, naming the grant.
@@ -67,7 +67,7 @@ impl Grants {
         })
     }
 
-    /// Gives the half for reading and the half for writing.
+    /// Returns the read half and the write half.
     pub(crate) fn connect(&self, name: &str, ended: &Arc<Stop>) -> Result<[Half; 2]> {
         let failed = |error: io::Error| Error::unavailable(format!("address {name}: {error}"));
         let socket = Arc::new(dial(granted(&self.addresses, "addresses", name)?).map_err(failed)?);

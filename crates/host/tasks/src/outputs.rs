@@ -27,7 +27,7 @@ impl Outputs {
         Self { places, folder, file_bytes_max, ..Self::default() }
     }
 
-    /// Gives the path for the output `name`, once.
+    /// Reserves and returns the path for the output `name`. Each path can be reserved only once.
     pub(crate) fn reserve(&mut self, name: &str) -> Result<String> {
         let refused = |fault: &str| Error::invalid(format!("output {name:?}: {fault}"));
         let place = self.places.first();
@@ -110,7 +110,7 @@ mod tests {
     }
 
     #[test]
-    fn a_name_stays_within_the_places_and_comes_once() {
+    fn an_output_name_must_be_unique_and_within_the_places() {
         let mut outputs = outputs();
         assert_eq!(outputs.reserve("a/b").unwrap(), "/out/june/a/b");
         assert_eq!(outputs.reserve("/other").unwrap(), "/other");

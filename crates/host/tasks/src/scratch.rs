@@ -1,4 +1,4 @@
-//! Scratch keys, and their bytes in a checkpoint: the version, then each key and each value behind its length.
+//! Scratch keys, and their checkpoint encoding: the version, then length-prefixed keys and values.
 
 use althing_protocol::{Error, Result, limits::JOB_CHECKPOINT_BYTES_MAX};
 use std::collections::BTreeMap;
@@ -8,7 +8,7 @@ const VERSION: u8 = 1;
 #[derive(Debug, Default, PartialEq)]
 pub(crate) struct Scratch {
     keys: BTreeMap<String, Vec<u8>>,
-    /// Bytes of the checkpoint behind its version.
+    /// Size of the checkpoint without its version.
     bytes: usize,
 }
 
@@ -45,7 +45,7 @@ impl Scratch {
     }
 
     pub(crate) fn decode(checkpoint: &[u8]) -> Result<Self> {
-        // The failure is passing, because a newer worker may know the version.
+        // The failure is transient, because a newer worker may know the version.
         let unknown = || {
             Error::unavailable(
                 "checkpoint: this worker cannot read it; upgrade the worker, or submit a new job",
@@ -92,7 +92,7 @@ mod tests {
         #![proptest_config(ProptestConfig { rng_seed: RngSeed::Fixed(1), ..ProptestConfig::default() })]
 
         #[test]
-        fn a_checkpoint_gives_the_same_keys(writes in vec(("[aä]{0,2}", any::<Option<Vec<u8>>>()), 0..20)) {
+        fn keys_round_trip_through_a_checkpoint(writes in vec(("[aä]{0,2}", any::<Option<Vec<u8>>>()), 0..20)) {
             let mut scratch = Scratch::default();
             writes.into_iter().for_each(|(key, value)| scratch.set(key, value).unwrap());
             let bytes = scratch.encode();

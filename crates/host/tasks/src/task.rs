@@ -18,9 +18,9 @@ use std::{
 };
 use wasmtime::{Store, component::HasSelf};
 
-/// How often the worker's thread looks at the stop, the clock and the log.
+/// How often the worker's thread polls the stop signal, the clock and the log.
 const TICK: Duration = Duration::from_millis(20);
-/// If so many requests wait for the worker, the task waits too.
+/// The task blocks once this many requests are waiting for the worker.
 const REQUESTS_MAX: usize = 16;
 
 /// Compiles tasks. One for a worker is enough.
@@ -46,7 +46,7 @@ impl Engine {
     /// Compiles a package, or takes it from the cache. Blocks.
     ///
     /// # Errors
-    /// `invalid` when the bytes are no task.
+    /// `invalid` when the bytes are not a task.
     pub fn load(&self, bytes: &[u8]) -> Result<Task> {
         let no_task = |reason: &str| {
             Error::invalid(format!(
@@ -93,7 +93,7 @@ impl Task {
     /// Runs one attempt in a fresh instance. Blocks until the instance is gone.
     ///
     /// # Errors
-    /// The task's own failure. A trap, or a lack of time or memory, is passing: another worker may have more.
+    /// The task's own failure. A trap, or running out of time or memory, is transient: another worker may have more.
     pub fn run(&self, attempt: Attempt<'_>, host: &mut dyn Host) -> Result<Done, Failure> {
         let v1::JobSpec { arguments, inputs, places, .. } =
             attempt.job.spec.clone().unwrap_or_default();
@@ -168,7 +168,7 @@ impl Task {
     }
 }
 
-/// Serves an instance. Says whether the instance ended by itself, which closes `requests`.
+/// Serves an instance. Returns whether it ended on its own, which closes `requests`.
 fn attend(
     attempt: Attempt<'_>,
     requests: &Receiver<Request>,

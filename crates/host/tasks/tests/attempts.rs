@@ -128,7 +128,7 @@ fn a_failure_says_whether_another_attempt_may_help() {
 }
 
 #[test]
-fn each_bound_holds() {
+fn each_limit_is_enforced() {
     let mut worker = Worker::new();
     worker.fails(r#"{"end": "eat"}"#, "Passing", "limit of 1073741824 bytes");
     worker.bounds.output_bytes_max = 10;

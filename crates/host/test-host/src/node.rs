@@ -25,7 +25,7 @@ pub struct TestNode {
     pub dir: TempDir,
     pub(crate) host: TestHost,
     capsules: OnceLock<Arc<Capsules>>,
-    /// Each feature has a list of its own, so that a test can stop one. It calls the registry beside it.
+    /// Each feature has its own list, so that a test can stop just one. Each calls the registry that it is paired with.
     features: Mutex<Vec<(Features, Arc<Operations>)>>,
     operations: Mutex<Arc<Operations>>,
 }

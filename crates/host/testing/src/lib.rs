@@ -1,4 +1,4 @@
-//! What the tests of all crates share: built guests, waits, and promises of time.
+//! Test helpers shared by all crates: built guests, waits, and timing promises.
 //!
 //! Does not know: any other crate of Althing.
 

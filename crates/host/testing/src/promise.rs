@@ -1,4 +1,4 @@
-//! Times that Althing promises. They say something only on a quiet machine, so only the bench judges them.
+//! Timings that Althing promises. They are meaningful only on an idle machine, so only the bench enforces them.
 
 use std::{env, time::Duration};
 

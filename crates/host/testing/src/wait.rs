@@ -6,10 +6,10 @@ use std::time::{Duration, Instant};
 pub const PATIENCE: Duration = Duration::from_secs(120);
 const PAUSE_MIN: Duration = Duration::from_millis(20);
 const PAUSE_MAX: Duration = Duration::from_millis(500);
-/// A wait ends at most this part of its length too late.
+/// A wait overshoots by at most this fraction of its length.
 const LATENESS_DIVISOR: u32 = 6;
 
-/// The pauses of one wait. They grow, because a question often starts a process.
+/// Backoff for one wait. The pauses grow, because each poll often starts a process.
 pub struct Wait {
     begun: Instant,
     patience: Duration,
@@ -21,14 +21,14 @@ impl Wait {
         Self { begun: Instant::now(), patience }
     }
 
-    /// The pause before the next question. None if the patience has run out.
+    /// The pause before the next poll. None after the timeout.
     pub fn pause(&self) -> Option<Duration> {
         let waited = self.begun.elapsed();
         (waited < self.patience).then(|| (waited / LATENESS_DIVISOR).clamp(PAUSE_MIN, PAUSE_MAX))
     }
 }
 
-/// Asks until the answer is `Some`.
+/// Polls until `ask` returns `Some`.
 ///
 /// # Panics
 /// With `condition`, after [`PATIENCE`].

@@ -1,4 +1,4 @@
-//! Transforms one behind the other, as a stream.
+//! Runs transforms in sequence, as a stream.
 //!
 //! ```text
 //!   input ──> task ──pipe──> thread of a guest ──pipe──> thread of a guest ──pipe──> output
@@ -21,10 +21,10 @@ use futures::{
 use std::{iter, mem, sync::Arc};
 use tokio::{sync::Semaphore, task::JoinHandle};
 
-/// A stream of bytes. If the stream gives an error, the bytes before the error are not the whole.
+/// A stream of bytes. If it yields an error, the bytes before it are incomplete.
 pub type Body = BoxStream<'static, Result<Bytes>>;
 
-/// Transforms that work on the output of each other.
+/// A sequence of transforms, each reading the output of the previous one.
 #[derive(Clone)]
 pub struct Chain {
     pub(crate) programs: Vec<Arc<Program>>,
@@ -115,11 +115,11 @@ impl Drop for Run {
     }
 }
 
-/// Moves `input` into the first pipe. Gives none if the pipe closes early.
+/// Feeds `input` into the first pipe. Returns None if the pipe closes early.
 async fn feed(mut input: Body, pipe: pipe::Sender) -> Option<()> {
     let mut batch = Batch::default();
     let end = loop {
-        // Bytes that have arrived never wait for bytes that have not.
+        // Send the bytes that are ready instead of waiting for more.
         let next = match batch.is_empty() {
             true => Some(input.next().await),
             false if batch.is_full() => None,

@@ -73,7 +73,7 @@ pub(crate) fn run(
     // Errors that come down the pipe do not get the name of this transform.
     ends.input.end.take().transpose()?;
     let reason = match ran {
-        // Some tools give up without a word, and a policy must not store or serve nothing for a file.
+        // Some tools fail silently, and a policy must not store or serve empty output for a file.
         Ok(()) if ends.input.bytes > 0 && !ends.has_written => {
             "wrote nothing to stdout; it may not read this kind of file, or may need an argument to \
              use stdin and stdout"
@@ -127,7 +127,7 @@ struct Ends {
     has_written: bool,
     budget: OutputBudget,
     call_time: Duration,
-    /// Each piece of input moves it, as each chunk gives another transform a fresh call.
+    /// Reset by each piece of input, just as other transforms get a fresh deadline for each chunk.
     deadline: Instant,
     stop: Arc<Stop>,
 }
@@ -147,7 +147,7 @@ impl Ends {
 
 impl Host for Ends {
     fn read(&mut self) -> Result<Option<Bytes>> {
-        // Output that is ready never waits for input that is not.
+        // Flush pending output before waiting for input.
         self.flush()?;
         let piece = self.input.next()?;
         self.budget.count(piece.as_ref().map_or(0, Bytes::len), 0)?;

@@ -37,8 +37,8 @@ impl Transforms {
         RUNNING_MAX - self.places.available_permits()
     }
 
-    /// Makes a chain of `transforms`; `image` gives the bytes of each. Blocks while the images compile, and
-    /// while each guest starts once with its arguments.
+    /// Builds a chain of `transforms`; `image` returns the bytes of each. Blocks while the images compile, and while
+    /// each guest starts once with its arguments.
     ///
     /// # Errors
     /// With the transform's name: the errors of `image`; `invalid` when the image fits no ABI or refuses its
@@ -72,7 +72,7 @@ impl Transforms {
     }
 }
 
-/// Starts a guest, and says whether the guest is seekable. The caller's stack may be too small for a guest.
+/// Starts a guest, and returns whether it is seekable. The caller's stack may be too small for a guest.
 fn try_out(program: Arc<Program>) -> Result<bool> {
     let start = move || match &program.code {
         Code::Image(image) => Ok(Guest::start(image, &program, Arc::default())?.is_seekable()),

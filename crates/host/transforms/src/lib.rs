@@ -61,7 +61,7 @@ pub mod limits {
     pub const MEMORIES_MAX: usize = 8;
     /// Core instances of a transform, and its tables.
     pub const INSTANCES_MAX: usize = 64;
-    /// Output that a transform may give for any input, in bytes.
+    /// Output that a transform may produce for any input, in bytes.
     pub const OUTPUT_BASE_BYTES: u64 = 256 << 20;
     /// Further bytes of output for each byte of input. DEFLATE unpacks a byte to 1,032 at most.
     pub const OUTPUT_FACTOR_MAX: u64 = 2_048;

@@ -1,4 +1,4 @@
-//! The pipes before, between and behind the transforms of a chain.
+//! The pipes before, between and after the transforms of a chain.
 //!
 //! Pieces travel in batches, because waking a thread can take longer than transforming a chunk. The end and
 //! errors travel like bytes do, so a pipe that merely closes is never mistaken for a whole stream.

@@ -178,7 +178,7 @@ impl Policy {
     /// How long a capsule stays in the trash.
     ///
     /// # Errors
-    /// `invalid` when the field `trash` is no time.
+    /// `invalid` when the field `trash` is not a duration.
     pub fn trash_time(&self) -> Result<Duration> {
         match self.trash.as_deref() {
             None => Ok(TRASH_TIME_DEFAULT),
@@ -193,7 +193,7 @@ impl Policy {
 }
 
 impl Transform {
-    /// The module in the file `image` with these arguments, and all that a transform may use.
+    /// A transform for the module in the file `image`, with these arguments and the maximum resource limits.
     ///
     /// # Errors
     /// `invalid` when there are too many arguments.
@@ -212,7 +212,7 @@ impl Transform {
         Ok(transform)
     }
 
-    /// The arguments as the transform gets them: a JSON object of texts.
+    /// The arguments as the transform receives them: a JSON object of strings.
     pub(crate) fn args_json(&self) -> String {
         serde_json::Value::from_iter(self.args.clone()).to_string()
     }

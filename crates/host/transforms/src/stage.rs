@@ -14,7 +14,7 @@ use std::{
     time::{Duration, Instant},
 };
 
-/// If the last batch left this long ago, a piece leaves at once: batches gain nothing for a slow guest.
+/// If the last batch was sent this long ago, a piece is sent immediately: batching does not help a slow guest.
 const BATCH_TIME: Duration = Duration::from_millis(1);
 
 /// Runs `program` over all of `input`. The caller sends the outcome as the last message to `output`.

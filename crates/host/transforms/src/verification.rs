@@ -28,7 +28,7 @@ fn digest(image: &[u8]) -> Hash {
     Hash(Sha256::digest(image).into())
 }
 
-/// No id of a program has a colon, so the signature of a transform never counts for a program.
+/// Program ids cannot contain a colon, so a transform's signature is never valid for a program.
 fn claim(sha256: &Hash) -> ImageClaim<'_> {
     ImageClaim { program: "althing:transform", image: sha256, version: "sha256" }
 }

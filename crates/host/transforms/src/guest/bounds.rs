@@ -67,8 +67,8 @@ pub(super) fn call<T>(
 }
 
 impl Bounds {
-    /// Whether `error` is the guest's own decision, and no consequence of a limit. ABI v0 has no other way to
-    /// refuse than the instruction `unreachable`.
+    /// Whether the guest raised `error` deliberately, rather than by hitting a limit. In ABI v0, `unreachable` is the
+    /// only way to reject input.
     fn is_refusal(&self, error: &wasmtime::Error) -> bool {
         error.downcast_ref::<Trap>() == Some(&Trap::UnreachableCodeReached)
             && !self.memory_bytes.was_short
@@ -140,7 +140,7 @@ fn lifting_both(resources: Resources) -> &'static str {
     }
 }
 
-/// The output that a transform may still give.
+/// The output that a transform may still produce.
 pub(crate) struct OutputBudget {
     bytes_left: u64,
 }

@@ -98,7 +98,7 @@ impl Guest {
         matches!(self, Self::V1(guest) if guest.is_seekable)
     }
 
-    /// Gives the guest a chunk, and `take` the output.
+    /// Passes a chunk to the guest, and its output to `take`.
     pub(crate) fn process(&mut self, chunk: &[u8], take: Take<'_>) -> Result<()> {
         match self {
             Self::V0(guest) => guest.process(chunk, take),
@@ -106,7 +106,7 @@ impl Guest {
         }
     }
 
-    /// Gives `take` the rest of the output.
+    /// Passes the remaining output to `take`.
     pub(crate) fn finish(&mut self, take: Take<'_>) -> Result<()> {
         match self {
             Self::V0(guest) => guest.finish(take),

@@ -14,7 +14,7 @@ use althing_protocol::{Error, Result};
 use std::ops::Range;
 use wasmtime::{Instance, Memory, Module, TypedFunc, WasmParams, WasmResults};
 
-/// A place that lies within the guest's memory.
+/// A range within the guest's memory.
 type Buffer = Range<usize>;
 
 pub(super) fn compile(engine: &Engine, bytes: &[u8]) -> Result<Module> {
@@ -85,7 +85,7 @@ impl Guest {
         let result = result.map_err(|error| self.explained(error))?;
         let output = self.pass_on(chunk.len(), result, take)?;
         self.free(&input)?;
-        // An output that overlaps the input is no allocation of its own: freeing it would free bytes twice.
+        // An output that overlaps the input is not a separate allocation: freeing it would be a double free.
         if input.contains(&output.start) || output.contains(&input.start) {
             return Ok(());
         }

@@ -61,7 +61,7 @@ fn each_call_has_fuel_of_its_own() {
 }
 
 #[tokio::test]
-async fn the_clock_ends_a_loop_in_any_call() {
+async fn the_deadline_stops_a_loop_in_any_call() {
     let host = Host::with_call_time(Duration::from_millis(300));
     for code in [
         process(LOOP),
@@ -94,7 +94,7 @@ async fn the_output_of_all_calls_together_is_bounded() {
 }
 
 #[test]
-fn if_both_limits_are_lowered_the_first_error_names_the_way_past_both() {
+fn if_both_limits_are_lowered_the_first_error_explains_how_to_lift_both() {
     let both = "  resources: {max_memory_pages: 9, fuel_limit: 100000}\n";
     for image in [module(10, &same()), module(1, &process(LOOP))] {
         let way = "leave `resources` out, which lifts both max_memory_pages and fuel_limit";

@@ -109,7 +109,7 @@ async fn each_limit_stops_a_command_and_is_named() {
 }
 
 #[tokio::test]
-async fn a_command_ends_when_its_reader_goes() {
+async fn a_command_ends_when_its_reader_is_dropped() {
     for code in [LOOP, SLEEP] {
         let host = Host::new();
         let chain = host.chain(&[command(code)], "").unwrap();

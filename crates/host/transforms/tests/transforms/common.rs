@@ -9,7 +9,7 @@ use tempfile::TempDir;
 
 pub(crate) const LOOP: &str = "(loop $on (br $on)) unreachable";
 
-/// A module with a memory of `pages`, an `alloc` that always gives 1024, and `rest`.
+/// A module with a memory of `pages`, an `alloc` that always returns 1024, and `rest`.
 pub(crate) fn module(pages: u32, rest: &str) -> Vec<u8> {
     let text = format!(
         r#"(module (memory (export "memory") {pages})
@@ -65,7 +65,7 @@ impl Host {
     }
 }
 
-/// `bytes` in pieces that are no chunks.
+/// `bytes` in pieces that do not align with chunks.
 pub(crate) fn body(bytes: &[u8]) -> Body {
     let pieces: Vec<_> = bytes.chunks(100_003).map(Bytes::copy_from_slice).collect();
     stream::iter(pieces).map(Ok).boxed()

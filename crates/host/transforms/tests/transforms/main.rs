@@ -1,4 +1,4 @@
-//! Transforms that work, and transforms that do their worst: the host goes on, and says why they ended.
+//! Well-behaved and hostile transforms: the host keeps running, and reports why they ended.
 #![allow(clippy::unwrap_used, clippy::panic, missing_docs)]
 
 mod bounds;

@@ -88,7 +88,7 @@ fn args_stay_as_they_are_written() {
 }
 
 #[test]
-fn an_empty_file_is_no_policy() {
+fn an_empty_policy_file_is_rejected() {
     for text in ["", " \n", "# nothing\n", "---\n"] {
         says(&Policy::parse(text).unwrap_err(), "policy: is empty");
     }
@@ -156,7 +156,7 @@ fn both_spellings_of_a_trigger_are_taken_and_one_is_written() {
 }
 
 #[test]
-fn a_slip_that_looks_right_is_named() {
+fn a_plausible_looking_mistake_is_reported() {
     for (text, words) in [
         ("compression:\u{a0}lz4\ndedupe: true\n", "line 1 has a no-break space"),
         ("compression: “lz4”\n", "line 1 has curly quotes"),

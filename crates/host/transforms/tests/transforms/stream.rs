@@ -41,7 +41,7 @@ fn bytes_pass_through_a_chain_unchanged_and_in_order() {
 }
 
 #[test]
-fn a_chain_that_fails_in_its_middle_does_not_end_as_if_it_were_whole() {
+fn a_failure_in_mid_chain_ends_the_stream_with_an_error() {
     // The second chunk is one too many.
     let once = process(
         "(if (i32.load (i32.const 0)) (then unreachable)) (i32.store (i32.const 0) (i32.const 1)) \
@@ -72,7 +72,7 @@ async fn neither_output_nor_a_failure_waits_for_more_input() {
 }
 
 #[tokio::test]
-async fn an_input_that_fails_gives_no_clean_end() {
+async fn a_failing_input_ends_the_stream_with_an_error() {
     let chain = Host::new().chain(&vec![module(2, &same()); 2], "").unwrap();
     let error = Error::unavailable("chunk: is gone").retry_after_ms(7);
     let input = endless().take(3).chain(stream::iter([Err(error.clone())]));
@@ -93,7 +93,7 @@ async fn the_input_is_read_only_a_little_ahead_of_a_slow_reader() {
 }
 
 #[tokio::test]
-async fn a_guest_that_loops_or_waits_hinders_no_reader_and_ends_with_its_output() {
+async fn a_stuck_guest_blocks_no_reader_and_stops_when_its_output_is_dropped() {
     let host = Host::new();
     let other = host.chain(&[module(2, &same())], "").unwrap();
     for (code, input) in [(process(LOOP), endless()), (same(), endless()), (same(), stalling())] {
@@ -108,7 +108,7 @@ async fn a_guest_that_loops_or_waits_hinders_no_reader_and_ends_with_its_output(
 }
 
 #[tokio::test]
-async fn only_so_many_transforms_run_at_once() {
+async fn concurrent_transforms_are_limited() {
     let host = Host::new();
     let chain = host.chain(&vec![module(2, &same()); TRANSFORMS_MAX], "").unwrap();
     let mut open: Vec<_> =

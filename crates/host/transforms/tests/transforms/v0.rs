@@ -5,7 +5,7 @@ use althing_protocol::Kind;
 use althing_transforms::limits::CHUNK_BYTES;
 
 #[test]
-fn a_transform_gets_whole_chunks_and_may_end_with_more() {
+fn a_transform_gets_whole_chunks_and_finish_may_add_output() {
     // Each chunk becomes its length, in four bytes; the end is the first four bytes of its memory.
     let lengths = process(
         "(i32.store (i32.const 8) (local.get $len)) \
@@ -19,7 +19,7 @@ fn a_transform_gets_whole_chunks_and_may_end_with_more() {
 }
 
 #[test]
-fn what_lies_outside_of_a_guests_memory_is_not_read() {
+fn out_of_bounds_guest_memory_is_not_read() {
     for (at, len) in [("65530", "7"), ("-1", "1"), ("0", "-1"), ("-1", "-1"), ("65536", "1")] {
         let constant = |n: &str| format!("(i32.const {n})");
         let error = fails(module(1, &gives(&constant(at), &constant(len))), "");
@@ -58,7 +58,7 @@ fn a_module_that_does_not_fit_is_refused_with_the_reason() {
 
 #[test]
 fn both_buffers_are_freed_unless_they_overlap() {
-    // `dealloc` notes address and length in a byte each, and `finish` gives the notes.
+    // `dealloc` records address and length in one byte each, and `finish` returns those records.
     let noting = r#"(module (memory (export "memory") 1) (global $end (mut i32) (i32.const 0))
         (func (export "alloc") (param i32) (result i32) i32.const 100)
         (func (export "dealloc") (param i32 i32)

@@ -79,7 +79,7 @@ fn a_component_has_the_bounds_of_a_module() {
 }
 
 #[tokio::test]
-async fn the_clock_ends_a_component() {
+async fn the_deadline_stops_a_component() {
     let host = Host::with_call_time(std::time::Duration::from_secs(1));
     let chain = host.chain(&[changed(&[(PROCESS, LOOP)])], "").unwrap();
     says(&length(chain.stream(body(b"a"))).await.unwrap_err(), "took longer than 1 s");

@@ -22,7 +22,7 @@ use serde_json::{Map, Value};
 use std::collections::BTreeMap;
 use uuid::Uuid;
 
-/// Names of attached keys begin so.
+/// Prefixes of the names of attached keys.
 pub(crate) const ID: &str = "id/";
 pub(crate) const SIDECARS: &str = "sidecars/";
 
@@ -190,7 +190,7 @@ impl Tree {
     }
 }
 
-/// The id of the entry at `path`, if there is one that the log entry `index` knew. Blocks.
+/// The id of the entry at `path`, if it already existed at the log entry `index`. Blocks.
 pub(crate) fn id_at(
     capsules: &Capsules,
     view: &View,

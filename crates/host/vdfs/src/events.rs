@@ -1,4 +1,4 @@
-//! Changes of entries, made of the changed keys that watches see.
+//! Entry events, derived from the key changes that watches see.
 
 use crate::entry::{ID, SIDECARS, id_at};
 use althing_capsules::{Capsules, attached, path};
@@ -11,7 +11,7 @@ use uuid::Uuid;
 /// The change of one entry by one entry of the log.
 #[derive(Clone, Debug, Serialize)]
 pub struct Event {
-    /// The UUID. None if the entry is gone, and the log does not tell its id.
+    /// The UUID. None if the entry is gone, and the log does not contain its id.
     pub id: Option<Uuid>,
     /// The path.
     pub path: String,

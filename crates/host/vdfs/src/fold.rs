@@ -1,4 +1,4 @@
-//! One spelling for texts that people take for equal.
+//! Normalizes text so that equivalent spellings compare equal.
 
 use unicode_normalization::UnicodeNormalization;
 
@@ -19,7 +19,7 @@ mod tests {
     use super::fold;
 
     #[test]
-    fn case_and_form_do_not_count_but_accents_do() {
+    fn fold_ignores_case_and_unicode_form_but_not_accents() {
         for (name, typed) in [
             ("Ku\u{308}che", "KÜCH"),
             ("KÜCHE", "u\u{308}che"),

@@ -46,10 +46,10 @@ pub mod limits {
     pub const PAGE_ITEMS_MAX: usize = 1_000;
     /// A page ends once its entries have this many bytes as JSON.
     pub const PAGE_BYTES_MAX: usize = 1 << 20;
-    /// A page ends after a look at this many keys.
+    /// A page ends after scanning this many keys.
     pub const PAGE_LOOKS_MAX: usize = 10_000;
     /// Entries that get their embeddings in one transaction. Each takes two conditions and two writes.
     pub const EMBEDDINGS_AT_ONCE_MAX: usize = althing_protocol::limits::TXN_OPS_MAX / 2;
-    /// Results of one search by meaning.
+    /// Results of one semantic search.
     pub const SIMILAR_ENTRIES_MAX: usize = 100;
 }

@@ -1,7 +1,7 @@
 //! Facts about all entries of a folder, in the memory of this node.
 //!
-//! A caller's grants end at its folder, so no caller could write an index for the whole realm. The first question
-//! scans the tree, and later questions read the log since then. Facts that nobody asks for cost nothing.
+//! A caller's grants are limited to its folder, so no caller could write an index for the whole realm. The first query
+//! scans the tree, and later queries read the log since then. Facts that are never queried cost nothing.
 
 use crate::{changed_paths, owner};
 use althing_capsules::Capsules;
@@ -19,7 +19,7 @@ pub(crate) trait Facts: Default + Send + 'static {
     /// Replaces the facts about `path` by the facts in `view`, where the entry may be gone. Blocks.
     fn note(&mut self, capsules: &Capsules, view: &View, path: &str) -> Result<()>;
 
-    /// A scan has come to `key`, which is `path` itself or is attached to it. Blocks.
+    /// Called when a scan reaches `key`, which is `path` itself or is attached to it. Blocks.
     fn meet(&mut self, capsules: &Capsules, view: &View, path: &str, key: &[u8]) -> Result<()> {
         if key == path.as_bytes() { self.note(capsules, view, path) } else { Ok(()) }
     }
@@ -37,7 +37,7 @@ pub(crate) struct State<T> {
     facts: T,
     /// The last entry of the log that the facts include. 0 before the first scan.
     position: u64,
-    /// The entries that the last scan met. If the log has grown by more, another scan is cheaper.
+    /// The number of entries in the last scan. If the log has grown by more, rescanning is cheaper.
     scanned: u64,
 }
 
@@ -46,7 +46,7 @@ impl<T: Facts> Mirror<T> {
         Self { folder: folder.into(), state: Arc::default() }
     }
 
-    /// The facts of a state that is as fresh as `read`. Other questions wait while the guard lives.
+    /// The facts of a state that is as fresh as `read`. Other queries wait while the guard is held.
     pub(crate) async fn facts(
         &self,
         capsules: &Arc<Capsules>,

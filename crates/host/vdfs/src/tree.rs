@@ -1,4 +1,4 @@
-//! Finding the entry that a caller means, and changing it beside other writers.
+//! Resolves the entry that a caller refers to, and changes it safely among concurrent writers.
 
 use crate::{
     entry::Loaded,
@@ -22,7 +22,7 @@ use std::{
 use tokio::sync::Mutex;
 use uuid::Uuid;
 
-/// Times that a change is prepared anew because another writer came first.
+/// Maximum retries of a change that loses a race with another writer.
 const RACES_MAX: u64 = 32;
 
 /// The entries of a realm. A node has one tree, because a tree keeps ids, names and embeddings in memory.
@@ -33,7 +33,7 @@ pub struct Tree {
     /// Whether the first scan for `names` has ended.
     has_names: AtomicBool,
     pub(crate) vectors: Mirror<Vectors>,
-    /// Of the folder of the last question alone, so that callers cannot fill the memory.
+    /// Only for the most recently queried folder, so that callers cannot exhaust memory.
     pub(crate) reads: Mutex<Mirror<Reads>>,
 }
 
@@ -45,7 +45,7 @@ pub(crate) struct Place {
 }
 
 impl Tree {
-    /// Reads nothing before the first question.
+    /// Reads nothing before the first query.
     pub fn new(capsules: &Arc<Capsules>) -> Arc<Self> {
         Arc::new(Self {
             capsules: Arc::clone(capsules),
@@ -93,7 +93,7 @@ impl Tree {
         }
         let path = self.ids.facts(&self.capsules, context.read).await?.path(id);
         let path = path.ok_or_else(|| missing(entry))?;
-        // The usual denial would tell the path.
+        // The usual denial would reveal the path.
         context.allow(&need("get", &path)).await.map_err(|error| match error.kind {
             Kind::Denied => Error::denied(format!(
                 "entry {id}: the caller lacks a grant for sys/get at its path; give the path instead of the UUID"
@@ -117,8 +117,8 @@ impl Tree {
         seen.await
     }
 
-    /// Commits the change that `prepare` makes, and gives the index of the log entry with the other half of the pair.
-    /// An empty change takes no entry, and has the index 0.
+    /// Commits the change from `prepare`, and returns its log index with `prepare`'s second value. An empty change
+    /// writes no entry, and has the index 0.
     pub(crate) async fn change<T, F: Future<Output = Result<(Change, T)>>>(
         &self,
         context: &Context,
@@ -134,7 +134,7 @@ impl Tree {
                 Err(error) if error.kind == Kind::Conflict && races < RACES_MAX => races += 1,
                 committed => return Ok((committed?, made)),
             }
-            // Writers that try again in step would meet again.
+            // Add jitter, or the writers would collide again.
             tokio::time::sleep(Duration::from_millis(rand::random_range(0..10 * races))).await;
         }
     }
@@ -174,7 +174,7 @@ impl Place {
                 "entry {path}: already exists; choose another path, or set on_conflict to \"rename\""
             )));
         }
-        // A caller may use one path for all its entries. So double and halve, and do not count.
+        // A caller may use one path for all its entries, so use exponential and binary search instead of counting up.
         let is_taken = |number| kv::get(view, &numbered(path, number)).map(|found| found.is_some());
         let (mut taken, mut free) = (1_u64, 2);
         while free < 1 << 62 && is_taken(free)? {
@@ -206,7 +206,7 @@ fn missing(entry: &str) -> Error {
 #[cfg(test)]
 mod tests {
     #[test]
-    fn the_number_stands_before_the_ending_of_the_name() {
+    fn the_number_is_inserted_before_the_extension() {
         for (path, numbered) in [
             ("/a/new.eml", "/a/new-2.eml"),
             ("/a.b/c", "/a.b/c-2"),

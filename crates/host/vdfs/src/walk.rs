@@ -22,7 +22,7 @@ pub fn folder(path: &str) -> String {
     format!("{}/", path::rooted(path).trim_end_matches('/'))
 }
 
-/// The first key behind `key`, which is no entry. One step leaves a whole reserved folder behind.
+/// The first key after `key`, which is not an entry. Skips a whole reserved folder in one step.
 fn behind_hidden(key: Vec<u8>) -> Vec<u8> {
     let attached = str::from_utf8(&key).ok().and_then(attached::split);
     let attached = attached.map(|(path, _)| attached::key(path, ""));
@@ -34,7 +34,7 @@ fn behind_hidden(key: Vec<u8>) -> Vec<u8> {
 
 #[derive(Default)]
 pub(crate) struct Walk {
-    /// Without a slash at its end, it is the path of the first entry, and the beginning of the other paths.
+    /// Without a trailing slash, this is the path of the first entry, and a prefix of the others.
     pub(crate) folder: String,
     pub(crate) is_recursive: bool,
     pub(crate) after: Option<String>,
@@ -46,7 +46,7 @@ pub(crate) struct Walk {
 }
 
 impl Walk {
-    /// The entries that the caller may list, and that `takes` takes. Blocks.
+    /// The entries that the caller may list, and that `takes` accepts. Blocks.
     pub(crate) fn page(
         &self,
         capsules: &Capsules,
@@ -96,7 +96,8 @@ impl Walk {
         Ok(page)
     }
 
-    /// The keys that the index names. Hidden ones must not count as looks, or the end of a page would tell of them.
+    /// The candidate keys from the index. Hidden ones must not count towards the scan limit, or page boundaries would
+    /// reveal them.
     fn candidates(&self, check: &ReadCheck) -> Option<impl Iterator<Item = Result<Vec<u8>>>> {
         let after = self.after.as_deref().unwrap_or_default();
         let paths = self.index.as_ref()?.candidates(&self.folder, after, &self.text);
@@ -117,7 +118,7 @@ impl Walk {
         Some(&path[..=self.folder.len() + slash])
     }
 
-    /// The first key behind `path`, or behind the folder that stands for it. No text has the byte 255.
+    /// The first key after `path`, or after the folder that represents it. UTF-8 never contains the byte 255.
     fn behind(&self, path: &str) -> Vec<u8> {
         let (start, byte) = self.subfolder(path).map_or((path, 0), |folder| (folder, u8::MAX));
         [start.as_bytes(), &[byte]].concat()

@@ -12,9 +12,9 @@ use std::{
     sync::Arc,
 };
 
-/// An unpacked block fits into the processor's first cache.
+/// An unpacked block fits into the L1 cache.
 const BLOCK_BYTES: usize = 16 << 10;
-/// Stands in a line for [`Text::Unknown`].
+/// Encodes [`Text::Unknown`] in a line.
 const UNKNOWN: u8 = 1;
 
 /// The name and the metadata of an entry.
@@ -32,7 +32,7 @@ pub(super) type Changes = BTreeMap<String, Option<Text>>;
 pub(crate) struct Blocks(BTreeMap<Arc<str>, Arc<[u8]>>);
 
 impl Blocks {
-    /// The paths below `folder` and behind `after` that may have the folded `text`, in order.
+    /// The paths below `folder` and after `after` that may contain the folded `text`, in order.
     pub(crate) fn candidates<'a>(
         &'a self,
         folder: &'a str,
@@ -51,7 +51,7 @@ impl Blocks {
             })
     }
 
-    /// Packs each block that `changes` touch anew, once.
+    /// Repacks each block that `changes` touch, once.
     pub(super) fn merge(&mut self, changes: Changes) -> Result<()> {
         let mut changes = changes.into_iter().peekable();
         while let Some((path, _)) = changes.peek() {

@@ -1,4 +1,4 @@
-//! The index for the search by text. It only names candidates: the walk checks the rights to each, and reads it.
+//! The text search index. It only yields candidates: the walk checks access to each, and reads it.
 
 mod blocks;
 
@@ -22,7 +22,7 @@ pub(crate) struct Names {
 }
 
 impl Names {
-    /// The index as it is now. A search in it holds up nobody else. Blocks.
+    /// A snapshot of the index, which can be searched without blocking others. Blocks.
     pub(crate) fn snapshot(&mut self) -> Result<Arc<Blocks>> {
         if !self.changes.is_empty() {
             self.merge()?;
@@ -48,7 +48,7 @@ impl Facts for Names {
         self.set(path, Some(head.map_or(Text::Unknown, |(head, _)| text_of(&head))))
     }
 
-    /// Most entries have no head, so the scan looks nothing up until it meets one. A head sorts behind its entry.
+    /// Most entries have no head, so the scan does no lookups until it finds one. A head sorts after its entry.
     fn meet(&mut self, capsules: &Capsules, view: &View, path: &str, key: &[u8]) -> Result<()> {
         if key == path.as_bytes() {
             self.set(path, Some(Text::Folded(String::new())))
@@ -67,7 +67,7 @@ fn text_of(head: &Head) -> Text {
     if folded.len() > INDEXED_TEXT_BYTES_MAX { Text::Unknown } else { Text::Folded(folded) }
 }
 
-/// The texts of `value` in which a search looks. The names of fields are not among them.
+/// The searchable strings in `value`. Field names are excluded.
 pub(crate) fn texts_in(value: &Value) -> Vec<&str> {
     match value {
         Value::String(text) => vec![text],

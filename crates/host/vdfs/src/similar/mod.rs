@@ -1,7 +1,7 @@
 //! The embeddings of entries: keeping them, and finding the nearest ones. This crate computes no embedding.
 //!
-//! An embedding is a field of its entry's head. So it is sealed, it moves and goes with the entry, and the grants of
-//! the entry cover it.
+//! An embedding is a field of its entry's head. So it is sealed, it is moved and deleted with the entry, and the
+//! entry's grants cover it.
 
 mod nearest;
 mod vector;
@@ -26,14 +26,14 @@ use std::cell::Cell;
 #[derive(Clone, PartialEq, Serialize, Deserialize)]
 pub(crate) struct Embedding {
     vector: Vector,
-    /// The `hash` of the entry at the time. Once a read gives other bytes, the vector tells of a text that the reader
-    /// may not know, for example because a new policy redacts it. Such a vector does not count.
+    /// The entry's `hash` when it was embedded. Once a read returns different bytes, the vector describes text that the
+    /// reader may not be allowed to see, for example because a new policy redacts it. Such a vector is ignored.
     content: String,
     /// See [`NewEmbedding::source`].
     source: Option<String>,
 }
 
-/// An embedding that an entry is to get.
+/// An embedding to store for an entry.
 #[derive(Clone)]
 pub struct NewEmbedding {
     /// The UUID or the path of the entry.
@@ -42,20 +42,20 @@ pub struct NewEmbedding {
     pub vector: Vector,
     /// If the entry has another `hash` by now, or is gone, the entry is left out. Without a hash, the entry must exist.
     pub if_hash: Option<String>,
-    /// Names the name and metadata that went into the vector. None if a caller has chosen the text.
+    /// Identifies the name and metadata that went into the vector. None if a caller chose the text.
     pub source: Option<String>,
 }
 
 impl Loaded {
-    /// The embedding, if it was made of the content that a read gives now.
+    /// The embedding, if it was computed from the content that a read currently returns.
     fn embedding(&self) -> Option<&Embedding> {
         self.head.embedding.as_ref().filter(|embedding| embedding.content == self.hash())
     }
 }
 
 impl Tree {
-    /// Up to `limit` entries whose paths begin with `prefix` and that need a new embedding, and the number of entries
-    /// passed over as up to date. `source_of` gives the beginning of an up-to-date source, or none to leave an entry out.
+    /// Up to `limit` entries whose paths begin with `prefix` and that need a new embedding, and the number skipped as
+    /// up to date. `source_of` returns the prefix of an up-to-date source, or None to omit an entry.
     ///
     /// # Errors
     /// `conflict` for a folder in a mount.
@@ -99,7 +99,7 @@ impl Tree {
         self.place(context, entry, &["put"]).await.map(drop)
     }
 
-    /// Gives the entries their embeddings, in one transaction. Gives the number of entries that changed.
+    /// Stores the embeddings in one transaction. Returns the number of entries that changed.
     ///
     /// # Errors
     /// `denied`, `not-found`; `invalid` for more entries than one transaction takes.
@@ -132,7 +132,7 @@ impl Tree {
     }
 }
 
-/// The guard, path and new head of `entry`. None if the embedding is of older content, or is no news.
+/// The guard, path and new head of `entry`. None if the embedding is for older content, or changes nothing.
 fn with_embedding(entry: Loaded, new: NewEmbedding) -> Option<(Change, String, Head)> {
     let NewEmbedding { vector, if_hash, source, .. } = new;
     let embedding = Embedding { vector, content: entry.hash(), source };

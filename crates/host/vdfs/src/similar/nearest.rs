@@ -27,7 +27,7 @@ use std::{
 /// Scores have four decimals, because the rounding of vectors blurs the rest.
 const SCORE_STEPS: f32 = 10_000.0;
 
-/// The vector of each entry that has one. The vectors lie side by side, because a scan waits mostly for memory.
+/// The vector of each entry that has one, stored contiguously because a scan is memory-bound.
 #[derive(Default)]
 pub(crate) struct Vectors {
     rows: Vec<Vector>,

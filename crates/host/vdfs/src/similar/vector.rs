@@ -1,4 +1,4 @@
-//! An embedding in one byte a dimension.
+//! An embedding quantized to one byte per dimension.
 
 use althing_protocol::{Error, Result};
 use data_encoding::BASE64;
@@ -18,7 +18,7 @@ pub struct Vector {
 }
 
 impl Vector {
-    /// Rounds `embedding`, which may have any length but 0.
+    /// Quantizes `embedding`, which may have any nonzero magnitude.
     ///
     /// # Errors
     /// `invalid` for another count of numbers, for a number that is too large, and if all numbers are 0.
@@ -37,7 +37,7 @@ impl Vector {
         Self { length: (dot(&numbers, &numbers.map(i16::from)) as f32).sqrt().max(1.0), numbers }
     }
 
-    /// The function that gives the cosine of the angle between this vector and another.
+    /// Returns a function that computes the cosine similarity to this vector.
     pub(super) fn similarity(&self) -> impl Fn(&Self) -> f32 + use<> {
         let (wide, length) = (self.numbers.map(i16::from), self.length);
         move |other| (dot(&other.numbers, &wide) as f32 / (length * other.length)).clamp(-1.0, 1.0)

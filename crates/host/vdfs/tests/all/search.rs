@@ -1,4 +1,4 @@
-//! The search with its index, beside the plain walk.
+//! Compares the indexed search with the plain walk.
 
 use crate::{CREATE, PUT, pages};
 use althing_protocol::Kind;
@@ -95,7 +95,7 @@ async fn a_node_builds_the_index_by_itself_and_then_needs_one_page() {
 }
 
 #[tokio::test]
-async fn no_hit_and_no_cursor_tells_of_a_private_folder() {
+async fn results_and_cursors_do_not_reveal_a_private_folder() {
     let node = TestHost::new(Vec::new()).with_capsules().node().await;
     indexed(&node).await;
     for path in ["/a/cat", "/b/cat", "/c/cat", "/d/cat"] {

@@ -21,7 +21,7 @@ use wasmtime_wasi::{
     p2::{self, bindings::CommandPre},
 };
 
-/// How often the host is asked about a command that sleeps.
+/// How often the host is polled while a command sleeps.
 const TICK: Duration = Duration::from_millis(20);
 /// Threads that work on the files of one command.
 const FILE_THREADS_MAX: usize = 2;
@@ -39,7 +39,7 @@ enum Image {
     Component(CommandPre<State>),
 }
 
-/// The things that one run of a command gets.
+/// The settings for one run of a command.
 #[derive(Clone, Debug)]
 pub struct Run {
     /// Its name, and then its arguments.
@@ -63,7 +63,7 @@ pub struct Folder {
     pub is_writable: bool,
 }
 
-/// The reason why a run has no result. The caller knows the names of the limits, so it finds their words.
+/// Why a run has no result. The caller knows what the limits are called, so it writes their messages.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Failure {
     /// The command exited with an error, or crashed. The text has an excerpt of its stderr.
@@ -72,7 +72,7 @@ pub enum Failure {
     Memory,
     /// It used up [`Run::fuel_max`].
     Fuel,
-    /// The [`Host`] ended it, or it passed one of the [`limits`](crate::limits), or this machine could not run it.
+    /// The [`Host`] ended it, or it exceeded one of the [`limits`](crate::limits), or this machine could not run it.
     Ended(Error),
 }
 
@@ -92,7 +92,7 @@ impl Command {
     /// Compiles `bytes`, which are of the kind `foreign`, or takes them from the cache. Blocks.
     ///
     /// # Errors
-    /// `invalid`, with the kind, when the bytes are no command that can run here.
+    /// `invalid`, with the kind, when the bytes are not a command that can run here.
     pub fn load(engine: &Engine, foreign: &Foreign, bytes: &[u8]) -> Result<Self> {
         let refused =
             |why: &str| Error::invalid(format!("is a {} that cannot run: {why}", foreign.kind));
@@ -197,7 +197,7 @@ fn link_component(component: &component::Component) -> wasmtime::Result<Image> {
     CommandPre::new(linker.instantiate_pre(component)?).map(Image::Component)
 }
 
-/// Gives the host's reason for ending a command that sleeps. A command that computes sees the epoch instead.
+/// Returns the host's reason for stopping a sleeping command. A running command is stopped by the epoch instead.
 async fn watch(stdio: &Stdio) -> Error {
     loop {
         tokio::time::sleep(TICK).await;

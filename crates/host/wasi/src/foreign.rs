@@ -142,7 +142,7 @@ struct Outline<'a> {
 }
 
 impl<'a> Outline<'a> {
-    /// Of a file that is cut short, reads the part that is there. None if `image` is no WebAssembly.
+    /// Reads as much of a truncated file as there is. None if `image` is not WebAssembly.
     fn read(image: &'a [u8]) -> Option<Self> {
         let (mut outline, mut depth) = (None::<Self>, 0_u32);
         for payload in Parser::new(0).parse_all(image).map_while(Result::ok) {

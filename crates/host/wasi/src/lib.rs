@@ -1,7 +1,7 @@
 //! Runs standard WASI commands: programs with a `main`, which were built without an SDK of ours.
 //!
 //! ```text
-//!   foreign   tells the kind of a module or component that was not made for Althing
+//!   foreign   detects the kind of a module or component that was not made for Althing
 //!   command   compiles a command, and runs it once
 //!   stdio     connects its three streams to a `Host`
 //!   stderr    bounds one of them, and keeps an excerpt

@@ -75,7 +75,7 @@ impl Stdio {
     }
 }
 
-/// A command could ignore a failed read or write, and end well with half of its work. So it ends at once.
+/// Traps, because a command could otherwise ignore a failed read or write, and succeed with half its work done.
 fn trap(error: Error) -> StreamError {
     StreamError::Trap(wasmtime::Error::new(error))
 }

@@ -17,7 +17,7 @@ use althing_state::{Scope, View, Writes};
 use prost::Message;
 use std::{mem, sync::Arc};
 
-/// An entry at its place in the log.
+/// An entry with its log index.
 #[derive(Clone, Copy, Debug)]
 pub struct EntryAt<'a> {
     /// Its index.
@@ -38,18 +38,18 @@ pub struct Applied {
     pub result: v1::Result,
     /// The log's clock after the entry.
     pub timestamp_us: u64,
-    /// The log lines of guests: on this node only, in no digest.
+    /// Guest log lines. Local to this node, and not part of any digest.
     pub logs: Vec<LogLine>,
-    /// The grants under which instructions ran, in order: on this node only, in no digest.
+    /// The grants under which instructions ran, in order. Local to this node, and not part of any digest.
     pub granted: Vec<Granted>,
-    /// The capsules that lost their paths: on this node only, in no digest.
+    /// The capsules that lost their paths. Local to this node, and not part of any digest.
     pub dropped: Option<Dropped>,
 }
 
 /// A grant that let an instruction run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Granted {
-    /// The place of the instruction in its entry.
+    /// The position of the instruction in its entry.
     pub position: u32,
     /// The id of the grant.
     pub grant: u64,
@@ -76,7 +76,7 @@ pub(crate) struct EntryRun<'a> {
     pub(crate) index: u64,
     pub(crate) timestamp_us: u64,
     pub(crate) seed: &'a [u8],
-    /// The number in force before the entry. The whole entry runs under this number.
+    /// The semantics version in force before the entry. The whole entry runs under it.
     pub(crate) semantics: u32,
     /// The grants after the last instruction.
     table: Arc<GrantTable>,
@@ -90,7 +90,7 @@ pub(crate) struct EntryRun<'a> {
     pub(crate) logs: Vec<LogLine>,
     granted: Vec<Granted>,
     pub(crate) told: Told,
-    /// Only when the run is to be explained.
+    /// Set only when the run is being explained.
     pub(crate) notes: Option<Box<Notes>>,
 }
 
@@ -99,7 +99,7 @@ impl Machine {
     /// final, even if the intake's was different.
     ///
     /// # Errors
-    /// When this node cannot go on. A bad instruction is an outcome.
+    /// When this node cannot continue. A bad instruction produces an outcome instead.
     pub fn apply(&self, view: View, at: EntryAt<'_>) -> Result<Applied, Halt> {
         Ok(EntryRun::new(self, view, &at)?.entry(&at)?.0)
     }

@@ -1,4 +1,4 @@
-//! Checks of sizes and counts. Their texts are outcomes, so the wording never changes.
+//! Size and count checks. Their error messages are part of outcomes, so the wording must never change.
 
 use althing_protocol::{Error, Result};
 use std::fmt::Display;
@@ -10,7 +10,7 @@ pub(crate) fn check_bytes(what: impl Display, bytes: usize, max: usize) -> Resul
     Ok(())
 }
 
-/// As [`check_bytes`], for a thing that may not be empty.
+/// Like [`check_bytes`], but also rejects an empty value.
 pub(crate) fn check_filled(what: &str, bytes: usize, max: usize) -> Result<()> {
     if bytes == 0 || bytes > max {
         return Err(Error::invalid(format!("{what}: {bytes} bytes, wants 1 to {max}")));

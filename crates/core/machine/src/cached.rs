@@ -36,7 +36,7 @@ impl<T> Cached<T> {
         Ok(content)
     }
 
-    /// Repeats a change of the state in the cached table, if the cache holds `versions.old`.
+    /// Applies a state change to the cached table too, if the cache holds `versions.old`.
     pub(crate) fn amend(&self, versions: Versions, amend: impl FnOnce(&mut T))
     where
         T: Clone,
@@ -91,7 +91,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_amended_is_not_read_again_and_nothing_else_is_amended() {
+    fn amending_avoids_a_reload_and_applies_only_to_the_cached_version() {
         let cached = Cached::default();
         let loads = Cell::new(0);
         let get = |at: u8| -> Vec<u8> {

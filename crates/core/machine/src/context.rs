@@ -10,13 +10,13 @@ pub struct Context {
     pub author: PublicKey,
     /// Index of its entry.
     pub index: u64,
-    /// Its place among the instructions of the entry.
+    /// Its position among the entry's instructions.
     pub position: u32,
-    /// The log's clock: microseconds since the Unix epoch, never going back.
+    /// The log's clock, in microseconds since the Unix epoch. Never decreases.
     pub timestamp_us: u64,
-    /// 32 bytes that nobody could know before the entry was proposed.
+    /// 32 bytes that were unpredictable before the entry was proposed.
     pub seed: [u8; 32],
-    /// The number of the semantics in force.
+    /// The semantics version in force.
     pub semantics: u32,
 }
 
@@ -45,7 +45,7 @@ impl Events {
         self.bytes = mark.bytes;
     }
 
-    /// Whether so many more events fit, with so many bytes of topics and data.
+    /// Whether there is room for `events` more events with `bytes` bytes of topics and data.
     pub(crate) fn has_room(&self, events: usize, bytes: usize) -> bool {
         self.list.len() + events <= limits::EVENTS_MAX
             && self.bytes + bytes <= limits::OUTCOME_BYTES_MAX / 2
@@ -112,7 +112,7 @@ impl Logs {
     }
 }
 
-/// Short digest of an instruction: tells a retry from another instruction with its number.
+/// Short digest of an instruction. Distinguishes a retry from a different instruction with the same sequence number.
 pub(crate) fn digest(instruction: &v1::Instruction) -> Vec<u8> {
     use prost::Message;
     Hash::of(&instruction.encode_to_vec()).0[..16].to_vec()

@@ -51,7 +51,7 @@ pub struct InstructionExplained {
     pub instruction: v1::Instruction,
     /// False if the instruction was refused, or is a retry of a decided instruction.
     pub ran: bool,
-    /// The needs that were met, each with its grant.
+    /// The required permissions that were met, each with its grant.
     pub grants: Vec<GrantUsed>,
     /// The program's host calls, in order.
     pub calls: Vec<HostCall>,
@@ -63,7 +63,7 @@ pub struct InstructionExplained {
     pub outcome: v1::Outcome,
 }
 
-/// A need, and the grant that met it.
+/// A required permission, and the grant that provided it.
 #[derive(Clone, Debug, PartialEq)]
 pub struct GrantUsed {
     /// The access that the instruction needed.
@@ -90,7 +90,7 @@ pub struct CalleeExplained {
     pub calls: Vec<HostCall>,
 }
 
-/// The notes of one instruction that runs.
+/// The trace of a running instruction.
 #[derive(Debug, Default)]
 pub(crate) struct Trace {
     calls: Vec<HostCall>,
@@ -134,7 +134,7 @@ pub(crate) struct Notes {
 }
 
 impl Notes {
-    /// Notes an instruction that has got its outcome.
+    /// Records a finished instruction.
     pub(crate) fn instruction(
         &mut self,
         machine: &Machine,

@@ -1,8 +1,7 @@
 //! The one grant table: subject x program x method x path prefix. Deny by default.
 //!
-//! An exclusive grant reserves its prefix: below it, only grants of this prefix or a longer one count. So
-//! one grant can say that only the desktop's key writes `/processed_photos`, also against keys that may do
-//! everything.
+//! An exclusive grant reserves its prefix: below it, only grants for this prefix or a longer one count. So a single
+//! grant can restrict writes to `/processed_photos` to the desktop's key, even against keys with full access.
 
 mod reads;
 mod tokens;
@@ -28,7 +27,7 @@ const VERSION: &[u8] = b"grants";
 /// An error shows this many bytes of a path, enough for any actor's id.
 const PATH_BYTES_SHOWN: usize = limits::ACTOR_ID_BYTES_MAX;
 
-/// A reader of views and scopes alike.
+/// Read access to either a view or a scope.
 pub(crate) trait Read {
     fn read(&self, key: &Key) -> Result<Option<Value>, StateError>;
     fn page(&self, keyspace: &str, range: Range<'_>, limit: usize) -> Result<Page, StateError>;
@@ -120,7 +119,7 @@ pub struct GrantTable {
     to_any: Vec<Held>,
     exclusive: Vec<Held>,
     roles: BTreeMap<PublicKey, BTreeSet<String>>,
-    /// Here because the intake and apply hold the table for every entry: the number costs them no read.
+    /// Stored here because intake and apply already hold the table for every entry, which saves them a read.
     semantics: u32,
 }
 
@@ -164,7 +163,7 @@ impl GrantTable {
         Ok(view.get_often(&version_key())?.unwrap_or_default())
     }
 
-    /// The number of the semantics that the next entry runs under.
+    /// The semantics version that the next entry runs under.
     pub fn semantics(&self) -> u32 {
         self.semantics
     }
@@ -181,8 +180,8 @@ impl GrantTable {
 
     /// The most specific grant of `subject` that covers `need` at time `now_us`.
     ///
-    /// Where exclusive grants reach, the one with the longest prefix decides: only grants of that
-    /// prefix or a longer one count.
+    /// If exclusive grants apply, the one with the longest prefix wins: only grants for that prefix or a longer one
+    /// count.
     ///
     /// # Errors
     /// `denied`, naming the missing grant and the command that gives it.
@@ -209,7 +208,7 @@ impl GrantTable {
         self.find(subject, need, now_us).map_err(|reserved| denial(subject, need, reserved))
     }
 
-    /// The same as [`allow`](Self::allow), without the cost of a denial's text.
+    /// Like [`allow`](Self::allow), without the cost of formatting an error.
     pub fn allows<'a>(
         &self,
         subject: impl Into<Subject<'a>>,
@@ -378,7 +377,7 @@ pub(crate) fn is_touched(scope: &Scope) -> bool {
     scope.writes().get(&version_key()).is_some()
 }
 
-/// Marks the table as changed by `change`: the new version names the new content.
+/// Marks the table as changed by `change`. The new version identifies the new content.
 pub(crate) fn touch(scope: &mut Scope, change: &[u8]) -> Result<(), crate::Fault> {
     cached::touch(scope, version_key(), change).map(drop)
 }

@@ -1,5 +1,5 @@
-//! Keyspaces that `sys` keeps for the machine. A dot is no part of a program's id, so no program
-//! can name them; the bytes are described in `docs/internals/stored-formats.md`.
+//! The machine's internal keyspaces under `sys`. Program ids cannot contain a dot, so no program can access them. The
+//! formats are described in `docs/internals/stored-formats.md`.
 
 use althing_protocol::{Error, Result, SYS};
 use althing_state::Key;
@@ -22,7 +22,7 @@ pub(crate) const PROGRAM: &str = "sys.program";
 /// name -> a value whose format depends on the name.
 pub(crate) const META: &str = "sys.meta";
 
-/// A key of `sys`'s own store of keys and values.
+/// A key in the key-value store of `sys`.
 pub(crate) fn kv(key: &[u8]) -> Key {
     Key::new(SYS, key)
 }

@@ -9,8 +9,8 @@
 //!     | sessions   exactly once: a window of decided outcomes per session
 //!     | grants     permissions: one table for the intake and for apply
 //!     | programs   which images run
-//!     | members    which nodes the realm is to have
-//!     | semantics  which number of the rules is in force, and the switch to a higher one
+//!     | members    the intended membership of the realm
+//!     | semantics  which version of the rules is in force, and the switch to a higher one
 //!     | proposal   the checks of the intake, before an entry exists
 //!     | upkeep     work that no instruction asks for: ticks, and the hooks after instructions
 //!     |-- Native   trait of programs in Rust; `sys` is one, and so is each family of its methods

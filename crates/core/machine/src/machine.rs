@@ -22,13 +22,13 @@ pub trait Images: Send + Sync {
     /// When the image is missing here, or cannot be read.
     fn image(&self, hash: &Hash) -> Result<Result<Arc<Image>>, Halt>;
 
-    /// The compiled image of `hash`, if it is in memory. Never waits, and so must decide no outcome.
+    /// The compiled image of `hash`, if it is in memory. Never waits, so it must not affect any outcome.
     fn ready(&self, _hash: &Hash) -> Option<Arc<Image>> {
         None
     }
 
-    /// The bytes of the image `hash`. Only a stage that fails under an old number of the semantics needs
-    /// them, for the error text of that number.
+    /// The bytes of the image `hash`. Only needed when staging fails under an old semantics version, to produce that
+    /// version's error message.
     ///
     /// # Errors
     /// When the image is missing here, or cannot be read.
@@ -42,15 +42,15 @@ pub struct Machine {
     pub(crate) realm: RealmId,
     pub(crate) natives: Natives,
     pub(crate) contracts: Arc<Contracts>,
-    /// The highest number of the semantics that this machine runs.
+    /// The highest semantics version that this machine runs.
     pub(crate) semantics_max: u32,
 }
 
-/// One instruction before its verdict.
+/// An instruction that has not been checked yet.
 #[derive(Clone, Copy)]
 pub(crate) struct Asked<'a> {
     pub(crate) batch: &'a Batch,
-    /// Highest number decided in its session.
+    /// The highest sequence number decided in its session.
     pub(crate) highest: u64,
     pub(crate) sequence: u64,
     pub(crate) instruction: &'a v1::Instruction,
@@ -59,7 +59,7 @@ pub(crate) struct Asked<'a> {
     pub(crate) may_switch: bool,
 }
 
-/// The verdict on one instruction, given at the intake and again at apply, where it counts.
+/// The verdict on one instruction. It is computed at intake and again at apply, where it is final.
 pub(crate) enum Verdict {
     /// Run the instruction. Holds the active image if the program is a contract.
     Run(Option<v1::ImageInfo>),
@@ -71,18 +71,18 @@ pub(crate) enum Verdict {
 }
 
 impl Machine {
-    /// A machine with `sys`, `actor`, capsules, jobs, leases, and the given further families of methods of `sys`.
+    /// Creates a machine with `sys`, `actor`, capsules, jobs, leases, and the given extra families of `sys` methods.
     ///
     /// # Panics
-    /// When the id of a family is taken or malformed, or a family claims the first number of the semantics.
+    /// When a family's id is taken or malformed, or a family claims to exist in the first semantics version.
     pub fn new(realm: RealmId, images: Arc<dyn Images>, families: Vec<Box<dyn Native>>) -> Self {
         let natives = Natives::new(realm, Arc::clone(&images), families);
         let contracts = Arc::new(Contracts::new(images, None));
         Self { realm, natives, contracts, semantics_max: SEMANTICS }
     }
 
-    /// The same machine with the bytes of capsules. A machine without them halts at an entry that opens or
-    /// creates a capsule.
+    /// Gives the machine access to capsule contents. Without it, the machine halts at an entry that opens or creates a
+    /// capsule.
     #[must_use]
     pub fn with_contents(self, contents: Arc<dyn Contents>) -> Self {
         let images = Arc::clone(&self.contracts.images);
@@ -109,7 +109,7 @@ impl Machine {
         )))
     }
 
-    /// Session, then grant and ownership, then route. `granted` is told the id of the grant that meets each need.
+    /// Checks the session, then grants and ownership, then the route. Calls `granted` with the id of each grant used.
     pub(crate) fn verdict(
         &self,
         state: &impl Read,
@@ -171,7 +171,7 @@ impl Machine {
         self.needs_of(semantics, instruction)
     }
 
-    /// The grants that `instruction` needs under the number `semantics`, for any author.
+    /// The grants that `instruction` needs under the version `semantics`, for any author.
     ///
     /// # Errors
     /// `invalid` or `not-found`, when a native program refuses method or args.

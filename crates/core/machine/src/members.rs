@@ -29,7 +29,7 @@ pub(crate) fn list(state: &impl Read) -> Result<Vec<v1::Member>, Halt> {
     pairs.iter().map(|(_, bytes)| decode_stored("member", bytes)).collect()
 }
 
-/// Invitations that were neither used nor taken back, by their keys.
+/// Invitations that were neither used nor revoked, by key.
 pub(crate) fn invites(state: &impl Read) -> Result<Vec<(PublicKey, v1::Invite)>, Halt> {
     let pairs = state.pairs(keyspace::INVITE, b"", limits::INVITES_MAX + 1)?;
     pairs
@@ -53,7 +53,7 @@ pub(crate) fn first(node: &PublicKey) -> v1::Member {
     }
 }
 
-/// Ids count up.
+/// Ids are sequential.
 pub(crate) fn next_id(all: &[v1::Member]) -> u64 {
     all.last().map_or(FIRST, |last| last.id + 1)
 }
@@ -64,7 +64,7 @@ impl Machine {
         list(view)
     }
 
-    /// Invitations that were neither used nor taken back, by their keys. Some may have expired.
+    /// Invitations that were neither used nor revoked, by key. Some may have expired.
     pub fn invites(&self, view: &View) -> Result<Vec<(PublicKey, v1::Invite)>, Halt> {
         invites(view)
     }

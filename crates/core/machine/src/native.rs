@@ -1,4 +1,4 @@
-//! Programs in Rust: no sandbox, the same rules.
+//! Native programs: written in Rust and not sandboxed, but bound by the same rules.
 
 use crate::{
     Context, Due, Fault, Halt, Handling, Prerequisite, Tick, Upkeep,
@@ -21,7 +21,7 @@ pub trait Native: Send + Sync {
     /// The id of the program; for a family, the part of its methods' names before the dot.
     fn id(&self) -> &'static str;
 
-    /// The first number of the semantics that has this code. Under a lower number the code never runs.
+    /// The first semantics version that includes this code. It never runs under an earlier version.
     fn since(&self) -> u32;
 
     /// The grants that the author needs for this call. Also checks the args; a refused call is not proposed.
@@ -36,18 +36,18 @@ pub trait Native: Send + Sync {
     /// An outcome, or a halt of this node.
     fn apply(&self, call: &mut Call<'_>, method: &str, args: &[u8]) -> Result<Vec<u8>, Fault>;
 
-    /// How a node treats calls of `method` before the log has them. Decides no outcome.
+    /// How a node treats calls of `method` before they enter the log. Does not affect outcomes.
     fn handling(&self, _method: &str) -> Handling {
         Handling::default()
     }
 
-    /// The keys of `sys` that the call may write, if a node may merge the call with other calls into one
-    /// entry. None for a call that is prepared, emits events, or changes permissions. Decides no outcome.
+    /// The `sys` keys that the call may write, if a node may merge it with other calls into one entry. `None` for a
+    /// call that is prepared, emits events, or changes permissions. Does not affect outcomes.
     fn footprint(&self, _method: &str, _args: &[u8]) -> Option<Vec<Vec<u8>>> {
         None
     }
 
-    /// Refuses args that apply must go on accepting, because a log may have them. Decides no outcome.
+    /// Rejects args that apply must keep accepting, because existing logs may contain them. Does not affect outcomes.
     ///
     /// # Errors
     /// `invalid`, naming the field.
@@ -55,8 +55,8 @@ pub trait Native: Send + Sync {
         Ok(())
     }
 
-    /// The conditions outside the state that must hold before this call is proposed. The machine asks only
-    /// about methods that are [prepared](Handling::is_prepared). Decides no outcome.
+    /// The conditions outside the state that must hold before this call is proposed. Only called for methods that are
+    /// [prepared](Handling::is_prepared). Does not affect outcomes.
     ///
     /// # Errors
     /// A refusal of the call, or a halt of this node.
@@ -84,8 +84,8 @@ pub trait Native: Send + Sync {
         Ok(())
     }
 
-    /// Runs after each instruction, and each part of a tick, that succeeded. `program` emitted `events`, and
-    /// [`Scope::changes`] has its writes. Every put comes here, so return early.
+    /// Runs after each successful instruction or part of a tick. `program` emitted `events`, and [`Scope::changes`] has
+    /// its writes. This runs for every put, so return early.
     ///
     /// # Errors
     /// When this node cannot go on. The hook cannot fail the instruction.

@@ -1,4 +1,4 @@
-//! The native code of a machine, by number of the semantics.
+//! A machine's native code, by semantics version.
 
 use crate::{
     Images, Native, actor::Actor, capsules::Capsules, jobs::Jobs, leases::Leases, sys::Sys,
@@ -36,7 +36,7 @@ impl Natives {
         Self { sys: Sys::new(realm, images, listed), families }
     }
 
-    /// The code that answers `instruction` under `semantics`; none for a WASM program.
+    /// The native code that handles `instruction` under `semantics`. `None` for a WASM program.
     pub(crate) fn find(
         &self,
         semantics: u32,

@@ -12,7 +12,7 @@ use data_encoding::HEXLOWER;
 use std::sync::Arc;
 use v1::image_info::Kind;
 
-/// Methods of `sys` that manage the program at the path of their need.
+/// The `sys` methods that manage a program. The path of their required grant is the program's id.
 const MANAGING: [&str; 7] =
     ["stage", "activate", "rollback", "disable", "enable", "remove", "program_rules"];
 
@@ -129,7 +129,7 @@ impl Machine {
     }
 }
 
-/// A program of `kind`, in a sentence.
+/// Describes a program of `kind`, for use in a message.
 pub(crate) fn one_of(kind: Kind) -> &'static str {
     match kind {
         Kind::Contract => "a contract",
@@ -203,12 +203,12 @@ pub(crate) fn take_over(
     before
 }
 
-/// The same component may run with another manifest: that is another version.
+/// The same component with a different manifest counts as a different version.
 fn is_same(one: &v1::ImageInfo, other: &v1::ImageInfo) -> bool {
     (&one.image, &one.manifest) == (&other.image, &other.manifest)
 }
 
-/// The grant needed to call a WASM program. The need has no path.
+/// The grant needed to call a WASM program. It has no path.
 pub(crate) fn call_need(program: &str, method: &str) -> Result<Vec<RequiredGrant>> {
     ProgramId::new(program)?;
     Ok(vec![RequiredGrant::new(program, method)])

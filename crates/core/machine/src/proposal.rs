@@ -1,4 +1,4 @@
-//! The checks of the intake, before an entry exists. None of them decides an outcome.
+//! Intake checks, which run before an entry exists. None of them affects an outcome.
 
 use crate::{
     Fault, Halt, Machine, Native, actor,
@@ -18,12 +18,13 @@ pub enum IntakeDecision {
     Decided(Vec<v1::Outcome>),
 }
 
-/// How a node treats the calls of one method before the log has them.
+/// How a node treats calls of a method before they enter the log.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Handling {
     /// A call may have [prerequisites](Native::prerequisites).
     pub is_prepared: bool,
-    /// A node takes the call while its disk is low: the call frees space, or such a call depends on it.
+    /// A node accepts the call even when it is low on disk space, because the call frees space or enables one that
+    /// does.
     pub frees_space: bool,
     /// A call reads and writes one key, so it takes little time.
     pub has_one_key: bool,
@@ -36,9 +37,9 @@ pub enum Prerequisite {
     ImageHere(Hash),
     /// A quorum of the voters can run this image.
     ImageOnQuorum(Hash),
-    /// A quorum answers without the vote of this member. All such members of a batch count together.
+    /// A quorum is reachable without this member. All such members in a batch are excluded together.
     QuorumWithout(u64),
-    /// The members can run the number of this switch.
+    /// The members support the semantics version of this switch.
     MembersRun(v1::Semantics),
     /// A quorum of the voters has the newest realm key. The leader writes its id into [`v1::Prepared`].
     RealmKeyOnQuorum,
@@ -85,7 +86,7 @@ impl Machine {
         native.check_proposal(&instruction.method, &instruction.args)
     }
 
-    /// How a node treats `instruction` before the log has it. Reads no state and decodes no args.
+    /// How a node treats `instruction` before it enters the log. Reads no state and decodes no args.
     pub fn handling(&self, instruction: &v1::Instruction) -> Handling {
         let native = self.newest_native(instruction);
         native.map(|native| native.handling(&instruction.method)).unwrap_or_default()
@@ -94,8 +95,8 @@ impl Machine {
     /// The keys of `sys` that `instruction` may write, if the instruction may share an entry with
     /// instructions that write other keys. Two writes of one key in one entry would share a revision.
     ///
-    /// None if the instruction needs an entry of its own. That includes instructions that actors may be told
-    /// of, and requests to actors that may send, because an entry has one budget for such messages.
+    /// `None` if the instruction needs its own entry. That includes instructions that may notify actors, and requests
+    /// to actors that may send, because an entry has one budget for such messages.
     pub fn footprint(
         &self,
         view: &View,
@@ -139,7 +140,7 @@ impl Machine {
         Ok(Ok(all))
     }
 
-    /// Needs no state: if the number in force lacks the method, [`admit`](Self::admit) refuses the call.
+    /// Needs no state: if the version in force lacks the method, [`admit`](Self::admit) rejects the call.
     fn newest_native(&self, instruction: &v1::Instruction) -> Option<&dyn Native> {
         self.natives.find(self.semantics_max, instruction)
     }

@@ -11,7 +11,7 @@ use althing_sandbox::Deadline;
 use althing_state::{Page, Value, View};
 use std::ops::Bound;
 
-/// Limits of one count of a program's keys, in keys and in bytes read. A view must not be held for long.
+/// Limits for counting a program's keys, in keys and in bytes read. A view must not be held for long.
 const KEYS_COUNTED_MAX: usize = 100_000;
 const BYTES_COUNTED_MAX: usize = 64 << 20;
 
@@ -22,7 +22,7 @@ pub struct Queried {
     pub output: Result<Vec<u8>, Error>,
     /// The fuel that it used.
     pub fuel: u64,
-    /// What it logged. After an error, this is where the traceback is.
+    /// Its log output. After an error, this includes the traceback.
     pub lines: Vec<LogLine>,
 }
 
@@ -71,7 +71,7 @@ impl Machine {
         Ok((zero.highest + 1, sessions::list(view, author)?))
     }
 
-    /// Asks a contract's read-only `query`, which must answer before `deadline`.
+    /// Runs a contract's read-only `query`, which must finish before `deadline`.
     ///
     /// # Errors
     /// `not-found` for an unknown program, or a halt.

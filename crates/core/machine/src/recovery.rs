@@ -1,5 +1,5 @@
-//! Writes that no entry makes, because nobody could sign or decide that entry. A stopped node makes them when
-//! it restores or recovers a realm. No other node repeats them: it gets the state that they leave.
+//! Writes made outside the log, because no entry for them could be signed or committed. A stopped node makes them when
+//! it restores or recovers a realm. Other nodes do not repeat them, but receive the resulting state.
 
 use crate::{
     Fault, Halt,
@@ -22,7 +22,7 @@ pub struct Recovery {
     /// A random name for the history from that entry on. Two recoveries of one state get different names.
     #[prost(string, tag = "2")]
     pub line: String,
-    /// The member that went on alone.
+    /// The surviving member.
     #[prost(uint64, tag = "3")]
     pub member: u64,
     /// The time by that member's clock, in microseconds since the Unix epoch.
@@ -39,7 +39,7 @@ pub struct Recovery {
 /// The machine that takes a realm over.
 #[derive(Clone, Copy)]
 pub struct SoleMember<'a> {
-    /// The member whose place the machine has.
+    /// The member that the machine takes the place of.
     pub member: u64,
     /// The key of its node.
     pub node: &'a PublicKey,
@@ -55,8 +55,8 @@ impl Recovery {
         view.read(&key())?.map(|bytes| decode_stored("recovery", &bytes)).transpose()
     }
 
-    /// The writes that make `sole` the only member, as of the last entry in `view`, and let its operator do
-    /// everything. Also gives the record that they store, and the programs that they disable.
+    /// Returns the writes that make `sole` the only member, as of the last entry in `view`, and give its operator full
+    /// access. Also returns the record that they store, and the programs that they disable.
     ///
     /// # Errors
     /// When this node's disk fails, or there is no such member.
@@ -87,8 +87,8 @@ impl Recovery {
     }
 }
 
-/// The writes that put `sole` into the place of its member, and let its operator do everything; none if that
-/// node is the member. They are for a realm that comes back from a snapshot on another machine.
+/// Returns the writes that make `sole` replace its member and give its operator full access, or `None` if that node
+/// already is the member. Used when a realm is restored from a snapshot on another machine.
 ///
 /// # Errors
 /// When this node's disk fails, or there is no such member.
@@ -118,7 +118,7 @@ fn member(scope: &Scope, id: u64) -> Result<v1::Member, Fault> {
     Ok(found.ok_or_else(absent)?)
 }
 
-/// Ends all memberships but that of `sole`. Gives the nodes that were members, with the node that `sole` replaces.
+/// Ends all memberships except that of `sole`. Returns the former members, including the node that `sole` replaces.
 fn dismiss_others(scope: &mut Scope, sole: SoleMember<'_>) -> Result<Vec<v1::Member>, Fault> {
     let mut former = members::list(scope)?;
     former.retain(|member| member.is_current() && member.key != sole.node.0);
@@ -137,7 +137,7 @@ fn dismiss_others(scope: &mut Scope, sole: SoleMember<'_>) -> Result<Vec<v1::Mem
     Ok(former.into_iter().map(contact).collect())
 }
 
-/// Makes `sole` a voter, and lets its operator do everything. Gives the programs that are disabled now.
+/// Makes `sole` a voter, and gives its operator full access. Returns the programs that this disabled.
 fn take_over(scope: &mut Scope, sole: SoleMember<'_>) -> Result<Vec<String>, Fault> {
     let mut member = member(scope, sole.member)?;
     let before = PublicKey::try_from(member.key.as_slice())?;
@@ -157,7 +157,7 @@ fn grant_to(operator: &PublicKey, program: &str, method: &str) -> v1::Grant {
     v1::Grant { subject, program, method, ..v1::Grant::default() }
 }
 
-/// Adds `grant` unless the realm has it. No entry has so many instructions that one of them has taken `slot`.
+/// Adds `grant` unless the realm already has it. `slot` is free, because no entry has that many instructions.
 fn give(scope: &mut Scope, slot: u8, grant: &v1::Grant) -> Result<(), Fault> {
     let bytes = grant.encode_to_vec();
     // The roles may have changed too, so the table needs a new version even without a new grant.
@@ -169,8 +169,8 @@ fn give(scope: &mut Scope, slot: u8, grant: &v1::Grant) -> Result<(), Fault> {
     Ok(())
 }
 
-/// `*/*` does not reach a path with exclusive grants. If the realm has none there, a first one would shut all
-/// other keys out.
+/// `*/*` does not cover a path with exclusive grants. If the realm has none there, adding the first would lock out all
+/// other keys.
 fn grant_reserved(scope: &mut Scope, operator: &PublicKey) -> Result<(), Fault> {
     if !grants::list(scope)?.iter().any(|(_, grant)| grant.exclusive && grant.prefix == RESERVED) {
         return Ok(());

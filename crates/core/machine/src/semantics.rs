@@ -1,9 +1,9 @@
-//! The number of the semantics, and the switch to a higher number.
+//! The semantics version, and the switch to a higher one.
 //!
-//! The entry of a switch names the new number in the field `Signed.semantics`. A binary that cannot run
-//! the number stops at that entry, before it computes anything. The binary stops even if the switch then
-//! fails, for example because the entry before it revoked the grant: a binary without the field cannot even
-//! read the entry. So the intake refuses every switch that would fail on the current state.
+//! A switch entry carries the new version in the field `Signed.semantics`. A binary that does not support that version
+//! stops at the entry, before it computes anything. It stops even if the switch then fails, for example because the
+//! previous entry revoked the grant: a binary without the field cannot even read the entry. So the intake rejects every
+//! switch that would fail on the current state.
 
 use crate::{
     Applied, Call, Fault, Halt, Machine,
@@ -16,7 +16,7 @@ use std::sync::Arc;
 pub(crate) const SWITCH: &str = "semantics";
 
 impl Machine {
-    /// The same machine, but it runs no number above `semantics`: a stand-in for an older binary.
+    /// Limits the machine to versions up to `semantics`, to stand in for an older binary.
     #[must_use]
     pub fn up_to(self, semantics: u32) -> Self {
         Self { semantics_max: self.semantics_max.min(semantics), ..self }
@@ -27,11 +27,11 @@ impl Machine {
         target(batch).unwrap_or(0)
     }
 
-    /// For a node that is told results and runs no entry: if `entry` switched the realm, adds the switch to
+    /// For a node that receives results instead of running entries: if `entry` switched the realm, adds the switch to
     /// the writes of `told`.
     ///
     /// # Errors
-    /// When this binary cannot run the number of the entry, or this node's disk fails.
+    /// When this binary does not support the entry's version, or this node's disk fails.
     pub fn follow_switch(
         &self,
         view: &View,
@@ -44,14 +44,14 @@ impl Machine {
         };
         self.check_runs(to)?;
         let result = told.result.outcomes.first().and_then(|outcome| outcome.result.as_ref());
-        // The retry of an earlier switch repeats the success, and must not lower the number.
+        // A retry of an earlier switch reports success again, and must not lower the version.
         if matches!(result, Some(v1::outcome::Result::Output(_))) && to > view.semantics()? {
             told.writes.put_semantics(to);
         }
         Ok(())
     }
 
-    /// The grant table of a state whose number this machine runs.
+    /// Returns the state's grant table. Halts if this machine does not support the state's version.
     pub(crate) fn table_to_run(&self, state: &impl Read) -> Result<Arc<GrantTable>, Halt> {
         let table = self.contracts.grants.get(state)?;
         self.check_runs(table.semantics())?;
@@ -82,10 +82,10 @@ impl Machine {
         }
     }
 
-    /// Whether this binary can take a realm from the number `in_force` to the number `to`.
+    /// Checks that this binary can switch a realm from the version `in_force` to the version `to`.
     ///
     /// # Errors
-    /// `invalid` for a number that this binary does not run; `conflict` for a number that is not higher.
+    /// `invalid` for a version that this binary does not support; `conflict` for a version that is not higher.
     pub fn check_switch(&self, in_force: u32, to: u32) -> Result<()> {
         if to > self.semantics_max {
             return Err(Error::invalid(format!(
@@ -102,7 +102,7 @@ pub(crate) fn is_switch(instruction: &v1::Instruction) -> bool {
     instruction.method == SWITCH && instruction.program_id == SYS
 }
 
-/// The number that `batch` switches to, if a well-formed switch is its only instruction.
+/// The version that `batch` switches to, if a well-formed switch is its only instruction.
 fn target(batch: &Batch) -> Option<u32> {
     match batch.instructions.as_slice() {
         [only] if is_switch(only) => {
@@ -112,7 +112,7 @@ fn target(batch: &Batch) -> Option<u32> {
     }
 }
 
-/// At apply: an entry with the field `semantics` must hold the switch to that number, and nothing else.
+/// At apply: an entry with the field `semantics` must contain only the switch to that version.
 pub(crate) fn check_field(field: u32, batch: &Batch) -> Result<()> {
     if field == 0 || target(batch) == Some(field) {
         return Ok(());
@@ -133,11 +133,11 @@ fn check_higher(in_force: u32, to: u32) -> Result<()> {
     )))
 }
 
-/// Runs `sys/semantics`. The rest of this entry still runs under the old number.
+/// Runs `sys/semantics`. The rest of this entry still runs under the old version.
 pub(crate) fn switch(call: &mut Call<'_>, to: u32) -> Result<Vec<u8>, Fault> {
     check_higher(call.context.semantics, to)?;
     call.scope.put(Key::semantics(), encode_semantics(to))?;
-    // The cached grant table holds the number.
+    // The cached grant table includes the semantics version.
     grants::touch(call.scope, format!("{SWITCH} {to}").as_bytes())?;
     call.emit("semantics.raised", to.to_string().as_bytes())?;
     Ok(Vec::new())

@@ -12,7 +12,7 @@ use althing_protocol::{Result, entry_seed, limits, v1};
 use althing_state::{Scope, View};
 use std::sync::Arc;
 
-/// When a tick has work. The earlier of two values is the lesser.
+/// When a tick next has work. Earlier values compare as less.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Due {
     /// Now.
@@ -24,7 +24,7 @@ pub enum Due {
 }
 
 impl Due {
-    /// Work for the time `at_us`, seen at `now_us`.
+    /// Work scheduled for `at_us`, given the current time `now_us`.
     pub(crate) fn at(at_us: u64, now_us: u64) -> Self {
         if at_us <= now_us { Self::Now } else { Self::At(at_us) }
     }
@@ -52,15 +52,15 @@ impl Budget {
     }
 }
 
-/// The state and the moment that a hook of [`Native`] works with. A hook has no author.
+/// The state and time available to a [`Native`] hook. A hook has no author.
 pub struct Upkeep<'a> {
     /// The state, and the writes of the entry so far.
     pub scope: &'a mut Scope,
     /// Index of the entry.
     pub index: u64,
-    /// The log's clock: microseconds since the Unix epoch, never going back.
+    /// The log's clock, in microseconds since the Unix epoch. Never decreases.
     pub timestamp_us: u64,
-    /// The number of the semantics in force.
+    /// The semantics version in force.
     pub semantics: u32,
     pub(crate) contracts: &'a Arc<Contracts>,
     pub(crate) logs: &'a mut Logs,
@@ -71,11 +71,11 @@ pub struct Upkeep<'a> {
 
 /// One native program's part of a tick.
 pub struct Tick<'a> {
-    /// The state and the moment.
+    /// The state and the time.
     pub upkeep: Upkeep<'a>,
-    /// The share of this part.
+    /// This part's share of the tick's budget.
     pub budget: Budget,
-    /// 32 bytes that nobody could know before the tick was proposed. Each part has other bytes.
+    /// 32 bytes that were unpredictable before the tick was proposed. Different for each part.
     pub seed: [u8; 32],
     program: &'static str,
     pub(crate) events: Events,
@@ -106,7 +106,7 @@ impl Machine {
 }
 
 impl EntryRun<'_> {
-    /// Shows every native program that `program` succeeded. The savepoint of `program` is still open.
+    /// Notifies every native program that `program` succeeded. The savepoint of `program` is still open.
     pub(crate) fn after_instruction(
         &mut self,
         scope: &mut Scope,

@@ -21,7 +21,7 @@ pub(super) enum Args {
     Unsubscribe(v1::ActorTopic),
 }
 
-/// The methods, for people who mistyped one.
+/// The method list shown in the error for an unknown method.
 const METHODS: &str = "spawn, send, request, stop, remove, rollback, retry, send_at, send_every, \
                        cancel, subscribe, unsubscribe";
 

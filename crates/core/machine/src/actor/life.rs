@@ -14,11 +14,11 @@ use v1::{actor_info::Status, actor_step::Kind};
 
 /// One `actor/remove` ends at most this many timers, and as many subscriptions.
 const FORGET_MAX: usize = 256;
-/// When to try again, while messages for a stopped actor become dead letters, in milliseconds.
+/// Retry delay while a stopped actor's messages are turned into dead letters, in milliseconds.
 const RETRY_MS: u64 = 200;
 
 impl Actors<'_> {
-    /// Makes an actor, in the state that the program's `init` gives.
+    /// Creates an actor with the state that the program's `init` returns.
     pub(super) fn spawn(
         &mut self,
         author: &PublicKey,

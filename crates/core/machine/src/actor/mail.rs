@@ -8,7 +8,7 @@
 //! ```text
 //!   turn      5      6      7      8
 //!   many     m/1    m/2    m/3    m/4     four actors of one program
-//!   few      f/1                          comes while 4 is served: it does not wait for all of them
+//!   few      f/1                          arrives during turn 4, and does not wait for all of them
 //! ```
 
 use super::{Actors, records};
@@ -54,7 +54,7 @@ pub(super) struct Mailbox {
 }
 
 impl Mailbox {
-    /// Whether one more message of so many bytes may wait.
+    /// Checks that there is room to queue one more message of this size.
     fn check_room(&self, bytes: u64) -> Result<()> {
         let Self { info, share, queue } = self;
         let (actor, program) = (&info.actor, &info.program);
@@ -108,7 +108,7 @@ impl Mailbox {
 }
 
 impl Actors<'_> {
-    /// A message of this entry that no other message caused.
+    /// Builds a message that originates in this entry, rather than from another message.
     pub(super) fn mail(&self, sender: Sender, message: Vec<u8>) -> v1::ActorMail {
         let from = Some(v1::ActorSender { sender: Some(sender) });
         v1::ActorMail { from, message, index: self.at.index, ..Default::default() }
@@ -124,8 +124,8 @@ impl Actors<'_> {
         Ok(v1::ActorSent { waiting: self.post(&args.actor, &mail)? })
     }
 
-    /// Puts `mail` into the inbox of `to`. Gives how many messages wait there, this one among them.
-    /// Writes nothing when it fails.
+    /// Puts `mail` into the inbox of `to`. Returns the number of waiting messages, including this one. Writes nothing
+    /// on failure.
     ///
     /// # Errors
     /// `not-found` for an unknown actor; `conflict` for a stopped actor; `exhausted` when too much mail waits.
@@ -144,7 +144,7 @@ impl Actors<'_> {
         Ok(mailbox.info.waiting)
     }
 
-    /// Puts `mail` into the inbox of `to`, or else among the dead letters.
+    /// Puts `mail` into the inbox of `to`, or stores it as a dead letter if that fails.
     pub(super) fn post_or_letter(&mut self, to: &str, mail: v1::ActorMail) -> Result<(), Fault> {
         match Fault::outcome(self.post(to, &mail))? {
             Ok(_waiting) => Ok(()),

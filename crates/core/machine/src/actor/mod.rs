@@ -7,7 +7,7 @@
 //!     | turn       one message to one actor
 //!     | deliver    waiting mail, after the instructions of an entry and in ticks, in bounded parts
 //!     | history    a hash-chained record of steps; rollbacks
-//!     | timers     messages at a time
+//!     | timers     scheduled messages
 //!     | topics     subscriptions to events and changed keys (subscribers)
 //!     | tell       events and changed keys become messages to subscribers (news)
 //!     | upgrade    another version takes over all actors of a program, or none
@@ -123,7 +123,7 @@ impl Native for Actor {
         actors.tell(program, events, told)
     }
 
-    /// Delivers mail, if instructions of this entry brought some.
+    /// Delivers mail if this entry's instructions sent any.
     fn after_entry(&self, upkeep: &mut Upkeep<'_>) -> Result<(), Halt> {
         if !has_mail(upkeep.scope)? {
             return Ok(());

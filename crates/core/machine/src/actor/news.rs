@@ -107,7 +107,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn an_event_is_told_in_the_first_form_that_fits() {
+    fn an_event_is_encoded_in_the_first_form_that_fits() {
         let deep = format!("{}{}", "[".repeat(63), "]".repeat(63));
         let long = format!("\"{}\"", "x".repeat(limits::ACTOR_MESSAGE_BYTES_MAX));
         for (data, before, after) in [

@@ -201,7 +201,7 @@ pub(crate) fn step(
     record(state, "step of an actor", &numbered_key(STEP, actor, step))
 }
 
-/// One message that waits.
+/// Reads one message from an inbox.
 pub(crate) fn mail(
     state: &impl Read,
     actor: &str,
@@ -236,7 +236,7 @@ pub(crate) fn letter(state: &impl Read, letter: u64) -> Result<Option<v1::ActorL
     record(state, "dead letter", &letter_key(letter))
 }
 
-/// The deletion of an absent row would still be a write of the entry.
+/// Deletes the row only if it exists, because deleting an absent row would still count as a write.
 pub(crate) fn delete_present(scope: &mut Scope, key: Key) -> Result<(), Fault> {
     if scope.get(&key)?.is_some() {
         scope.delete(key)?;

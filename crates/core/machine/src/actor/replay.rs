@@ -1,4 +1,4 @@
-//! Replay: an actor's history is run again, and every hash in it is proved.
+//! Replay: reruns an actor's history and verifies every hash in it.
 //!
 //! A step records its component, its message and its limits, and the previous step gives its starting state. So a
 //! replay needs no other input. Fuel use and error texts may differ between binaries, and are not compared.
@@ -303,7 +303,7 @@ impl Replayer<'_> {
         Ok((decode_stored("step of an actor", &bytes)?, bytes))
     }
 
-    /// The component of a step, if the realm keeps it still.
+    /// The component that ran a step, if the realm still has it.
     fn image(&mut self, record: &v1::ActorStep) -> Result<Arc<Image>, Fault> {
         let hash = Hash::try_from(record.image.as_slice())?;
         if let Some(image) = self.image.as_ref().filter(|image| image.hash() == hash) {

@@ -21,8 +21,8 @@ pub(crate) fn limits_of(image: &v1::ImageInfo) -> ActorLimits {
     ActorLimits { fuel, memory_bytes_max, deadline: None }
 }
 
-/// Whether `instruction` is a request that cannot cause any mail, because the actor's program cannot send. In doubt,
-/// the answer is no.
+/// Whether `instruction` is a request that cannot cause any mail, because the actor's program cannot send. Returns
+/// false if unsure.
 pub(crate) fn is_quiet_request(
     images: &dyn Images,
     state: &impl Read,
@@ -99,7 +99,7 @@ impl Actors<'_> {
     }
 }
 
-/// The level and the text of a line. The world of actors has no levels, so the SDKs write them in front.
+/// Splits a log line into level and text. The actor WIT world has no log levels, so the SDKs write them as a prefix.
 fn level_of(text: &str) -> (&'static str, &str) {
     let levels = [("debug: ", "debug"), ("warn: ", "warn"), ("error: ", "error")];
     let found = levels.iter().find_map(|(mark, level)| Some((*level, text.strip_prefix(mark)?)));

@@ -198,7 +198,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn a_key_reaches_those_whose_prefix_it_has(prefixes in keys(), keys in keys()) {
+        fn a_key_matches_the_subscribers_of_its_prefixes(prefixes in keys(), keys in keys()) {
             let topics = topics(&prefixes);
             let subscribers = topics.of("sys", "kv").unwrap();
             let reached_by = |key: &str| -> Vec<String> {
@@ -220,7 +220,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_removed_is_not_reached_and_leaves_nothing() {
+    fn a_removed_subscription_stops_matching_and_leaves_nothing_behind() {
         let prefixes = ["/r".to_owned(), "/r".to_owned()];
         let mut topics = topics(&prefixes);
         for left in [1, 0] {

@@ -42,13 +42,13 @@ const _: () = assert!(
 pub(crate) struct Told {
     messages: usize,
     bytes: usize,
-    /// Prefixes and subscriptions that were looked at.
+    /// The number of prefixes and subscriptions examined.
     looks: usize,
     /// Whether the entry has reached a limit, and sends no further notification.
     full: bool,
-    /// Subscriptions whose missed notification is noted already.
+    /// Subscriptions whose missed notification has already been reported.
     noted: BTreeSet<Key>,
-    /// Topics whose subscriptions were all noted, by program. Each has the subscriptions added since.
+    /// Topics for which every subscription has been reported as missed, by program, with the subscriptions added since.
     ended: BTreeMap<String, BTreeMap<String, Vec<Subscriber>>>,
 }
 
@@ -312,7 +312,7 @@ mod tests {
     use std::cell::Cell;
 
     #[test]
-    fn an_author_is_asked_about_once_for_each_news_and_a_subscription_once() {
+    fn grants_are_checked_once_per_author_and_key_and_once_per_subscription() {
         let author = PublicKey([1; 32]);
         let subscriber = |n: usize| {
             let (actor, program, topic) = (format!("a/{n}"), "sys".to_owned(), "kv".to_owned());

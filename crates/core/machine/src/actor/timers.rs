@@ -1,4 +1,4 @@
-//! Timers: messages at a time, by the log's clock.
+//! Timers: messages scheduled by the log's clock.
 //!
 //! A timer is due once an entry's time reaches `due_us`. Missed firings merge into one, whether the realm had no leader
 //! or the previous message still waited. A periodic timer has at most one message in the inbox, and is not scheduled
@@ -149,7 +149,7 @@ impl Actors<'_> {
         self.end_timer(&timer)
     }
 
-    /// Ends up to `max` timers of an actor; gives how many it ended.
+    /// Cancels up to `max` timers of an actor, and returns how many.
     pub(super) fn forget_timers(&mut self, actor: &str, max: usize) -> Result<usize, Fault> {
         let timers = self.scope.pairs(records::TIMER, &records::of_actor(actor), max)?;
         for (_, bytes) in &timers {
@@ -204,7 +204,7 @@ impl Actors<'_> {
         let mail = self.mail_of(&timer)?;
         let may = self.check_sender(&info, &mail)?;
         let runs = running::check_running(&info).is_ok();
-        // If the message finds no room, the timer fires again at its first time after this pause.
+        // If there is no room for the message, the timer fires again at its first scheduled time after this delay.
         let retry_us = self.at.timestamp_us.saturating_add(limits::ACTOR_TIMER_RETRY_US);
         let retry_us = next_us(&timer, retry_us).filter(|_| runs && may.is_ok());
         let Some(retry_us) = retry_us else {
@@ -277,7 +277,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn missed_firings_come_as_one() {
+    fn missed_firings_are_coalesced() {
         for (due_us, period_us, now_us, expected) in [
             (10, 0, 10, None),
             (10, 5, 10, Some(15)),

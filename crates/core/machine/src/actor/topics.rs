@@ -141,7 +141,7 @@ impl Actors<'_> {
         self.end_subscription(topic)
     }
 
-    /// Ends up to `max` subscriptions of an actor; gives how many it ended.
+    /// Cancels up to `max` subscriptions of an actor, and returns how many.
     pub(super) fn forget_subscriptions(&mut self, actor: &str, max: usize) -> Result<usize, Fault> {
         let prefix = records::of_actor(actor);
         let subscribed = self.scope.pairs(records::SUBSCRIBED, &prefix, max)?;

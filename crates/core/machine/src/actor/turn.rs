@@ -1,4 +1,4 @@
-//! One message to one actor: its turn.
+//! A turn: one actor handles one message.
 
 use super::{
     Actors,
@@ -197,7 +197,7 @@ mod tests {
     }
 
     #[test]
-    fn what_follows_from_a_message_is_bounded() {
+    fn the_messages_caused_by_one_message_are_bounded() {
         for (count, hops) in [(1, limits::ACTOR_HOPS_MAX), (2, 13), (3, 8), (8, 4), (64, 2)] {
             let (messages, last) = all((0, 0), count);
             assert_eq!(last, hops, "{count} at once");

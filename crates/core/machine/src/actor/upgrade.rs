@@ -31,7 +31,7 @@ use v1::{actor_info::Status, actor_step::Kind};
 
 /// The topic of the event of a failed upgrade.
 const FAILED: &str = "program.upgrade_failed";
-/// When to try again, while actors are migrated or swept, in milliseconds.
+/// Retry delay while actors are being migrated or swept, in milliseconds.
 const RETRY_MS: u64 = 500;
 
 /// Brings an actor to its program's generation: the migrated state, if any, becomes the current state.

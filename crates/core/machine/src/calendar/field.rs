@@ -11,7 +11,7 @@ impl Set {
         (self.0 >> value) & 1 == 1
     }
 
-    /// The members from `least` on, in rising order.
+    /// The members that are at least `least`, in ascending order.
     pub(super) fn at_least(self, least: i64) -> impl Iterator<Item = i64> {
         (least.max(0)..64).filter(move |value| self.has(*value))
     }
@@ -45,7 +45,7 @@ pub(super) const WEEKDAYS: Field = Field {
 
 /// Stands for `L` among the days.
 pub(super) const LAST_DAY: i64 = 0;
-/// The other number of Sunday.
+/// Sunday can be written as 7 as well as 0.
 const LATE_SUNDAY: i64 = 7;
 
 impl Field {
@@ -78,7 +78,7 @@ impl Field {
             return Err("runs backwards; write two ranges with a comma between them".into());
         }
         let values = (first..=last).filter(|value| (value - first) % step.unwrap_or(1) == 0);
-        // Only the late Sunday lies above `max`.
+        // Only Sunday written as 7 exceeds `max`.
         Ok(values.fold(0, |bits, value| bits | (1 << (value % (self.max + 1)))))
     }
 

@@ -1,8 +1,8 @@
 //! When a schedule fires: a cron expression in a time zone.
 //!
-//! Firings decide outcomes, so the zone is a POSIX rule from the state and never a table of this
-//! machine. Times in this module are seconds since 1970, either real (`at`) or as the zone's wall
-//! clock shows them (`wall`). A `u64` of microseconds is less than 2^45 seconds, so no sum overflows.
+//! Firings affect outcomes, so the zone is a POSIX rule from the state, never this machine's time zone database. Times
+//! in this module are seconds since 1970, either real (`at`) or on the zone's wall clock (`wall`). A `u64` of
+//! microseconds is less than 2^45 seconds, so no sum overflows.
 
 mod cron;
 mod date;
@@ -16,7 +16,7 @@ use cron::Cron;
 use zone::{OFFSET_SECONDS_MAX, Zone};
 
 const SECOND_US: u64 = 1_000_000;
-/// The search ends here. The rarest day, 29 February on one weekday, returns within 40 years.
+/// The search limit. The rarest date, 29 February on a given weekday, recurs within 40 years.
 const HORIZON_SECONDS: i64 = 41 * 366 * date::DAY;
 
 /// The times at which a schedule fires.
@@ -63,22 +63,22 @@ impl Calendar {
             if found < span.end {
                 return Some(found);
             }
-            // Close to `at`, a clock that goes back may show a match again. Further on, no offset
-            // brings a match much nearer than `found`, so the search leaps there.
+            // Close to `at`, a clock that is set back may match again. Further out, no offset can move a match much
+            // earlier than `found`, so the search skips ahead.
             let slack = 2 * OFFSET_SECONDS_MAX;
             at = if span.end <= at + slack { span.end } else { span.end.max(found - slack) };
         }
     }
 }
 
-/// The value, or the reason and the remedy.
+/// The parsed value, or a message that says what is wrong and how to fix it.
 type Parsed<T> = std::result::Result<T, String>;
 
 fn read<T>(thing: &str, text: &str, bytes_max: usize, parse: fn(&str) -> Parsed<T>) -> Result<T> {
     if text.len() > bytes_max {
         return Err(Error::invalid(format!("{thing}: longer than {bytes_max} bytes; shorten it")));
     }
-    // Errors quote the text, and they reach terminals.
+    // Errors quote the text, and are printed to terminals.
     let text = text.trim_ascii().replace('\t', " ");
     if let Some(odd) = text.chars().find(|c| !matches!(c, ' '..='~')) {
         return Err(Error::invalid(format!(

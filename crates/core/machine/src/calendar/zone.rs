@@ -5,7 +5,7 @@ use std::ops::RangeInclusive;
 use super::Parsed;
 use super::date::{self, DAY, HOUR, MINUTE};
 
-/// No wall clock is this far from UTC: a rule may say 24:59:59, and summer adds an hour.
+/// Upper bound on any UTC offset: a rule may say 24:59:59, and daylight saving time adds an hour.
 pub(super) const OFFSET_SECONDS_MAX: i64 = 26 * HOUR;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -71,7 +71,7 @@ impl Zone {
                 if change > at {
                     span.end = span.end.min(change);
                 } else if change >= latest {
-                    // In a tie the later year wins, so `0/0,J365/25` is summer without an end.
+                    // In a tie the later year wins, so `0/0,J365/25` means permanent daylight saving time.
                     (latest, span.offset) = (change, offset);
                 }
             }
@@ -79,7 +79,7 @@ impl Zone {
         span
     }
 
-    /// The highest time that the wall clock has shown up to `now`.
+    /// The latest time that the wall clock has shown up to `now`.
     pub(super) fn highest_wall(&self, now: i64) -> i64 {
         let (mut at, mut highest) = (now - 2 * OFFSET_SECONDS_MAX, i64::MIN);
         while at <= now {
@@ -120,7 +120,7 @@ impl Change {
     }
 }
 
-/// The unread part of a rule. After a failure, this part begins at the fault.
+/// The unparsed rest of a rule. After a failure, it starts at the error.
 struct Reader<'a>(&'a str);
 
 impl<'a> Reader<'a> {
@@ -131,7 +131,7 @@ impl<'a> Reader<'a> {
         Some(Zone { offset, summer })
     }
 
-    /// The two changes are required, because POSIX leaves their default to the machine.
+    /// Both transitions are required, because POSIX leaves their default to the implementation.
     fn summer(&mut self, standard: i64) -> Option<Summer> {
         self.name()?;
         let offset = if self.0.starts_with(',') { standard + HOUR } else { -self.time(24)? };

@@ -1,4 +1,4 @@
-//! The node's side of capsules: the bytes behind a record.
+//! The node's side of capsules: access to the content that a record describes.
 //!
 //! If a method fails in an entry, the machine halts, because other nodes may succeed. So a node that expects to
 //! get the bytes later waits inside the method. If a method fails in a query, the contract gets the error.
@@ -22,7 +22,7 @@ pub trait Contents: Send + Sync {
     fn create(&self, new: NewCapsule) -> Result<Box<dyn Writer>>;
 }
 
-/// The run in which a contract reads.
+/// Whether a contract is reading in an entry or in a query.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Occasion {
     /// The entry of this index, which every node runs.
@@ -33,8 +33,8 @@ pub enum Occasion {
 
 /// One open capsule.
 pub trait Reader: Send {
-    /// The chunk that has the byte at `offset`, which lies before the end. The bounds of a piece decide fuel,
-    /// so they must follow from the record alone.
+    /// Returns the chunk that contains `offset`, which must be less than the size. Chunk boundaries affect fuel, so
+    /// they must depend only on the record.
     ///
     /// # Errors
     /// When this node cannot get the chunk.
@@ -50,14 +50,14 @@ pub struct Piece {
     pub bytes: Bytes,
 }
 
-/// The only inputs, beside the content, that may decide the stored bytes of a capsule that a contract writes.
+/// The only inputs, besides the content, that may affect the stored bytes of a capsule written by a contract.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct NewCapsule {
     /// The path that the record is sealed for.
     pub path: String,
     /// Id of the realm key, from the entry.
     pub key: Vec<u8>,
-    /// The source of salts. Each writer has another seed. The log is enough to compute the seed.
+    /// The seed for salts. It is unique per writer, and can be derived from the log alone.
     pub seed: [u8; 32],
     /// Index of the entry.
     pub index: u64,
@@ -65,7 +65,7 @@ pub struct NewCapsule {
     pub timestamp_us: u64,
 }
 
-/// One capsule that is being written. If the writer is dropped, no record names its chunks.
+/// A capsule that is being written. If the writer is dropped, no record references its chunks.
 pub trait Writer: Send {
     /// Appends `bytes`.
     ///
@@ -73,7 +73,7 @@ pub trait Writer: Send {
     /// When this node cannot store a chunk.
     fn write(&mut self, bytes: &[u8]) -> Result<()>;
 
-    /// Stores the rest, and gives the record.
+    /// Stores the remaining bytes, and returns the record.
     ///
     /// # Errors
     /// When this node cannot store a chunk.

@@ -1,6 +1,6 @@
 //! The records that lost their paths in an entry. Nodes fill the trash from them.
 //!
-//! The machine only reports them, so no outcome depends on the trash, and each semantics number has it.
+//! The machine only reports them, so no outcome depends on the trash, and it works under every semantics version.
 
 use super::held_in_row;
 use crate::sys::decode_pair;
@@ -12,7 +12,7 @@ use althing_state::{Key, Scope, Value};
 use prost::Message;
 use std::collections::BTreeSet;
 
-/// The effect of one entry on capsules. Nobody has checked a seal.
+/// The effect of one entry on capsules. Seals have not been verified.
 #[derive(Clone, PartialEq, Message)]
 pub struct Dropped {
     /// The time of the entry, in microseconds since the Unix epoch.
@@ -21,7 +21,7 @@ pub struct Dropped {
     /// The records that lost a path or their last hold, and the values that were attached to these paths.
     #[prost(message, repeated, tag = "2")]
     pub old: Vec<AtPath>,
-    /// The records that the entry wrote. They tell a move from a deletion.
+    /// The records that the entry wrote. They distinguish a move from a deletion.
     #[prost(message, repeated, tag = "3")]
     pub new: Vec<AtPath>,
 }
@@ -44,7 +44,7 @@ pub struct AtPath {
 }
 
 impl AtPath {
-    /// None unless the row has a record of a user, or is attached to a path.
+    /// Returns `None` unless the row holds a user's record or is attached to a path.
     fn of(key: &Key, row: &[u8]) -> Option<Self> {
         if key.keyspace() != SYS {
             let held = held_in_row(key.keyspace(), row).filter(|held| !is_reserved(&held.path))?;

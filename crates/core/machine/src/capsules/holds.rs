@@ -1,7 +1,7 @@
 //! The capsules that programs hold.
 //!
-//! A hold copies the record, so the capsule outlives its path. A short journal names the capsules that came and
-//! went, so a node follows a million holds without a scan.
+//! A hold copies the record, so the capsule outlives its path. A short journal lists the capsules that were added and
+//! removed, so a node can track a million holds without a scan.
 
 use super::{Capsule, dropped, size_of_record};
 use crate::{
@@ -14,9 +14,9 @@ use althing_state::{Key, Range, Scope, View};
 use prost::Message;
 use std::ops::Bound;
 
-/// Capsules that one `sys/remove` releases.
+/// Maximum number of capsules that one `sys/remove` releases.
 pub const RELEASED_AT_ONCE_MAX: usize = 2_500;
-/// Changes that the journal reaches back.
+/// The number of changes that the journal keeps.
 pub const JOURNAL_CHANGES_MAX: u64 = 1 << 16;
 
 /// number (8 bytes, big-endian) -> `HeldCapsule`.
@@ -63,8 +63,8 @@ pub fn changes(view: &View) -> Result<u64, Halt> {
     Ok(rows::get(view, META, CHANGES)?.unwrap_or(0))
 }
 
-/// The ids of the capsules that came or went since [`changes`] was `seen`; [`find`] tells which of the two.
-/// None if the journal does not reach back so far.
+/// The ids of the capsules added or removed since [`changes`] was `seen`; use [`find`] to tell which. `None` if the
+/// journal does not go back that far.
 pub fn changed_since(view: &View, seen: u64) -> Result<Option<Vec<Hash>>, Halt> {
     let now = changes(view)?;
     if now.checked_sub(seen).is_none_or(|behind| behind > JOURNAL_CHANGES_MAX) {
@@ -77,7 +77,7 @@ pub fn changed_since(view: &View, seen: u64) -> Result<Option<Vec<Hash>>, Halt> 
     ids.collect::<Result<_, _>>().map(Some)
 }
 
-/// If a row of a snapshot keeps a held capsule, its path and its record.
+/// Decodes the path and record from a snapshot row, if the row stores a held capsule.
 pub fn held_in_row(keyspace: &str, value: &[u8]) -> Option<v1::HeldCapsule> {
     (keyspace == HELD).then(|| v1::HeldCapsule::decode(value).ok())?
 }
@@ -96,12 +96,12 @@ pub(crate) fn capsule(rows: &dyn Read, id: &Hash) -> Result<Option<Capsule>, Hal
     Ok(Some(Capsule { id: *id, path, record, size }))
 }
 
-/// How often `program` holds the capsule `id`.
+/// The number of holds that `program` has on the capsule `id`.
 pub(crate) fn count(rows: &dyn Read, program: &str, id: &Hash) -> Result<u64, Halt> {
     Ok(rows::get(rows, HOLD, &hold_key(program, &id.0))?.unwrap_or(0))
 }
 
-/// Adds one hold, and gives the new count.
+/// Adds one hold, and returns the new count.
 pub(crate) fn hold(scope: &mut Scope, program: &str, capsule: &Capsule) -> Result<u64, Fault> {
     whole(scope, |scope| {
         let count = count(scope, program, &capsule.id)? + 1;
@@ -113,7 +113,7 @@ pub(crate) fn hold(scope: &mut Scope, program: &str, capsule: &Capsule) -> Resul
     })
 }
 
-/// Ends one hold. False if `program` has none.
+/// Releases one hold. Returns false if `program` has none.
 pub(crate) fn release(scope: &mut Scope, program: &str, id: &Hash) -> Result<bool, Fault> {
     whole(scope, |scope| {
         match count(scope, program, id)? {
@@ -151,7 +151,7 @@ fn join(scope: &mut Scope, program: &str, capsule: &Capsule) -> Result<(), Fault
     put(scope, PLACE, &id.0, &place)?;
     let v1::Holdings { capsules, bytes } =
         rows::get(scope, PROGRAM, program.as_bytes())?.unwrap_or_default();
-    // Forged records may claim more than 2^64 bytes together. A sum that wraps is right again after their release.
+    // Forged records may claim more than 2^64 bytes in total. A wrapping sum is correct again once they are released.
     let holdings = v1::Holdings { capsules: capsules + 1, bytes: bytes.wrapping_add(*size) };
     put(scope, PROGRAM, program.as_bytes(), &holdings)
 }
@@ -190,7 +190,7 @@ fn journal_key(number: u64) -> Key {
     Key::new(JOURNAL, &(number % JOURNAL_CHANGES_MAX).to_be_bytes())
 }
 
-/// A contract may go on after a write was refused, so a change of several rows must be all or nothing.
+/// A contract may continue after a write is refused, so a change to several rows must be atomic.
 fn whole<T>(
     scope: &mut Scope,
     change: impl FnOnce(&mut Scope) -> Result<T, Fault>,

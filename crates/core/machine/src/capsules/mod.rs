@@ -1,7 +1,7 @@
 //! Capsules as the replicated core sees them, and the methods `sys/capsules.*`.
 //!
-//! The core has no realm key and no chunk. So the core takes each value that looks like a record for a capsule,
-//! and asks [`Contents`] for bytes only where the leader vouches for the record in the entry.
+//! The core has no realm keys and no chunks. So it treats any value that looks like a record as a capsule, and asks
+//! [`Contents`] for bytes only if the leader vouches for the record in the entry.
 
 mod contents;
 pub(crate) mod dropped;
@@ -33,7 +33,7 @@ use althing_state::View;
 use prost::Message;
 use std::collections::BTreeMap;
 
-/// One version of a capsule. Nobody has checked the seal of the record.
+/// One version of a capsule. The record's seal has not been verified.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Capsule {
     /// The hash of path and record.
@@ -42,7 +42,7 @@ pub struct Capsule {
     pub path: String,
     /// The record.
     pub record: Vec<u8>,
-    /// Bytes of the content, as the record claims.
+    /// The content size in bytes, according to the record.
     pub size: u64,
 }
 
@@ -84,12 +84,12 @@ impl<'a> Name<'a> {
     }
 }
 
-/// The capsules that an instruction brings to its contract.
+/// The capsules that an instruction passes to its contract.
 #[derive(Debug)]
 pub(crate) enum Brought {
     /// By `sys/capsules.call`: the capsules that may be opened.
     Named { names: Vec<String>, prepared: v1::Prepared },
-    /// By `sys/capsules.write`: records, by the paths in the mount that they are for.
+    /// From `sys/capsules.write`: records, keyed by their destination paths in the mount.
     Records(BTreeMap<String, Vec<u8>>),
 }
 
@@ -104,7 +104,7 @@ pub fn named(view: &View, name: &str) -> Result<Option<Capsule>, Fault> {
     })
 }
 
-/// Looks at the value of a key of `sys`, without its revisions.
+/// Inspects the value of a `sys` key, without its revisions.
 pub(crate) fn with_value<T>(
     rows: &dyn Read,
     key: &str,
@@ -201,7 +201,7 @@ impl Native for Capsules {
         let Args::Call { inner, names } = Args::decode(method, args)? else {
             return Ok(Vec::new());
         };
-        // No bytes move for a call that cannot run.
+        // Do not transfer any bytes for a call that cannot run.
         programs::contract(view, &inner.program_id)??;
         let mut all = vec![Prerequisite::RealmKeyOnQuorum];
         for name in &names {

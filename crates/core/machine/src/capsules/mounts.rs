@@ -1,6 +1,6 @@
-//! Mounts: folders whose names a contract keeps.
+//! Mounts: folders whose names are managed by a contract.
 //!
-//! No record lies at a key in a mount. `sys/capsules.write` shows the records to the mount's contract for one
+//! No record is stored under a key in a mount. `sys/capsules.write` passes the records to the mount's contract for one
 //! call, and the contract holds them. So watchers and actors never see such a key.
 
 use super::{Brought, size_of_record, with_value};
@@ -25,7 +25,7 @@ use v1::{
 /// The method of the mount's contract that gets the writes.
 const METHOD: &str = "write";
 
-/// A folder at the root whose tree a contract keeps.
+/// A top-level folder whose tree is managed by a contract.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Mount {
     /// The folder, like `/zfs`.
@@ -35,7 +35,7 @@ pub struct Mount {
 }
 
 impl Mount {
-    /// A key whose name or value is no program id mounts nothing. So nobody can mount `/.althing`.
+    /// Both the name and the value must be valid program ids, so `/.althing` cannot be mounted.
     fn new(name: &[u8], program: &[u8]) -> Option<Self> {
         Some(Self { path: format!("/{}", as_id(name)?), program: as_id(program)?.to_owned() })
     }
@@ -47,7 +47,7 @@ fn as_id(bytes: &[u8]) -> Option<&str> {
     ProgramId::new(text).is_ok().then_some(text)
 }
 
-/// The mount that `path` lies below. An attached key lies in no mount.
+/// The mount that contains `path`. Attached keys are never in a mount.
 pub fn mount_of(view: &View, path: &str) -> Result<Option<Mount>, Halt> {
     Ok(above(view, path.as_bytes())?.map(|(mount, _)| mount))
 }
@@ -87,27 +87,27 @@ pub(crate) fn check_plain_put(call: &Call<'_>, put: &v1::Put) -> Result<(), Faul
     .into())
 }
 
-/// The part of a transaction that lies in a mount.
+/// The part of a transaction that is inside a mount.
 #[derive(Default)]
 struct Inside {
     mount: Option<Mount>,
     expected: Vec<Value>,
-    /// None deletes the path. The last operation on a path counts.
+    /// `None` deletes the path. The last operation on a path wins.
     writes: BTreeMap<String, Option<Vec<u8>>>,
 }
 
 impl Inside {
-    /// The path of `key`, if the key lies in a mount.
+    /// The path of `key`, if the key is in a mount.
     fn path(&mut self, rows: &dyn Read, key: &[u8]) -> Result<Option<String>, Fault> {
         let Some((mount, path)) = above(rows, key)? else { return Ok(None) };
-        // With one mount, the instruction has the fuel of one call.
+        // Allowing only one mount limits the instruction to the fuel of one call.
         if *self.mount.get_or_insert_with(|| mount.clone()) != mount {
             return Err(refusal(path, "lies in a second mount; use a transaction for each mount"));
         }
         Ok(Some(path.to_owned()))
     }
 
-    /// Takes the conditions in a mount, and gives whether all other conditions hold.
+    /// Extracts the conditions inside a mount, and returns whether all other conditions hold.
     fn take_conditions(&mut self, call: &Call<'_>, txn: &v1::Txn) -> Result<bool, Fault> {
         let mut others_hold = true;
         for condition in &txn.conditions {
@@ -126,7 +126,7 @@ impl Inside {
         Ok(others_hold)
     }
 
-    /// Takes the operations in a mount. An empty operation stays in the place of each.
+    /// Extracts the operations inside a mount, and replaces each with an empty operation.
     fn take_ops(&mut self, rows: &dyn Read, ops: &mut [v1::Op]) -> Result<(), Fault> {
         for op in ops {
             let Some(path) = self.path(rows, key_of(op))? else { continue };
@@ -146,7 +146,7 @@ impl Inside {
     /// Hands the part to the mount's contract. If the contract finds a condition false, its work is undone.
     fn hand_over(self, call: &mut Call<'_>) -> Result<bool, Fault> {
         let Some(Mount { path, program }) = self.mount else { return Ok(true) };
-        // Any writer of the mount's key could name any contract. The grant shows that the realm wants this one.
+        // Anyone who can write the mount's key could name any contract. The grant shows that this one is authorised.
         let table = call.guests.contracts.grants.get(&*call.scope)?;
         let need = RequiredGrant::new(SYS, "get").at(path.as_str());
         table.allow(Subject::Program(&program), &need, call.context.timestamp_us)?;
@@ -159,7 +159,7 @@ impl Inside {
             }
         }
         let put: Vec<_> = records.keys().collect();
-        // In the order of the alphabet, so the text is the same whether or not the library sorts.
+        // The keys are in alphabetical order, so the text is the same whether or not the library sorts them.
         let args = json!({ "delete": deleted, "expect": self.expected, "put": put }).to_string();
         let instruction = v1::Instruction::new(program, METHOD, args.into_bytes());
         instruction.check()?;
@@ -169,7 +169,7 @@ impl Inside {
         let succeeded = output.and_then(|output| Ok(answer(&instruction.program_id, &output)?));
         match succeeded {
             Ok(true) => call.scope.release(savepoint),
-            // A halt leaves no scope to go back in.
+            // After a halt, there is no scope to roll back.
             Err(Fault::Halt(_)) => {}
             Ok(false) | Err(Fault::Outcome(_)) => {
                 call.scope.rollback(savepoint);

@@ -1,11 +1,11 @@
-//! The one thing that the core reads of a policy: whether readers get something else than the original.
+//! The only part of a policy that the core reads: whether readers get something other than the original.
 
 use super::with_value;
 use crate::{Halt, grants::Read};
 use althing_protocol::capsules::{POLICIES, has_policy, prefixes};
 use serde_json::Value;
 
-/// The rule that holds for a path, and the work of finding the rule.
+/// The rule that applies to a path, and the cost of finding it.
 #[derive(Debug, Default)]
 pub(crate) struct Found {
     /// Whether the rule has `on-read` transforms, or cannot be read.

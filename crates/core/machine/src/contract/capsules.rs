@@ -1,4 +1,4 @@
-//! The capsules that a contract reaches, and its holds on them.
+//! A contract's access to capsules, and its holds on them.
 
 use super::host::ContractHost;
 use crate::{
@@ -8,7 +8,7 @@ use crate::{
 use althing_protocol::{Error, Hash, RequiredGrant, SYS, capsules::GET_RAW};
 use althing_sandbox::{CapsuleInfo, Effort, Holds, HostError, HostResult};
 
-/// Rows that a hold or a release pays for beyond the base price. A first hold and a last release touch so many.
+/// Rows that a hold or release is charged for on top of the base price. A first hold or last release touches this many.
 const HOLD_ROWS: u64 = 7;
 
 impl From<Fault> for HostError {
@@ -56,7 +56,7 @@ impl ContractHost {
         Ok(info(capsule, holds::hold(&mut self.work.scope, &self.call.program, capsule)?))
     }
 
-    /// The capsule that the program means by `name`.
+    /// Resolves `name` to a capsule that the program may access.
     pub(super) fn reach(&self, name: &str, effort: &mut Effort) -> Result<Capsule, Fault> {
         match Name::parse(name)? {
             Name::Id(id) => self.held(&id, effort),
@@ -81,7 +81,7 @@ impl ContractHost {
         let found = match self.record_for_mount(path) {
             Some(record) => Some(read(record)),
             None => {
-                // The grant comes first, so a refusal does not tell whether the path exists.
+                // Check the grant first, so that a refusal does not reveal whether the path exists.
                 self.check_grant("get", path)?;
                 with_value(&self.work.scope, path, read)?
             }
@@ -98,7 +98,7 @@ impl ContractHost {
         Err(Error::not_found(format!("capsule {path}: {reason}")).into())
     }
 
-    /// The record that `sys/capsules.write` brings for `path`. Programs that the mount's program calls get none.
+    /// The record that `sys/capsules.write` supplies for `path`. Not available to the callees of the mount's program.
     fn record_for_mount(&self, path: &str) -> Option<&[u8]> {
         match self.brought.as_deref()? {
             Brought::Records(records) if self.waiting.is_empty() => Some(records.get(path)?),

@@ -1,6 +1,6 @@
-//! The host functions of a contract. They reach its own keyspace and capsules, in the scope of its instruction.
+//! The host functions of a contract. They access its own keyspace and capsules, in the scope of its instruction.
 //!
-//! The sandbox has checked the lengths before, and refuses each change in a query.
+//! The sandbox has already checked the lengths, and rejects all writes in a query.
 
 use super::{Contracts, Run, Work, streams::Handles};
 use crate::{Context, LogLine, capsules::Brought};
@@ -19,7 +19,7 @@ pub(super) struct ContractHost {
     pub(super) context: Context,
     pub(super) call: CallContext,
     pub(super) export: Export,
-    /// Programs that wait for this one, the outermost first.
+    /// The callers on the stack, outermost first.
     pub(super) waiting: Vec<String>,
     pub(super) deadline: Option<Deadline>,
     pub(super) brought: Option<Arc<Brought>>,

@@ -36,7 +36,7 @@ pub(crate) struct Work {
     pub(crate) logs: Logs,
     /// The number of nested calls so far.
     pub(crate) nested: u32,
-    /// Only when the run is to be explained.
+    /// Set only when the run is being explained.
     pub(crate) trace: Option<Box<Trace>>,
 }
 
@@ -60,7 +60,7 @@ struct Run<'a> {
     method: &'a str,
     args: &'a [u8],
     caller: Caller,
-    /// Programs that wait for this one, the outermost first.
+    /// The callers on the stack, outermost first.
     waiting: Vec<String>,
     /// A fuel limit that applies in addition to the manifest's.
     fuel_max: u64,
@@ -115,7 +115,7 @@ impl Contracts {
         self.run(work, context.clone(), run)
     }
 
-    /// Asks a contract's `query` about `view`.
+    /// Runs a contract's `query` against `view`.
     pub(crate) fn query(
         self: &Arc<Self>,
         view: View,
@@ -190,7 +190,7 @@ pub(crate) fn migrate(
     run_within(call, Run { export: Export::Migrate, ..run }).map(drop)
 }
 
-/// Runs `instruction` for a native program, as if the author had sent it. Asks for no grant.
+/// Runs `instruction` for a native program, as if the author had sent it. Does not check grants.
 pub(crate) fn call(
     call: &mut native::Call<'_>,
     instruction: &v1::Instruction,

@@ -70,8 +70,8 @@ impl ContractHost {
         self.waiting.iter().map(String::as_str).chain([self.call.program.as_str()])
     }
 
-    /// The checks of an instruction, for a program in place of an author. Gives the callee's image, and the grant
-    /// that allows the call.
+    /// Runs an instruction's checks with a program as the author. Returns the callee's image, and the grant that allows
+    /// the call.
     fn admit(&self, callee: &Callee<'_>) -> Result<(v1::ImageInfo, v1::Grant), HostError> {
         let program = callee.program;
         if self.export == Export::Migrate && !callee.is_query {

@@ -1,7 +1,7 @@
 //! The readers and writers of one running program. They end with its call.
 //!
-//! A reader keeps one chunk, and pays for each chunk that it enters. So memory and fuel depend neither on the
-//! size of the capsule nor on a cache of the node.
+//! A reader buffers one chunk, and pays for each chunk that it loads. So memory and fuel depend neither on the
+//! capsule's size nor on the node's cache.
 
 use super::host::ContractHost;
 use crate::{
@@ -12,7 +12,7 @@ use althing_protocol::{Error, Hash, Result, capsules::WRITTEN, v1};
 use althing_sandbox::{CapsuleInfo, Effort, HostError, HostResult, Streams};
 use std::collections::BTreeMap;
 
-/// Readers and writers that one program has open at a time.
+/// Maximum number of readers and writers that a program can have open.
 const OPEN_MAX: usize = 16;
 /// To open a capsule, a node checks the seal and notes that the entry needs the chunks. That costs as much as
 /// finding this many chunks.
@@ -23,7 +23,7 @@ const WRITER_DOMAIN: &[u8] = b"althing capsule writer v1";
 pub(super) struct Handles {
     readers: BTreeMap<u32, Reading>,
     writers: BTreeMap<u32, Writing>,
-    /// The last handle. No handle is given twice, and the fuel of a call ends long before the numbers do.
+    /// The last handle issued. Handles are never reused, and a call runs out of fuel long before they overflow.
     last: u32,
 }
 
@@ -162,7 +162,7 @@ impl Streams for ContractHost {
 }
 
 impl ContractHost {
-    /// A query that a contract asks in `apply` is part of the entry, and has no deadline.
+    /// A query that a contract makes during `apply` is part of the entry, and has no deadline.
     fn occasion(&self) -> Occasion {
         self.deadline.map_or(Occasion::Entry(self.context.index), |_| Occasion::Query)
     }
@@ -174,7 +174,7 @@ impl ContractHost {
         }
     }
 
-    /// Apply waits for bytes, so apply opens only the versions that a quorum has.
+    /// Apply blocks until the bytes are available, so it only opens versions that a quorum has.
     fn check_named(&self, name: &str, capsule: &Capsule, effort: &mut Effort) -> Result<()> {
         let means = |named: &String| Name::parse(named).is_ok_and(|named| named.means(capsule));
         // The comparisons take about as long as one look-up.

@@ -1,4 +1,4 @@
-//! Names that are due at a time.
+//! An index of names by due time.
 
 use super::{Editor, rows};
 use crate::{Due, Fault, Halt};

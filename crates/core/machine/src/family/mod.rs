@@ -77,7 +77,7 @@ impl Editor<'_> {
         Ok(self.scope.delete(Key::new(space, key))?)
     }
 
-    /// Changes a row, and gives the new row. An absent row begins as the default.
+    /// Updates a row, and returns the new value. An absent row starts from the default.
     pub(crate) fn update<M: Message + Default>(
         &mut self,
         space: &str,
@@ -98,13 +98,13 @@ impl Editor<'_> {
         Ok(self.events.emit(SYS, topic, data)?)
     }
 
-    /// A tick must ask before each step, because a tick that fails stays due.
+    /// A tick must check this before each step, because a tick that fails stays due.
     pub(crate) fn can_emit(&self, events: usize, bytes: usize) -> bool {
         self.events.has_room(events, bytes)
     }
 }
 
-/// The topic and the JSON of an event that has one name and some numbers, in bytes at most.
+/// Upper bound on the bytes of topic and JSON for an event with one name and a few numbers.
 pub(crate) fn event_bytes(name_bytes: usize) -> usize {
     // JSON doubles a quote or a backslash. A name has no control characters.
     96 + 2 * name_bytes

@@ -47,7 +47,7 @@ pub(crate) fn number(key: &[u8], at: usize) -> Result<u64, Halt> {
     bytes.map(|bytes| u64::from_be_bytes(*bytes)).ok_or_else(|| missing("the number in a key"))
 }
 
-/// One row names another row that does not exist.
+/// The halt for a row that references a missing row.
 pub(crate) fn missing(what: &str) -> Halt {
     Halt::new(format!("state: {what} is missing; stop the node and run `althing repair`"))
 }

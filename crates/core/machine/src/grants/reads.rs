@@ -1,4 +1,4 @@
-//! Questions about readers. Only nodes ask them, so no outcome depends on the answers.
+//! Queries about read access. Only nodes use them, so no outcome depends on the results.
 
 use super::{GrantTable, Held, Subject};
 use althing_protocol::{
@@ -9,15 +9,15 @@ use althing_protocol::{
 use std::collections::BTreeSet;
 
 impl Held {
-    /// The entry that gave the grant.
+    /// The index of the entry that created the grant.
     fn index(&self) -> u64 {
         self.id >> 8
     }
 }
 
 impl GrantTable {
-    /// The entry after which `subject` has had the right to `need`. None if it lacks the right now. `joined` gives
-    /// the entry that gave the subject a role.
+    /// The index of the entry since which `subject` has had the permission `need`, or `None` if it lacks it now.
+    /// `joined` returns the index of the entry that gave the subject a role.
     pub fn held_since(
         &self,
         subject: Subject<'_>,
@@ -29,7 +29,7 @@ impl GrantTable {
             if held.grant.method.split('|').any(|method| method == PAST) {
                 return 0;
             } else if held.grant.method.split('|').any(|method| method == PRESENT) {
-                // Present items count as those of the last possible entry.
+                // Current items are treated as belonging to the last possible entry.
                 return u64::MAX - 1;
             }
             let openings = self.openings(&need.program).filter(|mark| {
@@ -44,13 +44,13 @@ impl GrantTable {
         let counting = reaching().filter(|held| Some(held.grant.prefix.len()) >= floor);
         let counted = counting.map(since).min()?;
         match self.reserving(need, now_us).map(Held::index).min() {
-            // The subject was never shut out, so the time of its wider grants counts too.
+            // The subject never lost access, so the age of its broader grants counts too.
             Some(closed) if counted <= closed => reaching().map(since).min(),
             _ => Some(counted),
         }
     }
 
-    /// Whether a part of the paths that begin with `prefix` is reserved for this method, or once was.
+    /// Whether some of the paths under `prefix` are, or once were, reserved for this method.
     pub fn is_divided(&self, program: &str, method: &str, prefix: &[u8]) -> bool {
         let reserved = self.exclusive.iter().filter(|held| held.grant.is_for(program, method));
         let mut paths = reserved.chain(self.openings(program)).map(|held| &held.grant.prefix);

@@ -1,17 +1,17 @@
-//! The life of tokens. Only nodes ask for it, so no outcome depends on it.
+//! Token lifetimes. Only nodes query them, so no outcome depends on them.
 
 use super::GrantTable;
 use althing_protocol::{PublicKey, TokenRole};
 
 impl GrantTable {
-    /// Whether `key` itself has a role or a grant, and has not come to its [end](Self::ends_us). Grants to everybody
-    /// do not count.
+    /// Whether `key` itself has a role or a grant, and has not [expired](Self::ends_us). Grants to everybody do not
+    /// count.
     pub fn names(&self, key: &PublicKey, now_us: u64) -> bool {
         let lasts = |ends_us| ends_us == 0 || now_us < ends_us;
         self.ends_us(key).map_or_else(|| self.roles.contains_key(key), lasts)
     }
 
-    /// The end that the token of `key` was given.
+    /// The expiry time that was set for the token of `key`.
     pub fn token_end_us(&self, key: &PublicKey) -> Option<u64> {
         let ends = self.roles(key).filter_map(|role| match TokenRole::parse(role)? {
             TokenRole::End(us) => Some(us),
@@ -20,8 +20,8 @@ impl GrantTable {
         ends.min()
     }
 
-    /// The token's own end, or else the end of its last grant, in microseconds since 1970. 0 stands for never. None
-    /// if the key has no end, no grant and no ordinary role.
+    /// The token's own expiry, or else that of its last grant, in microseconds since 1970. 0 means never. `None` if the
+    /// key has no expiry, no grant and no ordinary role.
     pub fn ends_us(&self, key: &PublicKey) -> Option<u64> {
         self.token_end_us(key).or_else(|| {
             if self.roles(key).any(|role| TokenRole::parse(role).is_none()) {

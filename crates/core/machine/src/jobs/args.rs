@@ -1,4 +1,4 @@
-//! A decoded call, and the grants that its args alone decide.
+//! A decoded call, and the required grants that follow from its args alone.
 
 use super::check;
 use crate::{

@@ -1,4 +1,4 @@
-//! The life of an attempt: claim, progress, and one of its ends.
+//! The lifecycle of an attempt: claim, progress, and completion or failure.
 
 use super::{
     check::RESERVED,
@@ -17,7 +17,7 @@ use althing_protocol::{
 use std::collections::BTreeSet;
 use v1::{JobState, job_fail::Cause, op::Op};
 
-/// A job names this number of the keys that its result put. The entry of the result has them all.
+/// How many of the keys written by its result a job lists. The result's entry has all of them.
 const WRITTEN_KEYS_MAX: usize = 8;
 
 pub(super) fn claim(
@@ -71,7 +71,7 @@ pub(super) fn progress(
     })
 }
 
-/// The grants of the worker for each key were checked before, as for any transaction.
+/// The worker's grants for each key have already been checked, as for any transaction.
 pub(super) fn complete(call: &mut Call<'_>, args: v1::JobComplete) -> Result<v1::TxnResult, Fault> {
     let author = call.context.author;
     let mut job = held(&call.editor(), &author, args.held)?;
@@ -94,7 +94,8 @@ pub(super) fn complete(call: &mut Call<'_>, args: v1::JobComplete) -> Result<v1:
     Ok(result)
 }
 
-/// With a package of its own, the author writes through the worker. An exclusive grant may lie below a place.
+/// An author that supplies its own package effectively writes through the worker, so its grants are checked for each
+/// key. There may be an exclusive grant below a place.
 fn check_author(editor: &Editor<'_>, job: &v1::Job, written: &[Vec<u8>]) -> Result<(), Fault> {
     if !spec_of(job)?.job_type.starts_with('/') {
         return Ok(());
@@ -162,7 +163,7 @@ fn try_again(editor: &mut Editor<'_>, mut job: v1::Job) -> Result<v1::JobStatus,
     filing::into_line(editor, &mut job)
 }
 
-/// A random time in the second half of the back-off, so that jobs that failed together come back apart.
+/// A random time in the second half of the backoff, so that jobs that failed together do not retry together.
 fn after_backoff(editor: &Editor<'_>, job: &v1::Job) -> Result<u64, Halt> {
     let doubled = spec_of(job)?.backoff_us.saturating_mul(2u64.saturating_pow(job.attempt - 1));
     let longest_us = doubled.min(limits::JOB_BACKOFF_US_MAX);
@@ -203,7 +204,7 @@ fn append_log(editor: &mut Editor<'_>, id: u64, text: &str) -> Result<(), Fault>
     editor.update(LOG, &id.to_be_bytes(), append).map(drop)
 }
 
-/// A long text for people is no reason to refuse a report.
+/// Truncates human-readable text, because excess length is no reason to reject a report.
 fn clipped(text: &str, bytes_max: usize) -> String {
     text[..text.floor_char_boundary(bytes_max)].to_owned()
 }

@@ -9,7 +9,7 @@ use prost::Message;
 use std::ops::RangeInclusive;
 use v1::{job_moment::Moment, job_requirement::Test};
 
-/// The rules of the realm lie here. A worker with an owner's key must not lend that power to each author.
+/// The realm's rules are stored here. A worker with an owner's key must not lend that power to every author.
 pub(super) const RESERVED: &str = "/.althing";
 
 pub(super) fn request(args: &v1::JobRequest) -> Result<()> {

@@ -1,4 +1,4 @@
-//! The jobs that a claim gets. Queries run the same code to say why a job waits.
+//! Selects the jobs for a claim. Queries run the same code to explain why a job is waiting.
 
 use super::{
     JobTables,
@@ -18,13 +18,13 @@ use std::{
     ops::Bound,
 };
 
-/// A claim passes over this number of jobs of a lane that its worker cannot take. Then it leaves the lane.
+/// How many jobs in a lane a claim skips because its worker cannot take them, before it gives up on the lane.
 pub const PASSED_JOBS_MAX: usize = 256;
-/// The same for all lanes together, in bytes. Beyond it, a claim leaves a lane at its first such job.
+/// The same limit across all lanes, in bytes. Beyond it, a claim gives up on a lane at the first unsuitable job.
 const PASSED_BYTES_MAX: usize = 1 << 20;
-/// The jobs of one claim with their events, in bytes. The largest job fits, and so does the outcome.
+/// Size limit for the jobs of one claim and their events. The largest job fits, and so does the outcome.
 const CLAIMED_BYTES_MAX: usize = 48 << 10;
-/// A claim adds this to a job beside the worker's name, in bytes at most.
+/// Upper bound on the bytes that a claim adds to a job, besides the worker's name.
 const LEASE_BYTES: usize = 128;
 
 /// Why a worker cannot take a job.
@@ -38,18 +38,18 @@ pub enum Misfit {
     Grant(RequiredGrant),
 }
 
-/// Why no worker gets a job now.
+/// Why no worker can claim a job right now.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Brake {
     /// The jobs of this selector are paused.
     Paused(String),
     /// This limit is reached.
     Limit(v1::JobLimit),
-    /// Another job of this schedule runs.
+    /// Another job of this schedule is running.
     Serial(String),
 }
 
-/// The pauses and limits of a realm, with the jobs that run.
+/// A realm's pauses and limits, with its running jobs.
 #[derive(Clone, Debug)]
 pub struct Brakes {
     paused: Vec<String>,
@@ -59,7 +59,7 @@ pub struct Brakes {
 }
 
 impl Brakes {
-    /// The brakes of [`JobTables::rules`] and [`JobTables::lanes`].
+    /// Builds the pauses and limits from [`JobTables::rules`] and [`JobTables::lanes`].
     pub fn new(rules: v1::JobRules, lanes: &[(Vec<u8>, v1::JobLane)]) -> Self {
         let limits = rules.limits.into_iter().map(|limit| (limit, 0)).collect();
         let mut brakes = Self { paused: rules.paused, limits, running_schedules: BTreeSet::new() };
@@ -69,7 +69,7 @@ impl Brakes {
         brakes
     }
 
-    /// The brake that holds the queued jobs of `lane` back.
+    /// The reason why the queued jobs of `lane` are held back, if any.
     pub fn brake(&self, lane: &v1::JobLane) -> Option<Brake> {
         if let Some(selector) = self.paused.iter().find(|selector| selects(selector, lane)) {
             return Some(Brake::Paused(selector.clone()));
@@ -98,7 +98,7 @@ fn selects(selector: &str, lane: &v1::JobLane) -> bool {
     jobs::selects(selector, &lane.job_type, &lane.requires)
 }
 
-/// A lane, and the job of it that the claim looks at next.
+/// A lane, and its next candidate job.
 struct Front {
     key: Vec<u8>,
     lane: v1::JobLane,
@@ -167,7 +167,7 @@ impl JobTables<'_> {
             Some(RequiredGrant::new(SYS, method).at(path))
                 .filter(|need| !grants.allows(&key, need, now_us))
         };
-        // A grant for `/out/` does not reach `/out`, but reaches each file in that place.
+        // A grant for `/out/` does not cover `/out` itself, but covers every file below it.
         let to_write =
             |place: &String| lacking("put", &format!("{place}/")).and(lacking("put", place));
         let lacks = lacking(jobs::CLAIM, "")

@@ -31,7 +31,7 @@ pub(super) fn register(editor: &mut Editor<'_>, job: &mut v1::Job) -> Result<(),
     })
 }
 
-/// Takes a job out of its state. `job` must be as the state has it.
+/// Takes a job out of its state. `job` must match the stored row.
 pub(super) fn out(editor: &mut Editor<'_>, job: &v1::Job) -> Result<(), Fault> {
     unlist(editor, job)?;
     update_group(editor, job, |group| *count(&mut group.counts, job.state()) -= 1)?;
@@ -108,7 +108,7 @@ pub(super) fn amend(
     save(editor, &job)
 }
 
-/// Deletes a job that has ended. Its group goes on counting it.
+/// Deletes a finished job. Its group still counts it.
 pub(super) fn forget(editor: &mut Editor<'_>, job: &v1::Job) -> Result<(), Fault> {
     unlist(editor, job)?;
     for space in [JOB, LOG, CHECKPOINT] {
@@ -153,7 +153,7 @@ fn alarm_us(job: &v1::Job) -> Option<u64> {
         JobState::Queued | JobState::Blocked => None,
         JobState::Delayed => Some(job.start_us),
         JobState::Running => job.lease.as_ref().map(|lease| lease.ends_us),
-        // A job may have more followers than one instruction can move.
+        // A job may have more dependent jobs than one instruction can update.
         _ => return job.has_followers.then_some(job.changed_us),
     };
     own_us.into_iter().chain((job.deadline_us > 0).then_some(job.deadline_us)).min()

@@ -13,8 +13,8 @@ use prost::Message;
 use std::ops::Bound;
 use v1::JobState;
 
-/// Up to this number of lanes, an author gets a lane for each set of places. Then jobs whose place no worker
-/// may write are in nobody's way. Beyond it places share a lane, because each job may have a place of its own.
+/// Up to this many lanes, an author gets one lane per set of places, so jobs whose place no worker may write do not
+/// block others. Beyond it, places share a lane, because every job might have its own place.
 const LANES_BY_PLACE_MAX: u64 = 16;
 
 /// Makes room for a job that becomes open. A refusal writes nothing.
@@ -155,7 +155,7 @@ fn update(
     editor.update(LANE, &job.lane, change).map(drop)
 }
 
-/// The number of claimed jobs so far, which is the clock of the authors' turns.
+/// The number of jobs claimed so far. Serves as the clock for rotating between authors.
 pub(super) fn claims(totals: &v1::JobTotals) -> u64 {
     totals.entered.as_ref().map_or(0, |entered| entered.of(JobState::Running))
 }

@@ -1,4 +1,4 @@
-//! The methods `sys/jobs.*`: a queue whose whole life is in the log.
+//! The methods `sys/jobs.*`: a job queue whose every change is in the log.
 //!
 //! ```text
 //!   args, check    decode a call, and name its grants
@@ -11,7 +11,7 @@
 //!   tables         keyspaces, and all reads
 //! ```
 //!
-//! Does not know: commands, processes, the contents of capsules.
+//! This module knows nothing about commands, processes or the contents of capsules.
 
 mod args;
 mod attempts;
@@ -70,7 +70,7 @@ impl Native for Jobs {
         }
     }
 
-    /// The work that frees space may be the work that holds a lease.
+    /// Freeing space may depend on work that holds a lease.
     fn handling(&self, method: &str) -> Handling {
         let frees_space = matches!(
             method,

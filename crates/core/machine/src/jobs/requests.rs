@@ -26,7 +26,7 @@ pub(super) fn request(
     add(editor, job)
 }
 
-/// Puts a new job in line. If the queue is full, nothing is written.
+/// Enqueues a new job. Writes nothing if the queue is full.
 pub(super) fn add(editor: &mut Editor<'_>, mut job: v1::Job) -> Result<v1::JobStatus, Fault> {
     job.deadline_us = time_of(spec_of(&job)?.deadline, editor.now_us.max(job.start_us));
     if filing::is_overdue(&job, job.start_us) {
@@ -41,7 +41,7 @@ pub(super) fn add(editor: &mut Editor<'_>, mut job: v1::Job) -> Result<v1::JobSt
     filing::into_line(editor, &mut job)
 }
 
-/// If a key came with other work, the earlier job would be a silent wrong answer.
+/// Rejects an idempotency key that is reused for different work. Returning the earlier job would be silently wrong.
 fn repeated(earlier: &v1::Job, asked: &v1::Job) -> Result<v1::JobStatus, Fault> {
     fn work(spec: &v1::JobSpec) -> impl PartialEq {
         (&spec.job_type, &spec.arguments, &spec.inputs, &spec.places, &spec.folder)
@@ -102,7 +102,7 @@ pub(super) fn retry(
 ) -> Result<v1::JobStatus, Fault> {
     let mut job = editor.tables().find(id)?;
     check_owner(editor, author, &job.author)?;
-    // A retry asks for the work anew, so it needs the grants of a request.
+    // A retry requests the work again, so it needs the same grants as a request.
     check_grants(editor, author, &spec_of(&job)?.needs())?;
     if !matches!(job.state(), JobState::Delayed | JobState::Dead | JobState::Cancelled) {
         return Err(wrong_state(&job, "a retry is for dead, cancelled and delayed jobs"));
@@ -144,7 +144,7 @@ fn wrong_state(job: &v1::Job, remedy: &str) -> Fault {
     Error::conflict(format!("job {}: is {}; {remedy}", job.id, job.state().word())).into()
 }
 
-/// 0 stands for no moment.
+/// Returns 0 if no time is set.
 fn time_of(moment: Option<v1::JobMoment>, now_us: u64) -> u64 {
     match moment.and_then(|moment| moment.moment) {
         Some(Moment::AtUs(at_us)) => at_us.max(1),

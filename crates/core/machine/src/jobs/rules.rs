@@ -1,4 +1,4 @@
-//! The rules of the queue: how long jobs stay, limits, pauses.
+//! Queue settings: job retention, limits and pauses.
 
 use super::tables::{META, RULES};
 use crate::{

@@ -1,4 +1,4 @@
-//! Schedules: requests that the log's clock makes in the name of an author.
+//! Schedules: jobs requested on an author's behalf at set times on the log's clock.
 
 use super::{
     args::schedule_needs,
@@ -85,7 +85,7 @@ pub(super) fn fire(editor: &mut Editor<'_>, name: &[u8]) -> Result<(), Fault> {
     let missed = (firing_us <= missed_before_us).then(|| schedule.missed());
     let calendar = Calendar::parse(&schedule.cron, &schedule.zone)?;
     let following_us = calendar.next_after(firing_us);
-    // Firings that are made up come in one burst. `skip` would drop all but the first, so they queue.
+    // Catch-up firings come in one burst. `skip` would drop all but the first, so they are queued.
     let is_made_up = schedule.missed() == Missed::All && (missed.is_some() || row.made_up > 0);
     (row.skipped, row.is_refused) = Default::default();
     if missed == Some(Missed::None) {

@@ -51,7 +51,7 @@ const QUEUE_JOBS_DEFAULT: u64 = 250_000;
 #[derive(Clone, Copy)]
 pub struct JobTables<'a>(pub(super) &'a dyn Read);
 
-/// The jobs of a list.
+/// Which jobs to list.
 #[derive(Clone, Copy, Debug)]
 pub enum Listed<'a> {
     /// All jobs, by id.
@@ -67,7 +67,7 @@ pub enum Listed<'a> {
 pub struct JobPage {
     /// Each job with the cursor that continues the list after it.
     pub jobs: Vec<(Vec<u8>, v1::Job)>,
-    /// Whether the list goes on.
+    /// Whether more jobs follow.
     pub more: bool,
 }
 
@@ -97,7 +97,7 @@ impl<'a> JobTables<'a> {
         })?)
     }
 
-    /// The job whose id ends `key`, a key of an index.
+    /// The job whose id is at the end of the index key `key`.
     pub(super) fn indexed(self, key: &[u8]) -> Result<v1::Job, Halt> {
         let id = rows::number(key, key.len().saturating_sub(size_of::<u64>()))?;
         self.job(id)?.ok_or_else(|| rows::missing(&format!("job {id}")))
@@ -165,7 +165,7 @@ impl<'a> JobTables<'a> {
         rows::get(self.0, WORKER, &[&key.0, name.as_bytes()].concat())
     }
 
-    /// All workers, also those that are away.
+    /// All workers, including offline ones.
     pub fn workers(self) -> Result<Vec<v1::JobWorker>, Halt> {
         Ok(self.all(WORKER)?.into_iter().map(|(_, worker)| worker).collect())
     }
@@ -186,7 +186,7 @@ impl<'a> JobTables<'a> {
         self.0.page(READY, range, limit)?.pairs.iter().map(|(key, _)| self.indexed(key)).collect()
     }
 
-    /// Only for keyspaces whose rows have a small limit.
+    /// Only for keyspaces that are limited to a few rows.
     pub(super) fn all<M: Message + Default>(self, space: &str) -> Result<Vec<(Vec<u8>, M)>, Halt> {
         rows::list(self.0, space, Range::of_prefix(b""), usize::MAX)
     }

@@ -1,4 +1,4 @@
-//! The work of ticks: deadlines of jobs and schedules, and old jobs.
+//! Tick work: job and schedule deadlines, and deleting old jobs.
 
 use super::{
     JobTables, attempts, filing, schedules,
@@ -38,7 +38,7 @@ pub(super) fn step(editor: &mut Editor<'_>) -> Result<bool, Fault> {
     match DEADLINES.ringing(editor)?.as_deref() {
         Some([0, id @ ..]) => wake(editor, editor.tables().indexed(id)?)?,
         Some(name) => schedules::fire(editor, name)?,
-        // Alarms come first, so a job stays until its followers know its end.
+        // Deadlines come first, so a job is kept until its dependent jobs have seen its result.
         None => return sweep(editor),
     }
     Ok(true)

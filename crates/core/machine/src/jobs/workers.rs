@@ -4,7 +4,7 @@ use super::tables::WORKER;
 use crate::{Fault, family::Editor};
 use althing_protocol::{Error, PublicKey, limits, v1};
 
-/// A new worker clears away the workers that were silent for this time, in microseconds.
+/// Registering a new worker removes those that have been silent for this long, in microseconds.
 const SILENT_US_MAX: u64 = 30 * 24 * 3_600_000_000;
 
 pub(super) fn offer(
@@ -22,7 +22,7 @@ pub(super) fn offer(
     editor.put(WORKER, &key, &worker)
 }
 
-/// Leaves fewer than `max` workers with `prefix`. The worker that is away for the longest time goes first.
+/// Evicts workers with `prefix` until fewer than `max` remain, longest offline first.
 fn make_room(editor: &mut Editor<'_>, prefix: &[u8], max: usize, owner: &str) -> Result<(), Fault> {
     let mut workers = editor.tables().all::<v1::JobWorker>(WORKER)?;
     workers.retain(|(key, _)| key.starts_with(prefix));

@@ -11,7 +11,7 @@ use data_encoding::HEXLOWER;
 /// The holder in hex, and a space.
 const HOLDER_BYTES: usize = 65;
 
-/// The end of the lease deletes the keys in the holder's name, so the holder needs that grant too.
+/// When the lease ends, the keys are deleted on the holder's behalf, so the holder needs that grant too.
 pub(super) fn needs(txn: &v1::Txn) -> Result<Vec<RequiredGrant>> {
     let mut needs = txn::needs(txn)?;
     let keys = [&txn.success, &txn.failure].into_iter().flat_map(|ops| txn::put_keys(ops));
@@ -61,7 +61,7 @@ pub(super) fn delete(editor: &mut Editor<'_>, named: &v1::NamedLease) -> Result<
     Ok(())
 }
 
-/// The events of [`delete`], in bytes at most.
+/// Upper bound on the size of the events that [`delete`] emits.
 pub(super) fn events_bytes(named: &v1::NamedLease) -> usize {
     named.keys.iter().map(|bound| KEY_DELETED.len() + HOLDER_BYTES + bound.key.len()).sum()
 }

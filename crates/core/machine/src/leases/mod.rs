@@ -1,6 +1,6 @@
-//! The methods `sys/leases.*`: one key holds a name until a time of the log's clock.
+//! The methods `sys/leases.*`: one key holds a name until an expiry time on the log's clock.
 //!
-//! A lease is over at its time, and each call checks that time. A tick only clears the rows away.
+//! Every call checks the expiry time, so a lease ends on time. A tick only cleans up the rows.
 
 mod keys;
 
@@ -24,12 +24,12 @@ const META: &str = "leases.meta";
 const COUNT: &[u8] = b"count";
 const DEADLINES: Deadlines = Deadlines { space: "leases.alarm", meta: META };
 
-/// The lease on `name`. Its time may be over.
+/// The lease on `name`. It may have expired.
 pub fn get(view: &View, name: &str) -> Result<Option<v1::NamedLease>, Halt> {
     rows::get(view, LEASE, name.as_bytes())
 }
 
-/// The leases whose names begin with `prefix` and come after `after`. Their time may be over.
+/// The leases whose names start with `prefix` and sort after `after`. Some may have expired.
 pub fn list(
     view: &View,
     prefix: &str,
@@ -117,7 +117,7 @@ impl Native for Leases {
         })
     }
 
-    /// The work that frees space may be the work that holds a lease.
+    /// Freeing space may depend on work that holds a lease.
     fn handling(&self, method: &str) -> Handling {
         let frees_space = matches!(method, "leases.renew" | "leases.release");
         Handling { frees_space, ..Handling::default() }

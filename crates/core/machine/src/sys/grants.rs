@@ -68,7 +68,7 @@ pub(super) fn role_remove(call: &mut Call<'_>, member: &v1::RoleMember) -> Resul
     keep_a_grantor(call)
 }
 
-/// Refuses to leave a realm that nobody can administer: it could never be mended.
+/// Rejects a change that would leave the realm without an administrator, which could never be fixed.
 fn keep_a_grantor(call: &Call<'_>) -> Result<Vec<u8>, Fault> {
     if GrantTable::load(&*call.scope)?.has_grantor() {
         return Ok(Vec::new());

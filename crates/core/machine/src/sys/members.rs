@@ -137,7 +137,7 @@ impl Machine {
 
 /// A machine that may join.
 enum Asker<'a> {
-    /// A member that asks again.
+    /// An existing member that repeats its request.
     Known(&'a v1::Member),
     /// A machine with an open invitation to this role.
     Invited(v1::MemberRole),

@@ -28,12 +28,12 @@ pub use kv::{Pair, decode_pair, encode_pair};
 pub(crate) struct Sys {
     realm: RealmId,
     images: Arc<dyn Images>,
-    /// Names of methods and families, each with the first number that lists it.
+    /// Method and family names, each with the first semantics version that lists it.
     methods: Vec<(u32, String)>,
 }
 
 impl Sys {
-    /// `families` has the first number and the id of each family.
+    /// `families` holds the first semantics version and the id of each family.
     pub(crate) fn new(
         realm: RealmId,
         images: Arc<dyn Images>,
@@ -44,7 +44,7 @@ impl Sys {
         Self { realm, images, methods }
     }
 
-    /// The refusal of a method that does not exist, in the words of the number `semantics`.
+    /// The error for an unknown method, worded as in the version `semantics`.
     pub(crate) fn unknown(&self, semantics: u32, method: &str) -> Error {
         let known = self.methods.iter().filter(|(since, _)| *since <= semantics);
         let known = known.map(|(_, names)| names.as_str()).collect::<Vec<_>>().join(", ");
@@ -85,8 +85,8 @@ enum Args {
     Semantics(v1::Semantics),
 }
 
-/// The methods that each number of the semantics adds to the list for people who mistyped one. The list is
-/// part of an outcome, so the line of a released number never changes.
+/// The methods that each semantics version adds to the unknown-method error. The list is part of an outcome, so the
+/// line for a released version must never change.
 const METHODS: [(u32, &str); 2] = [
     (
         1,
@@ -160,7 +160,7 @@ impl Args {
         }
     }
 
-    /// Most methods need the grant of their own name.
+    /// Most methods need a grant with the same name.
     fn needs(&self, method: &str) -> Result<Vec<RequiredGrant>> {
         let at = |method: &str, path: &[u8]| RequiredGrant::new(SYS, method).at(path);
         Ok(match self {
@@ -182,7 +182,7 @@ impl Args {
     }
 }
 
-/// The need of a managing method has the program's id as its path.
+/// The grant required by a management method has the program's id as its path.
 fn program_need(method: &str, program: &str) -> Result<Vec<RequiredGrant>> {
     ProgramId::new(program)?;
     Ok(vec![RequiredGrant::new(SYS, method).at(program)])

@@ -1,7 +1,7 @@
 //! Staging, activating and rolling back images.
 //!
-//! A rollback is an activation: the image that returns has its `migrate` called, with the version that it
-//! replaces. That version becomes the first of those that are kept.
+//! A rollback is an activation: the restored image's `migrate` is called with the version that it replaces. That
+//! version goes to the front of the retained versions.
 
 use crate::{
     Fault, Halt, Images, bounds::check_room, contract, grants::Read, keyspace, native::Call,
@@ -84,10 +84,10 @@ pub(super) fn stage(
     Ok(info)
 }
 
-/// The compiled image, or its refusal under the number `semantics`.
+/// The compiled image, or the reason why it is rejected under the version `semantics`.
 ///
-/// A node compiles an image once, under the newest number. An older number has fewer worlds and imports,
-/// and its refusals list them. So if the two numbers can disagree, the component is read again.
+/// A node compiles an image once, under the newest semantics version. An older version has fewer worlds and imports,
+/// and its errors list them. So if the two versions can disagree, the component is read again.
 fn accepted(
     images: &dyn Images,
     hash: &Hash,

@@ -33,7 +33,7 @@ pub(super) fn footprint(args: Args) -> Option<Vec<Vec<u8>>> {
     })
 }
 
-/// Apply takes a session's label of any length, and a log may have long labels. So only the intake refuses them.
+/// Apply accepts session labels of any length, and existing logs may have long ones. So only the intake rejects them.
 pub(super) fn check(method: &str, args: &[u8]) -> Result<()> {
     const BYTES_MAX: usize = limits::SESSION_LABEL_BYTES_MAX;
     if method != "session_open" {

@@ -9,9 +9,8 @@ pub(super) fn check(open: &v1::SessionOpen) -> Result<()> {
     check_bytes("label of the session", open.label.len(), limits::SESSION_LABEL_BYTES_MAX)
 }
 
-/// Opens a session. Its number is the entry's index and the place in it, so it is never reused. At
-/// the limit the author's least recently used session is closed: a client that crashed leaves one
-/// behind each time.
+/// Opens a session. Its number combines the entry's index and the instruction's position, so it is never reused. At the
+/// limit, the author's least recently used session is closed, because every client crash leaks one.
 pub(super) fn open(call: &mut Call<'_>, open: v1::SessionOpen) -> Result<v1::SessionOpened, Fault> {
     let author = call.context.author;
     let mut open_now = sessions::list(call.scope, &author)?;

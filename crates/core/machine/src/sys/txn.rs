@@ -1,4 +1,4 @@
-//! Several keys at once, all or nothing, after etcd's Txn.
+//! Atomic multi-key transactions, modelled on etcd's Txn.
 
 use super::kv;
 use crate::{Fault, keyspace, native::Call};

@@ -23,7 +23,7 @@ pub struct Bank {
 }
 
 impl Bank {
-    /// With these accounts, each of which holds 100.
+    /// Creates these accounts, each with a balance of 100.
     pub fn new(accounts: &[&str]) -> Self {
         let mut bank = Self {
             world: World::new(),
@@ -89,7 +89,7 @@ impl Bank {
         self.digests.push(applied.result.writes);
     }
 
-    /// Ticks until nothing waits; gives how many it took.
+    /// Ticks until no work is pending, and returns the number of ticks.
     pub fn settle(&mut self) -> usize {
         let busy = |queue: v1::ActorQueue| queue.ready > 0 || queue.upgrading > 0;
         let ticks = (0..10_000).take_while(|_| {

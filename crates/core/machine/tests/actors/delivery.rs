@@ -23,7 +23,7 @@ fn check(sent: &[(&str, &str)], got: &[(&str, &[&str])]) -> Bank {
 }
 
 #[test]
-fn in_the_entry_that_sent_it() {
+fn a_message_is_delivered_in_the_entry_that_sent_it() {
     let mut bank = Bank::new(&["a"]);
     bank.send(&[("a", "+5")]);
     assert_eq!(bank.state("a"), "105");
@@ -31,7 +31,7 @@ fn in_the_entry_that_sent_it() {
 }
 
 #[test]
-fn in_the_order_of_sender_and_receiver() {
+fn messages_stay_in_order_per_sender_and_receiver() {
     check(
         &[("a", "+1"), ("b", "+2"), ("a", "+3"), ("a", "."), ("b", "+4")],
         &[("a", &["+1", "+3", "."]), ("b", &["+2", "+4"])],
@@ -44,7 +44,7 @@ fn in_the_order_of_sender_and_receiver() {
 }
 
 #[test]
-fn everybody_gets_a_share() {
+fn a_backlog_does_not_delay_other_actors() {
     let mut bank = Bank::new(&["busy", "x", "y"]);
     let mut sent = vec![("busy", "+1"); 200];
     sent.extend([("x", "+1"), ("y", "+1")]);
@@ -104,7 +104,7 @@ fn fuel_of_an_entry_is_bounded() {
 }
 
 #[test]
-fn what_an_actor_logs_is_told_apart() {
+fn log_lines_are_attributed_to_their_actor() {
     let mut bank = Bank::new(&["a", "b"]);
     bank.send(&[("a", "ohello"), ("b", "oworld")]);
     let logs: Vec<_> = bank.logs.iter().map(|l| (l.actor.as_deref(), l.text.as_str())).collect();
@@ -115,7 +115,7 @@ fn what_an_actor_logs_is_told_apart() {
 }
 
 #[test]
-fn across_programs_with_a_grant_for_the_program() {
+fn sending_across_programs_needs_a_grant() {
     let mut bank = Bank::new(&["a"]);
     bank.deploy("other", &account(), "1");
     bank.spawn("other", &["o/1", "p/1"]);
@@ -140,7 +140,7 @@ fn across_programs_with_a_grant_for_the_program() {
 }
 
 #[test]
-fn waits_while_the_program_is_disabled() {
+fn mail_waits_while_the_program_is_disabled() {
     let mut bank = Bank::new(&["a"]);
     output(&bank.one(sys::disable(PROGRAM)));
     bank.send(&[("a", "+1"), ("a", "+2")]);
@@ -154,7 +154,7 @@ fn waits_while_the_program_is_disabled() {
 }
 
 #[test]
-fn what_waits_is_counted_and_bounded() {
+fn pending_mail_is_counted_and_bounded() {
     let mut bank = Bank::new(&["a"]);
     output(&bank.one(sys::disable(PROGRAM)));
     let most = usize::try_from(limits::ACTOR_WAITING_MAX).unwrap();

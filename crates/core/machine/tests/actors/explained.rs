@@ -4,7 +4,7 @@ use crate::bank::{Bank, quoted};
 use althing_protocol::actor;
 
 #[test]
-fn deliveries_are_told() {
+fn explain_lists_deliveries() {
     let mut bank = Bank::new(&["a", "b"]);
     let sends = vec![actor::send("a", quoted("-1 b")), actor::send("b", quoted("?"))];
     let explained = bank.explain(sends);

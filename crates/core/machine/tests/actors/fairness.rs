@@ -46,7 +46,7 @@ fn refused(bank: &mut Bank, to: &str) -> Error {
 }
 
 #[test]
-fn a_program_has_one_place_a_turn_however_many_actors_it_has() {
+fn a_program_gets_one_slot_per_turn_however_many_actors_it_has() {
     let many: Vec<String> = (0..60).map(|n| format!("m/{n:02}")).collect();
     let many: Vec<&str> = many.iter().map(String::as_str).collect();
     let mut bank = beside(&many, "few");
@@ -65,7 +65,7 @@ fn a_program_has_one_place_a_turn_however_many_actors_it_has() {
 }
 
 #[test]
-fn who_comes_late_does_not_wait_for_the_end_of_the_queue() {
+fn a_late_arrival_does_not_wait_for_the_whole_queue() {
     let many: Vec<String> = (0..200).map(|n| format!("m/{n:03}")).collect();
     let many: Vec<&str> = many.iter().map(String::as_str).collect();
     let mut bank = beside(&many, "few");
@@ -77,7 +77,7 @@ fn who_comes_late_does_not_wait_for_the_end_of_the_queue() {
 }
 
 #[test]
-fn who_uses_fuel_waits_longer() {
+fn a_program_that_uses_more_fuel_waits_longer() {
     let mut bank = beside(&[], "few");
     // Each message to `slow` uses the fuel of ten turns.
     let fuel = 10 * limits::ACTOR_TURN_FUEL;
@@ -150,7 +150,7 @@ fn a_program_that_does_not_run_leaves_room_for_others() {
 }
 
 #[test]
-fn what_waited_is_given_back() {
+fn delivery_releases_the_mail_quota() {
     let mut bank = beside(&["a"], "o");
     bank.send(&[("a", "*9 a"), ("o", "?"), ("a", "l")]);
     bank.settle();
@@ -229,7 +229,7 @@ fn dead_letters_of_one_program_do_not_push_out_those_of_others() {
 }
 
 #[test]
-fn a_program_that_is_removed_leaves_no_share() {
+fn removing_a_program_deletes_its_share() {
     let mut bank = beside(&["a"], "o");
     bank.send(&[("o", ".")]);
     assert!(share(&bank, OTHER).turn > 0);

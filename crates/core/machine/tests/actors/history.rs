@@ -29,7 +29,7 @@ fn eventful() -> Bank {
 }
 
 #[test]
-fn is_a_chain() {
+fn history_is_a_hash_chain() {
     let bank = eventful();
     let steps = bank.steps("a");
     for (one, next) in steps.iter().zip(&steps[1..]) {
@@ -43,7 +43,7 @@ fn is_a_chain() {
 }
 
 #[test]
-fn goes_back_and_keeps_both_branches() {
+fn rollback_keeps_both_branches() {
     let mut bank = Bank::new(&["a"]);
     bank.send(&[("a", "+1"), ("a", "+2")]);
     let info = rollback(&mut bank, 2, None).unwrap();
@@ -60,7 +60,7 @@ fn goes_back_and_keeps_both_branches() {
 }
 
 #[test]
-fn a_state_that_is_not_kept_is_given() {
+fn the_caller_can_supply_an_evicted_state() {
     let mut bank = Bank::new(&["a"]);
     let kept = usize::try_from(limits::ACTOR_STATES_KEPT).unwrap();
     bank.send(&vec![("a", "+1"); kept + 4]);
@@ -87,7 +87,7 @@ fn a_state_that_is_not_kept_is_given() {
 }
 
 #[test]
-fn what_nothing_changed_keeps_the_state_in_force() {
+fn steps_that_change_nothing_keep_the_current_state() {
     let mut bank = Bank::new(&["a"]);
     for _ in 0..3 {
         bank.send(&[("a", "."); 60]);
@@ -101,7 +101,7 @@ fn what_nothing_changed_keeps_the_state_in_force() {
 }
 
 #[test]
-fn there_is_no_way_to_a_step_that_is_not_there() {
+fn rollback_to_a_missing_step_fails() {
     let mut bank = Bank::new(&["a"]);
     assert_eq!(rollback(&mut bank, 0, None).unwrap_err().kind, Kind::Invalid);
     let error = rollback(&mut bank, 2, None).unwrap_err();
@@ -110,7 +110,7 @@ fn there_is_no_way_to_a_step_that_is_not_there() {
 }
 
 #[test]
-fn the_active_version_must_agree_to_a_state_that_comes_back() {
+fn the_active_version_must_accept_a_restored_state() {
     let mut bank = Bank::new(&["a"]);
     bank.send(&[("a", "+7"), ("a", "+1")]);
     bank.deploy(PROGRAM, &refusing(107), "2");
@@ -128,7 +128,7 @@ fn the_active_version_must_agree_to_a_state_that_comes_back() {
 }
 
 #[test]
-fn is_replayed_in_parts() {
+fn a_long_history_is_replayed_in_parts() {
     let mut bank = eventful();
     let whole = bank.replay("a", 1, None, None).unwrap();
     for at in 2..=bank.info("a").step {
@@ -152,16 +152,16 @@ fn is_replayed_in_parts() {
         bank.settle();
     }
     let first = bank.replay("a", 1, None, None).unwrap();
-    // Two runs of the limit went into recomputing the rollback's state.
+    // Recomputing the rollback's state used up two of the allowed runs.
     let next = limits::ACTOR_REPLAY_STEPS_MAX as u64 - 1;
     assert_eq!((first.next, first.difference), (Some(next), None));
     let rest = bank.replay("a", next, None, Some(&first.state)).unwrap();
     assert_eq!((rest.next, rest.difference, rest.step), (None, None, bank.info("a").step));
 }
 
-/// The state of a rollback is evicted in time. A replay recomputes it, also through a chain of rollbacks.
+/// A rollback's state is eventually evicted. A replay recomputes it, even through a chain of rollbacks.
 #[test]
-fn is_replayed_over_old_rollbacks() {
+fn replay_recomputes_old_rollbacks() {
     let mut bank = eventful();
     rollback(&mut bank, 1, None).unwrap();
     rollback(&mut bank, 8, None).unwrap();
@@ -182,7 +182,7 @@ fn is_replayed_over_old_rollbacks() {
 
 /// The states of repeated rollbacks share the bounded ring with the states of messages.
 #[test]
-fn ways_back_store_no_more_states_than_messages() {
+fn rollbacks_store_no_more_states_than_messages() {
     let mut bank = Bank::new(&["a"]);
     bank.send(&[("a", "+1")]);
     let stored = |bank: &Bank| crate::keeper::count(&bank.world, "actor.state") as u64;
@@ -202,7 +202,7 @@ fn ways_back_store_no_more_states_than_messages() {
 }
 
 #[test]
-fn a_way_back_to_what_takes_too_long_is_passed_over() {
+fn a_rollback_too_costly_to_replay_can_be_skipped() {
     let mut bank = Bank::new(&["a"]);
     let most = limits::ACTOR_REPLAY_STEPS_MAX as u64;
     while bank.info("a").step < most + 100 {
@@ -287,7 +287,7 @@ fn outdated() -> Bank {
 }
 
 #[test]
-fn a_component_that_is_gone_is_named() {
+fn replay_reports_a_missing_component() {
     let bank = outdated();
     let error = bank.replay("a", 1, None, None).unwrap_err();
     assert_eq!(error.kind, Kind::NotFound);
@@ -299,7 +299,7 @@ fn a_component_that_is_gone_is_named() {
 }
 
 #[test]
-fn a_replay_begins_behind_what_another_version_took_over() {
+fn replay_can_start_after_a_migration() {
     let mut bank = outdated();
     // Evict the states of all earlier messages.
     bank.send(&[("a", "+1"); 60]);

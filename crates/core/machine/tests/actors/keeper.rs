@@ -128,7 +128,7 @@ pub fn due(world: &World) -> Due {
     world.machine.due(&world.view(), world.now_us).unwrap()
 }
 
-/// Ticks until nothing is due; gives how many it took.
+/// Ticks until nothing is due, and returns the number of ticks.
 pub fn settle(world: &mut World) -> usize {
     for ticks in 0..1_000 {
         if due(world) != Due::Now {

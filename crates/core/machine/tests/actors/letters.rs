@@ -21,7 +21,7 @@ fn check(sent: (&str, &str), to: &str, text: &str, kind: Kind, words: &str) -> B
 }
 
 #[test]
-fn say_whom_they_were_for_and_why() {
+fn dead_letters_record_the_receiver_and_the_reason() {
     let violation = Kind::ContractViolation;
     check(
         ("a", "-200 b"),
@@ -40,7 +40,7 @@ fn say_whom_they_were_for_and_why() {
 }
 
 #[test]
-fn are_sent_again() {
+fn dead_letters_can_be_retried() {
     let mut bank = check(("a", "-1 late"), "late", "+1", Kind::NotFound, "does not exist");
     assert_eq!(bank.fails(actor::retry("late", 0)).kind, Kind::NotFound);
     assert_eq!(bank.fails(actor::retry("a", 0)).kind, Kind::NotFound);
@@ -54,7 +54,7 @@ fn are_sent_again() {
 }
 
 #[test]
-fn of_one_actor_are_found_among_those_of_others() {
+fn dead_letters_can_be_filtered_by_actor() {
     let mut bank = Bank::new(&["a", "b"]);
     bank.send(&[("a", "?"), ("b", "?"), ("a", "#"), ("b", "#")]);
     let view = bank.world.view();
@@ -66,7 +66,7 @@ fn of_one_actor_are_found_among_those_of_others() {
 }
 
 #[test]
-fn the_newest_is_the_last_of_the_list() {
+fn the_newest_dead_letter_is_listed_last() {
     let mut bank = Bank::new(&["a", "b"]);
     let newest = |bank: &Bank| bank.world.machine.newest_actor_letter(&bank.world.view()).unwrap();
     assert_eq!(newest(&bank), None);
@@ -76,7 +76,7 @@ fn the_newest_is_the_last_of_the_list() {
 }
 
 #[test]
-fn too_many_push_the_oldest_out() {
+fn the_oldest_dead_letters_are_evicted_at_the_limit() {
     let mut bank = Bank::new(&["a"]);
     bank.send(&[("a", "*3 x")]);
     bank.settle();

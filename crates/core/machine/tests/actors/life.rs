@@ -11,7 +11,7 @@ use althing_state::{Key, Order};
 use prost::Message;
 
 #[test]
-fn begins_with_what_init_gives() {
+fn an_actor_starts_with_the_state_from_init() {
     let mut bank = Bank::new(&[]);
     let outcome = bank.one(actor::spawn("bank/alice", PROGRAM));
     assert!(outcome.fuel > 0);
@@ -30,7 +30,7 @@ fn begins_with_what_init_gives() {
 }
 
 #[test]
-fn the_state_contract_watches_over_init() {
+fn the_state_contract_checks_the_initial_state() {
     let mut bank = Bank::new(&[]);
     bank.deploy("debtor", &indebted(), "1");
     let error = bank.fails(actor::spawn("bank/bob", "debtor"));
@@ -43,7 +43,7 @@ fn the_state_contract_watches_over_init() {
 }
 
 #[test]
-fn an_id_is_taken_once() {
+fn a_duplicate_id_is_rejected() {
     let mut bank = Bank::new(&["a"]);
     let error = bank.fails(actor::spawn("a", PROGRAM));
     assert_eq!(error.kind, Kind::Conflict);
@@ -51,7 +51,7 @@ fn an_id_is_taken_once() {
 }
 
 #[test]
-fn programs_that_are_not_there_have_no_actors() {
+fn spawning_fails_for_a_missing_program() {
     let mut bank = Bank::new(&[]);
     assert_eq!(bank.fails(actor::spawn("a", "nowhere")).kind, Kind::NotFound);
     let error = bank.fails(actor::spawn("a", "sys"));
@@ -78,7 +78,7 @@ fn spawning_needs_two_grants_at_the_id() {
 }
 
 #[test]
-fn one_that_is_stopped_takes_nothing_any_more() {
+fn a_stopped_actor_accepts_no_messages() {
     let mut bank = Bank::new(&["a", "b"]);
     // Mail that waits when the actor stops becomes dead letters.
     let batch = vec![actor::send("a", quoted("+1")), actor::stop("a")];
@@ -103,7 +103,7 @@ fn one_that_is_stopped_takes_nothing_any_more() {
 }
 
 #[test]
-fn it_is_removed_with_all_that_it_had() {
+fn removing_an_actor_deletes_all_its_rows() {
     let mut bank = Bank::new(&["a", "ab"]);
     bank.send(&[("a", "+1"), ("a", "?"), ("ab", "+2")]);
     assert_eq!(bank.fails(actor::remove("a")).kind, Kind::Conflict);
@@ -127,7 +127,7 @@ fn it_is_removed_with_all_that_it_had() {
 }
 
 #[test]
-fn what_waits_for_one_that_is_stopped_becomes_dead_letters_before_it_goes() {
+fn pending_mail_becomes_dead_letters_before_removal() {
     let mut bank = Bank::new(&["a", "b"]);
     output(&bank.one(sys::disable(PROGRAM)));
     bank.send(&[("a", "+1"); 70]);
@@ -148,7 +148,7 @@ fn what_waits_for_one_that_is_stopped_becomes_dead_letters_before_it_goes() {
 
 /// The sweep of an upgrade runs while the actor is partly removed.
 #[test]
-fn much_is_removed_in_parts() {
+fn a_large_actor_is_removed_in_parts() {
     let mut bank = Bank::new(&["a", "b"]);
     // More history than one instruction deletes, in steps of refused messages.
     let long = quoted(&"?".repeat(limits::ACTOR_MESSAGE_BYTES_MAX - 2));

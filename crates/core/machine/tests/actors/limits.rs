@@ -65,7 +65,7 @@ fn exhausted(world: &mut World, instruction: v1::Instruction, words: &str) {
 }
 
 #[test]
-fn actors_of_a_realm() {
+fn actors_per_realm_are_limited() {
     let mut world = world();
     set_queue(&mut world, |queue| queue.actors = limits::ACTORS_MAX - 1);
     spawn(&mut world, "last");
@@ -77,7 +77,7 @@ fn actors_of_a_realm() {
 }
 
 #[test]
-fn bytes_that_one_message_sends() {
+fn bytes_sent_per_message_are_limited() {
     let mut world = with_sender();
     // Each of the four messages also counts the two bytes of its receiver's id.
     let most = limits::ACTOR_SENDS_BYTES_MAX / 4 - 2;
@@ -93,7 +93,7 @@ fn bytes_that_one_message_sends() {
 }
 
 #[test]
-fn bytes_that_deliveries_write() {
+fn bytes_written_by_deliveries_are_limited() {
     let mut world = with_sender();
     done(&mut world, sys::disable("sender"));
     // A refused message costs little fuel, and is written twice: into the history and into a dead letter.
@@ -108,14 +108,14 @@ fn bytes_that_deliveries_write() {
     assert!(room.contains(&applied.writes.bytes()), "{}", applied.writes.bytes());
     let handled = info(&world, "a").step - 1;
     assert!((sent as u64 - 12..sent as u64).contains(&handled), "{handled} of {sent}");
-    // The rest is not forgotten.
+    // The remaining messages stay queued.
     assert_eq!(queue(&world).waiting, sent as u64 - handled);
     settle(&mut world);
     assert_eq!((info(&world, "a").step - 1, queue(&world).letters), (sent as u64, sent as u64));
 }
 
 #[test]
-fn bytes_that_an_entry_tells() {
+fn notification_bytes_per_entry_are_limited() {
     const ACTORS: usize = 64;
     let mut world = world();
     let ids: Vec<_> = (0..ACTORS).map(|n| format!("a/{n:02}")).collect();

@@ -1,4 +1,4 @@
-//! Programs that are actors, beside contracts.
+//! How actor programs differ from contracts.
 
 use crate::{
     account::account,
@@ -15,7 +15,7 @@ fn contract() -> Vec<u8> {
 }
 
 #[test]
-fn are_not_called_directly() {
+fn actor_programs_cannot_be_called_directly() {
     let mut bank = Bank::new(&["a"]);
     let call = v1::Instruction::new(PROGRAM, "handle", b"{}".to_vec());
     let error = bank.fails(call.clone());
@@ -32,7 +32,7 @@ fn are_not_called_directly() {
 }
 
 #[test]
-fn keep_their_kind() {
+fn a_program_cannot_change_its_kind() {
     let mut bank = Bank::new(&["a"]);
     let check = |bank: &mut Bank, program: &str, component: &[u8], words: &str| {
         let image = bank.world.upload(component);
@@ -63,7 +63,7 @@ fn keep_their_kind() {
 }
 
 #[test]
-fn stay_as_long_as_they_have_actors() {
+fn a_program_with_actors_cannot_be_removed() {
     let mut bank = Bank::new(&["a"]);
     output(&bank.one(sys::disable(PROGRAM)));
     let error = bank.fails(sys::remove(PROGRAM));

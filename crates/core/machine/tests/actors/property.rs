@@ -60,7 +60,7 @@ enum Op {
 
 #[derive(Clone, Debug)]
 enum Entry {
-    /// Under one signature, of one of two authors.
+    /// A batch signed by one of two authors.
     Signed(usize, Vec<Op>),
     /// A rollback may change the total of money.
     Rollback(usize, u64),
@@ -400,7 +400,7 @@ fn money_is_conserved_and_the_records_agree() {
 /// Repeats a subscription just after it was explained for another author. A notification names the subscription's
 /// author, so a stale cache would change the result.
 #[test]
-fn what_was_only_explained_is_not_remembered() {
+fn explaining_an_entry_does_not_pollute_the_cache() {
     let again = || Entry::Signed(0, vec![Op::Subscribe(0, 0)]);
     check(&Versions::new(), &[again(), again(), Entry::Signed(0, vec![Op::Put(0)])]);
 }

@@ -7,7 +7,7 @@ use crate::{
 use althing_protocol::{Hash, Kind, actor, limits, v1};
 
 #[test]
-fn says_what_came_of_it() {
+fn a_request_returns_its_result() {
     let mut bank = Bank::new(&["a", "b"]);
     let reply = bank.request("a", "-30 b").unwrap();
     let step = reply.step.unwrap();
@@ -34,7 +34,7 @@ fn says_what_came_of_it() {
 }
 
 #[test]
-fn leaves_out_what_is_too_long_for_an_outcome() {
+fn a_reply_omits_data_too_large_for_an_outcome() {
     let mut bank = Bank::new(&["a"]);
     let reply = bank.request("a", "z50000").unwrap();
     assert_eq!(reply.state, None);
@@ -57,7 +57,7 @@ fn check(text: &str, kind: Kind, words: &str) {
 }
 
 #[test]
-fn fails_with_its_message() {
+fn a_request_fails_if_its_message_fails() {
     let violation = Kind::ContractViolation;
     check("-101 b", violation, "a: message contract refused the message: not enough");
     check("?", violation, "a: message contract refused the message: what is that?");
@@ -68,14 +68,14 @@ fn fails_with_its_message() {
 }
 
 #[test]
-fn a_failure_is_not_free() {
+fn a_failed_request_costs_fuel() {
     let mut bank = Bank::new(&["a"]);
     let outcome = bank.one(actor::request("a", quoted("l")));
     assert_eq!(outcome.fuel, limits::FUEL_DEFAULT / 10);
 }
 
 #[test]
-fn does_not_overtake_what_its_author_sent() {
+fn a_request_does_not_overtake_its_authors_mail() {
     let mut bank = Bank::new(&["a"]);
     let batch = vec![actor::send("a", quoted("+1")), actor::request("a", quoted("+2"))];
     let outcomes = bank.run(&founder(), batch);
@@ -89,7 +89,7 @@ fn does_not_overtake_what_its_author_sent() {
 }
 
 #[test]
-fn overtakes_little_of_what_others_sent() {
+fn a_request_overtakes_a_limited_amount_of_other_mail() {
     let mut bank = Bank::new(&["a"]);
     let other = key(2);
     bank.world.grant(grant(&other, "actor", "*", ""));
@@ -109,7 +109,7 @@ fn overtakes_little_of_what_others_sent() {
 }
 
 #[test]
-fn what_is_no_message_is_refused_at_the_intake() {
+fn an_invalid_message_is_rejected_at_intake() {
     let mut bank = Bank::new(&["a"]);
     for message in [&b"{\"a\": 1}"[..], b"", b"NaN", b"\"\\ud800\"", b"{\"a\":1,\"a\":1}"] {
         for instruction in [actor::send("a", message), actor::request("a", message)] {

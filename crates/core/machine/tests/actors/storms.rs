@@ -1,4 +1,4 @@
-//! Actors that send without end: bounded in each entry, and ended at last.
+//! Message storms are bounded in each entry, and eventually stop.
 
 use crate::{
     bank::Bank,
@@ -26,18 +26,18 @@ fn check(actors: &[&str], first: (&str, &str)) {
 }
 
 #[test]
-fn to_itself() {
+fn sending_to_itself_stops_at_the_hop_limit() {
     check(&["a"], ("a", ">aa"));
 }
 
 #[test]
-fn in_a_cycle() {
+fn a_cycle_stops_at_the_hop_limit() {
     check(&["a", "b"], ("a", ">ba"));
 }
 
 /// Each message causes eight more, until the first message's allowance is spent.
 #[test]
-fn in_width() {
+fn fan_out_stops_when_the_allowance_is_spent() {
     let handle = "(call $send 'a' (local.get $msg) (local.get $msg_len))".repeat(8)
         + "(call $text (local.get $state) (local.get $state_len))";
     let guest = Guest { handle: &handle, ..KEEPER };
@@ -54,7 +54,7 @@ fn in_width() {
 }
 
 #[test]
-fn others_are_served_meanwhile() {
+fn other_actors_are_served_during_a_storm() {
     let mut bank = Bank::new(&["a", "b", "quiet"]);
     bank.send(&[("a", ">ba")]);
     bank.send(&[("quiet", "+1")]);
@@ -63,7 +63,7 @@ fn others_are_served_meanwhile() {
 }
 
 #[test]
-fn more_than_one_may_send_is_no_message_at_all() {
+fn exceeding_the_send_limit_sends_nothing() {
     let mut bank = Bank::new(&["a", "b"]);
     let most = limits::ACTOR_SENDS_MAX;
     let error = bank.request("a", &format!("*{} b", most + 1)).unwrap_err();

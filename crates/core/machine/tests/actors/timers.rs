@@ -1,4 +1,4 @@
-//! Timers by the log's clock: at the edge, after a pause, and at actors that are gone.
+//! Timers on the log's clock: boundaries, pauses and removed actors.
 
 use crate::{
     common::{World, failure, founder, grant, key, output},
@@ -53,7 +53,7 @@ fn with_actor() -> World {
 }
 
 #[test]
-fn a_message_comes_when_its_time_has_come_and_once() {
+fn a_timer_fires_once_when_it_is_due() {
     let mut world = with_actor();
     let due_us = world.now_us + SECOND;
     done(&mut world, at("t", due_us, "1"));
@@ -72,7 +72,7 @@ fn a_message_comes_when_its_time_has_come_and_once() {
 }
 
 #[test]
-fn a_time_in_the_past_is_now_and_earlier_ones_are_first() {
+fn overdue_timers_fire_immediately_earliest_first() {
     let mut world = with_actor();
     for (timer, at_us) in [("x", 3), ("y", 1), ("z", 2)] {
         done(&mut world, at(timer, at_us, &at_us.to_string()));
@@ -83,7 +83,7 @@ fn a_time_in_the_past_is_now_and_earlier_ones_are_first() {
 }
 
 #[test]
-fn firings_that_were_missed_come_as_one() {
+fn missed_firings_are_coalesced() {
     let mut world = with_actor();
     done(&mut world, every("t", 0, SECOND, "1"));
     let Due::At(first) = due(&world) else { panic!("{:?}", due(&world)) };
@@ -100,7 +100,7 @@ fn firings_that_were_missed_come_as_one() {
 }
 
 #[test]
-fn a_timer_that_goes_on_has_one_message_in_the_inbox() {
+fn a_periodic_timer_has_at_most_one_message_in_the_inbox() {
     let mut world = with_actor();
     done(&mut world, every("t", 0, SECOND, "1"));
     done(&mut world, sys::disable(PROGRAM));
@@ -156,7 +156,7 @@ fn a_timer_is_replaced_and_cancelled_by_its_name() {
 }
 
 #[test]
-fn what_is_no_timer_is_refused() {
+fn an_invalid_timer_is_rejected() {
     let mut world = with_actor();
     let long = "x".repeat(limits::ACTOR_TIMER_BYTES_MAX + 1);
     let text = format!("\"{}\"", "x".repeat(limits::ACTOR_MESSAGE_BYTES_MAX));
@@ -179,7 +179,7 @@ fn what_is_no_timer_is_refused() {
 }
 
 #[test]
-fn a_timer_ends_with_its_actor_and_says_so_once() {
+fn a_timer_ends_with_its_actor_and_leaves_one_dead_letter() {
     let mut world = with_actor();
     done(&mut world, every("t", 0, SECOND, "1"));
     done(&mut world, actor::stop("a"));
@@ -201,7 +201,7 @@ fn a_timer_ends_with_its_actor_and_says_so_once() {
 }
 
 #[test]
-fn who_set_it_must_hold_the_grant_when_it_fires() {
+fn the_author_must_still_hold_the_grant_when_a_timer_fires() {
     let mut world = with_actor();
     let author = key(2);
     let id = world.grant(grant(&author, "actor", "send_every", "a"));
@@ -296,7 +296,7 @@ fn a_timer_without_room_for_its_message_waits_longer() {
 
 /// The message of a replaced timer does not reschedule the new timer of the same name.
 #[test]
-fn a_timer_is_woken_by_its_own_message() {
+fn only_its_own_message_reschedules_a_timer() {
     let mut world = with_actor();
     done(&mut world, every("t", 1, SECOND, "1"));
     done(&mut world, sys::disable(PROGRAM));
@@ -365,7 +365,7 @@ fn timers_whose_messages_wait_cause_no_ticks() {
 }
 
 #[test]
-fn a_tick_fires_a_bounded_number_and_the_rest_is_due() {
+fn a_tick_fires_a_bounded_number_of_timers_and_the_rest_stay_due() {
     let mut world = world();
     let timers = limits::TICK_TIMERS_MAX + 10;
     let most = limits::ACTOR_TIMERS_EACH_MAX;

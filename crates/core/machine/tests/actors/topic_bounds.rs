@@ -131,7 +131,7 @@ fn an_entry_looks_at_a_bounded_number_of_subscriptions() {
 }
 
 #[test]
-fn one_letter_says_that_a_subscription_was_not_told_while_it_is_kept() {
+fn missed_notifications_cause_one_dead_letter_at_a_time() {
     let mut world = with_actor();
     subscribe(&mut world, &topic("a", "sys", "kv", "/a"));
     let not_told = [use_all_looks(), sys::put("/a/1", "1"), sys::put("/a/2", "1")];
@@ -150,7 +150,7 @@ fn one_letter_says_that_a_subscription_was_not_told_while_it_is_kept() {
 }
 
 #[test]
-fn what_is_kept_from_an_author_writes_nothing() {
+fn keys_hidden_from_the_subscriber_cause_no_writes() {
     const ACTORS: usize = 64;
     let author = key(2);
     let written = |subscribers: usize| {
@@ -211,7 +211,7 @@ fn fill() -> v1::Instruction {
 }
 
 #[test]
-fn an_entry_that_writes_all_that_it_may_loses_nothing_in_silence() {
+fn an_entry_at_its_write_limit_reports_missed_notifications() {
     const ACTORS: usize = 200;
     let ids: Vec<_> = (0..ACTORS).map(|n| format!("a/{n:03}")).collect();
     let mut world = with_filler(u32::MAX, &ids, &[PROGRAM]);
@@ -228,7 +228,7 @@ fn an_entry_that_writes_all_that_it_may_loses_nothing_in_silence() {
 }
 
 #[test]
-fn all_subscriptions_of_a_realm_end_within_what_entries_may_write() {
+fn ending_all_subscriptions_stays_within_the_write_limit() {
     const EACH: usize = limits::ACTOR_SUBSCRIPTIONS_MAX as usize / limits::ACTOR_SUBSCRIBERS_MAX;
     let author = key(2);
     let id = |n| format!("{n:a>width$}", width = limits::ACTOR_ID_BYTES_MAX);

@@ -36,7 +36,7 @@ pub fn told(world: &World, actor: &str) -> Vec<serde_json::Value> {
 }
 
 #[test]
-fn changed_keys_are_told_by_whole_segments_of_their_prefix() {
+fn changed_keys_match_prefixes_by_whole_segments() {
     let mut world = with_actor();
     subscribe(&mut world, &topic("a", "sys", "kv", "/r"));
     for key in ["/r", "/r/1", "/rx", "/", "/s/r"] {
@@ -58,7 +58,7 @@ fn changed_keys_are_told_by_whole_segments_of_their_prefix() {
 }
 
 #[test]
-fn a_transaction_tells_each_key_once_and_a_failed_one_nothing() {
+fn a_transaction_notifies_once_per_key_and_not_on_failure() {
     let mut world = with_actor();
     subscribe(&mut world, &topic("a", "sys", "kv", ""));
     subscribe(&mut world, &topic("a", "sys", "kv", "/k"));
@@ -78,7 +78,7 @@ fn a_transaction_tells_each_key_once_and_a_failed_one_nothing() {
 }
 
 #[test]
-fn events_of_a_program_are_told_in_order() {
+fn program_events_are_delivered_in_order() {
     let mut world = with_actor();
     output(&activate(&mut world, "p", "1", &relay::relay()));
     for name in ["t", "u"] {
@@ -92,7 +92,7 @@ fn events_of_a_program_are_told_in_order() {
 }
 
 #[test]
-fn a_call_that_actors_may_be_told_of_shares_no_entry() {
+fn a_call_that_may_notify_actors_gets_its_own_entry() {
     let mut world = with_actor();
     output(&activate(&mut world, "p", "1", &relay::relay()));
     let deep = "/x".repeat(limits::KEY_BYTES_MAX / 2);
@@ -126,7 +126,7 @@ fn a_request_shares_an_entry_only_if_its_actor_cannot_send() {
 }
 
 #[test]
-fn events_of_sys_and_of_actors_are_told_too() {
+fn sys_and_actor_events_are_delivered_too() {
     let mut world = with_actor();
     subscribe(&mut world, &topic("a", "sys", "program.disabled", ""));
     subscribe(&mut world, &topic("a", "actor", "spawned", ""));
@@ -138,7 +138,7 @@ fn events_of_sys_and_of_actors_are_told_too() {
 }
 
 #[test]
-fn what_is_too_long_for_a_message_is_told_without_its_value() {
+fn an_oversized_notification_omits_the_value() {
     let mut world = with_actor();
     subscribe(&mut world, &topic("a", "sys", "kv", ""));
     done(&mut world, sys::put("/long", vec![b'x'; limits::ACTOR_MESSAGE_BYTES_MAX]));
@@ -151,7 +151,7 @@ fn what_is_too_long_for_a_message_is_told_without_its_value() {
 }
 
 #[test]
-fn who_may_not_read_a_key_is_not_told_what_it_is() {
+fn a_subscriber_without_read_access_sees_neither_key_nor_value() {
     let mut world = with_actor();
     let author = key(2);
     world.grant(grant(&author, "actor", "subscribe", "a"));
@@ -176,7 +176,7 @@ fn who_may_not_read_a_key_is_not_told_what_it_is() {
 }
 
 #[test]
-fn a_key_that_is_kept_from_its_author_ends_no_subscription() {
+fn an_unreadable_key_does_not_end_the_subscription() {
     let mut world = with_actor();
     let author = key(2);
     world.grant(grant(&author, "actor", "subscribe", "a"));
@@ -190,7 +190,7 @@ fn a_key_that_is_kept_from_its_author_ends_no_subscription() {
 }
 
 #[test]
-fn who_may_not_read_a_key_any_more_does_not_get_what_waits() {
+fn losing_read_access_blocks_pending_notifications() {
     let mut world = with_actor();
     let author = key(2);
     world.grant(grant(&author, "actor", "subscribe", "a"));
@@ -207,7 +207,7 @@ fn who_may_not_read_a_key_any_more_does_not_get_what_waits() {
 }
 
 #[test]
-fn who_subscribed_must_hold_the_grant_when_it_is_delivered() {
+fn the_subscriber_must_still_hold_the_grant_at_delivery() {
     let mut world = with_actor();
     let author = key(2);
     world.grant(grant(&author, "sys", "get", ""));
@@ -263,7 +263,7 @@ fn a_subscription_of_a_stopped_actor_ends_once() {
 }
 
 #[test]
-fn what_is_no_topic_is_refused() {
+fn an_invalid_topic_is_rejected() {
     let mut world = with_actor();
     let long = "x".repeat(limits::TOPIC_BYTES_MAX + 1);
     for (of, kind, words) in [

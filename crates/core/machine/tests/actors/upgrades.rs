@@ -1,4 +1,4 @@
-//! Another version takes over all actors of a program, or none of them.
+//! An upgrade applies to all actors of a program, or to none.
 
 use crate::{
     common::{World, failure, founder, output},
@@ -14,10 +14,10 @@ use althing_protocol::{Kind, actor, limits, sys, v1};
 use althing_sandbox::Deadline;
 use v1::actor_step::Kind as Step;
 
-/// A version whose migration makes every state a list of one.
+/// A version whose migration turns every state into a one-element list.
 const MIGRATING: Guest<'_> = Guest { migrate: Some("(call $text '[\"moved\"]')"), ..KEEPER };
 
-/// A version that takes no state of two messages: `[1,2]` and the like.
+/// A version that rejects states with two messages, such as `[1,2]`.
 const PICKY: Guest<'_> = Guest {
     state_contract: "(if (i32.eq (local.get $state_len) (i32.const 5))
       (then (call $log 'two are too many') (return (i32.const 0)))) (i32.const 1)",
@@ -70,7 +70,7 @@ fn a_program_without_actors_is_switched_at_once() {
 }
 
 #[test]
-fn without_a_migration_the_states_stay_and_the_history_says_so() {
+fn an_upgrade_without_a_migration_keeps_the_states_and_is_recorded() {
     let mut world = with_actors(&["a", "b"]);
     begin(&mut world, &KEEPER);
     assert_eq!(version(&world), "1", "until all are migrated");
@@ -91,7 +91,7 @@ fn without_a_migration_the_states_stay_and_the_history_says_so() {
 }
 
 #[test]
-fn a_migration_makes_the_states_of_the_next_version() {
+fn a_migration_produces_the_new_states() {
     let mut world = with_actors(&["a", "b"]);
     begin(&mut world, &MIGRATING);
     settle(&mut world);
@@ -105,7 +105,7 @@ fn a_migration_makes_the_states_of_the_next_version() {
 }
 
 #[test]
-fn one_state_that_fails_keeps_all_with_the_version_before() {
+fn one_failing_state_keeps_all_actors_on_the_old_version() {
     let mut world = with_actors(&["a", "b", "c"]);
     done(&mut world, actor::send("b", "2"));
     begin(&mut world, &PICKY);
@@ -138,7 +138,7 @@ fn one_state_that_fails_keeps_all_with_the_version_before() {
 }
 
 #[test]
-fn a_tick_migrates_a_bounded_number_and_one_tick_flips_them_all() {
+fn actors_migrate_in_bounded_batches_and_switch_in_one_tick() {
     let mut world = world();
     let actors = limits::TICK_MIGRATIONS_MAX + 3;
     for chunk in (0..actors).collect::<Vec<_>>().chunks(limits::BATCH_PAYLOADS_MAX) {
@@ -213,7 +213,7 @@ fn programs_take_turns() {
 }
 
 #[test]
-fn those_that_are_stopped_are_not_counted_as_migrated() {
+fn stopped_actors_are_not_counted_as_migrated() {
     let mut world = with_actors(&["a", "b", "c"]);
     done(&mut world, actor::stop("b"));
     begin(&mut world, &MIGRATING);
@@ -253,7 +253,7 @@ fn the_active_version_describes_messages_and_states() {
 }
 
 #[test]
-fn while_it_goes_on_mail_waits_and_nothing_else_happens() {
+fn an_upgrade_pauses_mail_and_blocks_other_changes() {
     let mut world = with_actors(&["a", "b"]);
     done(&mut world, actor::stop("b"));
     begin(&mut world, &MIGRATING);
@@ -296,7 +296,7 @@ fn while_it_goes_on_mail_waits_and_nothing_else_happens() {
 }
 
 #[test]
-fn a_rollback_asks_the_version_that_returns() {
+fn a_rollback_runs_the_restored_versions_migration() {
     let mut world = World::new();
     output(&activate(&mut world, PROGRAM, "1", &MIGRATING.component()));
     spawn(&mut world, "a");
@@ -330,7 +330,7 @@ fn mail_of_a_disabled_program_waits_and_nothing_is_due() {
 }
 
 #[test]
-fn a_program_is_removed_when_its_actors_are() {
+fn a_program_can_be_removed_after_its_actors() {
     let mut world = with_actors(&["a"]);
     done(&mut world, sys::disable(PROGRAM));
     let error = failure(&world.run(&founder(), sys::remove(PROGRAM)));
@@ -369,7 +369,7 @@ fn the_images_of_an_upgrade_are_in_use() {
 }
 
 #[test]
-fn an_image_of_another_kind_takes_over_nothing() {
+fn an_upgrade_to_another_kind_of_image_is_rejected() {
     let mut world = with_actors(&["a"]);
     let stage = v1::Stage {
         program: PROGRAM.into(),

@@ -84,7 +84,7 @@ fn a_rule_may_count_the_days_of_the_year() {
 }
 
 #[test]
-fn spellings_mean_the_same() {
+fn alternative_spellings_are_equivalent() {
     for (one, other) in [
         ("@hourly", "0 * * * *"),
         ("@DAILY", "0 0 0 * * *"),
@@ -98,7 +98,7 @@ fn spellings_mean_the_same() {
 }
 
 #[test]
-fn a_refusal_names_the_fault() {
+fn parse_errors_name_the_problem() {
     for (cron, zone, words) in [
         ("* * * *", "UTC", "needs 5 fields and has 4"),
         ("0 0 0 * * * 2030", "UTC", "has 7"),
@@ -171,7 +171,7 @@ fn compare(cron: &str, (zone, rule): (Tz, &str), from: i64) {
     }
 }
 
-/// The hour of the zone's next change of the offset, if a year has one.
+/// The hour of the zone's next offset change, if there is one within a year.
 fn next_change(zone: Tz, from: i64) -> Option<i64> {
     let offset = |at| zone.timestamp_opt(at, 0).unwrap().offset().fix();
     let differs = |at: &i64| offset(*at) != offset(from);
@@ -203,7 +203,7 @@ proptest! {
     }
 
     #[test]
-    fn a_firing_does_not_depend_on_the_time_of_the_question(
+    fn a_firing_does_not_depend_on_where_the_search_starts(
         time in time(),
         days in r"\* \*|1 1|L 12|29 2",
         zone in odd_zone(),
@@ -220,7 +220,7 @@ proptest! {
     }
 
     #[test]
-    fn no_damage_to_a_text_panics(
+    fn malformed_input_never_panics(
         at in 0..26usize, damage in r"[-+*/,.:<>@LJM 0-9]{0,3}|9{20}|.", from in any::<u64>(),
     ) {
         let damaged = |text: &str| format!("{}{damage}{}", &text[..at], &text[at + 1..]);

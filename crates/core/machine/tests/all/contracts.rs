@@ -81,7 +81,7 @@ fn programs_do_not_see_each_other() {
 }
 
 #[test]
-fn what_fails_leaves_nothing_and_spoils_nothing() {
+fn a_failed_call_has_no_side_effects() {
     let mut world = World::new();
     deploy(&mut world, "counter");
     let session = world.open(&founder());
@@ -117,7 +117,7 @@ fn calls_need_a_grant_for_program_and_method() {
 }
 
 #[test]
-fn a_component_that_asks_for_more_is_refused_by_name() {
+fn an_unsupported_component_is_rejected_with_the_reason() {
     let mut world = World::new();
     let check = |world: &mut World, text: &str, words: &str| {
         let image = world.upload(&wat::parse_str(text).unwrap());
@@ -133,7 +133,7 @@ fn a_component_that_asks_for_more_is_refused_by_name() {
 }
 
 #[test]
-fn a_missing_image_halts_and_is_no_outcome() {
+fn a_missing_image_halts_instead_of_producing_an_outcome() {
     let mut world = World::new();
     let instruction = stage("counter", Hash::of(b"nowhere"));
     let session = world.open(&founder());
@@ -164,7 +164,7 @@ fn an_upgrade_keeps_the_state() {
 }
 
 #[test]
-fn a_query_of_sys_is_an_operation_of_its_own() {
+fn sys_cannot_be_queried_as_a_contract() {
     let world = World::new();
     let asked = world.machine.query(
         world.view(),

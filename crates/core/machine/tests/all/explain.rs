@@ -51,7 +51,7 @@ fn functions(calls: &[HostCall]) -> Vec<&'static str> {
 }
 
 #[test]
-fn calls_of_programs_are_told_where_they_happen() {
+fn nested_calls_are_traced_at_their_call_site() {
     let mut world = world(&["a", "b"]);
     let item = all(&[b"pk1", &to('t', "b", all(&[b"pk2", b"fno"])), &to('c', "b", b"pk3"), b"gk"]);
     let explained = explain(&mut world, vec![relayed("a", &item)]);
@@ -72,7 +72,7 @@ fn calls_of_programs_are_told_where_they_happen() {
 }
 
 #[test]
-fn changes_name_what_was_there_in_the_same_entry() {
+fn changes_show_old_values_written_in_the_same_entry() {
     let mut world = world(&["a"]);
     let instructions = vec![relayed("a", b"pk1"), relayed("a", b"pk2"), relayed("a", b"fno")];
     let explained = explain(&mut world, instructions);
@@ -84,7 +84,7 @@ fn changes_name_what_was_there_in_the_same_entry() {
 }
 
 #[test]
-fn what_is_refused_did_not_run() {
+fn a_rejected_instruction_is_marked_as_not_run() {
     let mut world = world(&["a"]);
     let author = key(2);
     world.grant(grant(&author, "sys", "put", ""));
@@ -108,7 +108,7 @@ fn what_is_refused_did_not_run() {
 }
 
 #[test]
-fn notes_are_bounded() {
+fn traces_are_bounded() {
     let mut world = world(&["a", "b"]);
     let many: Vec<&[u8]> = std::iter::repeat_n(b"a".as_slice(), 6_000).collect();
     let call = to('c', "b", all(&many));

@@ -146,7 +146,7 @@ fn the_families_with_due_work_share_a_tick() {
 }
 
 #[test]
-fn a_part_of_a_tick_fails_alone() {
+fn a_failing_part_of_a_tick_does_not_affect_the_others() {
     let mut world = world(2, &["broken", "clock"]);
     for id in ["broken", "clock"] {
         output(&world.run(&founder(), set(id, 0)));

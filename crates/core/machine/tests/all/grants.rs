@@ -5,7 +5,7 @@ use crate::common::{World, failure, founder, grant, key, output};
 use althing_protocol::{Kind, sys, v1};
 use althing_state::Key;
 
-/// The seed: "Only accept writes to /processed_photos/* if signed by the desktop's key".
+/// The original requirement: "Only accept writes to /processed_photos/* if signed by the desktop's key".
 #[test]
 fn only_the_desktop_writes_processed_photos() {
     let mut world = World::new();
@@ -38,7 +38,7 @@ fn only_the_desktop_writes_processed_photos() {
 /// The version of the grant table is a hash of all changes. Adding a member again must not give the version that
 /// removing the member would give.
 #[test]
-fn who_holds_a_role_is_added_again_without_a_change() {
+fn adding_an_existing_role_member_changes_nothing() {
     let mut world = World::new();
     let of = v1::RoleMember { role: "gardener".into(), key: key(2).public().0.to_vec() };
     let mark = |world: &World| world.view().get(&Key::new("sys.meta", b"grants")).unwrap().unwrap();
@@ -51,7 +51,7 @@ fn who_holds_a_role_is_added_again_without_a_change() {
 }
 
 #[test]
-fn a_transaction_needs_every_key_of_both_branches() {
+fn a_transaction_needs_grants_for_all_keys_in_both_branches() {
     let mut world = World::new();
     let author = key(2);
     world.grant(grant(&author, "sys", "put|get", "/mine"));
@@ -70,7 +70,7 @@ fn a_transaction_needs_every_key_of_both_branches() {
 }
 
 #[test]
-fn grants_end() {
+fn grants_stop_applying_once_they_end() {
     let mut world = World::new();
     let author = key(2);
     let expires_us = world.now_us + 5;
@@ -94,7 +94,7 @@ fn grants_end() {
 }
 
 #[test]
-fn a_role_gives_what_it_holds() {
+fn role_members_get_the_roles_grants() {
     let mut world = World::new();
     let author = key(2);
     world.grant(v1::Grant {
@@ -111,7 +111,7 @@ fn a_role_gives_what_it_holds() {
 }
 
 #[test]
-fn a_stranger_leaves_no_trace() {
+fn a_key_without_grants_leaves_no_trace() {
     let mut world = World::new();
     let stranger = key(9);
     let open = world.envelope(&stranger, 0, 1, vec![sys::session_open("x")]);
@@ -122,7 +122,7 @@ fn a_stranger_leaves_no_trace() {
 }
 
 #[test]
-fn nobody_locks_everybody_out() {
+fn the_last_administrator_cannot_be_revoked() {
     let mut world = World::new();
     let founders_grant = world.machine.grant_list(&world.view()).unwrap()[0].0;
     let error = failure(&world.run(&founder(), sys::revoke(founders_grant)));
@@ -136,7 +136,7 @@ fn nobody_locks_everybody_out() {
 }
 
 #[test]
-fn malformed_grants_are_refused_by_field() {
+fn malformed_grant_errors_name_the_field() {
     let mut world = World::new();
     let check = |world: &mut World, grant: v1::Grant, words: &str| {
         let error = failure(&world.run(&founder(), sys::grant(&grant)));

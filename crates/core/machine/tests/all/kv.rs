@@ -130,7 +130,7 @@ fn a_transaction_is_all_or_nothing() {
 }
 
 #[test]
-fn what_breaks_a_limit_or_is_unknown_is_refused_by_name() {
+fn oversized_or_unknown_calls_are_rejected_with_the_reason() {
     let mut world = World::new();
     let long = "k".repeat(limits::KEY_BYTES_MAX + 1);
     let big = vec![0; limits::INSTRUCTION_BYTES_MAX - 10];

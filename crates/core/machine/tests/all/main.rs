@@ -1,6 +1,6 @@
 //! The machine, as the log drives it.
 //!
-//! All files are modules of one program, which is linked once.
+//! All files are modules of one test binary, which is linked once.
 #![allow(
     missing_docs,
     unreachable_pub,

@@ -10,7 +10,7 @@ use prost::Message;
 const VOTER: v1::MemberRole = v1::MemberRole::Voter;
 const LEARNER: v1::MemberRole = v1::MemberRole::Learner;
 
-/// How long invitations of these tests last, in microseconds: some entries.
+/// The lifetime of invitations in these tests, in microseconds. Long enough for a few entries.
 const LIFETIME_US: u64 = 1_000;
 
 /// The token of the invitation `n`.
@@ -37,7 +37,7 @@ fn join(token: &JoinToken, node: &SecretKey) -> v1::MemberJoin {
     token.join(&node.public(), "pi:4100", vec![label("arch", "arm64")])
 }
 
-/// The first node takes a request to join.
+/// Submits a join request as the first node.
 fn take(world: &mut World, join: &v1::MemberJoin) -> v1::Outcome {
     world.run(&first_node(), sys::member_join(join))
 }
@@ -136,7 +136,7 @@ fn a_machine_joins_with_an_invitation() {
 }
 
 #[test]
-fn any_member_takes_a_request_and_nobody_else() {
+fn only_members_can_submit_join_requests() {
     let mut world = World::new();
     joined(&mut world, 2, LEARNER);
     let token = invite(&mut world, 100, VOTER);
@@ -147,7 +147,7 @@ fn any_member_takes_a_request_and_nobody_else() {
 }
 
 #[test]
-fn who_is_not_invited_does_not_join() {
+fn joining_requires_an_invitation() {
     let mut world = World::new();
     let (first, founder) = (first_node(), founder());
     let good = invite(&mut world, 100, VOTER);
@@ -205,7 +205,7 @@ fn an_invitation_is_for_one_machine() {
 }
 
 #[test]
-fn a_key_is_a_member_once() {
+fn a_key_cannot_join_twice() {
     let mut world = World::new();
     joined(&mut world, 2, VOTER);
     let other = invite(&mut world, 100, VOTER);
@@ -218,7 +218,7 @@ fn a_key_is_a_member_once() {
 }
 
 #[test]
-fn neither_key_nor_id_comes_back() {
+fn removed_keys_and_ids_are_never_reused() {
     let mut world = World::new();
     let second = joined(&mut world, 2, VOTER);
     let removed = world.run(&founder(), sys::member_remove(2));
@@ -242,7 +242,7 @@ fn neither_key_nor_id_comes_back() {
 }
 
 #[test]
-fn the_last_voter_stays() {
+fn the_last_voter_cannot_be_removed() {
     let mut world = World::new();
     joined(&mut world, 2, LEARNER);
     let words = ["member 1", "last voter", "althing promote"];
@@ -260,7 +260,7 @@ fn the_last_voter_stays() {
 }
 
 #[test]
-fn a_member_speaks_of_itself_only() {
+fn a_member_can_only_report_on_itself() {
     let mut world = World::new();
     joined(&mut world, 2, LEARNER);
     let labels = vec![label("arch", "arm64"), label("gpu", "yes")];
@@ -289,7 +289,7 @@ fn a_member_speaks_of_itself_only() {
 }
 
 #[test]
-fn what_a_node_may_do_ends_with_its_membership() {
+fn a_node_loses_its_grants_with_its_membership() {
     let ends: [fn(&mut World) -> v1::Outcome; 2] = [
         |world| world.run(&founder(), sys::member_remove(2)),
         |world| world.run(&key(2), sys::member_leave()),
@@ -313,7 +313,7 @@ fn what_a_node_may_do_ends_with_its_membership() {
 }
 
 #[test]
-fn the_role_of_nodes_is_given_by_membership_alone() {
+fn only_membership_confers_the_node_role() {
     let mut world = World::new();
     let member =
         |key: SecretKey| v1::RoleMember { role: NODE_ROLE.into(), key: key.public().0.to_vec() };
@@ -323,7 +323,7 @@ fn the_role_of_nodes_is_given_by_membership_alone() {
 }
 
 #[test]
-fn what_is_set_stays_until_it_is_set_again() {
+fn member_set_leaves_omitted_fields_unchanged() {
     let mut world = World::new();
     let before = joined(&mut world, 2, LEARNER);
     let nothing = v1::MemberSet { id: 2, ..v1::MemberSet::default() };
@@ -378,7 +378,7 @@ fn voters_have_a_limit() {
 }
 
 #[test]
-fn invitations_have_a_limit_and_expired_ones_go() {
+fn invitations_are_limited_and_expired_ones_are_deleted() {
     let mut world = World::new();
     let session = world.open(&founder());
     let all: Vec<_> =
@@ -428,7 +428,7 @@ fn members_have_a_limit() {
 }
 
 #[test]
-fn a_genesis_says_all_that_index_0_holds() {
+fn the_genesis_determines_all_writes_of_index_0() {
     let good = v1::Genesis {
         format: althing_protocol::FORMAT,
         name: "test".into(),

@@ -22,14 +22,14 @@ fn value(world: &World, key: &str) -> Option<Vec<u8>> {
     world.view().get(&Key::new("p", key.as_bytes())).unwrap().map(|value| value.to_vec())
 }
 
-/// The same code as another image.
+/// The same code with a different image hash.
 fn another(mut component: Vec<u8>, mark: u8) -> Vec<u8> {
     component.extend([0, 3, 1, b'v', mark]);
     component
 }
 
 #[test]
-fn runs_when_an_image_takes_over_and_only_then() {
+fn migrate_runs_only_when_an_image_replaces_another() {
     let mut world = World::new();
     // The second image's migration runs the first image's version as an item.
     assert_eq!(upgrade(&mut world, b"pkfirst", &migrating()).fuel, 0);
@@ -47,7 +47,7 @@ fn runs_when_an_image_takes_over_and_only_then() {
 }
 
 #[test]
-fn after_a_rollback_the_one_that_returns_is_told() {
+fn a_rollback_runs_the_restored_images_migration() {
     let mut world = World::new();
     output(&upgrade(&mut world, b"pkold", &migrating()));
     output(&upgrade(&mut world, b"pkbad", &another(migrating(), 2)));

@@ -58,7 +58,7 @@ fn ask(world: &World, program: &str, item: &[u8]) -> Result<Vec<u8>, Error> {
 }
 
 #[test]
-fn a_callee_writes_into_its_own_keyspace_for_its_caller() {
+fn a_callee_writes_to_its_own_keyspace_and_sees_its_caller() {
     let mut world = world(&["a", "b"]);
     let item = all(&[b"pkmine", &to('c', "b", b"pkyours")]);
     output(&run(&mut world, "a", &item));
@@ -105,7 +105,7 @@ fn a_caller_that_fails_undoes_its_callees() {
 }
 
 #[test]
-fn the_caller_needs_the_grant_whoever_signed() {
+fn the_calling_program_needs_the_grant_regardless_of_the_author() {
     let mut world = World::new();
     let image = world.upload(&relay());
     for program in ["a", "b"] {
@@ -132,7 +132,7 @@ fn the_caller_needs_the_grant_whoever_signed() {
 }
 
 #[test]
-fn nobody_is_entered_twice() {
+fn reentry_is_rejected() {
     let mut world = world(&["a", "b"]);
     let own = text(&mut world, "a", &to('t', "a", b"w"));
     assert_eq!(own, "3program a: runs already, and cannot be entered again before it ends: a -> a");
@@ -140,7 +140,7 @@ fn nobody_is_entered_twice() {
     assert!(back.contains("a -> b -> a"), "{back}");
     let asked = text(&mut world, "a", &to('t', "b", to('q', "a", b"w")));
     assert!(asked.contains("a -> b -> a"), "{asked}");
-    // Two calls in sequence are no reentry.
+    // Two sequential calls do not count as reentry.
     let twice = all(&[&to('c', "b", b"w"), &to('c', "b", b"w")]);
     assert_eq!(text(&mut world, "a", &twice), "pa");
 }
@@ -196,7 +196,7 @@ fn a_callee_has_its_own_limit_within_that_of_its_caller() {
 }
 
 #[test]
-fn calls_without_end_are_bounded_by_fuel() {
+fn endless_calls_are_bounded_by_fuel() {
     let mut world = world(&["a", "b"]);
     let call = to('t', "b", b"pkv");
     let items: Vec<&[u8]> = std::iter::repeat_n(call.as_slice(), 2_000).collect();
@@ -207,7 +207,7 @@ fn calls_without_end_are_bounded_by_fuel() {
 }
 
 #[test]
-fn a_million_tiny_writes_end_with_the_fuel() {
+fn a_million_tiny_writes_run_out_of_fuel() {
     let mut world = world(&["a", "b"]);
     for item in [b"m".to_vec(), to('c', "b", b"m")] {
         let outcome = run(&mut world, "a", &item);
@@ -218,7 +218,7 @@ fn a_million_tiny_writes_end_with_the_fuel() {
 }
 
 #[test]
-fn events_and_logs_are_bounded_for_all_together() {
+fn nested_calls_share_the_event_and_log_limits() {
     let mut world = world(&["a", "b"]);
     let emits: Vec<&[u8]> = std::iter::repeat_n(b"et".as_slice(), limits::EVENTS_MAX - 1).collect();
     let item = all(&[&all(&emits), &to('c', "b", b"et"), &to('t', "b", b"et")]);
@@ -240,7 +240,7 @@ fn events_and_logs_are_bounded_for_all_together() {
 }
 
 #[test]
-fn queries_query_and_do_not_call() {
+fn a_query_can_only_make_nested_queries() {
     let mut world = world(&["a", "b"]);
     output(&run(&mut world, "b", b"pkv"));
     assert_eq!(ask(&world, "a", &to('q', "b", b"gk")).unwrap(), b"v");
@@ -257,7 +257,7 @@ fn queries_query_and_do_not_call() {
 }
 
 #[test]
-fn what_cannot_be_called_says_why() {
+fn calling_an_uncallable_program_reports_why() {
     let mut world = world(&["a", "b"]);
     let image = world.upload(&relay());
     let manifest = Some(v1::Manifest { version: "1".into(), ..v1::Manifest::default() });
@@ -288,7 +288,7 @@ fn each_call_has_a_seed_of_its_own() {
     ] {
         let items: Vec<&[u8]> = items.iter().map(Vec::as_slice).collect();
         let entry = v1::Instruction::new("a", "run", all(&items));
-        // The same entry, so the same seed of the entry.
+        // Both calls are in one entry, so they share the entry's seed.
         let session = world.open(&founder());
         let envelope = world.envelope(&founder(), session, 1, vec![entry]);
         let kind = Some(v1::entry::Kind::Signed(v1::Signed::from(envelope)));

@@ -92,7 +92,7 @@ fn check(error: &Error, kind: Kind, words: &[&str]) {
     }
 }
 
-/// Refused by apply, and by the intake before it.
+/// Expects both the intake and apply to reject the instruction.
 fn refused(
     world: &mut World,
     author: &SecretKey,
@@ -107,7 +107,7 @@ fn refused(
 }
 
 #[test]
-fn a_program_belongs_to_who_made_it() {
+fn a_program_belongs_to_its_creator() {
     let mut world = World::new();
     let (owner, other) = (manager(&mut world, 2), manager(&mut world, 3));
     let image = deploy(&mut world, &owner, 1);
@@ -146,7 +146,7 @@ fn an_owner_needs_the_grant_as_well() {
 }
 
 #[test]
-fn members_of_the_role_manage_it_too() {
+fn members_of_a_programs_role_can_manage_it() {
     let mut world = World::new();
     let (owner, member) = (manager(&mut world, 2), manager(&mut world, 3));
     deploy(&mut world, &owner, 1);
@@ -170,7 +170,7 @@ fn members_of_the_role_manage_it_too() {
 }
 
 #[test]
-fn who_may_grant_manages_every_program() {
+fn holders_of_sys_grant_can_manage_every_program() {
     let mut world = World::new();
     let owner = manager(&mut world, 2);
     deploy(&mut world, &owner, 1);
@@ -188,7 +188,7 @@ fn who_may_grant_manages_every_program() {
 }
 
 #[test]
-fn malformed_rules_are_refused_by_field() {
+fn malformed_rule_errors_name_the_field() {
     let mut world = World::new();
     deploy(&mut world, &founder(), 1);
     let many: Vec<_> = (0..=limits::PUBLISHERS_MAX).map(|n| key(n as u8)).collect();
@@ -206,7 +206,7 @@ fn malformed_rules_are_refused_by_field() {
 }
 
 #[test]
-fn a_rollback_runs_what_was_active_last() {
+fn a_rollback_restores_the_previous_version() {
     let mut world = World::new();
     let [one, two, three] = [1, 2, 3].map(|n| deploy(&mut world, &founder(), n));
     assert_eq!((runs(&world), kept(&world)), (three, vec![two, one]));
@@ -223,7 +223,7 @@ fn a_rollback_runs_what_was_active_last() {
 }
 
 #[test]
-fn what_is_not_kept_cannot_be_rolled_back_to() {
+fn rollback_needs_a_retained_version() {
     let mut world = World::new();
     let error = failure(&world.run(&founder(), rollback(None)));
     check(&error, Kind::NotFound, &["not in this realm"]);
@@ -243,7 +243,7 @@ fn what_is_not_kept_cannot_be_rolled_back_to() {
 }
 
 #[test]
-fn the_oldest_versions_go() {
+fn the_oldest_versions_are_evicted() {
     let mut world = World::new();
     let images: Vec<_> = (0..12).map(|n| deploy(&mut world, &founder(), n)).collect();
     let expected: Vec<_> = images[3..11].iter().rev().copied().collect();
@@ -301,7 +301,7 @@ fn signed(image: Hash, version: &str, publisher: &SecretKey, claim: ImageClaim<'
 }
 
 #[test]
-fn publishers_must_sign_what_is_staged() {
+fn staging_needs_a_publishers_signature() {
     let mut world = World::new();
     let owner = manager(&mut world, 2);
     let one = deploy(&mut world, &owner, 1);
@@ -350,7 +350,7 @@ fn refused_at_apply(
 }
 
 #[test]
-fn a_publisher_that_is_gone_activates_nothing() {
+fn a_removed_publishers_image_cannot_be_activated() {
     let mut world = World::new();
     let (gone, publisher) = (key(7), key(8));
     deploy(&mut world, &founder(), 1);
@@ -412,7 +412,7 @@ fn a_program_is_removed_in_parts() {
 }
 
 #[test]
-fn large_values_are_removed_within_the_bytes_of_an_instruction() {
+fn removing_large_values_respects_the_byte_limit() {
     let mut world = World::new();
     deploy(&mut world, &founder(), 1);
     let mut writes = Writes::new();
@@ -427,7 +427,7 @@ fn large_values_are_removed_within_the_bytes_of_an_instruction() {
 }
 
 #[test]
-fn the_next_program_of_that_name_starts_anew() {
+fn a_new_program_with_the_same_name_starts_fresh() {
     let mut world = World::new();
     let (owner, next) = (manager(&mut world, 2), manager(&mut world, 3));
     deploy(&mut world, &owner, 1);

@@ -22,7 +22,7 @@ fn with_program() -> World {
 }
 
 #[test]
-fn calls_name_their_prerequisites_and_share_no_entry() {
+fn prepared_calls_list_their_prerequisites_and_get_their_own_entry() {
     use Prerequisite::{ImageHere, ImageOnQuorum, MembersRun, QuorumWithout};
     let world = with_program();
     let (here, on_quorum) = (|n| ImageHere(Hash([n; 32])), |n| ImageOnQuorum(Hash([n; 32])));
@@ -73,7 +73,7 @@ fn a_footprint_has_the_keys_that_a_call_may_write() {
 }
 
 #[test]
-fn a_transaction_or_a_contract_never_counts_as_a_call_of_one_key() {
+fn transactions_and_contracts_are_never_single_key_calls() {
     let world = World::new();
     let calls = [
         sys::put("a", "1"),

@@ -1,4 +1,4 @@
-//! The switch to a higher number of the semantics.
+//! Switching to a higher semantics version.
 
 use crate::common::{World, failure, founder, grant, key, output};
 use althing_machine::{EntryAt, IntakeDecision, check_genesis};
@@ -78,7 +78,7 @@ fn without_the_field_the_method_is_unknown_whatever_its_args_and_author() {
 }
 
 #[test]
-fn the_field_on_any_other_envelope_runs_nothing() {
+fn a_non_switch_envelope_with_the_semantics_field_does_not_run() {
     let mut world = World::founded_at(1);
     let (put, to) = (sys::put("/a", "b"), |to| sys::semantics(to, false));
     for instructions in [vec![put.clone()], vec![to(2), put], vec![to(3)]] {
@@ -89,7 +89,7 @@ fn the_field_on_any_other_envelope_runs_nothing() {
 }
 
 #[test]
-fn a_switch_that_loses_its_grant_behind_the_intake_leaves_the_number() {
+fn a_switch_that_loses_its_grant_after_intake_keeps_the_version() {
     let mut world = World::founded_at(1);
     let id = world.grant(grant(&key(2), "sys", "semantics", ""));
     let envelope = world.first_envelope(&key(2), vec![sys::semantics(2, false)]);
@@ -100,7 +100,7 @@ fn a_switch_that_loses_its_grant_behind_the_intake_leaves_the_number() {
 }
 
 #[test]
-fn a_machine_stops_at_an_entry_or_a_state_above_its_number() {
+fn a_machine_halts_at_an_entry_or_state_with_a_newer_version() {
     for (founded, field, runs) in [(1, 2, 1), (2, 0, 1), (2, SEMANTICS + 1, SEMANTICS)] {
         let mut world = World::founded_at(founded);
         let entry = entry(switch(&mut world, field), field);
@@ -112,7 +112,7 @@ fn a_machine_stops_at_an_entry_or_a_state_above_its_number() {
 }
 
 #[test]
-fn a_node_that_is_told_results_follows_only_a_switch_that_succeeded() {
+fn a_node_that_receives_results_follows_only_successful_switches() {
     for (to, follows) in [(2, true), (1, false)] {
         let mut world = World::founded_at(1);
         let (entry, view) = (entry(switch(&mut world, to), 2), world.view());
@@ -125,7 +125,7 @@ fn a_node_that_is_told_results_follows_only_a_switch_that_succeeded() {
 }
 
 #[test]
-fn a_genesis_has_a_number_that_this_binary_runs() {
+fn a_genesis_must_have_a_supported_version() {
     let world = World::new();
     assert_eq!(number(&world), SEMANTICS);
     for semantics in [0, SEMANTICS + 1] {

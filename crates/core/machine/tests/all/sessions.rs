@@ -78,7 +78,7 @@ fn numbers_outside_the_window_are_refused() {
 }
 
 #[test]
-fn a_session_that_is_not_open_takes_nothing() {
+fn a_session_that_is_not_open_rejects_instructions() {
     let mut world = World::new();
     let stray = put(&world, 77, 1, "x");
     assert_eq!(failure(&world.apply(&stray)[0]).kind, Kind::NotFound);
@@ -106,7 +106,7 @@ fn session_zero_opens_sessions_and_nothing_else() {
     let session = world.open(&founder());
     let nested = world.envelope(&founder(), session, 1, vec![sys::session_open("x")]);
     assert_eq!(failure(&world.apply(&nested)[0]).kind, Kind::Invalid);
-    // The same opening again gives the same session.
+    // Repeating the open returns the same session.
     let open = world.envelope(&founder(), 0, 1, vec![sys::session_open("test")]);
     let again = world.apply(&open);
     assert_eq!(again[0].index, 1 + 1, "decided when it was first applied");
@@ -115,7 +115,7 @@ fn session_zero_opens_sessions_and_nothing_else() {
 }
 
 #[test]
-fn the_least_recently_used_session_makes_way() {
+fn the_least_recently_used_session_is_evicted() {
     let mut world = World::new();
     let first = world.open(&founder());
     let second = world.open(&founder());

@@ -74,7 +74,7 @@ fn handle() -> String {
     let is = |letter: char| {
         format!("(i32.eq (call $op (local.get $msg)) (i32.const {}))", letter as u32)
     };
-    // The text behind a number and a space, or behind the letter.
+    // The text after a number and a space, or after the command letter.
     let rest = |at: &str| {
         format!(
             "{at} (i32.sub (i32.sub (i32.add (local.get $msg) (local.get $msg_len)) (i32.const 1)) {at})"
@@ -141,7 +141,7 @@ pub fn migrating() -> Vec<u8> {
     made("(call $text '100')", "", Some("(call $text (local.get $state) (local.get $state_len))"))
 }
 
-/// An account whose `init` makes a debt.
+/// An account whose `init` returns a negative balance.
 pub fn indebted() -> Vec<u8> {
     made("(call $text '-5')", "", None)
 }

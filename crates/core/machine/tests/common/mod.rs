@@ -137,7 +137,7 @@ impl World {
         self.entry(v1::entry::Kind::Signed(v1::Signed { envelope, semantics: 0, prepared: None }))
     }
 
-    /// Applies an entry with the field `semantics`, and gives its first outcome.
+    /// Applies an entry with the field `semantics`, and returns its first outcome.
     pub fn apply_with_field(&mut self, envelope: &v1::Envelope, semantics: u32) -> v1::Outcome {
         let signed = v1::Signed { envelope: Some(envelope.clone()), semantics, prepared: None };
         self.entry(v1::entry::Kind::Signed(signed)).result.outcomes.remove(0)

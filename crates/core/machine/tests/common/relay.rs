@@ -158,7 +158,7 @@ pub fn to(how: char, program: &str, item: impl AsRef<[u8]>) -> Vec<u8> {
     [&head[..], program.as_bytes(), item.as_ref()].concat()
 }
 
-/// An item that does others in turn.
+/// An item that runs other items in sequence.
 pub fn all(items: &[&[u8]]) -> Vec<u8> {
     let mut bytes = vec![b's'];
     for item in items {

@@ -1,10 +1,10 @@
-//! A node on which each capsule is the alphabet, again and again. So a capsule of any size needs no memory.
+//! A fake node on which every capsule is the repeated alphabet, so a capsule of any size needs no memory.
 
 use althing_machine::capsules::{Capsule, Contents, NewCapsule, Occasion, Piece, Reader, Writer};
 use althing_protocol::{Error, Result};
 use std::sync::{Arc, Mutex, MutexGuard};
 
-/// No multiple of a read, so some reads span two chunks.
+/// Not a multiple of the read size, so some reads span two chunks.
 pub const CHUNK_BYTES: u64 = 10_000;
 
 #[derive(Default)]

@@ -1,4 +1,4 @@
-//! `stat`, `hold` and `release`, and the end of a program that holds capsules.
+//! `stat`, `hold` and `release`, and removing a program that holds capsules.
 
 use super::{GUEST, Realm, has, record, said, to};
 use crate::{
@@ -41,7 +41,7 @@ fn a_hold_outlives_its_path_and_each_hold_needs_a_release() {
 }
 
 #[test]
-fn a_program_reaches_its_prefixes_and_its_own_holds_and_releases_only_these() {
+fn a_program_can_access_its_prefixes_and_holds_and_release_only_its_own() {
     let mut realm = Realm::new();
     realm.deploy("other", &GUEST, "1");
     let id = realm.put("/in/a", 70);
@@ -67,7 +67,7 @@ fn a_program_reaches_its_prefixes_and_its_own_holds_and_releases_only_these() {
 }
 
 #[test]
-fn a_value_that_is_no_record_is_no_capsule() {
+fn only_a_record_counts_as_a_capsule() {
     let mut realm = Realm::new();
     let whole = record(1);
     for value in
@@ -105,7 +105,7 @@ fn holds_are_undone_with_the_call_that_made_them() {
 }
 
 #[test]
-fn a_migration_holds_but_opens_and_creates_nothing() {
+fn a_migration_can_hold_but_not_open_or_create() {
     let mut realm = Realm::new();
     realm.put("/in/a", 70);
     realm.deploy("p", &GUEST, "h/in/a o/in/a b wtext f");
@@ -144,7 +144,7 @@ fn removing_a_program_releases_its_holds_in_steps_and_its_successor_gets_none() 
 }
 
 #[test]
-fn the_journal_goes_round_and_says_when_a_reader_is_too_far_behind() {
+fn the_journal_wraps_and_reports_when_a_reader_is_too_far_behind() {
     let mut realm = Realm::new();
     let ids = ["/in/a", "/in/b"].map(|path| realm.put(path, 1).parse::<Hash>().unwrap());
     let mut writes = Writes::new();

@@ -34,7 +34,7 @@ const IMPORTS: [(&str, &str, &str); 12] = [
     ("capsules", "finish", "i32"),
 ];
 
-/// The guest's `migrate` runs the previous version's name as words.
+/// The guest's `migrate` runs the previous version's name as a script of host calls.
 static GUEST: LazyLock<Vec<u8>> = LazyLock::new(|| {
     let import = |(interface, name, params): (&str, &str, &str)| {
         format!(
@@ -92,13 +92,13 @@ impl Realm {
         });
     }
 
-    /// Writes a record, and gives the id of the capsule.
+    /// Writes a record, and returns the capsule's id.
     fn put(&mut self, path: &str, size: u64) -> String {
         output(&self.run(sys::put(path, record(size))));
         capsules::id(path, &record(size)).to_string()
     }
 
-    /// The entry that a leader makes of `instructions` now.
+    /// The entry that a leader would build from `instructions` now.
     fn prepare(&mut self, instructions: Vec<v1::Instruction>) -> v1::Signed {
         let envelope = self.world.first_envelope(&founder(), instructions);
         let batch = Batch::decode(&envelope).unwrap();
@@ -179,7 +179,7 @@ fn has(text: &str, part: &str) {
 }
 
 #[test]
-fn number_1_knows_neither_method_and_takes_a_record_below_a_mount() {
+fn semantics_1_has_neither_method_and_accepts_a_record_in_a_mount() {
     let mut world = World::founded_at(1);
     let unknown = failure(&world.run(&founder(), v1::Instruction::new("sys", "fly", Vec::new())));
     assert!(unknown.message.ends_with("member_remove, member_leave"), "{unknown}");

@@ -11,7 +11,7 @@ use althing_state::Key;
 use prost::Message;
 use v1::{condition::Target, op::Op};
 
-/// A realm in which `component` keeps `/m` as the program `keeper`.
+/// A realm in which `component` manages `/m` as the program `keeper`.
 fn mounted(component: &[u8]) -> Realm {
     let mut realm = Realm::new();
     realm.deploy("keeper", component, "1");
@@ -20,7 +20,7 @@ fn mounted(component: &[u8]) -> Realm {
     realm
 }
 
-/// Keeps its args under the key `k`, emits them, and gives `answer`.
+/// Stores its args under the key `k`, emits them, and returns `answer`.
 fn answering(answer: &str) -> Vec<u8> {
     let items = format!(r#"(data (i32.const 1024) "k") (data (i32.const 2048) {answer:?})"#);
     let args =
@@ -70,7 +70,7 @@ fn the_contract_holds_the_record_and_no_key_is_written() {
 }
 
 #[test]
-fn the_contract_gets_its_part_and_all_other_keys_go_as_in_a_transaction() {
+fn mounted_keys_go_to_the_contract_and_the_rest_run_as_a_transaction() {
     let mut realm = mounted(&answering(r#"{"succeeded":true}"#));
     let conditions = [("/m/a", Target::Modify(4)), ("/other", Target::Create(0))];
     let ops = vec![
@@ -104,7 +104,7 @@ fn a_false_condition_on_either_side_leaves_only_the_failure_branch() {
 }
 
 #[test]
-fn what_a_mount_cannot_do_is_refused_whole() {
+fn an_unsupported_mount_operation_rejects_the_whole_transaction() {
     let mut realm = mounted(&answering("yes"));
     output(&realm.run(sys::put("/.althing/mounts/n", "p")));
     let only = |op| txn(&[], vec![put("/yes", ""), op], Vec::new());
@@ -128,7 +128,7 @@ fn what_a_mount_cannot_do_is_refused_whole() {
 }
 
 #[test]
-fn only_a_key_with_two_program_ids_is_a_mount() {
+fn a_mounts_name_and_value_must_be_program_ids() {
     let mut realm = mounted(&GUEST);
     for (name, program) in [(".althing", "p"), ("a/b", "p"), ("", "p"), ("c", "No id")] {
         output(&realm.run(sys::put(format!("{}{name}", capsules::MOUNTS), program)));

@@ -21,7 +21,7 @@ fn entry(signed: v1::Signed) -> v1::Entry {
 }
 
 #[test]
-fn a_read_gives_at_most_a_block_and_nothing_behind_the_end() {
+fn a_read_returns_at_most_a_block_and_nothing_past_the_end() {
     let mut realm = Realm::new();
     realm.put("/in/a", 25_000);
     realm.put("/in/empty", 0);
@@ -34,7 +34,7 @@ fn a_read_gives_at_most_a_block_and_nothing_behind_the_end() {
 }
 
 #[test]
-fn the_largest_capsule_costs_only_the_chunks_that_are_entered() {
+fn the_largest_capsule_costs_only_the_chunks_that_are_read() {
     let mut realm = Realm::new();
     realm.put("/in/a", CAPSULE_BYTES_MAX);
     let far = 2_000_000_000;
@@ -58,7 +58,7 @@ fn apply_opens_only_what_the_instruction_names_and_a_query_needs_no_names() {
     has(&realm.call(&["/in/b"], "o/in/a"), "the instruction does not name it");
     has(&realm.call(&["/out/a"], "o/out/a"), "lacks a grant for sys/get");
     has(&realm.call(&[], "b f o^"), "the instruction does not name it");
-    // Another instruction of the envelope lends no names.
+    // Capsules named by another instruction in the envelope do not count.
     let both = realm.prepare(vec![naming(&["/in/a"], to("p", "")), naming(&[], to("p", "o/in/a"))]);
     has(&said(&realm.apply(both)[1]), "the instruction does not name it");
     assert_eq!(realm.node.seen().opened, []);
@@ -71,7 +71,7 @@ fn apply_opens_only_what_the_instruction_names_and_a_query_needs_no_names() {
 }
 
 #[test]
-fn a_capsule_that_changed_after_the_leader_looked_is_an_outcome_and_no_bytes_are_asked_for() {
+fn a_capsule_changed_since_the_proposal_fails_without_loading_bytes() {
     let mut realm = Realm::new();
     let read = || naming(&["/in/a"], to("p", "o/in/a"));
     for (change, answer) in [
@@ -89,7 +89,7 @@ fn a_capsule_that_changed_after_the_leader_looked_is_an_outcome_and_no_bytes_are
 }
 
 #[test]
-fn a_call_needs_the_grant_of_its_instruction_and_names_few_capsules() {
+fn a_call_needs_its_instructions_grant_and_has_a_capsule_limit() {
     let mut realm = Realm::new();
     realm.world.grant(grant(&key(2), "p", "run", ""));
     output(&realm.world.run(&key(2), naming(&["/in/a"; NAMED_MAX], to("p", ""))));
@@ -120,7 +120,7 @@ fn a_call_needs_the_grant_of_its_instruction_and_names_few_capsules() {
 }
 
 #[test]
-fn under_on_read_transforms_or_a_broken_rule_only_the_raw_grant_opens() {
+fn opening_needs_the_raw_grant_under_on_read_transforms_or_a_broken_rule() {
     let mut realm = Realm::new();
     let id = realm.put("/in/x/a", 5);
     realm.plain("h/in/x/a");
@@ -146,7 +146,7 @@ fn under_on_read_transforms_or_a_broken_rule_only_the_raw_grant_opens() {
 }
 
 #[test]
-fn handles_are_few_and_end_with_their_call() {
+fn handles_are_limited_and_close_when_the_call_ends() {
     let mut realm = Realm::new();
     realm.put("/in/a", 5);
     let full = "o/in/a b ".repeat(8);
@@ -179,7 +179,7 @@ fn only_a_finished_writer_leaves_a_capsule_and_each_writer_has_its_own_seed() {
 }
 
 #[test]
-fn programs_that_are_called_get_the_names_with_their_own_grants_and_seeds() {
+fn callees_inherit_named_capsules_but_use_their_own_grants_and_seeds() {
     let mut realm = Realm::new();
     realm.deploy("outer", &relay::relay(), "1");
     realm.allow("outer", "p", "run", "");

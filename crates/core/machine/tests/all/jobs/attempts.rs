@@ -6,7 +6,7 @@ use std::collections::BTreeSet;
 use v1::job_fail::Cause;
 
 #[test]
-fn the_fence_stops_the_result_of_a_worker_that_slept() {
+fn fencing_rejects_the_result_of_a_stalled_worker() {
     let mut world = house();
     world.ask(&asking(work()));
     let first = world.claim(&desktop(), 1)[0];
@@ -36,7 +36,7 @@ fn a_result_needs_a_place_and_a_grant_for_each_key() {
 }
 
 #[test]
-fn a_worker_with_all_grants_writes_no_rule_of_the_realm() {
+fn a_worker_with_all_grants_cannot_write_the_realms_rules() {
     let mut world = house();
     world.refuses(&phone(), jobs::request(&asking(to("/.althing/tasks"))), "another place");
     world.ask(&asking(to("/")));
@@ -46,7 +46,7 @@ fn a_worker_with_all_grants_writes_no_rule_of_the_realm() {
 }
 
 #[test]
-fn a_package_of_the_author_writes_only_where_the_author_may() {
+fn an_authors_package_writes_only_where_the_author_may() {
     let mut world = house();
     output(&world.run(&founder(), sys::put("/own.wasm", "")));
     for reader in [phone(), desktop()] {
@@ -65,7 +65,7 @@ fn a_package_of_the_author_writes_only_where_the_author_may() {
 }
 
 #[test]
-fn a_lie_about_labels_matters_only_with_a_grant() {
+fn false_labels_do_not_bypass_grants() {
     let mut world = house();
     let own =
         world.grant(v1::Grant { exclusive: true, ..grant(&desktop(), "sys", "put", "/out/gpu") });
@@ -108,7 +108,7 @@ fn the_back_off_doubles_and_differs_between_jobs() {
 }
 
 #[test]
-fn a_stop_costs_no_attempt_and_keeps_checkpoint_and_log() {
+fn a_worker_shutdown_uses_no_attempt_and_keeps_checkpoint_and_log() {
     let mut world = house();
     world.ask(&asking(v1::JobSpec { attempts: 1, ..work() }));
     let held = world.claim(&desktop(), 1)[0];
@@ -139,7 +139,7 @@ fn claims_of_the_largest_jobs_and_the_longest_events_fit_their_outcomes() {
 }
 
 #[test]
-fn only_a_worker_that_is_away_makes_room_for_another() {
+fn only_offline_workers_are_evicted() {
     let mut world = house();
     for number in 1..limits::WORKERS_MAX / 4 {
         output(&world.run(&desktop(), offer(&number.to_string(), "no")));

@@ -34,7 +34,7 @@ fn a_former_holder_cannot_write_even_with_the_same_key() {
 }
 
 #[test]
-fn a_later_put_frees_a_key_of_its_lease() {
+fn a_later_put_detaches_a_key_from_its_lease() {
     let mut world = house();
     let held = hold(&mut world, "here");
     output(&world.run(&founder(), bind(&held, putting(["/a", "/b"]))));
@@ -53,7 +53,7 @@ fn a_lease_deletes_no_key_that_its_holder_may_not_delete() {
 }
 
 #[test]
-fn full_leases_that_end_together_overflow_no_tick() {
+fn full_leases_expiring_together_do_not_overflow_a_tick() {
     let mut world = house();
     for name in ["a", "b", "c"] {
         let held = hold(&mut world, name);

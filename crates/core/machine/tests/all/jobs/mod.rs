@@ -143,7 +143,7 @@ impl World {
         JobTables::of(&self.view()).totals().unwrap().counts.unwrap_or_default().of(state)
     }
 
-    /// Lets time pass, and ticks as a leader does. Gives the topics of the events.
+    /// Advances the clock, and ticks as a leader would. Returns the topics of the events.
     fn pass(&mut self, us: u64) -> Vec<String> {
         self.now_us += us;
         let mut topics = Vec::new();

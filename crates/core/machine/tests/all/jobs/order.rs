@@ -19,7 +19,7 @@ fn priority_comes_first_and_then_the_authors_take_turns() {
 }
 
 #[test]
-fn jobs_that_a_worker_cannot_take_are_not_in_its_way() {
+fn unsuitable_jobs_do_not_block_a_worker() {
     let mut world = house();
     world.ask_many(&phone(), &asking(on_gpu()), PASSED_JOBS_MAX);
     world.ask_many(&phone(), &asking(to("/mistyped")), PASSED_JOBS_MAX);
@@ -35,7 +35,7 @@ fn jobs_that_a_worker_cannot_take_are_not_in_its_way() {
 }
 
 #[test]
-fn a_place_for_each_job_makes_no_lane_for_each_job() {
+fn lanes_stay_bounded_when_each_job_has_its_own_place() {
     let mut world = house();
     let asked: Vec<_> = (0..40).map(|n| world.ask(&asking(to(&format!("/out/{n}"))))).collect();
     assert_eq!(JobTables::of(&world.view()).lanes().unwrap().len(), 17);

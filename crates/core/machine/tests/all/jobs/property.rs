@@ -61,7 +61,7 @@ fn audit(tables: JobTables<'_>) {
 }
 
 #[test]
-fn the_records_stay_right() {
+fn the_records_stay_consistent() {
     for seed in 0..8 {
         let mut world = house();
         world.configure(&v1::JobRulesChange { keep_jobs: Some(seed), ..Default::default() });

@@ -4,7 +4,7 @@ use super::*;
 use v1::job_fail::Cause;
 
 #[test]
-fn an_author_reads_nothing_through_a_worker_and_cancels_only_own_jobs() {
+fn an_author_cannot_read_through_a_worker_or_cancel_others_jobs() {
     let mut world = house();
     let reading = asking(v1::JobSpec { inputs: vec!["/secret".into()], ..work() });
     world.refuses(&phone(), jobs::request(&reading), "sys/get");
@@ -16,7 +16,7 @@ fn an_author_reads_nothing_through_a_worker_and_cancels_only_own_jobs() {
 }
 
 #[test]
-fn rubbish_is_refused_by_name() {
+fn invalid_requests_are_rejected_with_the_reason() {
     let mut world = house();
     for (spec, words) in [
         (v1::JobSpec::of("rm -rf"), "is no name"),
@@ -44,7 +44,7 @@ fn an_idempotency_key_lasts_as_long_as_its_job() {
 }
 
 #[test]
-fn successes_push_no_dead_letter_out_and_a_group_keeps_counting() {
+fn successes_do_not_evict_dead_letters_and_groups_keep_their_counts() {
     let mut world = house();
     world.configure(&v1::JobRulesChange { keep_jobs: Some(2), ..Default::default() });
     world.ask_many(&phone(), &v1::JobRequest { group: "g".into(), ..asking(work()) }, 6);
@@ -89,7 +89,7 @@ fn a_job_that_is_due_later_than_any_lease_runs_once() {
 }
 
 #[test]
-fn a_deadline_holds_before_its_tick() {
+fn a_deadline_is_enforced_before_its_tick_runs() {
     let mut world = house();
     world.ask_many(&phone(), &asking(v1::JobSpec { deadline: within(SECOND), ..work() }), 2);
     let held = world.claim(&desktop(), 1)[0];
@@ -100,7 +100,7 @@ fn a_deadline_holds_before_its_tick() {
 }
 
 #[test]
-fn more_followers_than_a_tick_moves_learn_the_end_of_a_job_that_is_not_kept() {
+fn dependents_are_released_over_several_ticks_even_without_retention() {
     let mut world = house();
     world.configure(&v1::JobRulesChange { keep_jobs: Some(0), ..Default::default() });
     world.ask_many(&phone(), &asking(work()), 2);
@@ -113,7 +113,7 @@ fn more_followers_than_a_tick_moves_learn_the_end_of_a_job_that_is_not_kept() {
 }
 
 #[test]
-fn followers_of_a_cancelled_job_die_and_can_be_retried_after_it() {
+fn dependents_of_a_cancelled_job_fail_and_can_be_retried_after_it() {
     let mut world = house();
     for after in [vec![], vec![1], vec![2]] {
         world.ask(&v1::JobRequest { after, ..asking(work()) });

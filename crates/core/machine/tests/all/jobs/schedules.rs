@@ -19,7 +19,7 @@ fn hourly(missed: Missed, overlap: Overlap) -> v1::Instruction {
 }
 
 #[test]
-fn a_hundred_firings_are_missed_and_a_restart_sets_the_schedule_again() {
+fn setting_a_schedule_again_keeps_its_missed_firings() {
     for (missed, jobs) in [(Missed::None, 0), (Missed::One, 1), (Missed::All, 100)] {
         let mut world = house();
         output(&world.run(&founder(), hourly(missed, Overlap::Skip)));
@@ -55,7 +55,7 @@ fn overlap_decides_how_many_jobs_are_made_and_run() {
 }
 
 #[test]
-fn a_schedule_acts_only_while_its_author_may() {
+fn a_schedule_fires_only_while_its_author_has_the_grants() {
     let mut world = house();
     let granted = world.grant(grant(&phone(), "sys", jobs::SCHEDULE, ""));
     output(&world.run(&phone(), hourly(Missed::One, Overlap::Allow)));

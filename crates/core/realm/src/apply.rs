@@ -34,7 +34,7 @@ use std::{
 };
 use tokio::sync::oneshot;
 
-/// How often an idle apply thread looks whether the state should be flushed.
+/// How often an idle apply thread checks whether the state should be flushed.
 const IDLE_TICK: Duration = Duration::from_millis(500);
 /// A replayed batch of this size is followed by another. Publishing each batch would copy a part of the map of fresh
 /// writes every time, which is a third of the cost of a replay.
@@ -115,7 +115,7 @@ impl Applier {
         self.check_runs()?;
         let more_follows = entries.len() >= REPLAY_BATCH;
         let mut ran = Vec::with_capacity(entries.len());
-        // A change of the voters decides whether the signatures behind it need a check.
+        // A change of voters determines whether the signatures after it need checking.
         for entries in entries.split_inclusive(|committed| committed.membership.is_some()) {
             for (committed, read) in entries.iter().zip(self.read(entries)) {
                 ran.extend(self.entry(committed, read)?);
@@ -315,7 +315,7 @@ impl Applier {
         let newest = |decided: &mut u64| *decided = claimed.index.max(*decided);
         self.core.cluster.decided.send_modify(newest);
         let own = self.core.flusher.checkpoint(&self.core.store, claimed.index).map_err(Halt)?;
-        // A node that was restored behind that index never had the values.
+        // A node that was restored after that index never had the values.
         let Some(own) = own else { return Ok(()) };
         if own == claimed {
             return Ok(());

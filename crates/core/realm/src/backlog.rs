@@ -1,4 +1,4 @@
-//! Whether the log and apply do their work, for a watchdog.
+//! Detects a stalled log or apply thread, for a watchdog.
 
 use crate::Realm;
 use althing_protocol::Result;
@@ -7,7 +7,7 @@ impl Realm {
     /// The last applied entry, if later entries are due and the node knows no reason to wait. A result that
     /// stays the same for long means that the log or apply hangs.
     ///
-    /// A node without a leader, an image or free disk knows its reason. A restart would not help that node.
+    /// A node that lacks a leader, an image or disk space has a known reason to wait. A restart would not help it.
     pub fn backlog_behind(&self) -> Result<Option<u64>> {
         let (status, log) = (self.status()?, self.log.metrics());
         // A leader is also responsible for the commit, so its last entry counts.

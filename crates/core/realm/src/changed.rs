@@ -141,7 +141,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn only_what_succeeded_changed_keys() {
+    async fn only_successful_instructions_change_keys() {
         let dir = tempfile::tempdir().unwrap();
         let realm = realm(dir.path()).await;
         let put = |key: &str| Op::Put(v1::Put { key: key.into(), value: b"v".into() });
@@ -172,7 +172,7 @@ mod tests {
     }
 
     #[test]
-    fn only_sys_says_that_a_key_went_with_its_lease_and_a_retry_says_nothing() {
+    fn lease_deletions_count_only_from_sys_and_not_on_a_retry() {
         let holder = key(2).public();
         let outcome = |index, program: &str, key: &[u8]| {
             let data = [format!("{holder} ").as_bytes(), key].concat();

@@ -1,10 +1,10 @@
-//! The file `log/checked`: a run of applied entries whose signatures this node found good.
+//! The file `log/checked`: a range of applied entries whose signatures this node has verified.
 //!
 //! After a crash, the node runs these entries again without checking their signatures again. An applied entry never
 //! changes, and the file goes with the log's directory. The file is not flushed: its loss costs only time.
 //!
 //! ```text
-//! first index u64le ‖ index behind the last u64le ‖ BLAKE3 of both (32)
+//! first index u64le ‖ index after the last u64le ‖ BLAKE3 of both (32)
 //! ```
 
 use bytes::Buf;
@@ -39,7 +39,7 @@ impl Checked {
         (index + 1).is_multiple_of(UNSAVED_MAX)
     }
 
-    /// Notes an entry that has a good signature, or needs none. After a gap, a new run begins.
+    /// Records an entry that has a valid signature, or needs none. A gap starts a new range.
     pub(crate) fn add(&mut self, index: u64) {
         if index < self.entries.end {
             return;
@@ -75,7 +75,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_bad_signature_is_never_inside_the_run_and_a_damaged_file_says_nothing() {
+    fn the_range_excludes_bad_signatures_and_a_damaged_file_is_ignored() {
         let dir = tempfile::tempdir().unwrap();
         let mut checked = Checked::read(dir.path());
         (0..UNSAVED_MAX + 5).filter(|index| *index != 700).for_each(|index| checked.add(index));

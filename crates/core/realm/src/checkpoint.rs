@@ -13,8 +13,8 @@ use std::{
     fmt,
 };
 
-/// Key of the store's local table: the entry whose values came with another node's state, 8 bytes
-/// little endian. This node did not find them, so it does not vouch for them.
+/// Key in the store's local table: the entry whose values came with another node's state, 8 bytes little endian. This
+/// node did not compute them, so it does not sign them.
 pub(crate) const COPIED: &str = "copied";
 
 pub(crate) fn voter_keys(machine: &Machine, view: &View) -> Result<BTreeSet<PublicKey>, Halt> {
@@ -129,7 +129,7 @@ pub(crate) fn vouched(
 ) -> Result<(CheckpointValues, BTreeSet<PublicKey>)> {
     let values = CheckpointValues::try_from(checkpoint)?;
     let index = values.index;
-    // More signatures than voters need not be looked at.
+    // There is no need to check more signatures than there are voters.
     let signatures = checkpoint.signatures.iter().take(voters.len() + 1);
     let mut signers = BTreeSet::new();
     for signature in signatures {
@@ -215,7 +215,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_not_signed_counts_for_nothing() {
+    fn values_without_a_valid_signature_do_not_count() {
         let good = signed(&[1, 2]);
         assert!(vouched(&REALM, &good, &voters(3)).is_ok());
         let other = v1::Checkpoint { state_hash: vec![4; 32], ..good.clone() };
@@ -231,7 +231,7 @@ mod tests {
     }
 
     #[test]
-    fn a_round_ends_with_the_values_of_most() {
+    fn a_round_ends_with_the_values_of_the_majority() {
         let vote = |round: &mut SigningRound, n: u8, state: u8| {
             round.add(values(state), values(state).sign(&REALM, &key(n)))
         };

@@ -1,8 +1,8 @@
 //! Cuts off the entries of the log that the state on disk already covers.
 //!
-//! A cut lies right behind an entry whose hash chains this node keeps, so that `althing log verify` can
-//! start there. Checkpoints are such entries. They lie far apart, so a node whose log grows keeps the
-//! chains of some states that it flushed as well.
+//! The log is cut right after an entry whose hash chains this node keeps, so that `althing log verify` can start there.
+//! Checkpoints are such entries. They are far apart, so a node whose log grows also keeps the chains of some flushed
+//! states.
 
 use crate::{blocking_with, cluster::history, halt::internal, realm::Core, replica::RealmLog};
 use althing_operations::task::spawn_blocking;
@@ -17,15 +17,15 @@ const BYTES_KEEP_SHORT: u64 = 8 << 20;
 /// The part of the log that is to stay.
 #[derive(Clone, Copy, Debug)]
 struct Keep {
-    /// This entry and all behind it stay.
+    /// This entry and all later ones are kept.
     entries_from: u64,
     /// The first entry within the limit of bytes. 0 if the whole log fits.
     bytes_from: u64,
 }
 
 impl Keep {
-    /// Chooses the entry to cut behind from `known`, the sorted entries whose chains are kept. The cut leaves enough
-    /// entries and not too many bytes. The limit of bytes wins a conflict.
+    /// Chooses the entry to cut after from `known`, the sorted entries whose chains are kept. The cut leaves enough
+    /// entries and not too many bytes. If these conflict, the byte limit wins.
     fn cut(&self, known: &[u64]) -> Option<u64> {
         let by_entries = known.iter().rfind(|index| **index < self.entries_from);
         let by_bytes = (self.bytes_from > 0)
@@ -35,9 +35,9 @@ impl Keep {
     }
 }
 
-/// Cuts the log if it has more than the options say.
+/// Cuts the log if it exceeds the configured limits.
 pub(crate) async fn compact(core: &Arc<Core>, log: &RealmLog) -> Result<()> {
-    // A backup is reading the log. On a disk that runs short, the cut goes first and the backup fails.
+    // A backup is reading the log. If disk space is short, compaction takes priority and the backup fails.
     if core.flusher.is_saving() && !core.disk.is_short() {
         return Ok(());
     }
@@ -59,7 +59,7 @@ pub(crate) async fn compact(core: &Arc<Core>, log: &RealmLog) -> Result<()> {
     let known = blocking_with(core, move |core| note_state(core, newest_part)).await?;
     let first = log.first_kept()?;
     let Some(cut) = keep.cut(&known).filter(|cut| *cut > first) else { return Ok(()) };
-    // A full disk needs the cut more than its summary.
+    // On a full disk, freeing space matters more than the summary.
     if let Err(error) = history::note_cut(core, log, first..=cut).await {
         tracing::warn!(%error, "summarising the oldest entries failed");
     }
@@ -74,8 +74,8 @@ pub(crate) async fn compact(core: &Arc<Core>, log: &RealmLog) -> Result<()> {
     Ok(())
 }
 
-/// If the state was ahead of the log at the start, the log begins anew behind the state. That is a cut too, so
-/// this node keeps the chains of that entry.
+/// If the state was ahead of the log at startup, the log restarts after the state's entry. That is a cut too, so this
+/// node keeps the chains of that entry.
 pub(crate) async fn note_new_beginning(core: &Arc<Core>, log: &RealmLog) -> Result<()> {
     let (durable, state_hash) = core.store.durable_values();
     if log.first_kept()? != durable.index + 1 {
@@ -89,8 +89,8 @@ pub(crate) async fn note_new_beginning(core: &Arc<Core>, log: &RealmLog) -> Resu
     spawn_blocking(note).await.map_err(internal)?.map_err(internal)
 }
 
-/// Keeps the chains of the state on disk, if the newest that are kept are of an entry before
-/// `newest_part`. Gives all entries whose chains are kept, and which the state has on disk.
+/// Saves the chains of the durable state, if the newest saved chains are from before entry `newest_part`. Returns all
+/// entries that have saved chains and are covered by the durable state.
 fn note_state(core: &Core, newest_part: u64) -> Result<Vec<u64>> {
     let (durable, state_hash) = core.store.durable_values();
     let mut known = core.store.checkpoints().map_err(internal)?;
@@ -112,7 +112,7 @@ mod tests {
     use crate::testing::{flush, put, realm};
 
     #[tokio::test(flavor = "multi_thread")]
-    async fn no_cut_is_chosen_behind_a_snapshot_that_is_offered() {
+    async fn the_log_is_not_cut_past_an_offered_snapshot() {
         let dir = tempfile::tempdir().unwrap();
         let realm = realm(dir.path()).await;
         let core = &realm.core;

@@ -16,7 +16,7 @@ use std::{
 /// How long a leader that hands over asks callers to wait, in milliseconds.
 const HAND_OVER_RETRY_MS: u64 = 500;
 
-/// How much is free, as of the last look.
+/// The free space, as of the last poll.
 #[derive(Debug)]
 pub(crate) struct Disk {
     dir: PathBuf,
@@ -125,7 +125,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn it_runs_short_before_it_is_low_and_full() {
+    fn the_disk_becomes_short_then_low_then_full() {
         let disk = Disk::new(PathBuf::new(), 100);
         let states = [200, 199, 100, 99, 25, 24].map(|free| {
             disk.update(free);

@@ -76,7 +76,7 @@ pub struct ChainsShown {
 }
 
 impl Divergence {
-    /// At a checkpoint that `signers` vouch for.
+    /// Creates a report for a checkpoint signed by `signers`.
     pub(crate) fn new(
         own: &CheckpointValues,
         vouched: &CheckpointValues,
@@ -274,7 +274,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_kept_comes_back_until_it_is_forgotten() {
+    fn a_saved_report_can_be_read_until_it_is_removed() {
         let dir = tempfile::tempdir().unwrap();
         assert_eq!(Divergence::read(dir.path()).unwrap(), None);
         found().keep(dir.path()).unwrap();
@@ -300,7 +300,7 @@ mod tests {
     }
 
     #[tokio::test(flavor = "multi_thread")]
-    async fn a_realm_that_stopped_tells_what_the_entry_did() {
+    async fn a_stopped_realm_still_explains_the_entry() {
         let dir = tempfile::tempdir().unwrap();
         let dir = dir.path().join("realm");
         let realm = testing::realm(&dir).await;

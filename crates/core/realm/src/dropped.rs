@@ -14,7 +14,7 @@ impl Realm {
         Ok(Some((index, Dropped::decode(bytes.as_slice()).map_err(internal)?)))
     }
 
-    /// Lets go of the records that the entries before `index` dropped.
+    /// Discards the records that the entries before `index` dropped.
     pub fn forget_dropped(&self, index: u64) {
         self.core.store.prune_dropped(index);
     }

@@ -1,4 +1,4 @@
-//! The facts that `althing doctor` judges, of a running realm and of a realm's folder.
+//! Collects the facts that `althing doctor` checks, from a running realm or from a realm's folder.
 
 use crate::{
     Fork, MemberShown, Realm, View, cluster, disk,
@@ -27,11 +27,11 @@ pub struct Examined {
     pub semantics: u32,
     /// How far the log's clock is ahead of this machine's clock.
     pub lead: Lead,
-    /// Free bytes of the disk, if the system tells them.
+    /// Free disk space in bytes, if the system reports it.
     pub free_bytes: Option<u64>,
     /// The number of programs that have an active image.
     pub programs: u64,
-    /// The programs whose active image is missing on this node, or has other bytes.
+    /// The programs whose active image is missing or corrupt on this node.
     pub without_image: Vec<String>,
 }
 
@@ -77,7 +77,7 @@ impl AtRest {
         Ok(Self { store, machine: repair::machine(id), dir: dir.to_owned() })
     }
 
-    /// Reads the whole log, and looks for the marks that keep a node from starting. Gives the number of entries
+    /// Reads the whole log, and checks for markers that prevent a node from starting. Returns the number of entries
     /// that the log has beyond the state.
     ///
     /// # Errors

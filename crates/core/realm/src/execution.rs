@@ -50,7 +50,7 @@ impl Execution {
         Arc::clone(&self.replays).try_acquire_owned().ok()
     }
 
-    /// Runs a query on the calling thread. Gives the answer and the fuel.
+    /// Runs a query on the calling thread. Returns the answer and the fuel used.
     pub(crate) fn query(
         &self,
         machine: &Machine,

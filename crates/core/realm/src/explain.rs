@@ -1,8 +1,8 @@
 //! Explains an entry: runs it again on a copy of the state, and reports every step.
 //!
-//! The state before the entry is rebuilt from the log, starting at genesis or at a snapshot of this node. The copy lies
-//! in a temporary directory. Each result on the way is compared with the recorded one, so a divergence is found where
-//! it begins.
+//! The state before the entry is rebuilt from the log, starting at genesis or at a snapshot of this node. The copy is
+//! stored in a temporary directory. Each result on the way is compared with the recorded one, so a divergence is found
+//! where it begins.
 
 use crate::{LogEntry, Realm, halt::internal, tasks::spawn_thread};
 use althing_blobs::Blobs;
@@ -95,7 +95,7 @@ impl Realm {
         .await
     }
 
-    /// Gives `work`, which runs the log up to entry `index`, the one thread for replays.
+    /// Runs `work`, which replays the log up to entry `index`, on the single replay thread.
     async fn replaying<T: Send + 'static>(
         self: Arc<Self>,
         index: u64,
@@ -254,7 +254,7 @@ impl Replay {
         Ok(Self { machine, tip: store.tip(), flusher: store.flusher() })
     }
 
-    /// Runs the entries before `index`, and tells `ran` the grants of each. Gives the entry at `index`.
+    /// Runs the entries before `index`, and passes the grants of each to `ran`. Returns the entry at `index`.
     fn run_until(
         &mut self,
         realm: &Realm,

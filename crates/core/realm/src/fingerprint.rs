@@ -24,7 +24,7 @@ pub(crate) struct Difference {
 /// later ones.
 ///
 /// # Errors
-/// The first that `own` or `ask` gives.
+/// The first error from `own` or `ask`.
 pub(crate) async fn first_difference<F>(
     range: RangeInclusive<u64>,
     own: impl Fn(u64) -> Result<Option<Fingerprint>>,
@@ -33,7 +33,7 @@ pub(crate) async fn first_difference<F>(
 where
     F: Future<Output = Result<Option<Fingerprint>>>,
 {
-    // All before `next` agree or are unknown; `found` and all behind it differ.
+    // Entries before `next` agree or are unknown; `found` and all later ones differ.
     let (mut next, mut end) = (*range.start(), range.end().saturating_add(1));
     let mut found: Option<Difference> = None;
     let mut agreed = None;
@@ -102,7 +102,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn it_is_the_first_that_both_know(
+        fn finds_the_first_difference_that_both_nodes_know(
             first in 0..300_u64,
             forgotten in [0..200_u64, 0..200_u64],
             length in 1..2_000_u64,
@@ -129,7 +129,7 @@ mod tests {
     }
 
     #[test]
-    fn the_ends_of_all_numbers() {
+    fn extreme_indices_are_handled() {
         let node = |parts_at| Node { first: 0, last: u64::MAX, parts_at };
         let (found, _) = search(0..=u64::MAX - 1, node(u64::MAX), node(u64::MAX - 1));
         assert_eq!(found.unwrap().index, u64::MAX - 1);

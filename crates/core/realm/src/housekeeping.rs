@@ -14,9 +14,9 @@ use std::{
     time::{Duration, Instant},
 };
 
-/// How often the disk and the length of the log are looked at.
+/// How often to check the disk and the length of the log.
 const TICK: Duration = Duration::from_secs(1);
-/// How often files that nothing needs are looked for: blobs, and parts of snapshots.
+/// How often to scan for unused files: blobs and partial snapshots.
 const FILES_TICK: Duration = Duration::from_secs(3_600);
 /// A blob that no owner holds is removed at this age. Until then, its uploader may still stage it. Staging resets the
 /// age.
@@ -54,8 +54,7 @@ impl Opening {
     }
 }
 
-/// Removes parts of snapshots that no node goes on sending, and old blobs that no owner holds. The
-/// log begins with entry `first_kept`.
+/// Removes abandoned partial snapshots, and old blobs that no owner holds. The log begins with entry `first_kept`.
 async fn remove_files(core: Arc<Core>, first_kept: u64) -> Result<()> {
     let remove = move || {
         let discarded = match core.cluster.receiving.try_lock() {

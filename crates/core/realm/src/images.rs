@@ -32,7 +32,7 @@ use std::{
     sync::{Arc, OnceLock},
 };
 
-/// Images that wait to be fetched or compiled; one more is refused.
+/// The most images that may wait to be fetched or compiled.
 const WAITING_MAX: usize = 64;
 
 /// The result of loading an image. The inner error is the sandbox's refusal, the same on every node.
@@ -113,7 +113,7 @@ impl NodeImages {
         self.spawn("althing-prefetch", 2 << 20, |images| images.fetch_all(Lane::Background))
     }
 
-    /// A realm that ends does not wait for the thread: its work is on disk then, or is done again.
+    /// Shutdown does not wait for the thread: its work is either on disk by then, or is redone later.
     fn spawn(self: &Arc<Self>, name: &str, stack_bytes: usize, run: fn(&Self)) -> Result<()> {
         let images = Arc::clone(self);
         spawn_thread(name, stack_bytes, move || run(&images)).map(drop)
@@ -187,7 +187,8 @@ impl NodeImages {
         ImageStatus { reason, ..at(state) }
     }
 
-    /// How far an image is that is not ready. New words mean progress, so repeated attempts keep the same words.
+    /// Describes the progress of an image that is not ready. A changed text signals progress, so retries keep the same
+    /// text.
     pub(crate) fn progress(&self, hash: &Hash) -> String {
         let bytes = self.blobs.stat(hash).map_or(0, |blob| blob.received);
         let image_cache = self.image_cache.lock();
@@ -203,7 +204,7 @@ impl NodeImages {
         }
     }
 
-    /// Begins to prepare an image, unless it is on its way already.
+    /// Starts preparing an image, unless that is already in progress.
     ///
     /// # Errors
     /// `not-found` when it was not uploaded, `exhausted` when too many wait.

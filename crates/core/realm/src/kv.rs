@@ -31,7 +31,8 @@ pub fn get(view: &View, key: &str) -> Result<Option<Stored>> {
     found.map(|value| stored(&value)).transpose()
 }
 
-/// The first key from `start` on that begins with `prefix`. For a reader that leaps, this is cheaper than [`each`].
+/// The first key from `start` on that begins with `prefix`. For a reader that skips ahead, this is cheaper than
+/// [`each`].
 pub fn first(view: &View, prefix: &str, start: &[u8]) -> Result<Option<Vec<u8>>> {
     let page = view.scan(SYS, Bound::Included(start), prefix.as_bytes(), 1, usize::MAX);
     Ok(page.map_err(internal)?.pairs.pop().map(|(key, _)| key))

@@ -1,4 +1,4 @@
-//! An observer that runs no entry. It is told the results, and keeps the keys that it was asked to keep.
+//! A light observer runs no entries. It receives their results, and stores only the configured keys.
 //!
 //! The results are in the chain of results, and the voters sign that chain. So a small machine without room for
 //! programs can still compare the results.
@@ -25,7 +25,7 @@ const ALL_PATHS: &[u8] = b"/";
 pub(crate) struct Observer {
     /// Set if no entry runs here. A full observer becomes a light one if it lacks the realm keys, and never goes back.
     light: OnceLock<Light>,
-    /// Fetches the results that the observer was not told.
+    /// Fetches the results that the observer has not received.
     pub(crate) fetch_results: OnceLock<FetchResults>,
 }
 
@@ -78,7 +78,7 @@ impl Observer {
     }
 }
 
-/// The keys that a light observer keeps, and the results that it was told.
+/// The keys that a light observer keeps, and the results that it has received.
 pub(crate) struct Light {
     pub(crate) prefixes: Vec<Vec<u8>>,
     /// Set if the observer was meant to run entries.

@@ -13,8 +13,7 @@ use std::time::Instant;
 
 /// Entries are applied a little after their timestamp, so a lead up to this is ignored. In microseconds.
 const LAG_US_MAX: u64 = 5_000_000;
-/// No clock that is set shows an earlier time: the first of January 2026. A board without a battery for its
-/// clock starts in 1970.
+/// The earliest plausible time: 1 January 2026. A board without a clock battery starts in 1970.
 pub const CLOCK_US_MIN: u64 = 1_767_225_600_000_000;
 /// If the log's clock leads by more, one of the two clocks is wrong or was wrong.
 const LEAD_US_MAX: u64 = 60_000_000;
@@ -50,21 +49,21 @@ impl Realm {
         Ok(Lead { us: self.core.clock.ahead_us(), accepted_us: accepted_us(&self.core.store)? })
     }
 
-    /// A time that has surely come: the earlier of the log's clock and the trusted part of this machine's. Work that
-    /// destroys data by age uses it, because one machine's clock may jump ahead. After a start, it lags until the
+    /// A lower bound on the current time: the earlier of the log's clock and the trusted part of this machine's. Work
+    /// that deletes data by age uses it, because one machine's clock may jump ahead. After a start, it lags until the
     /// next entry.
     pub fn earliest_now_us(&self) -> u64 {
         let trusted_us = self.core.trusted_clock.now_us(&self.core.cluster.other_clocks_us());
         self.core.clock.0.lock().now_us().min(trusted_us)
     }
 
-    /// As [`earliest_now_us`](Self::earliest_now_us), for data that knows the entry from which its time runs.
+    /// As [`earliest_now_us`](Self::earliest_now_us), for data whose age counts from a known entry.
     pub fn age_clock(&self) -> AgeClock {
         let log_us = self.core.clock.0.lock().now_us();
         self.core.trusted_clock.age_clock(&self.core.cluster.other_clocks_us(), log_us)
     }
 
-    /// Notes that this machine's clock is right, whatever the log's clock shows. Gives the lead. Blocks.
+    /// Records that this machine's clock is correct, whatever the log's clock shows. Returns the lead. Blocks.
     ///
     /// # Errors
     /// `conflict` when the machine's clock is not set.
@@ -108,7 +107,7 @@ pub(crate) struct Reading {
 }
 
 impl Reading {
-    /// The reading, and the time that has passed since.
+    /// The reading plus the time elapsed since.
     pub(crate) fn now_us(&self) -> u64 {
         let passed = u64::try_from(self.at.elapsed().as_micros()).unwrap_or(u64::MAX);
         self.us.saturating_add(passed)
@@ -156,7 +155,7 @@ mod tests {
     const YEAR_US: u64 = 365 * 24 * 3_600_000_000;
 
     #[test]
-    fn it_goes_on_after_a_clock_that_was_ahead() {
+    fn the_log_clock_keeps_advancing_after_a_clock_was_ahead() {
         let ahead = now_us() + YEAR_US;
         let clock = LogClock::new(ahead);
         std::thread::sleep(Duration::from_millis(2));
@@ -168,7 +167,7 @@ mod tests {
     }
 
     #[test]
-    fn it_is_the_machines_where_that_is_later() {
+    fn the_machine_clock_is_used_when_it_is_later() {
         let clock = LogClock::new(7);
         let before = now_us();
         let time = clock.now_us();
@@ -180,7 +179,7 @@ mod tests {
 
     /// A machine with a wrong clock has led once. Then all clocks were set right.
     #[tokio::test(flavor = "multi_thread")]
-    async fn entries_go_on_after_a_clock_that_was_ahead() {
+    async fn entry_times_keep_advancing_after_a_clock_was_ahead() {
         let dir = tempfile::tempdir().unwrap();
         let time = |realm: &Realm| realm.core.store.view().applied().timestamp_us;
         let first = testing::realm(dir.path()).await;

@@ -74,16 +74,16 @@ pub struct MemberNow {
     /// How long it has been unresponsive, in milliseconds. Absent while it is responding.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub silent_ms: Option<u64>,
-    /// Why it cannot lead, in its own words.
+    /// The reason that it reports for being unable to lead.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub unfit: Option<String>,
-    /// The same for programs: `stopped`, `disk-low`, `wrong-clock`, `awaits-image`, `compiling` or `other`.
+    /// The machine-readable reason: `stopped`, `disk-low`, `wrong-clock`, `awaits-image`, `compiling` or `other`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub unfit_cause: Option<String>,
     /// Version of its binary.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub version: Option<String>,
-    /// The highest number of the semantics that its binary runs.
+    /// The highest semantics version that its binary supports.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub semantics: Option<u32>,
     /// Its clock minus that of the reporting member, in microseconds.

@@ -45,7 +45,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_note_has_these_bytes() {
+    fn the_note_encoding_is_stable() {
         let granted = [Granted { position: 0, grant: 1 }, Granted { position: 2, grant: 7 << 8 }];
         let note = [1, 0, 1, 2, 0x80, 0x0e];
         assert_eq!(encode(&granted), note);

@@ -22,7 +22,7 @@ use futures::future::BoxFuture;
 use std::sync::Arc;
 use v1::log_record::Body as DecidedBody;
 
-/// The number of every observer. No member has it.
+/// The node id of every observer. No member has it.
 pub(crate) const OBSERVER: u64 = althing_log::NODE_MAX;
 
 /// Fetches the index that this node must reach for a linearizable read.
@@ -51,12 +51,12 @@ impl Realm {
         self.core.cluster.check_decides()
     }
 
-    /// Whether this node is no member, and only reads.
+    /// Whether this node is a read-only observer rather than a member.
     pub fn observes(&self) -> bool {
         self.core.cluster.observes()
     }
 
-    /// The keys that this node keeps, by their prefixes, if it runs nothing; none if it has everything.
+    /// The key prefixes that a light observer keeps. None if this node has the full state.
     pub fn keeps(&self) -> Option<&[Vec<u8>]> {
         self.core.observer.light().map(|light| light.prefixes.as_slice())
     }
@@ -66,8 +66,8 @@ impl Realm {
         self.core.store.genesis().to_vec()
     }
 
-    /// Entries from `from` on as they lie in the log: at most `limit`, and after the first only as many as stay
-    /// within `bytes_max`. With results, only entries that have run here.
+    /// Raw log entries from `from` on: at most `limit`, and after the first only as many as fit in `bytes_max`. With
+    /// results, only entries that have run here.
     ///
     /// # Errors
     /// `not-found` when `from` is no longer kept.
@@ -130,7 +130,7 @@ impl Realm {
         Head { index, entry_chain, result_chain }
     }
 
-    /// Both chains after the entry at `index`; none when it is not here, or no longer.
+    /// Both chains after the entry at `index`. None if this node does not have the entry yet, or no longer has it.
     pub fn head_at(&self, index: u64) -> Result<Option<Head>> {
         let found = self.core.store.view().fingerprint(index).map_err(internal)?;
         let head =
@@ -177,7 +177,7 @@ impl Realm {
         self.core.cluster.links.outbox.named(file)
     }
 
-    /// Begins to receive a state, or goes on where an earlier try ended.
+    /// Starts receiving a state, or resumes an earlier transfer.
     pub fn receive_state(&self, offer: Offer) -> Result<Receiver> {
         let dir = &self.core.options.dir;
         let free = crate::disk::free_bytes(dir).unwrap_or(u64::MAX);

@@ -12,11 +12,11 @@ pub struct Options {
     pub dir: PathBuf,
     /// This node's identity among its peers. `None` for a node that connects to no other.
     pub identity: Option<Identity>,
-    /// Where other members are, if they are elsewhere than the state says.
+    /// Addresses of other members that override those in the state.
     pub meet: Vec<Elsewhere>,
-    /// Envelopes between the intake and their outcome, at most; one more is `exhausted`.
+    /// The most envelopes between the intake and their outcome. Further ones fail with `exhausted`.
     pub queue_envelopes_max: usize,
-    /// Their bytes, at most.
+    /// The limit on their total size, in bytes.
     pub queue_bytes_max: usize,
     /// Free space of the file system below which writes are refused, in bytes.
     pub disk_low_water_bytes: u64,
@@ -27,14 +27,14 @@ pub struct Options {
     /// Bytes that compaction leaves in the log at most, even where that is fewer entries. Each 4 MiB
     /// cost an open file.
     pub log_bytes_keep: u64,
-    /// Pages of the state in memory, in bytes.
+    /// The size of the state's page cache, in bytes.
     pub state_cache_bytes: usize,
     /// Unflushed state becomes durable after this long, in milliseconds.
     pub state_flush_idle_ms: u64,
     /// A reader may hold one view for this long, in milliseconds: it keeps the file from shrinking.
     pub view_lifetime_ms: u64,
-    /// Instances of guests at a time, at most: those that queries never take
-    /// ([`RESERVED_INSTANCES`](althing_sandbox::limits::RESERVED_INSTANCES)), and at least one.
+    /// The most concurrent guest instances. Must exceed the number that queries never take
+    /// ([`RESERVED_INSTANCES`](althing_sandbox::limits::RESERVED_INSTANCES)).
     pub guest_instances_max: u32,
     /// The backend that runs the code of guests.
     pub guest_backend: Backend,
@@ -97,7 +97,7 @@ pub struct Elsewhere {
 /// The inputs of a realm's genesis.
 #[derive(Clone, Debug)]
 pub struct Founding {
-    /// Its name, for people.
+    /// The realm's display name.
     pub name: String,
     /// Holds every grant.
     pub founder: PublicKey,

@@ -13,8 +13,8 @@ use std::{
     sync::Arc,
 };
 
-/// Meets the prerequisites of `batch`. That can take long, so the caller checks the signature and
-/// admits the batch first. If a contract may open capsules, gives their list for the entry.
+/// Meets the prerequisites of `batch`. That can take long, so the caller checks the signature and admits the batch
+/// first. If a contract may open capsules, returns their list for the entry.
 ///
 /// # Errors
 /// The reason why a prerequisite cannot be met.
@@ -65,7 +65,7 @@ async fn make_ready(core: &Arc<Core>, hash: &Hash) -> Result<()> {
     if image.semantics_min() <= view.semantics().map_err(internal)? {
         return Ok(());
     }
-    // The refusal of apply has the words of the old number, which knows no switch.
+    // Apply's error text is fixed by the old semantics, which cannot mention a switch.
     let thing = match image.kind() {
         althing_sandbox::Kind::Placement => format!("image {hash}, a placement program"),
         _ => format!("image {hash}, which imports `capsules`"),

@@ -1,4 +1,4 @@
-//! How far apply has come on this node.
+//! The progress of apply on this node.
 
 use crate::halt::internal;
 use althing_protocol::{Error, Result, v1};
@@ -20,7 +20,7 @@ pub(crate) struct ApplyProgress {
     /// The last index that is replayed: nobody waits for those entries one by one. While the log
     /// opens, all are.
     replayed_to: AtomicU64,
-    /// The newest checkpoint that this node found while it ran.
+    /// The newest checkpoint that this node has computed since it started.
     checkpoint: watch::Sender<Option<u64>>,
     instructions: AtomicU64,
     failures: AtomicU64,

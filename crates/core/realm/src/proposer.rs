@@ -18,7 +18,7 @@ pub(crate) struct Proposal {
     pub(crate) entry: Vec<u8>,
     /// None when nobody waits.
     pub(crate) answer: Option<Answer>,
-    /// Given back when the outcome is known.
+    /// Released when the outcome is known.
     pub(crate) _permits: Option<[OwnedSemaphorePermit; 2]>,
     pub(crate) _place: Option<Place>,
 }

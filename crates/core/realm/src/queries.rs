@@ -13,12 +13,12 @@ use std::{
 };
 use tokio::sync::oneshot;
 
-/// Queries that wait for a thread; one more is refused.
+/// The most queries that may wait for a thread.
 const WAITING_MAX: usize = 1_024;
 /// The most threads on any machine.
 const THREADS_MAX: usize = 16;
 
-/// Is called with the time for which it waited.
+/// The argument is the time that the job spent in the queue.
 type Job = Box<dyn FnOnce(Duration) + Send>;
 
 pub(crate) struct Queries {
@@ -175,7 +175,7 @@ mod tests {
     }
 
     #[test]
-    fn the_queue_is_bounded_and_what_waits_too_long_is_refused() {
+    fn the_queue_is_bounded_and_queries_that_wait_too_long_are_refused() {
         let runtime = tokio::runtime::Runtime::new().unwrap();
         let (queries, go, threads) = busy_one(&runtime, 1);
         let asked: Vec<_> = (0..WAITING_MAX)
@@ -203,7 +203,7 @@ mod tests {
     }
 
     #[test]
-    fn closing_refuses_what_waits_and_a_panic_costs_one_query() {
+    fn closing_refuses_waiting_queries_and_a_panic_fails_only_one_query() {
         let runtime = tokio::runtime::Runtime::new().unwrap();
         let (queries, go, threads) = busy_one(&runtime, 60_000);
         let waits = Arc::clone(&queries);

@@ -33,7 +33,7 @@ impl LogEntry {
         let Some(bytes) = &self.entry else { return Ok(None) };
         let entry: v1::Entry = decode("entry", bytes).map_err(internal)?;
         let Some(v1::entry::Kind::Signed(signed)) = entry.kind else { return Ok(None) };
-        // Apply refused an envelope that cannot be read, so nobody did anything with it.
+        // Apply rejected the malformed envelope, so it had no effect.
         let batch = Batch::decode(&signed.envelope.unwrap_or_default()).ok();
         Ok(batch.map(|batch| (entry.timestamp_us, batch)))
     }

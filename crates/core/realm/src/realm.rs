@@ -75,7 +75,7 @@ impl Core {
         found.or_else(|| self.stop.reason().map(str::to_owned))
     }
 
-    /// All members there ever were, in the current state.
+    /// All current and former members, from the current state.
     pub(crate) fn members(&self) -> Result<Vec<v1::Member>> {
         self.machine.members(&self.store.view()).map_err(internal)
     }
@@ -101,7 +101,7 @@ impl Opening {
         blocking(move || Self::open(options)).await
     }
 
-    /// Takes images while the realm opens.
+    /// A handle that accepts image uploads while the realm opens.
     pub fn uploads(&self) -> Uploads {
         let Core { blobs, execution, .. } = &self.core;
         Uploads { blobs: Arc::clone(blobs), images: Arc::clone(&execution.images) }
@@ -136,7 +136,7 @@ impl Realm {
         Self::create_at(options, founding, SEMANTICS)
     }
 
-    /// Makes a realm that begins with this number of the semantics.
+    /// Creates a realm that starts at the given semantics version.
     ///
     /// # Errors
     /// As for [`create`](Self::create), and for a number that this binary does not run.

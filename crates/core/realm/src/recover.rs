@@ -64,14 +64,14 @@ pub struct FormerMember {
 }
 
 impl Realm {
-    /// Makes the realm directory `dir` of a stopped node a realm whose only member is the node of `owner`. The
-    /// operator of `owner` may do everything. Entries behind the state are dropped. Blocks.
+    /// Turns the realm directory `dir` of a stopped node into a realm whose only member is the node of `owner`. The
+    /// operator of `owner` gets every grant. Entries after the state are dropped. Blocks.
     ///
     /// If the node is no member, it takes the place of the member that wrote the log. After an error or a crash,
     /// `dir` is of no use.
     ///
     /// # Errors
-    /// `conflict` when the log contradicts the state, or the node was removed; the errors of the disk.
+    /// `conflict` when the log contradicts the state, or the node was removed; disk errors.
     pub fn recover(dir: &Path, owner: Owner) -> Result<Recovered> {
         let state = state_path(dir);
         let store =
@@ -110,7 +110,7 @@ impl Realm {
     }
 }
 
-/// Recovers the realm of `store`, which lies in `dir` and has flushed all its entries.
+/// Recovers the realm in `dir`, whose `store` has flushed all its entries.
 pub(crate) fn alone(dir: &Path, store: &Store, owner: Owner) -> Result<Recovered> {
     let (applied, state_hash) = store.durable_values();
     if applied.membership.is_empty() {
@@ -120,7 +120,7 @@ pub(crate) fn alone(dir: &Path, store: &Store, owner: Owner) -> Result<Recovered
     }
     let realm = realm_id(&store.genesis());
     let member = place(dir, store, &realm, owner)?;
-    // If the log begins behind the state, `log verify` starts with these chains.
+    // If the log begins after the state, `log verify` starts with these chains.
     store.checkpoint_put(&applied.checkpoint(state_hash)).map_err(internal)?;
     let at = rewrite_log(dir, member, &position(&applied))?;
     let (index, term, node) = (at.index, at.term, at.node);

@@ -31,7 +31,7 @@ pub(crate) enum Work {
 pub(crate) struct LogReplica {
     pub(crate) core: Arc<Core>,
     pub(crate) applier: apply::Shared,
-    /// The way to the apply thread, until the realm shuts down.
+    /// The channel to the apply thread, until the realm shuts down.
     pub(crate) work: ArcSwapOption<std::sync::mpsc::Sender<Work>>,
     /// Entries that may stage an image, when they come into the log.
     pub(crate) staged: mpsc::Sender<Bytes>,
@@ -71,7 +71,7 @@ impl Replica for LogReplica {
         }
     }
 
-    /// A file that other nodes are offered counts as the snapshot: the log is kept behind it.
+    /// A file offered to other nodes counts as the snapshot, so the log after it is kept.
     async fn snapshot(&self) -> Result<SnapshotFile, Halt> {
         let durable = position(&self.core.store.durable());
         let needed = self.core.cluster.links.outbox.needed_from();

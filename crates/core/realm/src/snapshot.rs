@@ -49,7 +49,7 @@ impl Realm {
     /// blobs.
     ///
     /// # Errors
-    /// `conflict` when the file exists; the errors of the disk.
+    /// `conflict` when the file exists; disk errors.
     pub async fn save_snapshot(&self, path: &Path) -> Result<RestoredSnapshot> {
         let path = path.to_owned();
         let save = move |core: &Core| {
@@ -59,12 +59,11 @@ impl Realm {
         blocking_with(&self.core, save).await
     }
 
-    /// Makes a realm of one node from a snapshot, in an empty directory: the state as it was, and
-    /// a log that begins behind it. `replaced` is the directory of a realm that this is to take the
-    /// place of: the snapshot must be of that realm, and the blobs, which no snapshot holds, are
-    /// copied from there. If the one voter of the snapshot has another key than `owner`, the node of
-    /// `owner` takes its place, and the operator of `owner` may do everything. If it has several members, `owner` is
-    /// required, and its node becomes the only member, as in [`Realm::recover`].
+    /// Creates a single-node realm from a snapshot, in an empty directory: the saved state, and a log that starts after
+    /// it. `replaced` is the directory of the realm being replaced: the snapshot must belong to that realm, and the
+    /// blobs, which snapshots do not contain, are copied from there. If the snapshot's only voter has a different key
+    /// from `owner`, the node of `owner` takes its place, and the operator of `owner` gets every grant. If the snapshot
+    /// has several members, `owner` is required, and its node becomes the only member, as in [`Realm::recover`].
     ///
     /// # Errors
     /// When the snapshot is missing, damaged or of another realm, the directory holds a realm, or the disk fails.
@@ -101,7 +100,7 @@ impl Realm {
         read.map_err(|error| broken(file, &error))
     }
 
-    /// The realm that a snapshot is of.
+    /// The realm that a snapshot belongs to.
     ///
     /// # Errors
     /// When the file cannot be read, or is no snapshot.
@@ -248,7 +247,7 @@ fn broken(file: &Path, error: &snapshot::SnapshotError) -> Error {
     Error::invalid(format!("snapshot {}: {error}", file.display()))
 }
 
-/// The member that the restored node is, unless several vote.
+/// The member id of the restored node, unless there are several voters.
 fn only_voter(header: &snapshot::Header) -> Result<Option<u64>> {
     let voters = althing_log::voters(&header.applied.membership).map_err(internal)?;
     Ok(voters.first().copied().filter(|_| voters.len() == 1))
@@ -258,7 +257,7 @@ pub(crate) fn has_image(blobs: &Blobs, image: &[u8]) -> bool {
     Hash::try_from(image).is_ok_and(|hash| blobs.size(&hash).is_ok_and(|size| size.is_some()))
 }
 
-/// Present until the log behind a restored state is begun.
+/// Present until the log has been started after a restore.
 pub(crate) const RESTORED: &str = "restored";
 
 /// Copies a directory; all of it is on disk when this returns.

@@ -68,7 +68,7 @@ impl Opening {
             althing_state::Options { cache_bytes: options.state_cache_bytes, ..Default::default() };
         let store = Store::open_with(&state, &state_options).map_err(|e| open_error(&state, &e))?;
         let genesis_bytes = store.genesis();
-        // The checks of a new realm hold for an old one: format and semantics must be ours.
+        // Run the same checks as for a new realm: the format and semantics must be supported.
         let genesis = check_genesis(&genesis_bytes)?;
         let id = realm_id(&genesis_bytes);
         identity::check(dir, &id)?;
@@ -95,7 +95,7 @@ impl Opening {
         };
         let (intake, arrivals, proposals) = Intake::new(&options);
         let applied = view.applied();
-        // Entries from other leaders may lie in the log with unchecked signatures.
+        // The log may contain entries from other leaders with unchecked signatures.
         let checked_to = match cluster.votes_alone(&applied.membership)? {
             true => u64::MAX,
             false => applied.index,
@@ -179,7 +179,7 @@ pub(crate) fn images_to_run(machine: &Machine, store: &Store) -> Result<BTreeSet
     images.iter().map(|image| Hash::try_from(image.as_slice())).collect()
 }
 
-/// The engine of guests, as this node has chosen and this system allows.
+/// Creates the guest engine from this node's options, within the system's limits.
 fn engine(options: &Options) -> Result<Engine> {
     if options.guest_instances_max <= RESERVED_INSTANCES {
         return Err(Error::invalid(format!(

@@ -26,8 +26,8 @@ pub trait Supply: Send + Sync {
     /// Serves a pipe that another member opened.
     fn serve(self: Arc<Self>, pipe: Pipe) -> BoxFuture<'static, ()>;
 
-    /// Checks the seals of `capsules`, and waits until more than half of `voters` have their chunks and the
-    /// realm keys. Gives the id of the key for writers.
+    /// Checks the seals of `capsules`, and waits until more than half of `voters` have their chunks and the realm keys.
+    /// Returns the id of the key for writers.
     fn prepare(
         self: Arc<Self>,
         capsules: Vec<Capsule>,
@@ -37,7 +37,7 @@ pub trait Supply: Send + Sync {
     /// As [`Contents::open`]. `entry` is set if the apply thread asks.
     ///
     /// # Errors
-    /// Those that end the `patience`.
+    /// Any error that `patience` does not retry.
     fn open(
         self: Arc<Self>,
         capsule: &Capsule,
@@ -48,7 +48,7 @@ pub trait Supply: Send + Sync {
     /// As [`Contents::create`]. Without `stores`, the writer only computes the record.
     ///
     /// # Errors
-    /// Those that end the `patience`.
+    /// Any error that `patience` does not retry.
     fn create(
         self: Arc<Self>,
         new: NewCapsule,
@@ -88,13 +88,13 @@ impl Opening {
         Fellows { realm: *id, me: cluster.me, links: cluster.links.clone() }
     }
 
-    /// Names this node's supply. Only the first call counts.
+    /// Registers this node's supply. Only the first call has an effect.
     pub fn supplied_by(&self, supply: Arc<dyn Supply>) {
         self.core.execution.contents.supply.get_or_init(|| supply);
     }
 }
 
-/// The machine's way to the supply.
+/// Gives the machine access to the supply.
 pub(crate) struct NodeContents {
     supply: OnceLock<Arc<dyn Supply>>,
 

@@ -44,7 +44,7 @@ async fn found(options: Options, node: PublicKey) -> Arc<Realm> {
     Realm::open(options).await.unwrap()
 }
 
-/// Puts so many keys, each in an entry of its own.
+/// Puts `count` keys, each in its own entry.
 pub(crate) async fn put(realm: &Realm, name: &str, count: u8) {
     for n in 0..count {
         run(realm, sys::put(format!("/{name}/{n}"), [n])).await;
@@ -58,7 +58,7 @@ pub(crate) async fn run(realm: &Realm, instruction: v1::Instruction) {
     }
 }
 
-/// Invites the holder of `secret`, and gives a token without contacts.
+/// Invites the holder of `secret`, and returns a token without contacts.
 pub(crate) async fn invite(realm: &Realm, secret: SecretKey, role: v1::MemberRole) -> JoinToken {
     let invite = secret.public().0.to_vec();
     let invite = v1::MemberInvite { invite, role: role.into(), expires_us: u64::MAX };
@@ -66,7 +66,7 @@ pub(crate) async fn invite(realm: &Realm, secret: SecretKey, role: v1::MemberRol
     JoinToken { realm: realm.id(), secret, contacts: Vec::new() }
 }
 
-/// Waits until the applied entries are on disk, and gives the last one.
+/// Waits until the applied entries are on disk, and returns the last index.
 pub(crate) async fn flush(core: &Core) -> u64 {
     let index = core.progress.applied();
     core.flusher.request_flush();

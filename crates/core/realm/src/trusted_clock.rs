@@ -1,4 +1,4 @@
-//! The part of this machine's clock on which data may be destroyed.
+//! A conservative version of this machine's clock, trusted enough to delete data by.
 //!
 //! A clock that leaps ahead looks like a machine that was off for long. So a leap counts only once another member
 //! shows the same time, a person accepts the clock, or the node has run with it for its probation. Until then, the
@@ -16,7 +16,7 @@ use std::{
     time::{Duration, Instant},
 };
 
-/// The name of [`Trusted`] among the node's own values, as JSON.
+/// The key of [`Trusted`] in the store's local table. Stored as JSON.
 const SAVED: &str = "trusted clock";
 const LOOK_EVERY: Duration = Duration::from_secs(10);
 /// Seldom, to spare memory cards. A new leap, and one that begins to count, is saved at once.
@@ -64,8 +64,8 @@ impl Trusted {
         Self { us, leaps: Vec::new() }
     }
 
-    /// The time has `passed`, the machine's clock shows `own_us`, and those of other members `others_us`. A new leap
-    /// takes `after_entry`.
+    /// Advances by `passed`, given this machine's clock `own_us` and the other members' clocks `others_us`. A new leap
+    /// consumes `after_entry`.
     fn advance(
         &mut self,
         passed: Duration,
@@ -128,7 +128,7 @@ impl Trusted {
     }
 }
 
-/// Tells how old something in the log surely is. A leap delays only what is older than the leap.
+/// Computes a lower bound on the age of something in the log. A leap only delays items that predate it.
 #[derive(Debug)]
 pub struct AgeClock {
     /// The earlier of the log's clock and this machine's.
@@ -164,7 +164,8 @@ struct Running {
 }
 
 impl TrustedClock {
-    /// Goes on from the saved time. Without one, trusts the last entry, or in a new realm the machine. Blocks.
+    /// Resumes from the saved time. Without one, trusts the last entry's time, or in a new realm the machine's clock.
+    /// Blocks.
     pub(crate) fn open(store: &Store, last_entry: u64, last_entry_us: u64) -> Result<Self> {
         let saved = store.meta_get(SAVED).map_err(internal)?;
         let saved: Option<Trusted> = saved.and_then(|bytes| serde_json::from_slice(&bytes).ok());

@@ -8,7 +8,7 @@ use std::fmt;
 pub(crate) enum Unfit {
     /// Its realm has stopped, for this reason.
     Stopped(String),
-    /// It is behind its own past.
+    /// It was started from an old copy of its data.
     WentBack,
     DiskLow,
     /// Apply is waiting for an image that the node lacks.
@@ -34,7 +34,7 @@ impl Unfit {
     }
 }
 
-/// Released members get only this text, and search it for one word.
+/// Members on earlier releases get only this text, and search it for a keyword.
 impl fmt::Display for Unfit {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {

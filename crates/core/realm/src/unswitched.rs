@@ -1,7 +1,7 @@
-//! Names the switch to a client that asks a realm at semantics 1 for something newer.
+//! Points a client to the semantics switch when it asks a realm at semantics 1 for a newer feature.
 //!
-//! The machine's refusal belongs to number 1 and never changes. So the node that the client asked
-//! replaces the words, after the intake has refused. No outcome and no other node sees them.
+//! The machine's error text is part of semantics 1 and never changes. So the node that the client asked replaces the
+//! message after the intake has refused. It appears in no outcome, and no other node sees it.
 
 use crate::{Realm, cluster::left_behind, halt::internal, realm::Core};
 use althing_protocol::{Cause, Error, Result, released};
@@ -13,7 +13,7 @@ const FAMILIES: [&str; 3] = ["capsules", "jobs", "leases"];
 const SINCE: u32 = 2;
 
 impl Realm {
-    /// Checks that `view` is at a number of the semantics that has `family`.
+    /// Checks that the semantics version of `view` supports `family`.
     ///
     /// # Errors
     /// `conflict`, with the command for the switch and the members that cannot follow.

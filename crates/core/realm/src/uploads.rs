@@ -13,7 +13,7 @@ use tokio::time::sleep;
 /// How often `are_needed` checks for a missing image.
 const LOOK: Duration = Duration::from_millis(200);
 
-/// Takes images while the realm opens.
+/// Accepts image uploads while the realm opens.
 #[derive(Clone)]
 pub struct Uploads {
     pub(crate) blobs: Arc<Blobs>,
@@ -56,7 +56,7 @@ impl Realm {
     }
 }
 
-/// Takes a chunk.
+/// Stores a chunk.
 fn receive(blobs: &Blobs, input: &blob::PutInput) -> Result<blob::Progress> {
     let hash = text::hash("hash", &input.hash)?;
     let chunk_hash = text::hash("chunk_hash", &input.chunk_hash)?;

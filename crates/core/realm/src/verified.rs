@@ -71,7 +71,7 @@ mod tests {
     use tempfile::TempDir;
 
     #[test]
-    fn each_is_taken_once_and_only_with_its_own_body() {
+    fn an_envelope_matches_once_and_only_with_the_same_body() {
         let envelope = |n| v1::Envelope { body: vec![n; 3], signature: vec![1; 64] };
         let verified = Verified::default();
         verified.add(&envelope(1));
@@ -123,7 +123,7 @@ mod tests {
         Committed { bytes: Some(entry.encode_to_vec().into()), ..next(follower) }
     }
 
-    /// Applies `entries` as one batch. Says of each signed one whether it failed because of its signature.
+    /// Applies `entries` as one batch. Returns, for each signed entry, whether its signature was rejected.
     async fn refused(follower: &Follower, mut entries: Vec<Committed>) -> Vec<bool> {
         (0..).zip(&mut entries).for_each(|(place, entry)| entry.index += place);
         let ran = follower.replica.apply(entries).await.unwrap();
@@ -136,7 +136,7 @@ mod tests {
     }
 
     #[tokio::test(flavor = "multi_thread")]
-    async fn a_batch_is_checked_from_the_entry_on_that_lets_another_node_lead() {
+    async fn signatures_are_checked_from_the_entry_that_lets_another_node_lead() {
         let dir = TempDir::new().unwrap();
         let first = realm(dir.path()).await;
         put(&first, "a", 1).await;

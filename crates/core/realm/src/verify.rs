@@ -120,8 +120,8 @@ impl Realm {
         Ok(verified)
     }
 
-    /// The checkpoint that the log was cut behind, if it was cut. After a repair, the state has no results of the entries
-    /// before its own.
+    /// The checkpoint after which the log starts, if it was cut. After a repair, the state has no results for the
+    /// entries before its own.
     async fn verify_start(&self) -> Result<Option<CheckpointValues>> {
         let copied = blocking_with(&self.core, |core| copied_at(&core.store)).await?;
         let Some(cut) = self.log.first_kept()?.checked_sub(1).max(copied) else { return Ok(None) };
@@ -138,7 +138,7 @@ impl Realm {
 }
 
 impl Walk {
-    /// A walk that begins behind the checkpoint `start`, or else with the first entry, and is to end at `target`.
+    /// A walk that starts after the checkpoint `start`, or else at the first entry, and ends at `target`.
     pub(crate) fn new(realm: RealmId, start: Option<CheckpointValues>, target: &Applied) -> Self {
         let next = start.map_or(0, |at| at.index.saturating_add(1));
         let chains = start.map_or([Hash(realm.0); 2], |at| [at.entry_chain, at.result_chain]);

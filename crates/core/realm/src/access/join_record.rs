@@ -1,4 +1,4 @@
-//! Stores the result of the search for [joins](super::joins) in the realm. So it outlasts a cut of the log, and
+//! Stores the result of the search for [joins](super::joins) in the realm, so that it survives log truncation and
 //! reaches new members and backups.
 
 use super::joins::{Search, Source};
@@ -8,8 +8,8 @@ use serde::{Deserialize, Serialize};
 
 const KEY: &str = "/.althing/nodes/role-joins";
 const VERSION: u32 = 1;
-/// A cut renews only a record that is this many entries old. Otherwise, in a very short log, each write of the record
-/// would cause the next one.
+/// Log truncation only renews a record that is at least this many entries old. Otherwise, in a very short log, each
+/// write of the record would cause the next one.
 const RENEWAL_ENTRIES_MIN: u64 = 8;
 
 #[derive(Serialize, Deserialize)]
@@ -18,7 +18,7 @@ struct Record {
     search: Search,
 }
 
-/// The stored search. Without a usable one, only the log counts, which never shows anybody more. Blocks.
+/// Loads the stored search. If none is usable, only the log is searched, which never grants more access. Blocks.
 pub(super) fn load(view: &View, table: &GrantTable) -> Result<Option<Search>> {
     // In an older realm, any writer could forge the record.
     if !table.is_reserved(&write_need(), view.applied().timestamp_us) {

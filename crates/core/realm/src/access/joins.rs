@@ -1,5 +1,5 @@
-//! The entries that gave keys their roles. The table of grants does not have them, so this node searches its log. The
-//! search goes on from the [record](super::join_record) that the leader keeps.
+//! Finds the entries that gave keys their roles. The grant table does not record them, so this node searches its log,
+//! resuming from the [record](super::join_record) that the leader stores.
 
 use super::join_record;
 use crate::{GrantTable, LogEntry, Realm, blocking, halt::internal};
@@ -10,7 +10,7 @@ use serde::{Deserialize, Serialize};
 use std::{collections::BTreeMap, sync::Arc};
 use tokio::sync::{Mutex, MutexGuard};
 
-/// Entries that are read at once, in bytes.
+/// Bytes of entries per read.
 const PAGE_BYTES_MAX: usize = 1 << 20;
 /// Later than each entry, and earlier than the present.
 const NOT_YET: u64 = u64::MAX - 1;
@@ -34,13 +34,13 @@ pub(crate) struct JoinCache(Mutex<Known>);
 #[derive(Default)]
 pub(super) struct Known {
     pub(super) search: Search,
-    /// None if the realm has no record that this node can go on from.
+    /// None if the realm has no record that this node can resume from.
     pub(super) source: Option<Source>,
     /// The revision of the record that was read last.
     revision: u64,
 }
 
-/// How far the search in the record had come.
+/// The progress of the stored search.
 pub(super) struct Source {
     pub(super) next: u64,
     pub(super) grants: Option<String>,
@@ -51,7 +51,7 @@ pub(super) struct Source {
 pub(super) struct Search {
     first: u64,
     pub(super) next: u64,
-    /// The version of the table before the entry `next`. While it stays, no role has changed, and no entry must be read.
+    /// The table's version before entry `next`. While it is unchanged, no role has changed and no entry needs reading.
     pub(super) grants: Option<String>,
     /// By public key, in hexadecimal.
     found: BTreeMap<String, Joins>,
@@ -63,7 +63,7 @@ impl JoinCache {
         Ok(known.search.found.get(&key.to_string()).cloned().unwrap_or_default())
     }
 
-    /// Brings the search up to this node's state. If the call is cut off, its progress stays.
+    /// Advances the search to this node's state. Progress is kept if the call is cancelled.
     pub(super) async fn current(&self, realm: &Realm) -> Result<MutexGuard<'_, Known>> {
         let mut known = self.0.lock().await;
         let first_kept = realm.first_kept()?.max(1);
@@ -121,7 +121,7 @@ impl State {
 }
 
 impl Search {
-    /// Whether no change of a role can hide between the search and the log.
+    /// Whether the search can resume from the log without missing a role change.
     fn can_go_on(&self, grants: &str, first_kept: u64) -> bool {
         self.next >= first_kept || self.grants.as_deref() == Some(grants)
     }

@@ -1,7 +1,7 @@
 //! The one check for each item of a list, a search, a watch or the trash.
 //!
-//! A grant for the prefix opens a request, but a private folder may lie below the prefix. So an answer holds its items
-//! in a [`Visible`]. That list takes an item only with a [`Clearance`], and only a [`ReadCheck`] gives one.
+//! A grant for the prefix authorises a request, but there may be a private folder below the prefix. So a response holds
+//! its items in a [`Visible`]. Adding an item requires a [`Clearance`], which only a [`ReadCheck`] can create.
 
 mod join_record;
 mod joins;
@@ -18,7 +18,7 @@ use althing_protocol::{Error, PublicKey, RequiredGrant, Result, SYS, is_prefix};
 use joins::Joins;
 use std::sync::Arc;
 
-/// The records of nodes pass through here, such as the events of all topics and the trash of all folders.
+/// The prefix of node records, which include the events of all topics and the trash of all folders.
 const OF_NODES: &[u8] = b"/.althing/nodes/";
 /// An exclusive grant for one of these methods makes a folder private.
 const READS: [&str; 2] = ["get", "list"];
@@ -27,20 +27,19 @@ const READS: [&str; 2] = ["get", "list"];
 #[derive(Debug)]
 pub struct Clearance(());
 
-/// Decides which items one caller sees, by the grants of one moment.
+/// Decides which items a caller may see, based on a snapshot of the grants.
 #[derive(Debug)]
 pub struct ReadCheck {
     table: Arc<GrantTable>,
     now_us: u64,
     key: PublicKey,
-    /// The method that an item takes, and the prefix of the request.
+    /// The method that each item requires, and the prefix of the request.
     asked: RequiredGrant,
     is_exempt: bool,
     /// The log shows its readers the whole past anyway.
     reads_log: bool,
     joins: Joins,
-    /// If nothing is private below the prefix, the answer of [`Self::since`] for the prefix. It spares the table a
-    /// question for each item.
+    /// The result of [`Self::since`] for the prefix, if nothing below it is private. Saves a table lookup per item.
     undivided: Option<u64>,
 }
 
@@ -50,7 +49,7 @@ impl ReadCheck {
         Self::of(realm, context, RequiredGrant::new(SYS, "list").at(prefix))
     }
 
-    /// For an operation whose items each take the method of `asked`.
+    /// For an operation whose items each require the method of `asked`.
     pub fn of(realm: &Realm, context: &Context, asked: RequiredGrant) -> Result<Self> {
         Self::of_caller(realm, &*context.authority, &context.caller, asked)
     }
@@ -69,7 +68,7 @@ impl ReadCheck {
         Ok(Self { table, now_us, key, asked, is_exempt, reads_log, joins, undivided }.surveyed())
     }
 
-    /// Prepares the check for items of the past. Without this, no role shows any of them.
+    /// Prepares the check for historical items. Without this, roles grant no access to them.
     pub async fn with_past(mut self, realm: &Realm) -> Result<Self> {
         let has_role = (self.table.live_grants(Subject::Key(&self.key), self.now_us))
             .any(|(_, grant)| grant.subject.starts_with("role:"));
@@ -87,12 +86,12 @@ impl ReadCheck {
         self
     }
 
-    /// Clears the item that lies at `path` now.
+    /// Checks access to the item currently at `path`.
     pub fn present(&self, path: impl AsRef<[u8]>) -> Option<Clearance> {
         self.past(path, u64::MAX)
     }
 
-    /// Clears an item that the entry `index` wrote or deleted at `path`.
+    /// Checks access to an item that entry `index` wrote or deleted at `path`.
     pub fn past(&self, path: impl AsRef<[u8]>, index: u64) -> Option<Clearance> {
         let (path, is_later) = (path.as_ref(), |since| index > since);
         if !self.reads_log && !self.is_exempt && path.starts_with(OF_NODES) {
@@ -102,7 +101,7 @@ impl ReadCheck {
         (is_plain || self.since(path).is_some_and(is_later)).then_some(Clearance(()))
     }
 
-    /// The present `items` that the caller sees.
+    /// Keeps the current `items` that the caller may see.
     pub fn filter<T, P: AsRef<[u8]>>(
         &self,
         items: impl IntoIterator<Item = T>,
@@ -156,7 +155,7 @@ impl ReadCheck {
     }
 }
 
-/// The rule of a [`ReadCheck`] for the present, for a subject that makes no request.
+/// Applies the [`ReadCheck`] rule for current items to a subject, outside of a request.
 pub fn is_shown<'a>(
     table: &GrantTable,
     subject: impl Into<Subject<'a>>,
@@ -166,7 +165,7 @@ pub fn is_shown<'a>(
     shown_since(table, subject.into(), need, now_us, &Joins::UNKNOWN).is_some()
 }
 
-/// The rule of a [`ReadCheck`] about the records of nodes, for a read of the single key `path`.
+/// Applies the [`ReadCheck`] rule for node records to a read of the single key `path`.
 ///
 /// # Errors
 /// `denied` if the key is such a record, and the caller may not read the log.

@@ -23,7 +23,7 @@ impl<T> Visible<T> {
         self.0.truncate(count);
     }
 
-    /// Gives each item another form.
+    /// Transforms each item.
     pub fn map<U>(self, change: impl FnMut(T) -> U) -> Visible<U> {
         Visible(self.0.into_iter().map(change).collect())
     }

@@ -1,7 +1,7 @@
 //! Applies one small entry on the log's own task: a change of one key, or a call that has run [ahead](super::ahead).
 //!
-//! For a lone writer, the way to the apply thread and back takes longer than such an entry. An entry that may still
-//! run a guest, or may wait for the flusher, always goes to the thread.
+//! For a single writer, the round trip to the apply thread takes longer than applying such an entry. An entry that may
+//! still run a guest, or may wait for the flusher, always goes to the thread.
 
 use super::{Applier, Shared, batch_of};
 use crate::{checked::Checked, replica::Outcomes};
@@ -36,7 +36,7 @@ impl Applier {
             || committed.index.is_multiple_of(limits::CHECKPOINT_INTERVAL)
             || Checked::saves_at(committed.index);
         let machine = &self.core.machine;
-        // With a footprint, no actor is told of the instruction.
+        // An instruction that has a footprint notifies no actor.
         let runs_no_guest = |instruction: v1::Instruction| {
             machine.handling(&instruction).has_one_key
                 && matches!(machine.footprint(&self.tip.view(), &instruction), Ok(Some(_)))

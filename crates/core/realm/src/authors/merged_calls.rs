@@ -14,7 +14,7 @@ use tokio::sync::OwnedSemaphorePermit;
 
 /// Calls in one envelope. Their largest outcomes together fit into a message between nodes.
 const CALLS_MAX: usize = 128;
-/// The args of these calls. For more bytes, a shared signature saves nothing.
+/// The total size of their args. Above this, sharing a signature saves nothing.
 const ARGS_BYTES_MAX: usize = 256 << 10;
 /// The calls of an entry share one budget of writes. A contract pays at least two units of fuel for each byte.
 const FUEL_OF_FULL_ENTRY: u64 = 2 * (limits::SCOPE_WRITES_BYTES_MAX - 2 * ARGS_BYTES_MAX) as u64;
@@ -76,12 +76,12 @@ impl MergedCalls {
         self.calls.iter().flat_map(|call| call.instructions.iter().cloned()).collect()
     }
 
-    /// Answers the calls. Gives those that must go again, because another call may be the cause of their failure.
+    /// Answers the calls. Returns those that must be retried, because another call may have caused their failure.
     pub(super) fn answer(self, result: Result<Vec<v1::Outcome>>) -> Vec<Self> {
         match (<[Call; 1]>::try_from(self.calls), result) {
             (Ok([only]), result) => reply(only.answer, result),
             (Err(calls), Ok(outcomes)) => return hand_out(calls, outcomes),
-            // In halves, until the refused call is alone: through another node, each merged batch takes a flush.
+            // Bisect down to the refused call, because each batch forwarded to another node costs a flush.
             (Err(mut calls), Err(error)) if is_refusal(&error) => {
                 let later = calls.split_off(calls.len() / 2);
                 return vec![Self::of(calls), Self::of(later)];
@@ -94,7 +94,7 @@ impl MergedCalls {
     }
 }
 
-/// Gives each call its outcome. If a call failed in an entry that may have been full, the call goes again alone.
+/// Sends each call its outcome. A call that failed in an entry that may have been full is retried alone.
 fn hand_out(calls: Vec<Call>, outcomes: Vec<v1::Outcome>) -> Vec<MergedCalls> {
     let (mut again, mut fuel_before) = (Vec::new(), 0);
     for (call, outcome) in calls.into_iter().zip(outcomes) {
@@ -117,7 +117,7 @@ mod tests {
     use std::sync::Arc;
     use tokio::sync::{Semaphore, oneshot};
 
-    /// How many calls go again after a success and a failure that took this much fuel.
+    /// How many calls are retried after a success and a failure that used this much fuel.
     fn again(succeeded: u64, failed: u64) -> usize {
         let call = || {
             let _permits = Arc::new(Semaphore::new(1)).try_acquire_owned().unwrap();
@@ -137,7 +137,7 @@ mod tests {
     }
 
     #[test]
-    fn a_failed_call_goes_again_only_if_earlier_calls_may_have_filled_the_entry() {
+    fn a_failed_call_is_retried_only_if_earlier_calls_may_have_filled_the_entry() {
         assert_eq!(again(limits::FUEL_MAX, 0), 1);
         assert_eq!(again(20_000, limits::FUEL_DEFAULT), 0);
         assert_eq!(again(0, limits::FUEL_MAX), 0);

@@ -1,7 +1,8 @@
 //! Signs and sends the calls of callers whose keys this node keeps.
 //!
-//! Each key has a queue. The first call goes at once. Calls that come meanwhile wait, and then go together:
-//! `merged_calls.rs` packs them into as few envelopes as it can, and `session.rs` numbers and signs each envelope.
+//! Each key has a queue. The first call is sent immediately. Calls that arrive meanwhile wait, and are then sent
+//! together: `merged_calls.rs` packs them into as few envelopes as it can, and `session.rs` numbers and signs each
+//! envelope.
 
 mod merged_calls;
 mod session;
@@ -27,8 +28,8 @@ use tokio::{
 /// intake never push the rest out of it.
 const IN_FLIGHT_MAX: usize = (limits::SESSION_WINDOW / 2) as usize;
 
-/// Waiting calls go while fewer envelopes of their key are past the intake. With only one, the processors would idle
-/// during its flush.
+/// The most envelopes per key that may be past the intake before calls wait. With only one, the CPUs would idle during
+/// its flush.
 const ADMITTED_MAX: usize = 2;
 
 /// Callers that have submitted something.
@@ -102,10 +103,10 @@ impl Author {
         std::mem::take(&mut queue.calls)
     }
 
-    /// Sends merged batches in their order. Calls that found their entry full go again at the end.
+    /// Sends merged batches in order. Calls whose entry was full are retried at the end.
     ///
-    /// The next merged batch goes only when the intake can no longer refuse this one, so calls that are sent again keep their
-    /// place. The intake of this node says so early. Another node says so only with its answer.
+    /// The next batch is sent only when the intake can no longer refuse this one, so retried calls keep their order.
+    /// The local intake signals that early, a remote one only with its response.
     async fn serve(self: Arc<Self>, core: Arc<Core>, key: SecretKey) {
         let mut admitted = FuturesUnordered::<BoxFuture<'_, Vec<MergedCalls>>>::new();
         let mut batches = VecDeque::new();
@@ -124,7 +125,7 @@ impl Author {
                 continue;
             }
             let passed = Arc::new(Notify::new());
-            // No call follows that of a lone writer, so the intake need not wake this task.
+            // A single writer has no further call queued, so the intake need not wake this task.
             let is_awaited = !batches.is_empty() || merged_calls.calls.len() > 1;
             let told = is_awaited.then(|| Arc::clone(&passed));
             let mut sending = self.send(&core, &key, merged_calls, told).boxed();
@@ -150,7 +151,7 @@ impl Author {
         }
     }
 
-    /// Sends one envelope, and answers its calls. Gives the calls that must go again.
+    /// Sends one envelope, and answers its calls. Returns the calls that must be retried.
     async fn send(
         &self,
         core: &Arc<Core>,

@@ -8,9 +8,9 @@ use rand::Rng;
 use std::{collections::BTreeSet, ops::Range, sync::Arc};
 use tokio::sync::{Mutex, Notify};
 
-/// Times that one envelope is signed anew, because its session was gone.
+/// How often an envelope is signed again because its session has closed.
 const REOPEN_MAX: usize = 3;
-/// Times that a number which is taken is looked up again.
+/// How often the lookup is retried if the sequence number is already taken.
 const OPEN_MAX: usize = 3;
 
 /// The session of one key. It is opened at its first use.

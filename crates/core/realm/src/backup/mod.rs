@@ -1,9 +1,9 @@
-//! State, log and images on their way into a backup, and back.
+//! Backs up and restores the state, the log and the images.
 //!
 //! ```text
-//!   Moment    a running realm gives one state, and the log that leads to it
+//!   Moment    one state of a running realm, and the log that leads to it
 //!   records   the bytes of the log in a backup
-//!   rebuild   makes a realm's folder of these bytes, and verifies them
+//!   rebuild   builds a realm's folder from these bytes, and verifies them
 //! ```
 
 mod rebuild;
@@ -25,15 +25,15 @@ use std::{
 };
 use tokio::runtime::Handle;
 
-/// Entries that are read at once, and their bytes.
+/// The most entries and bytes per read.
 const PAGE_ENTRIES: u64 = 4_096;
 const PAGE_BYTES: usize = 4 << 20;
 /// The log may report an entry as committed a little after the state shows the entry.
 const COMMIT_WAIT: Duration = Duration::from_secs(10);
 const COMMIT_LOOK: Duration = Duration::from_millis(10);
 
-/// One state of a running realm. While the moment lives, the log is not cut, and a collection of chunks waits.
-/// All functions block.
+/// One state of a running realm. While it is held, the log is not truncated and chunk collection waits. All functions
+/// block.
 pub struct Moment<'a> {
     realm: &'a Realm,
     runtime: Handle,

@@ -1,4 +1,4 @@
-//! Makes a realm's folder of the streams that a [`Moment`](super::Moment) wrote.
+//! Builds a realm's folder from the streams that a [`Moment`](super::Moment) wrote.
 
 use super::{
     PAGE_BYTES, PAGE_ENTRIES,
@@ -21,7 +21,7 @@ use std::{
     path::{Path, PathBuf},
 };
 
-/// A realm's folder that is not whole yet. All functions block.
+/// A realm's folder that is being rebuilt. All functions block.
 pub struct Rebuild {
     dir: PathBuf,
     store: Store,
@@ -29,7 +29,7 @@ pub struct Rebuild {
 }
 
 impl Rebuild {
-    /// Begins with the state, whose hash is added up again. `dir` must hold no realm.
+    /// Restores the state and recomputes its hash. `dir` must not contain a realm.
     ///
     /// # Errors
     /// When the state is damaged or too new, or the disk fails.
@@ -74,7 +74,7 @@ impl Rebuild {
         Ok(Verified { state_index: index, state_hash: state_hash.to_string(), ..walk.done })
     }
 
-    /// Keeps the checkpoints. Gives the one that the log begins behind, if it was cut.
+    /// Stores the checkpoints. If the log was truncated, returns the checkpoint that it starts after.
     fn pick_up(&self, start: &Start) -> Result<Option<CheckpointValues>> {
         let checkpoints = start.checkpoints()?;
         let kept = checkpoints.iter().try_for_each(|values| self.store.checkpoint_put(values));

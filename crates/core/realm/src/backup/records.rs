@@ -15,7 +15,7 @@ pub(super) struct Start {
     /// The member that kept the log.
     #[prost(uint64, tag = "1")]
     pub(super) member: u64,
-    /// The entry behind which the log begins.
+    /// The entry after which the log begins.
     #[prost(message, optional, tag = "2")]
     pub(super) purged: Option<Id>,
     #[prost(message, repeated, tag = "3")]
@@ -100,7 +100,7 @@ pub(super) fn write(out: &mut impl Write, message: &impl Message) -> Result<()> 
 
 /// The next message. None at the end.
 pub(super) fn read<M: Message + Default>(input: &mut impl Read) -> Result<Option<M>> {
-    // Memory grows with the bytes that come, and not with the length that is claimed.
+    // Allocate for the bytes actually read, not for the claimed length.
     let mut take = |length: u32| -> io::Result<Vec<u8>> {
         let mut bytes = Vec::new();
         input.by_ref().take(length.into()).read_to_end(&mut bytes).map(|_| bytes)

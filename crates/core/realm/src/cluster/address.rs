@@ -1,6 +1,6 @@
 //! The address at which the other members reach this node.
 //!
-//! A node that listens on all addresses of its machine tells the one that the machine has now. So it follows DHCP.
+//! A node that listens on all interfaces advertises the machine's current address, so it follows DHCP changes.
 
 use super::Cluster;
 use crate::Realm;
@@ -11,10 +11,10 @@ use std::net::{IpAddr, Ipv4Addr, SocketAddr, UdpSocket};
 const ANYWHERE: SocketAddr = SocketAddr::new(IpAddr::V4(Ipv4Addr::new(192, 0, 2, 1)), 9);
 
 impl Realm {
-    /// Begins to listen for other nodes at `address`, unless this node listens already. Gives the address in force.
+    /// Starts listening for other nodes at `address`, unless this node already listens. Returns the address in use.
     ///
     /// # Errors
-    /// `unavailable` when the address cannot be listened on; `conflict` on a node that meets no other.
+    /// `unavailable` when the address cannot be bound; `conflict` on a node without peer networking.
     pub async fn listen_for_members(&self, address: SocketAddr) -> Result<SocketAddr> {
         let peers = self.core.cluster.links.peers().ok_or_else(|| {
             Error::conflict("this node is not a member, so no machine can join it; try a member")
@@ -56,7 +56,7 @@ impl Cluster {
     }
 }
 
-/// Whether only a node that listens can say what `address` stands for.
+/// Whether `address` has a wildcard host or port, which is only resolved once the node listens.
 pub(super) fn is_provisional(address: &str) -> bool {
     address.ends_with(":0") || is_any_host(address)
 }
@@ -65,7 +65,7 @@ fn is_any_host(address: &str) -> bool {
     address.parse::<SocketAddr>().is_ok_and(|address| address.ip().is_unspecified())
 }
 
-/// Asks the system's table of routes. No packet is sent.
+/// Queries the system's routing table. No packet is sent.
 fn source_towards(to: SocketAddr) -> Option<IpAddr> {
     let socket = UdpSocket::bind(if to.is_ipv4() { "0.0.0.0:0" } else { "[::]:0" }).ok()?;
     socket.connect(to).ok()?;

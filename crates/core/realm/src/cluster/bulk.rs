@@ -18,7 +18,7 @@ pub trait Bulk: Send + Sync {
 }
 
 impl Realm {
-    /// Names the keeper of this node's bulk data. Only the first call counts.
+    /// Registers the store for this node's bulk data. Only the first call has an effect.
     pub fn attach(&self, bulk: Weak<dyn Bulk>) {
         self.core.cluster.bulk.get_or_init(|| bulk);
     }
@@ -36,7 +36,7 @@ impl Realm {
         self.core.cluster.bulk()?.size(view, key, value)
     }
 
-    /// The number of this node among the members.
+    /// This node's member id.
     pub fn me(&self) -> u64 {
         self.core.cluster.me
     }

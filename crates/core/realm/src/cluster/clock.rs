@@ -22,7 +22,7 @@ const HAND_OVER_RETRY_MS: u64 = 500;
 const ASKS_MAX: usize = 4;
 const ASK_PAUSE: Duration = Duration::from_millis(250);
 
-/// The word of the other voters on the time.
+/// What this node knows about the other voters' clocks.
 #[derive(Debug, Default)]
 pub(super) struct Witness(Mutex<Word>);
 
@@ -38,7 +38,7 @@ enum Word {
 }
 
 impl Word {
-    /// As much of `own_us` as this word confirms.
+    /// Caps `own_us` at the time that the other voters' clocks confirm.
     fn confirms(self, own_us: u64) -> u64 {
         match self {
             Self::Nobody => own_us,
@@ -93,8 +93,8 @@ pub(super) fn is_off(id: u64, clocks_us: &BTreeMap<u64, i64>, quorum: usize) -> 
     off_by(others.map(|(_, us)| us.saturating_sub(own_us)).collect(), quorum).is_some()
 }
 
-/// The clock of voter `id` less this node's. One missed answer of a busy voter must not let a wrong clock into
-/// the log, whose time never goes back.
+/// The offset of voter `id`'s clock from this node's, with retries. One missed answer from a busy voter must not let a
+/// wrong clock into the log, whose time never goes back.
 async fn hear_patiently(cluster: &Cluster, id: u64) -> Result<i64> {
     for _ in 1..ASKS_MAX {
         if let Ok(heard) = hear(cluster, id).await {
@@ -106,13 +106,13 @@ async fn hear_patiently(cluster: &Cluster, id: u64) -> Result<i64> {
 }
 
 impl Cluster {
-    /// The time by which this node leads: that of the log, without a leap that no other voter shares.
+    /// The time that this node uses as leader: the log's clock, without any jump that no other voter shares.
     pub(crate) fn leading_time_us(&self, clock: &LogClock) -> u64 {
         let word = *self.witness.0.lock();
         clock.at_least(word.confirms(crate::now_us()))
     }
 
-    /// Notes the latest clock of the other `voters`. While none of them answers, the last one runs on.
+    /// Records the latest clock of the other `voters`. While none of them answers, the last reading is extrapolated.
     pub(super) fn note_witness(&self, voters: &BTreeSet<u64>) {
         let fresh = self.pulse.fresh();
         let clocks = voters.iter().filter_map(|id| Some(fresh.get(id)?.clock()));
@@ -125,7 +125,7 @@ impl Cluster {
         };
     }
 
-    /// The times that the clocks of the other members show now, as far as these have answered lately.
+    /// The current time on the clock of each other member that has answered recently.
     pub(crate) fn other_clocks_us(&self) -> Vec<u64> {
         self.pulse.fresh().values().map(|heard| heard.clock().now_us()).collect()
     }
@@ -210,7 +210,7 @@ mod tests {
     }
 
     #[test]
-    fn only_a_lone_voter_enters_a_leap_that_no_other_voter_shares() {
+    fn only_a_sole_voter_logs_an_unconfirmed_clock_jump() {
         const HOUR_US: u64 = 3_600_000_000;
         let other = Word::Latest(Reading { us: 100 * HOUR_US, at: Instant::now() });
         assert_eq!(other.confirms(140 * HOUR_US) / HOUR_US, 100);
@@ -221,7 +221,7 @@ mod tests {
     }
 
     #[test]
-    fn who_leads_waits_for_no_clock_that_cannot_matter() {
+    fn the_leader_does_not_wait_for_clocks_that_cannot_matter() {
         for (others_s, missing, voters, may) in [
             (&[][..], 0, 1, false),
             // Of two voters, neither is a majority.
@@ -300,7 +300,7 @@ mod tests {
     }
 
     #[tokio::test(flavor = "multi_thread")]
-    async fn who_is_to_lead_asks_the_others_what_time_it_is() {
+    async fn a_new_leader_checks_its_clock_against_the_other_voters() {
         for (others_s, is_off) in
             [([100, 101], true), ([-100, -100], true), ([0, 100], false), ([0, 0], false)]
         {

@@ -60,7 +60,7 @@ impl Realm {
         Ok(Some(index))
     }
 
-    /// Whether this node is a member no more, so that its realm has stopped here for good.
+    /// Whether this node's membership has ended, which stops its realm permanently.
     pub fn has_departed(&self) -> bool {
         self.core.cluster.ended.borrow().is_some()
     }

@@ -117,7 +117,7 @@ impl MemberDirectory {
     }
 }
 
-/// The way to `member`, if it has an address.
+/// The key and address of `member`, if it has an address.
 pub(crate) fn peer(member: &v1::Member) -> Option<Peer> {
     let key = PublicKey::try_from(member.key.as_slice()).ok()?;
     let address = member.address.clone();
@@ -149,7 +149,7 @@ mod tests {
     }
 
     #[test]
-    fn what_was_told_adds_to_an_older_state() {
+    fn a_peers_member_list_extends_an_older_state() {
         let told = of(50, &[member(1, "one:1", 0), member(2, "two:1", 0), member(3, "", 40)]);
         let genesis = of(0, &[member(1, "", 0)]);
         let directory = MemberDirectory::new(genesis, told.clone(), BTreeSet::new());
@@ -173,7 +173,7 @@ mod tests {
 
     /// Addresses from `--meet` override the state for a while, and nodes may join meanwhile.
     #[test]
-    fn who_joined_since_is_among_all_that_is_known() {
+    fn members_that_joined_later_are_included() {
         let noted = of(90, &[member(1, "one:9", 0), member(2, "two:9", 0)]);
         let state = of(60, &[member(1, "one:1", 0), member(2, "", 55), member(3, "three:1", 0)]);
         let known = MemberDirectory::new(state, noted, BTreeSet::new()).into_members();
@@ -182,7 +182,7 @@ mod tests {
     }
 
     #[test]
-    fn what_a_member_is_the_state_says() {
+    fn member_roles_come_from_the_state() {
         let learner = v1::Member { role: v1::MemberRole::Learner.into(), ..member(2, "", 0) };
         let joined = of(50, &[member(1, "one:1", 0), learner.clone(), member(3, "three:1", 0)]);
         // Member 2 was promoted since, and has no address.

@@ -205,7 +205,7 @@ mod tests {
     /// Member 1 sends a snapshot whose result chain is 1. Each case: the answers of the others, and the expected
     /// refusal, if any.
     #[test]
-    fn a_snapshot_is_what_most_of_those_who_know_have() {
+    fn a_snapshot_must_match_most_nodes_that_know_the_chains() {
         let silent = || Err(Error::unavailable("member: not reached"));
         let unknown = || Ok(Chains::default());
         let cases = [

@@ -19,17 +19,17 @@ use prost::Message;
 use std::{sync::Arc, time::Duration};
 use tokio::time::{Instant, sleep, timeout_at};
 
-/// How long a caller's envelope is tried: several elections.
+/// How long to retry a caller's envelope: long enough for several elections.
 const SUBMIT_WAIT: Duration = Duration::from_secs(10);
 /// Timeout for the leader's answer. The leader may have to compile an image. The connection reports a lost leader
 /// sooner.
 const ANSWER_WAIT: Duration = Duration::from_secs(120);
-/// How long a question to the leader is tried.
+/// How long to retry a read request to the leader.
 const READ_WAIT: Duration = Duration::from_secs(5);
-/// Between two tries.
+/// The delay between attempts.
 const PAUSE: Duration = Duration::from_millis(20);
 
-/// While nobody leads, how often this node looks whether the voters answer.
+/// While there is no leader, how often to check whether the voters respond.
 const LOOK_AGAIN: Duration = Duration::from_millis(500);
 /// The longest time until a voter that has come back is heard.
 const AWAY_WAIT: Duration = Duration::from_millis(2_500);
@@ -101,7 +101,7 @@ fn unknown(error: Error) -> Error {
 }
 
 impl Core {
-    /// Brings an envelope into the log, through whichever node leads, and waits for its outcomes.
+    /// Submits an envelope through the current leader, and waits for its outcomes.
     ///
     /// # Errors
     /// The refusals of the leader's intake; `unavailable` when the outcome is unknown.
@@ -206,7 +206,7 @@ impl Cluster {
         let begun = Instant::now();
         let until = begun + READ_WAIT;
         loop {
-            // A read that waits for the last other voter fails when that voter goes. The next try needs nobody.
+            // A read that waits for the only other voter fails if that voter leaves. The retry needs no other node.
             let was_alone = self.is_alone();
             let tried = match self.leader()? {
                 _ if self.history.has_gone_back() => Err(history::not_caught_up()),
@@ -304,7 +304,7 @@ impl Cluster {
         })
     }
 
-    /// Does something that takes a majority. A leader that has lost its majority would wait for ever.
+    /// Runs an operation that needs a majority. A leader that has lost its majority would otherwise wait for ever.
     ///
     /// # Errors
     /// `unavailable`, once half of the voters or more are away.
@@ -374,7 +374,7 @@ mod tests {
 
     /// Each case: a series of failures, and the step after each.
     #[test]
-    fn a_try_that_may_have_been_done_makes_no_later_refusal_certain() {
+    fn a_refusal_after_an_uncertain_attempt_is_an_unknown_outcome() {
         let said = |kind| Failed::Said(Error::new(kind, "x"));
         let not_begun = || Failed::NotBegun(no_leader());
         let full = || Failed::Said(Error::exhausted("x").retry_after_ms(50));
@@ -423,7 +423,7 @@ mod tests {
     }
 
     #[tokio::test(flavor = "multi_thread")]
-    async fn who_may_lead_no_more_refuses_nobody() {
+    async fn an_unconfirmed_leader_does_not_refuse_envelopes() {
         let Three { dir: _dir, first, second, third } = Three::new().await;
         run(&first, sys::put("/a", "1")).await;
         let leader = first.standing().unwrap().leader.unwrap();

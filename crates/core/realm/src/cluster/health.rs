@@ -4,8 +4,8 @@
 //! Polling also makes a node without an address reachable: the others use the connection that it opened.
 //!
 //! An unfit node hands over the leadership, and does not stand for election until it is fit again. A node is unfit if
-//! its realm stopped, it has gone back, its disk is low, or its apply waits for an image or a capsule. It is also unfit
-//! if the majority has another clock, because entries get the leader's time.
+//! its realm stopped, its data was rolled back, its disk is low, or its apply waits for an image or a capsule. It is
+//! also unfit if its clock differs from the majority's, because entries get the leader's time.
 
 use super::{
     Cluster, clock, history, kind,
@@ -23,7 +23,7 @@ use std::{
     time::{Duration, Instant},
 };
 
-/// How often the others are asked.
+/// The poll interval.
 const TICK: Duration = Duration::from_secs(1);
 const ANSWER_WAIT: Duration = Duration::from_secs(1);
 /// How long an answer counts as fresh.
@@ -43,10 +43,10 @@ pub(crate) struct Health {
     /// Why it cannot lead; empty when it can.
     #[prost(string, tag = "3")]
     pub(crate) unfit: String,
-    /// The highest number of the semantics that its binary runs.
+    /// The highest semantics version that its binary supports.
     #[prost(uint32, tag = "4")]
     pub(crate) semantics: u32,
-    /// Its binary, as [`Build::to_semver`] gives it.
+    /// Its version, from [`Build::to_semver`].
     #[prost(string, tag = "5")]
     pub(crate) version: String,
     /// The members that it reaches. An older node does not say.
@@ -64,7 +64,7 @@ pub(crate) struct Health {
 }
 
 impl Health {
-    /// Leaves out the fields that the node behind `poll` would refuse.
+    /// Omits the fields that the sender of `poll` would reject.
     pub(super) fn fitted_to(self, poll: &Poll) -> Self {
         match poll.takes_any_field {
             true => self,
@@ -77,7 +77,7 @@ impl Health {
 #[derive(Clone, Debug)]
 pub(crate) struct HealthReport {
     pub(crate) health: Health,
-    /// Its clock less this node's, give or take half of the time that the answer took.
+    /// Its clock minus this node's, accurate to half the round trip.
     pub(crate) offset_us: i64,
     at: Instant,
 }
@@ -97,9 +97,9 @@ impl HealthReport {
 #[derive(Debug, Default)]
 pub(crate) struct Pulse {
     heard: Mutex<BTreeMap<u64, HealthReport>>,
-    /// Since when this node asks the others without a pause, while it does.
+    /// When this node began polling the others continuously, if it is doing so.
     asks_since: Mutex<Option<Instant>>,
-    /// Since when no leader is in reach, while there is none.
+    /// When the leader became unreachable, if it still is.
     leaderless_since: Mutex<Option<Instant>>,
     /// When each member's last Raft call arrived.
     spoke: Mutex<BTreeMap<u64, Instant>>,
@@ -124,7 +124,7 @@ impl Pulse {
         self.heard.lock().clone()
     }
 
-    /// For how long this node has asked the others, in milliseconds; none while another one does.
+    /// How long this node has been polling the others, in milliseconds. None while another node does the polling.
     pub(super) fn asked_ms(&self) -> Option<u64> {
         ms_since(&self.asks_since)
     }
@@ -261,7 +261,7 @@ pub(crate) async fn run(core: Arc<Core>) {
     }
 }
 
-/// Polls `members` at once. Gives the errors of those that did not answer.
+/// Polls `members` concurrently. Returns the errors of those that did not answer.
 async fn poll(core: &Arc<Core>, members: Vec<u64>) -> Vec<Error> {
     let (cluster, own) = (&core.cluster, core.progress.applied());
     let answers = join_all(members.iter().map(|id| ask(core, *id))).await;
@@ -272,7 +272,7 @@ async fn poll(core: &Arc<Core>, members: Vec<u64>) -> Vec<Error> {
 
 async fn ask(core: &Arc<Core>, id: u64) -> Result<HealthReport> {
     let cluster = &core.cluster;
-    // A comparison that fails shows as one that was not made.
+    // A failed comparison is reported as not made.
     let (heard, _) = tokio::join!(hear(cluster, id), history::compare(core, id));
     let is_forked = cluster.history.fork(id).is_some();
     if let Some(member) = cluster.links.directory().current().find(|member| member.id == id) {

@@ -54,7 +54,7 @@ pub(super) async fn part(core: &Arc<Core>, body: &[u8]) -> Result<Bytes> {
     Ok(Part { size, bytes }.encode_to_vec().into())
 }
 
-/// Answers whether an image is ready here. If not, starts to prepare it and says how far it is.
+/// Answers whether an image is ready here. If not, starts preparing it and reports the progress.
 pub(super) async fn readiness(core: &Arc<Core>, body: &[u8]) -> Result<Bytes> {
     let hash = Hash::try_from(body)?;
     let answer = move |images: &NodeImages| match images.prepare_from_anywhere(&hash)?.state {
@@ -66,7 +66,7 @@ pub(super) async fn readiness(core: &Arc<Core>, body: &[u8]) -> Result<Bytes> {
     Ok(blocking_with(&core.execution.images, answer).await?.into())
 }
 
-/// Brings a blob here from another node, unless it is here. Such transfers take turns.
+/// Fetches a blob from another node, unless it is already stored. Only one such transfer runs at a time.
 ///
 /// # Errors
 /// `not-found` when no node that answers has it.
@@ -74,7 +74,7 @@ pub(crate) async fn fetch_blob(core: &Arc<Core>, hash: &Hash) -> Result<()> {
     if core.blobs.size(hash)?.is_some() {
         return Ok(());
     }
-    // The turn comes before the claim: apply never waits for a claim whose transfer still queues.
+    // Take the lock before the claim, so that apply never waits for a claim whose transfer is still queued.
     let _turn = core.cluster.fetching.lock().await;
     fetch_out_of_turn(core, hash).await
 }
@@ -103,7 +103,7 @@ async fn fetch_out_of_turn(core: &Arc<Core>, hash: &Hash) -> Result<()> {
     )))
 }
 
-/// Lets images that are not here come from other nodes, if there may be any.
+/// Enables fetching missing images from other nodes, if this node can have peers.
 pub(crate) fn fetch_images(core: &Arc<Core>) {
     if core.cluster.identity.is_none() {
         return;
@@ -163,8 +163,8 @@ pub(crate) async fn quorum_has(core: &Arc<Core>, hash: &Hash) -> Result<()> {
     Ok(())
 }
 
-/// Has all voters and the members `also` prepare an image at once, and gives the progress of each. Empty once these
-/// members and most voters are ready.
+/// Asks all voters and the members in `also` to prepare an image concurrently, and returns the progress of each. Empty
+/// once those members and a majority of the voters are ready.
 pub(crate) async fn distribute(core: &Arc<Core>, hash: &Hash, also: &[u64]) -> Result<Vec<String>> {
     let voters = core.cluster.standing()?.members.voters;
     let ids: BTreeSet<u64> = voters.iter().chain(also).copied().collect();

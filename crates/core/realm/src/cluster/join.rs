@@ -47,8 +47,7 @@ impl Realm {
     }
 }
 
-/// Makes the directory of a node that begins with the realm's first state. `id` is its number, and it was told
-/// of these `members`.
+/// Creates a node's directory with the realm's genesis state, its member `id` and the `members` that it received.
 pub(crate) fn begin(dir: &Path, genesis: &[u8], id: u64, members: Members) -> Result<()> {
     let writes = genesis_writes(genesis)?;
     let at = |e: std::io::Error| Error::unavailable(format!("realm in {}: {e}", dir.display()));
@@ -110,7 +109,7 @@ async fn check_invited(core: &Arc<Core>, join: &v1::MemberJoin) -> Result<()> {
     check()?
 }
 
-/// Lets the machine with the key `from` in, if its invitation holds.
+/// Admits the machine with the key `from`, if its invitation is valid.
 pub(super) async fn admit(core: &Arc<Core>, from: &PublicKey, body: &[u8]) -> Result<Bytes> {
     let identity = core.cluster.identity.as_ref();
     let identity = identity.ok_or_else(|| internal("cannot answer: this node has no key"))?;

@@ -2,7 +2,7 @@
 
 use althing_peers::Kind;
 
-/// A message of the log that wants an answer: votes, heartbeats.
+/// A Raft request that expects a response: votes, heartbeats.
 pub(crate) const RAFT: Kind = Kind(1);
 /// A pipe: appends of the log one way, their answers the other.
 pub(crate) const APPENDS: Kind = Kind(2);
@@ -14,7 +14,7 @@ pub(crate) const SUBMIT: Kind = Kind(4);
 pub(crate) const READ_INDEX: Kind = Kind(5);
 /// A part of a blob.
 pub(crate) const BLOB: Kind = Kind(6);
-/// The node's health. The question may carry the address of the asking node.
+/// The node's health. The request may carry the sender's address.
 pub(crate) const HEALTH: Kind = Kind(7);
 /// The chains after an entry.
 pub(crate) const FINGERPRINT: Kind = Kind(8);
@@ -42,7 +42,7 @@ pub(crate) const MEMBERS: Kind = Kind(16);
 /// A pipe: data that is too large for the log. The realm does not read it.
 pub(crate) const BULK: Kind = Kind(17);
 
-/// A question about work that only some members do. The realm does not read it.
+/// A request to a service that only some members run. Opaque to the realm.
 pub(crate) const SERVICE: Kind = Kind(18);
 
 /// A pipe: the chunks and keys that entries need. The realm does not read it.

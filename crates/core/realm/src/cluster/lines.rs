@@ -29,7 +29,7 @@ use tokio::{sync::Notify, time::timeout};
 const MARK: &str = "has another history";
 /// Timeout for a former member's answer.
 const ANSWER_WAIT: Duration = Duration::from_secs(3);
-/// Between two rounds of probes.
+/// The interval between rounds of probes.
 const PROBE_AGAIN: Duration = Duration::from_secs(10);
 /// A node with another history counts for this long after it was last heard.
 const KNOWN_FOR: Duration = Duration::from_secs(30);
@@ -39,18 +39,18 @@ const PROBES_US_MAX: u64 = 30 * 86_400 * 1_000_000;
 /// A node that runs, and has another history of this realm.
 #[derive(Clone, Debug)]
 pub struct OtherHistory {
-    /// Its number as a member, now or before the recovery.
+    /// Its member id, now or before the recovery.
     pub member: u64,
     /// `HOST:PORT` at which members reached it; empty if they could not.
     pub address: String,
-    /// Its words, if it refuses this node.
+    /// Its error message, if it refuses this node.
     pub says: Option<String>,
     /// Whether a recovery in this node's history removed it.
     pub is_former: bool,
 }
 
 pub(crate) enum Answer {
-    /// It takes this node for a member.
+    /// It accepts this node as a member.
     Member(Box<Health>),
     /// It runs, and refuses this node.
     Refusal(Error),
@@ -186,7 +186,7 @@ fn to_probe(core: &Core) -> Vec<v1::Member> {
 /// Asks each of `nodes` for its health. The connections are new, because those of a realm are for its members.
 ///
 /// # Errors
-/// When `key` cannot prove this node.
+/// When this node cannot authenticate with `key`.
 pub(crate) async fn probe(
     key: &SecretKey,
     realm: &RealmId,

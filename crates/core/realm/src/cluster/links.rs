@@ -1,4 +1,4 @@
-//! How this node reaches the others of its realm: questions and pipes by member id.
+//! Connections to the other members of the realm: requests and pipes by member id.
 
 use super::{directory::MemberDirectory, hints::Hints, history::Gate, kind, snapshots};
 use crate::{replica::RealmLog, transfer::Outbox};

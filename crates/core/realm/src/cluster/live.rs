@@ -67,7 +67,7 @@ pub(crate) enum InLog {
 }
 
 impl Live {
-    /// Leaves out the fields that the node behind `poll` would refuse.
+    /// Omits the fields that the sender of `poll` would reject.
     pub(super) fn fitted_to(mut self, poll: &Poll) -> Self {
         for member in self.members.values_mut().filter(|_| !poll.takes_any_field) {
             member.health = member.health.take().map(|health| health.fitted_to(poll));
@@ -84,7 +84,7 @@ impl LiveMember {
 }
 
 impl Realm {
-    /// The members that do not answer, and for how long, by the word of the leader. A new leader counts from
+    /// The unresponsive members and how long they have been silent, according to the leader. A new leader counts from
     /// its election.
     ///
     /// # Errors
@@ -200,7 +200,7 @@ impl Cluster {
     }
 }
 
-/// How long a member has been silent, by when it was heard and for how long it has been asked.
+/// How long a member has been silent, given when it was last heard and how long it has been polled.
 fn silence_ms(heard_ms_ago: Option<u64>, asked_ms: Option<u64>) -> Option<u64> {
     match (heard_ms_ago, asked_ms) {
         (Some(heard), Some(asked)) if heard <= asked => Some(heard),
@@ -216,7 +216,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_silence_lasts_as_long_as_somebody_listened() {
+    fn silence_counts_only_while_the_member_is_polled() {
         for (heard, asked, silent) in [
             // A leader that heard the member, long ago or just now.
             (Some(51_000), Some(900_000), Some(51_000)),
@@ -226,7 +226,7 @@ mod tests {
             (None, Some(900), None),
             (Some(3_600_000), Some(51_000), Some(51_000)),
             (Some(3_600_000), Some(900), None),
-            // A member that does not ask.
+            // A member that does not poll.
             (Some(3_600_000), None, None),
             (None, None, None),
         ] {

@@ -9,10 +9,10 @@ pub(crate) fn read<M: Message + Default>(what: &str, bytes: &[u8]) -> Result<M> 
     M::decode(bytes).map_err(|error| Error::internal(format!("{what}: {error}")))
 }
 
-/// The question for a node's health, or for that of all members.
+/// A request for the health of one node, or of all members.
 #[derive(Clone, PartialEq, Message)]
 pub(crate) struct Poll {
-    /// An older release sends no question, and refuses an answer with a field that it does not know.
+    /// An older release sends an empty request, and rejects a response with an unknown field.
     #[prost(bool, tag = "1")]
     pub(crate) takes_any_field: bool,
     /// The address of the asking node, while it has no leader to report it to.
@@ -26,7 +26,7 @@ impl Poll {
     }
 }
 
-/// All members there ever were, as one node tells another.
+/// All current and former members, as sent between nodes.
 #[derive(Clone, PartialEq, Message)]
 pub(crate) struct Members {
     /// The applied index of the state from which the list was read.

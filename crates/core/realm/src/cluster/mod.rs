@@ -1,17 +1,17 @@
-//! This node among the others of its realm.
+//! Membership, and communication with the other nodes of the realm.
 //!
 //! ```text
 //!   directory  the members and their addresses     roster     keeps the directory up to date
 //!   service    answers the other nodes             report     publishes this node's address and labels
-//!   links      how the others are reached          forward    instructions and questions for the leader
-//!   reconcile  the leader makes the log's members those of the state, and hands over
+//!   links      how the others are reached          forward    instructions and requests for the leader
+//!   reconcile  the leader syncs Raft's membership with the state, and hands over
 //!   quorum     whether a voter may be removed      live       the liveness of the members
 //!   signing    collects signatures on checkpoints  divergence where nodes differ
 //!   repair_source  the state for a node that lost its own
-//!   semantics  whether the members can run a number of the semantics
+//!   semantics  whether the members support a semantics version
 //!   ticks      work that is due without an instruction
 //!   bulk       pipes for data that is too large for the log
-//!   peer_service  questions about work that only some members do
+//!   peer_service  requests to services that only some members run
 //!   lines      the nodes that have another history since a recovery
 //!   readiness  checks before a leader proposes     clock      compares the voters' clocks
 //!   address    where the others reach this node    reach      which members this node reaches
@@ -101,9 +101,9 @@ use tokio::task::JoinHandle;
 
 /// Key of the store's local table: raft id of this node, 8 bytes little endian.
 const MEMBER: &str = "member";
-/// Key of the store's local table: the members that this node was told last.
+/// Key in the store's local table: the last member list that this node received.
 const TOLD: &str = "members told";
-/// Entries for which an address that a person gave counts more than that in the state.
+/// For how many entries a manually supplied address overrides the one in the state.
 const MEET_ENTRIES: u64 = 64;
 /// Raft id of the node that founds a realm.
 const FIRST: u64 = 1;
@@ -113,7 +113,7 @@ const FIRST: u64 = 1;
 pub struct Identity {
     /// The node's own key, which it proves on each connection.
     pub key: SecretKey,
-    /// Where it listens for other nodes; without, it is reached over the connections that it makes.
+    /// Where it listens for other nodes. If unset, it is only reached over its outgoing connections.
     pub listen: Option<SocketAddr>,
     /// `HOST:PORT` at which others reach it; empty if they cannot. Port 0 stands for the port that it gets, and
     /// `0.0.0.0` for the present address of its machine.
@@ -158,7 +158,7 @@ pub(crate) struct Cluster {
     pub(crate) diverged: watch::Sender<Option<Divergence>>,
     /// The entry that ended this node's membership; 0 when it is not known which.
     ended: watch::Sender<Option<u64>>,
-    /// Of an observer: how it learns the newest entry of the realm.
+    /// On an observer: fetches the index of the realm's newest entry.
     pub(crate) guide: OnceLock<Guide>,
     /// The keeper of bulk data. Weak, because the keeper holds the realm.
     bulk: OnceLock<Weak<dyn Bulk>>,
@@ -183,7 +183,7 @@ impl Cluster {
         Ok(Self { me, identity, links, history, lines, ..Self::default() })
     }
 
-    /// Whether this node led when it was last looked at; late by half a second at most.
+    /// Whether this node was the leader at the last check, at most half a second ago.
     pub(crate) fn leads(&self) -> bool {
         self.leads.load(Ordering::Relaxed)
     }
@@ -192,7 +192,7 @@ impl Cluster {
         self.links.others(self.me)
     }
 
-    /// Whether this node is no member.
+    /// Whether this node is an observer rather than a member.
     pub(crate) fn observes(&self) -> bool {
         self.me == OBSERVER
     }
@@ -359,7 +359,7 @@ pub(crate) fn is_member(store: &Store, id: u64, told: message::Members) -> Resul
     store.meta_put(MEMBER, &id.to_le_bytes()).map_err(internal)
 }
 
-/// Numbers of members, for a message.
+/// Formats member ids for a message.
 fn list<'a>(ids: impl IntoIterator<Item = &'a u64>) -> String {
     ids.into_iter().map(u64::to_string).collect::<Vec<_>>().join(", ")
 }

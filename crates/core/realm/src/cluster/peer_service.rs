@@ -1,6 +1,6 @@
-//! The seam for work that only some members do: each member can ask another about that work.
+//! Services that only some members run, and that any member can call.
 //!
-//! A question on the wire is one byte that tells whether only a leader may answer, the topic, a zero, and the body.
+//! Wire format of a request: one byte for whether only a leader may answer, the topic, a zero, and the body.
 
 use super::{Cluster, forward::Leader, kind};
 use crate::Realm;
@@ -14,7 +14,7 @@ use std::{
     time::Duration,
 };
 
-/// Answers the questions of one topic.
+/// Handles the requests for one topic.
 pub trait PeerService: Send + Sync {
     /// Answers a member. That member has checked the grants of its caller.
     fn answer(self: Arc<Self>, question: Bytes) -> BoxFuture<'static, Result<Bytes>>;
@@ -27,7 +27,7 @@ const FOR_MEMBER: u8 = 0;
 const FOR_LEADER: u8 = 1;
 
 impl Realm {
-    /// Names the peer service of this node for `topic`, which is a word like `extensions`.
+    /// Registers this node's peer service for `topic`, which is a word like `extensions`.
     pub fn offer_service(&self, topic: &'static str, peer_service: Weak<dyn PeerService>) {
         self.core.cluster.peer_services.rcu(|peer_services| {
             let mut peer_services = HashMap::clone(peer_services);

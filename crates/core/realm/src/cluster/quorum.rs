@@ -79,7 +79,7 @@ mod tests {
     }
 
     #[test]
-    fn a_quorum_of_those_that_are_left_answers() {
+    fn a_quorum_of_the_remaining_voters_must_respond() {
         use InLog::{Learner, Voter};
         let (up, down) = (Some(10), Some(60_000));
         let three = [(2, Voter, up), (3, Voter, down)];

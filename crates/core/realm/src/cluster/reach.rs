@@ -10,8 +10,8 @@ use std::{
     time::{Duration, Instant},
 };
 
-/// A member is out of reach after so many polls in a row without an answer. Polls are counted and not seconds, so
-/// that a node which wakes from sleep blames nobody.
+/// A member is unreachable after this many consecutive missed polls. Counting polls instead of seconds avoids false
+/// alarms when this node wakes from sleep.
 const MISSES_MAX: u32 = 5;
 /// A member is stalled if it lacks entries, and has applied none for this long.
 const STALL: Duration = Duration::from_secs(10);

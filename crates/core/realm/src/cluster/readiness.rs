@@ -135,12 +135,12 @@ mod tests {
 
     #[tokio::test(flavor = "multi_thread")]
     #[allow(clippy::unwrap_used)]
-    async fn an_entry_that_waits_while_the_clock_jumps_gets_the_time_of_before() {
+    async fn an_entry_queued_during_a_clock_jump_gets_the_earlier_time() {
         const DAY_US: u64 = 86_400_000_000;
         let dir = tempfile::tempdir().unwrap();
         let realm = testing::realm(dir.path()).await;
         testing::put(&realm, "before", 1).await;
-        // After its end, no task of the realm takes the office anew.
+        // After shutdown, no task repeats the leader's checks.
         realm.shutdown().await.unwrap();
         let time_us = || {
             let entry = realm.core.entry(v1::entry::Kind::Signed(v1::Signed::default()));
@@ -148,7 +148,7 @@ mod tests {
         };
         let right_us = now_us();
         assert!(time_us() >= right_us);
-        // The voters were asked when the clock showed a day less.
+        // The voters were asked when the clock was a day earlier.
         realm
             .core
             .cluster
@@ -158,7 +158,7 @@ mod tests {
     }
 
     #[test]
-    fn the_office_is_of_one_term_and_one_clock() {
+    fn a_new_term_or_a_clock_jump_invalidates_the_checks() {
         let taken = PassedCheck::now(7);
         let later = |term, elapsed_s: u64, moved_s: i64| PassedCheck {
             term,

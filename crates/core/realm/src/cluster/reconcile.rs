@@ -266,8 +266,8 @@ mod tests {
             (&[1, 2, 3], &[], &[(1, Voter), (2, Learner)], &[], Some((vec![1], vec![2]))),
             // All future voters are too far behind to take over.
             (&[1], &[2], &[(2, Voter)], &[(2, at(5, 1))], None),
-            // Two were removed at once, each while three of four answered: the other two could decide
-            // nothing, until one comes to help them.
+            // Two voters were removed concurrently, each while three of four answered. The other two would have no
+            // quorum until another member joins them.
             (&[1, 2, 3, 4], &[], &[voter(3), voter(4)], &[up(2), up(3), down(4)], None),
             (
                 &[1, 2, 3, 4],
@@ -306,7 +306,7 @@ mod tests {
     }
 
     #[test]
-    fn half_way_nothing_is_turned_round() {
+    fn a_joint_membership_change_is_not_reversed() {
         let mut now = standing(&[1, 2, 3], &[]);
         now.members.is_joint = true;
         let members = [2, 3].map(|id| member(id, v1::MemberRole::Voter));
@@ -339,7 +339,7 @@ mod tests {
     }
 
     #[test]
-    fn the_successor_is_steady_before_it_gets_anything() {
+    fn a_successor_must_be_stable_before_the_handover() {
         let mut members: Vec<_> = (1..=3).map(|id| member(id, v1::MemberRole::Voter)).collect();
         let progress = BTreeMap::from([(2, at(9, 1)), (3, at(9, 1))]);
         let now = standing(&[1, 2, 3], &[]);

@@ -20,7 +20,7 @@ pub(crate) struct Seed {
     /// The file, as an encoded offer.
     #[prost(bytes = "vec", tag = "2")]
     pub(crate) offer: Vec<u8>,
-    /// All members there ever were, as of now.
+    /// All current and former members.
     #[prost(message, repeated, tag = "3")]
     pub(crate) members: Vec<v1::Member>,
 }

@@ -100,7 +100,7 @@ mod tests {
     use althing_testing::until;
 
     #[tokio::test(flavor = "multi_thread")]
-    async fn the_book_does_not_wait_for_what_cannot_be_said() {
+    async fn a_blocked_report_does_not_delay_directory_updates() {
         let dir = tempfile::tempdir().unwrap();
         let identity = Identity {
             key: key(1),

@@ -23,7 +23,7 @@ const TICK: Duration = Duration::from_millis(500);
 const ASK_AGAIN: Duration = Duration::from_secs(1);
 const ANSWER_WAIT: Duration = Duration::from_secs(2);
 
-/// Has the directory follow the state and the log. Runs until the log ends.
+/// Keeps the directory in sync with the state and the log. Runs until the log ends.
 pub(crate) async fn keep(core: Arc<Core>) {
     let Ok(mut standing) = core.cluster.log().map(|log| log.watch()) else { return };
     let mut changed = core.cluster.members_changed.subscribe();
@@ -50,7 +50,7 @@ pub(crate) async fn keep(core: Arc<Core>) {
     core.cluster.leads.store(false, Ordering::Relaxed);
 }
 
-/// Learns of members from those that are known. Runs until it is aborted.
+/// Discovers new members by asking the known ones. Runs until it is aborted.
 pub(crate) async fn learn(core: Arc<Core>) {
     let mut ticks = every(ASK_AGAIN);
     loop {
@@ -135,7 +135,7 @@ mod tests {
     }
 
     #[tokio::test(flavor = "multi_thread")]
-    async fn what_is_told_is_kept_when_it_is_news() {
+    async fn a_received_member_list_is_saved_only_if_it_is_newer() {
         let dir = tempfile::tempdir().unwrap();
         let realm = realm(dir.path()).await;
         put(&realm, "some", 5).await;

@@ -1,4 +1,4 @@
-//! Whether the members can run a number of the semantics.
+//! Checks whether the members support a semantics version.
 //!
 //! A binary stops at the switch to a number above its own. If too many voters stop, the realm decides
 //! nothing any more. So the leader asks the members before it proposes a switch.
@@ -18,7 +18,7 @@ use tokio::time::{sleep, timeout};
 
 /// How long a member may take to answer.
 const ANSWER_WAIT: Duration = Duration::from_millis(SILENT_MS_MAX);
-/// Between two questions to a member that was not reached. Its node may be starting with a new binary.
+/// The retry delay for an unreachable member. Its node may be starting with a new binary.
 const ASK_AGAIN: Duration = Duration::from_millis(100);
 
 /// A member, and the semantics that its binary runs.
@@ -79,7 +79,7 @@ impl Realm {
 }
 
 impl Core {
-    /// On the leader: checks that the members can follow the switch, and saves the way back.
+    /// On the leader: checks that the members can follow the switch, and saves the state for a rollback.
     ///
     /// # Errors
     /// `conflict` names the members that cannot follow; `unavailable` when the disk fails.
@@ -97,7 +97,7 @@ impl Core {
         left_behind(&self.ask_semantics(votes).await, to, false).map(drop)
     }
 
-    /// On any node: the semantics that each member runs. An observer reaches no member, and gives none.
+    /// On any node: the semantics that each member runs. Empty on an observer, which reaches no member.
     pub(crate) async fn semantics_of_members(&self) -> Result<Vec<MemberSemantics>> {
         if self.cluster.observes() {
             return Ok(Vec::new());
@@ -179,8 +179,8 @@ pub(crate) fn left_behind(members: &[MemberSemantics], to: u32, anyway: bool) ->
     )))
 }
 
-/// Adds the remedy if `leader` refused a switch because its binary knows none. The words of that refusal
-/// belong to number 1, so they never change.
+/// Adds the remedy if `leader` refused a switch because its binary has no such method. That error text is part of
+/// semantics 1, so it never changes.
 pub(super) fn name_old_leader(leader: u64, error: Error) -> Error {
     if released::unknown_method(&error) != Some("semantics") {
         return error;

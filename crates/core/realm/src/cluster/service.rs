@@ -160,7 +160,7 @@ mod tests {
 
     /// An unknown key must not get a final refusal, because the refusing node may be behind.
     #[tokio::test(flavor = "multi_thread")]
-    async fn only_who_was_removed_is_denied() {
+    async fn only_removed_members_are_denied() {
         let dir = tempfile::tempdir().unwrap();
         let realm = realm(dir.path()).await;
         for (id, secret) in [(2, key(12)), (3, key(13))] {

@@ -25,7 +25,7 @@ const ANSWER_WAIT: Duration = Duration::from_secs(2);
 const PAUSE: Duration = Duration::from_millis(200);
 /// Timeout for a proposed checkpoint to be applied.
 const DECIDE_WAIT: Duration = Duration::from_secs(10);
-/// A round that has taken so long is left to the next leader, or the next checkpoint.
+/// After this timeout, the round is left to the next leader or the next checkpoint.
 const ROUND_WAIT: Duration = Duration::from_secs(120);
 
 /// Runs until it is aborted, or the log ends.

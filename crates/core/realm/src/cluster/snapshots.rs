@@ -1,4 +1,4 @@
-//! A snapshot on its way between two nodes. Frames of the pipe, in this order:
+//! Transfers a snapshot between two nodes. The frames of the pipe, in order:
 //!
 //! ```text
 //!   sender    the log's offer; the file's `Offer`

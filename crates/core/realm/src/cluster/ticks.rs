@@ -56,8 +56,7 @@ pub(crate) async fn run(core: Arc<Core>) {
     }
 }
 
-/// Proposes ticks while something is due. Says when to look again, if time alone can make a
-/// difference.
+/// Proposes ticks while work is due. Returns when to check again, if work can become due by time alone.
 async fn do_what_is_due(core: &Arc<Core>) -> Option<Duration> {
     loop {
         let failed = match due(core).await {

@@ -89,7 +89,7 @@ async fn an_owner_outside_the_realm_keeps_its_blobs() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_snapshot_that_nobody_goes_on_sending_goes_while_the_node_runs() {
+async fn an_abandoned_partial_snapshot_is_removed_while_the_node_runs() {
     let dir = tempfile::tempdir().unwrap();
     let realm = testing::realm(&dir.path().join("realm")).await;
     let received = realm.core.options.dir.join("transfer/in");

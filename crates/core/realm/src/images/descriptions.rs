@@ -6,7 +6,7 @@ use althing_protocol::{Error, Hash, Result};
 use parking_lot::Mutex;
 use std::{collections::BTreeMap, sync::Arc};
 
-/// Descriptions in memory, of 256 KiB at most.
+/// The most descriptions in memory. Each has at most 256 KiB.
 const KEPT_MAX: usize = 64;
 
 /// The descriptions of images, where an image has one.

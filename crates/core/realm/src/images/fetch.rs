@@ -1,5 +1,5 @@
-//! The two threads that bring absent images here. One serves only apply, so the image that apply
-//! waits for never queues behind another transfer.
+//! The two threads that fetch missing images. One serves only apply, so the image that apply waits for never queues
+//! behind another transfer.
 
 use super::{NodeImages, image_cache::ImageCache, missing};
 use althing_protocol::{Error, Hash, Result};
@@ -15,7 +15,7 @@ use tokio::sync::{Mutex as AsyncMutex, OwnedMutexGuard};
 /// How often other nodes are asked for an image that apply needs.
 const ASK_AGAIN: Duration = Duration::from_secs(1);
 
-/// Brings the bytes of an image into the blobs, if another node has them; waits for that.
+/// Fetches an image into the blob store, if another node has it. Blocks.
 pub(crate) type Source = Box<dyn Fn(&Hash, Lane) -> Result<()> + Send + Sync>;
 
 /// Which thread fetches an image.
@@ -54,8 +54,8 @@ impl Claims {
 }
 
 impl NodeImages {
-    /// Fetches the absent images of one lane, until the realm ends. While apply waits for an image
-    /// that is nowhere, the job of that image does not end.
+    /// Fetches the missing images of one lane, until the realm ends. If apply waits for an image that no node has, its
+    /// job keeps retrying.
     pub(super) fn fetch_all(&self, lane: Lane) {
         while let Some(hash) = self.wait_for(|image_cache| lane.next(image_cache)) {
             let fetched = self.fetch(&hash, lane);

@@ -9,7 +9,7 @@ use std::{
     sync::{Arc, OnceLock},
 };
 
-/// Compiled images in memory; beyond it those that nobody holds are dropped.
+/// The limit on compiled images in memory. Above it, unused ones are evicted.
 const READY_MAX: usize = 64;
 /// Failures that are remembered.
 const FAILURES_MAX: usize = 256;

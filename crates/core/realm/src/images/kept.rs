@@ -1,10 +1,10 @@
 //! Tracks the images that must stay on this node: those that programs of the state need, and those that entries of the
 //! log need. A node that joins or was away may still have to run these entries.
 //!
-//! Apply notes each image that an entry loads. Periodically, [`update`](KeptImages::update) finds the images that no
-//! program needs. No later entry can load such an image, so it is released once the log is cut behind all entries that
-//! may have loaded it. The table is saved before the state, and entries behind that state run again after a crash. So a
-//! crash forgets no image.
+//! Apply records each image that an entry loads. Periodically, [`update`](KeptImages::update) finds the images that no
+//! program needs. No later entry can load such an image, so it is released once the log is cut past all entries that
+//! may have loaded it. The table is saved before the state, and entries after that state are replayed after a crash. So
+//! a crash loses track of no image.
 
 use althing_protocol::{Hash, Result, decode};
 use althing_state::{StateError, Store};

@@ -13,7 +13,7 @@ use std::{
 };
 use tempfile::TempDir;
 
-/// No component: it is refused at once.
+/// Not a valid component, so it is rejected immediately.
 const BYTES: &[u8] = b"no component";
 
 /// The images of a node that fetches missing ones from `source`.
@@ -33,7 +33,7 @@ fn nowhere() -> Result<()> {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn apply_that_joins_a_try_as_it_fails_gets_the_next_one() {
+async fn a_fetch_that_fails_as_apply_joins_it_is_retried() {
     let dir = TempDir::new().unwrap();
     let tries = AtomicU32::new(0);
     let images = images(&dir, move |images, hash| {
@@ -53,7 +53,7 @@ async fn apply_that_joins_a_try_as_it_fails_gets_the_next_one() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn only_apply_waits_for_an_image_that_is_nowhere() {
+async fn only_apply_waits_for_an_image_that_no_node_has() {
     let dir = TempDir::new().unwrap();
     let images = images(&dir, |_, _| nowhere()).await;
     let hash = Hash::of(BYTES);
@@ -109,7 +109,7 @@ async fn a_node_whose_apply_waits_for_an_image_can_be_stopped() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn progress_tells_of_the_bytes_and_keeps_a_failure_during_the_next_attempt() {
+async fn progress_reports_bytes_and_keeps_the_last_failure_during_a_retry() {
     let dir = TempDir::new().unwrap();
     let images = images(&dir, |_, _| nowhere()).await;
     // No thread takes a job any more.

@@ -40,8 +40,8 @@ pub(crate) type Answer = oneshot::Sender<Result<Vec<v1::Outcome>>>;
 /// The signer of an envelope.
 #[derive(Clone)]
 pub(crate) enum Origin {
-    /// This node signed a moment ago, so the signature needs no check. The intake tells `passed` when it lets the
-    /// envelope in.
+    /// This node has just signed it, so the signature needs no check. The intake notifies `passed` when it admits the
+    /// envelope.
     ThisNode {
         passed: Option<Arc<Notify>>,
     },
@@ -146,7 +146,7 @@ fn is_small(group: &[Arrival]) -> bool {
     signatures <= IN_PLACE_SIGNATURES_MAX && bytes <= IN_PLACE_BYTES_MAX
 }
 
-/// Answers the envelopes that need no proposal, and gives those whose turn it is.
+/// Answers the envelopes that need no proposal, and returns those that may be proposed now.
 fn check(core: &Core, group: Vec<Arrival>) -> Vec<Proposal> {
     let mut passed = Vec::with_capacity(group.len());
     let unchecked = group.iter().filter(|arrival| arrival.origin.needs_check());
@@ -217,7 +217,7 @@ impl Core {
         v1::Entry { timestamp_us, seed: seed.to_vec(), kind: Some(kind) }.encode_to_vec()
     }
 
-    /// Brings an envelope to the intake, and waits for its outcomes.
+    /// Queues an envelope at the intake, and waits for its outcomes.
     pub(crate) async fn queue_at_intake(
         self: &Arc<Self>,
         envelope: v1::Envelope,

@@ -1,4 +1,4 @@
-//! The ways into the log on this node, and their bounds.
+//! The bounded queues that feed the log on this node.
 
 use super::{Answer, Arrival, shares::Shares};
 use crate::{Options, authors::Authors, halt::internal, proposer::Proposal};
@@ -14,20 +14,20 @@ const OWN_PROPOSALS_MAX: usize = 64;
 /// The retry delay for callers when the queue is full, in milliseconds.
 const QUEUE_RETRY_MS: u64 = 50;
 
-/// Bounds the number and bytes of the envelopes between the intake and their outcome. A closed way never opens again.
+/// Bounds the number and bytes of the envelopes between the intake and their outcome. A closed queue never reopens.
 pub(crate) struct Intake {
     envelopes: Arc<Semaphore>,
     bytes: Arc<Semaphore>,
     envelopes_max: usize,
     pub(crate) authors: Authors,
     pub(crate) shares: Arc<Shares>,
-    /// The way to the checks.
+    /// The channel to the intake's checks.
     pub(crate) arrivals: ArcSwapOption<mpsc::Sender<Arrival>>,
     pub(crate) proposals: ArcSwapOption<mpsc::Sender<Proposal>>,
 }
 
 impl Intake {
-    /// Also gives the ends that the checks and the proposer read.
+    /// Also returns the receivers for the checks and the proposer.
     pub(crate) fn new(
         options: &Options,
     ) -> (Self, mpsc::Receiver<Arrival>, mpsc::Receiver<Proposal>) {
@@ -62,7 +62,7 @@ impl Intake {
         self.envelopes_max.saturating_sub(self.envelopes.available_permits())
     }
 
-    /// Proposes an entry of the realm's own.
+    /// Proposes an entry that the realm itself created.
     pub(crate) async fn propose(&self, entry: Vec<u8>, answer: Option<Answer>) -> Result<()> {
         let proposal = Proposal { entry, answer, _permits: None, _place: None };
         let closed = || Error::unavailable("realm: is shutting down on this node");

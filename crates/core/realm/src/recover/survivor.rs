@@ -26,7 +26,7 @@ use tokio::sync::oneshot::{self, error::TryRecvError};
 
 /// An entry may wait this long for a chunk. No other member is asked, so only a slow disk or bucket can help.
 const CHUNK_WAIT: Duration = Duration::from_secs(10);
-/// Between two looks whether apply stands still.
+/// How often to check whether apply has stalled.
 const LOOK: Duration = Duration::from_millis(10);
 
 /// The result of a survivor's recovery.
@@ -72,10 +72,10 @@ pub struct Replayed {
 }
 
 impl Opening {
-    /// Runs all entries of the log, and meets no other node. The directory must be a copy. Blocks.
+    /// Runs all entries of the log without contacting other nodes. The directory must be a copy. Blocks.
     ///
     /// # Errors
-    /// Those of the disk.
+    /// Disk errors.
     pub fn replay_all(self) -> Result<Replayed> {
         let core = Arc::new(self.core);
         let stuck = run_rest(&core)?;
@@ -95,7 +95,7 @@ impl Opening {
     /// a copy: after an error, it is of no use. The new state is also saved in the file `snapshot`.
     ///
     /// # Errors
-    /// `conflict` when the realm can go on without a recovery, or this node is unfit for one; the errors of the disk.
+    /// `conflict` when the realm can go on without a recovery, or this node is unfit for one; disk errors.
     pub async fn recover(self, operator: PublicKey, snapshot: &Path) -> Result<Survived> {
         let core = Arc::new(self.core);
         let identity = core.cluster.identity.as_ref();
@@ -125,14 +125,14 @@ impl Opening {
     }
 }
 
-/// Refuses a recovery that would split a realm which still works. Gives the members that answer.
+/// Refuses a recovery that would split a working realm. Returns the members that respond.
 fn check_lost(
     core: &Core,
     others: &[v1::Member],
     answers: Vec<Answer>,
 ) -> Result<BTreeMap<u64, u64>> {
     let mut answering = BTreeMap::new();
-    // A voter that has gone back may be waiting for the very machine that is lost.
+    // A rolled-back voter may be waiting for the very machine that is lost.
     let mut gone_back =
         Vec::from_iter(core.cluster.history.has_gone_back().then_some(core.cluster.me));
     for (v1::Member { id, address, .. }, answer) in others.iter().zip(answers) {
@@ -189,7 +189,7 @@ fn run_rest(core: &Arc<Core>) -> Result<Option<Stuck>> {
     Ok(fed?.map(|why| Stuck { first, last, why }))
 }
 
-/// Hands all entries to the apply thread. If an entry cannot run on this machine, gives the reason.
+/// Sends all entries to the apply thread. If an entry cannot run on this machine, returns the reason.
 fn feed(core: &Core, rest: &mut Rest, work: Sender<Work>) -> Result<Option<String>> {
     let ended = || internal("apply has ended");
     loop {
@@ -215,7 +215,7 @@ fn feed(core: &Core, rest: &mut Rest, work: Sender<Work>) -> Result<Option<Strin
     }
 }
 
-/// The reason why apply will never go on, if there is one. `went_on` is the last time that it had no wait.
+/// The reason why apply is stuck for good, if it is. `went_on` is the last time that it was not waiting.
 fn stands_still(core: &Core, went_on: &mut Instant) -> Option<String> {
     if let Some(image) = core.execution.images.nowhere() {
         return Some(format!("it waits for image {image}"));

@@ -22,7 +22,7 @@ async fn survive(options: Options) -> Result<Survived> {
     Opening::begin(options).await?.recover(key(7).public(), &snapshot).await
 }
 
-/// Restarts the node. Gives its state file of that moment.
+/// Restarts the node. Also returns its state file as of the restart.
 async fn restart(realm: Arc<Realm>, options: Options) -> (Arc<Realm>, Vec<u8>) {
     end(realm).await;
     let state = fs::read(state_path(&options.dir)).unwrap();

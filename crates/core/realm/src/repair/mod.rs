@@ -55,7 +55,7 @@ pub struct Repaired {
     pub realm: RealmId,
     /// This node's member id.
     pub member: u64,
-    /// The fault of the old state.
+    /// What was wrong with the old state.
     pub why: String,
     /// The member that the state comes from.
     pub from: u64,
@@ -78,7 +78,7 @@ impl Realm {
     ///
     /// # Errors
     /// `conflict` when the log is damaged or lost: then the machine must join anew; `unavailable` when no other member
-    /// gives its state; the errors of the disk.
+    /// gives its state; disk errors.
     pub async fn repair(
         options: &Options,
         contacts: &[Contact],

@@ -11,13 +11,13 @@ use std::{
     sync::Arc,
 };
 
-/// A node with a whole log.
+/// A node whose log is intact.
 pub(super) struct Own {
     pub(super) dir: PathBuf,
     pub(super) realm: RealmId,
     pub(super) key: PublicKey,
     pub(super) log: LogExtent,
-    /// The fault of the node's state.
+    /// What is wrong with the node's state.
     pub(super) why: String,
     /// The members as its state knows them; none when that cannot be read.
     pub(super) members: Vec<v1::Member>,

@@ -80,7 +80,7 @@ async fn repair(options: &Options, contacts: &[Contact], is_dry_run: bool) -> Re
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_node_that_differs_says_where_and_comes_back_equal() {
+async fn a_diverged_node_reports_where_and_matches_again_after_a_repair() {
     let mut three = Three::new().await;
     let options = three.options();
     run(&three.first, sys::put("/kept", "right")).await;
@@ -211,7 +211,7 @@ async fn a_node_without_its_log_joins_anew() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_node_that_runs_and_a_member_that_is_none() {
+async fn repair_refuses_a_running_node_and_a_non_member() {
     let three = Three::new().await;
     let options = three.options();
     let running = repair(&options, &[], true).await.unwrap_err();

@@ -10,7 +10,7 @@ use prost::Message;
 use std::{fs, path::Path};
 use tempfile::TempDir;
 
-/// A realm that has gone on since another node had its state, and that node's directory.
+/// Returns a realm, and the directory of another node that has an older state of it.
 async fn parted(dir: &TempDir) -> (Arc<Realm>, std::path::PathBuf) {
     let (first, second) = (dir.path().join("first"), dir.path().join("second"));
     let realm = realm(&first).await;
@@ -105,7 +105,7 @@ async fn a_snapshot_takes_the_place_of_the_state_and_entries_follow_it() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_log_begins_behind_it() {
+async fn the_log_starts_after_an_installed_snapshot() {
     let dir = TempDir::new().unwrap();
     let (first, second) = parted(&dir).await;
     let follower = Follower::open(&second);
@@ -130,7 +130,7 @@ async fn a_log_begins_behind_it() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn the_log_is_kept_behind_a_file_that_is_offered() {
+async fn the_log_after_an_offered_snapshot_is_kept() {
     let dir = TempDir::new().unwrap();
     let (first, _) = parted(&dir).await;
     let (core, work) = (Arc::clone(&first.core), ArcSwapOption::from_pointee(no_work()));
@@ -150,7 +150,7 @@ fn no_work() -> std::sync::mpsc::Sender<Work> {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_file_that_is_not_what_was_said_stops_the_node_and_changes_nothing() {
+async fn a_mismatched_snapshot_stops_the_node_and_changes_nothing() {
     let dir = TempDir::new().unwrap();
     let (first, second) = parted(&dir).await;
     for what in ["position", "missing", "damaged"] {
@@ -183,7 +183,7 @@ async fn a_file_that_is_not_what_was_said_stops_the_node_and_changes_nothing() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_snapshot_of_before_is_refused() {
+async fn an_older_snapshot_is_refused() {
     let dir = TempDir::new().unwrap();
     let (first, second) = parted(&dir).await;
     let file = carry(&first, &second).await;

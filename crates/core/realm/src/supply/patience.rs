@@ -16,7 +16,7 @@ use tokio::{
 
 /// If a try of apply takes longer, the node says that it waits, and hands over the leadership.
 const SLOW: Duration = Duration::from_secs(2);
-/// Between two tries of apply. The pause doubles.
+/// The initial delay between apply's attempts. It doubles each time.
 const PAUSE_MIN: Duration = Duration::from_millis(50);
 const PAUSE_MAX: Duration = Duration::from_secs(1);
 
@@ -41,7 +41,7 @@ impl Waits {
         self.is_closed.send_replace(true);
     }
 
-    /// Why apply stands still, if it does.
+    /// Why apply is blocked, if it is.
     pub(crate) fn waits_for(&self) -> Option<String> {
         self.awaited.lock().clone()
     }

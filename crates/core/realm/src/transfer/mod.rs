@@ -2,7 +2,7 @@
 //!
 //! ```text
 //!   Outbox ── a view ──> Outgoing: a file, its Offer          Receiver: a part of a file
-//!                          chunk(offset, bytes) ── whoever carries them ──> put(offset, bytes)
+//!                          chunk(offset, bytes) ─── caller's transport ───> put(offset, bytes)
 //!                                                                  finish ──> SnapshotFile
 //! ```
 //!
@@ -28,7 +28,7 @@ use althing_state::Applied;
 use prost::Message;
 use std::path::{Path, PathBuf};
 
-/// A chunk of a file, at most, in bytes.
+/// The maximum chunk size, in bytes.
 pub const CHUNK_BYTES_MAX: usize = limits::CHUNK_BYTES_MAX;
 
 /// A sender's description of a snapshot file.

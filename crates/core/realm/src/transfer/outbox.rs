@@ -16,7 +16,7 @@ use std::{
     time::{Duration, Instant},
 };
 
-/// Files at a time: one that is being sent for long, and a newer one.
+/// The most files at a time: one in a long transfer, and a newer one.
 const FILES_MAX: usize = 2;
 /// A file is withdrawn after this long without a read.
 const LINGER: Duration = Duration::from_secs(600);
@@ -91,7 +91,7 @@ impl Outbox {
         self.files.lock().iter().filter(is_overtaken).for_each(|file| file.age());
     }
 
-    /// Drops files that nobody holds, and nobody has read from for long.
+    /// Drops files that are not in use and have not been read for a long time.
     fn sweep(&self) {
         self.files.lock().retain(|file| Arc::strong_count(file) > 1 || file.is_offered());
     }
@@ -111,7 +111,7 @@ impl Outbox {
 /// The newest offered file, or else a new snapshot of the current state.
 ///
 /// # Errors
-/// `exhausted` when the disk is low, or when all files are in use and too old; the errors of the disk.
+/// `exhausted` when the disk is low, or when all files are in use and too old; disk errors.
 pub(crate) async fn offer_state(core: &Arc<Core>) -> Result<Arc<Outgoing>> {
     let outbox = &core.cluster.links.outbox;
     let _one_at_a_time = outbox.making.lock().await;
@@ -166,7 +166,7 @@ impl Outgoing {
     /// Empty at the end.
     ///
     /// # Errors
-    /// `invalid` when `offset` is behind the end; the errors of the disk.
+    /// `invalid` when `offset` is past the end; disk errors.
     pub fn chunk(&self, offset: u64, bytes_max: usize) -> Result<Bytes> {
         let Some(left) = self.offer.bytes.checked_sub(offset) else {
             return Err(Error::invalid(format!(

@@ -29,7 +29,7 @@ impl Receiver {
     /// time, so other partial files are removed. `free_bytes` is the spare space on the disk.
     ///
     /// # Errors
-    /// `exhausted` when the missing bytes exceed `free_bytes`; the errors of the disk.
+    /// `exhausted` when the missing bytes exceed `free_bytes`; disk errors.
     pub fn open(dir: &Path, genesis: &[u8], offer: Offer, free_bytes: u64) -> Result<Self> {
         let dir = incoming_dir(dir);
         fs::create_dir_all(&dir).map_err(at(&dir))?;
@@ -57,7 +57,7 @@ impl Receiver {
         Ok(Self { path, file, genesis: genesis.to_vec(), offer, have })
     }
 
-    /// Bytes that are here: the next chunk begins behind them.
+    /// The number of bytes received, which is the offset of the next chunk.
     pub fn have(&self) -> u64 {
         self.have
     }
@@ -71,7 +71,7 @@ impl Receiver {
     /// twice.
     ///
     /// # Errors
-    /// `invalid` for a chunk that leaves a gap, goes beyond the end or is too large; the errors of the disk.
+    /// `invalid` for a chunk that leaves a gap, goes beyond the end or is too large; disk errors.
     pub fn put(&mut self, offset: u64, chunk: &[u8]) -> Result<u64> {
         let end = offset.checked_add(chunk.len() as u64);
         let fits = chunk.len() <= CHUNK_BYTES_MAX && offset <= self.have;

@@ -17,7 +17,7 @@ fn store(genesis: &[u8], value: u8) -> Store {
     let mut tip = store.tip();
     let mut scope = Scope::new(tip.view());
     for n in 0..50_u8 {
-        // Nothing that can be compressed.
+        // Incompressible data.
         let random = blake3::hash(&[n]);
         scope.put(Key::new("test", &[n]), [random.as_bytes(), &[value][..]].concat()).unwrap();
     }
@@ -79,7 +79,7 @@ impl Transfer {
 }
 
 #[test]
-fn a_transfer_cut_at_every_chunk_goes_on() {
+fn a_transfer_interrupted_at_every_chunk_resumes() {
     let transfer = Transfer::new();
     let bytes = transfer.sent.offer().bytes;
     let mut attempts = 0;
@@ -104,7 +104,7 @@ fn a_transfer_cut_at_every_chunk_goes_on() {
 }
 
 #[test]
-fn what_is_whole_and_was_not_installed_is_received_already() {
+fn a_complete_uninstalled_file_is_not_received_again() {
     let transfer = Transfer::new();
     let mut receiver = transfer.receiver();
     transfer.send(&mut receiver, usize::MAX);
@@ -115,7 +115,7 @@ fn what_is_whole_and_was_not_installed_is_received_already() {
 }
 
 #[test]
-fn chunks_that_come_twice_or_overlap_are_the_same_file() {
+fn repeated_or_overlapping_chunks_produce_the_same_file() {
     let transfer = Transfer::new();
     let bytes = transfer.bytes();
     let mut receiver = transfer.receiver();
@@ -149,7 +149,7 @@ fn chunks_that_do_not_fit_are_refused() {
 }
 
 #[test]
-fn an_altered_byte_anywhere_is_refused_and_the_file_goes() {
+fn any_altered_byte_is_refused_and_the_file_is_removed() {
     let transfer = Transfer::new();
     let whole = transfer.bytes();
     for at in 0..whole.len() {
@@ -165,7 +165,7 @@ fn an_altered_byte_anywhere_is_refused_and_the_file_goes() {
 
 /// The offer of another file than the one that is sent, or of another state.
 #[test]
-fn what_was_not_offered_is_refused() {
+fn a_file_that_differs_from_the_offer_is_refused() {
     let hash = Hash([7; 32]);
     type Change = fn(&mut Offer, Hash);
     let cases: [(&str, Change); 5] = [
@@ -201,7 +201,7 @@ fn another_realms_snapshot_is_refused() {
 
 /// A complete file whose header has a state hash that does not match its pairs.
 #[test]
-fn a_state_hash_that_is_not_the_pairs_is_refused() {
+fn a_state_hash_that_does_not_match_the_pairs_is_refused() {
     let transfer = Transfer::new();
     let mut bytes = transfer.bytes();
     let state_hash = transfer.sent.offer().state_hash;
@@ -233,7 +233,7 @@ fn a_realm_receives_one_file_at_a_time() {
 }
 
 #[test]
-fn a_disk_without_room_is_said_before_anything_is_sent() {
+fn lack_of_disk_space_is_reported_before_the_transfer() {
     let transfer = Transfer::new();
     let offer = transfer.sent.offer().clone();
     let open = |free| Receiver::open(&transfer.realm(), GENESIS, offer.clone(), free);
@@ -247,7 +247,7 @@ fn a_disk_without_room_is_said_before_anything_is_sent() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn files_are_shared_found_and_gone_with_their_last_reader() {
+async fn files_are_shared_and_removed_with_their_last_reader() {
     let dir = TempDir::new().unwrap();
     let realm = realm(&dir.path().join("realm")).await;
     put(&realm, "a", 3).await;
@@ -327,7 +327,7 @@ proptest! {
     }
 
     #[test]
-    fn any_bytes_are_an_offer_or_refused(bytes in prop::collection::vec(any::<u8>(), 0..300)) {
+    fn decoding_arbitrary_bytes_never_panics(bytes in prop::collection::vec(any::<u8>(), 0..300)) {
         if let Ok(offer) = Offer::decode(&bytes) {
             prop_assert_eq!(offer.encode(), bytes);
         }

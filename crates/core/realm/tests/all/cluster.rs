@@ -23,7 +23,7 @@ async fn any_node_takes_any_request() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn one_dead_node_stops_nobody_and_comes_back() {
+async fn the_realm_survives_one_dead_node_which_later_rejoins() {
     let dir = tempfile::tempdir().unwrap();
     let [first, second, third] = three(dir.path()).await;
     run(&second, sys::put(b"/before", b"1")).await;

@@ -1,4 +1,4 @@
-//! The log is cut behind a checkpoint, and can still be verified from there.
+//! The log is cut after a checkpoint, and can still be verified from there.
 #![allow(clippy::unwrap_used, clippy::expect_used)]
 
 use crate::common::{World, options, output};
@@ -25,7 +25,7 @@ async fn write_to(world: &World, session: u64, first: u64, index: u64) -> u64 {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn what_is_left_is_verified_from_the_oldest_checkpoint() {
+async fn the_remaining_log_is_verified_from_the_oldest_checkpoint() {
     let World { dir, founder, realm } = World::new().await;
     realm.shutdown().await.unwrap();
     drop(realm);
@@ -57,7 +57,7 @@ async fn what_is_left_is_verified_from_the_oldest_checkpoint() {
 
 /// Far fewer entries than lie between two checkpoints.
 #[tokio::test(flavor = "multi_thread")]
-async fn a_log_of_few_large_entries_has_no_more_bytes_than_it_may() {
+async fn a_log_of_few_large_entries_stays_within_the_byte_limit() {
     const MIB: u64 = 1 << 20;
     let keep = |options| Options { log_bytes_keep: 12 * MIB, ..options };
     let world = World::with(keep).await;

@@ -24,7 +24,7 @@ fn realm_dir(dir: &TempDir) -> PathBuf {
     dir.path().join("realm")
 }
 
-/// Opening fails, and says all these words.
+/// Asserts that opening fails with a message that contains all `words`.
 async fn refused(dir: &TempDir, words: &[&str]) {
     let error = Realm::open(options(dir)).await.unwrap_err();
     for word in words {

@@ -54,7 +54,7 @@ async fn bad_envelopes_are_refused_and_leave_no_entry() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn who_may_not_stage_makes_nobody_fetch_or_compile() {
+async fn an_unauthorised_stage_triggers_no_fetch_or_compilation() {
     let world = World::new().await;
     let session = world.session(&world.founder, 1).await;
     // Any attempt to compile this blob fails with "not WebAssembly".
@@ -90,7 +90,7 @@ async fn who_may_not_stage_makes_nobody_fetch_or_compile() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_full_queue_says_when_to_come_again() {
+async fn a_full_queue_says_when_to_retry() {
     let World { dir, founder, realm } = World::new().await;
     realm.shutdown().await.unwrap();
     drop(realm);
@@ -124,7 +124,7 @@ async fn a_disk_below_its_low_water_mark_takes_no_writes() {
         if last.is_err() {
             break;
         }
-        // The disk is looked at once a second; a write before that is taken.
+        // The disk is polled once a second, so earlier writes are still accepted.
         tokio::time::sleep(std::time::Duration::from_millis(10)).await;
     }
     let error = last.unwrap_err();
@@ -135,7 +135,7 @@ async fn a_disk_below_its_low_water_mark_takes_no_writes() {
 }
 
 #[tokio::test]
-async fn a_caller_whose_instructions_are_refused_goes_on() {
+async fn a_caller_can_continue_after_refused_instructions() {
     let world = World::new().await;
     output(&world.run(sys::put("/a", "0")).await);
     // An abandoned call is refused too, and its sequence number becomes free again.
@@ -161,7 +161,7 @@ async fn a_caller_whose_instructions_are_refused_goes_on() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_disk_that_is_low_takes_what_frees_space() {
+async fn a_low_disk_accepts_instructions_that_free_space() {
     let World { dir, founder, realm } = World::new().await;
     let world = World { dir, founder, realm };
     output(&world.run(sys::put("/large", "x")).await);

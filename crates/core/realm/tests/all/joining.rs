@@ -31,7 +31,7 @@ async fn world() -> World {
     World::with(open).await
 }
 
-/// Where the one member is.
+/// The contact of the only member.
 fn contact(world: &World) -> Contact {
     Contact { address: world.realm.peer_address(), key: key(200).public() }
 }
@@ -54,7 +54,7 @@ async fn join_at(
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn who_was_not_invited_leaves_no_entry() {
+async fn an_uninvited_join_leaves_no_entry() {
     let (world, dir) = (world().await, tempfile::tempdir().unwrap());
     world.realm.announced().await;
     invite(&world, &key(50)).await;

@@ -8,7 +8,7 @@ use althing_testing::promise;
 use std::time::{Duration, Instant};
 
 #[tokio::test(flavor = "multi_thread")]
-async fn machines_that_all_have_new_addresses_meet_by_one_that_is_told() {
+async fn machines_that_all_moved_reconnect_through_one_that_is_given_addresses() {
     let dir = tempfile::tempdir().unwrap();
     let nodes = three(dir.path()).await;
     run(&nodes[0], sys::put(b"/before", b"1")).await;
@@ -43,7 +43,7 @@ async fn machines_that_all_have_new_addresses_meet_by_one_that_is_told() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn whoever_asks_is_told_soon_which_voters_are_away() {
+async fn callers_learn_quickly_which_voters_are_offline() {
     let dir = tempfile::tempdir().unwrap();
     let [first, second, third] = three(dir.path()).await;
     run(&first, sys::put(b"/before", b"1")).await;

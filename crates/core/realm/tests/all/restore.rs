@@ -1,4 +1,4 @@
-//! A realm goes back to a snapshot where one node alone decides.
+//! Restoring a snapshot as a realm with a single voter.
 #![allow(clippy::unwrap_used, clippy::expect_used)]
 
 use crate::nodes::{found, join, options, run, until, value};
@@ -6,7 +6,7 @@ use althing_protocol::sys;
 use althing_realm::{Freshness, Owner, Realm};
 
 #[tokio::test(flavor = "multi_thread")]
-async fn the_only_voter_goes_back_whichever_member_it_is() {
+async fn the_only_voter_is_restored_whatever_its_member_id() {
     let (dir, again) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
     let first = found(dir.path()).await;
     let second = join(&first, dir.path(), 2).await;
@@ -16,7 +16,7 @@ async fn the_only_voter_goes_back_whichever_member_it_is() {
     run(&second, sys::put(b"/shared", b"1")).await;
     second.view(Freshness::Linearizable).await.unwrap();
     second.save_snapshot(&shared).await.unwrap();
-    // Of several voters, a new machine takes the place of the first, and the others go.
+    // With several voters, a new machine replaces the first, and the others are removed.
     let node = options(again.path(), 3).identity.unwrap().key.public();
     let owner = Some(Owner { node, operator: node });
     let restored = Realm::restore(options(again.path(), 3), &shared, None, owner).await.unwrap();

@@ -22,7 +22,7 @@ fn options(dir: &TempDir) -> Options {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_restored_realm_is_the_same_and_goes_on() {
+async fn a_restored_realm_is_identical_and_keeps_working() {
     let (world, file) = saved().await;
     let before = world.realm.status().unwrap();
     output(&world.run(sys::put("/late", "x")).await);

@@ -15,7 +15,7 @@ use tempfile::TempDir;
 struct Behind {
     node: Follower,
     call: Committed,
-    /// The position and the chains of the realm behind the call.
+    /// The realm's position and chains after the call.
     expected: Applied,
     _dir: TempDir,
 }
@@ -77,7 +77,7 @@ async fn a_call_that_ran_ahead_is_only_merged_and_has_the_same_result() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn an_entry_that_loses_its_place_leaves_no_trace() {
+async fn a_replaced_entry_leaves_no_trace() {
     let behind = Behind::new().await;
     assert!(behind.run_ahead(&behind.altered(|entry| entry.timestamp_us += 1_000)).await);
     behind.node.apply(vec![behind.call.clone()]).await;
@@ -97,7 +97,7 @@ async fn only_the_next_entry_runs_ahead_and_only_with_an_image_that_is_ready() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_bad_signature_counts_although_the_call_ran_ahead() {
+async fn a_bad_signature_is_rejected_even_if_the_call_ran_ahead() {
     let behind = Behind::new().await;
     let forged = behind.altered(|entry| {
         let Some(v1::entry::Kind::Signed(signed)) = &mut entry.kind else { panic!("{entry:?}") };

@@ -1,4 +1,4 @@
-//! The question that members ask each other on each new connection and in each poll.
+//! The history comparison that members run on each new connection and in each poll.
 
 use super::{
     Compared, Comparison, Fork, ForkSide,
@@ -32,10 +32,10 @@ pub(super) struct Question {
     /// The entry at which to compare.
     #[prost(uint64, tag = "1")]
     pub(super) index: u64,
-    /// The asking member's memory of the other.
+    /// The requester's record of the responder's progress.
     #[prost(message, optional, tag = "2")]
     pub(super) seen: Option<Mark>,
-    /// Asks for the other's memory of all members.
+    /// Requests the responder's records of all members.
     #[prost(bool, tag = "3")]
     pub(super) wants_pasts: bool,
 }
@@ -47,22 +47,22 @@ pub(super) struct Answer {
     /// The history at the entry in question, or at its own end if that comes first.
     #[prost(message, optional, tag = "2")]
     pub(super) point: Option<Point>,
-    /// The answering member's memory of the other.
+    /// The responder's record of the requester's progress.
     #[prost(message, optional, tag = "3")]
     pub(super) seen: Option<Mark>,
-    /// The memory in the question shows that the answering member went back.
+    /// The record in the request shows that the responder was rolled back.
     #[prost(bool, tag = "4")]
     confirms_setback: bool,
     /// A fork between the two that the answering member has found.
     #[prost(message, optional, tag = "5")]
     pub(super) fork: Option<Fork>,
-    /// Proves the asking member to an older copy of the other.
+    /// Authenticates the requester to an older copy of the responder.
     #[prost(bytes = "vec", tag = "6")]
     pass: Vec<u8>,
-    /// The answering member's record of itself, if the memory in the question is of another run.
+    /// The responder's record of itself, if the record in the request is from another run.
     #[prost(message, optional, tag = "7")]
     past: Option<Past>,
-    /// Its memory of the other members, on request.
+    /// Its records of the other members, on request.
     #[prost(btree_map = "uint64, message", tag = "8")]
     pasts: BTreeMap<u64, Past>,
 }
@@ -160,7 +160,7 @@ pub(crate) fn compare(core: &Arc<Core>, member: u64) -> BoxFuture<'_, Result<()>
         let (log, history) = (core.cluster.log()?, &core.cluster.history);
         let matched = log.progress().get(&member).and_then(|progress| progress.matched);
         let compared = match examine(core, &log, member).await {
-            // An older release does not know the question.
+            // An older release does not support this request.
             Err(error) if error.kind == Kind::Invalid => {
                 history.memory.update(|memory| memory.marks.remove(&member));
                 let comparison = Comparison::NotCompared;
@@ -236,7 +236,7 @@ fn is_over(known: &KnownFork, comparison: Comparison, ours: ForkSide) -> bool {
 }
 
 /// After a power cut, a node does not know that its last writes were committed. Raft would replace them, which is
-/// right unless a voter has gone back. Returns the last of them, if the history of `member` contradicts it.
+/// correct unless a voter was rolled back. Returns the last of them, if the history of `member` contradicts it.
 async fn contradicted_write(core: &Arc<Core>, log: &RealmLog, member: u64) -> Result<Option<u64>> {
     if core.cluster.leader_in_reach(&log.standing()).is_some() {
         return Ok(None);
@@ -300,7 +300,7 @@ async fn remember(
     }
 }
 
-/// Takes in what `member` has `seen` of this node. See [`Past::hear`](super::past::Past::hear).
+/// Processes `seen`, the record that `member` has of this node. See [`Past::hear`](super::past::Past::hear).
 pub(super) async fn hear(core: &Arc<Core>, member: u64, seen: Option<Mark>, reached: u64) -> bool {
     let (Some(seen), history) = (seen, &core.cluster.history) else { return false };
     let (shows_setback, is_news) = history.memory.update(|memory| {
@@ -318,7 +318,7 @@ pub(super) async fn hear(core: &Arc<Core>, member: u64, seen: Option<Mark>, reac
     shows_setback
 }
 
-/// How far `member` had come. A leader also knows what the member has acknowledged since the last poll.
+/// The last known progress of `member`. A leader also knows what the member has acknowledged since the last poll.
 fn remembered(core: &Core, log: &RealmLog, member: u64) -> Option<Mark> {
     let matched = log.progress().get(&member).and_then(|progress| progress.matched);
     let committed = matched.unwrap_or(0).min(core.progress.applied());

@@ -31,7 +31,7 @@ impl Gate {
             .or_else(|error| history.may_follow(member).then_some(()).ok_or(error))
     }
 
-    /// Only candidates and leaders send requests, and a node that has gone back may be neither.
+    /// Only candidates and leaders send requests, and a rolled-back node may be neither.
     fn check_out(&self, member: u64) -> Result<()> {
         self.0.cluster.history.check_same_side(member)?;
         self.0.cluster.history.check_current()

@@ -40,7 +40,7 @@ pub(super) struct Memory {
     /// By the member that gave it. See [`introduction`](super::introduction).
     #[prost(btree_map = "uint64, bytes", tag = "5")]
     pub(super) passes: BTreeMap<u64, Vec<u8>>,
-    /// What each member last told of its runs. With these, two members can tell that an absent third has gone back.
+    /// The runs that each member last reported. They let two members detect that an absent third was rolled back.
     #[prost(btree_map = "uint64, message", tag = "6")]
     pub(super) pasts: BTreeMap<u64, Past>,
 }
@@ -49,7 +49,7 @@ pub(super) struct Memory {
 pub(super) struct KnownFork {
     #[prost(message, required, tag = "1")]
     pub(super) fork: Fork,
-    /// Only the other member has the evidence. Telling it back would keep the fork alive for ever.
+    /// Only the other member has the evidence. Echoing it back would keep the fork alive for ever.
     #[prost(bool, tag = "2")]
     pub(super) is_hearsay: bool,
 }
@@ -64,7 +64,7 @@ pub(super) struct MemoryFile {
 }
 
 impl MemoryFile {
-    /// Without a readable file, the others take this node for one that has gone back, which is safe.
+    /// Without a readable file, the others treat this node as rolled back, which is safe.
     pub(super) fn open(realm_dir: &Path) -> Result<Self> {
         let path = realm_dir.join("log").join("history");
         let bytes = if_exists(fs::read(&path))
@@ -144,7 +144,7 @@ mod tests {
     }
 
     #[test]
-    fn a_start_that_cannot_be_saved_is_told_to_nobody() {
+    fn a_start_that_cannot_be_saved_is_not_announced() {
         let without_log = tempfile::tempdir().unwrap();
         let file = MemoryFile::open(without_log.path()).unwrap();
         assert!(file.commit(|memory| memory.past.begin_run(7, 40)).is_err());

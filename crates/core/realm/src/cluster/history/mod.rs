@@ -4,9 +4,9 @@
 //! or reuse a term, after which Raft takes different entries for equal ones. So members check each other first.
 //!
 //! ```text
-//!   compare  the question that members ask each other   chain   what identifies a history at an entry
+//!   compare  the comparison between two members         chain   what identifies a history at an entry
 //!   gate     no Raft traffic before a comparison        spans   the same for entries that were cut off
-//!   past     whether this node has gone back            memory  the file that holds all of this
+//!   past     whether this node was rolled back          memory  the file that holds all of this
 //!   rejoin   when such a node may take part again       refill  a sole voter fetches what it lost
 //!   introduction  a copy that is older than the other members learns of them
 //!   replaced      the last writes before a power cut, if the others went on without them
@@ -54,7 +54,7 @@ use std::{
 };
 use tokio::sync::watch;
 
-/// For how long a comparison describes the present. Members compare every second.
+/// How long a comparison stays valid. Members compare every second.
 const FRESH: Duration = Duration::from_secs(5);
 const HOUR_US: u64 = 3_600_000_000;
 
@@ -121,9 +121,9 @@ pub(crate) struct History {
     memory: MemoryFile,
     /// The last comparison with each member.
     compared: Mutex<BTreeMap<u64, Compared>>,
-    /// While this node has gone back: an entry that is at least as new as all that the realm has acknowledged.
+    /// While this node is rolled back: an entry at least as new as everything that the realm has acknowledged.
     floor: Mutex<Option<Id>>,
-    /// Whether each member has had its chance to say that this node has gone back.
+    /// Whether each member has had a chance to report that this node was rolled back.
     has_asked_all: watch::Sender<bool>,
     needs_restart: AtomicBool,
     /// The last entry that was known to be committed at the start. The state may take a while to get there again.
@@ -141,7 +141,7 @@ struct Compared {
     /// The last entry of this node that was offered for comparison.
     upto: u64,
     comparison: Comparison,
-    /// A member of an older release gives none.
+    /// Members on older releases send none.
     account: Option<Account>,
 }
 
@@ -157,13 +157,13 @@ impl History {
         })
     }
 
-    /// Whether this node is behind its own past, and has not caught up yet.
+    /// Whether this node was rolled back to an old copy of its data, and has not caught up yet.
     pub(crate) fn has_gone_back(&self) -> bool {
         self.memory.get().past.setback.is_some()
     }
 
     /// # Errors
-    /// `unavailable` while this node cannot speak for the realm.
+    /// `unavailable` until this node has caught up after a rollback.
     pub(super) fn check_current(&self) -> Result<()> {
         if self.has_gone_back() { Err(not_caught_up()) } else { Ok(()) }
     }
@@ -270,7 +270,7 @@ pub(super) async fn after_poll(core: &Arc<Core>) {
     }
 }
 
-/// All members count on the hour, so that their disks can rest in between.
+/// All members increment their counter on the hour, so that their disks can idle in between.
 async fn count_hour(core: &Arc<Core>) -> Result<()> {
     let (history, hour) = (&core.cluster.history, now_us() / HOUR_US);
     if history.hour.swap(hour, Ordering::Relaxed) == hour || core.cluster.others().is_empty() {

@@ -1,17 +1,17 @@
-//! Decides whether this node has gone back, from its own records and another member's memory of it.
+//! Detects whether this node was rolled back, by comparing its own records with another member's record of it.
 //!
 //! A copy of a stopped node lacks its later starts. A copy of a running node lacks entries that it had flushed, or
 //! hours that it had counted. A restart, a power cut or a snapshot loses none of these.
 
 use prost::Message;
 
-/// A memory of an earlier run than these proves nothing.
+/// How many runs are kept. A record of an earlier run proves nothing.
 const RUNS_MAX: usize = 64;
 
-/// How far a member had come when it was last heard.
+/// A member's progress when it was last heard from.
 #[derive(Clone, Copy, PartialEq, Eq, Message)]
 pub(super) struct Mark {
-    /// How often it had caught up after going back.
+    /// How often it had caught up after a rollback.
     #[prost(uint64, tag = "1")]
     pub(super) returns: u64,
     #[prost(message, required, tag = "2")]
@@ -52,7 +52,7 @@ pub(super) struct Run {
     hours_before: u64,
 }
 
-/// What the others remember of a node that has gone back.
+/// What the other members recorded about a node that was rolled back.
 #[derive(Clone, Copy, PartialEq, Eq, Message)]
 pub(super) struct Setback {
     #[prost(uint64, tag = "1")]
@@ -69,10 +69,10 @@ pub(super) struct Past {
     /// The oldest comes first.
     #[prost(message, repeated, tag = "2")]
     runs: Vec<Run>,
-    /// Set from the moment that this node is known to have gone back until it has caught up.
+    /// Set from the detection of a rollback until this node has caught up.
     #[prost(message, optional, tag = "3")]
     pub(super) setback: Option<Setback>,
-    /// The members whose memory revealed the latest setback.
+    /// The members whose records revealed the latest rollback.
     #[prost(uint64, repeated, tag = "4")]
     revealed_by: Vec<u64>,
     #[prost(uint64, tag = "5")]
@@ -90,8 +90,8 @@ impl Past {
         self.runs.drain(..self.runs.len().saturating_sub(RUNS_MAX));
     }
 
-    /// In a quiet realm, only the hours show that a copy is old. Its one missing write may be the last before a power
-    /// cut, of which no disk says that it was committed.
+    /// In an idle realm, only the hour count shows that a copy is old. Its one missing write may be the last before a
+    /// power cut, which no disk records as committed.
     pub(super) fn count_hour(&mut self) {
         self.hours += 1;
     }
@@ -100,8 +100,8 @@ impl Past {
         Mark { returns: self.returns, run: self.run(), held, hours: self.hours }
     }
 
-    /// Takes in what `member` has `seen` of this node, whose log ends at `reached`. Returns whether that memory shows
-    /// a setback, or has shown the last one.
+    /// Processes `seen`, the record that `member` has of this node, whose log ends at `reached`. Returns whether that
+    /// record reveals a rollback, or revealed the last one.
     pub(super) fn hear(&mut self, member: u64, seen: Mark, reached: u64) -> bool {
         if seen.returns < self.returns {
             // This node has caught up since, so a member that was away all the time has nothing to add.
@@ -171,7 +171,7 @@ mod tests {
     }
 
     #[test]
-    fn no_number_of_restarts_is_a_setback() {
+    fn restarts_are_never_mistaken_for_a_rollback() {
         let mut past = restarted(&Past::default(), 0, 0);
         let seen = past.mark(10);
         for nonce in 1..200 {
@@ -216,7 +216,7 @@ mod tests {
     }
 
     #[test]
-    fn catching_up_settles_old_memories_but_not_a_second_use_of_the_copy() {
+    fn after_catching_up_old_records_are_ignored_but_a_second_rollback_is_detected() {
         let copy = restarted(&Past::default(), 1, 0);
         let seen = restarted(&copy, 2, 10).mark(20);
         let mut past = restarted(&copy, 3, 10);

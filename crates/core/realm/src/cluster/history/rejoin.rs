@@ -1,4 +1,4 @@
-//! When a node that has gone back may take part again.
+//! Decides when a rolled-back node may take part again.
 //!
 //! It does not know which entries it acknowledged. But each committed one is on a majority. So once the node has heard
 //! from another voter of every possible majority, the newest of their logs has them all. The end of that log is the
@@ -18,14 +18,14 @@ enum Witness {
     Silent,
     /// It answers, but its release cannot describe its log.
     Older,
-    /// Its writes can no longer be caught up with.
+    /// Its history has forked, so this node cannot catch up with it.
     Forked,
     Told(Box<Account>),
 }
 
 impl History {
-    /// Whether this node, which has gone back, may take entries from `member`, or help to elect it. With two voters,
-    /// there would otherwise be no leader to catch up from.
+    /// Whether this rolled-back node may accept entries from `member`, or vote for it. With two voters, there would
+    /// otherwise be no leader to catch up from.
     pub(super) fn may_follow(&self, member: u64) -> bool {
         let Some(floor) = *self.floor.lock() else { return false };
         let has_all = |account: &Account| account.last >= Some(floor);
@@ -43,7 +43,7 @@ impl History {
     }
 }
 
-/// Ends this node's setback, if it has one and has caught up. Runs after each poll.
+/// Clears this node's rollback status once it has caught up. Runs after each poll.
 pub(super) async fn rejoin(core: &Arc<Core>) -> Result<()> {
     let (cluster, history) = (&core.cluster, &core.cluster.history);
     let Some(setback) = history.memory.get().past.setback else { return Ok(()) };
@@ -124,7 +124,7 @@ mod tests {
         account
     }
 
-    /// The floor of member 1, which has gone back from entry 15 to entry 10.
+    /// The floor of member 1, which was rolled back from entry 15 to entry 10.
     fn floor_among(members: u64, voters: u64, told: Vec<Account>) -> Option<u64> {
         let mut others = BTreeMap::from_iter((2..=members).map(|id| (id, Witness::Silent)));
         others.extend(told.into_iter().map(|it| (it.side.member, Witness::Told(Box::new(it)))));
@@ -158,7 +158,7 @@ mod tests {
     }
 
     #[test]
-    fn voters_that_went_back_too_count_only_once_all_have_answered() {
+    fn other_rolled_back_voters_count_only_once_all_have_answered() {
         let back = |id, voters| Account { has_gone_back: true, ..account(id, 12, voters) };
         assert_eq!(floor_among(5, 5, vec![back(2, 5), account(3, 20, 5), account(4, 20, 5)]), None);
         assert_eq!(floor_among(3, 3, vec![back(2, 3), back(3, 3)]), Some(12));

@@ -35,7 +35,7 @@ pub struct ReplacedWrites {
 }
 
 impl ReplacedWrites {
-    /// Those of the realm in `realm_dir`. Its node may be running.
+    /// The replaced writes of the realm in `realm_dir`. Its node may be running.
     pub fn of(realm_dir: &Path) -> Self {
         Self { path: realm_dir.join("log").join("replaced") }
     }

@@ -10,7 +10,7 @@ use althing_protocol::Result;
 use prost::Message;
 use std::{ops::RangeInclusive, sync::Arc};
 
-/// Each election costs one, of about 90 bytes.
+/// Each election adds a span of about 90 bytes.
 const SPANS_MAX: usize = 512;
 
 /// Consecutive entries of one leader.
@@ -76,7 +76,7 @@ fn read(core: &Core, log: &dyn Records, entries: RangeInclusive<u64>) -> Result<
     Ok(spans)
 }
 
-/// A cut that failed is tried again, so `new` may repeat known entries.
+/// A failed truncation is retried, so `new` may repeat known entries.
 fn extend(spans: &mut Vec<Span>, new: Vec<Span>) {
     for span in new {
         match spans.last_mut() {

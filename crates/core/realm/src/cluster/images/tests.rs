@@ -14,7 +14,7 @@ async fn voters_compile_an_image_that_no_entry_names_yet() {
     let progress = async || distribute(&second.core, &hash, &[3]).await.unwrap();
     let expected = ["member 1 is ready", "member 2 is ready", "member 3 has 0 bytes of it"];
     until("two are ready", async || progress().await == expected).await;
-    // An activation needs no certain member.
+    // An activation does not depend on any particular member.
     quorum_has(&second.core, &hash).await.unwrap();
     // An older node reads only whether the answer is a single 1.
     assert_eq!(readiness(&third.core, &hash.0).await.unwrap()[0], 0);

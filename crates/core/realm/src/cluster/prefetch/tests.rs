@@ -15,7 +15,7 @@ use futures::future::{BoxFuture, join_all};
 use std::fs;
 use tempfile::TempDir;
 
-/// Takes an image from a node, as if its state had come in a snapshot.
+/// Removes an image from a node, as if its state had come in a snapshot.
 fn lose(node: &Realm, hash: &Hash) {
     // Empty the cache, so that the image must be compiled again.
     let cache = node.core.options.dir.join("cache");
@@ -34,7 +34,7 @@ fn has(node: &Realm, hash: &Hash) -> bool {
     node.core.blobs.size(hash).unwrap().is_some()
 }
 
-/// Three nodes with a program that can go back to the first of its two images.
+/// Three nodes with a program that can be rolled back to the first of its two images.
 async fn deployed() -> (Three, Vec<u8>, Hash) {
     let three = Three::new().await;
     let before = component(1);
@@ -51,7 +51,7 @@ async fn deployed() -> (Three, Vec<u8>, Hash) {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn what_programs_can_go_back_to_comes_after_a_snapshot() {
+async fn rollback_images_are_fetched_after_a_snapshot() {
     let (three, _, old) = deployed().await;
     lose(&three.third, &old);
     // As after a snapshot: no entry names the image, and no call needs it.
@@ -63,7 +63,7 @@ async fn what_programs_can_go_back_to_comes_after_a_snapshot() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_rollback_to_an_image_that_is_nowhere_holds_nobody_up() {
+async fn a_rollback_to_an_image_that_no_node_has_blocks_nothing() {
     let (three, bytes, old) = deployed().await;
     let nodes = [&three.first, &three.second, &three.third];
     nodes.into_iter().for_each(|node| lose(node, &old));
@@ -102,7 +102,7 @@ async fn the_image_that_apply_waits_for_passes_all_other_transfers() {
     let (three, _, old) = deployed().await;
     let (node, active) = (&three.third, Hash::of(&component(2)));
     until("the end of compiling", async || node.core.execution.images.counts().1 == 0).await;
-    // A transfer has the turn and never ends. Both images queue behind it.
+    // A transfer holds the lock and never ends. Both images queue behind it.
     let turn = node.core.cluster.fetching.lock().await;
     for image in [&old, &active] {
         lose(node, image);
@@ -131,7 +131,7 @@ async fn the_image_that_apply_waits_for_passes_all_other_transfers() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn what_the_log_had_when_it_was_opened_is_looked_at() {
+async fn entries_already_in_the_log_are_scanned_at_startup() {
     let dir = TempDir::new().unwrap();
     let realm = testing::realm(&dir.path().join("realm")).await;
     let image = realm.core.blobs.put(&component(1)).unwrap();

@@ -4,7 +4,7 @@ use crate::testing::{put, realm};
 use tempfile::TempDir;
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_transfer_that_was_cut_is_shown_no_more() {
+async fn an_interrupted_transfer_clears_its_progress() {
     let dir = TempDir::new().unwrap();
     let realm = realm(&dir.path().join("realm")).await;
     put(&realm, "a", 3).await;

@@ -15,7 +15,7 @@ use std::sync::{
 };
 use tempfile::TempDir;
 
-/// An actor whose state is the last message; with another number it is another image.
+/// An actor whose state is its last message. Each `n` yields a different image.
 fn component(n: u8) -> Vec<u8> {
     let text = r#"(component
   (core module $actor
@@ -108,7 +108,7 @@ async fn ticks(realm: &Realm) -> (usize, Vec<String>) {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_tick_comes_when_something_is_due_and_no_other() {
+async fn a_tick_is_proposed_only_when_work_is_due() {
     let dir = TempDir::new().unwrap();
     let realm = realm(dir.path()).await;
     spawn(&realm).await;
@@ -131,7 +131,7 @@ async fn a_tick_comes_when_something_is_due_and_no_other() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn timers_go_on_after_a_restart() {
+async fn timers_continue_after_a_restart() {
     let dir = TempDir::new().unwrap();
     let first = realm(dir.path()).await;
     spawn(&first).await;
@@ -169,7 +169,7 @@ async fn ticks_get_through_beside_a_steady_load() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn none_is_proposed_while_the_disk_is_low() {
+async fn no_tick_is_proposed_while_the_disk_is_low() {
     let dir = TempDir::new().unwrap();
     let first = realm(dir.path()).await;
     spawn(&first).await;
@@ -182,7 +182,7 @@ async fn none_is_proposed_while_the_disk_is_low() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn an_upgrade_comes_to_its_end_and_is_told() {
+async fn an_upgrade_completes_and_is_reported() {
     let dir = TempDir::new().unwrap();
     let realm = realm(dir.path()).await;
     spawn(&realm).await;
@@ -196,7 +196,7 @@ async fn an_upgrade_comes_to_its_end_and_is_told() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn whoever_leads_next_goes_on() {
+async fn ticks_continue_under_the_next_leader() {
     let Three { dir: _dir, first, second, third } = Three::new().await;
     spawn(&first).await;
     run(&first, every(200_000)).await;

@@ -7,7 +7,7 @@ use std::{
     time::Duration,
 };
 
-/// When so many are known, the node forgets them all, and measures anew.
+/// At this many entries, the table is cleared and costs are measured again.
 const KNOWN_MAX: usize = 16_384;
 /// The guess for a first call. A burst of them enters the log one or two at a time, until one is measured.
 const UNKNOWN: Duration = Duration::from_millis(1);

@@ -79,7 +79,7 @@ mod tests {
     }
 
     #[test]
-    fn authors_share_the_time_and_not_the_turns() {
+    fn authors_get_equal_time_rather_than_equal_turns() {
         let mut turns = Turns::default();
         (0..100).for_each(|_| push(&mut turns, 's', 3));
         (0..100).for_each(|_| push(&mut turns, 'q', 1));
@@ -87,7 +87,7 @@ mod tests {
     }
 
     #[test]
-    fn a_newcomer_passes_a_backlog_but_nobody_passes_their_own() {
+    fn a_new_author_overtakes_a_backlog_and_each_author_stays_in_order() {
         let mut turns = Turns::default();
         (0..4).for_each(|_| push(&mut turns, 'a', 2));
         push(&mut turns, 'A', 0);

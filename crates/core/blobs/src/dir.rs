@@ -1,4 +1,4 @@
-//! Where things lie, and how a name becomes durable.
+//! The directory layout, and how directory entries are made durable.
 
 use crate::{BlobError, Result, error::At};
 use althing_protocol::Hash;
@@ -18,7 +18,7 @@ pub(crate) struct Dir {
 }
 
 impl Dir {
-    /// Makes what is missing; refuses a directory of another version.
+    /// Creates any missing directories. Rejects a store with another format version.
     pub(crate) fn open(root: &Path) -> Result<Self> {
         let dir = Self {
             whole: root.join("whole"),
@@ -56,7 +56,7 @@ impl Dir {
         self.partials.join(format!("{hash}.{size}"))
     }
 
-    /// Moves the bytes of a blob out of the way, and returns where they are.
+    /// Moves a blob's file to `damaged`, and returns its new path.
     pub(crate) fn set_aside(&self, hash: &Hash) -> Result<PathBuf> {
         let to = self.damaged.join(hash.to_string());
         let from = self.whole(hash);

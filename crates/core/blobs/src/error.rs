@@ -26,11 +26,11 @@ pub enum BlobError {
     /// The directory is of another version.
     #[error("{}: expected {expected:?}, found {found:?}", path.display())]
     Format {
-        /// The file that says so.
+        /// The version file.
         path: PathBuf,
-        /// What it says.
+        /// The version in the file.
         found: String,
-        /// What it should say.
+        /// The supported version.
         expected: &'static str,
     },
     /// The file system failed.
@@ -38,7 +38,7 @@ pub enum BlobError {
     Io {
         /// The file or directory.
         path: PathBuf,
-        /// Why.
+        /// The underlying error.
         source: io::Error,
     },
 }

@@ -4,12 +4,12 @@
 //! DIR/format               "althing blobs 1"
 //! DIR/whole/ab/abcd...     a blob: whole, verified, flushed before it got this name
 //! DIR/partial/abcd....SIZE an upload that is not finished; its length is what was received
-//! DIR/damaged/abcd...      a blob whose bytes no longer have its hash, kept for people
+//! DIR/damaged/abcd...      a blob that no longer matches its hash, kept for inspection
 //! ```
 //!
-//! A name under `whole` appears only after its bytes and before its directory are flushed, so a
-//! crash leaves no blob, or a whole one. A partial is not flushed: what a crash does to it is
-//! found by the hash of the whole. Every read verifies. No runtime: callers choose the thread.
+//! A blob is flushed, then renamed into `whole`, and then its directory is flushed, so a crash leaves either a complete
+//! blob or none. Partial uploads are not flushed: the final hash check catches any crash damage. Every read verifies
+//! the hash. There is no async runtime: callers choose the thread.
 
 mod dir;
 mod error;

@@ -1,4 +1,4 @@
-//! Owners name the blobs that they hold. The store removes the other blobs when these are old.
+//! Garbage collection. Owners list the blobs that they hold, and the store removes the others once they are old.
 
 use crate::{Blobs, Result, error::At};
 use althing_protocol::{Error, Hash};

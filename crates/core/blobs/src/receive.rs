@@ -1,4 +1,4 @@
-//! Uploads in chunks, which go on where they stopped.
+//! Resumable uploads in chunks.
 
 use crate::{Blobs, Result, error::At, store::check_size};
 use althing_protocol::{Error, Hash, limits};
@@ -14,7 +14,7 @@ use std::{
 pub const PARTIALS_MAX: usize = 16;
 /// Further unfinished blobs, which only the node's own fetches may begin.
 pub const PARTIALS_RESERVED: usize = 4;
-/// An unfinished upload that got nothing for so long makes way when there are too many.
+/// An unfinished upload that has been idle this long is evicted when there are too many.
 pub const PARTIAL_IDLE_MAX: Duration = Duration::from_secs(15 * 60);
 
 /// A part of a blob, with its own hash.
@@ -24,14 +24,14 @@ pub struct Chunk<'a> {
     pub offset: u64,
     /// Its bytes.
     pub bytes: &'a [u8],
-    /// BLAKE3 of them.
+    /// The BLAKE3 hash of `bytes`.
     pub hash: Hash,
 }
 
-/// How far an upload is.
+/// The progress of an upload.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Received {
-    /// Bytes here, from the start on: where the next chunk starts.
+    /// The number of bytes received, which is the offset of the next chunk.
     pub received: u64,
     /// Whether the blob is whole, verified and on disk.
     pub complete: bool,
@@ -46,7 +46,7 @@ struct Partial {
 }
 
 impl Blobs {
-    /// How far the upload of a blob is; nothing received if it is unknown.
+    /// The upload progress of a blob. Zero bytes for an unknown blob.
     pub fn stat(&self, hash: &Hash) -> Result<Received> {
         if let Some(size) = self.size(hash)? {
             return Ok(Received { received: size, complete: true });
@@ -56,22 +56,22 @@ impl Blobs {
         Ok(Received { received, complete: false })
     }
 
-    /// Takes a chunk of the blob `hash` of `size` bytes. The chunk with which the blob is whole
-    /// returns after the blob is verified and on disk.
+    /// Stores a chunk of the blob `hash` of `size` bytes. For the final chunk, returns after the blob is verified and
+    /// on disk.
     ///
-    /// A chunk may repeat what is here already: sending the first chunk again tells where to go
-    /// on. If it differs from what is here, it and what follows it count, so bytes that somebody
-    /// else sent wrongly do no harm for long.
+    /// A chunk may overlap bytes that were already received, so a client can resend the first chunk to learn where to
+    /// resume. If the bytes differ, this chunk and the following ones replace them, so another client's bad bytes do no
+    /// lasting harm.
     ///
     /// # Errors
-    /// `invalid` for a chunk that is too large, not what its hash says, or beyond the end, and
-    /// when the whole does not have its hash: the upload is dropped then. `conflict` for a chunk
-    /// that leaves a gap. `exhausted` when too many uploads are unfinished.
+    /// `invalid` if the chunk is too large, does not match its hash or extends past the end. Also if the complete blob
+    /// does not match its hash, which discards the upload. `conflict` for a chunk that leaves a gap. `exhausted` when
+    /// too many uploads are unfinished.
     pub fn receive(&self, hash: &Hash, size: u64, chunk: Chunk<'_>) -> Result<Received> {
         self.take(hash, size, chunk, Self::make_room)
     }
 
-    /// Takes a chunk that this node fetched itself. Unfinished uploads never keep the chunk out.
+    /// Stores a chunk that this node fetched itself. The limit on unfinished uploads never blocks it.
     ///
     /// # Errors
     /// As [`Self::receive`], but never `exhausted`.
@@ -126,7 +126,7 @@ impl Blobs {
         self.finish(hash, size, &mut file, path)
     }
 
-    /// Verifies the whole and gives it its place, or drops it.
+    /// Verifies the complete blob and moves it into place, or discards it.
     fn finish(&self, hash: &Hash, size: u64, file: &mut File, path: PathBuf) -> Result<Received> {
         file.seek(SeekFrom::Start(0)).at(&path)?;
         let mut hasher = blake3::Hasher::new();
@@ -144,7 +144,7 @@ impl Blobs {
         Ok(Received { received: size, complete: true })
     }
 
-    /// Makes sure that one more upload may begin; those that stand still for long make way.
+    /// Checks that there is room for another upload, evicting those that have been idle too long.
     fn make_room(&self) -> Result<()> {
         let mut left = 0;
         let mut oldest_idle = Duration::ZERO;
@@ -172,7 +172,7 @@ impl Blobs {
         Err(Error::exhausted(message).retry_after_ms(wait_ms).into())
     }
 
-    /// If broken fetches have used up the reserve, the partial that stood still longest goes.
+    /// If failed fetches have used up the reserve, evicts the partial that has been idle longest.
     fn make_room_for_fetch(&self) -> Result<()> {
         let partials = self.partials()?;
         let is_full = partials.len() >= PARTIALS_MAX + PARTIALS_RESERVED;
@@ -197,7 +197,7 @@ impl Blobs {
         Ok(partials)
     }
 
-    /// Removes files that a crash left before they got a name.
+    /// Removes temporary files left by a crash.
     pub(crate) fn drop_leftovers(&self) -> Result<()> {
         let dir = &self.dir.partials;
         for file in fs::read_dir(dir).at(dir)? {
@@ -210,7 +210,7 @@ impl Blobs {
     }
 }
 
-/// Where the chunk ends, if it is sound.
+/// Validates the chunk, and returns its end offset.
 fn check_chunk(hash: &Hash, size: u64, chunk: Chunk<'_>) -> Result<u64, Error> {
     let length = chunk.bytes.len();
     if length > limits::CHUNK_BYTES_MAX || (length == 0 && size > 0) {
@@ -240,7 +240,7 @@ fn open(path: &std::path::Path, create: bool) -> io::Result<File> {
     File::options().read(true).write(true).create_new(create).open(path)
 }
 
-/// Writes what of `chunk` is not here yet, and returns how many bytes are here then.
+/// Writes the part of `chunk` that is not stored yet, and returns the total number of bytes received.
 fn write(file: &mut File, received: u64, chunk: Chunk<'_>, end: u64) -> io::Result<u64> {
     let known = received.min(end) - chunk.offset;
     let (again, new) = chunk.bytes.split_at(known as usize);

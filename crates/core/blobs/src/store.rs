@@ -25,7 +25,7 @@ pub struct Blobs {
 }
 
 impl Blobs {
-    /// Opens the store in `dir`, or makes it.
+    /// Opens or creates the store in `dir`.
     ///
     /// # Errors
     /// When the directory is of another version or the file system fails.
@@ -68,7 +68,7 @@ impl Blobs {
             Some(bytes) if Hash::of(&bytes) != *hash => {}
             found => return Ok(found),
         }
-        // Somebody else may have set it aside, and stored it anew, before this lock was free.
+        // Another thread may have set it aside and stored it again before we got the lock.
         let _writing = self.writing.lock();
         self.read_or_set_aside(hash)
     }
@@ -84,8 +84,8 @@ impl Blobs {
         Err(BlobError::Damaged { hash: *hash, moved_to })
     }
 
-    /// Whether a blob is here whose bytes have this hash. One with other bytes is set aside, so that it can
-    /// be stored anew. The caller holds [`Self::writing`].
+    /// Whether the blob exists and matches its hash. A damaged blob is set aside, so that it can be stored again. The
+    /// caller holds [`Self::writing`].
     pub(crate) fn has_sound(&self, hash: &Hash) -> Result<bool> {
         match self.read_or_set_aside(hash) {
             Err(BlobError::Damaged { .. }) => Ok(false),
@@ -93,8 +93,8 @@ impl Blobs {
         }
     }
 
-    /// The size of a blob and its bytes from `offset` on, at most `bytes_max`, if it is here. They
-    /// are not verified: who receives all of them sees whether they have this hash.
+    /// The size of a blob and up to `bytes_max` bytes from `offset`, if it exists. The bytes are not verified: the
+    /// receiver checks the hash once it has all of them.
     pub fn part(
         &self,
         hash: &Hash,
@@ -111,7 +111,7 @@ impl Blobs {
     }
 
     fn read(&self, hash: &Hash) -> Result<Option<Vec<u8>>> {
-        // One byte more than a blob may have: a file that grew does not fill the memory.
+        // Read at most one byte over the limit, so that an oversized file cannot exhaust memory.
         Ok(self.part(hash, 0, limits::IMAGE_BYTES_MAX + 1)?.map(|(_, bytes)| bytes))
     }
 
@@ -120,7 +120,7 @@ impl Blobs {
         self.dir.list()
     }
 
-    /// Makes a blob as young as one stored now, if it is there: it is about to be used.
+    /// Resets the age of a blob that is about to be used, if it exists.
     pub fn touch(&self, hash: &Hash) -> Result<bool> {
         let _writing = self.writing.lock();
         let path = self.dir.whole(hash);
@@ -129,7 +129,7 @@ impl Blobs {
         file.set_modified(SystemTime::now()).at(&path).map(|()| true)
     }
 
-    /// Gives a verified file its place, durably. The caller holds [`Self::writing`].
+    /// Durably moves a verified file into place. The caller holds [`Self::writing`].
     pub(crate) fn keep(&self, hash: &Hash, file: &File, path: &Path) -> Result<()> {
         file.sync_all().at(path)?;
         let parent = self.dir.make_parent(hash)?;

@@ -1,4 +1,4 @@
-//! Whole blobs: what is stored is what is read, or it is found and named.
+//! Complete blobs: a read returns the stored bytes or reports the damage.
 
 use althing_blobs::{BlobError, Blobs, Owner};
 use althing_protocol::{Error, Hash, Kind, limits};
@@ -22,7 +22,7 @@ fn path(dir: &tempfile::TempDir, hash: &Hash) -> PathBuf {
 }
 
 #[test]
-fn what_is_put_is_there_after_reopening() {
+fn a_stored_blob_survives_reopening() {
     let (dir, blobs) = store();
     let hash = blobs.put(b"some bytes").unwrap();
     assert_eq!(blobs.put(b"some bytes").unwrap(), hash);
@@ -34,7 +34,7 @@ fn what_is_put_is_there_after_reopening() {
 }
 
 #[test]
-fn a_flipped_byte_is_found_named_and_not_served() {
+fn a_flipped_byte_is_reported_and_not_served() {
     let (dir, blobs) = store();
     let hash = blobs.put(&[7; 1000]).unwrap();
     let mut bytes = fs::read(path(&dir, &hash)).unwrap();
@@ -92,7 +92,7 @@ fn a_blob_stays_while_it_is_young_or_any_owner_holds_it() {
 }
 
 #[test]
-fn no_blob_goes_before_all_owners_have_answered() {
+fn no_blob_is_removed_until_all_owners_have_answered() {
     let (_dir, blobs) = store();
     let stray = blobs.put(b"a").unwrap();
     let _first = holder(&blobs, "first", Ok([].into()));
@@ -105,7 +105,7 @@ fn no_blob_goes_before_all_owners_have_answered() {
 }
 
 #[test]
-fn what_is_touched_is_young_again() {
+fn touch_resets_the_age() {
     let (dir, blobs) = store();
     let [touched, left] = [b"a", b"b"].map(|bytes| blobs.put(bytes).unwrap());
     let long_ago = std::time::SystemTime::now() - Duration::from_secs(7_200);
@@ -140,7 +140,7 @@ fn a_directory_of_another_version_is_refused() {
 }
 
 #[test]
-fn what_a_crash_left_without_a_name_is_dropped() {
+fn temporary_files_left_by_a_crash_are_removed() {
     let (dir, blobs) = store();
     drop(blobs);
     let leftover = dir.path().join("partial/.tmpAbCdEf");

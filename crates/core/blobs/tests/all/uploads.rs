@@ -20,7 +20,7 @@ fn refused(blobs: &Blobs, hash: &Hash, size: u64, chunk: Chunk<'_>) -> Error {
 }
 
 #[test]
-fn an_upload_goes_on_after_a_restart() {
+fn an_upload_resumes_after_a_restart() {
     let (dir, blobs) = store();
     let hash = Hash::of(b"abcdef");
     let half = Received { received: 3, complete: false };
@@ -40,7 +40,7 @@ fn an_upload_goes_on_after_a_restart() {
 }
 
 #[test]
-fn a_gap_names_where_to_go_on() {
+fn the_error_for_a_gap_says_where_to_resume() {
     let (dir, blobs) = store();
     let hash = Hash::of(b"abcdef");
     let error = refused(&blobs, &hash, 6, chunk(4, b"ef"));
@@ -52,7 +52,7 @@ fn a_gap_names_where_to_go_on() {
 }
 
 #[test]
-fn a_chunk_that_is_not_what_it_says() {
+fn a_chunk_with_the_wrong_hash_is_rejected() {
     let (_dir, blobs) = store();
     let hash = Hash::of(b"abcdef");
     let flipped = Chunk { bytes: b"abd", ..chunk(0, b"abc") };
@@ -62,7 +62,7 @@ fn a_chunk_that_is_not_what_it_says() {
 }
 
 #[test]
-fn a_whole_that_is_not_what_it_says_is_dropped() {
+fn an_upload_with_the_wrong_hash_is_discarded() {
     let (dir, blobs) = store();
     let hash = Hash::of(b"abcdef");
     blobs.receive(&hash, 6, chunk(0, b"abc")).unwrap();
@@ -75,7 +75,7 @@ fn a_whole_that_is_not_what_it_says_is_dropped() {
 }
 
 #[test]
-fn wrong_bytes_of_somebody_else_are_replaced() {
+fn wrong_bytes_from_another_client_are_replaced() {
     let (_dir, blobs) = store();
     let hash = Hash::of(b"abcdef");
     blobs.receive(&hash, 6, chunk(0, b"XXXXX")).unwrap();
@@ -84,7 +84,7 @@ fn wrong_bytes_of_somebody_else_are_replaced() {
 }
 
 #[test]
-fn a_partial_that_a_crash_cut_or_spoilt() {
+fn a_partial_truncated_or_corrupted_by_a_crash() {
     let (dir, blobs) = store();
     let hash = Hash::of(b"abcdef");
     blobs.receive(&hash, 6, chunk(0, b"abcde")).unwrap();
@@ -113,7 +113,7 @@ fn bounds() {
 }
 
 #[test]
-fn unfinished_uploads_are_bounded_and_the_idle_make_way() {
+fn unfinished_uploads_are_bounded_and_idle_ones_are_evicted() {
     let (dir, blobs) = store();
     let hashes: Vec<Hash> = (0..=PARTIALS_MAX as u8).map(|n| Hash::of(&[n])).collect();
     for hash in &hashes[..PARTIALS_MAX] {
@@ -148,7 +148,7 @@ proptest! {
     #![proptest_config(ProptestConfig::with_cases(64))]
     /// Whatever overlapping chunks come first, sending the blob in order completes it.
     #[test]
-    fn any_chunks_then_the_blob(
+    fn an_upload_completes_after_any_overlapping_chunks(
         bytes in prop::collection::vec(any::<u8>(), 1..64),
         noise in prop::collection::vec((0..64usize, prop::collection::vec(any::<u8>(), 1..16)), 0..8),
         step in 1..16usize,

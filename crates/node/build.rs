@@ -13,9 +13,9 @@ use std::{
     process::Command,
 };
 
-/// Parts of `dashboard/` that the page is not made of. They may be large, and change often.
+/// Parts of `dashboard/` that are not build inputs. They may be large, and change often.
 const NOT_SOURCES: [&str; 5] = ["node_modules", "dist", "tests", "test", "test-results"];
-/// Compresses each file that is named, into another one beside it.
+/// Writes a gzipped copy next to each file given as an argument.
 const GZIP: &str = "const f = require('node:fs'), z = require('node:zlib'); \
     for (const p of process.argv.slice(1)) \
     f.writeFileSync(p + '.gz', z.gzipSync(f.readFileSync(p), { level: 9 }))";
@@ -31,7 +31,7 @@ struct Missing {
 }
 
 impl Missing {
-    /// Something that may work the next time, without a change that could be seen from here.
+    /// A transient failure: the next build may succeed without any change that cargo could watch.
     fn now(reason: String, out: &Path) -> Self {
         Self { reason, watch: vec![out.join("never-there")] }
     }
@@ -119,7 +119,7 @@ fn install(work: &Path) -> Result<Result<(), String>> {
     if fs::read(&mark).is_ok_and(|there| there == wanted) {
         return Ok(Ok(()));
     }
-    // Scripts of packages are code that nobody here has read, and the build needs none.
+    // Package install scripts are unreviewed code, and the build needs none.
     let mut fetch = npm(work);
     fetch.args(["ci", "--omit=dev", "--ignore-scripts", "--no-audit", "--no-fund"]);
     fetch.args(["--prefer-offline", "--fetch-retries=1", "--fetch-timeout=60000"]);
@@ -137,7 +137,7 @@ fn npm(work: &Path) -> Command {
     npm
 }
 
-/// Runs a command; if it fails, gives the lines of its output that say most.
+/// Runs a command. If it fails, returns the most informative lines of its output.
 fn run(command: &mut Command) -> Result<(), String> {
     let output = command.output().map_err(|error| error.to_string())?;
     if output.status.success() {

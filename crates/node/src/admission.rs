@@ -1,4 +1,4 @@
-//! Who gets in when much is asked: a rate an author, and so many requests at once.
+//! Admission control: a rate limit per author, and limits on concurrent requests.
 
 use crate::config::Limits;
 use althing_operations::{Caller, RateLimit};
@@ -8,11 +8,11 @@ use std::num::NonZeroU32;
 use std::sync::Arc;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 
-/// After this long one of many requests is likely done.
+/// By then, one of the many running requests has probably finished.
 const RETRY_AFTER_MS: u64 = 50;
-/// A stream lasts; to try again at once is pointless.
+/// Streams are long-lived, so an immediate retry is pointless.
 const STREAM_RETRY_AFTER_MS: u64 = 1_000;
-/// Polls of workers at once: four for each worker that a realm can have.
+/// The most concurrent worker polls: four for each worker that a realm can have.
 const POLLS_MAX: usize = 4 * althing_protocol::limits::WORKERS_MAX;
 
 /// Held while a request or stream is worked on.
@@ -25,7 +25,7 @@ pub(crate) struct Admission {
     subjects: Vec<(String, RateLimit)>,
     pub(crate) requests: Permits,
     pub(crate) streams: Permits,
-    /// Polls of workers have room of their own, so waiting keeps no request out.
+    /// Worker polls have their own pool, so waiting polls never block other requests.
     pub(crate) polls: Permits,
 }
 
@@ -49,10 +49,10 @@ impl Admission {
         }
     }
 
-    /// Takes `cost` of the rate of `author`, who came in with the token of `caller`.
+    /// Charges `cost` to the rate limit of `author`, whose request used the token of `caller`.
     ///
-    /// Who an envelope says it is from is not proven yet. So an author has a rate for each token:
-    /// forging somebody's name uses up one's own rate only.
+    /// The envelope's author is not verified yet, so limits are per author and token. Forging an author only uses up
+    /// the forger's own limit.
     pub(crate) fn rate(&self, caller: &Caller, author: &PublicKey, cost: usize) -> Result<()> {
         let cost = u32::try_from(cost).unwrap_or(u32::MAX);
         let mut pair = blake3::Hasher::new_derive_key("althing rate of an author at a door v1");
@@ -67,7 +67,7 @@ impl Admission {
         })
     }
 
-    /// Takes `cost` of the rates that the owner set for the subjects that `caller` is.
+    /// Charges `cost` to the rate limit of each configured subject that matches `caller`.
     pub(crate) fn rate_as(
         &self,
         caller: &Caller,
@@ -91,7 +91,7 @@ impl Admission {
     }
 }
 
-/// Room for a number of requests of one kind at once.
+/// Limits the number of concurrent requests of one kind.
 pub(crate) struct Permits {
     free: Arc<Semaphore>,
     most: usize,
@@ -99,13 +99,13 @@ pub(crate) struct Permits {
 }
 
 impl Permits {
-    /// In the refusal, the words `full` follow the number.
+    /// `full` is the text that follows the limit in the error message.
     fn new(most: usize, retry_ms: u64, full: &str) -> Self {
         let refusal = Error::exhausted(format!("node: {most} {full}")).retry_after_ms(retry_ms);
         Self { free: Arc::new(Semaphore::new(most)), most, refusal }
     }
 
-    /// Room for one, for as long as the permit is held.
+    /// Reserves a slot until the permit is dropped.
     pub(crate) fn take(&self) -> Result<Permit> {
         Arc::clone(&self.free).try_acquire_owned().map_err(|_| self.refusal.clone())
     }
@@ -157,7 +157,7 @@ mod tests {
     }
 
     #[test]
-    fn a_subject_has_a_rate_of_its_own_for_each_of_its_keys() {
+    fn a_subject_rate_limit_applies_per_key() {
         let subjects = BTreeMap::from([("role:guest".to_owned(), 5)]);
         let admission = Admission::new(&Limits { subjects, ..Limits::default() });
         let ask = |n: u8, is_guest: bool| admission.rate_as(&caller(n), 5, |_| Ok(is_guest));
@@ -169,7 +169,7 @@ mod tests {
     }
 
     #[test]
-    fn polls_use_up_only_their_own_room() {
+    fn polls_use_only_their_own_permits() {
         let admission = Admission::new(&Limits::default());
         let _waiting: Vec<_> = (0..POLLS_MAX).map(|_| admission.polls.take().unwrap()).collect();
         assert_eq!(admission.polls.take().unwrap_err().kind, Kind::Exhausted);

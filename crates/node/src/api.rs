@@ -33,7 +33,7 @@ pub const NODE_ACCEPT_CLOCK: Op<Nothing, ClockAccepted> = Op::new("action:node.a
 pub const NODE_LEAVE: Op<Nothing, Left> = Op::new("action:node.leave.v1");
 /// Makes a join token.
 pub const JOIN_DRAFT: Op<Nothing, JoinDraft> = Op::new("action:member.draft_token.v1");
-/// Says whether anything needs a person.
+/// Reports whether anything needs attention.
 pub const HOUSE_SHOW: Op<Nothing, House> = Op::new("query:house.show.v1");
 /// Says what would stop, and what would be lost, without some machines.
 pub const HOUSE_WITHOUT: Op<WithoutInput, Outlook> = Op::new("query:house.without.v1");
@@ -49,7 +49,7 @@ pub const TITLE_SET: Op<TitleInput, Nothing> = Op::new("action:title.set.v1");
 pub const TOKEN_CREATE: Op<TokenInput, Shown> = Op::new("action:token.create.v1");
 /// Makes a token for every node.
 pub const TOKEN_ISSUE: Op<IssueInput, Shown> = Op::new("action:token.issue.v1");
-/// Forgets a token.
+/// Revokes a token.
 pub const TOKEN_REVOKE: Op<TokenInput, Revoked> = Op::new("action:token.revoke.v1");
 /// Lists the tokens.
 pub const TOKEN_LIST: Op<Nothing, List> = Op::new("query:token.list.v1");

@@ -1,8 +1,8 @@
-//! Who may come in: names, each with a key the node keeps for it and the hash of its token.
+//! The callers of this node. Each has a name, a key that the node keeps for it, and the hash of its token.
 //!
-//! A token admits a request and says which key signs; what that key may do, the grant table says. The
-//! node's and the founder's keys are never among them. Of a token the node keeps its BLAKE3 only:
-//! it has 256 random bits, so a slow hash would protect nothing more.
+//! A token authenticates a request and selects the signing key. The grant table decides what that key may do. The
+//! node's and the founder's keys are never caller keys. The node stores only a token's BLAKE3 hash: with 256 random
+//! bits, a slow hash would add no protection.
 
 use crate::data_dir;
 use althing_client::Keystore;
@@ -21,14 +21,14 @@ use zeroize::Zeroizing;
 
 /// The operator on this machine: the command line reads this caller's token from its file.
 pub const LOCAL: &str = "local";
-/// Callers of one node.
+/// The most callers per node.
 const CALLERS_MAX: usize = 256;
-/// A caller's name, in bytes.
+/// The maximum length of a caller's name, in bytes.
 const NAME_BYTES_MAX: usize = 64;
 const TOKEN_PREFIX: &str = "althing_";
 const FORMAT: u32 = 1;
 
-/// `NAME.toml`: what makes a caller one. Written last and removed first.
+/// `NAME.toml`. A caller exists only while this file does, so it is written last and removed first.
 #[derive(Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 struct Record {
@@ -146,7 +146,7 @@ impl Callers {
         data_dir::write_private(&self.path(&created.caller.name, "token"), line.as_bytes())
     }
 
-    /// Forgets a caller: its token and its key, at once and for good.
+    /// Deletes a caller's token and key, immediately and permanently.
     pub(crate) fn revoke(&self, name: &str) -> Result<()> {
         if name == LOCAL {
             return Err(Error::invalid(format!(
@@ -177,7 +177,7 @@ impl Callers {
         found
     }
 
-    /// Whether the caller is still one: what lasts asks again.
+    /// Whether the caller is still valid. Long-lived requests check this repeatedly.
     pub(crate) fn knows(&self, caller: &Caller) -> bool {
         let kept = self.kept.read();
         kept.get(caller.name.as_str()).is_some_and(|kept| kept.secret.public() == caller.key)
@@ -227,7 +227,7 @@ impl Callers {
     }
 }
 
-/// The refusal of a caller that was one.
+/// The error for a revoked caller.
 pub(crate) fn revoked(name: &str) -> Error {
     let name = name.strip_prefix(TOKEN_ROLE).unwrap_or(name);
     Error::denied(format!(
@@ -270,7 +270,7 @@ mod tests {
     }
 
     #[test]
-    fn a_token_is_its_callers_and_survives_a_restart() {
+    fn a_token_identifies_its_caller_and_survives_a_restart() {
         let (dir, callers) = open();
         let created = callers.create("phone").unwrap();
         callers.create("tablet").unwrap();
@@ -283,7 +283,7 @@ mod tests {
     }
 
     #[test]
-    fn no_other_text_is_a_token() {
+    fn only_the_exact_token_authenticates() {
         let (_dir, callers) = open();
         let created = callers.create("phone").unwrap();
         let shorter = &created.token[..created.token.len() - 1];
@@ -293,7 +293,7 @@ mod tests {
     }
 
     #[test]
-    fn nothing_on_disk_is_the_token_and_nothing_is_readable_by_others() {
+    fn the_token_is_not_stored_and_all_files_are_private() {
         let (_dir, callers) = open();
         let created = callers.create("phone").unwrap();
         for entry in fs::read_dir(&callers.dir).unwrap() {
@@ -319,7 +319,7 @@ mod tests {
     }
 
     #[test]
-    fn names_that_are_taken_or_are_no_names_are_refused() {
+    fn duplicate_or_invalid_names_are_refused() {
         let (_dir, callers) = open();
         callers.create(LOCAL).unwrap();
         assert_eq!(callers.create(LOCAL).unwrap_err().kind, Kind::Conflict);

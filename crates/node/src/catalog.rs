@@ -45,7 +45,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_name_twice_fails_the_start() {
+    fn a_duplicate_operation_name_fails_startup() {
         let twice = || list(Arc::default());
         assert!(registry(vec![twice()], &Arc::default()).is_err());
         assert_eq!(registry(Vec::new(), &Arc::default()).unwrap().list().count(), 1);

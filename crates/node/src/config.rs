@@ -1,4 +1,4 @@
-//! What can be chosen about a node: one TOML file, then the environment, then flags.
+//! Node configuration: one TOML file, overridden by the environment, then by flags.
 
 use althing_protocol::{Error, Result, if_exists, limits, parser_words, text_of};
 use althing_realm::Elsewhere;
@@ -34,7 +34,7 @@ macro_rules! section {
     };
 }
 
-// Behind the macro, which it uses.
+// These modules use the macro, so they must come after it.
 mod backup;
 mod board;
 mod capsules;
@@ -68,7 +68,7 @@ section! {
 section! {
     /// `[node]`: this machine.
     Machine {
-        /// What the node says of itself beside what it finds out.
+        /// Labels that the node reports in addition to those that it detects.
         labels: BTreeMap<String, String> = BTreeMap::new(),
         /// Whether this machine is a learner that is off much of the time, so that nothing waits for it.
         often_off: bool = false,
@@ -91,9 +91,9 @@ section! {
     Data {
         /// Free bytes of the disk below which writes are refused.
         disk_low_water_bytes: u64 = 256 << 20,
-        /// Pages of the state kept in memory.
+        /// The size of the state's page cache, in bytes.
         cache_bytes: usize = althing_operations::memory::share(16 << 20),
-        /// What is applied becomes durable in the state after this long.
+        /// Applied entries are flushed to the state file after this long.
         flush_idle_ms: u64 = 60_000,
     }
 }
@@ -101,9 +101,9 @@ section! {
 section! {
     /// `[limits]`: admission.
     Limits {
-        /// Instructions and queries per second, an author and token.
+        /// Instructions and queries per second, per author and token.
         rate_per_second: u32 = 200_000,
-        /// Instructions and queries at once, an author and token.
+        /// The largest burst of instructions and queries, per author and token.
         burst: u32 = 200_000,
         /// Instructions and queries per second of some subjects.
         subjects: BTreeMap<String, u32> = BTreeMap::new(),
@@ -121,7 +121,7 @@ section! {
 section! {
     /// `[sandbox]`: guests.
     Sandbox {
-        /// What runs the code of guests.
+        /// The backend that runs guest code.
         backend: Backend = Backend::Native,
         /// How their memory is reserved.
         reservation: Reservation = Reservation::Auto,
@@ -132,13 +132,13 @@ section! {
     }
 }
 
-/// `sandbox.backend`: what runs the code of guests.
+/// `sandbox.backend`: the backend that runs guest code.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Backend {
-    /// This processor's own code.
+    /// Native machine code.
     Native,
-    /// Code of a portable interpreter.
+    /// Bytecode for a portable interpreter.
     Portable,
 }
 
@@ -150,9 +150,9 @@ pub enum Reservation {
     Auto,
     /// 4 GiB each, in slots.
     Full,
-    /// What a guest may have, in slots.
+    /// The guest memory limit, in preallocated slots.
     Small,
-    /// What a guest may have, asked for at each call.
+    /// The guest memory limit, allocated for each call.
     OnDemand,
 }
 
@@ -161,15 +161,15 @@ section! {
     Log {
         /// How long a flush waits for more entries to join it.
         flush_wait_us: u64 = 50,
-        /// Entries kept behind the last one.
+        /// The number of recent entries to keep.
         keep_entries: u64 = 1_000_000,
-        /// Bytes of the log kept at most, where that is fewer entries.
+        /// The most bytes of log to keep, even if that means fewer entries.
         keep_bytes: u64 = 1_073_741_824,
     }
 }
 
 section! {
-    /// `[observer]`: a node that is no member.
+    /// `[observer]`: a node that follows the realm without being a member.
     Observe {
         /// Whether it runs no entry, and keeps the keys under `prefixes` only.
         light: bool = false,
@@ -232,28 +232,28 @@ section! {
     }
 }
 
-/// What a node starts with: where its data lies, and its settings.
+/// A node's startup configuration: its data directory and its settings.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Config {
     /// The data directory.
     pub dir: PathBuf,
-    /// What file, environment and flags say.
+    /// The settings merged from the file, the environment and flags.
     pub settings: Settings,
     /// Where other members are by now, if they have moved while this node was off.
     pub meet: Vec<Elsewhere>,
-    /// What stands above the file. A change of a setting reads the file again with it.
+    /// Overrides of the file. They are applied again when a change of a setting reloads it.
     pub overrides: Overrides,
 }
 
-/// What stands above the file. The command line fills it in.
+/// Values that override the file. The command line fills them in.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Overrides {
     /// The file to read instead of `DATA/config/host.toml`; it must exist.
     pub file: Option<PathBuf>,
-    /// The environment: variables that start with `ALTHING_`. Those that name no section are left
-    /// alone, they are the command line's.
+    /// Environment variables that start with `ALTHING_`. Those that name no section belong to the command line, and are
+    /// ignored.
     pub environment: Vec<(String, String)>,
-    /// Flags, as `section.key` and a value; above the environment.
+    /// Flags, as `section.key` and a value. They override the environment.
     pub flags: Vec<(String, String)>,
 }
 
@@ -298,7 +298,7 @@ pub(crate) fn read(path: &Path, required: bool) -> Result<String> {
 }
 
 impl Overrides {
-    /// Nothing but this process's environment.
+    /// Overrides from this process's environment only.
     pub fn from_environment() -> Self {
         Self { environment: std::env::vars().collect(), ..Self::default() }
     }
@@ -312,7 +312,7 @@ impl Overrides {
             let words = parser_words(text, error);
             Error::invalid(format!("configuration {}: {words}", path.display()))
         };
-        // Typed first: its errors name the line.
+        // Parse into the typed struct first, because its errors include the line number.
         toml::from_str::<Settings>(text).map_err(refused)?;
         let mut table: toml::Table = toml::from_str(text).map_err(refused)?;
         let known = defaults()?;
@@ -400,7 +400,7 @@ fn key_of_variable<'a>(known: &'a toml::Table, name: &str) -> Result<Option<&'a 
     )))
 }
 
-/// Sets one key, and checks that its section still reads.
+/// Sets one key, and checks that its section still deserialises.
 fn set(table: &mut toml::Table, key: &str, value: &str, origin: &str) -> Result<()> {
     let (section, name) = split_entry(key).0.split_once('.').unwrap_or_default();
     let value = new_value(table, key, Some(value));
@@ -413,7 +413,7 @@ fn set(table: &mut toml::Table, key: &str, value: &str, origin: &str) -> Result<
 }
 
 impl Settings {
-    /// Checks what types alone do not say.
+    /// Checks the constraints that the types do not enforce.
     pub(crate) fn check(&self) -> Result<()> {
         self.http.check()?;
         // For every kind, so a file that passes a simulation starts on the real board too.
@@ -453,7 +453,7 @@ impl Settings {
     }
 }
 
-/// The file that a fresh data directory gets, with `set` said in it: `section.key` and a value.
+/// The config file for a new data directory, with the `section.key` and value pairs of `set` applied.
 ///
 /// # Errors
 /// `invalid` for a key that is not known, or a value that it does not take.
@@ -474,7 +474,7 @@ fn with_setting(text: &str, key: &str, value: Option<&str>) -> Result<String> {
     edit::with_line(text, section, &line.unwrap_or_else(|| format!("# {name} = {default}")))
 }
 
-/// A text needs no quotes: neither `127.0.0.1:3000`, which is no TOML value, nor `03:00`, which is one.
+/// Strings need no quotes, whether they are invalid TOML like `127.0.0.1:3000` or valid TOML like `03:00`.
 fn value_of(key: &str, text: &str) -> toml::Value {
     let parsed = toml::from_str::<toml::Table>(&format!("value = {text}")).ok();
     let value = parsed.and_then(|mut parsed| parsed.remove("value")).unwrap_or_else(|| text.into());

@@ -1,4 +1,4 @@
-//! The data directory: where what lies, who may read it, and that one process holds it.
+//! The data directory: its layout, permissions and lock.
 
 mod lock;
 pub(crate) mod mounts;
@@ -95,12 +95,12 @@ pub(crate) fn require(file: &Path, remedy: &str) -> Result<()> {
     }
 }
 
-/// Makes a directory, and those above it, for its owner alone.
+/// Creates a directory and its parents, accessible only to the owner.
 pub(crate) fn make_private(dir: &Path) -> Result<()> {
     fs::DirBuilder::new().recursive(true).mode(0o700).create(dir).map_err(failed("create", dir))
 }
 
-/// Writes a file whole or not at all, for its owner alone, and makes it survive a power loss.
+/// Writes a file atomically and durably, readable only by the owner.
 pub(crate) fn write_private(path: &Path, bytes: &[u8]) -> Result<()> {
     write_whole(path, bytes, None)
 }

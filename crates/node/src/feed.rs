@@ -1,9 +1,9 @@
-//! The log, as something that is read on and on.
+//! Streams log entries to a client.
 //!
-//! A feed pulls: it reads the next page only when its reader took the last one, so a slow reader
-//! costs one page of memory and holds no other connection up. Its own connection may end: HTTP/2
-//! libraries close one on which thousands of small messages lie unread. Token and grant are checked
-//! again at every page: a reader that lost them gets no further.
+//! A feed is pull-based: it reads the next page only after its reader has consumed the last one, so a slow reader costs
+//! one page of memory and blocks no other connection. Its own connection may drop: HTTP/2 libraries close a connection
+//! with thousands of small unread messages. The token and grant are checked again for every page, so a reader that
+//! loses them is cut off.
 
 use crate::admission::Permit;
 use crate::host::Host;
@@ -19,7 +19,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 const FOLLOWER: Follower = Follower { entries_max: 256, bytes_max: 1 << 20 };
-/// How often a feed with nothing to read asks whether its reader may still read.
+/// How often an idle feed checks that its reader is still authorised.
 const IDLE_CHECK: Duration = Duration::from_secs(5);
 
 /// Entries from an index on.
@@ -34,7 +34,7 @@ pub(crate) struct LogFeed {
     _permit: Permit,
 }
 
-/// A feed as a stream of what `next` makes of it; over at its end or after an error.
+/// Turns a feed into a stream of the items from `next`. Ends with the feed, or after an error.
 pub(crate) fn stream_of<F: Send + 'static, T: Send + 'static>(
     feed: F,
     next: impl for<'a> Fn(&'a mut F) -> BoxFuture<'a, Result<Option<T>>> + Send + 'static,
@@ -49,7 +49,7 @@ pub(crate) fn stream_of<F: Send + 'static, T: Send + 'static>(
 
 impl LogFeed {
     /// Opens the log for `caller`, who needs the grant sys/log_read. `from` 0 is the first entry that is kept, and
-    /// `limit` 0 is no limit. With `follow`, the feed waits for what comes.
+    /// `limit` 0 is no limit. With `follow`, the feed waits for new entries.
     pub(crate) async fn open(
         host: &Arc<Host>,
         caller: Caller,
@@ -75,7 +75,7 @@ impl LogFeed {
         })
     }
 
-    /// The next entry; `None` at the end, which a feed that follows has only when the node stops.
+    /// The next entry, or `None` at the end. With `follow`, the feed ends only when the node stops.
     pub(crate) async fn next(&mut self) -> Result<Option<LogEntry>> {
         while self.page.is_empty() {
             if self.next >= self.end {
@@ -108,8 +108,8 @@ impl LogFeed {
     }
 }
 
-/// A reader that knows more than there is has read a log that is gone: somebody restored the realm from
-/// a snapshot. To wait until the log is as long again would skip what comes until then.
+/// Rejects a position past the end of the log, which means that the realm was restored from a snapshot. Waiting for the
+/// log to reach that position again would skip the entries in between.
 pub(crate) async fn check_is_there(host: &Host, known: u64) -> Result<()> {
     let applied = host.realm.applied();
     if *applied.borrow() >= known {

@@ -1,4 +1,4 @@
-//! What every surface stands on: one realm, its operations, the callers, and admission.
+//! The state shared by all API surfaces: the realm, its operations, the callers, and admission control.
 
 use crate::admission::{Admission, Permit};
 use crate::callers::{Callers, LOCAL, revoked};
@@ -52,7 +52,7 @@ pub(crate) struct Host {
     pub(crate) features: NodeFeatures,
     pub(crate) tickets: Arc<Tickets>,
     pub(crate) settings: Settings,
-    /// Cancelled when the node stops: what lasts ends then.
+    /// Cancelled when the node stops, which ends all long-running work.
     pub(crate) stopping: CancellationToken,
 }
 
@@ -61,7 +61,7 @@ althing_realm::prove_send_sync! { Host {
     settings, stopping,
 } }
 
-/// What of a body is needed before it is verified.
+/// The fields of an envelope's body that are needed before it is verified.
 #[derive(Clone, PartialEq, Message)]
 pub(crate) struct Head {
     #[prost(bytes = "vec", tag = "2")]
@@ -120,14 +120,14 @@ impl Host {
         }))
     }
 
-    /// Whose token this is. Clients may send the whole token, or the secret in it.
+    /// Finds the caller for a token. Clients may send the whole token, or just its secret.
     pub(crate) fn authenticate(&self, token: &str) -> Option<Caller> {
         let secret = AccessToken::secret_in(token);
         let own = self.callers.authenticate(secret);
         own.or_else(|| self.visitors.authenticate(&self.realm, secret))
     }
 
-    /// Whether the caller is still one: streams ask again.
+    /// Whether the caller is still valid. Streams check this repeatedly.
     pub(crate) fn knows(&self, caller: &Caller) -> bool {
         self.callers.knows(caller) || self.visitors.knows(&self.realm, caller)
     }
@@ -153,7 +153,7 @@ impl Host {
         self.run(Context { caller, read, authority }, operation, input).await
     }
 
-    /// Each call of a client or of an extension ends here.
+    /// Every call from a client or an extension goes through here.
     async fn run(&self, context: Context, operation: &str, input: Value) -> Result<Value> {
         let caller = &context.caller;
         let resolved = self.registry.resolve(operation);
@@ -211,7 +211,7 @@ impl Host {
         self.metrics.observe(name, run).await
     }
 
-    /// Submits what its author signed, within the rate of `caller`.
+    /// Submits a signed envelope, subject to the rate limit of `caller`.
     pub(crate) async fn accept_envelope(
         &self,
         caller: &Caller,
@@ -221,11 +221,11 @@ impl Host {
         let run = async {
             let _permit = self.admission.requests.take()?;
             let author = head.and_then(|head| PublicKey::try_from(head.author.as_slice()).ok());
-            // What has no author costs its bearer; the realm says what is wrong with it.
+            // An envelope without an author is charged to the caller. The realm reports the error.
             let author = author.unwrap_or(caller.key);
             let cost = head.map_or(1, |head| head.payloads.len().max(1));
             self.rate(caller, &author, cost)?;
-            // The holder of a token can make its key, and could sign with it behind another token.
+            // A token's holder can derive its key, and could sign with it while authenticating with another token.
             let (grants, now_us) = self.realm.grants()?;
             if grants.token_end_us(&author).is_some_and(|end_us| end_us <= now_us) {
                 return Err(revoked(&author.to_string()));
@@ -266,7 +266,7 @@ impl Host {
         )))
     }
 
-    /// Takes `cost` of the rates of `author` and `caller`.
+    /// Charges `cost` to the rate limits of `author` and `caller`.
     fn rate(&self, caller: &Caller, author: &PublicKey, cost: usize) -> Result<()> {
         self.admission.rate(caller, author, cost)?;
         self.admission.rate_as(caller, cost, |subject| {
@@ -353,7 +353,7 @@ impl Authority for Host {
     }
 
     fn exempts(&self, caller: &Caller, need: &RequiredGrant) -> bool {
-        // An observer changes nothing, and all that it tells lies in its directory.
+        // An observer changes nothing, and everything that it serves is readable in its directory anyway.
         caller.name == LOCAL && (is_of_node(need) || self.realm.observes())
     }
 
@@ -402,7 +402,7 @@ mod tests {
     use althing_protocol::{RealmId, SecretKey, sign, sys};
 
     #[test]
-    fn the_head_is_that_of_the_body() {
+    fn the_head_decodes_from_an_envelope_body() {
         let key = SecretKey::from_seed(&[7; 32]);
         let batch = Batch {
             realm: RealmId([1; 32]),

@@ -1,4 +1,4 @@
-//! Making a data directory: all of it, or nothing.
+//! Creates a data directory atomically.
 
 use crate::callers::{Callers, LOCAL};
 use crate::{config, data_dir};
@@ -9,23 +9,23 @@ use std::fs::{self, File};
 use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
 
-/// The beginning of the name of a data directory that is not whole yet.
+/// The name prefix of a data directory that is still being built.
 const BUILDING: &str = ".althing-init-";
 
-/// What a new data directory is made of.
+/// Options for a new data directory.
 #[derive(Clone, Debug)]
 pub struct InitOptions {
-    /// Where; it must not exist, or be empty.
+    /// The directory. It must be empty or not exist.
     pub dir: PathBuf,
-    /// The realm's name, for people.
+    /// The realm's display name.
     pub name: String,
     /// The key that holds every grant. Its secret half stays with the user, never on the node.
     pub founder: PublicKey,
-    /// What its configuration says beside the defaults: `section.key` and a value.
+    /// Non-default settings, as `section.key` and a value.
     pub settings: Vec<(String, String)>,
 }
 
-/// What was made.
+/// A newly created data directory.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Initialised {
     /// The data directory.
@@ -47,7 +47,7 @@ pub fn init(options: &InitOptions) -> Result<Initialised> {
     init_at(options, SEMANTICS, None)
 }
 
-/// Makes a data directory whose realm begins with this number of the semantics, and with this recovery key.
+/// Creates a data directory whose realm starts with the given semantics version and recovery key.
 ///
 /// # Errors
 /// As for [`init`], and for a number that this binary does not run.
@@ -71,7 +71,7 @@ pub fn init_at(
     Ok(Initialised { dir, realm, node, local })
 }
 
-/// Makes a directory of what `build` puts into one beside it.
+/// Lets `build` fill a sibling directory, then renames it to `dir`.
 pub(crate) fn make_directory<T>(
     dir: &Path,
     build: impl FnOnce(&Path) -> Result<T>,
@@ -96,7 +96,7 @@ pub(crate) fn make_directory<T>(
             shell_word(&dir.join("althing").to_string_lossy())
         )));
     }
-    // Beside the place where it goes, so that the last step is one rename.
+    // Build next to the destination, so that the last step is a single rename.
     let building = tempfile::Builder::new()
         .permissions(fs::Permissions::from_mode(0o700))
         .prefix(BUILDING)
@@ -110,7 +110,7 @@ pub(crate) fn make_directory<T>(
         std::io::ErrorKind::DirectoryNotEmpty | std::io::ErrorKind::NotADirectory => exists(&dir),
         _ => data_dir::failed("create", &dir)(error),
     })?;
-    // It is where it belongs: nothing to remove.
+    // It has been renamed into place, so there is nothing to remove.
     let _ = building.keep();
     sync(parent)?;
     Ok((dir, made))
@@ -130,8 +130,7 @@ pub(crate) fn remove_abandoned(dir: &Path) {
     }
 }
 
-/// Makes what a node has before it has a realm: configuration, key, and the caller `local`. Gives both
-/// keys.
+/// Creates what a node needs before it has a realm: configuration, key, and the caller `local`. Returns both keys.
 pub(crate) fn build_machine(
     dir: &Path,
     settings: &[(String, String)],

@@ -15,7 +15,7 @@ use std::{
     sync::Arc,
 };
 
-/// Host commands that the catalogue lists, and tasks, each.
+/// The most host commands, and the most tasks, that the catalogue lists.
 const LISTED_MAX: usize = 1_024;
 
 /// The offer of each worker, and whether the worker is away.

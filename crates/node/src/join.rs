@@ -1,4 +1,4 @@
-//! Making a machine a member: a data directory of its own, and the word of a member that lets it in.
+//! Joins a realm: creates a data directory, and asks a member to admit this machine.
 
 use crate::callers::{Callers, LOCAL};
 use crate::config::{Config, Overrides};
@@ -14,20 +14,20 @@ use std::path::{Path, PathBuf};
 /// How a machine joins.
 #[derive(Clone, Debug)]
 pub struct JoinOptions {
-    /// The data directory: nothing is there, or what an earlier try left.
+    /// The data directory. It must be vacant, or left over from an earlier attempt.
     pub dir: PathBuf,
-    /// What lets it in.
+    /// The invitation.
     pub token: JoinToken,
     /// Settings, as `section.key` and a value. A directory that is made now keeps them.
     pub settings: Vec<(String, String)>,
-    /// What stands above the directory's file beside them.
+    /// Further overrides of the directory's config file.
     pub overrides: Overrides,
 }
 
 /// A machine that is a member.
 #[derive(Clone, Debug)]
 pub struct Joined {
-    /// What to start its node with.
+    /// The configuration for starting its node.
     pub config: Config,
     /// The node's own key.
     pub node: PublicKey,
@@ -35,13 +35,12 @@ pub struct Joined {
     pub local: PublicKey,
 }
 
-/// Makes this machine a member of the realm of the token. It has nothing of the realm yet but its
-/// beginning: the rest comes once the node is started. Doing it again, after it was cut short or
-/// done, goes on with the same member.
+/// Makes this machine a member of the token's realm. It gets only the genesis: the rest follows once the node starts.
+/// Repeating an interrupted or completed join yields the same member.
 ///
 /// # Errors
-/// `conflict` when the directory holds something else; what the members refuse, and then a directory
-/// that was made for it is gone again; `unavailable` when none of those in the token answers.
+/// `conflict` when the directory holds something else; a member's refusal, in which case a newly created directory is
+/// removed; `unavailable` when no member in the token responds.
 pub async fn join(options: JoinOptions) -> Result<Joined> {
     let JoinOptions { dir, token, settings, mut overrides } = options;
     let is_new = init::is_vacant(&dir)?;
@@ -51,7 +50,7 @@ pub async fn join(options: JoinOptions) -> Result<Joined> {
     };
     overrides.flags.extend(settings);
     match enter(&dir, &token, &overrides).await {
-        // The members may have let it in all the same: the key that they know stays.
+        // If the outcome is unknown, the members may have admitted this key, so it must be kept.
         Err(error) if is_new && !matches!(error.kind, Kind::Unavailable | Kind::Internal) => {
             fs::remove_dir_all(&dir).map_err(data_dir::failed("remove", &dir))?;
             Err(error)
@@ -60,7 +59,7 @@ pub async fn join(options: JoinOptions) -> Result<Joined> {
     }
 }
 
-/// What a data directory has before there is a realm in it.
+/// Creates the files that a data directory needs before it has a realm.
 fn prepare(dir: &Path, settings: &[(String, String)]) -> Result<()> {
     init::build_machine(dir, settings)?;
     data_dir::make_private(&data_dir::realm(dir))

@@ -1,13 +1,13 @@
-//! What a node says of itself, so that others can choose it: what it finds out, and what it is told.
+//! A node's labels, by which others can select it. Some are detected, others configured.
 
 use althing_address::HTTPS_LABEL;
 use althing_operations::memory::Memory;
 use althing_protocol::{Error, PublicKey, Result, check_labels, limits, v1};
 use std::{collections::BTreeMap, fs, thread};
 
-/// What the node finds out itself.
+/// The labels that the node detects itself.
 const FOUND: [&str; 4] = ["arch", "cores", "memory", "os"];
-/// The host name of this machine, unless the node is told another name.
+/// The host name of this machine, unless another name is configured.
 pub(crate) const HOST: &str = "host";
 /// The public key of this machine's caller `local`, so that other nodes can name it.
 pub(crate) const LOCAL: &str = "local";
@@ -30,8 +30,8 @@ pub(crate) fn check(told: &BTreeMap<String, String>) -> Result<()> {
     check_labels(&all(told, &[], None, true)).map_err(named)
 }
 
-/// The labels by name: those that this node is `told`, and those that it finds out. `keys` are its
-/// keys by label, `https` its address for clients. `keeps` offers a copy of the capsules.
+/// All labels, sorted by name: the configured ones in `told`, and the detected ones. `keys` are the node's keys by
+/// label, and `https` is its address for clients. `keeps` offers to store capsules.
 pub(crate) fn all(
     told: &BTreeMap<String, String>,
     keys: &[(&str, Option<PublicKey>)],
@@ -40,7 +40,7 @@ pub(crate) fn all(
 ) -> Vec<v1::Label> {
     let mut labels = told.clone();
     labels.extend(found());
-    // Names come last and yield: they are a help, and no label that a person gave may be lost to them.
+    // Names are added last and only if there is room: they are a convenience, and must not displace a configured label.
     let keys = keys.iter().map(|(name, key)| (*name, key.map(|key| key.to_string())));
     let capsules = if keeps { althing_capsules::KEEPS } else { althing_capsules::PASSES };
     let first = [(althing_capsules::LABEL, Some(capsules.to_owned())), (HOST, host_name())];
@@ -101,7 +101,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn labels_are_those_of_the_machine_and_those_it_is_told() {
+    fn labels_combine_detected_and_configured_values() {
         let told = BTreeMap::from([("gpu".to_owned(), "yes".to_owned())]);
         check(&told).unwrap();
         let all = all(&told, &[], None, true);
@@ -120,7 +120,7 @@ mod tests {
     }
 
     #[test]
-    fn what_cannot_be_said_is_refused_by_name() {
+    fn the_error_for_an_invalid_label_names_it() {
         for (name, value) in [("os", "plan9"), ("", "x"), ("gpu", &"x".repeat(10_000))] {
             let told = BTreeMap::from([(name.to_owned(), value.to_owned())]);
             let error = check(&told).unwrap_err();

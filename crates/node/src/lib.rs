@@ -1,18 +1,17 @@
-//! One node: the surfaces of a realm. HTTP and gRPC on one port, who may come in, how much at once,
-//! and the configuration of all of it.
+//! A node serves a realm: HTTP and gRPC on one port, authentication, admission control, and configuration.
 //!
 //! ```text
 //!   connection ─> guard: Host, Origin, token ─> http | grpc ─> Host: admission, registry ─> realm
 //! ```
 //!
-//! The surfaces are thin: what the node can do is an operation, and every request, whatever way it
-//! came, goes through `host` and is counted there.
+//! The API layers are thin: everything that the node can do is an operation, and every request, whatever its protocol,
+//! goes through `host` and is counted there.
 //!
-//! What is not an operation of the realm needs a grant too: reading the log (`/v1/log`, gRPC `Log`)
-//! sys/log_read; events of a program PROGRAM/events, those of all programs sys/log_read; the node's
-//! own operations node/token_create, node/token_revoke (at the caller's name), node/token_list,
-//! node/operation_list, node/board_fault and node/leave; the caller `local` needs none for those and for sys/status. `/metrics` takes any token,
-//! and shows the readings that the token may list. `/healthz` and `/readyz` take none.
+//! Requests that are not realm operations need grants too. Reading the log (`/v1/log`, gRPC `Log`) needs sys/log_read.
+//! A program's events need PROGRAM/events, and those of all programs sys/log_read. The node's own operations need
+//! node/token_create, node/token_revoke (at the caller's name), node/token_list, node/operation_list, node/board_fault
+//! or node/leave. The caller `local` needs no grant for those, or for sys/status. `/metrics` accepts any token, and
+//! shows the readings that the token may list. `/healthz` and `/readyz` need no token.
 
 mod admission;
 pub mod api;

@@ -1,4 +1,4 @@
-//! What is counted, in the text format of Prometheus. A registry per node, not per process.
+//! Metrics in the Prometheus text format. The registry is per node, not per process.
 //!
 //! `docs/reference/metrics.md` lists each metric. A test makes its tables from the answer of a node.
 
@@ -23,12 +23,12 @@ use std::collections::BTreeMap;
 use std::sync::{Arc, LazyLock, atomic::AtomicU64};
 use std::time::Instant;
 
-/// From a read out of memory to a write that waits for a slow disk.
+/// Ranges from an in-memory read to a write that waits for a slow disk.
 const LATENCY_BUCKETS_S: [f64; 12] =
     [0.0001, 0.00025, 0.0005, 0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.5, 2.5];
 
-/// Numbers that only grow while the node runs, and what they are. They were gauges at first, and stay such
-/// under their old names: `althing_realm_fuel` is the gauge, `althing_fuel_total` the counter.
+/// Counters and their help texts. They were originally gauges, which remain under their old names: `althing_realm_fuel`
+/// is the gauge, `althing_fuel_total` the counter.
 const COUNTED: [(&str, &str); 4] = [
     ("instructions", "Instructions run since the node started"),
     ("failures", "Instructions that failed since the node started"),
@@ -46,7 +46,7 @@ static FIELD_HELP: LazyLock<BTreeMap<String, String>> = LazyLock::new(|| {
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash, EncodeLabelSet)]
 struct RequestLabels {
-    /// A name of the registry, `submit` or `unknown`: bounded.
+    /// An operation name, `submit` or `unknown`, so the cardinality is bounded.
     operation: String,
     /// `ok`, or the kind of the error.
     result: &'static str,
@@ -91,7 +91,7 @@ impl Metrics {
     }
 }
 
-/// All metrics, with the readings that pass `check`. A realm that has stopped tells only some of them.
+/// All metrics, with the readings that pass `check`. A stopped realm reports only some of them.
 pub(crate) async fn render(host: Arc<Host>, check: ReadCheck) -> Result<String> {
     let capsules = host.features.capsules.report().await.ok();
     let jobs = althing_realm_api::jobs_overview(&host.realm).await.ok();
@@ -155,7 +155,7 @@ fn register_status(registry: &mut Registry, host: &Host, capsules: Option<Report
     let mut numbers = BTreeMap::new();
     flatten("realm", &json!(host.realm.status()?), &mut numbers);
     flatten("capsules", &json!(capsules), &mut numbers);
-    // The older name ends as that of a counter.
+    // The older name has the suffix of a counter.
     if let Some(actors) = numbers.get("realm_actors_total").copied() {
         registry.register(
             "realm_actors",
@@ -223,7 +223,7 @@ fn by_state(counts: JobCounts) -> [(&'static str, u64); 7] {
     ]
 }
 
-/// Every number in `value` under the path of its names; texts have no place here.
+/// Collects every number in `value` under its field path. Strings are skipped.
 fn flatten(path: &str, value: &Value, numbers: &mut BTreeMap<String, f64>) {
     match value {
         Value::Object(fields) => {

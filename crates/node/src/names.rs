@@ -1,7 +1,6 @@
 //! Names for the keys that this node knows: those of tokens, machines, extensions, features and the founder.
 //!
-//! A machine says itself what it is called, so a name proves nothing. Two machines of one name are told
-//! apart by their numbers.
+//! A machine chooses its own name, so a name proves nothing. Machines with the same name are told apart by their ids.
 
 use crate::api;
 use crate::callers::Callers;
@@ -84,7 +83,7 @@ async fn list(realm: Arc<Realm>, callers: Arc<Callers>, features: Features) -> R
     Ok(Names { names })
 }
 
-/// The keys that machines tell in labels: of their callers `local`, except for this node's `own`, and of workers.
+/// The keys that machines publish in labels: those of workers, and of their `local` callers except this node's `own`.
 fn told_in_labels(members: &[MemberShown], own: &[String]) -> Vec<Named> {
     let called = of_machines(members);
     let told = |label: &str, prefix: &str| {
@@ -174,7 +173,7 @@ pub(crate) mod tests {
     }
 
     #[test]
-    fn a_machine_is_called_as_a_person_says_else_as_its_system_does() {
+    fn a_machine_uses_its_configured_name_or_else_its_host_name() {
         let long = "x".repeat(100);
         let members = [
             member(1, &[("host", "raspberrypi"), ("name", "kitchen-pi")]),

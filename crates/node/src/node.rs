@@ -1,4 +1,4 @@
-//! A running node: from a data directory to a listening port, and back.
+//! Starts and stops a node.
 
 use crate::callers::Callers;
 use crate::config::{self, Config, Observe};
@@ -33,7 +33,7 @@ use tokio::net::TcpListener;
 use tokio::task::{JoinHandle, JoinSet};
 use tokio_util::task::AbortOnDropHandle;
 
-/// How often a node looks whether its realm still runs.
+/// How often a node checks that its realm is still running.
 const STOPPED_CHECK: Duration = Duration::from_millis(500);
 
 /// A running node. It runs until [`shutdown`](Self::shutdown).
@@ -51,7 +51,7 @@ struct Running {
     observing: Option<JoinSet<()>>,
     working: Option<Working>,
     _last_run: AbortOnDropHandle<()>,
-    /// Let go of last: what is on disk is ours until then.
+    /// Dropped last, so that the data directory stays locked until the end.
     _lock: Lock,
 }
 
@@ -111,7 +111,7 @@ impl Node {
             Options { meet, ..realm_options(&dir, &settings, reach.address.as_deref())? };
         let observer = Observer::load(&dir)?;
         if observer.is_some() {
-            // It is no member, and meets none.
+            // An observer is not a member, and has no peers.
             options.identity = None;
             let Observe { light, prefixes } = &settings.observer;
             let prefixes = prefixes.iter().map(|it| prefix::read(it).map(String::into_bytes));
@@ -187,7 +187,7 @@ impl Node {
         &self.host.realm
     }
 
-    /// Starts this node's worker, unless it runs. Gives the worker's key, which needs grants of its own.
+    /// Starts this node's worker, unless it is running. Returns the worker's key, which needs its own grants.
     ///
     /// # Errors
     /// `invalid` on an observer, and those of the file system.
@@ -228,8 +228,8 @@ impl Node {
         commands
     }
 
-    /// Returns when the realm has stopped by itself, with the reason: it takes no writes any more,
-    /// and only a restart, once the cause is mended, changes that.
+    /// Waits until the realm stops by itself, and returns the reason. It then accepts no writes until the cause is
+    /// fixed and the node is restarted.
     pub async fn failed(&self) -> Error {
         loop {
             if let Some(reason) = self.host.realm.stopped() {
@@ -241,9 +241,9 @@ impl Node {
         }
     }
 
-    /// Takes nothing more in, lets requests under way finish within their time, makes everything
-    /// durable and ends. A second call does nothing. The state's file is closed with the node: drop
-    /// it before the directory is opened again in this process.
+    /// Stops accepting requests, lets running ones finish within the timeout, flushes everything and stops. A second
+    /// call does nothing. The state file stays open until the node is dropped, so drop it before reopening the
+    /// directory in this process.
     ///
     /// # Errors
     /// When the last flush failed; nothing acknowledged is lost by that, the log has it.
@@ -264,7 +264,7 @@ impl Node {
 }
 
 impl Drop for Node {
-    /// What was not shut down stops serving at least; the log has all that was acknowledged.
+    /// Without a shutdown, at least stop serving. The log has every acknowledged write.
     fn drop(&mut self) {
         self.host.stopping.cancel();
         self.host.features.all.abandon();
@@ -277,7 +277,7 @@ impl std::fmt::Debug for Node {
     }
 }
 
-/// Opens the realm. If that takes an image that no node has, this one takes uploads meanwhile.
+/// Opens the realm. If that needs an image that no node has, accepts uploads meanwhile.
 async fn open_realm(
     opening: Opening,
     listener: &TcpListener,
@@ -316,7 +316,7 @@ fn write_address(dir: &Path, address: SocketAddr) -> Result<()> {
     data_dir::write_private(&data_dir::address(dir), format!("{}\n", url_here(address)).as_bytes())
 }
 
-/// Clients on this machine reach a listener plainly, at any of its addresses.
+/// Local clients reach a listener without TLS, at any of its addresses.
 fn url_here(address: SocketAddr) -> String {
     let here = match address.ip() {
         IpAddr::V4(ip) if ip.is_unspecified() => Ipv4Addr::LOCALHOST.into(),
@@ -336,7 +336,7 @@ pub(crate) fn realm_options(
     https: Option<&str>,
 ) -> Result<Options> {
     let sandbox = &settings.sandbox;
-    // A node that has no such caller yet gets one when it starts, and tells its key at the next start.
+    // A node without this caller creates it at startup, and publishes its key at the next start.
     let callers = Keystore::open(data_dir::callers(dir));
     let local = callers.and_then(|keys| keys.show(crate::callers::LOCAL)).ok();
     let worker = settings.worker.as_ref().map(|_| worker::key(dir)).transpose()?;

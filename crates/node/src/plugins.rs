@@ -1,4 +1,4 @@
-//! The plugins of this machine, and the way of their readings into the realm.
+//! Runs this machine's plugins, and records their readings in the realm.
 
 use crate::config::{self, Settings, edit::with_line};
 use crate::{data_dir, house, names};
@@ -15,7 +15,7 @@ use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::mpsc;
 
-/// Cycles that wait for the recorder. It keeps what the realm does not take, so it is hardly ever late.
+/// The most cycles queued for the recorder. It buffers whatever the realm does not accept, so it rarely falls behind.
 const CYCLES_MAX: usize = 64;
 const PERMISSIONS: &str = "config/permission.toml";
 
@@ -104,7 +104,7 @@ async fn options(
     if let Some(problem) = house::board::problem(dir, settings) {
         tracing::warn!("{} {} `althing plugins` lists them.", problem.reason, problem.remedy);
     }
-    // A client that asks now finds this node among the members as it is.
+    // Wait until the member list shows this node's current address and labels to clients.
     realm.announced().await;
     let Some((board, simulated)) = settings.board.open()? else { return Ok(None) };
     // The series begin with this name for good, whatever the machine is called later.
@@ -137,7 +137,7 @@ fn start(node: &NodeContext, options: Options) -> Result<Arc<Drivers>> {
     Ok(Arc::new(drivers))
 }
 
-/// Writes the lines that end these `denials` into the permissions of the node in `dir`, all or none.
+/// Atomically adds the lines that resolve `denials` to the permissions of the node in `dir`.
 pub fn allow_plugin(dir: &Path, denials: &[Denial]) -> Result<()> {
     let path = dir.join(PERMISSIONS);
     let mut text = config::read(&path, true)?;
@@ -151,7 +151,7 @@ pub fn allow_plugin(dir: &Path, denials: &[Denial]) -> Result<()> {
 async fn record(recorder: Recorder, mut measured: mpsc::Receiver<Vec<Measurement>>) {
     let (mut was_told, mut refused) = (None, Ok(()));
     while let Some(cycle) = measured.recv().await {
-        // While the realm is away, each `record` waits for seconds, and the channel would run over.
+        // While the realm is unavailable, each `record` waits for seconds, and the channel would overflow.
         if !measured.is_empty() {
             refused = refused.and(recorder.add(cycle).await);
             continue;

@@ -1,4 +1,4 @@
-//! The log as it lies, for an observer that follows it.
+//! Streams raw log records to an observer.
 
 use crate::admission::Permit;
 use crate::feed::check_is_there;
@@ -12,15 +12,15 @@ use std::time::Duration;
 use tokio::sync::watch;
 use tokio::time::timeout;
 
-/// Entries of one piece.
+/// The most entries per chunk.
 const PIECE_ENTRIES_MAX: u64 = 8_192;
-/// The same, in bytes.
+/// The most bytes per chunk.
 const PIECE_BYTES_MAX: usize = 1 << 20;
-/// An empty record after so long without an entry, so that both sides know the other is there. The reader's
-/// grant is looked at as often.
+/// After this long without an entry, an empty record is sent as a keep-alive. The reader's grant is checked at the same
+/// interval.
 const KEEP_ALIVE: Duration = Duration::from_secs(5);
 
-/// Records from an index on, each behind its length.
+/// Length-prefixed records, starting at an index.
 pub(crate) struct RecordFeed {
     host: Arc<Host>,
     caller: Caller,
@@ -42,7 +42,7 @@ impl RecordFeed {
     ) -> Result<Self> {
         host.allow_log(&caller)?;
         check_is_there(host, from.saturating_sub(1)).await?;
-        // A refusal comes before the answer has begun.
+        // Fail before the response has started.
         host.realm.decided(from, 0, 0, results).await?;
         Ok(Self {
             caller,
@@ -55,7 +55,7 @@ impl RecordFeed {
         })
     }
 
-    /// The next records; none at the end, which a feed that follows has only when the node stops.
+    /// The next records, or None at the end. A following feed ends only when the node stops.
     pub(crate) async fn next(&mut self) -> Result<Option<Bytes>> {
         self.host.allow_log(&self.caller)?;
         let realm = &self.host.realm;

@@ -30,7 +30,7 @@ pub struct Recovery {
     building: Building,
 }
 
-/// The folder of the new realm. It goes unless it has got another name.
+/// The folder of the new realm. It is removed on drop unless it was renamed.
 #[derive(Debug)]
 pub(crate) struct Building {
     data: PathBuf,
@@ -55,7 +55,7 @@ impl Recovery {
         Box::pin(prepare(config))
     }
 
-    /// Puts the new realm in the place of the old one. Gives the folder in which the old realm lies now.
+    /// Replaces the old realm with the new one. Returns the folder that the old realm was moved to.
     ///
     /// # Errors
     /// When the disk fails. The old realm is then still in its place.
@@ -103,7 +103,7 @@ pub(crate) async fn open_copy(
     Ok((building, opening))
 }
 
-/// Copies a folder of a realm durably. If `is_shared`, its files get second names where the disk allows that.
+/// Copies a folder of a realm durably. If `is_shared`, files are hard-linked where the file system allows it.
 fn copy(from: &Path, to: &Path, is_shared: bool) -> io::Result<()> {
     fs::create_dir(to)?;
     for entry in fs::read_dir(from)? {

@@ -6,8 +6,7 @@ use crate::node::realm_options;
 use althing_protocol::{Contact, Result};
 use althing_realm::{Realm, Repaired};
 
-/// Replaces the state of the node of `config`, as [`Realm::repair`] says. What was there is moved
-/// aside, not removed.
+/// Replaces the state of the node of `config`; see [`Realm::repair`]. The old state is moved aside, not removed.
 ///
 /// # Errors
 /// `unavailable` while the node runs; as [`Realm::repair`].

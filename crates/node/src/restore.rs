@@ -1,4 +1,4 @@
-//! Putting a snapshot in the place of a node's realm. `backup.rs` does the same with a backup.
+//! Replaces a node's realm with a snapshot. `backup.rs` does the same with a backup.
 
 pub(crate) mod backup;
 mod settings;
@@ -16,7 +16,7 @@ use std::fs;
 use std::os::unix::fs::PermissionsExt as _;
 use std::path::{Path, PathBuf};
 
-/// The realm's folder until it is whole.
+/// The name of the realm's folder until it is complete.
 const RESTORING: &str = "realm.restoring";
 
 /// What a restore is for.
@@ -53,7 +53,7 @@ impl Purpose {
 pub struct Restored {
     /// What the snapshot holds: its state hash was recomputed from every pair.
     pub snapshot: RestoredSnapshot,
-    /// Where the realm is now that was there before. None for a dry run, and where there was none.
+    /// Where the previous realm was moved. None for a dry run, or if there was none.
     pub previous: Option<PathBuf>,
     /// Whether the snapshot was of another machine, whose place this one takes.
     pub is_elsewhere: bool,
@@ -63,8 +63,8 @@ pub struct Restored {
     pub former: Vec<FormerMember>,
 }
 
-/// Makes the state of the node in `dir` that of the snapshot in `file`; the log begins behind it. What
-/// was there is moved aside, not removed. A dry run checks the whole snapshot and changes nothing.
+/// Restores the snapshot in `file` as the state of the node in `dir`. The log starts after it. The old realm is moved
+/// aside, not removed. A dry run checks the whole snapshot and changes nothing.
 ///
 /// Callers, keys and configuration of `dir` stay. If the snapshot knows another machine, this one takes its
 /// place, and its caller `local` may do everything.
@@ -93,7 +93,7 @@ pub async fn restore(dir: &Path, file: &Path, purpose: Purpose) -> Result<Restor
     .await
 }
 
-/// A directory for a dry run. Keys are only kept where nobody else reads.
+/// A directory for a dry run. It is private, because it holds keys.
 fn for_a_try(dir: &Path) -> Result<tempfile::TempDir> {
     let tried = tempfile::Builder::new().permissions(fs::Permissions::from_mode(0o700)).tempdir();
     tried.map_err(data_dir::failed("create a dry-run directory for", dir))
@@ -122,7 +122,7 @@ async fn replace(dir: &Path, file: &Path, purpose: Purpose) -> Result<Restored> 
     let building = dir.join(RESTORING);
     remove_leftover(&building)?;
     let options = Options::new(&building);
-    // A realm that was used is not replaced by another one: that is a mistake of somebody.
+    // Replacing a used realm with a different one would be a mistake.
     let is_unused = !realm.join("log").exists();
     let is_own = !is_unused || Realm::found_in(&realm)? == Some(Realm::of_snapshot(file)?);
     let replaced = is_own.then_some(realm.as_path());
@@ -140,18 +140,17 @@ async fn replace(dir: &Path, file: &Path, purpose: Purpose) -> Result<Restored> 
 pub(crate) fn swap(dir: &Path, building: &Path, why: &str) -> Result<PathBuf> {
     let (realm, previous) = (data_dir::realm(dir), free_name(dir, why)?);
     fs::rename(building, &previous).map_err(data_dir::failed("rename", building))?;
-    // One step: at every moment there is a whole realm under the name, and the one that was there
-    // before is under no name that a later restore removes.
+    // An atomic exchange: the path always holds a complete realm, and the old realm never has a name that a later
+    // restore would remove.
     if let Err(error) = renameat_with(CWD, &previous, CWD, &realm, RenameFlags::EXCHANGE) {
-        // It is the restored one still, which nobody is to take for the one from before.
+        // `previous` still holds the restored realm, which must not be mistaken for the old one.
         remove_leftover(&previous)?;
         return Err(not_replaced(&realm, error));
     }
     sync(dir).map(|()| previous)
 }
 
-/// Directories have no second name, as files may have, so a file system that cannot exchange two has
-/// no other way that leaves a realm under the name whatever happens.
+/// Directories cannot be hard-linked, so without an atomic exchange there is no crash-safe way to replace the realm.
 fn not_replaced(realm: &Path, error: Errno) -> Error {
     if [Errno::INVAL, Errno::NOSYS, Errno::OPNOTSUPP].contains(&error) {
         return Error::unavailable(format!(

@@ -15,7 +15,7 @@ use std::sync::Arc;
 
 pub(crate) const METHOD: &str = "revoke";
 
-/// Whether `grant` gives a holder the reads of a folder of users.
+/// Whether `grant` gives a holder read access to a user folder.
 pub(crate) fn is_for_reader(grant: &v1::Grant) -> bool {
     (grant.is_for(SYS, "get") || grant.is_for(SYS, "list"))
         && !grant.is_reservation()
@@ -36,7 +36,7 @@ pub(crate) async fn check(
     }
     let view = realm.view(Freshness::Linearizable).await?;
     let mut grants = blocking_with(realm, move |realm| realm.grant_list(&view)).await?;
-    // Whoever cannot add a reservation must still be able to shut out a stolen key.
+    // A caller that cannot add a reservation must still be able to lock out a stolen key.
     if !may(METHOD) || !may("grant") || grants.len() >= GRANTS_MAX {
         return Ok(());
     }

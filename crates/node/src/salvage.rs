@@ -42,7 +42,7 @@ impl Salvage {
     /// Opens the data directory `dir`.
     ///
     /// # Errors
-    /// `unavailable` while its node runs; the errors of the disk.
+    /// `unavailable` while its node runs; disk errors.
     pub fn open(dir: PathBuf) -> BoxFuture<'static, Result<Self>> {
         Box::pin(async move {
             let (_copy, opening) = open_copy(&Config::load(&dir, &Overrides::default())?).await?;

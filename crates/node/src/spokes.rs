@@ -9,10 +9,10 @@ use althing_spokes::{Command, Obey, Options, Spokes};
 use std::path::Path;
 use std::sync::Arc;
 
-/// Starts the part that the settings give the node in `dir`.
+/// Starts the role that the settings give the node in `dir`.
 ///
 /// # Errors
-/// `invalid` when `[cluster]` does not hold together.
+/// `invalid` when `[cluster]` is inconsistent.
 pub(crate) fn start(
     node: NodeContext,
     dir: &Path,

@@ -67,7 +67,7 @@ impl Feature for TitleStore {
     }
 }
 
-/// Whoever may change a thing may name it.
+/// Setting a title needs the same grant as changing the thing itself.
 fn required_grant(TitleInput { kind, id, .. }: &TitleInput) -> Result<RequiredGrant> {
     match kind {
         TitleKind::Series => {

@@ -1,4 +1,4 @@
-//! Tokens: the node's own, and those that every node takes. The caller signs each change of the realm.
+//! Tokens: the node's own, and those that every node accepts. The caller signs each change to the realm.
 
 use crate::{api, callers::Callers, visitors};
 use althing_capsules::share::{Link, Positions};
@@ -12,7 +12,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::json;
 use std::sync::Arc;
 
-/// What grants name as the program of the node's own operations.
+/// The program name that grants use for the node's own operations.
 pub(crate) const PROGRAM: &str = "node";
 
 /// Names a token.
@@ -195,7 +195,7 @@ async fn guest_grants(
     positions: Positions,
     now_us: u64,
 ) -> Result<Vec<Grant>> {
-    // The giver's own right decides, so only a holder shares a private folder.
+    // The issuer must have access itself, so only a holder can share a private folder.
     for path in link.paths() {
         context.allow(&RequiredGrant::new(SYS, "get").at(path)).await?;
         context.allow(&RequiredGrant::new(SYS, "list").at(path)).await?;

@@ -1,7 +1,7 @@
-//! Callers whose token every node takes.
+//! Callers whose token every node accepts.
 //!
-//! No node keeps such a token. Each node makes the caller's key of the token's secret, and the realm has the
-//! grants of the key. So a token lasts as long as the realm knows its key, and ends everywhere at once.
+//! No node stores such a token. Each node derives the caller's key from the token's secret, and the realm holds the
+//! key's grants. So a token is valid as long as the realm knows its key, and ends everywhere at once.
 
 use althing_operations::Caller;
 use althing_protocol::{
@@ -12,15 +12,15 @@ use althing_realm::{GrantTable, Realm};
 use parking_lot::Mutex;
 use std::collections::HashMap;
 
-/// Keys remembered at once. Making a key takes longer than all else that a small request costs.
+/// The size of the key cache. Deriving a key takes longer than the rest of a small request.
 const KEYS_MAX: usize = 4_096;
 
-/// The keys of tokens that came lately.
+/// Caches the keys of recently used tokens.
 #[derive(Default)]
 pub(crate) struct Visitors(Mutex<Keys>);
 
-/// A refusal that names a token as people do, and not by its key. Once the token is revoked, nobody has this name:
-/// the command in the refusal then fails, and does not bring the token back.
+/// Rewrites a refusal to use the token's name instead of its key. Once the token is revoked, the name no longer exists,
+/// so the suggested command fails instead of reviving the token.
 pub(crate) fn by_name(caller: &Caller, refusal: Error) -> Error {
     match caller.name.strip_prefix(TOKEN_ROLE) {
         Some(name) => released::naming_holder(refusal, &caller.key, Holder::Token(name)),
@@ -70,7 +70,7 @@ impl Visitors {
         if let Some(secret) = fresh {
             let mut keys = self.0.lock();
             if keys.secrets.len() >= KEYS_MAX {
-                // More tokens than a realm has grants for. Those in use come again.
+                // That is more tokens than a realm has grants for. Those in use will be cached again.
                 *keys = Keys::default();
             }
             keys.by_secret.insert(hash, key);

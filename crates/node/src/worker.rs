@@ -81,7 +81,7 @@ impl Working {
         Self { stop, stopped }
     }
 
-    /// Gives the jobs back, so the node must still serve.
+    /// Releases the worker's jobs, so the node must still be serving.
     pub(crate) async fn stop(self) {
         self.stop.cancel();
         if self.stopped.await.is_err() {

@@ -1,4 +1,4 @@
-//! `[backup]`: the schedule, and the server of buckets.
+//! `[backup]`: the schedule and the S3 server.
 
 use althing_backup::{
     archive::{Place, Retention, S3},
@@ -26,11 +26,11 @@ section! {
         heartbeat: String = String::new(),
         /// Whether the backups hold the bytes of capsules.
         capsules: bool = true,
-        /// The newest backups that stay.
+        /// How many of the newest backups to keep.
         keep_last: u32 = 3,
-        /// Days whose last backup stays.
+        /// For how many days to keep each day's last backup.
         keep_daily: u32 = 7,
-        /// Weeks whose last backup stays.
+        /// For how many weeks to keep each week's last backup.
         keep_weekly: u32 = 8,
         /// The server of the bucket, like `https://s3.example.org`.
         endpoint: String = String::new(),

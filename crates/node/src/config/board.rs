@@ -50,7 +50,7 @@ section! {
 }
 
 section! {
-    /// `[board.buses.NAME]`: each key stands in place of the same key of `[board]`.
+    /// `[board.buses.NAME]`: each key overrides the same key of `[board]`.
     Bus {
         /// As `board.i2c`.
         i2c: Option<PathBuf> = None,
@@ -75,7 +75,7 @@ pub enum BoardKind {
     None,
     /// The computer itself: its temperature, load and memory.
     Machine,
-    /// Devices that are made up.
+    /// Simulated devices.
     Simulated,
     /// The buses and pins of this computer.
     Linux,

@@ -1,4 +1,4 @@
-//! `[cluster]`: the part that this node has among the machines of a house.
+//! `[cluster]`: this node's role among the machines of a house.
 
 use super::{Plugin, Settings};
 use althing_protocol::{Error, PublicKey, Result, limits};
@@ -14,7 +14,7 @@ const PIN_FILE: &str = "hub.pin";
 section! {
     /// `[cluster]`: hubs and spokes.
     Cluster {
-        /// The part of this node.
+        /// The role of this node.
         role: ClusterRole = ClusterRole::Voter,
         /// Where a spoke pushes its readings; empty for other roles.
         hub_url: String = String::new(),

@@ -20,7 +20,7 @@ pub(crate) fn with_line(text: &str, section: &str, line: &str) -> Result<String>
     if DeTable::parse(&changed).is_ok() { Ok(changed) } else { Err(Error::invalid(refusal)) }
 }
 
-/// The line takes the place of the comment with its default, because the explanation stands there.
+/// The line replaces the commented-out default, so that it stays next to its explanation.
 fn with_new_key(text: &str, section: &str, name: &str, line: &str) -> String {
     let (header, comment) = (format!("[{section}]"), format!("# {name} = "));
     let mut lines = Vec::from_iter(text.split('\n'));
@@ -29,7 +29,7 @@ fn with_new_key(text: &str, section: &str, name: &str, line: &str) -> String {
         return format!("{text}\n{header}\n{line}\n");
     };
     lines[at] = lines[at].trim_start_matches("# ");
-    // A section that is off ends the one before it, because two sections may have keys of one name.
+    // A commented-out section also ends the previous one, because two sections may have keys with the same name.
     let is_inside = |it: &&&str| !it.starts_with('[') && section_off(it).is_none();
     let is_default = |it: &&str| it.starts_with(&comment) && DEFAULT_FILE.contains(*it);
     match lines[at + 1..].iter().take_while(is_inside).position(is_default) {

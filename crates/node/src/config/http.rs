@@ -10,12 +10,11 @@ section! {
     Http {
         /// Where it listens. Beyond loopback, connections are encrypted.
         listen: SocketAddr = SocketAddr::from((Ipv4Addr::LOCALHOST, 3000)),
-        /// Names under which clients reach this node, beside those that it finds out.
+        /// Names under which clients reach this node, in addition to those that it detects.
         names: Names = Names::default(),
         /// Whether the node answers for the realm's name by mDNS, if it listens beyond loopback.
         announce: bool = true,
-        /// The owner's certificate, in PEM, with those that vouch for it behind it; empty for one that the node
-        /// makes.
+        /// The owner's certificate followed by its chain, in PEM. If empty, the node generates one.
         certificate: PathBuf = PathBuf::new(),
         /// The certificate's secret key, in PEM.
         certificate_key: PathBuf = PathBuf::new(),
@@ -134,7 +133,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn names_as_people_write_them() {
+    fn names_are_parsed_in_their_common_forms() {
         for (text, host, port) in [
             ("pi.lan", "pi.lan", None),
             (" https://Pi.Example.org:8443/ ", "pi.example.org", Some(8443)),

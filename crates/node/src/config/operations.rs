@@ -13,7 +13,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use std::{net::SocketAddr, path::Path, sync::Arc};
 
-/// Each try to tell the realm a new address waits a second.
+/// Each attempt to announce a new address waits a second.
 const ANNOUNCE_TRIES: usize = 10;
 
 /// Names a setting.
@@ -55,8 +55,8 @@ impl ConfigSetInput {
 }
 
 impl Config {
-    /// The setting `key` as the file has it now. `self` is the configuration in force.
-    /// For an entry of a map, gives the whole map.
+    /// The setting `key` as the file has it now. `self` is the running configuration. For an entry of a map, returns
+    /// the whole map.
     pub fn get(&self, ConfigGetInput { key }: ConfigGetInput) -> Result<Setting> {
         let next = Self::load(&self.dir, &self.overrides)?.settings;
         let key = split_entry(&key).0.to_owned();
@@ -82,7 +82,7 @@ impl Config {
                 "backup.to: is inside the data directory, and would be lost with it; name a folder on another disk",
             ));
         }
-        // The check must see the value even behind a flag: a later start may lack the flag.
+        // Validate the value even if a flag overrides it, because a later start may lack the flag.
         overrides.flags.extend(value.map(|value| (key.clone(), value)));
         overrides.apply(&path, &text).map_err(|error| error.at("nothing is written"))?.check()?;
         data_dir::rewrite(&path, &text)?;
@@ -90,7 +90,7 @@ impl Config {
     }
 }
 
-/// Follows links. The folder `to` need not exist, and may stand in the quotes of TOML.
+/// Follows links. The folder `to` need not exist, and may be in TOML quotes.
 fn is_inside(to: &str, dir: &Path) -> bool {
     let to = Path::new(to.trim_matches(['"', '\'']));
     let existing = to.ancestors().find_map(|folder| folder.canonicalize().ok());
@@ -132,7 +132,7 @@ impl Live {
         ]
     }
 
-    /// Settings name folders and ports of the machine, so no grant opens them.
+    /// Settings name folders and ports of the machine, so no grant gives access to them.
     fn open(&self, context: &Context) -> Result<MutexGuard<'_, Config>> {
         let refusal = "settings: only the caller local may see or change them; on the node's machine, run \
                        `althing config` without a token file, or open the address that `althing page` prints";

@@ -19,7 +19,7 @@ fn refusal(text: &str, environment: &[(&str, &str)], flags: &[(&str, &str)]) -> 
 }
 
 #[test]
-fn the_commented_file_says_the_defaults() {
+fn the_commented_file_shows_the_defaults() {
     assert_eq!(load(DEFAULT_FILE, &[], &[]).unwrap(), Settings::default());
     let uncommented: String = DEFAULT_FILE
         .lines()
@@ -43,7 +43,7 @@ fn an_unknown_key_is_named_with_its_line() {
 }
 
 #[test]
-fn flags_stand_above_the_environment_and_that_above_the_file() {
+fn flags_override_the_environment_which_overrides_the_file() {
     let file = "[http]\nlisten = \"127.0.0.1:1\"\n[log]\nkeep_entries = 7\n";
     let environment = [
         ("ALTHING_HTTP_LISTEN", "127.0.0.1:2"),
@@ -67,7 +67,7 @@ fn an_override_that_is_not_known_or_not_understood_is_named() {
 }
 
 #[test]
-fn what_is_not_allowed_is_refused_with_the_reason() {
+fn invalid_settings_are_refused_with_the_reason() {
     let half = refusal("[http]\ncertificate = \"a.pem\"\n", &[], &[]);
     assert!(half.contains("certificate_key"), "{half}");
     let subject = refusal("[limits]\nsubjects = {\"guest\" = 5}\n", &[], &[]);
@@ -76,9 +76,9 @@ fn what_is_not_allowed_is_refused_with_the_reason() {
     assert!(refusal("[limits]\nrequests_max = 0\n", &[], &[]).contains("limits.requests_max"));
 }
 
-/// Where others reach a node with these settings, or a word of why not.
+/// Each case: the settings, and the advertised address or a part of the error.
 #[test]
-fn where_other_nodes_reach_this_one() {
+fn the_peer_address_follows_from_listen_and_advertise() {
     for (listen, advertise, expected) in [
         ("", "", Ok("")),
         ("192.168.1.7:3001", "", Ok("192.168.1.7:3001")),
@@ -110,7 +110,7 @@ fn where_other_nodes_reach_this_one() {
 }
 
 #[test]
-fn labels_come_from_anywhere() {
+fn labels_can_be_set_from_any_source() {
     let labels = |settings: Settings| settings.node.labels.into_iter().collect::<Vec<_>>();
     let gpu = vec![("gpu".to_owned(), "yes".to_owned())];
     assert_eq!(labels(load("[node.labels]\ngpu = \"yes\"\n", &[], &[]).unwrap()), gpu);
@@ -120,7 +120,7 @@ fn labels_come_from_anywhere() {
 }
 
 #[test]
-fn what_was_given_when_it_was_made_stays_in_the_file() {
+fn settings_given_at_creation_are_written_to_the_file() {
     let set = |pairs: &[(&str, &str)]| {
         let pairs: Vec<_> = pairs.iter().map(|(k, v)| (k.to_string(), v.to_string())).collect();
         file_with(&pairs)
@@ -145,7 +145,7 @@ fn what_was_given_when_it_was_made_stays_in_the_file() {
 }
 
 #[test]
-fn a_file_that_was_named_must_be_there() {
+fn an_explicit_config_file_must_exist() {
     let dir = tempfile::tempdir().unwrap();
     let overrides = Overrides { file: Some(dir.path().join("none.toml")), ..Overrides::default() };
     assert_eq!(Config::load(dir.path(), &overrides).unwrap_err().kind, Kind::NotFound);

@@ -13,7 +13,7 @@ use std::time::Duration;
 const LOCK_TRIES: u32 = 10;
 const LOCK_RETRY: Duration = Duration::from_millis(20);
 
-/// Holds the data directory for this process; the system lets go when the process ends.
+/// Locks the data directory for this process. The OS releases the lock when the process ends.
 #[derive(Debug)]
 pub(crate) struct Lock {
     /// `DATA/lock`. It is dropped first, so that the next process in the queue finds it free.
@@ -72,7 +72,7 @@ fn lock_file(dir: &Path) -> Result<File> {
     for _ in 0..LOCK_TRIES {
         match file.try_lock() {
             Ok(()) => return Ok(file),
-            // A client that looks whether a node runs holds it for a moment.
+            // A client that checks for a running node holds the lock briefly.
             Err(TryLockError::WouldBlock) => std::thread::sleep(LOCK_RETRY),
             Err(TryLockError::Error(error)) => return Err(failed("lock", &path)(error)),
         }

@@ -1,5 +1,5 @@
-//! Recognises a place whose disk is not mounted. Whatever is made there fills the system's disk, and vanishes from
-//! sight with the next mount.
+//! Detects a path whose disk is not mounted. Files created there would fill the system disk, and be hidden by the next
+//! mount.
 
 use althing_capsules::lacks_disk;
 use althing_protocol::{Error, Result};
@@ -14,9 +14,9 @@ const OVERRIDE: &str = "ALTHING_ALLOW_UNMOUNTED";
 /// Checks the absolute path `dir`, which is about to be made or filled. Blocks.
 ///
 /// # Errors
-/// `unavailable` if it lies below a usual place for disks or a mount point of `/etc/fstab`, and nothing is mounted there.
+/// `unavailable` if it is under a usual mount directory or a mount point of `/etc/fstab`, and nothing is mounted there.
 pub fn check_disk_is_mounted(dir: &Path) -> Result<()> {
-    // A node that is there already shows that the place is meant.
+    // An existing node shows that the location is intended.
     if super::realm(dir).exists() || env::var_os(OVERRIDE).is_some_and(|it| !it.is_empty()) {
         return Ok(());
     }

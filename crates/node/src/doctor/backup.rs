@@ -8,8 +8,8 @@ use althing_backup::{
 use althing_protocol::Result;
 use std::path::Path;
 
-/// A realm without a schedule has no finding: its owner may take backups by hand. The realm has so many `files`, and `to`
-/// is this node's setting. Blocks.
+/// A realm without a schedule has no finding: its owner may take backups by hand. `files` is the realm's file count,
+/// and `to` is this node's setting. Blocks.
 pub(super) fn check(
     status: Result<Status>,
     files: u64,

@@ -14,10 +14,10 @@ const ACCEPT_COMMAND: Option<&str> = Some("althing doctor --accept-clock");
 #[derive(Default)]
 pub(super) struct Clocks<'a> {
     pub(super) now_us: u64,
-    /// Of a stopped node.
+    /// Only for a stopped node.
     pub(super) last_run_us: Option<u64>,
     pub(super) lead: Lead,
-    /// Of a running node.
+    /// Only for a running node.
     pub(super) members: Option<&'a Members>,
 }
 
@@ -41,7 +41,7 @@ pub(super) fn check(clocks: &Clocks<'_>) -> Notes {
     notes
 }
 
-/// Compares each clock with the middle one. Gives whether this machine's clock is the odd one.
+/// Compares each clock with the median. Returns whether this machine's clock is the outlier.
 fn of_members(notes: &mut Notes, members: &Members) -> bool {
     let clock = |member: &'_ MemberShown| member.live.as_ref()?.clock_us;
     let mut clocks: Vec<_> =

@@ -9,7 +9,7 @@ use std::{
 
 /// A disk is slow if even its fastest flush takes longer. Other programs delay single flushes of any disk.
 pub(super) const FLUSH_MAX: Duration = Duration::from_millis(250);
-/// A probe ends after so many flushes, or with the first flush that ends after this time.
+/// A probe ends after this many flushes, or with the first flush that ends after `PROBE_TIME`.
 const FLUSHES: usize = 9;
 const PROBE_TIME: Duration = Duration::from_secs(3);
 

@@ -1,7 +1,8 @@
 //! Keeps a node from starting with a clock that has leapt ahead.
 //!
-//! One such start does harm that lasts. The log's time never goes back, so grants, tokens and leases end at once.
-//! Old readings and ended jobs are deleted. A node cannot tell such a leap from a long rest, so it asks a person.
+//! A single such start does permanent damage. The log's time never goes back, so grants, tokens and leases expire at
+//! once, and old readings and finished jobs are deleted. A node cannot tell such a leap from a long downtime, so it
+//! asks a person.
 
 use super::{DAY_US, date, span};
 use crate::data_dir;
@@ -54,12 +55,12 @@ pub(super) fn leap(last_us: Option<u64>, now_us: u64) -> Option<String> {
         .then(|| format!("shows {}, {} after the node's last run", date(now_us), span(rest_us)))
 }
 
-/// None if the file is missing or has no number: the guard must not keep a node down by its own damage.
+/// None if the file is missing or holds no number: a damaged guard file must not prevent startup.
 pub(super) fn read(dir: &Path) -> Option<u64> {
     fs::read_to_string(dir.join(FILE)).ok()?.trim().parse().ok()
 }
 
-/// The next start takes any clock.
+/// Makes the next start accept any clock.
 pub(super) fn forget(dir: &Path) -> Result<()> {
     data_dir::remove(&dir.join(FILE))
 }

@@ -9,7 +9,7 @@ use althing_protocol::{Build, SEMANTICS};
 use althing_realm::{Comparison, Fork, MemberShown, now_us};
 use std::collections::{BTreeMap, BTreeSet};
 
-/// The members, with their names for people. A stopped node does not know how they are.
+/// The members, with their display names. A stopped node does not know their status.
 pub(super) struct Members {
     /// This node's number. 0 for an observer and for a stopped node.
     pub(super) me: u64,
@@ -26,7 +26,7 @@ impl Members {
         self.names.get(&id).map_or("a former member", String::as_str)
     }
 
-    /// The last words of a silent member may be old.
+    /// Skips silent members, whose last report may be stale.
     pub(super) fn answering(&self) -> impl Iterator<Item = &MemberShown> {
         self.all.iter().filter(|it| it.live.as_ref().is_some_and(|live| live.silent_ms.is_none()))
     }
@@ -84,7 +84,7 @@ fn two_voters(notes: &mut Notes, voters: u64) {
 struct Binary {
     member: u64,
     build: Build,
-    /// The highest number that it knows.
+    /// The highest semantics version that it supports.
     semantics: u32,
 }
 

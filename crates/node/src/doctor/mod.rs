@@ -42,7 +42,7 @@ fn date(us: u64) -> String {
     words::time(us, u64::MAX)
 }
 
-/// So many of a thing whose plural ends in an s.
+/// Formats a count with a noun whose plural ends in "s".
 fn counted(count: u64, thing: &str) -> String {
     format!("{count} {thing}{}", if count == 1 { "" } else { "s" })
 }

@@ -31,7 +31,7 @@ use std::{
 use tokio::sync::Mutex;
 
 const ACCEPT: &str = "clock_accept";
-/// A probe of the disk serves all callers for so long. A caller that may only read must not wear the disk out.
+/// A disk probe is cached this long for all callers, so that a read-only caller cannot wear out the disk.
 const PROBE_SHARED: Duration = Duration::from_secs(10);
 /// While the house shows the findings of a thorough run, the run is repeated this often.
 const RECHECK: Duration = Duration::from_secs(60);
@@ -136,7 +136,7 @@ impl Doctor {
     }
 
     async fn diagnose(self: Arc<Self>, house: Arc<Reader>, context: Context) -> Result<Diagnosis> {
-        // All else that a stopped realm could say is a consequence, or old.
+        // On a stopped realm, any other finding would be a consequence of the stop, or stale.
         let checks = match self.realm.stopped() {
             None => self.check_thoroughly(&house.now().await?).await?,
             Some(_) => vec![("node", self.tasks())],
@@ -224,7 +224,7 @@ impl Doctor {
         let status = self.features.live.schedule.status(Freshness::Local).await;
         let status =
             status.map(|it| Status { schedule: it.schedule.filter(|_| !is_orphaned), ..it });
-        // A look at the place may wake its disk.
+        // Checking the backup location may wake its disk.
         let to = match depth {
             Depth::Thorough => self.features.live.config.lock().settings.backup.to.clone(),
             Depth::Quick => String::new(),

@@ -48,7 +48,7 @@ fn a_clock_that_is_not_set_explains_the_lead_of_the_log() {
 }
 
 #[test]
-fn only_a_long_rest_after_a_clock_that_was_set_is_a_leap() {
+fn only_a_long_gap_after_a_valid_clock_counts_as_a_leap() {
     let rest = last_run::REST_US_MAX;
     assert!(last_run::leap(Some(NOW_US - rest - 1), NOW_US).is_some());
     for last_us in [None, Some(7), Some(NOW_US - rest), Some(u64::MAX)] {
@@ -69,7 +69,7 @@ fn a_disk_is_slow_only_if_each_flush_is() {
 }
 
 #[test]
-fn an_upgrade_that_is_half_done_is_a_finding_and_an_older_realm_is_none() {
+fn a_partial_upgrade_is_a_finding_but_an_older_realm_is_not() {
     let binary = |semantics| MemberNow {
         version: Some("0.1.0".into()),
         semantics: Some(semantics),
@@ -85,7 +85,7 @@ fn an_upgrade_that_is_half_done_is_a_finding_and_an_older_realm_is_none() {
 }
 
 #[test]
-fn another_commit_is_a_finding_and_another_profile_is_none() {
+fn a_different_commit_is_a_finding_but_a_different_profile_is_not() {
     let binary = |version: &str| MemberNow {
         version: Some(version.into()),
         semantics: Some(SEMANTICS),

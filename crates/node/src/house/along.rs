@@ -1,28 +1,28 @@
-//! The house as an observer shows it: the words of a member, and how fresh they are.
+//! The house as an observer shows it: a member's report, and how fresh it is.
 
 use super::{House, Problem, Reads, State};
 use althing_protocol::{Error, Kind};
 use std::time::Duration;
 
-/// A voter is asked every second, and a node that is there sends something every five.
+/// A voter is polled every second, and a live node sends something every five seconds.
 const QUIET: Duration = Duration::from_secs(15);
 
-/// How an observer stands to the realm.
+/// An observer's progress and connection status.
 pub(crate) struct ReadAlong {
     /// The last entry that ran here.
     pub(crate) index: u64,
-    /// More than half of the voters vouch up to this entry.
+    /// A majority of the voters has signed the chains up to this entry.
     pub(crate) vouched_to: u64,
-    /// For how long no node has sent anything; none before the first did.
+    /// The time since any node last sent something. None before the first message.
     pub(crate) silent: Option<Duration>,
     /// The node that is read from.
     pub(crate) source: Option<String>,
-    /// Why none is.
+    /// Why there is no source.
     pub(crate) trouble: Option<Error>,
 }
 
 impl House {
-    /// The house of a machine that reads along.
+    /// Adapts the house for an observer.
     pub(crate) fn read_along(mut self, along: &ReadAlong) -> Self {
         let ReadAlong { index, vouched_to, silent, ref source, .. } = *along;
         (self.member, self.index) = (0, index);
@@ -38,7 +38,7 @@ impl House {
         self
     }
 
-    /// The last words of a machine may no longer hold.
+    /// Without updates, each machine's last status may be out of date.
     fn without_news(mut self, along: &ReadAlong) -> Self {
         (self.answering, self.spare, self.may_fail) = (0, 0, 0);
         for machine in &mut self.machines {
@@ -79,7 +79,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_refusal_takes_another_remedy_than_silence() {
+    fn a_refusal_and_silence_have_different_remedies() {
         let problem = |trouble: Error| {
             let trouble = Some(trouble);
             ReadAlong { index: 9, vouched_to: 7, silent: None, source: None, trouble }.problem()

@@ -1,4 +1,4 @@
-//! Problems with capsules, and the repairs that need nobody.
+//! Problems with capsules, and automatic repairs.
 
 use super::{Facts, House, Problem, counted};
 use althing_capsules::{Capsules, Presence, Report};
@@ -9,14 +9,14 @@ use std::{
 };
 use tokio::time::timeout;
 
-/// The members' answers serve for so long. An open page reads the house each second.
+/// How long the members' answers are cached. An open page reads the house every second.
 const ANSWERS_SHARED: Duration = Duration::from_secs(2);
 /// A member may wait a second for its checks before it answers.
 const ANSWER_WAIT: Duration = Duration::from_millis(1_500);
 
 const PROGRESS: &str = "Nothing needs you. `althing file health` shows the progress.";
 
-/// The work on capsules that goes on without a person.
+/// Automatic background work on capsules.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(super) struct Work {
     /// Capsules that lack copies or shards until a member has fetched them.
@@ -65,7 +65,7 @@ async fn ask(capsules: &Arc<Capsules>) -> Option<Work> {
 }
 
 impl Work {
-    /// A house whose capsules lack copies needs nobody, but it is not well.
+    /// Missing copies need no attention, but the house must not be reported as healthy.
     pub(super) fn add_to(self, mut house: House) -> House {
         let (count, how, then) = match (self.stuck, self.repairing) {
             (0, 0) => (self.moving, "being moved", PROGRESS),

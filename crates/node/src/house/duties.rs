@@ -12,7 +12,7 @@ use std::{
     time::Duration,
 };
 
-/// The member's number follows.
+/// Followed by the member id.
 const PREFIX: &str = "/.althing/nodes/duties/";
 const VERSION: u32 = 1;
 /// Also lets the features find their duties after a start.

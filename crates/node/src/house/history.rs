@@ -4,7 +4,7 @@ use super::{Facts, MemberFacts, Problem, words};
 use crate::Salvage;
 use althing_realm::{Comparison, Fork, ForkSide};
 
-/// With enough members around, a machine is back within this time, and needs nobody.
+/// With enough members online, a machine catches up within this time without help.
 const CATCH_UP_US: u64 = 60_000_000;
 const FOUNDER: u64 = 1;
 

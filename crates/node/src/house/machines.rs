@@ -1,10 +1,9 @@
-//! The condition of each machine, and its part in the realm.
+//! The state of each machine, and its role in the realm.
 
 use super::{Facts, Machine, MemberFacts, State, outlook};
 use althing_realm::Comparison;
 
-/// Entries that a follower may lack without anybody calling that catching up: under load there are
-/// always some on their way.
+/// The lag that is not yet reported as catching up. Under load, some entries are always in flight.
 pub(super) const BEHIND_MAX: u64 = 1_000;
 
 impl Machine {
@@ -23,7 +22,7 @@ impl Machine {
             here: facts.me == shown.id,
             state,
             says: says.to_owned(),
-            // One time for one silence, or the same house would look like another one each second.
+            // Keep the timestamp fixed during a silence, or the house would appear to change every second.
             heard_us: member.silent_since_us.or(heard_us),
             behind: live.and_then(|live| live.behind),
             address: shown.address.clone(),
@@ -41,7 +40,7 @@ fn condition<'a>(facts: &Facts, member: &'a MemberFacts, leads: bool) -> (State,
     let is_new = is == "none" || (is == "learner" && member.is_voter());
     match member.unfit() {
         _ if member.fork().is_some() => (State::Unfit, "has different writes"),
-        // For how long, the time says: words about that would be old a second later.
+        // The duration is left to the timestamp, because in the text it would be stale a second later.
         _ if member.silent_since_us.is_some() && member.is_often_off() => (State::Away, "off"),
         _ if member.silent_since_us.is_some() => (State::Away, "away"),
         _ if facts.me == member.shown.id && facts.stopped.is_some() => {

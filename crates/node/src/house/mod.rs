@@ -1,7 +1,7 @@
-//! The house in words: is anything wrong, what needs a person, how are the machines.
+//! A readable summary of the realm: its problems, what needs attention, and the state of each machine.
 //!
-//! `House::of` makes the words of facts, and knows nothing else. So the page, `althing status` and
-//! every other client say the same. [`read`] collects the facts, and [`outlook`] says what a failure would cost.
+//! `House::of` generates the text purely from facts, so the page, `althing status` and every other client say the same.
+//! [`read`] collects the facts, and [`outlook`] predicts the effects of a failure.
 
 mod along;
 pub(crate) mod board;
@@ -102,7 +102,7 @@ pub struct Reads {
 pub struct Machine {
     /// Its number among the members.
     pub id: u64,
-    /// Its name for people.
+    /// Its display name.
     pub name: String,
     /// Its public key, in hexadecimal.
     pub key: String,
@@ -114,7 +114,7 @@ pub struct Machine {
     pub here: bool,
     /// `well`, `catching-up`, `away` or `unfit`.
     pub state: State,
-    /// Its present part in the realm, in a few words.
+    /// Its current role in the realm, in a few words.
     pub says: String,
     /// When it was heard last, in microseconds since the Unix epoch. If the leader has not heard it since
     /// it began to lead, that time.
@@ -145,7 +145,7 @@ pub enum State {
     Unfit,
 }
 
-/// The facts that become the words.
+/// The input from which the summary is generated.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Facts {
     pub(crate) name: String,
@@ -157,7 +157,7 @@ pub(crate) struct Facts {
     pub(crate) stopped: Option<String>,
     /// Whether it did because this node differs from the others.
     pub(crate) has_diverged: bool,
-    /// The words with which the other members refuse this node.
+    /// The error message with which the other members refuse this node.
     pub(crate) refusal: Option<String>,
     pub(crate) elections: althing_realm::Elections,
     /// The thing that this node waits for.
@@ -169,7 +169,7 @@ pub(crate) struct Facts {
     pub(crate) newest_letter_us: Option<u64>,
     /// Plugins that give no readings any more.
     pub(crate) silences: Vec<Silence>,
-    /// The beginnings of the same for private plugins.
+    /// For private plugins, only the start time of each silence.
     pub(crate) private_silences: Vec<u64>,
     pub(crate) capsules: althing_capsules::Report,
     pub(crate) redundancy: althing_capsules::Redundancy,
@@ -195,12 +195,12 @@ pub(crate) struct Facts {
     pub(crate) members: Vec<MemberFacts>,
     /// By member, as far as the members have answered.
     pub(crate) reports: BTreeMap<u64, survey::MemberReport>,
-    /// By member: the duties that it last wrote down. They count while it cannot be asked.
+    /// The duties that each member last recorded. Used while the member is unreachable.
     pub(crate) recorded_duties: BTreeMap<u64, Vec<Duty>>,
 }
 
 impl Facts {
-    /// Otherwise the facts are old, and say nothing about the house.
+    /// If false, the facts are stale and say nothing about the house.
     fn is_in_touch(&self) -> bool {
         self.stopped.is_none() && self.refusal.is_none()
     }
@@ -215,9 +215,9 @@ impl Facts {
 pub(crate) struct MemberFacts {
     pub(crate) shown: MemberShown,
     pub(crate) name: String,
-    /// Since when it does not answer.
+    /// When it stopped responding.
     pub(crate) silent_since_us: Option<u64>,
-    /// Since when it says that it cannot lead.
+    /// When it began to report that it cannot lead.
     pub(crate) unfit_since_us: Option<u64>,
     /// Whether its caller `local` may grant.
     pub(crate) is_owner: bool,

@@ -1,6 +1,6 @@
 //! What would stop, and what would be lost, without some machines. Each claim of safety comes from here.
 //!
-//! A fact that nobody has given counts against safety: the effect is then `unknown`.
+//! A missing fact is never assumed to be safe: the effect is then `unknown`.
 
 use super::{Facts, MemberFacts, votes::Votes};
 use althing_address::HTTPS_LABEL;
@@ -10,7 +10,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 
-/// Among more members, only the failure of one is tried.
+/// With more members than this, only single failures are simulated.
 const PAIRS_MEMBERS_MAX: usize = 16;
 
 /// One consequence of the loss of machines.
@@ -43,11 +43,11 @@ pub enum EffectKind {
 }
 
 impl Effect {
-    /// The part of the effects on the log.
+    /// The `part` for effects on the log.
     pub const WRITES: &str = "writes";
-    /// The part of the effects on stored files.
+    /// The `part` for effects on stored files.
     pub const FILES: &str = "files";
-    /// The part of the effects on new files.
+    /// The `part` for effects on new files.
     pub const PUTS: &str = "puts";
     const MEMBERS: &str = "members";
     const OWNER: &str = "owner";
@@ -62,7 +62,7 @@ impl Effect {
         self.part == Self::FILES && self.kind <= EffectKind::AtRisk
     }
 
-    /// Whether this forbids saying that the machines may fail. A duty that stops is only named.
+    /// Whether this effect means that the machines cannot safely fail. A stopped duty is only mentioned.
     pub(super) fn is_vital(&self) -> bool {
         [Self::WRITES, Self::FILES, Self::PUTS, Self::MEMBERS].contains(&self.part.as_str())
     }
@@ -104,7 +104,7 @@ pub(super) fn exposure(facts: &Facts, absent: &BTreeSet<u64>) -> Exposure {
     facts.redundancy.without(absent, &holdings(facts))
 }
 
-/// The members that answer, each with its word on its store if it has given one.
+/// The responding members, each with the report on its store if it has sent one.
 pub(super) fn holdings(facts: &Facts) -> BTreeMap<u64, Option<Holding>> {
     let holding = |member: &MemberFacts| {
         let id = member.shown.id;
@@ -180,7 +180,7 @@ fn phones(gone: &[&MemberFacts], left: &[&MemberFacts]) -> Option<Effect> {
     (listens(gone) && !listens(left)).then(|| Effect::new(EffectKind::Stops, Effect::PHONES, text))
 }
 
-/// The duties that only the machines that go have.
+/// The duties that only the `absent` machines perform.
 fn duties(facts: &Facts, absent: &BTreeSet<u64>, left: &[&MemberFacts]) -> Vec<Effect> {
     let of = |member: &u64| {
         let reported = facts.reports.get(member).map(|report| &report.duties);

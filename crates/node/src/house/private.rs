@@ -1,4 +1,4 @@
-//! All readers of the house get the same words, so the words name no private series.
+//! All readers of the house get the same text, so it must not name private series.
 
 use super::{Facts, Problem};
 use althing_protocol::Result;

@@ -17,15 +17,16 @@ const ELECTION_US_MAX: u64 = 5_000_000;
 const IMAGE_WAIT_US_MAX: u64 = 60_000_000;
 /// A small board compiles for minutes, and a restart would make it begin again.
 const COMPILING_US_MAX: u64 = 3_600_000_000;
-/// A node that starts again measures again within this time.
+/// A restarted node resumes measuring within this time.
 const SENSOR_SILENCE_US_MAX: u64 = 120_000_000;
-/// The realm keeps dead letters until newer ones need the room. Without an end, one letter would need a person forever.
+/// The realm keeps dead letters until newer ones need the space. Without this limit, a single letter would be reported
+/// for ever.
 const LETTERS_NOTICE_US: u64 = 86_400_000_000;
 
 /// All problems, the most urgent first.
 pub(super) fn all(facts: &Facts, quorum: Quorum) -> Vec<Problem> {
     if let Some(reason) = &facts.stopped {
-        // All else that this node could say is a consequence, or old.
+        // Any other problem would be a consequence of the stop, or stale.
         return vec![stopped(facts, reason)];
     }
     if let Some(words) = &facts.refusal {
@@ -73,7 +74,7 @@ fn stopped(facts: &Facts, reason: &str) -> Problem {
         return problem(format!("{here} differs from the others"), remedy)
             .command("althing repair");
     }
-    // No command: its data directory may be another than the default, where `althing up` begins a new realm.
+    // Suggest no command: if the data directory is not the default one, `althing up` would create a new realm.
     problem(format!("{here} has stopped"), "Fix the cause, then start its node as before.")
 }
 
@@ -244,7 +245,7 @@ fn silent(facts: &Facts, silences: &[Silence]) -> Option<Problem> {
     Some(problem.command(Vec::from_iter(plugins.iter().map(delete)).join("; ")))
 }
 
-/// A plugin that goes on saying that it has no value.
+/// A plugin that keeps reporting that it has no value.
 fn failing(facts: &Facts, silence: &Silence) -> Option<Problem> {
     let Silence { node, plugin, since_us, reason, .. } = silence;
     let reason = reason.as_ref().filter(|_| has_lasted(facts, silence))?;

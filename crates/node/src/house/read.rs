@@ -21,16 +21,16 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 use tokio::{sync::Mutex, time::timeout};
 
-/// All streams share a house that is no older.
+/// How long the house is cached for all streams.
 const SHARED: Duration = Duration::from_millis(900);
-/// Two times of one beginning differ by less: an answer travels, and clocks are read twice.
+/// Start times this close count as the same. They vary with network latency, and because clocks are read twice.
 const SAME_US: u64 = 2_000_000;
-/// Nothing ends and begins again between two polls that are no further apart.
+/// A condition is assumed not to end and restart between two polls this close together.
 const UNSEEN_US_MAX: u64 = 4_000_000;
 /// Within this time after its start, a node has tried its connections and its extensions.
 const START: Duration = Duration::from_secs(30);
 
-/// For the latest entry of the realm.
+/// The timeout for catching up with the realm's latest entry.
 const LATEST_WAIT: Duration = Duration::from_secs(2);
 
 /// The grant that seeing the house requires: the one for the realm's status.
@@ -63,7 +63,7 @@ pub(crate) struct Reader {
     realm: Arc<Realm>,
     features: NodeFeatures,
     doctor: Arc<Doctor>,
-    /// If this node only reads along, it knows the machines by the word of others.
+    /// An observer knows the machines only from the members' reports.
     observer: Option<Arc<Observer>>,
     last: Mutex<Last>,
     started: Instant,
@@ -84,11 +84,11 @@ struct Last {
     failures: BTreeMap<(String, String), u64>,
 }
 
-/// A house, and whether it is another one than before.
+/// A house with a revision number for detecting changes.
 #[derive(Clone)]
 pub(crate) struct HouseRevision {
     pub(crate) house: Arc<House>,
-    /// Another number whenever a person would notice a difference.
+    /// Changes whenever a person would notice a difference.
     pub(crate) revision: u64,
 }
 
@@ -109,8 +109,8 @@ impl Reader {
         self.read(&mut last).await.map(|seen| (*seen.house).clone())
     }
 
-    /// The house as it was less than a second ago. Whoever asks first reads it for all others, so many
-    /// streams cost as much as one, and none costs nothing.
+    /// The house, less than a second old. The first caller refreshes it for all others, so many streams cost as much as
+    /// one, and without streams there is no cost.
     pub(crate) async fn lately(&self) -> Result<HouseRevision> {
         let mut last = self.last.lock().await;
         match &last.seen {
@@ -119,7 +119,7 @@ impl Reader {
         }
     }
 
-    /// Goes by no earlier answer of a member, because a person may be about to remove one.
+    /// Uses no cached member reports, because a person may be about to remove a member.
     async fn without(&self, input: &WithoutInput) -> Result<Outlook> {
         if self.realm.observes() {
             return Err(Error::conflict(
@@ -199,7 +199,8 @@ impl Reader {
         // If the status cannot be read, the problems of the backups are unknown too, and say so.
         let backups = live.schedule.status(local).await.unwrap_or_default();
         let histories = self.realm.other_histories();
-        // After a recovery, a refusal has a problem of its own. Beside a leader, it is the other node that is wrong.
+        // After a recovery, a refusal is reported as a separate problem. If this node has a leader, the other node is
+        // the one that is wrong.
         let refusal = self.realm.refusal().or_else(|| self.realm.refusal_as_copy());
         let refusal = refusal.filter(|_| histories.is_empty() && members.leader.is_none());
         let mut facts = Facts {
@@ -230,7 +231,7 @@ impl Reader {
                 self.realm.allow(&key, &RequiredGrant::new(SYS, "grant")).is_ok()
             });
         }
-        // The leader's word comes last, and so counts.
+        // The leader's report comes last, so it takes precedence.
         let forks = self
             .realm
             .forks()
@@ -313,7 +314,7 @@ impl Last {
     }
 }
 
-/// When something began, by member; 0 stands for the realm.
+/// The start time of a condition, by member. 0 stands for the realm.
 #[derive(Default)]
 struct Beginnings(BTreeMap<u64, Beginning>);
 
@@ -324,14 +325,14 @@ struct Beginning {
 }
 
 impl Beginnings {
-    /// The time at which this began, if it lasted a moment ago.
+    /// The start time of the condition, if it still held a moment ago.
     fn known(&self, id: u64, now_us: u64) -> Option<u64> {
         let known = self.0.get(&id)?;
         (now_us.saturating_sub(known.polled_us) <= UNSEEN_US_MAX).then_some(known.at_us)
     }
 
-    /// The time at which this began. It stays for as long as the thing lasts, though a new leader knows
-    /// a later time only.
+    /// The start time of the condition. It stays fixed while the condition lasts, even if a new leader only knows a
+    /// later time.
     fn settle(&mut self, id: u64, began_us: Option<u64>, now_us: u64) -> Option<u64> {
         let Some(began_us) = began_us else {
             self.0.remove(&id);
@@ -351,15 +352,15 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_silence_begins_once() {
+    fn the_start_time_of_a_silence_is_stable() {
         const S: u64 = 1_000_000;
         let mut silences = Beginnings::default();
         let mut settle = |began: Option<u64>, now: u64| silences.settle(3, began, now);
         assert_eq!(settle(Some(50 * S), 60 * S), Some(50 * S));
         assert_eq!(settle(Some(50 * S + 40_000), 61 * S), Some(50 * S));
-        // Another member leads, and began to ask just now.
+        // Another member leads, and has just started polling.
         assert_eq!(settle(Some(58 * S), 62 * S), Some(50 * S));
-        // Nobody looked for a while: the member may have been there.
+        // There was no poll for a while, so the member may have been online.
         assert_eq!(settle(Some(90 * S), 100 * S), Some(90 * S));
         assert_eq!(settle(Some(90 * S + 1), 200 * S), Some(90 * S));
         assert_eq!(settle(None, 201 * S), None);

@@ -4,7 +4,7 @@
 use super::{Facts, Problem, Quorum, Room, problems};
 use althing_context::{ProblemReport, ReportedProblem};
 
-/// Each machine may have these problems for itself, and their words name no machine.
+/// Each machine can have these problems independently, and their text names no machine.
 pub(super) const OF_ONE_MACHINE: [&str; 5] =
     ["backup-paused", "board", "capsules-disk", "capsules-full", "hub"];
 /// A node keeps these problems in its memory, and finds them again a while after its start.
@@ -28,8 +28,8 @@ fn reported(facts: &Facts, problem: Problem) -> ReportedProblem {
     ReportedProblem { id, title, reason, remedy, command }
 }
 
-/// Beside unread facts: the problems that another problem hides, and the faults whose time of grace may have
-/// begun anew.
+/// The problems whose state is unknown: those with unread facts, those hidden by another problem, and faults whose
+/// grace period may have restarted.
 fn unknown(facts: &Facts) -> Vec<String> {
     let mut ids: Vec<String> = facts.unknown.problem_ids.iter().map(|&id| id.into()).collect();
     for member in &facts.members {

@@ -1,4 +1,4 @@
-//! The room for more files, and the step that would raise it.
+//! The free space for files, and how to increase it.
 
 use super::{Facts, Problem, outlook, problems::name, words};
 use althing_capsules::Capacity;

@@ -7,7 +7,7 @@ use std::ops::Bound;
 
 pub(super) const ID: &str = "prefix-star";
 
-/// All readers of the house get the same words, so the problem names no path.
+/// All readers of the house get the same text, so the problem names no path.
 pub(super) async fn problems(realm: &Realm) -> Result<Problems> {
     let (view, (table, now_us)) = (realm.view(Freshness::Local).await?, realm.grants()?);
     let found = blocking(move || {

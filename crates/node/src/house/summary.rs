@@ -6,7 +6,8 @@ use althing_context::words::{capital, count};
 use althing_realm::Comparison;
 use std::collections::BTreeSet;
 
-/// Whether anything needs a person. Some things are no problem, and yet the house is not well with them.
+/// Says whether anything needs attention. Some conditions are not problems, but still mean that the house is not
+/// healthy.
 pub(super) fn sentence(
     problems: usize,
     warnings: &[Finding],

@@ -16,17 +16,17 @@ use std::{
 };
 use tokio::time::timeout;
 
-/// The question is an index of the log, and the answer a [`MemberReport`]. Both are JSON.
+/// The request is a log index, and the response a [`MemberReport`]. Both are JSON.
 const TOPIC: &str = "house";
-/// The answers serve for so long. An open page reads the house each second.
+/// How long the answers are cached. An open page reads the house every second.
 const ANSWERS_SHARED: Duration = Duration::from_secs(2);
-/// If a member is too busy to answer, its last answer counts for so long.
+/// If a member is too busy to answer, its last answer stays valid this long.
 const ANSWERS_KEPT: Duration = Duration::from_secs(10);
 /// A member may wait a second for its checks before it answers.
 const ANSWER_WAIT: Duration = Duration::from_millis(1_500);
 const ANSWER_WAIT_PATIENT: Duration = Duration::from_secs(10);
 
-/// The facts of one member, by its own word.
+/// The facts that a member reports about itself.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(crate) struct MemberReport {
     pub(super) holding: Holding,
@@ -95,13 +95,13 @@ impl Survey {
     }
 }
 
-/// The reports of the members that answer, for a person who is about to decide by them.
+/// Fresh reports from the responding members, for a person who is about to act on them.
 pub(super) async fn now(realm: &Realm, facts: &Facts) -> BTreeMap<u64, MemberReport> {
     ask(realm, facts, ANSWER_WAIT_PATIENT).await
 }
 
 async fn ask(realm: &Realm, facts: &Facts, wait: Duration) -> BTreeMap<u64, MemberReport> {
-    // A lone machine stands in for nobody. A member that is far behind would cost each reader a wait.
+    // A single machine has no other to take over from. A member that is far behind would make every reader wait.
     let members =
         facts.answering().filter(|it| facts.members.len() > 1 && votes::takes_entries(it));
     let ids = Vec::from_iter(members.map(|member| member.shown.id));

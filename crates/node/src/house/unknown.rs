@@ -12,7 +12,7 @@ pub(crate) struct Unknown {
 }
 
 impl Unknown {
-    /// If `read` has failed, notes that for the `part` and its `problem_ids`, and gives empty facts.
+    /// If `read` failed, records that for the `part` and its `problem_ids`, and returns empty facts.
     pub(super) fn unless<T: Default>(
         &mut self,
         part: &'static str,

@@ -42,7 +42,7 @@ impl Outlook {
     }
 }
 
-/// A number goes before a name, because numbers are unique.
+/// Ids take precedence over names, because ids are unique.
 fn find<'a>(facts: &'a Facts, wanted: &str) -> Result<&'a MemberFacts> {
     let (members, wanted) = (|| facts.members.iter(), wanted.trim());
     let by_name = || members().find(|it| it.name.to_lowercase() == wanted.to_lowercase());

@@ -8,7 +8,7 @@ use futures::{FutureExt, future::BoxFuture};
 use std::time::Duration;
 use tokio::time::timeout;
 
-/// For one answer of one node.
+/// The timeout for one node's response.
 const ANSWER_WAIT: Duration = Duration::from_secs(60);
 /// A stored chunk is a little larger than its plaintext.
 const ANSWER_BYTES_MAX: usize = 2 * CHUNK_BYTES_MAX;
@@ -36,8 +36,8 @@ impl Observer {
         self.first_answer(|node| results(node, from)).await
     }
 
-    /// Asks one node after the other. `denied` only if a node misses the grant for the keys: that ends a wait of
-    /// apply for good, and a revoked token must not.
+    /// Asks each node in turn. Returns `denied` only if a node reports that the grant for the keys is missing: that
+    /// error ends apply's wait permanently, which a revoked token must not do.
     async fn first_answer<'a, T, F: Future<Output = Result<T>>>(
         &'a self,
         ask: impl Fn(&'a Endpoint) -> F,

@@ -1,4 +1,4 @@
-//! Entries, from one node after the other.
+//! Streams entries from one node, and fails over to the next.
 
 use super::{Observer, state};
 use althing_client::{Body, Endpoint};
@@ -10,16 +10,16 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 use tokio::time::{sleep, timeout};
 
-/// A node that sends nothing for so long is gone: it sends something every five seconds.
+/// A node that is silent this long is considered gone, because it sends something every five seconds.
 const SILENCE_MAX: Duration = Duration::from_secs(15);
-/// Before the next node is tried.
+/// The delay before trying the next node.
 const PAUSE: Duration = Duration::from_millis(500);
-/// Entries that the log takes at once.
+/// The most entries per append to the log.
 const AT_ONCE: usize = 1_024;
-/// Entries on disk that have not run yet, at most. Of so many, a thread checks the signatures before they run;
-/// checking one alone takes twice as long.
+/// The most entries on disk that have not run yet. Their signatures are checked in batches before they run, which is
+/// twice as fast as checking each alone.
 const AHEAD_MAX: u64 = 3 * AT_ONCE as u64;
-/// A record, in bytes: the largest entry, and the fields around it.
+/// The maximum record size: the largest entry plus its surrounding fields.
 const RECORD_BYTES_MAX: u64 = 5 << 20;
 
 /// Reads until the realm stops.
@@ -36,7 +36,8 @@ pub(super) async fn run(observer: Arc<Observer>, realm: Arc<Realm>) {
 }
 
 impl Observer {
-    /// The node at `url` sends no entries any more. Others are tried, and it again: the same reason is told once.
+    /// Records that the node at `url` stopped sending entries. It is retried after the others, so a repeated reason is
+    /// logged only once.
     fn lost(&self, url: &str, why: Option<Error>) {
         let mut told = self.told.lock();
         told.source = None;
@@ -90,7 +91,7 @@ async fn open(realm: &Realm, node: &Endpoint, has_results: bool) -> Result<Body>
     node.get(&format!("/v1/log?bytes{results}&follow&from={}", realm.next_entry()?)).await
 }
 
-/// Takes records out of pieces of any size.
+/// Reassembles records from chunks of any size.
 #[derive(Default)]
 pub(super) struct Records(Vec<u8>);
 
@@ -110,7 +111,7 @@ impl Records {
                 return Err(malformed(&format!("one has {length} bytes")));
             }
             let Some((record, behind)) = behind.split_at_checked(length as usize) else { break };
-            // An empty one says that the node is there.
+            // An empty record is a keep-alive.
             if !record.is_empty() {
                 records.push(v1::LogRecord::decode(record).map_err(|error| malformed(&error))?);
             }
@@ -134,7 +135,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn records_come_whole_out_of_pieces_of_any_size() {
+    fn records_are_reassembled_from_chunks_of_any_size() {
         let record = |index: u64, bytes: usize| v1::LogRecord {
             index,
             term: 3,

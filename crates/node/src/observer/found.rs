@@ -10,19 +10,19 @@ use althing_protocol::{Error, Result, realm_id};
 use althing_realm::Realm;
 use std::path::PathBuf;
 
-/// The beginning of a realm, in bytes.
+/// The maximum size of a genesis, in bytes.
 const GENESIS_BYTES_MAX: usize = 1 << 20;
 
 /// How a machine begins to observe.
 #[derive(Debug)]
 pub struct ObserveOptions {
-    /// The data directory: nothing is there, or an observer of the same realm.
+    /// The data directory. It must be vacant, or belong to an observer of the same realm.
     pub dir: PathBuf,
     /// Names the realm and its nodes, and gives access to them.
     pub token: Token,
     /// Settings, as `section.key` and a value. A directory that is made now keeps them.
     pub settings: Vec<(String, String)>,
-    /// Other settings that stand above the directory's file.
+    /// Further overrides of the directory's config file.
     pub overrides: Overrides,
 }
 

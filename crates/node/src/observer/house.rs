@@ -1,4 +1,4 @@
-//! How the realm's machines are, by the word of one of them.
+//! The status of the realm's machines, as reported by one of them.
 
 use super::Observer;
 use crate::house::{House, ReadAlong};
@@ -8,11 +8,11 @@ use std::sync::Arc;
 use std::time::Duration;
 use tokio::time::{sleep, timeout};
 
-/// Before the next node is asked.
+/// The delay before trying the next node.
 const PAUSE: Duration = Duration::from_secs(1);
 /// A node sends at least a comment every fifteen seconds.
 const SILENCE_MAX: Duration = Duration::from_secs(40);
-/// One event, in bytes.
+/// The maximum size of an event, in bytes.
 const EVENT_BYTES_MAX: usize = 4 << 20;
 
 /// Listens to one node after the other.
@@ -60,7 +60,7 @@ fn house_in(event: &[u8]) -> Result<Option<House>> {
 }
 
 impl Observer {
-    /// The house as the realm's machines tell it, and how this one stands to it. None before one was told.
+    /// The house as a member reports it, with this observer's progress. None before the first report.
     pub(crate) fn house(&self, index: u64) -> Option<House> {
         let told = self.told.lock();
         Some(told.house.clone()?.read_along(&ReadAlong {

@@ -1,4 +1,4 @@
-//! Programs that entries run.
+//! Fetches the images that entries run.
 
 use super::Observer;
 use althing_protocol::{Error, Hash, Result, limits};

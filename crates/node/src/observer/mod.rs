@@ -1,9 +1,9 @@
-//! This node follows a realm from outside: it is no member, and reads by `GET` alone.
+//! Observer mode: the node follows a realm without being a member, using only `GET` requests.
 //!
 //! ```text
-//!   follow   entries, from one node after the other      state    the whole state, where the log was cut
-//!   vouch    the chains that voters sign, and those here  house    how the realm's machines are, by their word
-//!   images   programs that entries run                    found    a directory of its own
+//!   follow   streams entries, with failover               state    fetches the state if the log was cut
+//!   vouch    compares chains with those that voters sign  house    the machines' status, as they report it
+//!   images   programs that entries run                    found    creates the data directory
 //!   contents chunks and keys that entries need
 //! ```
 //!
@@ -35,10 +35,10 @@ use std::time::Instant;
 use tokio::task::JoinSet;
 use vouch::Vouchers;
 
-/// An answer in JSON, in bytes.
+/// The maximum size of a JSON response, in bytes.
 const JSON_BYTES_MAX: usize = 64 << 10;
 
-/// The nodes that this one reads from, and their last words.
+/// The nodes that this observer reads from, and their latest reports.
 pub(crate) struct Observer {
     /// In the order in which to ask them.
     nodes: Vec<(Endpoint, Contact)>,
@@ -47,7 +47,7 @@ pub(crate) struct Observer {
 
 #[derive(Default)]
 struct Upstream {
-    /// The node that entries come from, by its place among all.
+    /// The index of the node that entries come from.
     source: Option<usize>,
     /// When a node last sent anything.
     heard: Option<Instant>,
@@ -67,7 +67,7 @@ struct SignedHead {
 }
 
 impl Observer {
-    /// The observer in a data directory, if it is one's.
+    /// Loads the observer, if the data directory belongs to one.
     pub(crate) fn load(dir: &Path) -> Result<Option<Arc<Self>>> {
         let path = data_dir::observed(dir);
         let text = data_dir::unless_missing(std::fs::read_to_string(&path), "read", &path)?;
@@ -87,7 +87,7 @@ impl Observer {
         Ok(Self { nodes, told: Mutex::default() })
     }
 
-    /// Tells a realm that opens how to learn more.
+    /// Gives an opening realm its sources of read indices, images and results.
     pub(crate) fn guide(self: &Arc<Self>, opening: &Opening) {
         let (guide, images, results) = (Arc::clone(self), Arc::clone(self), Arc::clone(self));
         opening.observes_by(

@@ -1,4 +1,4 @@
-//! The whole state, where the log does not reach back.
+//! Fetches the whole state when the log does not reach back far enough.
 
 use super::{Observer, head, json};
 use althing_protocol::{Error, Head, Result, limits, v1};
@@ -15,10 +15,10 @@ struct Offered {
     signature: String,
 }
 
-/// Puts the state of the node at place `at` in the place of this one's.
+/// Replaces this node's state with that of the node at index `at`.
 ///
 /// # Errors
-/// `denied` when the node did not sign it, or more voters have another one than the same.
+/// `denied` when the node did not sign the state, or more voters disagree with it than agree.
 pub(super) async fn fetch(observer: &Observer, realm: &Realm, at: usize) -> Result<()> {
     let (node, contact) = &observer.nodes[at];
     let told: Offered = json(node, "/v1/state").await?;

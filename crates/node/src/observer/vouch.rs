@@ -9,7 +9,7 @@ use std::sync::Arc;
 use std::time::Duration;
 use tokio::time::sleep;
 
-/// Between two questions to each voter.
+/// The interval at which each voter is polled.
 const PAUSE: Duration = Duration::from_secs(1);
 
 /// The heads of each voter that were compared.
@@ -65,7 +65,7 @@ impl Vouchers {
     /// The head of a voter to compare now. One that this node has not `applied` yet is kept for later.
     fn due(&mut self, voter: PublicKey, head: Head, applied: u64) -> Option<Head> {
         let voucher = self.0.entry(voter).or_default();
-        // The older one, or a node that is always a little behind would compare nothing.
+        // Keep the older head. Otherwise a node that always lags a little would never compare anything.
         let head = *voucher.ahead.get_or_insert(head);
         if head.index > applied {
             return None;
@@ -73,7 +73,8 @@ impl Vouchers {
         voucher.ahead.take()
     }
 
-    /// Notes whether a head is the `own` one at its entry. There is none if this node began behind that entry.
+    /// Records whether `head` matches this node's `own` head at that entry. `own` is None if this node started after
+    /// the entry.
     fn add(&mut self, voter: PublicKey, head: Head, own: Option<Head>) {
         let voucher = self.0.entry(voter).or_default();
         match own {
@@ -109,7 +110,7 @@ mod tests {
     }
 
     #[test]
-    fn more_than_half_of_the_voters_count() {
+    fn vouching_and_refuting_need_a_majority_of_voters() {
         let mut vouchers = Vouchers::default();
         let mut tell = |voter: u8, head: Head, applied: u64| {
             let voter = PublicKey([voter; 32]);

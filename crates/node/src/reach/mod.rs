@@ -1,4 +1,4 @@
-//! Where clients reach this node, and how they know that it is this one.
+//! The addresses at which clients reach this node, and how they verify its identity.
 //!
 //! One port takes plain and encrypted connections. Plain ones are for this machine alone: the node never
 //! reads a token that crossed a network in the clear. A hub's `/push` takes no token, so it is open to all.
@@ -58,7 +58,7 @@ impl Reach {
         // One certificate serves both ports.
         let is_encrypted = http.is_encrypted() || s3.is_some_and(|ip| !ip.is_loopback());
         let host = labels::host_name().map(|name| name.to_ascii_lowercase());
-        // On loopback, nobody calls this machine by a name that it did not give itself.
+        // On loopback, the machine's network names are not needed.
         let at_home = host.as_deref().filter(|_| is_encrypted);
         let names = names(at_home, &http.names.0);
         let address = (!listening.ip().is_loopback()).then(|| {
@@ -106,8 +106,8 @@ impl Reach {
         }
     }
 
-    /// Whether `host`, as a request has it, is this node. A name that somebody else may give an address is
-    /// none: by such a name, any page in a browser could reach a machine that the browser can reach.
+    /// Whether a request's `host` is this node. Names whose DNS someone else may control are rejected: through such a
+    /// name, any web page could reach any machine that the browser can reach.
     pub(crate) fn is_own(&self, host: &str, way: &Way) -> bool {
         let standard = if way.is_encrypted { 443 } else { 80 };
         let Some((name, port)) = split(host, standard) else { return false };
@@ -136,13 +136,13 @@ pub(crate) fn split(host: &str, standard: u16) -> Option<(String, u16)> {
     Some((bare.to_ascii_lowercase(), port))
 }
 
-/// The names of this machine at home, and those that its owner gave the node.
+/// This machine's names on the home network, and those that the owner configured.
 fn names(host: Option<&str>, given: &[Name]) -> BTreeSet<String> {
     let is_name =
         |host: &&str| host.bytes().all(|b| b.is_ascii_alphanumeric() || b == b'-' || b == b'.');
     let host = host.filter(|host| !host.is_empty()).filter(is_name);
     let at_home = host.into_iter().flat_map(|host| {
-        // A host name may be a whole one.
+        // The host name may be fully qualified.
         let short = host.split('.').next().unwrap_or(host);
         let under = HOME_DOMAINS.map(|domain| format!("{short}.{domain}"));
         under.into_iter().chain([short.to_owned()])
@@ -169,7 +169,7 @@ fn own_addresses(listening: IpAddr) -> Vec<IpAddr> {
     found
 }
 
-/// The address that other machines are told: the owner's, else the one that is most likely to work.
+/// The advertised address: the configured one, or else the one most likely to work.
 fn address(
     given: &[Name],
     own: &[IpAddr],
@@ -252,7 +252,7 @@ pub(crate) mod tests {
     }
 
     #[test]
-    fn others_are_told_the_address_that_works() {
+    fn a_reachable_address_is_advertised() {
         let own = ["192.168.1.4", "fd00::4", "127.0.0.1"].map(|ip| ip.parse().unwrap());
         let given = [Name { host: "pi.example.org".into(), port: Some(8443) }];
         assert_eq!(address(&given, &own, Some("pi.lan"), None, 3000), "pi.example.org:8443");

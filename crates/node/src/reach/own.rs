@@ -60,7 +60,7 @@ pub(super) struct Own {
 #[derive(Clone, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(super) struct Authority {
-    /// Names beyond home that it may vouch for.
+    /// Names outside the home network that it may sign for.
     names: Vec<String>,
     expires_s: u64,
     pub(super) certificate: String,

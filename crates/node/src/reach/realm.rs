@@ -1,4 +1,4 @@
-//! The certificates that a node shows below the authority of its realm.
+//! The node's certificates that chain to the realm's authority.
 //!
 //! A client refuses a whole certificate for one name that its authority may not vouch for. The node's first certificate has
 //! such names, like the bare host name. So the names of the home get a second one, and a name of the realm beyond home a third.

@@ -15,7 +15,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
 
-/// How often the node looks whether its certificate is to be replaced.
+/// How often the node checks whether its certificate needs replacing.
 const LOOK: Duration = Duration::from_secs(3_600);
 
 /// The certificates of this node.
@@ -36,11 +36,11 @@ struct Source {
 
 /// The certificates in use.
 pub(crate) struct Current {
-    /// The one for all names of this node: its own, or its owner's.
+    /// The certificate for all of this node's names: generated, or supplied by the owner.
     pub(crate) own: Arc<Certified>,
-    /// Those below the authority of the realm.
+    /// The certificates that chain to the realm's authority.
     of_realm: Vec<Arc<Certified>>,
-    /// Whether clients may dial an address beyond home that a router passes on to this node.
+    /// Whether clients may dial a public address that a router forwards to this node.
     is_forwarded: bool,
     /// The node's own authority in PEM; none with a certificate of the owner.
     pub(crate) authority: Option<String>,
@@ -51,7 +51,7 @@ pub(crate) struct Certified {
     pub(crate) config: Arc<ServerConfig>,
     /// In DER.
     pub(crate) certificate: CertificateDer<'static>,
-    /// The node's word that the certificate is its own.
+    /// The node's signature, which proves that the certificate is its own.
     pub(crate) signature: [u8; 64],
     /// The names for which it is chosen.
     names: Vec<String>,
@@ -73,7 +73,7 @@ impl Tls {
         self.current.load_full()
     }
 
-    /// Takes the certificates for the realm's names and authority. Blocks.
+    /// Updates the certificates for the realm's names and authority. Blocks.
     pub(super) fn follow(&self, directory: &Directory) {
         *self.directory.lock() = Some(directory.clone());
         self.reload();

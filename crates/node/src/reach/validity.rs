@@ -41,7 +41,7 @@ impl Validity {
         Ok(Self { from_s: limit_passed_at(0).unwrap_or(0), until_s })
     }
 
-    /// Of the certificate in the files of a stopped node, if it has one. Makes and renews nothing.
+    /// The validity of a stopped node's stored certificate, if it has one. Creates and renews nothing.
     pub(crate) fn stored(dir: &Path, http: &Http) -> Result<Option<Self>> {
         let file = data_dir::tls(dir);
         if !http.certificate.as_os_str().is_empty() {

@@ -1,4 +1,4 @@
-//! Making a data directory of a backup, or putting a backup in the place of a node's realm. All functions block.
+//! Restores a backup into a new data directory, or over a node's realm. All functions block.
 
 use super::{Purpose, RESTORING, for_a_try, remove_leftover, settings, swap};
 use crate::callers::LOCAL;
@@ -13,7 +13,7 @@ use std::path::{Path, PathBuf};
 /// The result of the restore of a backup, or of its dry run.
 #[derive(Clone, Debug)]
 pub struct RestoredBackup {
-    /// The realm that the backup gave.
+    /// The restored realm.
     pub unpacked: Unpacked,
     /// The new place of the realm that was there before. None for a dry run, and if there was none.
     pub previous: Option<PathBuf>,
@@ -49,7 +49,7 @@ pub fn restore_backup(dir: &Path, source: Source, purpose: Purpose) -> Result<Re
 /// A realm that was used is never replaced by another realm.
 fn check_fits(dir: &Path, realm: &str) -> Result<()> {
     let folder = data_dir::realm(dir);
-    // A realm that no longer says its id is damaged, and a restore is the remedy.
+    // A realm whose id is unreadable is damaged, and a restore is the remedy.
     let used = || Realm::found_in(&folder).ok().flatten().filter(|_| folder.join("log").exists());
     let reason = if !dir.join(format!("{NODE_KEY}.key")).exists() {
         "is not empty, and belongs to no node".into()

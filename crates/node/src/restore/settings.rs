@@ -11,7 +11,7 @@ use toml::{Table, Value};
 /// The settings as the backup has them, if the node runs with others.
 const ORIGINAL: &str = "config/host.of-backup.toml";
 
-/// Writes the settings that fit any machine over the defaults in `dir`. Gives a sentence about the other settings.
+/// Writes the machine-independent settings over the defaults in `dir`. Returns a note about the other settings.
 pub(super) fn restore(dir: &Path, original: Vec<u8>) -> Result<Option<String>> {
     let file = data_dir::config_file(dir);
     let defaults = std::fs::read(&file).map_err(data_dir::failed("read", &file))?;

@@ -1,8 +1,7 @@
 //! Pictures and pages of this machine's plugins.
 //!
-//! HTML of a plugin is foreign code to the page. It gets an address and a policy of its own: a frame in which
-//! no script runs and nothing is loaded. A frame sends no token, so the address holds a ticket that counts
-//! once.
+//! A plugin's HTML is untrusted, so it gets its own address and policy: a frame that runs no script and loads nothing.
+//! A frame sends no token, so the address contains a single-use ticket.
 
 use super::{admitted::Admitted, refusal::Reply};
 use crate::{host::Host, house::required_grant};
@@ -23,7 +22,7 @@ use std::time::{Duration, Instant};
 
 /// Where frames find pages of plugins, without a token.
 pub(super) const PAGES: &str = "/plugin-pages/";
-/// A ticket counts for this time.
+/// How long a ticket is valid.
 const TICKET_LASTS: Duration = Duration::from_secs(60);
 /// Pages that wait for a frame. The oldest goes first, so that they stay within some megabytes.
 const TICKETS_MAX: usize = 16;
@@ -55,7 +54,7 @@ impl Tickets {
         text
     }
 
-    /// The page that the ticket is for. It does not count again.
+    /// Redeems a ticket, and returns its page.
     fn take(&self, text: &str) -> Option<String> {
         let mut tickets = self.0.lock();
         let at = tickets.iter().position(|ticket| ticket.text == text)?;
@@ -135,7 +134,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_ticket_counts_once_and_old_ones_go() {
+    fn tickets_are_single_use_and_old_ones_are_dropped() {
         let tickets = Tickets::default();
         let first = tickets.give("a".into());
         assert_eq!(tickets.take(&first).as_deref(), Some("a"));

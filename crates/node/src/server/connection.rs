@@ -9,13 +9,13 @@ use tokio::net::TcpStream;
 use tokio_rustls::{LazyConfigAcceptor, server::TlsStream};
 use tokio_util::either::Either;
 
-/// How a client begins TLS. No HTTP begins so.
+/// The first byte of a TLS handshake. No HTTP request starts with it.
 const HANDSHAKE: u8 = 0x16;
 
 /// The connection under HTTP.
 pub(super) type Stream = Either<TcpStream, TlsStream<TcpStream>>;
 
-/// A connection that has begun.
+/// An established connection.
 pub(super) struct Opened {
     pub(super) stream: Stream,
     pub(super) way: Way,
@@ -23,7 +23,7 @@ pub(super) struct Opened {
     pub(super) shown: Option<Arc<Certified>>,
 }
 
-/// Shakes hands if the client wants it.
+/// Performs the TLS handshake if the client starts one.
 ///
 /// # Errors
 /// When the network or the handshake fails.

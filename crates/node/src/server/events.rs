@@ -47,8 +47,8 @@ pub(super) async fn events(
     let start = start(&headers, from)?;
     let watched = Watched::Events { program, topics };
     let watcher = Watcher::open(&host, caller, watched, start).await?;
-    // A browser makes an event `error` itself when a connection breaks, so `refused` is what a page
-    // listens to. Older programs know the other name.
+    // A browser fires its own `error` event when a connection breaks, so pages listen for `refused`. Older programs
+    // expect `error`.
     Ok(respond(watcher, |error| (refused("refused", error) + &refused("error", error)).into()))
 }
 

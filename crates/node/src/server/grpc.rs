@@ -102,7 +102,7 @@ impl Node for Grpc {
 }
 
 impl Grpc {
-    /// All that is told of `watched`, each as the message that `show` makes of it.
+    /// Streams the updates for `watched`, converting each to a message with `show`.
     async fn follow<T: Send + 'static>(
         &self,
         caller: Caller,
@@ -128,7 +128,7 @@ impl Grpc {
     }
 }
 
-/// From index `from` on, where 0 is now; of that entry only the news behind the position `after`.
+/// Starts at index `from`, where 0 means now. Within that entry, skips updates up to position `after`.
 fn start(from: u64, after: Option<u32>) -> Start {
     match (from, after) {
         (0, _) => Start::Now,
@@ -177,11 +177,11 @@ async fn answer(host: &Host, caller: &Caller, envelope: v1::Envelope) -> SubmitR
     SubmitReply { session, sequence, ..reply }
 }
 
-/// Submits all that comes, a window at once, and answers in the order of arrival.
+/// Submits the incoming envelopes, a window at a time, and answers in order of arrival.
 ///
-/// Each submission takes its place in the channel of replies before it is read, so a client that
-/// does not read its answers stops being read itself, while what is under way always ends. All run
-/// in this task: they reach the realm in order.
+/// Each submission reserves a slot in the reply channel before it is read. So a client that does not read its replies
+/// gets backpressure, while submissions in flight always finish. All run in this task, so they reach the realm in
+/// order.
 async fn submit_all(
     host: Arc<Host>,
     caller: Caller,

@@ -1,7 +1,7 @@
-//! Who is let in at all.
+//! Authenticates requests before they reach a route.
 //!
-//! Any page in a browser can send requests to this node. Three things keep it out: it has no token; its Origin is not
-//! ours; and a name that somebody else lets resolve to this machine (rebinding) is not a Host of ours.
+//! Any web page can send requests to this node. Three checks keep it out: it has no token, its Origin is not ours, and
+//! a name that it points at this machine (DNS rebinding) is not one of our Hosts.
 
 use super::refusal::Refusal;
 use super::{board, cross_origin, identity, own_pages, page, push};
@@ -16,17 +16,17 @@ use axum::middleware::Next;
 use axum::response::{IntoResponse, Redirect, Response};
 use std::sync::Arc;
 
-/// Served without a token, beside the files of pages and what a ticket opens: whether the process
-/// lives and takes requests, and what shows that this node is the right one. Only a hub's `/push` besides.
+/// Paths that need no token: liveness, readiness, and proof of the node's identity. The only others are page files,
+/// ticket addresses and a hub's `/push`.
 const OPEN_PATHS: [&str; 5] =
     ["/healthz", "/readyz", identity::IDENTITY, identity::CERTIFICATE, identity::AUTHORITY];
 const GRPC: &str = "application/grpc";
 
-/// The way on for a request that is not refused.
+/// What happens to a request that is not refused.
 enum Admission {
-    /// To its route, with a caller unless the route is open.
+    /// It goes to its route, with a caller unless the route is open.
     Enters(Option<Caller>),
-    /// The guard has the answer.
+    /// The guard answers it directly.
     Answered(Response),
 }
 
@@ -124,7 +124,7 @@ fn encrypted_address(request: &Request, names: Option<&Names>, way: &Way) -> Opt
     Some(format!("https://{host}{path}"))
 }
 
-/// Whether `host`, as a request has it, is the realm.
+/// Whether a request's `host` is a name of the realm.
 fn is_realm(host: &str, names: Option<&Names>) -> bool {
     names.zip(split(host, 443)).is_some_and(|(names, (host, _))| names.has(&host))
 }
@@ -162,7 +162,7 @@ fn bearer(headers: &HeaderMap) -> Option<&str> {
     scheme.eq_ignore_ascii_case("bearer").then(|| token.trim())
 }
 
-/// HTTP/1 says where it wants to go in `Host`, HTTP/2 in the authority, and a client may say both.
+/// HTTP/1 names the target in `Host`, HTTP/2 in the authority, and a client may send both.
 fn check_host(
     headers: &HeaderMap,
     authority: Option<&str>,
@@ -187,7 +187,7 @@ fn check_host(
 
 fn check_origin(headers: &HeaderMap, reach: &Reach, way: &Way) -> Result<()> {
     let Some(origin) = only(headers, header::ORIGIN)? else { return Ok(()) };
-    // Something before the node may do the encryption for it.
+    // A proxy in front of the node may terminate TLS.
     let encrypted = origin.strip_prefix("https://");
     let plain = origin.strip_prefix("http://").filter(|_| !way.is_encrypted);
     if encrypted.or(plain).is_some_and(|host| reach.is_own(host, way)) {
@@ -240,7 +240,7 @@ mod tests {
     }
 
     #[test]
-    fn what_comes_in_the_clear_from_elsewhere_is_refused() {
+    fn unencrypted_remote_requests_are_refused() {
         let from_here = way("192.168.1.4", false);
         let from_elsewhere = Way { is_from_here: false, ..from_here };
         assert!(check_encrypted(&reach(3000), &from_here).is_ok());
@@ -250,7 +250,7 @@ mod tests {
     }
 
     #[test]
-    fn a_person_who_leaves_out_https_is_sent_there() {
+    fn a_browser_is_redirected_to_https() {
         let (from_here, names) = (way("192.168.1.4", false), Names::default());
         let from_elsewhere = Way { is_from_here: false, ..from_here };
         let visit = |host: &str, path: &str| Request::get(path).header(header::HOST, host);

@@ -129,7 +129,7 @@ pub(super) struct SubmitRequest {
     envelope_base64: String,
 }
 
-/// An encoded envelope, or JSON with one in base64, for who signs but does not speak gRPC.
+/// Accepts an encoded envelope, or JSON with one in base64, from clients that sign but do not use gRPC.
 async fn submit(
     Admitted { host, caller }: Admitted,
     headers: HeaderMap,
@@ -156,7 +156,7 @@ async fn submit(
     Ok(Json(json!({ "outcomes": shown })))
 }
 
-/// A client whose connection breaks before the first event has no id yet. This header tells where it has to go on.
+/// A client whose connection breaks before the first event has no id yet. This header tells it where to resume.
 async fn add_index_header(State(host): State<Arc<Host>>, request: Request, next: Next) -> Response {
     let index = *host.realm.applied().borrow();
     let mut response = next.run(request).await;
@@ -200,7 +200,7 @@ async fn no_such_path(uri: Uri) -> Refusal {
     .into()
 }
 
-/// A body that is small enough and comes in time.
+/// Reads a body within the size limit and the timeout.
 pub(super) async fn read_body(host: &Host, body: Body) -> Reply<Bytes> {
     let patience_ms = host.settings.http.body_timeout_ms;
     let limit = althing_rpc::REQUEST_BYTES_MAX;
@@ -220,7 +220,7 @@ pub(super) async fn read_body(host: &Host, body: Body) -> Reply<Bytes> {
 
 pub(super) fn from_json<T: DeserializeOwned>(field: &str, text: &[u8]) -> Result<T> {
     let refused = |error: serde_json::Error| Error::invalid(format!("{field}: {error}"));
-    // Where the text is no JSON at all, this says; the other reader refuses what has two meanings.
+    // The first pass reports invalid JSON. The second rejects ambiguous input.
     serde_json::from_slice::<IgnoredAny>(text).map_err(refused)?;
     serde_json::from_value(json::read(field, text)?).map_err(refused)
 }

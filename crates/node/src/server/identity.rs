@@ -15,7 +15,7 @@ use serde_json::{Value, json};
 use sha2::{Digest, Sha256};
 use std::sync::Arc;
 
-/// The node's word that its certificate is its own.
+/// The node's signed proof that its certificate is its own.
 pub(super) const IDENTITY: &str = "/v1/identity";
 /// The certificate that vouches for this node alone.
 pub(super) const CERTIFICATE: &str = "/v1/certificate";

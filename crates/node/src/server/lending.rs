@@ -7,14 +7,14 @@ use althing_operations::{Authority, Caller, Freshness};
 use althing_protocol::{Error, RequiredGrant, Result, SYS};
 use axum::extract::Path;
 
-/// Some chunks lie in the clear, and the keys open all others. So both need a grant that reaches every path.
+/// Some chunks are stored unencrypted, and the keys decrypt all others. So both need a grant that covers every path.
 async fn check(host: &Host, caller: &Caller) -> Result<()> {
     if host.realm.observes() {
         return Err(Error::conflict("capsules: an observer has none; ask a member of the realm"));
     }
     let allow = || host.allow(caller, &RequiredGrant::new(SYS, GET_KEYS).at("/"));
     if allow().is_err() {
-        // An observer takes a refusal for final, so a new grant must count.
+        // An observer treats a refusal as final, so check again with the latest grants.
         host.realm.view(Freshness::Linearizable).await?;
     }
     allow()

@@ -8,7 +8,7 @@ use std::time::Duration;
 /// After a refusal, the node reads the rest of the body for this long.
 const LINGER: Duration = Duration::from_secs(2);
 
-/// A body that is read on after a refusal. A socket that closes with unread bytes takes the refusal along.
+/// A body that is drained after a refusal. Closing a socket with unread bytes would lose the error response.
 pub(super) struct Lingering(Option<BodyDataStream>);
 
 impl Lingering {

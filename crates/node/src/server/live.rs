@@ -25,14 +25,14 @@ use std::time::Duration;
 use tokio::sync::watch;
 use tokio::time::{Instant, Interval, MissedTickBehavior, interval, sleep_until};
 
-/// How often house and readings are looked at, and whether the reader may still read.
+/// How often to poll the house and the readings, and to check that the reader is still authorised.
 const LOOK: Duration = Duration::from_secs(1);
-/// Between two words about the log.
+/// The minimum interval between log events.
 const LOG_PAUSE: Duration = Duration::from_millis(250);
-/// A comment after so long without an event, so that both sides know the other is there.
+/// After this long without an event, a comment is sent as a keep-alive.
 const KEEP_ALIVE: Duration = Duration::from_secs(15);
 
-/// `GET /v1/live`. The id of an event is the index that the reader has been told of.
+/// `GET /v1/live`. An event's id is the last index sent to the reader.
 pub(super) async fn live(
     Admitted { host, caller }: Admitted,
     headers: HeaderMap,
@@ -67,13 +67,13 @@ struct Live {
     applied: watch::Receiver<u64>,
     looks: Interval,
     readings: Feed,
-    /// Revision of the house that was told last; 0 is none.
+    /// The last revision of the house that was sent; 0 for none.
     house: u64,
-    /// Index that was told last.
+    /// The last index that was sent.
     told: u64,
     /// Whether the reader does not know yet how far the log is.
     is_new: bool,
-    /// The log may be told of again from then on.
+    /// The earliest time for the next log event.
     log_from: Instant,
     ready: VecDeque<Event>,
     _permit: Permit,
@@ -84,7 +84,7 @@ impl Live {
         host.allow(&caller, &house::required_grant())?;
         let applied = host.realm.applied();
         let now = *applied.borrow();
-        // An index that is not there yet is of a log that is gone: the realm was restored.
+        // An index past the end belongs to an old log: the realm was restored.
         let last = last.filter(|last| *last <= now);
         let mut looks = interval(LOOK);
         looks.set_missed_tick_behavior(MissedTickBehavior::Delay);
@@ -139,7 +139,7 @@ impl Live {
         self.poll_readings().await
     }
 
-    /// Tells the readings that are new to the reader, as far as its grants reach.
+    /// Sends the new readings that the reader's grants allow.
     async fn poll_readings(&mut self) -> Result<()> {
         let news = self.readings.next().await?;
         let news = news.visible(&self.host.read_check(&self.caller, althing_readings::need(""))?);

@@ -1,4 +1,4 @@
-//! `GET /v1/log`: entries as NDJSON, or as they lie in the log.
+//! `GET /v1/log`: entries as NDJSON, or as raw records.
 
 use super::admitted::Admitted;
 use super::http::parameters;
@@ -27,7 +27,7 @@ struct LogParameters {
     limit: Option<u64>,
     #[serde(default, deserialize_with = "flag")]
     follow: bool,
-    /// As they lie in the log, for observers.
+    /// Raw records, for observers.
     #[serde(default, deserialize_with = "flag")]
     bytes: bool,
     /// With the results, for observers that run nothing.
@@ -35,7 +35,7 @@ struct LogParameters {
     results: bool,
 }
 
-/// A line an entry. An error on the way is the last line.
+/// One line per entry. An error during the stream becomes the last line.
 pub(super) async fn log(Admitted { host, caller }: Admitted, uri: Uri) -> Reply<Response> {
     let LogParameters { from, limit, follow, bytes, results } = parameters(&uri)?;
     if (bytes && limit.is_some()) || (results && !bytes) {

@@ -1,4 +1,4 @@
-//! The listener: connections, their limits and their end.
+//! The listener: accepts, limits and closes connections.
 
 mod admitted;
 pub(crate) mod board;
@@ -46,15 +46,15 @@ use tokio::task::JoinSet;
 use tokio::time::{Instant, sleep_until, timeout_at};
 use tower::util::MapRequest;
 
-/// Streams of one HTTP/2 connection at once.
+/// The most concurrent streams per HTTP/2 connection.
 const HTTP2_STREAMS_MAX: u32 = 512;
-/// Head of a request: names and values, in bytes.
+/// The maximum size of a request's headers, in bytes.
 const HEAD_BYTES_MAX: usize = 16 << 10;
-/// How often an HTTP/2 client must show that it is there.
+/// The HTTP/2 keep-alive interval.
 const HTTP2_PING: Duration = Duration::from_secs(30);
 /// A listener that cannot accept (too many open files) tries again after this.
 const ACCEPT_RETRY: Duration = Duration::from_millis(100);
-/// The answer to one connection too many.
+/// The response to a connection over the limit.
 const FULL: &[u8] = b"HTTP/1.1 503 Service Unavailable\r\nretry-after: 1\r\nconnection: close\r\n\
     content-length: 0\r\n\r\n";
 
@@ -64,7 +64,7 @@ pub(crate) async fn run(listener: TcpListener, s3: Option<TcpListener>, host: Ar
     tokio::join!(accept(listener, router(&host), &host), s3);
 }
 
-/// Serves one port. Each port has its own room for connections.
+/// Serves one port. Each port has its own connection limit.
 async fn accept(listener: TcpListener, router: Router, host: &Arc<Host>) {
     let settings = &host.settings.http;
     let room = Arc::new(Semaphore::new(settings.connections_max));
@@ -111,7 +111,7 @@ async fn accept(listener: TcpListener, router: Router, host: &Arc<Host>) {
 fn router(host: &Arc<Host>) -> Router {
     let http = http::routes(Arc::clone(host)).with_state(Arc::clone(host));
     let grpc = grpc::routes(grpc::Grpc { host: Arc::clone(host) });
-    // The guard stands before everything, unknown paths included.
+    // The guard runs before every route, including unknown paths.
     http.merge(grpc).layer(from_fn_with_state(Arc::clone(host), guard::watch))
 }
 
@@ -131,7 +131,7 @@ fn builder(head_timeout: Duration) -> Builder<TokioExecutor> {
     builder
 }
 
-/// Says so and hangs up, without waiting for anything.
+/// Sends a 503 and closes the connection, without waiting.
 fn refuse(mut stream: TcpStream) {
     let _ = stream.try_write(FULL);
     spawn(async move {

@@ -15,7 +15,7 @@ use std::{path::Path, sync::Arc};
 use tokio::fs;
 use tokio_util::codec::{BytesCodec, FramedRead};
 
-/// The beginning of their addresses.
+/// The URL prefix of these pages.
 pub(super) const PAGES: &str = "/pages/";
 
 /// The module `althing/page` of the SDK for JavaScript. So a page needs no bundler.

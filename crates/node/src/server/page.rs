@@ -30,7 +30,7 @@ struct File {
 
 const FILES: &[File] = include!(concat!(env!("OUT_DIR"), "/site.rs"));
 
-/// Scripts, styles, requests and frames of this origin only, and no page around this one.
+/// Allows scripts, styles, requests and frames from this origin only, and forbids embedding the page.
 const POLICY: &str = "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self' data:; \
     font-src 'self'; frame-src 'self'; worker-src 'self'; manifest-src 'self'; base-uri 'none'; form-action 'none'; \
     frame-ancestors 'none'; connect-src 'self'";
@@ -76,9 +76,9 @@ fn member_sources(host: &Host) -> String {
 
 impl File {
     fn answer(&self, asked: &HeaderMap, policy: &str) -> Response {
-        // A browser that keeps the page may keep its policy too.
+        // A browser that caches the page may cache its policy too.
         let hash = blake3::Hasher::new().update(self.bytes).update(policy.as_bytes()).finalize();
-        // Weak: the compressed bytes are others.
+        // A weak ETag, because the compressed bytes differ.
         let tag = format!("W/\"{}\"", &hash.to_hex()[..16]);
         let keep = if self.is_hashed { "public, max-age=31536000, immutable" } else { "no-cache" };
         let own = [
@@ -150,7 +150,7 @@ mod tests {
     }
 
     #[test]
-    fn a_hashed_file_is_kept_and_the_page_is_asked_for_again() {
+    fn hashed_files_are_cached_and_the_page_is_revalidated() {
         let file = |path, is_hashed| File { path, bytes: b"x", gzip: Some(b"z"), is_hashed };
         let script = file("/assets/a-1.js", true).answer(&HeaderMap::new(), POLICY);
         assert!(

@@ -1,4 +1,4 @@
-//! The port of S3. A request proves itself by its signature, which covers the host, so the guard is not needed.
+//! The S3 port. Requests are authenticated by their signature, which covers the host, so the guard is not needed.
 
 use super::lingering::Lingering;
 use crate::host::Host;

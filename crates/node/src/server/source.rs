@@ -1,4 +1,4 @@
-//! The files and streams for observers: the log as it lies, the state, images, and this node's signatures.
+//! The files and streams for observers: the raw log, the state, images, and this node's signatures.
 //!
 //! All of it is `GET`, so anything that fetches files can keep a copy of a realm.
 
@@ -19,7 +19,7 @@ use serde_json::{Value, json};
 use std::sync::Arc;
 
 const BYTES: &str = "application/octet-stream";
-/// A piece of a body.
+/// The maximum size of a body chunk.
 const PIECE_BYTES_MAX: usize = 1 << 20;
 
 pub(super) async fn genesis(Admitted { host, caller }: Admitted) -> Reply<Response> {
@@ -65,7 +65,7 @@ pub(super) async fn head(Admitted { host, caller }: Admitted, uri: Uri) -> Reply
     })))
 }
 
-/// A file with the state of now, and this node's signature of it. Asking keeps the file for a while.
+/// Offers a file with the current state, and this node's signature of it. Each request keeps the file for a while.
 pub(super) async fn offer(Admitted { host, caller }: Admitted) -> Reply<Json<Value>> {
     host.allow_log(&caller)?;
     let (outgoing, signature) = host.realm.offer_state().await?;
@@ -132,7 +132,7 @@ pub(super) async fn image(
     Ok(part(start, size, pieces))
 }
 
-/// Where the wanted part begins: `Range: bytes=N-`, as a client sends that goes on.
+/// The offset in `Range: bytes=N-`, which a client sends to resume a download.
 fn start(headers: &HeaderMap) -> Result<u64> {
     let Some(range) = headers.get(header::RANGE) else { return Ok(0) };
     let start =
@@ -142,7 +142,7 @@ fn start(headers: &HeaderMap) -> Result<u64> {
     })
 }
 
-/// The bytes from `start` on of something that has `size`.
+/// Responds with the bytes from `start` on, out of `size` in total.
 fn part(
     start: u64,
     size: u64,
@@ -168,7 +168,7 @@ mod tests {
     use axum::http::HeaderValue;
 
     #[test]
-    fn a_client_goes_on_where_it_was() {
+    fn a_range_header_sets_the_resume_offset() {
         let of = |range: &'static str| {
             start(&HeaderMap::from_iter([(header::RANGE, HeaderValue::from_static(range))]))
         };

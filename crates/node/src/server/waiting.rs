@@ -26,7 +26,7 @@ use tokio::net::TcpListener;
 use tokio::task::JoinSet;
 use tonic::{Request, Response, Status, Streaming};
 
-/// For the head of a request.
+/// The timeout for a request's headers.
 const HEAD_WAIT: Duration = Duration::from_secs(10);
 /// How long callers are asked to wait, in milliseconds.
 const RETRY_MS: u64 = 1_000;
@@ -38,7 +38,7 @@ pub(crate) async fn serve(listener: &TcpListener, room: Room) -> Infallible {
     loop {
         tokio::select! {
             accepted = listener.accept() => match accepted {
-                // From elsewhere, no token may come in the clear.
+                // Remote clients must not send a token unencrypted.
                 Ok((stream, _)) if !connection::way(&stream).is_ok_and(|way| way.is_from_here) => {}
                 Ok((stream, _)) => {
                     let service = TowerToHyperService::new(router.clone());
@@ -81,7 +81,7 @@ impl Room {
     async fn answer(&self, request: Request<CallRequest>) -> Result<CallReply> {
         let token = request.metadata().get("authorization").and_then(|value| value.to_str().ok());
         let token = token.and_then(|value| value.strip_prefix("Bearer "));
-        // Grants cannot be asked yet: so only the operator of this machine helps.
+        // Grants cannot be checked yet, so only this machine's operator may upload.
         if token
             .and_then(|token| self.callers.authenticate(token))
             .is_none_or(|it| it.name != LOCAL)

@@ -16,7 +16,7 @@ use std::convert::Infallible;
 use std::time::Duration;
 use tokio::time::timeout;
 
-/// A comment after so long without a change, so that both sides know the other is there.
+/// After this long without a change, a comment is sent as a keep-alive.
 const KEEP_ALIVE: Duration = Duration::from_secs(15);
 
 #[derive(Deserialize)]
@@ -63,7 +63,7 @@ pub(super) fn start(headers: &HeaderMap, from: Option<u64>) -> Result<Start> {
     })
 }
 
-/// The news of `watcher`, as server-sent events. If there is a reason for the end, it comes last.
+/// Streams the updates of `watcher` as server-sent events. An error that ends the stream is sent last.
 pub(super) fn respond(watcher: Watcher, last: fn(&Error) -> Bytes) -> Response {
     let later_start = watcher.later_start.map(|first| [(althing_rpc::FROM, first)]);
     let chunks = stream_of(watcher, |watcher| Box::pin(chunk(watcher)));
@@ -74,9 +74,9 @@ pub(super) fn respond(watcher: Watcher, last: fn(&Error) -> Bytes) -> Response {
     (headers, later_start, Body::from_stream(chunks)).into_response()
 }
 
-/// All that is there, or a comment.
+/// All pending updates, or a keep-alive comment.
 async fn chunk(watcher: &mut Watcher) -> Result<Option<Bytes>> {
-    // Cutting `next` short loses nothing.
+    // `next` is cancel-safe.
     let Ok(told) = timeout(KEEP_ALIVE, watcher.next()).await else {
         return Ok(Some(Bytes::from_static(b":\n\n")));
     };
@@ -94,7 +94,7 @@ mod tests {
     use axum::http::HeaderValue;
 
     #[test]
-    fn a_last_id_comes_before_an_index() {
+    fn last_event_id_takes_precedence_over_from() {
         let of = |id: &[u8]| {
             let id = HeaderValue::from_bytes(id).unwrap();
             start(&HeaderMap::from_iter([(LAST_EVENT_ID.parse().unwrap(), id)]), Some(7))

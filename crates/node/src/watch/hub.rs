@@ -1,4 +1,4 @@
-//! The one reader of the log, and the news that it keeps for all watchers.
+//! The single log reader, and the buffer of recent updates that all watchers share.
 
 use super::news::{News, NewsBatch, of_entries};
 use super::watched::Watched;
@@ -13,21 +13,21 @@ use std::time::Duration;
 use tokio::sync::watch;
 use tokio::time::{sleep, timeout};
 
-/// News in memory, in bytes.
+/// The size of the update buffer, in bytes.
 const KEPT_BYTES_MAX: usize = 16 << 20;
-/// News that a watcher is told at once, in bytes; all of an entry comes together.
+/// The most bytes of updates per batch. An entry's updates are never split.
 const TOLD_BYTES_MAX: usize = 1 << 20;
 const FOLLOWER: Follower = Follower { entries_max: 4_096, bytes_max: 4 << 20 };
-/// Between two looks at the log: the news of many entries wake each watcher once.
+/// The pause between reads of the log, so that many entries wake each watcher only once.
 const PAUSE: Duration = Duration::from_millis(10);
 /// Watchers that are woken at once. A write passes through many tasks, and each may wait for all of them.
 const GROUP_WATCHERS_MAX: usize = 16;
-/// After a group was woken, for each of its watchers: many watchers are told less often, and more at once.
+/// The pause after waking a group, per watcher in it. With many watchers, batches become fewer and larger.
 const PAUSE_PER_WATCHER: Duration = Duration::from_micros(50);
-/// How often an idle reader looks whether anybody watches still.
+/// How often the idle reader checks whether any watchers remain.
 const IDLE_CHECK: Duration = Duration::from_secs(5);
 
-/// The last news, and the watchers that wait for more.
+/// Recent updates, and the watchers that wait for more.
 pub(crate) struct Hub {
     realm: Arc<Realm>,
     recent: Mutex<Recent>,
@@ -37,22 +37,22 @@ pub(crate) struct Hub {
 struct Recent {
     news: VecDeque<Arc<News>>,
     bytes: usize,
-    /// All news from this entry on are here, up to the entry before `next`.
+    /// The buffer has all updates from this entry up to, but not including, `next`.
     from: u64,
     next: u64,
-    /// The news that watchers were told since the last look at the log, by the thing watched and the entry.
+    /// The batches sent since the last read of the log, by watch target and entry.
     told: HashMap<(Arc<Watched>, u64), Arc<NewsBatch>>,
     /// Each tells its watchers which entry will be read next.
     groups: Vec<watch::Sender<u64>>,
     is_read: bool,
 }
 
-/// The news from an entry on, as far as they are in memory.
+/// The buffered updates from an entry on.
 pub(super) enum Since {
     Here(Arc<NewsBatch>),
     /// Nothing yet.
     Nothing,
-    /// More than is in memory.
+    /// The entry is older than the buffer.
     Before,
 }
 
@@ -61,7 +61,7 @@ impl Hub {
         Arc::new(Self { realm, recent: Mutex::default() })
     }
 
-    /// Gives a watcher the entry that is read next. While no watcher has such a receiver, nobody reads the log.
+    /// Subscribes a watcher to the index that is read next. The log is only read while such a receiver exists.
     pub(super) fn join(self: &Arc<Self>) -> watch::Receiver<u64> {
         let mut recent = self.recent.lock();
         if !std::mem::replace(&mut recent.is_read, true) {
@@ -85,14 +85,14 @@ impl Hub {
 }
 
 impl Recent {
-    /// Goes on behind the last entry. A watcher that stands further back is told so.
+    /// Restarts after the last entry. A watcher that is further back gets an error.
     fn begin_anew(&mut self, realm: &Realm) {
         let next = *realm.applied().borrow() + 1;
         let groups = std::mem::take(&mut self.groups);
         *self = Self { from: next, next, groups, is_read: self.is_read, ..Self::default() };
     }
 
-    /// Takes the news of the entries before `next`, and forgets the oldest for them.
+    /// Adds the updates of the entries before `next`, evicting the oldest to make room.
     fn take(&mut self, news: Vec<Arc<News>>, next: u64) {
         self.bytes += news.iter().map(|news| news.weight()).sum::<usize>();
         self.news.extend(news);
@@ -116,15 +116,14 @@ impl Recent {
         &self.groups[place]
     }
 
-    /// Wakes the watchers of a group, if there is such a group. Returns how many they are.
+    /// Wakes the watchers of a group, if it exists. Returns their number.
     fn wake(&self, group: usize) -> Option<u32> {
         let group = self.groups.get(group)?;
         group.send_replace(self.next);
         u32::try_from(group.receiver_count()).ok()
     }
 
-    /// Whether the reader is to end. The next watcher starts another one, so nothing but this may say that
-    /// nobody reads.
+    /// Whether the reader should exit. The next watcher starts a new one, so only this function may clear `is_read`.
     fn is_left(&mut self) -> bool {
         self.is_read = self.groups.iter().any(|group| group.receiver_count() > 0);
         !self.is_read
@@ -143,7 +142,7 @@ impl Recent {
     }
 }
 
-/// Chooses from entry `next` on, up to `end` or as much as a watcher is told at once.
+/// Selects the matching updates from entry `next` on, up to `end` or the batch limit.
 fn choose(news: &VecDeque<Arc<News>>, watched: &Watched, next: u64, end: u64) -> Arc<NewsBatch> {
     let first = news.partition_point(|news| news.index < next);
     let (mut chosen, mut bytes) = (Vec::new(), 0);
@@ -158,7 +157,7 @@ fn choose(news: &VecDeque<Arc<News>>, watched: &Watched, next: u64, end: u64) ->
     NewsBatch::new(chosen, end)
 }
 
-/// Reads the log while anybody watches.
+/// Reads the log as long as there are watchers.
 async fn read(hub: Arc<Hub>) {
     let mut applied = hub.realm.applied();
     while !hub.recent.lock().is_left() {
@@ -223,7 +222,7 @@ mod tests {
     }
 
     #[test]
-    fn those_who_watch_the_same_are_told_the_same_in_whole_entries() {
+    fn watchers_of_one_target_share_batches_of_whole_entries() {
         let (one, other) = (Watched::Prefix(b"/".to_vec()), Watched::Prefix(b"/".to_vec()));
         let (one, other) = (Arc::new(one), Arc::new(other));
         let mut recent = Recent { from: 5, next: 5, ..Recent::default() };
@@ -238,7 +237,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_too_much_is_forgotten_by_entries() {
+    fn a_full_buffer_evicts_whole_entries() {
         let watched = Arc::new(Watched::Key(b"/a".to_vec()));
         let mut recent = Recent { from: 1, next: 1, ..Recent::default() };
         recent.take(changes(1, &[1, 1]), 2);

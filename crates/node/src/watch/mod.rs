@@ -1,8 +1,8 @@
 //! Changes of keys and events of programs, for their watchers.
 //!
-//! One task reads the log, however many watchers there are, and keeps the last news in memory. A
-//! watcher that begins further back reads the log itself until it is there. A watcher that then falls behind
-//! the news in memory reads too slowly, and is told so: so a slow reader costs nobody anything.
+//! One task reads the log for all watchers, and buffers recent updates in memory. A watcher that starts further back
+//! reads the log itself until it catches up. If it later falls behind the buffer, it gets an error, so a slow reader
+//! does not affect the others.
 
 mod hub;
 mod news;
@@ -23,22 +23,22 @@ use news::{NewsBatch, of_entries};
 use std::sync::Arc;
 use std::time::Duration;
 
-/// How often a watcher with nothing to tell asks whether its reader may still read.
+/// How often an idle watcher checks that its reader is still authorised.
 const IDLE_CHECK: Duration = Duration::from_secs(5);
 const FOLLOWER: Follower = Follower { entries_max: 1_024, bytes_max: 1 << 20 };
 
 /// Where a watcher begins.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Start {
-    /// With the next entry.
+    /// At the next entry.
     Now,
-    /// With the news of an entry; entry 0 is the first that is kept.
+    /// At the given entry. 0 is the first entry that is kept.
     Entry(u64),
-    /// Behind news that were received: an entry, and a position there.
+    /// After the last update received: an entry, and a position in it.
     After(u64, u32),
 }
 
-/// The news of one thing, without end.
+/// An endless stream of updates for one target.
 pub(crate) struct Watcher {
     host: Arc<Host>,
     caller: Caller,
@@ -46,16 +46,16 @@ pub(crate) struct Watcher {
     need: RequiredGrant,
     next: u64,
     after: Option<(u64, u32)>,
-    /// If the caller asked for entries from before its right, the first entry that it sees.
+    /// If the caller asked for entries from before it had access, the first entry that it may see.
     pub(crate) later_start: Option<u64>,
-    /// Whether it has been level with the log once.
+    /// Whether it has caught up with the log at least once.
     is_level: bool,
     watching: tokio::sync::watch::Receiver<u64>,
     _permit: Permit,
 }
 
 impl Watcher {
-    /// Opens the news of `watched`. `caller` needs the grants for reading it.
+    /// Starts watching `watched`. `caller` needs the grants for reading it.
     pub(crate) async fn open(
         host: &Arc<Host>,
         caller: Caller,
@@ -89,7 +89,7 @@ impl Watcher {
         })
     }
 
-    /// The next news in order, at least one; `None` when the node stops.
+    /// The next updates in order, at least one; `None` when the node stops.
     pub(crate) async fn next(&mut self) -> Result<Option<VisibleNews>> {
         loop {
             self.host.allow(&self.caller, &self.need)?;
@@ -105,7 +105,7 @@ impl Watcher {
                 Since::Before if self.is_level => return Err(self.too_slow()),
                 Since::Before => self.read().await?,
             };
-            // The check comes after the news, so its grants are no older.
+            // Create the check after reading the updates, so that its grants are at least as new.
             let check = self.host.read_check(&self.caller, self.need.clone())?;
             let check = check.with_past(&self.host.realm).await?;
             self.next = told.next;
@@ -118,7 +118,7 @@ impl Watcher {
         }
     }
 
-    /// News that are no longer in memory.
+    /// Reads updates that are no longer buffered from the log.
     async fn read(&mut self) -> Result<Arc<NewsBatch>> {
         check_is_kept(&self.host, &self.watched, self.next)?;
         let entries = FOLLOWER.page(&self.host.realm, self.next, u64::MAX).await?;

@@ -8,7 +8,7 @@ use axum::body::Bytes;
 use prost::Message;
 use std::sync::{Arc, OnceLock};
 
-/// One thing that an entry did.
+/// One update: a key change or an event of an entry.
 #[derive(Debug)]
 pub(crate) struct News {
     /// Index of the entry.
@@ -37,7 +37,7 @@ impl News {
             What::Change(change) => change.key.len() + change.value.as_ref().map_or(0, Vec::len),
             What::Event(event) => event.program.len() + event.topic.len() + event.data.len(),
         };
-        // The text has all of it once more, and may have it in base64.
+        // The encoded text is a second copy, possibly in base64.
         200 + 3 * bytes
     }
 
@@ -57,7 +57,7 @@ impl News {
     }
 }
 
-/// The news of entries, in order. Keys and events are counted apart.
+/// The updates of `entries`, in order. Keys and events are numbered separately.
 ///
 /// # Errors
 /// `not-found` when the result of an entry is no longer kept.
@@ -95,11 +95,11 @@ fn events_of(entry: &LogEntry) -> Result<impl Iterator<Item = (u32, v1::Event)>>
     Ok(numbered.map(|(position, (_, event))| (position, event)))
 }
 
-/// News that a watcher is told at once. Watchers of one thing that stand at the same entry share them.
+/// Updates that are sent together. Watchers with the same target and position share a batch.
 #[derive(Debug)]
 pub(super) struct NewsBatch {
     pub(super) news: Vec<Arc<News>>,
-    /// The entry to go on from.
+    /// The entry to continue from.
     pub(super) next: u64,
     text: OnceLock<Bytes>,
 }
@@ -109,7 +109,7 @@ impl NewsBatch {
         Arc::new(Self { news, next, text: OnceLock::new() })
     }
 
-    /// The part after the news at `place`: an entry and a position there.
+    /// The updates after `place`: an entry, and a position in it.
     pub(super) fn behind(self: Arc<Self>, place: (u64, u32)) -> Arc<Self> {
         let is_new = |news: &Arc<News>| (news.index, news.position) > place;
         if self.news.first().is_none_or(is_new) {
@@ -124,7 +124,7 @@ impl NewsBatch {
             What::Change(change) => check.past(&change.key, news.index).is_some(),
             What::Event(_) => check.past("", news.index).is_some(),
         };
-        // Watchers that see all of the news share them, and so encode them once.
+        // Watchers that may see the whole batch share it, so it is encoded only once.
         let told = match self.news.iter().all(|news| passes(&news)) {
             true => self,
             false => Self::new(self.news.iter().filter(passes).cloned().collect(), self.next),
@@ -133,7 +133,7 @@ impl NewsBatch {
     }
 }
 
-/// News that have passed a watcher's check. Only this type gives news to the routes.
+/// Updates that have passed a watcher's access check. Routes only get updates through this type.
 pub(crate) struct VisibleNews(Arc<NewsBatch>);
 
 impl VisibleNews {
@@ -161,7 +161,7 @@ mod tests {
     }
 
     #[test]
-    fn events_of_a_retry_are_told_once_and_move_no_position() {
+    fn events_of_a_retry_are_sent_once_and_keep_their_positions() {
         let outcome = |index, topics: [&str; 2]| {
             let events = topics.map(event).to_vec();
             v1::Outcome { index, events, ..v1::Outcome::default() }

@@ -9,7 +9,7 @@ use std::fmt;
 pub(crate) enum Watched {
     /// Changes of one key.
     Key(Vec<u8>),
-    /// Changes of all keys that begin so.
+    /// Changes of all keys with this prefix.
     Prefix(Vec<u8>),
     /// Events of one program or of all, on these topics or on all.
     Events { program: Option<String>, topics: Vec<String> },

@@ -1,4 +1,4 @@
-//! The data directory: made whole, held by one process, and the same after a restart.
+//! The data directory: created atomically, locked by one process, and unchanged by a restart.
 
 #![allow(clippy::unwrap_used, clippy::expect_used)]
 
@@ -11,7 +11,7 @@ use std::os::unix::fs::PermissionsExt;
 use std::path::Path;
 
 #[test]
-fn what_exists_is_not_overwritten() {
+fn existing_files_are_not_overwritten() {
     let home = tempfile::tempdir().unwrap();
     let dir = data_dir(&home);
     let first = make(&dir);
@@ -58,7 +58,7 @@ fn an_empty_directory_may_be_used() {
 }
 
 #[test]
-fn only_the_owner_reads_it_and_all_keys_differ() {
+fn the_directory_is_private_and_all_keys_differ() {
     let home = tempfile::tempdir().unwrap();
     let made = make(&data_dir(&home));
     assert_ne!(made.node, made.local);

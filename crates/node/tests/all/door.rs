@@ -1,4 +1,4 @@
-//! Who is let in: tokens, Host, Origin, and how much.
+//! Authentication and admission: tokens, Host, Origin, and limits.
 
 #![allow(clippy::unwrap_used, clippy::expect_used)]
 
@@ -34,7 +34,7 @@ async fn nothing_but_health_and_the_page_is_open_without_a_token() {
 }
 
 #[tokio::test]
-async fn a_wrong_token_is_no_token() {
+async fn a_wrong_token_is_rejected() {
     let test = TestNode::start().await;
     let almost = format!("{}x", test.token);
     for token in [almost.as_str(), "", "Bearer", &test.token[1..]] {
@@ -71,7 +71,7 @@ async fn a_token_that_is_revoked_is_gone_and_never_shown_again() {
     let test = TestNode::start().await;
     let made = test.output("action:token.create.v1", json!({"name": "phone"})).await;
     let token = made["token"].as_str().unwrap();
-    // It came in, and may do nothing yet.
+    // The token is accepted, but has no grants yet.
     let denied = test.call_as(token, "query:kv.get.v1", json!({"key": "/a"})).await;
     assert_eq!((denied.status, denied.kind().as_str()), (403, "denied"));
     assert!(denied.message().contains("grant"), "{}", denied.message());
@@ -104,7 +104,7 @@ async fn a_caller_does_what_its_key_is_granted() {
 }
 
 #[tokio::test]
-async fn a_rate_that_is_used_up_says_when_to_come_back() {
+async fn an_exceeded_rate_limit_says_when_to_retry() {
     let flags = [("limits.rate_per_second", "1"), ("limits.burst", "256")];
     let test = TestNode::start_with(&flags).await;
     let instruction = json!({"program": "sys", "method": "put", "args_base64": "CgFhEgFi"});
@@ -128,7 +128,7 @@ async fn one_stream_more_than_the_limit_is_refused_until_one_ends() {
 }
 
 #[tokio::test]
-async fn one_connection_more_than_the_limit_is_told_so() {
+async fn a_connection_over_the_limit_is_refused() {
     let test = TestNode::start_with(&[("http.connections_max", "1")]).await;
     let mut first = test.request("GET", "/v1/log?follow").open().await;
     common::json_line(&mut first).await;
@@ -140,7 +140,7 @@ async fn one_connection_more_than_the_limit_is_told_so() {
 #[tokio::test]
 async fn a_client_that_does_not_finish_its_first_request_is_cut_off() {
     let test = TestNode::start_with(&[("http.head_timeout_ms", "100")]).await;
-    // The first bytes of both HTTP versions: nobody can tell yet which it is.
+    // Include prefixes from which the server cannot tell the HTTP version yet.
     for beginning in ["", "P", "PRI * HTTP/2.0\r\n", "GET / HTTP/1.1\r\nhost: a"] {
         let mut stream = TcpStream::connect(test.node.address()).await.unwrap();
         stream.write_all(beginning.as_bytes()).await.unwrap();

@@ -43,7 +43,7 @@ async fn an_address_serves_ranges_of_one_version_of_one_file() {
 }
 
 #[tokio::test]
-async fn a_pdf_shows_and_nothing_runs() {
+async fn a_pdf_is_shown_inline_and_no_file_runs_scripts() {
     let test = TestNode::start().await;
     let fetch = async |content_type| {
         put(&test, "/a", content_type, "<script></script>").await;

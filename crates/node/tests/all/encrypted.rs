@@ -1,4 +1,4 @@
-//! Connections from beyond this machine, and the tokens that every node takes.
+//! Remote connections, and the tokens that every node accepts.
 
 #![allow(clippy::unwrap_used)]
 
@@ -12,7 +12,7 @@ async fn open_to_all() -> TestNode {
     TestNode::start_with(&[("http.listen", "0.0.0.0:0")]).await
 }
 
-/// A token whose key may read below `/a`, and which names a node with this key at the place of `node`.
+/// A token that may read below `/a`, and that lists the key `named` at the address of `node`.
 async fn token(node: &TestNode, named: PublicKey) -> AccessToken {
     let address = format!("127.0.0.1:{}", node.node.address().port());
     let token = AccessToken::new(&[7; 32], node.made.realm, vec![Contact { address, key: named }]);
@@ -70,7 +70,7 @@ async fn a_token_lasts_as_long_as_the_realm_knows_its_key() {
     let own = own.rfind(|grant| grant["subject"] == format!("key:{key}")).unwrap();
     node.output("action:grant.revoke.v1", json!({ "id": own["id"] })).await;
     assert_eq!(ask().await.status, 401);
-    // What is granted to everybody opens no door.
+    // A grant to everybody does not make an unknown token valid.
     let any = json!({ "subject": "any", "program": "sys", "method": "list" });
     node.output("action:grant.add.v1", any).await;
     assert_eq!(ask().await.status, 401);

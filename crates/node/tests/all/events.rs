@@ -1,4 +1,4 @@
-//! Events: over SSE and gRPC, live, filtered, and picked up where one was cut off.
+//! Events over SSE and gRPC: live, filtered, and resumed after a disconnect.
 
 #![allow(clippy::unwrap_used, clippy::expect_used)]
 
@@ -50,7 +50,7 @@ async fn deploy(test: &TestNode, program: &str, image: &Hash) -> u64 {
 }
 
 #[tokio::test]
-async fn sse_goes_on_after_the_last_event_received() {
+async fn sse_resumes_after_the_last_event_received() {
     let test = TestNode::start().await;
     let image = upload(&test).await;
     let mut live = test.request("GET", "/v1/events?program=sys").open().await;
@@ -147,7 +147,7 @@ async fn a_cursor_ahead_of_the_log_is_refused() {
         );
         assert!(refused.body.contains("is beyond the end of the log"), "{}", refused.body);
     }
-    // What comes next can be waited for.
+    // A client may wait for the next entry.
     let next = test.request("GET", &format!("/v1/events?program=sys&from={}", last + 1));
     line_with(&mut next.open().await, "HTTP/1.1 200").await;
 }

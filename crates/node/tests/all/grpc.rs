@@ -34,7 +34,7 @@ fn failure(outcome: &v1::Outcome) -> Option<Kind> {
 }
 
 #[tokio::test]
-async fn what_is_put_is_got() {
+async fn get_returns_the_stored_value() {
     let test = TestNode::start().await;
     let mut grpc = test.grpc().await;
     let mut call = async |operation: &str, input: Value| {
@@ -54,7 +54,7 @@ async fn what_is_put_is_got() {
 }
 
 #[tokio::test]
-async fn the_author_acts_and_a_retry_is_done_once() {
+async fn an_envelope_runs_as_its_author_and_a_retry_applies_once() {
     let test = TestNode::start().await;
     let mut grpc = test.grpc().await;
     let session = open(&test, &mut grpc).await;
@@ -144,7 +144,7 @@ async fn an_envelope_over_the_limit_is_refused() {
 }
 
 #[tokio::test]
-async fn a_stream_answers_in_order_and_goes_on_after_a_refusal() {
+async fn a_stream_answers_in_order_and_continues_after_a_refusal() {
     let test = TestNode::start().await;
     let mut grpc = test.grpc().await;
     let session = open(&test, &mut grpc).await;
@@ -172,14 +172,14 @@ async fn a_stream_answers_in_order_and_goes_on_after_a_refusal() {
 }
 
 #[tokio::test]
-async fn a_client_that_reads_no_answers_is_not_read_either() {
+async fn a_client_that_reads_no_replies_gets_backpressure() {
     const STALLED: std::time::Duration = std::time::Duration::from_secs(1);
     let test = TestNode::start_with(&[("limits.stream_window", "4")]).await;
     let mut grpc = test.grpc().await;
     let session = open(&test, &mut grpc).await;
     let large = vec![sys::put("/large", vec![0; 60_000])];
     submit(&mut grpc, test.signed(&test.founder, session, 1, large)).await.unwrap();
-    // Question and answer are both large: what the transport holds is soon full.
+    // Request and response are both large, so the transport's buffers fill quickly.
     let get = v1::Op { op: Some(v1::op::Op::Get(v1::Get { key: b"/large".to_vec() })) };
     let unused = v1::Put { key: b"/unused".to_vec(), value: vec![0; 200_000] };
     let unused = v1::Op { op: Some(v1::op::Op::Put(unused)) };
@@ -208,7 +208,7 @@ async fn a_client_that_reads_no_answers_is_not_read_either() {
 }
 
 #[tokio::test]
-async fn the_log_is_the_bytes_as_stored() {
+async fn log_returns_the_stored_bytes() {
     let test = TestNode::start().await;
     let mut grpc = test.grpc().await;
     let session = open(&test, &mut grpc).await;

@@ -8,7 +8,7 @@ use prost::Message;
 use serde_json::{Value, json};
 
 #[tokio::test]
-async fn what_is_put_is_got_under_either_spelling() {
+async fn get_returns_the_stored_value_under_either_spelling() {
     let test = TestNode::start().await;
     let put = json!({"key": "/a", "value": "one"});
     let first = test.output("action:kv.put.v1", put).await;
@@ -31,7 +31,7 @@ async fn a_value_of_the_largest_size_fits_as_base64() {
 }
 
 #[tokio::test]
-async fn what_is_not_understood_is_named() {
+async fn errors_name_the_invalid_part_of_a_request() {
     let test = TestNode::start().await;
     let call =
         async |body: Value| test.request("POST", "/v1/call").body(body.to_string()).send().await;

@@ -1,4 +1,4 @@
-//! The stream of a page, and the house that it tells.
+//! The page's live stream, and the house that it reports.
 
 #![allow(clippy::unwrap_used, clippy::expect_used)]
 
@@ -46,7 +46,7 @@ async fn put(test: &TestNode, key: &str) -> u64 {
 }
 
 #[tokio::test]
-async fn a_new_page_gets_the_house_and_then_what_is_new() {
+async fn a_new_page_gets_the_house_and_then_updates() {
     let test = TestNode::start().await;
     let mut live = test.request("GET", "/v1/live").open().await;
     assert!(line_with(&mut live, "content-type: ").await.starts_with("text/event-stream"));
@@ -63,7 +63,7 @@ async fn a_new_page_gets_the_house_and_then_what_is_new() {
 }
 
 #[tokio::test]
-async fn many_entries_are_few_events_and_the_last_one_is_among_them() {
+async fn entries_are_coalesced_into_few_events_including_the_last() {
     let test = TestNode::start().await;
     let mut live = test.request("GET", "/v1/live").open().await;
     next(&mut live, "log").await;
@@ -81,7 +81,7 @@ async fn many_entries_are_few_events_and_the_last_one_is_among_them() {
 }
 
 #[tokio::test]
-async fn a_page_that_comes_back_is_told_what_it_missed_and_no_more() {
+async fn a_reconnecting_page_gets_only_what_it_missed() {
     let test = TestNode::start().await;
     let resume = |id: String| test.request("GET", "/v1/live").header("last-event-id", &id).open();
     let seen = put(&test, "/a").await;
@@ -89,12 +89,12 @@ async fn a_page_that_comes_back_is_told_what_it_missed_and_no_more() {
     let mut live = resume(seen.to_string()).await;
     assert_eq!(event(&mut live).await.0, "house");
     assert_eq!(next(&mut live, "log").await.1["index"], missed);
-    // One that missed nothing hears of the log when there is something.
+    // A page that missed nothing gets a log event only for a new entry.
     let mut live = resume(missed.to_string()).await;
     assert_eq!(event(&mut live).await.1, Some(missed));
     let later = put(&test, "/c").await;
     assert_eq!(next(&mut live, "log").await.1["index"], later);
-    // One that knows more than there is gets the present.
+    // A page whose index is past the end gets the current state.
     let mut live = resume((later + 1_000).to_string()).await;
     assert_eq!(event(&mut live).await.0, "house");
     assert_eq!(next(&mut live, "log").await.1["index"], later);
@@ -161,7 +161,7 @@ async fn a_page_that_is_closed_frees_its_place() {
 }
 
 #[tokio::test]
-async fn low_disk_needs_a_person() {
+async fn low_disk_is_reported_as_a_problem() {
     // No disk has so much room.
     let test = TestNode::start_with(&[("data.disk_low_water_bytes", "9000000000000000000")]).await;
     let mut live = test.request("GET", "/v1/live").open().await;

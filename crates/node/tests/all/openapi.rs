@@ -21,7 +21,7 @@ async fn an_operation_has_a_path_of_its_own() {
     {
         assert_eq!(call(&test, path, r#"{"key": "/a"}"#).await.json()["value"], "b", "{path}");
     }
-    // Who has nothing to say need not send an empty object.
+    // An empty input needs no body.
     assert_eq!(call(&test, "query:name.list.v1", "").await.status, 200);
 }
 
@@ -66,7 +66,7 @@ async fn the_document_knows_every_operation() {
 }
 
 #[tokio::test]
-async fn a_type_is_there_once_and_has_a_plain_name() {
+async fn each_type_appears_once_with_a_plain_name() {
     let document = TestNode::start().await.get("/v1/openapi.json").await.json();
     let schemas = &document["components"]["schemas"];
     for (operation, name) in [
@@ -83,7 +83,7 @@ async fn a_type_is_there_once_and_has_a_plain_name() {
 }
 
 #[tokio::test]
-async fn every_reference_of_the_document_leads_somewhere() {
+async fn every_reference_in_the_document_resolves() {
     let test = TestNode::start().await;
     let document = test.get("/v1/openapi.json").await.json();
     let mut references = BTreeSet::new();

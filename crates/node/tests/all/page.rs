@@ -1,4 +1,4 @@
-//! The page: who gets it, and what a browser is told about it.
+//! The page: access control and response headers.
 
 #![allow(clippy::unwrap_used, clippy::expect_used)]
 
@@ -35,7 +35,7 @@ async fn the_page_and_its_assets_need_no_token_and_run_nothing_foreign() {
 }
 
 #[tokio::test]
-async fn a_browser_asks_for_the_page_again_and_gets_it_once() {
+async fn revalidating_the_page_returns_not_modified() {
     let test = TestNode::start().await;
     let get = || HttpRequest::new(test.node.address(), "GET", "/");
     let first = get().send().await;

@@ -1,4 +1,4 @@
-//! Changes of keys: from now on, from an entry on, and behind one that was received.
+//! Watching keys: from now, from an entry, and after the last change received.
 
 #![allow(clippy::unwrap_used, clippy::expect_used)]
 
@@ -18,7 +18,7 @@ async fn put(test: &TestNode, key: &str, value: &str) -> u64 {
 }
 
 #[tokio::test]
-async fn a_watcher_hears_of_its_keys_alone_and_goes_on_where_it_was() {
+async fn a_watcher_gets_only_its_keys_and_can_resume() {
     let test = TestNode::start().await;
     let first = put(&test, "/notes/a", "1").await;
     let mut live = test.request("GET", "/v1/watch?prefix=/notes/").open().await;
@@ -33,7 +33,7 @@ async fn a_watcher_hears_of_its_keys_alone_and_goes_on_where_it_was() {
     assert_eq!((&change["key"], &change["deleted"]), (&json!("/notes/a"), &json!(true)));
     drop(live);
 
-    // What is past reads as what is present.
+    // Past changes have the same form as live ones.
     let path = format!("/v1/watch?key=/notes/a&from={first}");
     let mut past = test.request("GET", &path).open().await;
     assert_eq!(line_with(&mut past, "id: ").await, format!("{first}.0"));
@@ -44,7 +44,7 @@ async fn a_watcher_hears_of_its_keys_alone_and_goes_on_where_it_was() {
 }
 
 #[tokio::test]
-async fn grpc_tells_the_same() {
+async fn grpc_reports_the_same_changes() {
     let test = TestNode::start().await;
     let mut node = test.grpc().await;
     let asked = WatchRequest { key: b"/a".to_vec(), is_prefix: true, from: 0, after: None };
@@ -100,7 +100,7 @@ async fn a_grant_for_a_folder_shows_no_key_whose_name_merely_begins_alike() {
     assert_eq!(changes.message().await.unwrap().unwrap().key, b"/phone/a");
 }
 
-/// Submits instructions as one entry, and gives its index.
+/// Submits instructions as one entry, and returns its index.
 async fn submit(test: &TestNode, instructions: Vec<v1::Instruction>) -> u64 {
     let shown = instructions.iter().map(|each| {
         let args = BASE64.encode(&each.args);
@@ -126,7 +126,7 @@ async fn first_of_cut_log(test: &TestNode) -> u64 {
 
 /// Wherever the log is cut: the last entry that is gone deleted a key, and the first that is kept as well.
 #[tokio::test]
-async fn a_delete_where_the_log_is_cut_is_told_or_refused_and_never_left_out() {
+async fn a_delete_at_the_log_cut_is_reported_or_refused_but_never_skipped() {
     // More than a segment of the log.
     const ENTRIES: usize = 6;
     const VALUE_BYTES: usize = 900_000;
@@ -179,7 +179,7 @@ async fn a_hostile_last_id_is_refused_and_harms_nobody() {
             assert_eq!(refused.status, status, "{path} {id:?}: {refused:?}");
         }
     }
-    // A position that no change has: what comes behind it is the next entry.
+    // No change has this position, so the stream continues with the next entry.
     let beyond = format!("{index}.4294967295");
     let request = test.request("GET", "/v1/watch?key=/a").header("last-event-id", &beyond);
     let mut resumed = request.open().await;
@@ -188,9 +188,9 @@ async fn a_hostile_last_id_is_refused_and_harms_nobody() {
     assert_eq!(line_with(&mut resumed, "id: ").await, format!("{next}.0"));
 }
 
-/// A reader that stops reading is behind what is in memory some day.
+/// A reader that stops reading eventually falls behind the buffer.
 #[tokio::test]
-async fn a_slow_reader_is_told_so_and_holds_nobody_up() {
+async fn a_slow_reader_gets_an_error_and_does_not_block_others() {
     const VALUE_BYTES: usize = 900_000;
     let test = TestNode::start().await;
     let mut slow = test.request("GET", "/v1/watch?prefix=/large/").open().await;
@@ -206,6 +206,6 @@ async fn a_slow_reader_is_told_so_and_holds_nobody_up() {
     assert_eq!(told, "");
     let why = line_with(&mut slow, "data: ").await;
     assert!(why.contains("its reader is too slow"), "{why}");
-    // Then the stream ends: nobody waits for more from it.
+    // The stream then ends, so the client does not wait for more.
     tokio::io::copy(&mut slow, &mut tokio::io::sink()).await.unwrap();
 }

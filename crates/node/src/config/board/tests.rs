@@ -41,7 +41,7 @@ fn the_file_of_a_real_board_runs_in_a_simulation() {
 }
 
 #[test]
-fn a_bad_key_is_refused_by_its_name() {
+fn the_error_for_a_bad_key_names_it() {
     for (line, words) in [
         ("kind = \"pi\"", "`linux`"),
         ("ic2 = \"/dev/i2c-1\"", "ic2"),

@@ -21,7 +21,7 @@ fn texts(facts: &Facts, absent: &[u64]) -> Vec<String> {
 }
 
 #[test]
-fn voters_that_do_not_reach_each_other_are_no_spare_votes() {
+fn voters_that_cannot_reach_each_other_are_not_spare_votes() {
     let told = told(part, 3);
     assert_eq!(told[1], "3 machines agree. Without kitchen-pi, nothing can be written.");
     assert!(told[2].starts_with("members-apart: desktop and attic cannot reach"), "{told:?}");
@@ -105,7 +105,7 @@ fn the_only_owner_and_the_only_voter_are_named() {
 }
 
 #[test]
-fn each_machine_shows_the_needs_of_the_others() {
+fn each_machine_shows_the_problems_of_the_others() {
     let full = althing_capsules::Report { full: true, paths: 1, ..Default::default() };
     let told =
         told(|facts| facts.reports.get_mut(&3).unwrap().needs.extend(capsules::problems(&full)), 3);
@@ -116,7 +116,7 @@ fn each_machine_shows_the_needs_of_the_others() {
 }
 
 #[test]
-fn a_learner_that_is_often_off_is_no_need() {
+fn a_learner_that_is_often_off_is_not_a_problem() {
     let asleep = |is_marked: bool| {
         move |facts: &mut Facts| {
             let laptop = &mut facts.members[3].shown;
@@ -159,7 +159,7 @@ fn many_elections_name_the_slow_machine_and_the_setting() {
 }
 
 #[test]
-fn files_without_a_backup_are_not_well() {
+fn files_without_a_backup_are_not_reported_as_healthy() {
     let told = told(|facts| facts.capsules.paths = 235, 1);
     assert_eq!(told[0], "Nothing is broken, but the files have no backup.");
 }

@@ -1,4 +1,4 @@
-//! Houses and the words for them.
+//! The text that is generated for various houses.
 #![allow(clippy::unwrap_used)]
 
 mod failures;
@@ -11,7 +11,7 @@ use althing_realm::MemberNow;
 const NOW_US: u64 = 1_772_643_651_000_000;
 const MINUTE_US: u64 = 60_000_000;
 
-/// A house of so many voters, all well; the first one leads and tells.
+/// A house of `voters` healthy voters. The first is the leader and the reporting node.
 fn well(voters: u64) -> Facts {
     let named = ["kitchen-pi", "desktop", "attic", "nas", "garage"];
     let shown: Vec<_> =
@@ -81,7 +81,7 @@ fn told(change: impl FnOnce(&mut Facts), voters: u64) -> Vec<String> {
 }
 
 #[test]
-fn a_house_that_is_well_needs_nobody() {
+fn a_healthy_house_has_no_problems() {
     for (voters, rest) in [
         (1, "One machine has everything. With three, one may fail, and nothing is lost."),
         (2, "2 machines agree. Both are needed."),
@@ -133,7 +133,7 @@ fn a_machine_that_is_away_has_a_time_and_a_consequence() {
 }
 
 #[test]
-fn without_a_quorum_that_comes_first() {
+fn a_lost_quorum_is_reported_first() {
     let change = |facts: &mut Facts| {
         silence(facts, 2, MINUTE_US);
         silence(facts, 3, MINUTE_US);
@@ -156,7 +156,7 @@ fn without_a_quorum_that_comes_first() {
 }
 
 #[test]
-fn an_election_needs_nobody_until_it_lasts() {
+fn an_election_is_a_problem_only_if_it_takes_too_long() {
     let since = |us: u64| {
         move |facts: &mut Facts| {
             (facts.leader, facts.leaderless_since_us) = (None, Some(NOW_US - us));
@@ -173,7 +173,7 @@ fn an_election_needs_nobody_until_it_lasts() {
 }
 
 #[test]
-fn what_a_machine_says_of_itself_is_told() {
+fn faults_that_a_machine_reports_are_shown() {
     for (id, why, us, expected) in [
         (
             1,
@@ -235,7 +235,7 @@ fn a_node_that_stopped_says_only_that() {
 }
 
 #[test]
-fn messages_that_were_not_delivered_need_a_person_for_a_day_after_the_newest() {
+fn dead_letters_are_a_problem_for_a_day_after_the_newest() {
     let letters = |count: u64, hours: u64| {
         let newest_us = Some(NOW_US - hours * 3_600_000_000);
         told(move |facts| (facts.letters, facts.newest_letter_us) = (count, newest_us), 1)
@@ -346,7 +346,7 @@ fn sensors_that_are_silent_are_named_unless_their_machine_is_away() {
 }
 
 #[test]
-fn a_report_does_not_cover_a_need_that_is_hidden_or_unread() {
+fn a_report_does_not_cover_a_hidden_or_unread_problem() {
     let mut facts = well(3);
     assert!(report::of(&facts).unknown.is_empty());
     silence(&mut facts, 2, MINUTE_US);
@@ -365,7 +365,7 @@ fn a_report_names_the_machine_that_is_full() {
 }
 
 #[test]
-fn a_fact_that_cannot_be_read_is_a_need() {
+fn an_unreadable_fact_is_a_problem() {
     let mut facts = well(1);
     let failed = Err(althing_protocol::Error::internal("the disk fails"));
     facts.silences = facts.unknown.unless("sensors", failed, &["silent-*"]);

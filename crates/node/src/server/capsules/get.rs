@@ -93,8 +93,8 @@ fn beyond(size: u64) -> Response {
     ([(header::CONTENT_RANGE, format!("bytes */{size}"))], refusal).into_response()
 }
 
-/// The bytes that a header `Range` names; empty if they lie behind the end. None for a header that is malformed or
-/// has several ranges: RFC 9110 lets a server answer those with the whole.
+/// The byte range of a `Range` header; empty if it is past the end. None for a header that is malformed or has several
+/// ranges: RFC 9110 lets a server answer those with the whole file.
 fn range(header: &str, size: u64) -> Option<Range<u64>> {
     match header.strip_prefix("bytes=")?.trim().split_once('-')? {
         ("", length) => Some(size.saturating_sub(length.parse().ok()?)..size),

@@ -27,7 +27,7 @@ struct Parameters {
     size: Option<u64>,
     #[serde(rename = "type")]
     content_type: Option<String>,
-    /// An object of texts, in JSON.
+    /// A JSON object of strings.
     metadata: Option<String>,
 }
 

@@ -1,4 +1,4 @@
-//! The paths that are no operation.
+//! The endpoints that are not operations.
 
 use super::{Object, capsules, downloads, refusals, schemas, shared};
 use crate::server::http::{CallRequest, SubmitRequest};
@@ -212,7 +212,7 @@ fn probe(id: &str, whether: &str) -> Value {
     without_token(id, &format!("Reports whether {whether}."), "Yes.", "application/json", ok)
 }
 
-/// An endpoint without parameters that tells of the node itself.
+/// An endpoint without parameters that describes the node itself.
 fn of_node(id: &str, summary: &str, about: &str, kind: &str, schema: Value) -> Value {
     let responses = answers(refusals::without_body(), about, kind, schema);
     json!({ "operationId": id, "tags": ["node"], "summary": summary, "responses": responses })
@@ -234,7 +234,7 @@ fn stream(about: &str) -> Object {
     answers(refusals::without_body(), about, "text/event-stream", text())
 }
 
-/// A stream that tells where it begins.
+/// A stream that reports its starting index.
 fn resumable(about: &str) -> Object {
     let mut answers = stream(about);
     answers["200"]["headers"] = json!({

@@ -1,4 +1,4 @@
-//! Answers that are errors.
+//! Error responses.
 
 use super::{Object, shared};
 use serde_json::{Value, json};
@@ -30,7 +30,7 @@ const REALM: [Answer; 5] = [
     ),
 ];
 
-/// A request with a body, too.
+/// A request with a body can also get these.
 const BODY: [Answer; 3] = [
     (408, "Late", "`invalid`: the body did not arrive in time."),
     (413, "TooLarge", "`invalid`: the body was cut off, or is too large."),

@@ -1,8 +1,8 @@
 //! The Rust types of inputs and outputs, each once and under a name.
 //!
-//! A type has its name in Rust. If a client sends the type, the name ends with `Input`: the node reads a type by
-//! other rules than it writes it. If several types have one name, each gets the group of its first operation in
-//! front, like `KvPage`. If that does not part them, each gets the whole operation, and at last a number.
+//! A type keeps its Rust name. If clients send the type, the name ends with `Input`, because the node deserialises a
+//! type by different rules than it serialises it. If several types share a name, each is prefixed with the group of its
+//! first operation, like `KvPage`. If they still collide, each gets the whole operation name, and finally a number.
 
 use super::{Object, operations::identifier};
 use althing_operations::AddType;
@@ -40,7 +40,7 @@ impl Types {
         Self { generator: settings.into_generator(), ending, found: BTreeMap::new() }
     }
 
-    /// Collects a type of `operation` and the types in it. Gives a reference, which [`name`] makes valid.
+    /// Collects a type of `operation` and its nested types. Returns a reference, which [`name`] makes valid.
     pub(super) fn add(&mut self, operation: &str, add_type: AddType) -> Value {
         let added = add_type(&mut self.generator).to_value();
         let id = identifier(operation);

@@ -1,4 +1,4 @@
-//! A node of its own for each test, on a free port, and a client that sends what it is told.
+//! A separate node for each test, on a free port, and a client that sends raw requests.
 
 #![allow(dead_code, unreachable_pub, clippy::unwrap_used, clippy::expect_used)]
 
@@ -122,7 +122,7 @@ impl TestNode {
         NodeClient::with_interceptor(channel, Bearer(bearer))
     }
 
-    /// What `key` signs for this realm.
+    /// An envelope for this realm, signed by `key`.
     pub fn signed(
         &self,
         key: &SecretKey,
@@ -150,7 +150,7 @@ impl tonic::service::Interceptor for Bearer {
     }
 }
 
-/// A request over HTTP/1, as it is written: tests send what no client library would.
+/// A raw HTTP/1 request, so that tests can send what no client library would.
 pub struct HttpRequest {
     address: std::net::SocketAddr,
     line: String,
@@ -238,7 +238,7 @@ impl Reply {
         serde_json::from_str(&self.body).unwrap_or_else(|e| panic!("{e}: {self:?}"))
     }
 
-    /// The kind of the error that it is.
+    /// The error kind in the response.
     pub fn kind(&self) -> String {
         self.json()["error"]["kind"].as_str().unwrap_or("none").to_owned()
     }

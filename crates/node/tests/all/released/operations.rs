@@ -40,7 +40,7 @@ fn narrows(fact: &Fact, before: &[&Fact]) -> bool {
 }
 
 #[tokio::test]
-async fn operations_take_and_give_what_they_did() {
+async fn operation_inputs_and_outputs_stay_compatible() {
     let listed = TestNode::start().await.get("/v1/operations").await.json();
     let listed = listed["operations"].as_array().unwrap();
     let mut broken = Vec::new();

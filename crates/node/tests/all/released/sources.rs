@@ -7,7 +7,7 @@ use std::{
     path::Path,
 };
 
-/// Each line of `list` is `PLACE: NAME`. `find` gives the names that a place has today.
+/// Each line of `list` is `PLACE: NAME`. `find` returns the names that a place has today.
 fn assert_each_found(list: &str, find: fn(&str) -> BTreeSet<String>) {
     let mut places = BTreeMap::new();
     assert_none_lost(list, |line| {

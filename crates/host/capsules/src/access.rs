@@ -7,9 +7,9 @@ use althing_realm::Realm;
 
 pub(crate) use althing_protocol::capsules::GET_RAW;
 
-/// Puts a capsule without its `on-write` transforms.
+/// Permission to put a capsule without its `on-write` transforms.
 pub(crate) const PUT_RAW: &str = "put_raw";
-/// Has a node prepare a write that another key signs.
+/// Permission to have a node prepare a write that another key signs.
 pub(crate) const SEAL: &str = "seal";
 
 const OF_NODES: &str = "get|put|delete";
@@ -40,7 +40,7 @@ pub(crate) async fn allow_preparing(
     if may(context, SEAL, path) {
         return Ok(());
     }
-    // The denial advises a grant for the write, which would undo the reservation.
+    // The usual denial suggests a grant for the write, which would undo the reservation.
     context.allow(&need(method, path)).await.map_err(|error| match realm.grants() {
         Ok((grants, now_us)) if grants.is_reserved(&need(SEAL, path), now_us) => {
             error.at("if another key signs the write, a grant for sys/seal on this path is enough; otherwise")

@@ -37,7 +37,7 @@ pub const CAPSULE_STAT: Op<StatInput, Stat> = Op::new("query:capsule.stat.v1");
 pub const CAPSULE_LIST: Op<ListInput, CapsulePage> = Op::new("query:capsule.list.v1");
 /// Creates a capsule from an upload.
 pub const CAPSULE_PUT: Op<PutInput, Concluded> = Op::new("action:capsule.put.v1");
-/// Gives a capsule one more path.
+/// Copies a capsule to another path.
 pub const CAPSULE_COPY: Op<CopyInput, Concluded> = Op::new("action:capsule.copy.v1");
 /// Moves a capsule to another path.
 pub const CAPSULE_MOVE: Op<CopyInput, Concluded> = Op::new("action:capsule.move.v1");

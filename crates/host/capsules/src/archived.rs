@@ -1,4 +1,4 @@
-//! Reads the capsules in the state of a backup, without a node. The caller brings the chunks. All functions block.
+//! Reads the capsules in a backup's state, without a node. The caller supplies the chunks. All functions block.
 
 use crate::{
     attached,

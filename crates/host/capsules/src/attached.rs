@@ -41,7 +41,7 @@ pub fn removal(view: &View, path: &str) -> Result<Change> {
     Ok(names.iter().fold(Change::default(), |change, name| change.delete(&key(path, name))))
 }
 
-/// Whether the `head` of an entry has nothing but the result of indexing, which the nodes make for each file.
+/// Whether an entry's `head` holds only the indexing result, which the nodes create for every file.
 fn is_only_indexed(head: impl AsRef<[u8]>) -> bool {
     let head: serde_json::Value = serde_json::from_slice(head.as_ref()).unwrap_or_default();
     let is_bare = head["name"].is_null() && head["entry_type"].is_null();

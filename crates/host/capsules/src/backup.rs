@@ -18,7 +18,7 @@ pub use crate::store::{Refill, Root};
 /// Maximum size of a stored chunk.
 pub const CHUNK_BYTES_MAX: usize = STORED_BYTES_MAX;
 
-/// The chunks that the records of one state name. No collection deletes them while this value lives.
+/// The chunks referenced by the records of one state. No collection deletes them while this value lives.
 pub struct Needed {
     roots: Arc<Roots>,
     _hold: Arc<Hold>,
@@ -33,7 +33,7 @@ impl Needed {
         self.roots.each(take)
     }
 
-    /// Whether a record names this chunk of data itself. Lists may name it too.
+    /// Whether a record references this data chunk directly. Lists may reference it too.
     pub fn has_data_root(&self, name: Hash) -> bool {
         self.roots.contains(Root::data(name))
     }

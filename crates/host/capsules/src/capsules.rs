@@ -42,7 +42,7 @@ pub struct Options {
     pub gone_after: Duration,
     /// Whether the other members collect without this one while it is silent.
     pub is_often_off: bool,
-    /// For this time a placement program must give the same answer before data moves.
+    /// How long a placement program's answer must stay the same before data moves.
     pub steady_for: Duration,
     /// The time between two collections. None for never.
     pub collect_every: Option<Duration>,

@@ -73,7 +73,7 @@ impl Line {
         Ok(frame.inspect(|frame| self.counters.peer_received_bytes.add(frame.len() as u64)))
     }
 
-    /// The next frame of work that may take hours.
+    /// Waits for the next frame of a request that may take hours.
     async fn awaited(&mut self) -> Result<Bytes> {
         self.next()
             .await?

@@ -25,7 +25,7 @@ pub const PROGRAM: &str = "althing-models";
 /// an argument: a node refuses a program with another number.
 pub const GREETING: &str = "althing-models, interface 2\n";
 
-/// The variable that gives a worker for OCR its nice value. Without it, the worker takes the lowest priority.
+/// The environment variable for an OCR worker's nice value. Default: the lowest priority.
 pub const OCR_NICENESS: &str = "ALTHING_OCR_NICENESS";
 
 /// The work of a worker.

@@ -29,7 +29,7 @@ pub(crate) fn blank(scan: &mut Scan, range: Range<u64>) -> Result {
     Ok(())
 }
 
-/// For XMP whose length no container gives.
+/// For XMP without a container that states its length.
 pub(crate) fn blank_to_closing_tag(scan: &mut Scan, range: Range<u64>) -> Result {
     let mut xml = Vec::new();
     for bytes in [USUAL_BYTES_MAX, METADATA_BYTES_MAX] {

@@ -47,7 +47,7 @@ pub(crate) fn run(
     outlet.flush()
 }
 
-/// Gives `take` the whole chunks in `rest` and `piece` together, and leaves the other bytes in `rest`.
+/// Calls `take` for each full chunk of `rest` followed by `piece`, and leaves the remainder in `rest`.
 fn whole_chunks(
     rest: &mut Vec<u8>,
     mut piece: &[u8],

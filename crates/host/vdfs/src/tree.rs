@@ -103,7 +103,7 @@ impl Tree {
         Ok(Place { id: Some(id), ..Place::at(context, &path, methods).await? })
     }
 
-    /// Hands the entry at `place` to `reader`, off the reactor.
+    /// Calls `reader` with the entry at `place`, off the reactor.
     pub(crate) async fn inspect<T: Send + 'static>(
         &self,
         place: &Place,

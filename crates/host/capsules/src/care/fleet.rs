@@ -1,4 +1,4 @@
-//! The members as repair sees them. The leader writes down the members that are gone, so all nodes agree.
+//! The members as repair sees them. The leader records the members that are gone, so all nodes agree.
 
 use super::{census::Shape, space};
 use crate::{
@@ -58,13 +58,13 @@ impl Roster {
 
 #[derive(Clone, Debug, Default, PartialEq)]
 pub(crate) struct Fleet {
-    /// All members that know capsules, in the order in which they become keepers.
+    /// All members that support capsules, in the order in which they become keepers.
     pub(super) members: Vec<u64>,
     /// Those of them that offer to keep chunks.
     pub(super) willing: Vec<u64>,
     /// The members that are expected to be offline often.
     pub(super) often_off: Vec<u64>,
-    /// The members whose release does not place by room.
+    /// The members whose release does not place by free space.
     pub(super) older: Vec<u64>,
     pub(super) roster: Roster,
 }

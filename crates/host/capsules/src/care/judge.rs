@@ -70,7 +70,7 @@ pub(super) fn state(fleet: &Fleet, shape: &Shape, has: &impl Fn(u64) -> bool) ->
     match shape.moving_from.as_ref().map(|from| of(from.layout.as_ref())) {
         None => target,
         Some(State::Whole) => State::Whole,
-        // If the source has too little, the members of the target find that out, and say so.
+        // If the source has too few parts, the target's members detect and report that.
         Some(_) if target == State::Whole => State::BeingRepaired,
         Some(source) => source,
     }
@@ -135,7 +135,7 @@ struct Verdicts<'a> {
     census: &'a Census,
     by_shape: HashMap<&'a Shape, State>,
     by_members: BTreeMap<Uuid, State>,
-    /// For each state, the most capsules that one member has counted and not named.
+    /// For each state, the most capsules that any member counted without listing their ids.
     unnamed: BTreeMap<State, u64>,
 }
 

@@ -129,7 +129,7 @@ impl Redundancy {
             }
         }
         let now = Capacity::of(&free, &loads, self.stored_bytes);
-        // No file moves to a machine that is often off, so its spare room must not put off the warning.
+        // No file moves to a machine that is often off, so its free space must not delay the warning.
         for (_, room) in free.iter_mut().filter(|(id, _)| fleet.often_off.contains(id)) {
             *room = now.free_bytes.min(*room);
         }
@@ -168,7 +168,7 @@ impl Redundancy {
             && takers < placement.copies_needed(|id| !case.answers(id), |id| !case.has_room(id));
         let placed = self.shapes.iter().filter(|(shape, _)| !shape.is_default());
         let layouts = placed.filter_map(|(shape, _)| shape.layout.as_ref());
-        // A decision for which the realm has too few members gives way to the default.
+        // A decision that needs more members than the realm has falls back to the default.
         let mut followed = layouts.filter(|layout| layout.members.len() <= self.candidates);
         exposure.refuses_placed_puts =
             followed.any(|layout| case.takers(&placement.willing) < takers_needed(layout));

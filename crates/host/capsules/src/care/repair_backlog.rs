@@ -45,7 +45,7 @@ pub(crate) struct RepairBacklog {
     pub(super) to_read_back: u64,
 }
 
-/// Some capsules, and the number of further ones.
+/// Some capsule ids, and the number of capsules omitted.
 #[derive(Clone, Default, Serialize, Deserialize)]
 pub(super) struct Sample {
     pub(super) ids: Vec<Uuid>,

@@ -57,7 +57,7 @@ impl Rooms {
         Layout::copies(members)
     }
 
-    /// The layout of a capsule for which no program gives one. None for the first keepers.
+    /// The layout of a capsule that no program places. None for the first keepers.
     pub(crate) fn fallback(&self, row: &Row, record: &Record) -> Option<Layout> {
         if row.is_default() {
             return row.layout().cloned();

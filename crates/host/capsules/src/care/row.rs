@@ -59,7 +59,7 @@ impl Fault {
 }
 
 impl Row {
-    /// The row that a capsule has while the leader has written none.
+    /// A capsule's implicit row, used until the leader writes one.
     pub(super) fn of(record: &Record) -> Self {
         Self { placed: record.details.placed.clone(), ..Self::default() }
     }

@@ -1,4 +1,4 @@
-//! Lends chunks and keys to other members, and to observers.
+//! Serves chunks and keys to other members and to observers.
 
 use super::{Supplier, sources::ChunkRequest, stock::Order};
 use crate::wire::Line;

@@ -11,7 +11,7 @@ use tokio::time::{Instant, sleep};
 
 /// Interval for polling the start of the log.
 const LOOK: Duration = Duration::from_secs(1);
-/// After a sweep, the node rests this many times as long as the sweep took.
+/// The pause after a sweep is this many times the sweep's duration.
 const REST: u32 = 20;
 
 /// Sweeps only when the log is truncated or a grace period ends, so an idle node reads no directories.

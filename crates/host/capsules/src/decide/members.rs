@@ -1,7 +1,7 @@
 //! Chooses the members for a placement decision.
 //!
-//! Each member draws a lot for each capsule, and the highest lots win (rendezvous hashing). So a new member takes its
-//! share, and no other data moves. The weights are the sizes of the disks. Free space would change with each put, and
+//! Each member gets a hash score for each capsule, and the highest scores win (rendezvous hashing). So a new member
+//! takes its share, and no other data moves. The weights are the disk sizes. Free space would change with each put, and
 //! so move data.
 
 use super::{Decision, Facts, NodeFacts, Rank, usable};
@@ -18,7 +18,7 @@ pub(crate) struct Draw<'a> {
     pub(crate) old: Option<&'a Layout>,
     /// Members that do not answer now. They come last.
     pub(crate) silent: &'a [u64],
-    /// Whether larger disks win more often. A capsule from an older release keeps its even draw, and so stays in place.
+    /// Whether larger disks win more often. A capsule from an older release stays unweighted, and so does not move.
     pub(crate) by_size: bool,
 }
 
@@ -66,7 +66,7 @@ impl Draw<'_> {
         self.old.is_some_and(|old| old.members.contains(&member))
     }
 
-    /// An older release reports no size, and would draw evenly again.
+    /// An older release reports no size, and would revert to unweighted selection.
     pub(super) fn is_weighted(&self, facts: &Facts) -> bool {
         self.by_size && facts.nodes.iter().all(|node| node.size_bytes().is_some())
     }

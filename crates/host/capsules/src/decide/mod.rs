@@ -5,7 +5,7 @@
 //!               └─ fails, or asks for the impossible ─> the default, and a warning
 //!
 //!   arrival    the facts of a capsule whose bytes have yet to come
-//!   lots       the draw among members of unequal size
+//!   lots       weighted choice among members of unequal size
 //! ```
 
 mod arrival;

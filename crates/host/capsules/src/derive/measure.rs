@@ -75,7 +75,7 @@ impl Found {
         Some(Measure { size: self.record.size(), etag: self.record.details.etag.clone() })
     }
 
-    /// If a read gives back the bytes that a client sent, the client expects the ETag of its put.
+    /// If a read returns the bytes that a client sent, the client expects the ETag of its put.
     fn etag_of_put(&self, hash: &str) -> Option<String> {
         let details = &self.record.details;
         match &details.sent {

@@ -108,7 +108,7 @@ impl Disk {
         self.write(parts).map_err(failed(&self.dir))
     }
 
-    /// Each step is done for all parts before the next step, so the file system can join their flushes.
+    /// Each step runs for all parts before the next, so the file system can merge their flushes.
     fn write(&self, parts: &[(Part, Bytes)]) -> io::Result<()> {
         let write = |(_, bytes): &(Part, Bytes)| {
             let mut file = self.temporary()?;

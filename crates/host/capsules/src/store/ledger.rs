@@ -1,7 +1,7 @@
 //! The chunks that puts may share, and the chunks that work on this node depends on.
 //!
-//! One lock covers both. So a put finds and holds a chunk in one step, and a collection either sees the hold or has
-//! taken the chunk out of reach before. `docs/internals/capsules.md` has the whole argument.
+//! One lock covers both. So a put finds and holds a chunk atomically, and a collection either sees the hold or has
+//! already made the chunk unavailable for reuse. `docs/internals/capsules.md` has the full argument.
 
 use super::{Root, Roots};
 use crate::{

@@ -106,7 +106,7 @@ impl LocalChunks {
         blocking_with(&self.disk, move |disk| disk.remove(part)).await
     }
 
-    /// Names the parts that [`remove_doomed`](Self::remove_doomed) may remove, in place of the earlier ones.
+    /// Replaces the set of parts that [`remove_doomed`](Self::remove_doomed) may remove.
     pub(crate) async fn doom(&self, parts: HashSet<Part>) {
         *self.doomed.lock().await = parts;
     }

@@ -3,7 +3,7 @@
 use crate::limits::COPIES_MAX;
 use althing_protocol::v1;
 
-/// A node that knows capsules reports this label. An older binary does not, and is never asked for chunks.
+/// A node that supports capsules reports this label. An older binary does not, and is never asked for chunks.
 pub const LABEL: &str = "capsules";
 /// The label's value for a node that offers to keep chunks.
 pub const KEEPS: &str = "keeps";
@@ -20,7 +20,7 @@ pub const OFTEN_OFF: &str = "often_off";
 pub(crate) struct Placement {
     /// The keepers: all members that offer to keep chunks.
     pub(crate) willing: Vec<u64>,
-    /// All members that know capsules, the keepers first.
+    /// All members that support capsules, keepers first.
     pub(crate) members: Vec<u64>,
     /// Those of them without [`SIZE_LABEL`].
     pub(crate) older: Vec<u64>,

@@ -21,10 +21,10 @@ use std::{
     sync::{Arc, atomic::Ordering::Relaxed},
 };
 
-/// Other sizes would move the cuts, and new capsules would share no chunk with old ones.
+/// Other sizes would move the chunk boundaries, and new capsules would share no chunks with old ones.
 const CHUNK_BYTES_MIN: usize = 512 << 10;
 const CHUNK_BYTES_USUAL: usize = 1 << 20;
-/// A record names this many chunks itself. A larger capsule has lists.
+/// A record references up to this many chunks directly. Larger capsules use lists.
 const RECORD_LINKS_MAX: usize = 8;
 const LIST_LINKS_MAX: usize = 4_096;
 

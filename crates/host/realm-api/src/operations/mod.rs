@@ -60,7 +60,7 @@ pub(crate) fn page_limit(wanted: Option<u64>, max: usize) -> Result<usize> {
     }
 }
 
-/// Gives `read` a view as fresh as the caller wants it, off the reactor.
+/// Calls `read` off the reactor, with a view of the freshness that the caller asked for.
 fn reading<I: Send + 'static, O: Send + 'static>(
     realm: &Arc<Realm>,
     read: fn(&Machine, &View, I) -> Result<O>,

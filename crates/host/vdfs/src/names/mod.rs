@@ -12,7 +12,7 @@ use blocks::{Changes, Text};
 use serde_json::Value;
 use std::{mem, sync::Arc};
 
-/// Changes are collected, because each merge packs whole blocks anew.
+/// Changes are batched, because each merge repacks whole blocks.
 const CHANGES_MAX: usize = 4_096;
 
 #[derive(Default)]

@@ -139,7 +139,7 @@ impl UpdateInput {
 }
 
 impl Tree {
-    /// Sets and removes fields in the name of the caller, who needs `sys/get` and `sys/put`.
+    /// Sets and removes fields as the caller, who needs `sys/get` and `sys/put`.
     pub async fn update_metadata(
         self: Arc<Self>,
         context: Context,

@@ -55,7 +55,7 @@ impl Planner {
             is_thinned = self.thin(subject.seed, &mut to);
         }
         is_thinned |= is_deleted && !blocked.is_empty() && to.len() == COPIES_MIN;
-        // The first keepers go on trying by themselves, which needs no row.
+        // The first keepers keep retrying on their own, which needs no row.
         let gains_nothing =
             shape.layout.is_none() && !is_thinned && to.iter().all(|id| home.contains(id));
         if gains_nothing || (to == home && is_thinned == was_thinned) {
@@ -95,7 +95,7 @@ impl Planner {
         Some(home)
     }
 
-    /// `home`, with others in the place of absent and blocked members. None if it is better to wait.
+    /// `home` with absent and blocked members replaced. None if it is better to wait.
     fn mend(&self, subject: Subject<'_>, home: &[u64], copies: usize) -> Option<Vec<u64>> {
         let (Subject { shape, seed, size, blocked, .. }, fleet) = (subject, &self.rooms.fleet);
         let source = shape.moving_from.as_ref().map(|from| fleet.resolve(from.layout.as_ref()));

@@ -81,7 +81,7 @@ pub(super) struct Job {
     pub(super) has_all: bool,
     /// Whether the last try failed.
     pub(super) is_stuck: bool,
-    /// Whether the members that answered had too little of a chunk.
+    /// Whether the responding members had too few parts to rebuild a chunk.
     pub(super) is_unreadable: bool,
 }
 
@@ -210,7 +210,7 @@ impl Census {
         self.damaged.remove(&id);
     }
 
-    /// Puts a further name in the place of the first.
+    /// Makes one of the additional names the first name.
     fn promote(&mut self, id: Uuid, name: Name) {
         let Some(mut entry) = self.entry(id) else { return };
         let Some(record) = &mut entry.record else { return };
@@ -325,7 +325,7 @@ impl Census {
         };
     }
 
-    /// Whether this node has all parts that the layout in force gives it.
+    /// Whether this node has all parts that the current layout assigns to it.
     pub(super) fn is_complete(&self, id: Uuid) -> bool {
         self.shape(id).is_some() && !self.has_work(id) && !self.damaged.contains_key(&id)
     }
@@ -376,7 +376,7 @@ impl Census {
         let (mut loads, mut sum) = (BTreeMap::new(), 0);
         // A version with two copies neither moves nor gets a third.
         for (shape, tally) in self.tally.iter().filter(|(it, _)| it.copies == Some(COPIES_MAX)) {
-            // A move has changed the disks for sure only once it has ended.
+            // A move's effect on disk usage is certain only once it has finished.
             let layout = shape.moving_from.as_ref().map_or(&shape.layout, |from| &from.layout);
             for member in self.fleet.resolve(layout.as_ref()).members {
                 *loads.entry(member).or_default() += tally.bytes;

@@ -29,7 +29,7 @@ pub(super) struct Listing {
 #[derive(Default)]
 struct Linked {
     hashes: PackedMap<()>,
-    /// If an unused chunk has the hash of a linked one, the next collection has other hashes.
+    /// Random per collection, so a hash collision between an unused and a linked chunk does not recur.
     chance: RandomState,
 }
 

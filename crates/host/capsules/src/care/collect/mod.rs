@@ -194,7 +194,8 @@ struct Recorded {
     owners: HashMap<Hash, String>,
 }
 
-/// Reads all values that look like records. Seals are not checked: a lost key must not cost chunks. `here` is sorted.
+/// Reads all values that look like records. Seals are not checked, so that a lost key cannot cause chunks to be
+/// deleted. `here` is sorted.
 fn recorded(records: &Records, view: &View, here: &[Stored]) -> Result<Recorded> {
     let mut recorded = Recorded { index: view.applied().index, ..Recorded::default() };
     let (keys, mut is_linked) = (records.keyring.get(view)?, vec![false; here.len()]);

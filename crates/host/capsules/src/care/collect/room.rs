@@ -18,7 +18,7 @@ use tokio::time::{Instant, sleep};
 /// A client may keep trying. After a collection that freed nothing, the pause is this many times as long as it took.
 const PAUSE_FACTOR: u32 = 10;
 
-/// The pause after a collection that freed nothing. It ends early if the capsules become fewer.
+/// The pause after a collection that freed nothing. It ends early if the number of capsules drops.
 #[derive(Clone, Copy)]
 pub(super) struct Rest {
     until: Instant,

@@ -34,7 +34,7 @@ pub(crate) async fn hear(mut line: Line, unrecorded: Unrecorded<'_>) -> Result<V
 }
 
 impl Collector {
-    /// The other side of [`call`] and [`hear`].
+    /// The server side of [`call`] and [`hear`].
     pub(crate) async fn serve_witness(self: &Arc<Self>, line: &mut Line) -> Result<()> {
         let witness = self.store.ledger.witness();
         line.say(&()).await?;

@@ -283,7 +283,7 @@ impl Review<'_> {
         Some(self.situation.step(row, answer, unblocked.is_some()))
     }
 
-    /// While a program fails, its last decision still finds a successor for a member that is gone.
+    /// While a program is failing, its last decision is used to replace members that are gone.
     fn keep_decision(&self, known: &Known, capsule: CapsuleFacts) -> Option<Placed> {
         let Known { id, row, .. } = known;
         if !self.situation.misses_member(row) && !self.situation.loses_member(row) {

@@ -27,7 +27,7 @@ use tokio::time::Instant;
 /// Chunks that a node fetches at once. Pipes share the connection of the log, so their number is bounded.
 pub(super) const FETCHES_MAX: usize = 8;
 
-/// The other members that gave the last chunk or offered a copy of it, each with its form.
+/// The other members that supplied the last chunk or offered a copy of it, each with its form.
 #[derive(Clone, Default)]
 pub(super) struct Trail(Arc<Mutex<Vec<Offer>>>);
 
@@ -38,7 +38,7 @@ impl Trail {
         Self(Arc::new(Mutex::new(others.map(|(member, form)| Offer { member, form }).collect())))
     }
 
-    /// A trail that begins where this one is. Parity is left out: the member with the data may be back.
+    /// A copy of this trail without the parity shards, since the member with the data may be back.
     pub(super) fn branch(&self) -> Self {
         let mut offers = self.0.lock().clone();
         offers.retain(|offer| !offer.form.is_parity());
@@ -98,7 +98,7 @@ struct Search<'a> {
     parts: BTreeMap<Form, (u64, Bytes)>,
     /// Parts that the search has not asked for yet. Before the survey, they are guesses.
     offers: Vec<Offer>,
-    /// The open questions that are not late, with their deadlines. A late answer still counts.
+    /// Pending requests that are not overdue, with their deadlines. A late response is still used.
     prompt: HashMap<Question, Instant>,
     answers: FuturesUnordered<BoxFuture<'a, (Question, Result<Answer>)>>,
     has_surveyed: bool,

@@ -69,8 +69,8 @@ impl Goal {
         matches!(self.need, Need::List(_)) && outlives_any_one(flushed)
     }
 
-    /// If `hoped` falls short and stand-ins can make up for it, one more send.
-    /// Shards on further members come before whole copies.
+    /// Returns one more send if `hoped` is insufficient and substitutes can make up for it. Prefers shards on other
+    /// members to full copies.
     pub(super) fn stand_in(
         &self,
         hoped: &[Assignment],
@@ -150,7 +150,7 @@ mod tests {
     }
 
     #[test]
-    fn stand_ins_take_just_enough_that_one_more_member_may_die() {
+    fn substitutes_store_just_enough_to_survive_one_more_failure() {
         for (scheme, willing, away, expected) in [
             ((2, 1), 3, &[][..], Some("")),
             ((2, 1), 4, &[2], Some("2+1.1 on 4")),

@@ -168,7 +168,7 @@ impl Batch<'_> {
         self.running.push((assignment, Instant::now()));
     }
 
-    /// The running sends that are not late, and the time at which the first of them will be. A late send goes on.
+    /// The running sends that are not overdue, and their earliest deadline. An overdue send keeps running.
     fn prompt(&self) -> (Vec<Assignment>, Option<Instant>) {
         let (mut prompt, mut deadlines) = (Vec::new(), Vec::new());
         for &(assignment @ (member, _), begun) in &self.running {

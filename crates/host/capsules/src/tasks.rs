@@ -42,7 +42,7 @@ impl Tasks {
 pub(crate) struct FewThreads(Semaphore);
 
 /// For short lookups of a few keys.
-pub(crate) static STATE_LOOKS: FewThreads = FewThreads::new();
+pub(crate) static STATE_LOOKUPS: FewThreads = FewThreads::new();
 
 impl FewThreads {
     pub(crate) const fn new() -> Self {

@@ -89,11 +89,11 @@ impl Line {
     }
 
     pub(crate) async fn hear<T: DeserializeOwned>(&mut self) -> Result<T> {
-        in_time(PEER, self.hear_at_last()).await
+        in_time(PEER, self.await_reply()).await
     }
 
     /// The answer to work that may take hours.
-    pub(crate) async fn hear_at_last<T: DeserializeOwned>(&mut self) -> Result<T> {
+    pub(crate) async fn await_reply<T: DeserializeOwned>(&mut self) -> Result<T> {
         json::decode("message of another node", &self.awaited().await?)
     }
 

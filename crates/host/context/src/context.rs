@@ -12,7 +12,7 @@ use tokio::time::sleep;
 use tokio_util::{sync::CancellationToken, task::TaskTracker};
 
 /// Interval for polling leadership. The realm's answer may be just as stale.
-const LEADER_LOOK: Duration = Duration::from_millis(500);
+const LEADER_POLL_INTERVAL: Duration = Duration::from_millis(500);
 
 /// One feature's handle to the node. All clones share the feature's tasks.
 #[derive(Clone)]
@@ -101,7 +101,7 @@ impl NodeContext {
     pub async fn while_leader<F: Future<Output = ()>>(&self, mut work: impl FnMut() -> F) {
         let until_leads = |wanted| async move {
             while self.realm.leads() != wanted {
-                sleep(LEADER_LOOK).await;
+                sleep(LEADER_POLL_INTERVAL).await;
             }
         };
         loop {

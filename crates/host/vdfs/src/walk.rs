@@ -23,7 +23,7 @@ pub fn folder(path: &str) -> String {
 }
 
 /// The first key after `key`, which is not an entry. Skips a whole reserved folder in one step.
-fn behind_hidden(key: Vec<u8>) -> Vec<u8> {
+fn key_after_hidden(key: Vec<u8>) -> Vec<u8> {
     let attached = str::from_utf8(&key).ok().and_then(attached::split);
     let attached = attached.map(|(path, _)| attached::key(path, ""));
     let mut reserved = [folder(path::RESERVED)].into_iter().chain(attached);
@@ -71,7 +71,7 @@ impl Walk {
             looks += 1;
             let path = owner(&key).filter(|path| path.len() == key.len());
             let Some((clearance, path)) = check.present(&key).zip(path) else {
-                start = behind_hidden(key);
+                start = key_after_hidden(key);
                 continue;
             };
             let is_full =

@@ -79,12 +79,12 @@ use surplus::Surplus;
 use tokio::time::{Instant, sleep, sleep_until};
 
 /// Interval for polling for new work.
-const LOOK: Duration = Duration::from_millis(500);
+const POLL_INTERVAL: Duration = Duration::from_millis(500);
 /// After a failure, the pause doubles up to this many times its usual length.
 const BACKOFF_MAX: u32 = 16;
 /// Interval for polling for rare work.
-const SLOW_LOOK: Duration = Duration::from_secs(5);
-const SCHEDULE_LOOK: Duration = Duration::from_secs(60);
+const SLOW_POLL_INTERVAL: Duration = Duration::from_secs(5);
+const SCHEDULE_POLL_INTERVAL: Duration = Duration::from_secs(60);
 
 /// The maintenance components of one node, recreated at every start.
 pub(crate) struct Care {
@@ -125,50 +125,50 @@ impl Care {
 
 pub(crate) fn start(capsules: &Arc<Capsules>) {
     let Capsules { tasks, care, trash, results, .. } = &**capsules;
-    repeat(tasks, capsules, "sharing the realm keys", LOOK, |this| async move {
+    repeat(tasks, capsules, "sharing the realm keys", POLL_INTERVAL, |this| async move {
         this.uploads.expire();
         this.pending.expire();
         this.keyring.share().await?;
         this.keyring.rotate_after_removal(Freshness::Local).await
     });
-    repeat(tasks, &care.repair, "looking for chunks", LOOK, Repair::check_backlog);
-    repeat(tasks, &care.repair, "fetching chunks", LOOK, Repair::obtain_backlog);
-    repeat(tasks, &care.repair, "looking for lost chunks", SLOW_LOOK, Repair::look_for_lost);
-    repeat(tasks, &care.surplus, "deleting the surplus", LOOK, Surplus::shed_backlog);
-    repeat(tasks, care, "watching the disk", LOOK, |care| {
+    repeat(tasks, &care.repair, "looking for chunks", POLL_INTERVAL, Repair::check_backlog);
+    repeat(tasks, &care.repair, "fetching chunks", POLL_INTERVAL, Repair::obtain_backlog);
+    repeat(tasks, &care.repair, "looking for lost chunks", SLOW_POLL_INTERVAL, Repair::look_for_lost);
+    repeat(tasks, &care.surplus, "deleting the surplus", POLL_INTERVAL, Surplus::shed_backlog);
+    repeat(tasks, care, "watching the disk", POLL_INTERVAL, |care| {
         Arc::clone(&care.disk).watch(care.reviewer.has_programs())
     });
-    repeat(tasks, capsules, "watching the members", LOOK, |this| async move {
+    repeat(tasks, capsules, "watching the members", POLL_INTERVAL, |this| async move {
         fleet::watch_members(&this.records, &this.store, this.options.gone_after).await
     });
     // One task writes all rows, so no two of its transactions get in each other's way.
-    repeat(tasks, care, "deciding on layouts", LOOK, |care| async move {
+    repeat(tasks, care, "deciding on layouts", POLL_INTERVAL, |care| async move {
         let reviewed = Arc::clone(&care.reviewer).write_layouts().await;
         reviewed.and(care.balancer.balance(&care).await)
     });
-    repeat(tasks, capsules, "filling the trash", LOOK, |this| async move {
+    repeat(tasks, capsules, "filling the trash", POLL_INTERVAL, |this| async move {
         if this.realm.leads() { this.trash.fill(Freshness::Local).await } else { Ok(()) }
     });
     // The leader may have an older binary, so the other nodes fill the trash too, at a slower pace.
-    repeat(tasks, capsules, "filling the trash for the leader", SLOW_LOOK, |this| async move {
+    repeat(tasks, capsules, "filling the trash for the leader", SLOW_POLL_INTERVAL, |this| async move {
         this.trash.fill(Freshness::Local).await
     });
-    repeat(tasks, &care.collector, "clearing refused puts", SLOW_LOOK, Collector::clear_leftovers);
+    repeat(tasks, &care.collector, "clearing refused puts", SLOW_POLL_INTERVAL, Collector::clear_leftovers);
     // Members see the trash from the entry that gave them their role, and the trash outlasts the log.
-    repeat(tasks, capsules, "recording when roles began", LOOK, |this| async move {
+    repeat(tasks, capsules, "recording when roles began", POLL_INTERVAL, |this| async move {
         althing_realm::access::record_joins(&this.realm, &this.tasks.0.key).await
     });
-    repeat(tasks, trash, "taking snapshots of folders", SLOW_LOOK, Trash::take_due_snapshots);
-    repeat(tasks, capsules, "expiring the trash", SCHEDULE_LOOK, |this| async move {
+    repeat(tasks, trash, "taking snapshots of folders", SLOW_POLL_INTERVAL, Trash::take_due_snapshots);
+    repeat(tasks, capsules, "expiring the trash", SCHEDULE_POLL_INTERVAL, |this| async move {
         if this.realm.leads() { this.trash.expire().await } else { Ok(()) }
     });
-    repeat(tasks, results, "measuring results", LOOK, Results::measure_backlog);
-    repeat(tasks, capsules, "collecting unused chunks", SCHEDULE_LOOK, |this| async move {
+    repeat(tasks, results, "measuring results", POLL_INTERVAL, Results::measure_backlog);
+    repeat(tasks, capsules, "collecting unused chunks", SCHEDULE_POLL_INTERVAL, |this| async move {
         let Options { dir, collect_every, .. } = &this.options;
         if_due(&this.records, dir.join("collected"), *collect_every, this.care.collector.collect())
             .await
     });
-    repeat(tasks, capsules, "scrubbing", SCHEDULE_LOOK, |this| async move {
+    repeat(tasks, capsules, "scrubbing", SCHEDULE_POLL_INTERVAL, |this| async move {
         let scrub = this.care.repair.verify("/", this.options.background_bytes_per_second);
         if_due(&this.records, this.options.dir.join("scrubbed"), this.options.scrub_every, scrub)
             .await

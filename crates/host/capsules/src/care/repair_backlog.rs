@@ -12,7 +12,7 @@ use uuid::Uuid;
 const NAMED_MAX: usize = 1_000;
 /// Timeout and poll interval for a report that waits for pending checks and decisions.
 const CHECK_WAIT: Duration = Duration::from_secs(1);
-const CHECK_LOOK: Duration = Duration::from_millis(25);
+const CHECK_POLL_INTERVAL: Duration = Duration::from_millis(25);
 
 #[derive(Clone, Default, Serialize, Deserialize)]
 pub(crate) struct RepairBacklog {
@@ -77,7 +77,7 @@ impl Care {
         blocking_with(self, look).await?;
         let (mark, until) = (Mark::now(), Instant::now() + CHECK_WAIT);
         while self.has_due(mark) && Instant::now() < until {
-            sleep(CHECK_LOOK).await;
+            sleep(CHECK_POLL_INTERVAL).await;
         }
         // This comes first: a capsule that is decided meanwhile then counts as moving.
         let undecided = self.balancer.undecided().await?;

@@ -24,7 +24,7 @@ const SIZE_BITS: u32 = 5;
 const FOLDERS: [&str; 2] = ["chunks", "shards"];
 
 /// The creation time of each folder that exists, if the file system records it.
-type Births = [Option<Option<SystemTime>>; FOLDERS.len()];
+type CreationTimes = [Option<Option<SystemTime>>; FOLDERS.len()];
 
 /// The free space to report for a disk of `size`. `said` is the previously reported value.
 fn step(free: u64, said: Option<u64>, size: u64) -> u64 {
@@ -55,7 +55,7 @@ pub(super) struct DiskWatch {
     records: Arc<Records>,
     store: Arc<Store>,
     options: Options,
-    births: Mutex<Births>,
+    births: Mutex<CreationTimes>,
 }
 
 impl DiskWatch {

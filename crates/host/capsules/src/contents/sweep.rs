@@ -10,15 +10,15 @@ use std::{sync::Arc, time::Duration};
 use tokio::time::{Instant, sleep};
 
 /// Interval for polling the start of the log.
-const LOOK: Duration = Duration::from_secs(1);
+const POLL_INTERVAL: Duration = Duration::from_secs(1);
 /// The pause after a sweep is this many times the sweep's duration.
-const REST: u32 = 20;
+const PAUSE_FACTOR: u32 = 20;
 
 /// Sweeps only when the log is truncated or a grace period ends, so an idle node reads no directories.
 pub(super) async fn run(supplier: Arc<Supplier>, realm: Arc<Realm>) {
     let (mut swept_to, mut due) = (None, None);
     loop {
-        sleep(LOOK).await;
+        sleep(POLL_INTERVAL).await;
         let Ok(first_kept) = realm.first_kept() else { continue };
         let begun = Instant::now();
         if due.is_none() && supplier.stock.take_news() {
@@ -33,7 +33,7 @@ pub(super) async fn run(supplier: Arc<Supplier>, realm: Arc<Realm>) {
             true
         });
         (swept_to, due) = (Some(first_kept), has_more.then(|| Instant::now() + GRACE));
-        sleep(GRACE.min(begun.elapsed() * REST)).await;
+        sleep(GRACE.min(begun.elapsed() * PAUSE_FACTOR)).await;
     }
 }
 

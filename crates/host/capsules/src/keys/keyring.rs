@@ -1,7 +1,7 @@
 //! The realm keys of this node: makes the first key, shares the keys with new members, rotates them.
 
 use super::{Keys, Secret, wrapped::Wrapped};
-use crate::{Change, access, json, path::KEYS, store::write_whole, tasks::STATE_LOOKS};
+use crate::{Change, access, json, path::KEYS, store::write_whole, tasks::STATE_LOOKUPS};
 use althing_protocol::{Error, Kind, PublicKey, Result, SecretKey};
 use althing_realm::{Freshness, Realm, View, blocking_with, kv};
 use parking_lot::Mutex;
@@ -95,7 +95,7 @@ impl Keyring {
             let reader = reader.clone();
             let reader =
                 move |this: &Self| this.get(&view)?.map(|keys| reader(view, keys)).transpose();
-            if let Some(found) = STATE_LOOKS.run(blocking_with(self, reader)).await? {
+            if let Some(found) = STATE_LOOKUPS.run(blocking_with(self, reader)).await? {
                 return Ok(found);
             }
             self.offer(self.replace(0, &Keys::of(Secret::random()))?).await?;

@@ -46,7 +46,7 @@ impl Store {
         let ask = |(member, wait)| {
             let answer = timeout(wait, async move {
                 let _place = turn(&self.questions, "questions to other nodes").await?;
-                self.ask(member, request).await?.hear_at_last().await
+                self.ask(member, request).await?.await_reply().await
             });
             let silent = |_| Err(Error::unavailable("is not responding"));
             answer.map(move |answer| (member, answer.unwrap_or_else(silent)))

@@ -120,7 +120,7 @@ impl Disk {
         let files = parts.iter().map(write).collect::<io::Result<Vec<_>>>()?;
         files.iter().try_for_each(|file| file.as_file().sync_data())?;
         let folders: BTreeSet<_> = parts.iter().map(|(part, _)| self.folder(*part)).collect();
-        folders.iter().try_for_each(|folder| self.make_lasting(folder))?;
+        folders.iter().try_for_each(|folder| self.make_durable_folder(folder))?;
         for (file, (part, _)) in files.into_iter().zip(parts) {
             file.persist(self.file(*part))?;
         }
@@ -128,13 +128,13 @@ impl Disk {
     }
 
     /// Makes a folder of parts, and flushes its name and the names above it.
-    fn make_lasting(&self, folder: &Path) -> io::Result<()> {
+    fn make_durable_folder(&self, folder: &Path) -> io::Result<()> {
         if self.flushed.lock().contains(folder) && folder.exists() {
             return Ok(());
         }
         let Some(parent) = folder.parent() else { return Ok(()) };
         if folder != self.dir {
-            self.make_lasting(parent)?;
+            self.make_durable_folder(parent)?;
         }
         fs::create_dir_all(folder)?;
         File::open(parent)?.sync_all()?;

@@ -14,7 +14,7 @@ use std::{collections::BTreeSet, sync::Arc, time::Duration};
 use tokio::time::{sleep, timeout};
 
 /// Interval for scanning the credentials of a busy realm.
-const LOOK: Duration = Duration::from_secs(1);
+const SCAN_INTERVAL: Duration = Duration::from_secs(1);
 /// Delay after an error in the realm itself, such as a missing grant.
 const FAULT_PAUSE: Duration = Duration::from_secs(10);
 /// Maximum concurrent refreshes. A stalled provider occupies only one slot.
@@ -38,7 +38,7 @@ pub(crate) async fn run(outbound: Arc<Outbound>) {
 async fn keep(outbound: &Arc<Outbound>) {
     let mut applied = outbound.node.realm.applied();
     loop {
-        sleep(LOOK).await;
+        sleep(SCAN_INTERVAL).await;
         applied.mark_unchanged();
         // Each refresh applies an entry.
         match round(outbound).await {

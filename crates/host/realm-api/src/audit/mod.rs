@@ -12,7 +12,7 @@ use crate::{
         audit::{AuditInput, AuditPage, AuditRecord},
         page_limit,
     },
-    show::{failure, is_of_machines, outcomes, summary_of},
+    show::{failure, is_upkeep_instruction, outcomes, summary_of},
 };
 use althing_machine::Granted;
 use althing_operations::text;
@@ -24,9 +24,9 @@ use std::{ops::Range, sync::Arc};
 /// Entries that are read at once, and their bytes.
 const WINDOW_ENTRIES: u64 = 250;
 const WINDOW_BYTES: usize = 4 << 20;
-const LOOKED_ENTRIES_MAX: u64 = 10_000;
+const SCANNED_ENTRIES_MAX: u64 = 10_000;
 /// A search ends after scanning this many bytes of entries.
-const LOOKED_BYTES_MAX: usize = 64 << 20;
+const SCANNED_BYTES_MAX: usize = 64 << 20;
 /// A page ends once the text of its records reaches this size.
 const PAGE_BYTES_MAX: usize = 1 << 20;
 /// The highest allowed limit on records per page.
@@ -119,8 +119,8 @@ impl Scan {
         self.left.is_empty()
             || self.records.len() >= self.limit
             || self.record_bytes >= PAGE_BYTES_MAX
-            || self.looked_entries >= LOOKED_ENTRIES_MAX
-            || self.looked_bytes >= LOOKED_BYTES_MAX
+            || self.looked_entries >= SCANNED_ENTRIES_MAX
+            || self.looked_bytes >= SCANNED_BYTES_MAX
     }
 
     /// `entries` come from the end of `left` at which the search continues.
@@ -160,7 +160,7 @@ fn records_of(realm: &Realm, scan: &Scan, item: &LogEntry) -> Result<Vec<AuditRe
         let outcome = outcomes.next();
         // A retry has the outcome of the entry in which the instruction ran, and is listed there.
         let is_retry = outcome.as_ref().is_some_and(|outcome| outcome.index != item.index);
-        if is_retry || (search.upkeep != Some(true) && is_of_machines(&instruction)) {
+        if is_retry || (search.upkeep != Some(true) && is_upkeep_instruction(&instruction)) {
             continue;
         }
         let grants = granted.as_deref().map(|granted| grants_at(granted, position));

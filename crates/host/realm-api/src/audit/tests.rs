@@ -122,8 +122,8 @@ async fn a_search_that_finds_nothing_ends_at_its_limits() {
         scan.examine(&realm, entries).unwrap();
         scan.left.start
     };
-    assert_eq!(left_after(v1::Entry::default()), LOOKED_ENTRIES_MAX);
+    assert_eq!(left_after(v1::Entry::default()), SCANNED_ENTRIES_MAX);
     let large = v1::Entry { seed: vec![0; 1 << 20], ..v1::Entry::default() };
-    assert_eq!(left_after(large), (LOOKED_BYTES_MAX >> 20) as u64);
+    assert_eq!(left_after(large), (SCANNED_BYTES_MAX >> 20) as u64);
     realm.shutdown().await.unwrap();
 }

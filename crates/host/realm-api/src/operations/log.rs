@@ -15,7 +15,7 @@ const PAGE_BYTES: usize = 4 << 20;
 /// Entries that a backward search reads at once.
 const WINDOW: u64 = 250;
 /// Entries that one backward search looks at.
-const LOOKED_MAX: u64 = 10_000;
+const SCANNED_MAX: u64 = 10_000;
 
 pub(super) fn operations(realm: &Arc<Realm>) -> Vec<Operation> {
     vec![
@@ -99,7 +99,7 @@ async fn list(realm: Arc<Realm>, _: Context, input: ListInput) -> Result<Page> {
 }
 
 /// The last `limit` entries before `end`, or only the changes among them, and the first one that was looked
-/// at. It ends sooner when the page is full, or after [`LOOKED_MAX`] entries.
+/// at. It ends sooner when the page is full, or after [`SCANNED_MAX`] entries.
 async fn backwards(
     realm: &Realm,
     end: u64,
@@ -109,7 +109,7 @@ async fn backwards(
     let first_kept = realm.first_kept()?;
     let (mut from, mut bytes, mut window) = (end, 0, WINDOW);
     let mut found = Vec::new();
-    while from > first_kept && end - from < LOOKED_MAX && found.len() < limit && bytes < PAGE_BYTES
+    while from > first_kept && end - from < SCANNED_MAX && found.len() < limit && bytes < PAGE_BYTES
     {
         let entries = realm.entries_before(first_kept..from, &mut window, PAGE_BYTES).await?;
         for entry in entries.into_iter().rev() {

@@ -24,11 +24,11 @@ pub(crate) fn is_upkeep(item: &LogEntry) -> bool {
     let Ok(v1::Entry { kind: Some(kind), .. }) = entry else { return false };
     let v1::entry::Kind::Signed(signed) = kind else { return true };
     let batch = Batch::decode(&signed.envelope.unwrap_or_default());
-    batch.is_ok_and(|batch| batch.instructions.iter().all(is_of_machines))
+    batch.is_ok_and(|batch| batch.instructions.iter().all(is_upkeep_instruction))
 }
 
 /// Whether an instruction is only housekeeping.
-pub(crate) fn is_of_machines(instruction: &v1::Instruction) -> bool {
+pub(crate) fn is_upkeep_instruction(instruction: &v1::Instruction) -> bool {
     let (method, args) = (instruction.method.as_str(), instruction.args.as_slice());
     if instruction.program_id != SYS {
         return false;
@@ -84,7 +84,7 @@ mod tests {
             (sys::session_open("x"), true),
             (v1::Instruction::new("shop", "put", Vec::new()), false),
         ] {
-            assert_eq!(is_of_machines(&instruction), upkeep, "{instruction:?}");
+            assert_eq!(is_upkeep_instruction(&instruction), upkeep, "{instruction:?}");
         }
     }
 }

@@ -170,7 +170,7 @@ impl Census {
     pub(crate) fn add(&mut self, name: Name, record: &Record) {
         let id = record.details.id;
         let first = match self.first_name(id) {
-            Some(old) => self.put_later_behind(id, old, name),
+            Some(old) => self.store_later_name(id, old, name),
             None => name,
         };
         let named = Named {
@@ -183,7 +183,7 @@ impl Census {
     }
 
     /// Stores the later of two names in `further_names`, and returns the earlier.
-    fn put_later_behind(&mut self, id: Uuid, one: Name, other: Name) -> Name {
+    fn store_later_name(&mut self, id: Uuid, one: Name, other: Name) -> Name {
         let (earlier, later) = match one.key(id).cmp(&other.key(id)) {
             Ordering::Equal => return one,
             Ordering::Less => (one, other),

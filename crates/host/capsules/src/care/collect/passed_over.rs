@@ -8,7 +8,7 @@
 //! its return, and rebuilds its fingerprints from later states. The collection deletes nothing unless it read the
 //! records before that.
 
-use crate::{Change, json, path::NODES, records::Records, store::Ledger, tasks::STATE_LOOKS};
+use crate::{Change, json, path::NODES, records::Records, store::Ledger, tasks::STATE_LOOKUPS};
 use althing_protocol::{Error, Result};
 use althing_realm::{Freshness, Realm, View, blocking, kv, now_us};
 use std::sync::Arc;
@@ -57,7 +57,7 @@ pub(crate) async fn come_back(records: &Arc<Records>, ledger: &Ledger) -> Result
 pub(crate) async fn check(realm: &Realm, read: Freshness, since: Option<u64>) -> Result<()> {
     let Some(since) = since else { return Ok(()) };
     let (view, key) = (realm.view(read).await?, key(realm.me()));
-    if STATE_LOOKS.run(blocking(move || kv::revision(&view, &key))).await? <= since {
+    if STATE_LOOKUPS.run(blocking(move || kv::revision(&view, &key))).await? <= since {
         return Ok(());
     }
     Err(Error::unavailable(

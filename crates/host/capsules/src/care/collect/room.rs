@@ -32,7 +32,7 @@ impl Reclaim for Collector {
                 return self.make_room(shortage).await;
             }
             let request = Request::Care(Question::MakeRoom(shortage));
-            self.store.ask(member, &request).await?.hear_at_last().await
+            self.store.ask(member, &request).await?.await_reply().await
         })
     }
 }

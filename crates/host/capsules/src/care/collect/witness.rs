@@ -28,7 +28,7 @@ pub(crate) async fn hear(mut line: Line, unrecorded: Unrecorded<'_>) -> Result<V
     let (index, names) = unrecorded.unzip();
     line.say(&index).await?;
     line.send_list(Vec::from_iter(names.unwrap_or_default().iter().flat_map(|it| it.0))).await?;
-    line.hear_at_last::<()>().await?;
+    line.await_reply::<()>().await?;
     let links = Link::decode_all(&line.list().await?);
     links.ok_or_else(|| Error::invalid("list of chunks: is truncated"))
 }
@@ -38,7 +38,7 @@ impl Collector {
     pub(crate) async fn serve_witness(self: &Arc<Self>, line: &mut Line) -> Result<()> {
         let witness = self.store.ledger.witness();
         line.say(&()).await?;
-        let (index, list): (Option<u64>, _) = (line.hear_at_last().await?, line.list().await?);
+        let (index, list): (Option<u64>, _) = (line.await_reply().await?, line.list().await?);
         let names = list.chunks(size_of::<Hash>()).map(Hash::try_from);
         let names = names.collect::<Result<Vec<_>>>()?;
         let held = self.testify(witness, index.zip(Some(&names[..]))).await?;

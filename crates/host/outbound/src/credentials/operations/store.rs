@@ -23,7 +23,7 @@ const OWN_MAX: usize = 16;
 /// Maximum length of a user name or header name.
 const WORD_BYTES_MAX: usize = 256;
 /// These headers control the request, so they cannot carry an API key.
-const STEERING: [&str; 6] =
+const CONTROL_HEADERS: [&str; 6] =
     ["host", "connection", "content-length", "transfer-encoding", "upgrade", "accept-encoding"];
 
 /// A secret, and the places that may receive it.
@@ -107,7 +107,7 @@ fn checked(input: StoreInput) -> Result<Sealed> {
 fn carries_keys(header: &str) -> bool {
     header.len() <= WORD_BYTES_MAX
         && header.parse::<HeaderName>().is_ok()
-        && !STEERING.contains(&header)
+        && !CONTROL_HEADERS.contains(&header)
 }
 
 pub(super) fn check_user(name: &str, user: Option<&str>) -> Result<()> {

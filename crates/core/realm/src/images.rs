@@ -120,7 +120,7 @@ impl NodeImages {
     }
 
     /// Sets the source of missing images.
-    pub(crate) fn come_from(&self, source: Source) {
+    pub(crate) fn set_source(&self, source: Source) {
         self.source.set(source).ok();
     }
 

@@ -216,7 +216,7 @@ impl Opening {
         core.cluster.guide.set(guide).ok();
         let (blobs, runtime) = (Arc::clone(&core.blobs), tokio::runtime::Handle::current());
         let claims = Arc::clone(&core.execution.images.claims);
-        core.execution.images.come_from(Box::new(move |hash, _| {
+        core.execution.images.set_source(Box::new(move |hash, _| {
             let _claim = runtime.block_on(claims.claim(hash));
             if blobs.size(hash)?.is_some() {
                 return Ok(());

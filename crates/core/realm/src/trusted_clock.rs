@@ -18,7 +18,7 @@ use std::{
 
 /// The key of [`Trusted`] in the store's local table. Stored as JSON.
 const SAVED: &str = "trusted clock";
-const LOOK_EVERY: Duration = Duration::from_secs(10);
+const POLL_INTERVAL: Duration = Duration::from_secs(10);
 /// Seldom, to spare memory cards. A new leap, and one that begins to count, is saved at once.
 const SAVE_EVERY: Duration = Duration::from_hours(1);
 /// A smaller difference is no leap. After a restart, the saved time alone may be an hour old.
@@ -221,7 +221,7 @@ pub(crate) async fn keep(core: Arc<Core>) {
     let (mut outline, mut saved_at) =
         (core.trusted_clock.0.lock().trusted.outline(), Instant::now());
     loop {
-        tokio::time::sleep(LOOK_EVERY).await;
+        tokio::time::sleep(POLL_INTERVAL).await;
         let trusted = core.trusted_clock.advance(&core.cluster.other_clocks_us());
         if trusted.outline() != outline || saved_at.elapsed() >= SAVE_EVERY {
             (outline, saved_at) = (trusted.outline(), Instant::now());

@@ -11,7 +11,7 @@ use std::{sync::Arc, time::Duration};
 use tokio::time::sleep;
 
 /// How often `are_needed` checks for a missing image.
-const LOOK: Duration = Duration::from_millis(200);
+const POLL_INTERVAL: Duration = Duration::from_millis(200);
 
 /// Accepts image uploads while the realm opens.
 #[derive(Clone)]
@@ -27,7 +27,7 @@ impl Uploads {
             if let Some(hash) = self.images.nowhere() {
                 return hash;
             }
-            sleep(LOOK).await;
+            sleep(POLL_INTERVAL).await;
         }
     }
 

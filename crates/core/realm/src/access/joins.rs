@@ -72,13 +72,13 @@ impl JoinCache {
             known.revision = state.revision;
             known.source = None;
         }
-        if let Some(stored) = state.new_record.filter(|it| it.can_go_on(&state.grants, first_kept))
+        if let Some(stored) = state.new_record.filter(|it| it.can_resume(&state.grants, first_kept))
         {
             known.source = Some(Source { next: stored.next, grants: stored.grants.clone() });
             known.search = stored;
         }
         let search = &mut known.search;
-        if !search.can_go_on(&state.grants, first_kept) {
+        if !search.can_resume(&state.grants, first_kept) {
             // In the lost entries, any role may have been taken away and given again.
             *search = Search { first: first_kept, next: first_kept, ..Search::default() };
         }
@@ -122,7 +122,7 @@ impl State {
 
 impl Search {
     /// Whether the search can resume from the log without missing a role change.
-    fn can_go_on(&self, grants: &str, first_kept: u64) -> bool {
+    fn can_resume(&self, grants: &str, first_kept: u64) -> bool {
         self.next >= first_kept || self.grants.as_deref() == Some(grants)
     }
 

@@ -19,7 +19,7 @@ use joins::Joins;
 use std::sync::Arc;
 
 /// The prefix of node records, which include the events of all topics and the trash of all folders.
-const OF_NODES: &[u8] = b"/.althing/nodes/";
+const NODE_RECORDS_PREFIX: &[u8] = b"/.althing/nodes/";
 /// An exclusive grant for one of these methods makes a folder private.
 const READS: [&str; 2] = ["get", "list"];
 
@@ -94,7 +94,7 @@ impl ReadCheck {
     /// Checks access to an item that entry `index` wrote or deleted at `path`.
     pub fn past(&self, path: impl AsRef<[u8]>, index: u64) -> Option<Clearance> {
         let (path, is_later) = (path.as_ref(), |since| index > since);
-        if !self.reads_log && !self.is_exempt && path.starts_with(OF_NODES) {
+        if !self.reads_log && !self.is_exempt && path.starts_with(NODE_RECORDS_PREFIX) {
             return None;
         }
         let is_plain = self.undivided.is_some_and(is_later) && is_prefix(&self.asked.path, path);
@@ -170,7 +170,7 @@ pub fn is_shown<'a>(
 /// # Errors
 /// `denied` if the key is such a record, and the caller may not read the log.
 pub fn check_record_of_nodes(realm: &Realm, context: &Context, path: &[u8]) -> Result<()> {
-    if !path.starts_with(OF_NODES) {
+    if !path.starts_with(NODE_RECORDS_PREFIX) {
         return Ok(());
     }
     let check = ReadCheck::of(realm, context, RequiredGrant::new(SYS, "get").at(path))?;

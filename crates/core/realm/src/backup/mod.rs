@@ -30,7 +30,7 @@ const PAGE_ENTRIES: u64 = 4_096;
 const PAGE_BYTES: usize = 4 << 20;
 /// The log may report an entry as committed a little after the state shows the entry.
 const COMMIT_WAIT: Duration = Duration::from_secs(10);
-const COMMIT_LOOK: Duration = Duration::from_millis(10);
+const COMMIT_POLL_INTERVAL: Duration = Duration::from_millis(10);
 
 /// One state of a running realm. While it is held, the log is not truncated and chunk collection waits. All functions
 /// block.
@@ -102,7 +102,7 @@ impl Moment<'_> {
             if log.first_kept()? > next || Instant::now() >= until {
                 return Err(was_cut());
             }
-            std::thread::sleep(COMMIT_LOOK);
+            std::thread::sleep(COMMIT_POLL_INTERVAL);
         }
     }
 

@@ -7,7 +7,7 @@ use tokio::time::timeout;
 /// Timeout for the leader's read index.
 const LEADER_WAIT: Duration = Duration::from_secs(1);
 /// How long this node may take to reach that index. Under load it is always a little behind.
-const LEVEL_WAIT: Duration = Duration::from_millis(200);
+const CATCH_UP_WAIT: Duration = Duration::from_millis(200);
 
 /// This node's progress in catching up.
 #[derive(Clone, Debug)]
@@ -38,7 +38,7 @@ impl Realm {
         let mut applied = core.progress.watch();
         if let Some(decided) = decided {
             // A timeout shows in the result: `applied` is below `decided`.
-            let _ = timeout(LEVEL_WAIT, applied.wait_for(|now| *now >= decided)).await;
+            let _ = timeout(CATCH_UP_WAIT, applied.wait_for(|now| *now >= decided)).await;
         }
         let applied = *applied.borrow();
         let snapshot = *core.cluster.received.borrow();

@@ -24,25 +24,25 @@ const ASK_PAUSE: Duration = Duration::from_millis(250);
 
 /// What this node knows about the other voters' clocks.
 #[derive(Debug, Default)]
-pub(super) struct Witness(Mutex<Word>);
+pub(super) struct PeerClocks(Mutex<PeerTime>);
 
 #[derive(Clone, Copy, Debug, Default)]
-enum Word {
+enum PeerTime {
     /// This node is the only voter.
     #[default]
-    Nobody,
+    SoleVoter,
     /// No other voter has answered yet.
-    Unheard,
+    NoAnswerYet,
     /// The latest of their clocks.
     Latest(Reading),
 }
 
-impl Word {
+impl PeerTime {
     /// Caps `own_us` at the time that the other voters' clocks confirm.
     fn confirms(self, own_us: u64) -> u64 {
         match self {
-            Self::Nobody => own_us,
-            Self::Unheard => 0,
+            Self::SoleVoter => own_us,
+            Self::NoAnswerYet => 0,
             Self::Latest(clock) => match clock.now_us() {
                 theirs if own_us.saturating_sub(theirs) > DIFFERENCE_US_MAX.unsigned_abs() => {
                     theirs
@@ -95,7 +95,7 @@ pub(super) fn is_off(id: u64, clocks_us: &BTreeMap<u64, i64>, quorum: usize) -> 
 
 /// The offset of voter `id`'s clock from this node's, with retries. One missed answer from a busy voter must not let a
 /// wrong clock into the log, whose time never goes back.
-async fn hear_patiently(cluster: &Cluster, id: u64) -> Result<i64> {
+async fn poll_offset(cluster: &Cluster, id: u64) -> Result<i64> {
     for _ in 1..ASKS_MAX {
         if let Ok(heard) = hear(cluster, id).await {
             return Ok(heard.offset_us);
@@ -108,19 +108,19 @@ async fn hear_patiently(cluster: &Cluster, id: u64) -> Result<i64> {
 impl Cluster {
     /// The time that this node uses as leader: the log's clock, without any jump that no other voter shares.
     pub(crate) fn leading_time_us(&self, clock: &LogClock) -> u64 {
-        let word = *self.witness.0.lock();
-        clock.at_least(word.confirms(crate::now_us()))
+        let peer_time = *self.witness.0.lock();
+        clock.at_least(peer_time.confirms(crate::now_us()))
     }
 
     /// Records the latest clock of the other `voters`. While none of them answers, the last reading is extrapolated.
-    pub(super) fn note_witness(&self, voters: &BTreeSet<u64>) {
+    pub(super) fn record_peer_clocks(&self, voters: &BTreeSet<u64>) {
         let fresh = self.pulse.fresh();
         let clocks = voters.iter().filter_map(|id| Some(fresh.get(id)?.clock()));
-        let mut word = self.witness.0.lock();
-        *word = match (clocks.max_by_key(Reading::now_us), *word) {
-            _ if voters.iter().all(|id| *id == self.me) => Word::Nobody,
-            (Some(latest), _) => Word::Latest(latest),
-            (None, Word::Nobody) => Word::Unheard,
+        let mut peer_time = self.witness.0.lock();
+        *peer_time = match (clocks.max_by_key(Reading::now_us), *peer_time) {
+            _ if voters.iter().all(|id| *id == self.me) => PeerTime::SoleVoter,
+            (Some(latest), _) => PeerTime::Latest(latest),
+            (None, PeerTime::SoleVoter) => PeerTime::NoAnswerYet,
             (None, last) => last,
         };
     }
@@ -146,7 +146,7 @@ impl Cluster {
     /// matter.
     pub(super) async fn check_clock(&self, voters: &BTreeSet<u64>) -> Result<()> {
         let others = voters.iter().filter(|id| **id != self.me);
-        let mut asked: FuturesUnordered<_> = others.map(|id| hear_patiently(self, *id)).collect();
+        let mut asked: FuturesUnordered<_> = others.map(|id| poll_offset(self, *id)).collect();
         let (mut offsets_us, quorum) = (Vec::new(), quorum(voters));
         let is_confirmed =
             |offsets_us: &[i64]| offsets_us.iter().any(|us| *us >= -DIFFERENCE_US_MAX);
@@ -155,7 +155,7 @@ impl Cluster {
         {
             offsets_us.extend(heard.ok());
         }
-        self.note_witness(voters);
+        self.record_peer_clocks(voters);
         self.pulse.clock_is(off_by(offsets_us, quorum).map(words));
         self.check_clock_verdict()
     }
@@ -212,12 +212,12 @@ mod tests {
     #[test]
     fn only_a_sole_voter_logs_an_unconfirmed_clock_jump() {
         const HOUR_US: u64 = 3_600_000_000;
-        let other = Word::Latest(Reading { us: 100 * HOUR_US, at: Instant::now() });
+        let other = PeerTime::Latest(Reading { us: 100 * HOUR_US, at: Instant::now() });
         assert_eq!(other.confirms(140 * HOUR_US) / HOUR_US, 100);
         assert_eq!(other.confirms(100 * HOUR_US + 7), 100 * HOUR_US + 7);
         assert_eq!(other.confirms(60 * HOUR_US), 60 * HOUR_US);
-        assert_eq!(Word::Unheard.confirms(140 * HOUR_US), 0);
-        assert_eq!(Word::Nobody.confirms(140 * HOUR_US), 140 * HOUR_US);
+        assert_eq!(PeerTime::NoAnswerYet.confirms(140 * HOUR_US), 0);
+        assert_eq!(PeerTime::SoleVoter.confirms(140 * HOUR_US), 140 * HOUR_US);
     }
 
     #[test]

@@ -14,7 +14,7 @@ const ENDED: &str = "member ended";
 /// Timeout for asking another member whether this node was removed.
 const ASK_WAIT: Duration = Duration::from_secs(2);
 /// Timeout for Raft to drop this node from its membership.
-const LET_GO_WAIT: Duration = Duration::from_secs(10);
+const REMOVAL_WAIT: Duration = Duration::from_secs(10);
 
 impl Realm {
     /// Ends this node's membership. The realm stops here once Raft no longer needs this node. Returns the index of the
@@ -52,7 +52,7 @@ impl Realm {
         outcome.into_output()?;
         let mut ended = core.cluster.ended.subscribe();
         // The node has left even on timeout. It only takes part in Raft a little longer.
-        let has_ended = timeout(LET_GO_WAIT, ended.wait_for(Option::is_some)).await.is_ok();
+        let has_ended = timeout(REMOVAL_WAIT, ended.wait_for(Option::is_some)).await.is_ok();
         // The others may have let it go before it could apply that entry, and then it never will.
         if !has_ended && is_refused(&core.cluster).await {
             end(core, index)?;

@@ -23,7 +23,7 @@ use tokio::time::sleep;
 
 pub(crate) const ANSWER_WAIT: Duration = Duration::from_secs(2);
 /// Pause before the search for the first difference is repeated.
-const ASK_AGAIN: Duration = Duration::from_secs(5);
+const RETRY_INTERVAL: Duration = Duration::from_secs(5);
 
 /// A node's chains after an entry; empty when it does not know them.
 #[derive(Clone, PartialEq, Message)]
@@ -143,7 +143,7 @@ pub(crate) async fn run(realm: Weak<Realm>) {
             Err(error) => tracing::error!(%error, "writing the report on the divergence failed"),
         }
         drop(realm);
-        sleep(ASK_AGAIN).await;
+        sleep(RETRY_INTERVAL).await;
     }
 }
 

@@ -30,7 +30,7 @@ const READ_WAIT: Duration = Duration::from_secs(5);
 const PAUSE: Duration = Duration::from_millis(20);
 
 /// While there is no leader, how often to check whether the voters respond.
-const LOOK_AGAIN: Duration = Duration::from_millis(500);
+const POLL_INTERVAL: Duration = Duration::from_millis(500);
 /// The longest time until a voter that has come back is heard.
 const AWAY_WAIT: Duration = Duration::from_millis(2_500);
 /// How long callers are asked to wait while too few voters answer, in milliseconds: a person must act.
@@ -154,7 +154,7 @@ impl Core {
     ) -> Result<Vec<v1::Outcome>, Failed> {
         self.cluster.prepare_to_lead(&self.progress).await.map_err(Failed::NotBegun)?;
         let entered = self.queue_at_intake(envelope, origin).await;
-        if entered.as_ref().is_err_and(is_by_the_state) {
+        if entered.as_ref().is_err_and(depends_on_state) {
             // Only a majority can confirm that this node leads.
             let leads = async { Ok(self.cluster.log()?.read_index().await?) };
             leads.boxed().await.map_err(Failed::NotBegun)?;
@@ -312,7 +312,7 @@ impl Cluster {
         let begun = Instant::now();
         let away = async {
             loop {
-                sleep(LOOK_AGAIN).await;
+                sleep(POLL_INTERVAL).await;
                 if let Some(away) = self.quorum_is_away(begun) {
                     return away;
                 }
@@ -324,14 +324,14 @@ impl Cluster {
         }
     }
 
-    /// Pauses, then waits for a leader, at most for `LOOK_AGAIN` or until `until`.
+    /// Pauses, then waits for a leader, at most for `POLL_INTERVAL` or until `until`.
     async fn wait_for_leader(&self, until: Instant) {
         sleep(PAUSE).await;
         let Ok(log) = self.log() else { return };
         let mut watch = log.watch();
         let led = watch.wait_for(|now| now.leader.is_some());
         // On timeout, the error of the last try gives the reason.
-        let _ = timeout_at(until.min(Instant::now() + LOOK_AGAIN), led).await;
+        let _ = timeout_at(until.min(Instant::now() + POLL_INTERVAL), led).await;
     }
 }
 
@@ -343,7 +343,7 @@ fn read(answer: Outcomes) -> Result<Vec<v1::Outcome>, Failed> {
 }
 
 /// Whether the refusal may depend on the state.
-fn is_by_the_state(error: &Error) -> bool {
+fn depends_on_state(error: &Error) -> bool {
     matches!(error.kind, Kind::Denied | Kind::NotFound | Kind::Conflict | Kind::Invalid)
 }
 

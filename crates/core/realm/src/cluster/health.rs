@@ -29,7 +29,7 @@ const ANSWER_WAIT: Duration = Duration::from_secs(1);
 /// How long an answer counts as fresh.
 const FRESH: Duration = Duration::from_secs(5);
 /// Pause before the same warning is logged again.
-const SAY_AGAIN: Duration = Duration::from_secs(60);
+const WARN_INTERVAL: Duration = Duration::from_secs(60);
 
 /// A node's answer to a health check.
 #[derive(Clone, PartialEq, Message)]
@@ -233,7 +233,7 @@ pub(crate) async fn run(core: Arc<Core>) {
         polled.retain(|id| asks || voters.contains(id));
         let errors = poll(&core, polled).await;
         history::after_poll(&core).await;
-        core.cluster.note_witness(voters);
+        core.cluster.record_peer_clocks(voters);
         if asks {
             core.cluster.pulse.refused_with(&errors);
             core.cluster.pulse.clock_is(clock::judge(&core.cluster, voters));
@@ -249,7 +249,7 @@ pub(crate) async fn run(core: Arc<Core>) {
             log.set_campaigns(may);
         }
         let Some(why) = unfit.filter(|_| !may) else { continue };
-        if said.as_ref().is_none_or(|(last, at)| *last != why || at.elapsed() >= SAY_AGAIN) {
+        if said.as_ref().is_none_or(|(last, at)| *last != why || at.elapsed() >= WARN_INTERVAL) {
             tracing::warn!(why, "this node cannot lead, and will hand over if it is the leader");
             said = Some((why, Instant::now()));
         }

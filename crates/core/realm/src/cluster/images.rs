@@ -24,7 +24,7 @@ const STATE_WAIT: Duration = Duration::from_secs(2);
 /// How long an activation is held for a quorum. Less than a command waits, so that its user sees the reason.
 const QUORUM_WAIT: Duration = Duration::from_secs(50);
 /// Pause between two polls of the voters' readiness.
-const ASK_AGAIN: Duration = Duration::from_millis(200);
+const RETRY_INTERVAL: Duration = Duration::from_millis(200);
 
 /// Asks for a part of a blob, or of the file of a state.
 #[derive(Clone, PartialEq, Message)]
@@ -110,7 +110,7 @@ pub(crate) fn fetch_images(core: &Arc<Core>) {
     }
     // Weak, because the core owns `images`, which keeps the closure.
     let (weak, runtime) = (Arc::downgrade(core), tokio::runtime::Handle::current());
-    core.execution.images.come_from(Box::new(move |hash, lane| {
+    core.execution.images.set_source(Box::new(move |hash, lane| {
         let core = weak.upgrade().ok_or_else(|| internal("the realm has ended"))?;
         match lane {
             Lane::Apply => runtime.block_on(fetch_out_of_turn(&core, hash)),
@@ -158,7 +158,7 @@ pub(crate) async fn quorum_has(core: &Arc<Core>, hash: &Hash) -> Result<()> {
             let text = format!("image {hash}: most voters must be ready, but {members}; try again");
             return Err(Error::unavailable(text).retry_after_ms(5_000));
         }
-        sleep(ASK_AGAIN).await;
+        sleep(RETRY_INTERVAL).await;
     }
     Ok(())
 }

@@ -55,7 +55,7 @@ pub(crate) const ENTRIES: Kind = Kind(21);
 pub(crate) const INTRODUCE: Kind = Kind(22);
 
 /// The kinds that carry Raft's traffic.
-pub(crate) const OF_THE_LOG: [Kind; 3] = [RAFT, APPENDS, SNAPSHOT];
+pub(crate) const RAFT_KINDS: [Kind; 3] = [RAFT, APPENDS, SNAPSHOT];
 
 /// The kinds that a non-member may send.
 pub(crate) const FOR_STRANGERS: [Kind; 2] = [JOIN, INTRODUCE];

@@ -30,7 +30,7 @@ const MARK: &str = "has another history";
 /// Timeout for a former member's answer.
 const ANSWER_WAIT: Duration = Duration::from_secs(3);
 /// The interval between rounds of probes.
-const PROBE_AGAIN: Duration = Duration::from_secs(10);
+const PROBE_INTERVAL: Duration = Duration::from_secs(10);
 /// A node with another history counts for this long after it was last heard.
 const KNOWN_FOR: Duration = Duration::from_secs(30);
 /// Probes end this long after the recovery, in microseconds: 30 days.
@@ -69,7 +69,7 @@ pub(crate) struct Lines {
 }
 
 impl Lines {
-    pub(super) fn own_is(&self, recovery: Option<Recovery>) {
+    pub(super) fn set_own(&self, recovery: Option<Recovery>) {
         self.own.store(recovery.map(Arc::new));
     }
 
@@ -168,7 +168,7 @@ pub(crate) async fn run(core: Arc<Core>) {
             Err(error) => tracing::warn!(%error, "asking the former members failed"),
         }
         // Either way it is time for the next round.
-        let _ = timeout(PROBE_AGAIN, lines.came.notified()).await;
+        let _ = timeout(PROBE_INTERVAL, lines.came.notified()).await;
     }
 }
 

@@ -49,7 +49,7 @@ impl Links {
     }
 
     /// Replaces the directory, and disconnects the removed members.
-    pub(crate) fn members_are(&self, directory: MemberDirectory) {
+    pub(crate) fn set_directory(&self, directory: MemberDirectory) {
         let directory = Arc::new(directory);
         self.directory.store(Arc::clone(&directory));
         if let Some(peers) = &*self.peers.load() {

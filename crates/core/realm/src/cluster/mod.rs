@@ -151,7 +151,7 @@ pub(crate) struct Cluster {
     polls: reach::Polls,
     elections: elections::Record,
     /// The latest clock among the other voters.
-    witness: clock::Witness,
+    witness: clock::PeerClocks,
     /// The newest valid checkpoint whose entry this node has applied.
     pub(crate) decided: watch::Sender<u64>,
     /// Set once this node finds that it differs from a signed checkpoint.
@@ -177,7 +177,7 @@ impl Cluster {
         let me = member_of(store)?;
         let directory = directory(store, machine, BTreeSet::new())?;
         let lines = lines::Lines::default();
-        lines.own_is(Recovery::of(&store.view()).map_err(internal)?);
+        lines.set_own(Recovery::of(&store.view()).map_err(internal)?);
         let links = Links::new(realm, directory, Outbox::open(&options.dir)?);
         let (identity, history) = (options.identity.clone(), History::open(&options.dir)?);
         Ok(Self { me, identity, links, history, lines, ..Self::default() })

@@ -14,11 +14,11 @@ pub(crate) const APPENDED_MAX: usize = 256;
 /// Bytes of the log that are read at once.
 const PAGE_BYTES: usize = 1 << 20;
 /// Pause before the others are asked again for images that no node had.
-const ASK_AGAIN: Duration = Duration::from_secs(30);
+const RETRY_INTERVAL: Duration = Duration::from_secs(30);
 
 /// Runs until it is aborted.
 pub(crate) async fn run(core: Arc<Core>, appended: mpsc::Receiver<Bytes>) {
-    tokio::join!(scan_log(&core, appended), bring_what_is_in_use(&core));
+    tokio::join!(scan_log(&core, appended), fetch_images_in_use(&core));
 }
 
 /// Prepares the images that unapplied entries stage: first those already in the log, then newly appended ones.
@@ -83,22 +83,22 @@ fn staged(entry: &[u8]) -> Vec<Hash> {
 }
 
 /// Fetches the programs' missing images: at the start, and whenever a snapshot or a new member may have come.
-async fn bring_what_is_in_use(core: &Arc<Core>) {
+async fn fetch_images_in_use(core: &Arc<Core>) {
     let mut changed = core.cluster.members_changed.subscribe();
     loop {
-        let is_all_here = bring_missing(core).await.unwrap_or_else(|error| {
+        let is_all_here = fetch_missing(core).await.unwrap_or_else(|error| {
             tracing::warn!(%error, "looking for images that this node lacks failed");
             false
         });
         tokio::select! {
             told = changed.changed() => if told.is_err() { return },
-            () = sleep(ASK_AGAIN), if !is_all_here => {}
+            () = sleep(RETRY_INTERVAL), if !is_all_here => {}
         }
     }
 }
 
 /// Returns whether this node now has all images of the programs.
-async fn bring_missing(core: &Arc<Core>) -> Result<bool> {
+async fn fetch_missing(core: &Arc<Core>) -> Result<bool> {
     let look = |core: &Core| {
         let mut missing = images_in_use(&core.machine, &core.store.view())?;
         missing.retain(|hash| matches!(core.blobs.size(hash), Ok(None)));

@@ -103,7 +103,7 @@ impl Cluster {
         // Read before the voters are asked, so that any later jump of the clock is detected.
         let now = PassedCheck::now(term);
         // Boxed: this runs once in a term, and should not enlarge the future of every call.
-        let level = self.become_level(progress, term).boxed();
+        let level = self.apply_backlog(progress, term).boxed();
         let clock = self.check_clock(&members.voters).boxed();
         let seen_to = tokio::try_join!(level, clock).map(drop);
         match &seen_to {
@@ -114,7 +114,7 @@ impl Cluster {
     }
 
     /// Applies all that was decided before this node led in `term`.
-    async fn become_level(&self, progress: &ApplyProgress, term: u64) -> Result<()> {
+    async fn apply_backlog(&self, progress: &ApplyProgress, term: u64) -> Result<()> {
         let level_in = &self.readiness.level_in;
         if level_in.load(Ordering::Relaxed) != term {
             let index = self.log()?.read_index().await?;

@@ -20,7 +20,7 @@ use std::{
 /// How often the directory is compared with the log while no change is signalled.
 const TICK: Duration = Duration::from_millis(500);
 /// Pause between two requests for the list of members.
-const ASK_AGAIN: Duration = Duration::from_secs(1);
+const RETRY_INTERVAL: Duration = Duration::from_secs(1);
 const ANSWER_WAIT: Duration = Duration::from_secs(2);
 
 /// Keeps the directory in sync with the state and the log. Runs until the log ends.
@@ -52,7 +52,7 @@ pub(crate) async fn keep(core: Arc<Core>) {
 
 /// Discovers new members by asking the known ones. Runs until it is aborted.
 pub(crate) async fn learn(core: Arc<Core>) {
-    let mut ticks = every(ASK_AGAIN);
+    let mut ticks = every(RETRY_INTERVAL);
     loop {
         ticks.tick().await;
         let Ok(standing) = core.cluster.standing() else { continue };
@@ -76,8 +76,8 @@ pub(super) fn answer_members(core: &Core, body: &[u8]) -> Result<Bytes> {
 
 /// Rebuilds the directory, and rereads the last recovery.
 fn look_up_members(core: &Core, in_log: BTreeSet<u64>) -> Result<()> {
-    core.cluster.lines.own_is(Recovery::of(&core.store.view()).map_err(internal)?);
-    core.cluster.links.members_are(directory(&core.store, &core.machine, in_log)?);
+    core.cluster.lines.set_own(Recovery::of(&core.store.view()).map_err(internal)?);
+    core.cluster.links.set_directory(directory(&core.store, &core.machine, in_log)?);
     Ok(())
 }
 

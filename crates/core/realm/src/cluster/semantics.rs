@@ -19,7 +19,7 @@ use tokio::time::{sleep, timeout};
 /// How long a member may take to answer.
 const ANSWER_WAIT: Duration = Duration::from_millis(SILENT_MS_MAX);
 /// The retry delay for an unreachable member. Its node may be starting with a new binary.
-const ASK_AGAIN: Duration = Duration::from_millis(100);
+const RETRY_INTERVAL: Duration = Duration::from_millis(100);
 
 /// A member, and the semantics that its binary runs.
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
@@ -143,7 +143,7 @@ impl Core {
         loop {
             match health::of(&self.cluster, id, ANSWER_WAIT).await {
                 Ok(health) => return health,
-                Err(_) => sleep(ASK_AGAIN).await,
+                Err(_) => sleep(RETRY_INTERVAL).await,
             }
         }
     }

@@ -4,7 +4,7 @@ use super::{
     Cluster, body_of, bulk, divergence,
     history::{self, Gate},
     images, join,
-    kind::{self, FOR_STRANGERS, OF_THE_LOG},
+    kind::{self, FOR_STRANGERS, RAFT_KINDS},
     links::exchange_here,
     message::{Poll, read},
     peer_service, repair_source, roster, signing, snapshots,
@@ -47,7 +47,7 @@ impl Handler for Service {
             PeerRole::Stranger if FOR_STRANGERS.contains(&kind) => Ok(()),
             // The key may be a member that joined while this node was away. Only removed members are refused for good.
             PeerRole::Stranger => {
-                if OF_THE_LOG.contains(&kind) {
+                if RAFT_KINDS.contains(&kind) {
                     self.0.cluster.heard_unknown_peer.store(true, Ordering::Relaxed);
                 }
                 // Only the leader knows all members.
@@ -83,7 +83,7 @@ impl Handler for Service {
             let Ok(log) = core.cluster.log() else { return };
 let Ok(id) = member(&core.cluster, &from) else { return };
             let gate = Gate(Arc::clone(&core));
-            if OF_THE_LOG.contains(&kind) && gate.let_in(id).await.is_err() {
+            if RAFT_KINDS.contains(&kind) && gate.let_in(id).await.is_err() {
                 return;
             }
             match kind {
@@ -187,7 +187,7 @@ mod tests {
             let is_open = [kind::JOIN, kind::INTRODUCE].contains(&kind);
             let to_stranger = if is_open { Ok(()) } else { Err(ErrorKind::Unavailable) };
             assert_eq!(says(4, kind), to_stranger, "{kind:?}");
-            assert_eq!(heard_unknown(), OF_THE_LOG.contains(&kind), "{kind:?}");
+            assert_eq!(heard_unknown(), RAFT_KINDS.contains(&kind), "{kind:?}");
         }
         drop(service);
         follower.close();

@@ -22,7 +22,7 @@ const APPLY_WAIT: Duration = Duration::from_secs(10);
 /// Pause after a failure, such as a low disk, a wrong clock or a refusal by the log.
 const PAUSE: Duration = Duration::from_millis(500);
 /// Under load, one check covers all entries of this interval. A check for each entry would slow each write.
-const BETWEEN_LOOKS: Duration = Duration::from_millis(5);
+const CHECK_INTERVAL: Duration = Duration::from_millis(5);
 /// The longest sleep before a timer is checked again, because the clock may have been set.
 const SLEEP_MAX: Duration = Duration::from_secs(5);
 
@@ -35,7 +35,7 @@ pub(crate) async fn run(core: Arc<Core>) {
         // Marked first, so that an entry applied during the check causes another check.
         applied.mark_unchanged();
         let wait = match standing.now().leads {
-            true => do_what_is_due(&core).await,
+            true => propose_due_ticks(&core).await,
             false => None,
         };
         let waited = async {
@@ -45,7 +45,7 @@ pub(crate) async fn run(core: Arc<Core>) {
             }
         };
         let entry_came = async {
-            sleep(BETWEEN_LOOKS).await;
+            sleep(CHECK_INTERVAL).await;
             applied.changed().await
         };
         tokio::select! {
@@ -57,7 +57,7 @@ pub(crate) async fn run(core: Arc<Core>) {
 }
 
 /// Proposes ticks while work is due. Returns when to check again, if work can become due by time alone.
-async fn do_what_is_due(core: &Arc<Core>) -> Option<Duration> {
+async fn propose_due_ticks(core: &Arc<Core>) -> Option<Duration> {
     loop {
         let failed = match due(core).await {
             Ok(Due::Now) => tick(core).await,

@@ -13,7 +13,7 @@ use std::{
 use tokio::sync::{Mutex as AsyncMutex, OwnedMutexGuard};
 
 /// How often other nodes are asked for an image that apply needs.
-const ASK_AGAIN: Duration = Duration::from_secs(1);
+const RETRY_INTERVAL: Duration = Duration::from_secs(1);
 
 /// Fetches an image into the blob store, if another node has it. Blocks.
 pub(crate) type Source = Box<dyn Fn(&Hash, Lane) -> Result<()> + Send + Sync>;
@@ -71,7 +71,7 @@ impl NodeImages {
                 Err(error) if is_awaited => {
                     tracing::warn!(%hash, %error, "apply is waiting for an image");
                     image_cache.is_nowhere = true;
-                    self.changed.wait_for(&mut image_cache, ASK_AGAIN);
+                    self.changed.wait_for(&mut image_cache, RETRY_INTERVAL);
                     continue;
                 }
                 Err(error) => {

@@ -24,7 +24,7 @@ async fn images(
     testing::realm(dir.path()).await.shutdown().await.unwrap();
     let images = Arc::clone(&Opening::open(options(dir.path())).unwrap().core.execution.images);
     let of = Arc::downgrade(&images);
-    images.come_from(Box::new(move |hash, _| source(&of.upgrade().unwrap(), hash)));
+    images.set_source(Box::new(move |hash, _| source(&of.upgrade().unwrap(), hash)));
     images
 }
 

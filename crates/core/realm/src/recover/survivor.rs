@@ -27,7 +27,7 @@ use tokio::sync::oneshot::{self, error::TryRecvError};
 /// An entry may wait this long for a chunk. No other member is asked, so only a slow disk or bucket can help.
 const CHUNK_WAIT: Duration = Duration::from_secs(10);
 /// How often to check whether apply has stalled.
-const LOOK: Duration = Duration::from_millis(10);
+const POLL_INTERVAL: Duration = Duration::from_millis(10);
 
 /// The result of a survivor's recovery.
 #[derive(Clone, Debug)]
@@ -169,7 +169,7 @@ fn run_rest(core: &Arc<Core>) -> Result<Option<Stuck>> {
     let mut rest = Rest::open(&core.options.dir.join("log"), &position(&core.store.durable()))?;
     // Without a source, apply would halt at an absent image, and that would look like any other fault.
     let images = &core.execution.images;
-    images.come_from(Box::new(|_, _| Err(Error::not_found("recovery does not fetch images"))));
+    images.set_source(Box::new(|_, _| Err(Error::not_found("recovery does not fetch images"))));
     let flusher = core.store.flusher();
     let flusher = spawn("althing-flush", 2 << 20, core, move |core| flusher::run(core, flusher))?;
     let (applier, (work_in, work)) = (apply::Shared::new(core), std::sync::mpsc::channel());
@@ -205,9 +205,9 @@ fn feed(core: &Core, rest: &mut Rest, work: Sender<Work>) -> Result<Option<Strin
                 Ok(Ok(_)) => break,
                 Ok(Err(halt)) => return stuck.map(Some).ok_or_else(|| Error::unavailable(halt.0)),
                 Err(TryRecvError::Closed) => return Err(ended()),
-                Err(TryRecvError::Empty) => thread::sleep(LOOK),
+                Err(TryRecvError::Empty) => thread::sleep(POLL_INTERVAL),
             }
-            stuck = stuck.or_else(|| stands_still(core, &mut went_on));
+            stuck = stuck.or_else(|| stall_reason(core, &mut went_on));
             if stuck.is_some() {
                 core.execution.close();
             }
@@ -216,7 +216,7 @@ fn feed(core: &Core, rest: &mut Rest, work: Sender<Work>) -> Result<Option<Strin
 }
 
 /// The reason why apply is stuck for good, if it is. `went_on` is the last time that it was not waiting.
-fn stands_still(core: &Core, went_on: &mut Instant) -> Option<String> {
+fn stall_reason(core: &Core, went_on: &mut Instant) -> Option<String> {
     if let Some(image) = core.execution.images.nowhere() {
         return Some(format!("it waits for image {image}"));
     }

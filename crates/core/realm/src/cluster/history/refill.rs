@@ -61,7 +61,7 @@ pub(crate) async fn refill(replica: &Arc<LogReplica>, config: &LogConfig) -> Res
     if core.cluster.identity.is_none() || !core.cluster.votes_alone(&applied.membership)? {
         return Ok(());
     }
-    let asked = core.cluster.others().into_iter().map(|id| ask_patiently(core, id));
+    let asked = core.cluster.others().into_iter().map(|id| ask_with_retries(core, id));
     let answers = join_all(asked).await.into_iter().collect::<Result<Vec<_>>>()?;
     let answers = answers.into_iter().flatten().filter(|answer| answer.fork.is_none());
     let Some(newest) = answers.max_by_key(|answer| answer.account.last) else { return Ok(()) };
@@ -77,7 +77,7 @@ pub(crate) async fn refill(replica: &Arc<LogReplica>, config: &LogConfig) -> Res
 }
 
 /// None if the member is off, or of an older release.
-async fn ask_patiently(core: &Core, member: u64) -> Result<Option<Answer>> {
+async fn ask_with_retries(core: &Core, member: u64) -> Result<Option<Answer>> {
     let (links, begun) = (&core.cluster.links, Instant::now());
     let only_dials = links.directory().peer(member)?.address.is_empty();
     loop {

@@ -14,7 +14,7 @@ use std::{
 };
 
 /// What this node knows about another member.
-enum Witness {
+enum PeerStatus {
     Silent,
     /// It answers, but its release cannot describe its log.
     Older,
@@ -32,12 +32,12 @@ impl History {
         self.compared.lock().get(&member).is_some_and(|it| it.account.as_ref().is_none_or(has_all))
     }
 
-    fn witnesses(&self, members: Vec<u64>) -> BTreeMap<u64, Witness> {
+    fn witnesses(&self, members: Vec<u64>) -> BTreeMap<u64, PeerStatus> {
         let witness = |id| match self.recent(id).map(|compared| compared.account) {
-            _ if self.fork(id).is_some() => (id, Witness::Forked),
-            Some(Some(account)) => (id, Witness::Told(Box::new(account))),
-            Some(None) => (id, Witness::Older),
-            None => (id, Witness::Silent),
+            _ if self.fork(id).is_some() => (id, PeerStatus::Forked),
+            Some(Some(account)) => (id, PeerStatus::Told(Box::new(account))),
+            Some(None) => (id, PeerStatus::Older),
+            None => (id, PeerStatus::Silent),
         };
         members.into_iter().map(witness).collect()
     }
@@ -78,26 +78,26 @@ pub(super) async fn rejoin(core: &Arc<Core>) -> Result<()> {
 }
 
 /// None while too few `others` have answered. This node is known to have `held` that entry.
-fn floor(own: &Account, held: u64, others: &BTreeMap<u64, Witness>) -> Option<Id> {
+fn floor(own: &Account, held: u64, others: &BTreeMap<u64, PeerStatus>) -> Option<Id> {
     let me = own.side.member;
     let accounts = others.values().filter_map(|witness| match witness {
-        Witness::Told(account) => Some(&**account),
+        PeerStatus::Told(account) => Some(&**account),
         _ => None,
     });
     let accounts = Vec::from_iter(accounts.chain([own]));
     // The voters may have changed since the copy was made.
     let voters = &accounts.iter().max_by_key(|account| account.last)?.voters;
 
-    let witness = |id| others.get(id).unwrap_or(&Witness::Silent);
+    let witness = |id| others.get(id).unwrap_or(&PeerStatus::Silent);
     let follows = |id| accounts.iter().any(|it| !it.has_gone_back && it.followers.contains(id));
     let other_voters = || voters.iter().filter(|id| **id != me);
     let remembering = other_voters().filter(|id| match witness(id) {
-        Witness::Told(account) => !account.has_gone_back,
-        Witness::Silent => follows(id),
-        Witness::Older | Witness::Forked => true,
+        PeerStatus::Told(account) => !account.has_gone_back,
+        PeerStatus::Silent => follows(id),
+        PeerStatus::Older | PeerStatus::Forked => true,
     });
     let meets_each_majority = remembering.count() * 2 >= voters.len();
-    if !meets_each_majority && other_voters().any(|id| matches!(witness(id), Witness::Silent)) {
+    if !meets_each_majority && other_voters().any(|id| matches!(witness(id), PeerStatus::Silent)) {
         return None;
     }
 
@@ -107,8 +107,8 @@ fn floor(own: &Account, held: u64, others: &BTreeMap<u64, Witness>) -> Option<Id
         false => it.applied,
     };
     let floor = accounts.iter().filter_map(end).max()?;
-    let may_turn_up = others.values().any(|it| matches!(it, Witness::Silent))
-        && !others.values().any(|it| matches!(it, Witness::Forked));
+    let may_turn_up = others.values().any(|it| matches!(it, PeerStatus::Silent))
+        && !others.values().any(|it| matches!(it, PeerStatus::Forked));
     (floor.index >= held || !may_turn_up).then_some(floor)
 }
 
@@ -126,8 +126,8 @@ mod tests {
 
     /// The floor of member 1, which was rolled back from entry 15 to entry 10.
     fn floor_among(members: u64, voters: u64, told: Vec<Account>) -> Option<u64> {
-        let mut others = BTreeMap::from_iter((2..=members).map(|id| (id, Witness::Silent)));
-        others.extend(told.into_iter().map(|it| (it.side.member, Witness::Told(Box::new(it)))));
+        let mut others = BTreeMap::from_iter((2..=members).map(|id| (id, PeerStatus::Silent)));
+        others.extend(told.into_iter().map(|it| (it.side.member, PeerStatus::Told(Box::new(it)))));
         let own = Account { has_gone_back: true, ..account(1, 10, voters) };
         floor(&own, 15, &others).map(|floor| floor.index)
     }

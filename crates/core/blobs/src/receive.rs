@@ -91,7 +91,7 @@ impl Blobs {
         let _writing = self.writing.lock();
         // A client may send the blob because the one here is damaged.
         let is_here = match chunk.offset {
-            0 => self.has_sound(hash)?,
+            0 => self.has_intact(hash)?,
             _ => self.size(hash)?.is_some(),
         };
         if is_here {

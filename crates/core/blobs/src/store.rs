@@ -50,7 +50,7 @@ impl Blobs {
         check_size(bytes.len() as u64)?;
         let hash = Hash::of(bytes);
         let _writing = self.writing.lock();
-        if !self.has_sound(&hash)? {
+        if !self.has_intact(&hash)? {
             let partials = &self.dir.partials;
             let mut file = tempfile::NamedTempFile::new_in(partials).at(partials)?;
             file.write_all(bytes).at(file.path())?;
@@ -86,7 +86,7 @@ impl Blobs {
 
     /// Whether the blob exists and matches its hash. A damaged blob is set aside, so that it can be stored again. The
     /// caller holds [`Self::writing`].
-    pub(crate) fn has_sound(&self, hash: &Hash) -> Result<bool> {
+    pub(crate) fn has_intact(&self, hash: &Hash) -> Result<bool> {
         match self.read_or_set_aside(hash) {
             Err(BlobError::Damaged { .. }) => Ok(false),
             found => Ok(found?.is_some()),

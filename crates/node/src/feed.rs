@@ -56,7 +56,7 @@ impl LogFeed {
         LogRequest { from, limit, follow }: LogRequest,
     ) -> Result<Self> {
         host.allow_log(&caller)?;
-        check_is_there(host, from.saturating_sub(1)).await?;
+        check_cursor(host, from.saturating_sub(1)).await?;
         let first_kept = host.realm.first_kept()?;
         if from > 0 && from < first_kept {
             return Err(Error::not_found(format!(
@@ -110,7 +110,7 @@ impl LogFeed {
 
 /// Rejects a position past the end of the log, which means that the realm was restored from a snapshot. Waiting for the
 /// log to reach that position again would skip the entries in between.
-pub(crate) async fn check_is_there(host: &Host, known: u64) -> Result<()> {
+pub(crate) async fn check_cursor(host: &Host, known: u64) -> Result<()> {
     let applied = host.realm.applied();
     if *applied.borrow() >= known {
         return Ok(());

@@ -79,12 +79,12 @@ async fn list(realm: Arc<Realm>, callers: Arc<Callers>, features: Features) -> R
     }
     names.extend(founders(realm).await?);
     let own = Vec::from_iter(own.iter().map(|(token, _)| token.key.to_string()));
-    names.extend(told_in_labels(&members, &own));
+    names.extend(keys_in_labels(&members, &own));
     Ok(Names { names })
 }
 
 /// The keys that machines publish in labels: those of workers, and of their `local` callers except this node's `own`.
-fn told_in_labels(members: &[MemberShown], own: &[String]) -> Vec<Named> {
+fn keys_in_labels(members: &[MemberShown], own: &[String]) -> Vec<Named> {
     let called = of_machines(members);
     let told = |label: &str, prefix: &str| {
         Vec::from_iter(members.iter().filter_map(|member| {
@@ -165,7 +165,7 @@ pub(crate) mod tests {
             member(2, &[("name", "attic"), (LOCAL, &other)]),
             member(3, &[(LOCAL, "no key")]),
         ];
-        let named = told_in_labels(&members, &[own]);
+        let named = keys_in_labels(&members, &[own]);
         assert_eq!(
             named,
             [Named { key: other, name: "local at attic".into(), is: "token".into() }]

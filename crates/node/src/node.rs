@@ -205,7 +205,7 @@ impl Node {
     /// off. Waits until one of them, or a leader, was heard, but not for long.
     pub async fn refusal(&self) -> Option<String> {
         const WAIT: Duration = Duration::from_secs(3);
-        const LOOK: Duration = Duration::from_millis(100);
+        const POLL_INTERVAL: Duration = Duration::from_millis(100);
         let until = tokio::time::Instant::now() + WAIT;
         loop {
             let refusal = self.host.realm.refusal();
@@ -213,7 +213,7 @@ impl Node {
             if refusal.is_some() || !waits || tokio::time::Instant::now() >= until {
                 return refusal;
             }
-            tokio::time::sleep(LOOK).await;
+            tokio::time::sleep(POLL_INTERVAL).await;
         }
     }
 

@@ -1,7 +1,7 @@
 //! Streams raw log records to an observer.
 
 use crate::admission::Permit;
-use crate::feed::check_is_there;
+use crate::feed::check_cursor;
 use crate::host::Host;
 use althing_operations::Caller;
 use althing_protocol::{Error, Result};
@@ -41,7 +41,7 @@ impl RecordFeed {
         results: bool,
     ) -> Result<Self> {
         host.allow_log(&caller)?;
-        check_is_there(host, from.saturating_sub(1)).await?;
+        check_cursor(host, from.saturating_sub(1)).await?;
         // Fail before the response has started.
         host.realm.decided(from, 0, 0, results).await?;
         Ok(Self {

@@ -86,7 +86,7 @@ pub async fn restore(dir: &Path, file: &Path, purpose: Purpose) -> Result<Restor
             runtime.block_on(with_capsules(building, &file, purpose, restore))
         };
         if purpose == Purpose::DryRun {
-            return build(for_a_try(&dir)?.path());
+            return build(dry_run_dir(&dir)?.path());
         }
         make_directory(&dir, build).map(|(_, restored)| restored)
     })
@@ -94,7 +94,7 @@ pub async fn restore(dir: &Path, file: &Path, purpose: Purpose) -> Result<Restor
 }
 
 /// A directory for a dry run. It is private, because it holds keys.
-fn for_a_try(dir: &Path) -> Result<tempfile::TempDir> {
+fn dry_run_dir(dir: &Path) -> Result<tempfile::TempDir> {
     let tried = tempfile::Builder::new().permissions(fs::Permissions::from_mode(0o700)).tempdir();
     tried.map_err(data_dir::failed("create a dry-run directory for", dir))
 }

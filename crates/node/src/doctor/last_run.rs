@@ -15,7 +15,7 @@ use tokio_util::task::AbortOnDropHandle;
 
 const FILE: &str = "last-run";
 /// A wrong year is caught, and a house that is empty for a winter is not.
-pub(super) const REST_US_MAX: u64 = 270 * DAY_US;
+pub(super) const DOWNTIME_US_MAX: u64 = 270 * DAY_US;
 /// How often a running node notes the time.
 const NOTE_EVERY: Duration = Duration::from_hours(24);
 
@@ -51,7 +51,7 @@ pub(crate) fn begin(dir: &Path) -> Result<AbortOnDropHandle<()>> {
 /// The leap in words, if the clock has leapt.
 pub(super) fn leap(last_us: Option<u64>, now_us: u64) -> Option<String> {
     let rest_us = now_us.saturating_sub(last_us.filter(|us| *us >= CLOCK_US_MIN)?);
-    (rest_us > REST_US_MAX)
+    (rest_us > DOWNTIME_US_MAX)
         .then(|| format!("shows {}, {} after the node's last run", date(now_us), span(rest_us)))
 }
 

@@ -32,7 +32,7 @@ use tokio::sync::Mutex;
 
 const ACCEPT: &str = "clock_accept";
 /// A disk probe is cached this long for all callers, so that a read-only caller cannot wear out the disk.
-const PROBE_SHARED: Duration = Duration::from_secs(10);
+const PROBE_CACHE_TTL: Duration = Duration::from_secs(10);
 /// While the house shows the findings of a thorough run, the run is repeated this often.
 const RECHECK: Duration = Duration::from_secs(60);
 
@@ -238,7 +238,7 @@ impl Doctor {
         let realm = Arc::clone(&self.realm);
         blocking(move || {
             let examined = realm.examine()?;
-            probed.take_if(|(at, _)| at.elapsed() >= PROBE_SHARED);
+            probed.take_if(|(at, _)| at.elapsed() >= PROBE_CACHE_TTL);
             let (_, probe) = probed.get_or_insert_with(|| {
                 let probe = disk::probe(&examined.dir);
                 (Instant::now(), probe)

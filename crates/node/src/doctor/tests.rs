@@ -49,7 +49,7 @@ fn a_clock_that_is_not_set_explains_the_lead_of_the_log() {
 
 #[test]
 fn only_a_long_gap_after_a_valid_clock_counts_as_a_leap() {
-    let rest = last_run::REST_US_MAX;
+    let rest = last_run::DOWNTIME_US_MAX;
     assert!(last_run::leap(Some(NOW_US - rest - 1), NOW_US).is_some());
     for last_us in [None, Some(7), Some(NOW_US - rest), Some(u64::MAX)] {
         assert_eq!(last_run::leap(last_us, NOW_US), None, "{last_us:?}");

@@ -8,7 +8,7 @@ use std::time::Duration;
 const QUIET: Duration = Duration::from_secs(15);
 
 /// An observer's progress and connection status.
-pub(crate) struct ReadAlong {
+pub(crate) struct ObserverStatus {
     /// The last entry that ran here.
     pub(crate) index: u64,
     /// A majority of the voters has signed the chains up to this entry.
@@ -23,8 +23,8 @@ pub(crate) struct ReadAlong {
 
 impl House {
     /// Adapts the house for an observer.
-    pub(crate) fn read_along(mut self, along: &ReadAlong) -> Self {
-        let ReadAlong { index, vouched_to, silent, ref source, .. } = *along;
+    pub(crate) fn read_along(mut self, along: &ObserverStatus) -> Self {
+        let ObserverStatus { index, vouched_to, silent, ref source, .. } = *along;
         (self.member, self.index) = (0, index);
         self.reads = Some(Reads { from: source.clone(), read_to: index, vouched_to });
         for machine in &mut self.machines {
@@ -39,7 +39,7 @@ impl House {
     }
 
     /// Without updates, each machine's last status may be out of date.
-    fn without_news(mut self, along: &ReadAlong) -> Self {
+    fn without_news(mut self, along: &ObserverStatus) -> Self {
         (self.answering, self.spare, self.may_fail) = (0, 0, 0);
         for machine in &mut self.machines {
             (machine.leads, machine.state, machine.without) = (false, State::Away, None);
@@ -53,7 +53,7 @@ impl House {
     }
 }
 
-impl ReadAlong {
+impl ObserverStatus {
     fn problem(&self) -> Problem {
         let why = self.trouble.as_ref().map(|why| format!(" The last answer: {}", why.message));
         let reason = format!(
@@ -82,7 +82,8 @@ mod tests {
     fn a_refusal_and_silence_have_different_remedies() {
         let problem = |trouble: Error| {
             let trouble = Some(trouble);
-            ReadAlong { index: 9, vouched_to: 7, silent: None, source: None, trouble }.problem()
+            ObserverStatus { index: 9, vouched_to: 7, silent: None, source: None, trouble }
+                .problem()
         };
         assert_eq!(problem(Error::unavailable("gone")).command, None);
         let refused = problem(Error::denied("token: was revoked"));

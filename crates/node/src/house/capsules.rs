@@ -10,7 +10,7 @@ use std::{
 use tokio::time::timeout;
 
 /// How long the members' answers are cached. An open page reads the house every second.
-const ANSWERS_SHARED: Duration = Duration::from_secs(2);
+const ANSWER_CACHE_TTL: Duration = Duration::from_secs(2);
 /// A member may wait a second for its checks before it answers.
 const ANSWER_WAIT: Duration = Duration::from_millis(1_500);
 
@@ -41,7 +41,7 @@ impl Repairs {
         if facts.capsules.paths == 0 || facts.members.len() < 2 || is_silent {
             return here;
         }
-        if self.0.is_none_or(|(at, _)| at.elapsed() >= ANSWERS_SHARED) {
+        if self.0.is_none_or(|(at, _)| at.elapsed() >= ANSWER_CACHE_TTL) {
             // If a member is too busy to answer, its repair still goes on.
             let work = ask(capsules).await.or(self.0.map(|(_, work)| work)).unwrap_or(here);
             self.0 = Some((Instant::now(), work));

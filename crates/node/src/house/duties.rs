@@ -16,7 +16,7 @@ use std::{
 const PREFIX: &str = "/.althing/nodes/duties/";
 const VERSION: u32 = 1;
 /// Also lets the features find their duties after a start.
-const LOOK: Duration = Duration::from_secs(10);
+const POLL_INTERVAL: Duration = Duration::from_secs(10);
 
 #[derive(Serialize, Deserialize)]
 struct Record {
@@ -82,7 +82,7 @@ impl Feature for DutyRecorder {
         let this = Arc::clone(&self);
         self.node.spawn("recording this machine's duties", async move {
             loop {
-                tokio::time::sleep(LOOK).await;
+                tokio::time::sleep(POLL_INTERVAL).await;
                 if let Err(error) = this.record().await {
                     note_error(&error);
                 }

@@ -27,7 +27,7 @@ mod unknown;
 mod votes;
 mod without;
 
-pub(crate) use along::ReadAlong;
+pub(crate) use along::ObserverStatus;
 pub use althing_context::Problem;
 pub(crate) use duties::DutyRecorder;
 pub use outlook::{Effect, EffectKind};

@@ -75,8 +75,8 @@ pub(crate) struct Reader {
 #[derive(Default)]
 struct Last {
     seen: Option<(Instant, HouseRevision)>,
-    silences: Beginnings,
-    faults: Beginnings,
+    silences: StartTimes,
+    faults: StartTimes,
     sensors: Silences,
     repairs: super::capsules::Repairs,
     survey: Survey,
@@ -316,15 +316,15 @@ impl Last {
 
 /// The start time of a condition, by member. 0 stands for the realm.
 #[derive(Default)]
-struct Beginnings(BTreeMap<u64, Beginning>);
+struct StartTimes(BTreeMap<u64, StartTime>);
 
 #[derive(Clone, Copy)]
-struct Beginning {
+struct StartTime {
     at_us: u64,
     polled_us: u64,
 }
 
-impl Beginnings {
+impl StartTimes {
     /// The start time of the condition, if it still held a moment ago.
     fn known(&self, id: u64, now_us: u64) -> Option<u64> {
         let known = self.0.get(&id)?;
@@ -342,7 +342,7 @@ impl Beginnings {
         let same = self.0.get(&id).map(|known| known.at_us);
         let same = same.filter(|at_us| at_us.abs_diff(began_us) <= SAME_US);
         let at_us = lasting.or(same).unwrap_or(began_us);
-        self.0.insert(id, Beginning { at_us, polled_us: now_us });
+        self.0.insert(id, StartTime { at_us, polled_us: now_us });
         Some(at_us)
     }
 }
@@ -354,7 +354,7 @@ mod tests {
     #[test]
     fn the_start_time_of_a_silence_is_stable() {
         const S: u64 = 1_000_000;
-        let mut silences = Beginnings::default();
+        let mut silences = StartTimes::default();
         let mut settle = |began: Option<u64>, now: u64| silences.settle(3, began, now);
         assert_eq!(settle(Some(50 * S), 60 * S), Some(50 * S));
         assert_eq!(settle(Some(50 * S + 40_000), 61 * S), Some(50 * S));

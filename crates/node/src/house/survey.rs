@@ -19,7 +19,7 @@ use tokio::time::timeout;
 /// The request is a log index, and the response a [`MemberReport`]. Both are JSON.
 const TOPIC: &str = "house";
 /// How long the answers are cached. An open page reads the house every second.
-const ANSWERS_SHARED: Duration = Duration::from_secs(2);
+const ANSWER_CACHE_TTL: Duration = Duration::from_secs(2);
 /// If a member is too busy to answer, its last answer stays valid this long.
 const ANSWERS_KEPT: Duration = Duration::from_secs(10);
 /// A member may wait a second for its checks before it answers.
@@ -84,7 +84,7 @@ impl Survey {
         realm: &Realm,
         facts: &Facts,
     ) -> BTreeMap<u64, MemberReport> {
-        if self.asked.is_none_or(|at| at.elapsed() >= ANSWERS_SHARED) {
+        if self.asked.is_none_or(|at| at.elapsed() >= ANSWER_CACHE_TTL) {
             let answers = ask(realm, facts, ANSWER_WAIT).await.into_iter();
             self.answers.extend(answers.map(|(id, report)| (id, (Instant::now(), report))));
             self.asked = Some(Instant::now());

@@ -15,10 +15,10 @@ const SILENCE_MAX: Duration = Duration::from_secs(15);
 /// The delay before trying the next node.
 const PAUSE: Duration = Duration::from_millis(500);
 /// The most entries per append to the log.
-const AT_ONCE: usize = 1_024;
+const BATCH_ENTRIES: usize = 1_024;
 /// The most entries on disk that have not run yet. Their signatures are checked in batches before they run, which is
 /// twice as fast as checking each alone.
-const AHEAD_MAX: u64 = 3 * AT_ONCE as u64;
+const AHEAD_MAX: u64 = 3 * BATCH_ENTRIES as u64;
 /// The maximum record size: the largest entry plus its surrounding fields.
 const RECORD_BYTES_MAX: u64 = 5 << 20;
 
@@ -75,9 +75,9 @@ async fn read(observer: &Observer, realm: &Realm, at: usize, node: &Endpoint) ->
         observer.told.lock().heard = Some(Instant::now());
         let mut decided = records.take(&piece)?.into_iter();
         while let Some(last) =
-            decided.as_slice().iter().take(AT_ONCE).next_back().map(|last| last.index)
+            decided.as_slice().iter().take(BATCH_ENTRIES).next_back().map(|last| last.index)
         {
-            realm.follow(decided.by_ref().take(AT_ONCE).collect(), has_results).await?;
+            realm.follow(decided.by_ref().take(BATCH_ENTRIES).collect(), has_results).await?;
             let stopped = applied.wait_for(|applied| applied + AHEAD_MAX > last).await.is_err();
             if stopped || realm.stopped().is_some() {
                 return Ok(());

@@ -1,7 +1,7 @@
 //! The status of the realm's machines, as reported by one of them.
 
 use super::Observer;
-use crate::house::{House, ReadAlong};
+use crate::house::{House, ObserverStatus};
 use althing_client::Endpoint;
 use althing_protocol::{Error, Result};
 use std::sync::Arc;
@@ -63,7 +63,7 @@ impl Observer {
     /// The house as a member reports it, with this observer's progress. None before the first report.
     pub(crate) fn house(&self, index: u64) -> Option<House> {
         let told = self.told.lock();
-        Some(told.house.clone()?.read_along(&ReadAlong {
+        Some(told.house.clone()?.read_along(&ObserverStatus {
             index,
             vouched_to: told.vouchers.vouched_to(self.nodes.len()),
             silent: told.heard.map(|heard| heard.elapsed()),

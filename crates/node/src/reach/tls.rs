@@ -16,7 +16,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 /// How often the node checks whether its certificate needs replacing.
-const LOOK: Duration = Duration::from_secs(3_600);
+const POLL_INTERVAL: Duration = Duration::from_secs(3_600);
 
 /// The certificates of this node.
 pub(crate) struct Tls {
@@ -82,7 +82,7 @@ impl Tls {
     /// Takes a new certificate when there is one. Runs until it is dropped.
     pub(super) async fn renew(self: Arc<Self>) {
         loop {
-            tokio::time::sleep(LOOK).await;
+            tokio::time::sleep(POLL_INTERVAL).await;
             self.reload();
         }
     }

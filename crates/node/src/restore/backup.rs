@@ -1,6 +1,6 @@
 //! Restores a backup into a new data directory, or over a node's realm. All functions block.
 
-use super::{Purpose, RESTORING, for_a_try, remove_leftover, settings, swap};
+use super::{Purpose, RESTORING, dry_run_dir, remove_leftover, settings, swap};
 use crate::callers::LOCAL;
 use crate::data_dir::{self, Lock, NODE_KEY};
 use crate::init::{build_machine, is_vacant, make_directory, remove_abandoned, sync};
@@ -35,7 +35,7 @@ pub fn restore_backup(dir: &Path, source: Source, purpose: Purpose) -> Result<Re
         check_fits(dir, &source.backup.header.realm)?;
     }
     if purpose == Purpose::DryRun {
-        let tried = build(for_a_try(dir)?.path(), source, purpose)?;
+        let tried = build(dry_run_dir(dir)?.path(), source, purpose)?;
         let notes = if is_new { tried.notes } else { Vec::new() };
         return Ok(RestoredBackup { is_new, notes, ..tried });
     }

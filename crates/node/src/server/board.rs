@@ -23,7 +23,7 @@ use std::time::{Duration, Instant};
 /// Where frames find pages of plugins, without a token.
 pub(super) const PAGES: &str = "/plugin-pages/";
 /// How long a ticket is valid.
-const TICKET_LASTS: Duration = Duration::from_secs(60);
+const TICKET_TTL: Duration = Duration::from_secs(60);
 /// Pages that wait for a frame. The oldest goes first, so that they stay within some megabytes.
 const TICKETS_MAX: usize = 16;
 
@@ -49,7 +49,7 @@ impl Tickets {
         if tickets.len() == TICKETS_MAX {
             tickets.pop_front();
         }
-        let until = Instant::now() + TICKET_LASTS;
+        let until = Instant::now() + TICKET_TTL;
         tickets.push_back(Ticket { text: text.clone(), html, until });
         text
     }

@@ -26,7 +26,7 @@ use tokio::sync::watch;
 use tokio::time::{Instant, Interval, MissedTickBehavior, interval, sleep_until};
 
 /// How often to poll the house and the readings, and to check that the reader is still authorised.
-const LOOK: Duration = Duration::from_secs(1);
+const POLL_INTERVAL: Duration = Duration::from_secs(1);
 /// The minimum interval between log events.
 const LOG_PAUSE: Duration = Duration::from_millis(250);
 /// After this long without an event, a comment is sent as a keep-alive.
@@ -86,7 +86,7 @@ impl Live {
         let now = *applied.borrow();
         // An index past the end belongs to an old log: the realm was restored.
         let last = last.filter(|last| *last <= now);
-        let mut looks = interval(LOOK);
+        let mut looks = interval(POLL_INTERVAL);
         looks.set_missed_tick_behavior(MissedTickBehavior::Delay);
         Ok(Self {
             caller,

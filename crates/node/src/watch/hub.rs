@@ -16,7 +16,7 @@ use tokio::time::{sleep, timeout};
 /// The size of the update buffer, in bytes.
 const KEPT_BYTES_MAX: usize = 16 << 20;
 /// The most bytes of updates per batch. An entry's updates are never split.
-const TOLD_BYTES_MAX: usize = 1 << 20;
+const BATCH_BYTES_MAX: usize = 1 << 20;
 const FOLLOWER: Follower = Follower { entries_max: 4_096, bytes_max: 4 << 20 };
 /// The pause between reads of the log, so that many entries wake each watcher only once.
 const PAUSE: Duration = Duration::from_millis(10);
@@ -147,7 +147,7 @@ fn choose(news: &VecDeque<Arc<News>>, watched: &Watched, next: u64, end: u64) ->
     let first = news.partition_point(|news| news.index < next);
     let (mut chosen, mut bytes) = (Vec::new(), 0);
     for news in news.range(first..).filter(|news| watched.has(&news.what)) {
-        let is_full = bytes >= TOLD_BYTES_MAX;
+        let is_full = bytes >= BATCH_BYTES_MAX;
         if is_full && chosen.last().is_some_and(|last: &Arc<News>| last.index < news.index) {
             return NewsBatch::new(chosen, news.index);
         }
@@ -227,7 +227,7 @@ mod tests {
         let (one, other) = (Arc::new(one), Arc::new(other));
         let mut recent = Recent { from: 5, next: 5, ..Recent::default() };
         assert!(matches!(recent.since(&one, 5), Since::Nothing));
-        recent.take(changes(5, &[TOLD_BYTES_MAX, 1]), 6);
+        recent.take(changes(5, &[BATCH_BYTES_MAX, 1]), 6);
         recent.take(changes(7, &[1]), 9);
         let first = told(&mut recent, &one, 5);
         assert!(Arc::ptr_eq(&first, &told(&mut recent, &other, 5)));

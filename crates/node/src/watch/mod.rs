@@ -13,7 +13,7 @@ pub(crate) use news::{News, VisibleNews, What};
 pub(crate) use watched::Watched;
 
 use crate::admission::Permit;
-use crate::feed::check_is_there;
+use crate::feed::check_cursor;
 use crate::host::Host;
 use althing_context::Follower;
 use althing_operations::{Authority, Caller, RequiredGrant};
@@ -70,7 +70,7 @@ impl Watcher {
             Start::Entry(index) => (index, index.saturating_sub(1), None),
             Start::After(index, position) => (index, index, Some((index, position))),
         };
-        check_is_there(host, known).await?;
+        check_cursor(host, known).await?;
         let next = if next == 0 { host.realm.first_kept()? } else { next };
         check_is_kept(host, &watched, next)?;
         let permit = host.admission.streams.take()?;

@@ -1,4 +1,4 @@
-//! The allocator of this binary, and the return of memory that a node no longer needs.
+//! The global allocator, and returning unused memory to the system.
 
 #![allow(unsafe_code)]
 
@@ -63,7 +63,7 @@ pub(crate) async fn follow_streams() -> Infallible {
         STREAMED.notified().await;
         mi_option_set_default(PURGE_DELAY, PURGE_MS_STREAMING);
         tokio::time::sleep(STREAMING_LOOK).await;
-        // A stream that goes on has left its signal, and raises the delay again at once.
+        // An ongoing stream has already signalled, so the delay is raised again immediately.
         mi_option_set_default(PURGE_DELAY, PURGE_MS);
     }
     std::future::pending().await
@@ -97,7 +97,7 @@ pub(crate) fn spill_into(dir: &Path, bytes: u64) -> io::Result<()> {
     if is_in_use { Ok(()) } else { Err(io::Error::other("the allocator does not use the file")) }
 }
 
-/// Gives back the code that only the start of a node has run, and from then on the memory that is free.
+/// Unmaps the startup code, then releases free memory periodically.
 pub(crate) async fn give_back() -> Infallible {
     tokio::time::sleep(SETTLED).await;
     unmap_own_code();

@@ -49,7 +49,7 @@ mod tests {
     }
 
     #[test]
-    fn a_newer_node_may_say_more() {
+    fn extra_fields_from_a_newer_node_are_accepted() {
         let json =
             json!({"image": "ab", "kind": "job", "version": "2", "staged_index": 7, "new": 1});
         let image: Answer<Image> = read(json.clone()).unwrap();
@@ -59,7 +59,7 @@ mod tests {
     }
 
     #[test]
-    fn an_older_node_may_say_less() {
+    fn missing_fields_from_an_older_node_are_accepted() {
         let token: Listed = read(json!({"name": "a", "key": "ab", "created_us": 1})).unwrap();
         assert!(!token.is_everywhere);
         let entries = json!([{"index": 1, "term": 1, "kind": "engine"}]);

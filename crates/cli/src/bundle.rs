@@ -1,4 +1,4 @@
-//! The built packages that a distributed binary carries behind its last byte.
+//! The prebuilt packages appended to a distributed binary.
 //!
 //! A binary builds the packages, so the packages cannot be part of its compilation. `althing packages bundle`
 //! appends them. A binary without a bundle builds each package from its sources, in `shipped.rs`.
@@ -26,7 +26,7 @@ use std::{
 const OWN_BINARY: &str = "/proc/self/exe";
 const MARK: &[u8; 16] = b"althing bundle 1";
 const FOOTER_BYTES: u64 = 8 + MARK.len() as u64;
-/// 64 MiB reach from one copy of the Python runtime to the next.
+/// A 64 MiB window spans the distance between two copies of the Python runtime.
 const WINDOW_LOG: u32 = 26;
 const LEVEL: i32 = 19;
 const HEAD_BYTES_MAX: u64 = 256;
@@ -48,11 +48,11 @@ pub(crate) fn names() -> Result<Vec<String>> {
     Ok(names)
 }
 
-/// Appends the files `names` of the folder `built` to `binary`, in place of an earlier bundle. `image` is
-/// the compiled interpreter. Gives the bundle's size.
+/// Appends the files `names` from the folder `built` to `binary`, replacing any earlier bundle. `image` is the compiled
+/// interpreter. Returns the bundle's size.
 ///
 /// # Errors
-/// Those of the file system. If a file of `names` is missing, `binary` stays as it is.
+/// Fails on I/O errors. If one of `names` is missing, `binary` is unchanged.
 pub(crate) fn append(
     binary: &Path,
     built: &Path,
@@ -111,11 +111,11 @@ pub(crate) fn component(folder: &str, name: &str) -> Result<Option<Vec<u8>>> {
     read(Path::new(OWN_BINARY), &format!("{folder}/{name}.wasm"))
 }
 
-/// Writes a component of this binary's bundle below `dir`, with its manifest beside it. Gives the component's
-/// path, or none if the binary has no bundle. Blocks.
+/// Extracts a bundled component and its manifest under `dir`. Returns the component's path, or `None` if the binary has
+/// no bundle. Blocks.
 ///
 /// # Errors
-/// As [`component`], and those of the file system.
+/// The errors of [`component`], and I/O errors.
 pub(crate) fn unpack(folder: &str, name: &str, dir: &Path) -> Result<Option<PathBuf>> {
     let dir = dir.join("bundled").join(folder);
     for ending in ["toml", "wasm"] {
@@ -147,9 +147,9 @@ fn read(binary: &Path, name: &str) -> Result<Option<Vec<u8>>> {
     Ok(copy(binary, name, &mut bytes)?.then_some(bytes))
 }
 
-/// Gives whether `binary` has a bundle.
+/// Returns whether `binary` has a bundle.
 fn copy(binary: &Path, name: &str, out: &mut impl Write) -> Result<bool> {
-    // Without /proc, the sources still serve.
+    // Without /proc, fall back to the sources.
     let Ok(mut file) = File::open(binary) else { return Ok(false) };
     let mut search = || -> io::Result<bool> {
         let Some((start, size)) = locate(&file)? else { return Ok(false) };
@@ -248,7 +248,7 @@ mod tests {
     }
 
     #[test]
-    fn no_altered_byte_gives_another_file() {
+    fn a_corrupt_bundle_never_returns_wrong_content() {
         let dir = tempfile::tempdir().unwrap();
         let file = noise(100);
         let binary = bundled(dir.path(), &[("a", &file)]);

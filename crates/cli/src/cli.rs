@@ -1,4 +1,4 @@
-//! The command line: what it says, what runs, and how it ends.
+//! Argument parsing, command dispatch and exit codes.
 
 use crate::{
     commands::{
@@ -337,7 +337,7 @@ pub(crate) fn command() -> clap::Command {
 fn refuse(error: clap::Error) -> ExitCode {
     let arguments: Vec<String> = std::env::args().skip(1).collect();
     let error = match error.kind() {
-        // Only a call for help pays for the groups.
+        // Group the commands only when help is requested.
         ErrorKind::DisplayHelp | ErrorKind::DisplayHelpOnMissingArgumentOrSubcommand => {
             help::grouped(command()).try_get_matches().err().unwrap_or(error)
         }
@@ -356,7 +356,7 @@ fn refuse(error: clap::Error) -> ExitCode {
     exit::finish(Err(Stop::Failed(Error::invalid(message))), true)
 }
 
-/// Diagnostics go to stderr: what `ALTHING_LOG` asks for, else what `-v` and the command suggest.
+/// Logs to stderr. The filter comes from `ALTHING_LOG`, or else from `-v` and the command.
 fn trace(cli: &Cli, format: Format) {
     let level = match (cli.globals.verbose, &cli.command) {
         (0, Command::Up(_) | Command::Observe(_) | Command::Worker(_)) | (1, _) => "info",
@@ -366,7 +366,7 @@ fn trace(cli: &Cli, format: Format) {
     };
     let wish = std::env::var("ALTHING_LOG").ok().map(|wish| with_moved_targets(&wish));
     let filter = wish.and_then(|wish| EnvFilter::try_new(wish).ok()).unwrap_or_else(|| {
-        // The crates below follow -v late, and consensus warns of what is no news with one voter.
+        // Dependencies need more -v flags, and openraft warns about things that are normal with one voter.
         let below = if cli.globals.verbose > 2 { "debug" } else { "warn,openraft=error" };
         // s3s and rmcp log each refusal as an error, and signatures and inputs for debugging. A WASI command
         // could make wasmtime_wasi warn without end.
@@ -410,7 +410,7 @@ mod tests {
     }
 
     #[test]
-    fn the_target_of_the_neighbours_selects_their_parts() {
+    fn the_old_neighbours_log_target_selects_the_new_crates() {
         assert_eq!(
             with_moved_targets("warn,althing_neighbours=debug,althing_neighbours::mqtt::inbox=off"),
             "warn,althing_outbound=debug,althing_mqtt=debug,althing_context::lease=debug,althing_mqtt::inbox=off"
@@ -419,7 +419,7 @@ mod tests {
 
     #[test]
     fn every_command_says_what_it_does() {
-        /// As wide as help becomes.
+        /// The maximum width of help text.
         const WIDTH: usize = 100;
         fn check(command: &clap::Command) {
             assert!(command.get_about().is_some(), "{} has no help", command.get_name());
@@ -437,7 +437,7 @@ mod tests {
     }
 
     #[test]
-    fn no_command_takes_a_global_flag_for_its_own() {
+    fn no_command_redefines_a_global_flag() {
         fn check(command: &clap::Command, globals: &[&clap::Id]) {
             for argument in command.get_arguments() {
                 assert!(

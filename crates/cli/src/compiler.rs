@@ -1,4 +1,4 @@
-//! How this binary compiles guests: where it keeps them, and as the child that compiles a large one for a node.
+//! Guest compilation: the shared cache, and the child process that compiles a large guest for a node.
 
 use crate::{allocator, bundle};
 use althing_operations::memory::Memory;
@@ -30,7 +30,7 @@ pub(crate) fn serve_if_child() {
 fn serve(compilation: &Compilation) -> Result<()> {
     let mut guest = Vec::new();
     io::stdin().read_to_end(&mut guest).map_err(|error| Error::unavailable(error.to_string()))?;
-    // An image is code, so only this binary itself may bring one along.
+    // An image is native code, so only trust one that is bundled with this binary.
     if compilation.is_plain() && bundle::compiled_interpreter()? == Some(Hash::of(&guest)) {
         drop(guest);
         return bundle::copy_image(&mut io::stdout());

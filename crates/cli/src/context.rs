@@ -1,4 +1,4 @@
-//! What every command has: the global flags, where to print, and the node to talk to.
+//! State shared by all commands: the global flags, the output, and the node connection.
 
 use crate::{
     answer::Answer,
@@ -37,9 +37,9 @@ const WITHOUT_TOKEN: &str = "to let this machine do everything, run `althing own
 const WITH_TOKEN: &str = "this command used the token from ALTHING_TOKEN_FILE or --token-file. If you run this node \
     yourself, leave both out to use the machine's own rights";
 
-/// An answer may take a compilation, or a flush of a slow disk.
+/// A response may need a compilation, or a flush to a slow disk.
 pub(crate) const ANSWER_WAIT: Duration = Duration::from_secs(60);
-/// An answer may take reading all of the log.
+/// A response may need a read of the whole log.
 const ANSWER_WAIT_LONG: Duration = Duration::from_secs(6 * 3_600);
 
 /// The flags that every command takes.
@@ -82,7 +82,7 @@ pub(crate) struct Globals {
     pub verbose: u8,
 }
 
-/// What a command runs in.
+/// The environment of a command.
 #[derive(Debug)]
 pub(crate) struct Context {
     pub globals: Globals,
@@ -97,7 +97,7 @@ impl Context {
         Self { globals, out, worked_in: OnceLock::new() }
     }
 
-    /// Ends a command. The files of the machine's node must stay with the node's user.
+    /// Finishes a command. The files of the machine's node must remain owned by the node's user.
     pub(crate) fn conclude(&self, outcome: Outcome) -> Outcome {
         // The realm's denial names only a grant, because the realm does not know how the caller came in.
         if let Err(Stop::Failed(error)) = &outcome
@@ -115,7 +115,7 @@ impl Context {
         }
     }
 
-    /// Whether the user wants to know more.
+    /// Whether `-v` was given.
     pub(crate) fn verbose(&self) -> bool {
         self.globals.verbose > 0
     }
@@ -161,7 +161,7 @@ impl Context {
         )))
     }
 
-    /// A public key by the name it has in the keystore, or as it is.
+    /// Resolves a keystore name or a hexadecimal public key.
     pub(crate) fn public_key(&self, name: &str) -> Result<PublicKey> {
         if name.len() == 64 && name.bytes().all(|b| b.is_ascii_hexdigit()) {
             return name.parse();
@@ -312,7 +312,7 @@ impl Context {
         Ok(realm.is_some() && realm == realm_in(&data) && Endpoint::discover(&data).is_ok())
     }
 
-    /// Connects to the node, for a question that takes it long.
+    /// Connects to the node with a long timeout, for slow requests.
     pub(crate) async fn patient_remote(&self) -> Result<Remote> {
         self.connect(ANSWER_WAIT_LONG).await
     }
@@ -386,7 +386,7 @@ impl Remote {
         Ok(Answer { output: op.decode(&json)?, json })
     }
 
-    /// As [`Self::send`], for a caller that tells the operation's errors from an answer of an unknown shape.
+    /// Like [`Self::send`], for a caller that must distinguish operation errors from decoding errors.
     pub(crate) async fn send_undecoded<I: Serialize + JsonSchema, O>(
         &self,
         op: Op<I, O>,
@@ -395,7 +395,7 @@ impl Remote {
         self.call(op.name(), op.encode(input)?).await
     }
 
-    /// Runs a query without input that the command can do without. If the query fails, gives none.
+    /// Runs an optional query that has no input. Returns `None` if it fails.
     pub(crate) async fn send_if_offered<O: DeserializeOwned>(
         &self,
         query: Op<Nothing, O>,
@@ -409,12 +409,12 @@ impl Remote {
         self.client.author().is_some()
     }
 
-    /// Runs an action that needs the realm keys, so the node prepares its transaction. With `--key`, the user's
-    /// key signs the transaction: this function sets the input's `sign`. Gives the index of the entry, or none if
-    /// there was nothing to change.
+    /// Runs an action that needs the realm keys, so the node prepares its transaction. With `--key`, this function sets
+    /// the input's `sign`, and the user's key signs the transaction. Returns the entry's index, or `None` if nothing
+    /// changed.
     ///
     /// # Errors
-    /// The operation's; `conflict` when another writer came between preparation and signature.
+    /// The operation's errors, and `conflict` if another write came between preparing and signing.
     pub(crate) async fn transact<I: Serialize + JsonSchema>(
         &self,
         op: Op<I, Concluded>,
@@ -433,7 +433,7 @@ impl Remote {
         let Some(Unsigned { txn, action, ticket }) = unsigned else { return Ok(index) };
         let action = action.as_deref().unwrap_or(KV_TXN.name());
         let done = match self.call(action, txn).await.and_then(|json| KV_TXN.decode(&json)) {
-            // The entry may be committed yet, so the node must go on holding the chunks.
+            // The entry may still be committed, so the node must keep the chunks.
             Err(error) if matches!(error.kind, Kind::Unavailable | Kind::Internal) => {
                 return Err(error);
             }

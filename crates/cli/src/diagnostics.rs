@@ -81,7 +81,7 @@ where
         let mut fields = Fields::default();
         event.record(&mut fields);
         let message = fields.0.remove("message").unwrap_or_else(|| "".into());
-        // The event's own fields lie apart, so that none of them hides the time or the level.
+        // Nest the event's own fields, so that they cannot shadow the time or the level.
         let line = json!({
             "time": humantime::format_rfc3339_micros(SystemTime::now().max(SystemTime::UNIX_EPOCH)).to_string(),
             "level": event.metadata().level().as_str().to_ascii_lowercase(),

@@ -16,17 +16,17 @@ Exit codes:
 pub(crate) enum Stop {
     /// Something went wrong; it goes to stderr.
     Failed(Error),
-    /// The answer is printed, and it is no: a log that does not verify, a question declined.
+    /// The command has printed a negative result, such as a failed verification or a declined prompt.
     Refuted,
     /// The command of `althing lock` has ended with this exit code.
     Code(u8),
-    /// Nobody reads stdout any more.
+    /// Stdout was closed by its reader.
     PipeClosed,
     /// The command waits in the outbox, and has said so.
     Deferred,
 }
 
-/// What a command gives.
+/// The result of a command.
 pub(crate) type Outcome = Result<(), Stop>;
 
 impl From<Error> for Stop {
@@ -36,7 +36,7 @@ impl From<Error> for Stop {
 }
 
 impl Stop {
-    /// The end that failing to write to stdout is.
+    /// Converts an error from writing to stdout.
     pub(crate) fn of_stdout(error: &io::Error) -> Self {
         match error.kind() {
             io::ErrorKind::BrokenPipe => Self::PipeClosed,
@@ -45,7 +45,7 @@ impl Stop {
     }
 }
 
-/// The end of a command that has printed its answer, which is yes or no.
+/// The outcome of a command that has printed a yes-or-no result.
 pub(crate) fn verdict(is_yes: bool) -> Outcome {
     if is_yes { Ok(()) } else { Err(Stop::Refuted) }
 }
@@ -65,7 +65,7 @@ pub(crate) fn code(kind: Kind) -> u8 {
     }
 }
 
-/// Tells stderr what `outcome` was, where there is something to tell, and gives the exit code.
+/// Prints any error to stderr, and returns the exit code.
 pub(crate) fn finish(outcome: Outcome, json: bool) -> ExitCode {
     match outcome {
         Ok(()) | Err(Stop::PipeClosed | Stop::Deferred) => ExitCode::SUCCESS,
@@ -78,7 +78,7 @@ pub(crate) fn finish(outcome: Outcome, json: bool) -> ExitCode {
     }
 }
 
-/// The error for people.
+/// Formats an error for the terminal.
 pub(crate) fn text(error: &Error) -> String {
     let mut text = released::for_terminal(error);
     if let Some(ms) = error.retry_after_ms {
@@ -110,21 +110,21 @@ mod tests {
     }
 
     #[test]
-    fn the_path_in_a_denial_is_one_word_of_a_shell() {
+    fn the_path_in_a_denial_is_shell_quoted() {
         let shown = |message| text(&Error::denied(message));
         assert_eq!(shown("grant --prefix '/a b'"), "denied: grant --prefix '/a b'");
         assert_eq!(shown(r"grant --prefix '/it\'s'"), r"denied: grant --prefix $'/it\x27s'");
     }
 
     #[test]
-    fn a_trap_is_told_by_what_the_actor_logged() {
+    fn a_trap_is_shown_with_the_actors_log() {
         let trap = "box: handle trapped: unreachable code (a panic or an abort); it logged: ";
         let error = Error::new(Kind::GuestFailed, format!("{trap}TypeError: no such operand"));
         assert_eq!(text(&error), "guest-failed: box: TypeError: no such operand");
     }
 
     #[test]
-    fn an_error_is_told_with_kind_message_and_time() {
+    fn an_error_shows_kind_message_and_time() {
         let error = Error::exhausted("queue: full; wait").retry_after_ms(5);
         assert_eq!(text(&error), "exhausted: queue: full; wait\ntry again in 5 ms");
         assert_eq!(

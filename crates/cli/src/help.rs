@@ -47,7 +47,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn each_command_stands_in_one_short_group() {
+    fn each_command_is_in_one_short_group() {
         let althing = crate::cli::command();
         let shown = althing.get_subcommands().filter(|command| !command.is_hide_set());
         let mut shown = Vec::from_iter(shown.map(Command::get_name));

@@ -5,7 +5,7 @@ use clap::{
     error::{ContextKind, ContextValue, ErrorKind},
 };
 
-/// So many letters of a name may be wrong, missing, added or in another order.
+/// The most letters of a name that may be wrong, missing, added or swapped.
 const SLIPS_MAX: usize = 2;
 /// If more groups have a command of the given name, a tip would be a guess.
 const GROUPS_MAX: usize = 2;
@@ -74,7 +74,7 @@ mod tests {
     }
 
     #[test]
-    fn letters_in_another_order_are_recognised() {
+    fn transposed_letters_are_recognised() {
         assert!(
             told(&["althing", "kv", "gte"]).contains("'get'"),
             "{}",

@@ -9,7 +9,7 @@ use std::cmp::Ordering;
 /// Needs no grant.
 const PING: Op<Nothing, Pong> = Op::new("query:node.ping.v1");
 
-/// The `error` of a call of `operation`, in other words if the node's age is the cause. The kind stays.
+/// Rewords the `error` from `operation` if an outdated node is the cause. The kind is unchanged.
 pub(crate) async fn explain(client: &Client, operation: &str, error: Error) -> Error {
     if !is_unknown_to_node(operation, &error) {
         return error;
@@ -31,7 +31,7 @@ async fn build_of(client: &Client) -> Option<Build> {
 }
 
 fn reworded(operation: &str, error: Error, node: &Build, own: &Build) -> Error {
-    // Two commits of one version have no order that a binary could know.
+    // A binary cannot know which of two commits of one version is newer.
     let relation = match node.version.cmp(&own.version) {
         Ordering::Less => "newer than the node",
         Ordering::Equal if node.commit != own.commit => "from a different commit than the node",

@@ -1,4 +1,4 @@
-//! What goes to stdout: for people aligned and calm, with `--json` one document, or a line per item of a stream.
+//! Output to stdout: aligned text, or with `--json` one document, or one line per item of a stream.
 
 use crate::exit::{Outcome, Stop};
 pub(crate) use althing_operations::shown::{counted, number, preview, printable, time};
@@ -14,7 +14,7 @@ use std::{
     time::Duration,
 };
 
-/// Where a command prints, and for whom.
+/// Prints a command's output as text or JSON.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Output {
     json: bool,
@@ -25,12 +25,12 @@ impl Output {
         Self { json }
     }
 
-    /// Whether a program reads.
+    /// Whether `--json` was given.
     pub(crate) fn json(self) -> bool {
         self.json
     }
 
-    /// The one answer of a command: `document` for a program, the text of `human` for people.
+    /// Prints a command's result: `document` with `--json`, otherwise the text from `human`.
     pub(crate) fn show<T: Serialize>(
         self,
         document: &T,
@@ -47,12 +47,12 @@ impl Output {
         self.line(&text)
     }
 
-    /// A line for people; a program does not get it.
+    /// Prints a line, except with `--json`.
     pub(crate) fn say(self, text: impl Display) -> Outcome {
         if self.json { Ok(()) } else { self.line(&text.to_string()) }
     }
 
-    /// A hint for people, on stderr, so that the answer stays as it is.
+    /// Prints a hint to stderr, to keep stdout clean. Does nothing with `--json`.
     pub(crate) fn note(self, text: &str) {
         if !self.json() {
             let _ = writeln!(std::io::stderr(), "note: {}", printable(text));
@@ -65,7 +65,7 @@ impl Output {
         bar.with_style(bar_style(template)).with_finish(ProgressFinish::AndClear)
     }
 
-    /// Bytes as they are. A terminal gets a line end after them.
+    /// Prints raw bytes, followed by a newline on a terminal.
     pub(crate) fn bytes(self, bytes: &[u8]) -> Outcome {
         print(bytes)?;
         if stdout().is_terminal() && !bytes.ends_with(b"\n") { print(b"\n") } else { Ok(()) }
@@ -83,13 +83,13 @@ fn unprintable(error: serde_json::Error) -> Error {
     Error::internal(format!("output: not printable as JSON: {error}"))
 }
 
-/// Writes to stdout at once, also without a line end.
+/// Writes to stdout and flushes.
 pub(crate) fn print(bytes: &[u8]) -> Outcome {
     let mut out = stdout().lock();
     out.write_all(bytes).and_then(|()| out.flush()).map_err(|e| Stop::of_stdout(&e))
 }
 
-/// Rows under their titles, aligned, without borders. `none` is said when there are no rows.
+/// Formats an aligned table without borders. Returns `none` if there are no rows.
 pub(crate) fn table(
     titles: &[&str],
     rows: impl IntoIterator<Item = Vec<String>>,
@@ -133,7 +133,7 @@ impl<T: Copy> Columns<T> {
     }
 }
 
-/// Names and values below each other, aligned.
+/// Formats aligned name-value pairs, one per line.
 pub(crate) fn fields(pairs: &[(&str, String)]) -> String {
     let width = pairs.iter().map(|(name, _)| name.len()).max().unwrap_or(0);
     let lines = pairs
@@ -146,7 +146,7 @@ fn trimmed(text: &str) -> String {
     text.lines().map(str::trim_end).collect::<Vec<_>>().join("\n")
 }
 
-/// As [`printable`], but the line ends stay.
+/// Like [`printable`], but keeps newlines.
 pub(crate) fn printable_lines(text: &str) -> String {
     Vec::from_iter(text.lines().map(printable)).join("\n")
 }
@@ -166,7 +166,7 @@ pub(crate) fn size(bytes: u64) -> String {
     indicatif::BinaryBytes(bytes).to_string()
 }
 
-/// So many seconds, like `1h 30m`.
+/// Formats seconds like `1h 30m`.
 pub(crate) fn duration(seconds: u64) -> String {
     humantime::format_duration(Duration::from_secs(seconds)).to_string()
 }
@@ -176,7 +176,7 @@ pub(crate) fn labels(labels: &BTreeMap<String, String>) -> String {
     Vec::from_iter(labels.iter().map(|(name, value)| format!("{name}={value}"))).join(" ")
 }
 
-/// The look of a progress bar, in the notation of indicatif.
+/// A progress bar style from an indicatif template.
 pub(crate) fn bar_style(template: &str) -> ProgressStyle {
     ProgressStyle::with_template(template).unwrap_or_else(|_| ProgressStyle::default_bar())
 }

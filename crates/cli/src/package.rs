@@ -13,25 +13,24 @@ use althing_protocol::{Error, Hash, ImageClaim, ProgramId, Result, limits, v1::M
 use althing_wasi::Foreign;
 use std::{fs, path::Path};
 
-/// A component, and what it is to become.
+/// A component, with its manifest and program name.
 #[derive(Clone, Debug)]
 pub(crate) struct Package {
     pub program: ProgramId,
     pub manifest: Manifest,
     pub image: Vec<u8>,
     pub hash: Hash,
-    /// A publisher's, from the file beside the component.
+    /// The publisher's signature, from the file beside the component.
     pub signature: Option<Signature>,
 }
 
 impl Package {
-    /// Reads a component, its manifest, and its signature, if there is one: those named, else `FILE`
-    /// with the endings `.toml` and `.sig`, else `althing.toml` beside it. `program` overrides the
-    /// name that the manifest gives.
+    /// Reads a component, its manifest, and its signature if there is one. Their paths default to `FILE` with the
+    /// extensions `.toml` and `.sig`. The manifest falls back to `althing.toml` beside it. `program` overrides the
+    /// manifest's name.
     ///
     /// # Errors
-    /// `not-found` for a missing file, `invalid` for one that is not understood, and for a
-    /// signature of something else.
+    /// `not-found` for a missing file, `invalid` for a malformed file or a signature of a different package.
     pub(crate) fn read(
         file: &Path,
         manifest: Option<&Path>,
@@ -43,7 +42,7 @@ impl Package {
         Ok(package)
     }
 
-    /// The same, whatever signature there is.
+    /// Reads a package, ignoring any signature.
     pub(crate) fn unsigned(
         file: &Path,
         manifest: Option<&Path>,
@@ -71,7 +70,7 @@ impl Package {
         })
     }
 
-    /// The same program under another hash: with a custom section behind its end, which nothing runs.
+    /// The same program with a different hash, made by appending an inert custom section.
     pub(crate) fn remarked(&self) -> Self {
         /// Id, size, and a name: `again`.
         const SECTION: &[u8] = b"\x00\x06\x05again";
@@ -79,7 +78,7 @@ impl Package {
         Self { hash: Hash::of(&image), image, signature: None, ..self.clone() }
     }
 
-    /// What a publisher signs of it.
+    /// The claim that a publisher signs.
     pub(crate) fn claim(&self) -> ImageClaim<'_> {
         ImageClaim {
             program: self.program.as_str(),
@@ -155,7 +154,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_not_understood_is_named() {
+    fn errors_name_the_invalid_input() {
         let dir = tempfile::tempdir().unwrap();
         let file = dir.path().join("x.wasm");
         fs::write(&file, COMPONENT).unwrap();

@@ -8,15 +8,15 @@ use althing_node::{
 use althing_operations::text::text_or_base64;
 use althing_protocol::{Result, limits};
 
-/// Items of one page: as many as the node gives.
+/// The largest page that the node returns.
 const PAGE_ITEMS: u64 = limits::SCAN_PAIRS_MAX as u64;
 
 /// The keys that begin with a prefix, in order.
 pub(crate) struct Pages<'a> {
     remote: &'a Remote,
-    /// The question for the next page.
+    /// The request for the next page.
     pub input: KvListInput,
-    /// Whether there are more than were given.
+    /// Whether more pages remain.
     pub more: bool,
 }
 
@@ -34,7 +34,7 @@ impl<'a> Pages<'a> {
         Self { remote, input, more: true }
     }
 
-    /// The next page, with at most `limit` items; `None` when all are given, or none is wanted.
+    /// The next page, with at most `limit` items. `None` at the end, or if `limit` is 0.
     pub(crate) async fn next(&mut self, limit: u64) -> Result<Option<Vec<Item>>> {
         if !self.more || limit == 0 {
             return Ok(None);

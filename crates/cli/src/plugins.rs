@@ -15,10 +15,10 @@ use std::{
 pub(crate) const INTERPRETER: &str = "python";
 const INTERPRETER_FILE: &str = "interpreters/python.wasm";
 
-/// A file of a machine's folder: names of plugins, a line each.
+/// A file in the plugin folder, with one plugin name per line.
 const INSTALLED: &str = "installed-once";
 
-/// Endings of the files of plugins.
+/// The file extensions of plugins.
 pub(crate) const ENDINGS: [&str; 2] = ["py", "wasm"];
 
 /// A shipped plugin.
@@ -58,7 +58,7 @@ pub(crate) fn projects() -> Vec<&'static str> {
 pub(crate) struct Folder(PathBuf);
 
 impl Folder {
-    /// That of the machine with the data directory `data`.
+    /// The plugin folder in the data directory `data`.
     ///
     /// # Errors
     /// `not-found` when no node has its data there.
@@ -102,8 +102,8 @@ impl Folder {
         write_with_folders(&self.0.join(INSTALLED), (names.join("\n") + "\n").as_bytes())
     }
 
-    /// Puts the plugin `name` in, as a file with this `ending`. The node reloads the plugin, even if the
-    /// bytes are the same. There is no moment without a file, in which the node would unload the plugin.
+    /// Installs the plugin `name` with the file extension `ending`. The node reloads it, even if the bytes are the
+    /// same. A file exists at all times, so the node never unloads the plugin.
     pub(crate) fn put(&self, name: &str, ending: &str, bytes: &[u8]) -> Result<()> {
         let path = self.0.join(name).with_extension(ending);
         if fs::read(&path).is_ok_and(|old| old == bytes) {
@@ -119,7 +119,7 @@ impl Folder {
     /// Removes the plugin `name`. Its settings and its saved state stay.
     pub(crate) fn remove(&self, name: &str) -> Result<()> {
         ENDINGS.iter().try_for_each(|ending| remove(&self.0.join(name).with_extension(ending)))?;
-        // With this file, the node would go on with the series `running`.
+        // If this file remained, the node would keep writing the series `running`.
         remove(&self.0.join("saved").join(name).with_extension("running"))
     }
 
@@ -128,7 +128,7 @@ impl Folder {
         fs::read(self.0.join(INTERPRETER_FILE)).ok().map(|bytes| Hash::of(&bytes))
     }
 
-    /// Puts the interpreter for Python in.
+    /// Installs the Python interpreter.
     pub(crate) fn put_interpreter(&self, bytes: &[u8]) -> Result<()> {
         write_with_folders(&self.0.join(INTERPRETER_FILE), bytes)
     }
@@ -144,7 +144,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn shipped_plugins_open_away_from_the_checkout() {
+    fn shipped_plugins_open_outside_the_checkout() {
         let dir = tempfile::tempdir().unwrap();
         let all = all();
         let names: Vec<_> = all.iter().map(|it| it.name).collect();
@@ -162,7 +162,7 @@ mod tests {
     }
 
     #[test]
-    fn a_folder_takes_plugins_and_lets_them_go() {
+    fn plugins_can_be_installed_and_removed() {
         let data = tempfile::tempdir().unwrap();
         assert!(Folder::of(data.path()).unwrap_err().message.contains("--data"));
         fs::create_dir(data.path().join("realm")).unwrap();

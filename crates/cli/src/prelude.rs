@@ -1,4 +1,4 @@
-//! The names that nearly every command needs: its context, its end, its errors and its output.
+//! Imports that nearly every command needs: context, outcome, errors and output.
 
 pub(crate) use crate::{
     answer::Answer,

@@ -41,13 +41,13 @@ fn line(argument: &Arg) -> String {
 }
 
 #[test]
-fn nothing_of_a_release_is_lost() {
+fn released_commands_and_flags_still_exist() {
     let mut found = BTreeSet::new();
     let mut command = Cli::command();
     command.build();
     lines(&command, "althing", &mut found);
     let bare = |line: &str| line.replace(['[', ']', '<', '>'], "");
-    // An argument that was asked for may be left out by now.
+    // A required argument may have become optional.
     let found: BTreeSet<String> = found.iter().map(|line| bare(line)).collect();
     let lost: Vec<&str> = RELEASED.lines().filter(|line| !found.contains(&bare(line))).collect();
     assert!(lost.is_empty(), "{lost:#?}\n{found:#?}");

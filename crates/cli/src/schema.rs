@@ -1,11 +1,11 @@
-//! JSON schemas of arguments, in words.
+//! Human-readable descriptions of JSON schemas.
 
 use crate::{commands::inline, output::printable};
 use serde_json::Value;
 
-/// Bounds from here on are those of a type, and say nothing to people.
+/// Bounds this large come from the numeric type, and are not worth showing.
 const BOUND_HIDDEN_MIN: f64 = i32::MAX as f64;
-/// The types of JSON, in the order in which they are told.
+/// The JSON types, in display order.
 const TYPES: [&str; 7] = ["boolean", "integer", "number", "string", "array", "object", "null"];
 
 /// The text under `keyword`; empty if there is none. Authors write schemas and descriptions, so any
@@ -19,7 +19,7 @@ pub(crate) fn list<'a>(schema: &'a Value, keyword: &str) -> &'a [Value] {
     schema[keyword].as_array().map_or(&[], Vec::as_slice)
 }
 
-/// What a schema takes: `integer from 0 to 255`, `list of string`.
+/// Describes a schema, like `integer from 0 to 255` or `list of string`.
 pub(crate) fn words(schema: &Value) -> String {
     let list = |keyword: &str| schema.get(keyword).and_then(Value::as_array);
     if let Some(one) = schema.get("const") {
@@ -47,7 +47,7 @@ fn either(forms: impl Iterator<Item = String>) -> String {
     forms.collect::<Vec<_>>().join(" or ")
 }
 
-/// What a schema takes of the type `kind`.
+/// Describes the values of type `kind` that a schema accepts.
 fn one(kind: &str, schema: &Value) -> String {
     let below = |keyword: &str| schema.get(keyword).filter(|below| below.is_object()).map(words);
     match kind {
@@ -92,7 +92,7 @@ mod tests {
     use serde_json::json;
 
     #[test]
-    fn schemas_are_told_in_words() {
+    fn schemas_are_described_in_words() {
         for (schema, text) in [
             (json!({"type": "integer", "minimum": 0, "maximum": 255}), "integer from 0 to 255"),
             (json!({"type": "integer", "minimum": 0, "maximum": u64::MAX}), "integer from 0"),

@@ -19,7 +19,7 @@ pub(crate) mod supervision;
 use althing_protocol::{Error, Result};
 use std::process::{Command, Stdio};
 
-/// Runs a program of the system to its end. The error has the program's own words.
+/// Runs a system program to completion. An error includes the program's own message.
 fn run(command: &mut Command) -> Result<String> {
     let program = command.get_program().to_string_lossy().into_owned();
     let ran = command.stdin(Stdio::null()).output();

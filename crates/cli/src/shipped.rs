@@ -86,7 +86,7 @@ mod tests {
     use std::fs;
 
     #[test]
-    fn every_shipped_package_opens_away_from_the_checkout() {
+    fn every_shipped_package_opens_outside_the_checkout() {
         let dir = tempfile::tempdir().unwrap();
         let laid_out = sources::lay_out(dir.path()).unwrap();
         let open = |folder, name| Project::open(&laid_out.join(folder).join(name));

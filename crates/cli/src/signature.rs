@@ -15,8 +15,8 @@ const FORMAT: u32 = 1;
 /// Larger than any signature with its texts.
 const FILE_BYTES_MAX: usize = 64 << 10;
 
-/// The file: JSON. Program, image and version are there for people and for plain words when they
-/// are not those of the package; the signature covers them.
+/// The JSON file. Program, image and version are included for readers, and for clear errors if they do not match the
+/// package. The signature covers them.
 #[derive(Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 struct SignatureFile {
@@ -44,11 +44,11 @@ pub(crate) fn find(
     path.map(|path| read(path, claim)).transpose()
 }
 
-/// Reads the signature at `path`, which must be one of `claim`.
+/// Reads the signature at `path`, and verifies it against `claim`.
 ///
 /// # Errors
-/// `not-found` for a missing file, `invalid` for one that is cut short or says something else,
-/// `denied` when the publisher did not sign that.
+/// `not-found` for a missing file, `invalid` for a truncated or mismatched one, `denied` if the signature does not
+/// verify.
 pub(crate) fn read(path: &Path, claim: ImageClaim<'_>) -> Result<Signature> {
     let refused = |reason: &str| {
         Error::invalid(format!(
@@ -86,7 +86,7 @@ pub(crate) fn read(path: &Path, claim: ImageClaim<'_>) -> Result<Signature> {
     Ok(Signature { publisher: written.publisher, signature: written.signature })
 }
 
-/// Signs `claim`, and writes that to `path`: the whole of it, or nothing.
+/// Signs `claim`, and writes the signature to `path` atomically.
 pub(crate) fn write(path: &Path, key: &SecretKey, claim: ImageClaim<'_>) -> Result<Signature> {
     let signed = claim.sign(key);
     let hex = |bytes: &[u8]| HEXLOWER_PERMISSIVE.encode(bytes);
@@ -117,7 +117,7 @@ mod tests {
         SecretKey::from_seed(&[n; 32])
     }
 
-    /// What reading says after `change` to the text of a good signature.
+    /// Reads a valid signature file after applying `change` to its text.
     fn changed(change: impl Fn(&str) -> String) -> Result<Signature> {
         let dir = tempfile::tempdir().unwrap();
         let path = dir.path().join("counter.sig");
@@ -130,13 +130,13 @@ mod tests {
     }
 
     #[test]
-    fn what_was_written_is_read() {
+    fn a_signature_round_trips() {
         let signature = changed(str::to_owned).unwrap();
         assert_eq!(signature.publisher, key(1).public().to_string());
     }
 
     #[test]
-    fn a_file_that_is_cut_short_is_refused() {
+    fn a_truncated_file_is_refused() {
         let whole = changed(str::to_owned).unwrap();
         for keep in [0, 1, 40, 200] {
             let error = changed(|text| text[..keep].to_owned()).unwrap_err();
@@ -147,7 +147,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_of_something_else_is_refused_by_name() {
+    fn a_mismatch_is_refused_and_named() {
         let other = Hash::of(b"other").to_string();
         let own = Hash::of(b"component").to_string();
         for (from, to, words) in [

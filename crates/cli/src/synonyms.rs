@@ -6,7 +6,8 @@ use clap::Command;
 const SYNONYMS: [&[&str]; 3] =
     [&["list", "ls"], &["remove", "rm", "delete", "del", "uninstall"], &["show", "stat"]];
 
-/// Adds hidden aliases below the top. At the top, `remove` ends a membership, which must never be a guess.
+/// Adds hidden aliases to subcommands only. The top-level `remove` ends a membership, and must never be reached by a
+/// guess.
 pub(crate) fn added(althing: Command) -> Command {
     althing.mut_subcommands(add_to_group)
 }

@@ -1,4 +1,4 @@
-//! What a new project is made of. All of it is in this binary: templates, SDKs, worlds.
+//! The files of a new project. Templates, SDKs and worlds are all embedded in this binary.
 //!
 //! A template is a whole project, whose name becomes the name of the new one.
 
@@ -19,13 +19,13 @@ use toml::{Table, Value};
 static TEMPLATES: Dir<'_> = include_dir!("$CARGO_MANIFEST_DIR/templates");
 static SDKS: Dir<'_> = include_dir!("$CARGO_MANIFEST_DIR/../../sdk");
 static WORLDS: Dir<'_> = include_dir!("$CARGO_MANIFEST_DIR/../../wit");
-/// What the SDK for Rust inherits from.
+/// The workspace manifest that the Rust SDK inherits from.
 const WORKSPACE: &str = include_str!("../../../Cargo.toml");
 
-/// What is of no use to a project, in any folder of an SDK: its own tests, and what they leave behind.
+/// SDK folders that a project does not need, at any depth: tests and their artifacts.
 pub(crate) const SKIPPED: [&str; 4] = ["tests", "__pycache__", "node_modules", "target"];
 
-/// What a project becomes.
+/// The kind of project.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, serde::Serialize)]
 #[serde(rename_all = "lowercase")]
 pub(crate) enum Kind {
@@ -44,7 +44,7 @@ impl Kind {
         word(self)
     }
 
-    /// The name that its templates have.
+    /// The project name used in this kind's templates.
     fn example(self) -> &'static str {
         match self {
             Self::Contract => "guestbook",
@@ -130,7 +130,7 @@ pub(crate) fn support(prefix: &Path, language: Language) -> Result<Vec<File>> {
     Ok(files)
 }
 
-/// Writes the files into the directory `dir`, which is made when it is not there.
+/// Writes the files into `dir`, creating it if needed.
 pub(crate) fn write(dir: &Path, files: &[File]) -> Result<()> {
     if unless_missing(dir, fs::read_dir(dir))?.is_some_and(|mut entries| entries.next().is_some()) {
         return Err(Error::conflict(format!(
@@ -147,8 +147,7 @@ pub(crate) fn write(dir: &Path, files: &[File]) -> Result<()> {
     Ok(())
 }
 
-/// Adds what is in `dir` and below, with `prefix` before its paths, but nothing called as one of
-/// `skipped`.
+/// Recursively adds the files in `dir` under `prefix`, except for names in `skipped`.
 pub(crate) fn gather(dir: &Dir<'_>, prefix: &Path, skipped: &[&str], files: &mut Vec<File>) {
     for entry in dir.entries() {
         let name = entry.path().file_name().unwrap_or_default();
@@ -161,7 +160,7 @@ pub(crate) fn gather(dir: &Dir<'_>, prefix: &Path, skipped: &[&str], files: &mut
     }
 }
 
-/// The manifest of a member of our workspace with all that it inherits written out.
+/// A workspace member's manifest, with all inherited values inlined.
 fn standalone(manifest: &[u8]) -> Result<String> {
     let broken = |what: &str| Error::internal(format!("manifest of the SDK: {what}"));
     let parse = |text: &str| text.parse::<Table>().map_err(|e| broken(&e.to_string()));
@@ -187,8 +186,7 @@ fn standalone(manifest: &[u8]) -> Result<String> {
     Ok(text)
 }
 
-/// Replaces each `name.workspace = true` by what the workspace has under that name; what a member says
-/// besides stays.
+/// Replaces each `name.workspace = true` with the workspace's value. The member's other keys are kept.
 fn inherit(table: Option<&mut Value>, workspace: Option<&Value>) {
     for (name, value) in table.and_then(Value::as_table_mut).into_iter().flatten() {
         let Some(own) = value.as_table_mut() else { continue };
@@ -275,7 +273,7 @@ mod tests {
     }
 
     #[test]
-    fn a_language_without_an_sdk_for_the_kind_is_told_in_words() {
+    fn an_unsupported_language_gets_a_clear_error() {
         for (kind, language, words) in [
             (Kind::Placement, Language::Js, "for placements in JavaScript; choose --lang rust"),
             (
@@ -292,7 +290,7 @@ mod tests {
     }
 
     #[test]
-    fn a_name_that_no_realm_takes_is_told_in_words() {
+    fn an_invalid_name_gets_a_clear_error() {
         for (kind, name) in [(Kind::Actor, SYS), (Kind::Actor, ACTOR), (Kind::Driver, INTERPRETER)]
         {
             let error = project(kind, &ProgramId::new(name).unwrap(), Language::Rust);
@@ -322,7 +320,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_there_is_not_written_over() {
+    fn existing_files_are_not_overwritten() {
         let dir = tempfile::tempdir().unwrap();
         let files = [File { path: "a/b".into(), bytes: b"1".to_vec() }];
         write(&dir.path().join("new"), &files).unwrap();

@@ -106,14 +106,14 @@ pub(crate) fn file_head(path: &Path, bytes_max: usize) -> Result<Vec<u8>> {
     File::open(path).and_then(|file| head(file, bytes_max)).map_err(|e| file_error(path, &e))
 }
 
-/// One byte more than allowed is enough to see that it is too much.
+/// Reads at most one byte past the limit, which is enough to detect oversized input.
 fn head(reader: impl Read, bytes_max: usize) -> io::Result<Vec<u8>> {
     let mut bytes = Vec::new();
     reader.take(bytes_max as u64 + 1).read_to_end(&mut bytes)?;
     Ok(bytes)
 }
 
-/// The parser of a name, `=` and a value. `form` shows such a pair in the refusal.
+/// A parser for `NAME=VALUE`. `form` is the example shown in errors.
 pub(crate) fn pair(
     form: &'static str,
 ) -> impl Fn(&str) -> Result<(String, String), String> + Clone {
@@ -129,7 +129,7 @@ pub(crate) fn duration(text: &str) -> Result<Duration, String> {
         .map_err(|e| format!("{e}; write a duration like 90s, 12h or 30d"))
 }
 
-/// A time as operations have it; none before 1970, and beyond their range.
+/// Microseconds since the Unix epoch. `None` before 1970 or on overflow.
 pub(crate) fn time_us(time: SystemTime) -> Option<u64> {
     time.duration_since(UNIX_EPOCH).ok()?.as_micros().try_into().ok()
 }
@@ -143,7 +143,7 @@ pub(crate) fn seconds(duration: Duration) -> u32 {
 /// is one. Grants and invitations end by that clock, which may differ from this machine's.
 pub(crate) async fn from_now_us(remote: &Remote, lifetime: Duration) -> Result<Option<u64>> {
     let status = remote.send(REALM_STATUS, &Nothing {}).await?;
-    // A node of an older version says only what time its last entry has.
+    // An older node reports only the time of its last entry.
     let clock_us = match status.clock_us {
         0 => status.timestamp_us.max(time_us(SystemTime::now()).unwrap_or(0)),
         clock_us => clock_us,
@@ -163,7 +163,7 @@ mod tests {
     }
 
     #[test]
-    fn spellings() {
+    fn parses_each_kind_of_source() {
         assert_eq!(source("text"), Source::Text("text".into()));
         assert_eq!(source(""), Source::Text(String::new()));
         assert_eq!(source("-"), Source::Stdin);
@@ -186,7 +186,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_not_json_says_so() {
+    fn invalid_json_is_reported() {
         let error = source("{oops").read_json(99).unwrap_err();
         assert!(error.message.contains("not JSON") && error.message.contains("{oops"), "{error}");
     }

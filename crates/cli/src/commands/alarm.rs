@@ -1,4 +1,4 @@
-//! `althing alarm`: be told when a reading leaves its limits or stops, or when the house needs you.
+//! `althing alarm`: notifications when a reading leaves its limits or stops, or when there is a problem.
 
 use super::{packages, readings, word};
 use crate::{prelude::*, values};
@@ -124,7 +124,8 @@ async fn set(remote: &Remote, args: Set) -> Outcome {
     })
 }
 
-/// An alarm on an imported file or a dead sensor would look like a watch. The alarm is set, so a failed read is no error.
+/// Warns about a stale series: an alarm on an imported file or a dead sensor only seems to monitor something. The alarm
+/// is already set, so a failed read is ignored.
 async fn note_stale(remote: &Remote, series: &str) {
     if let Ok(known) = readings::read(remote, Some(series)).await
         && let Some(last) = known.readings.iter().find(|it| it.series == series && it.stale)

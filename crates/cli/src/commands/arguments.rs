@@ -1,6 +1,6 @@
 //! Calls and queries are compared with the description of their program, before anything is signed.
 //!
-//! The program has the last word: arguments that cannot be compared are sent as they are.
+//! The program has the final say: arguments that cannot be checked are sent unchanged.
 
 use super::inline;
 use crate::{prelude::*, schema::list as listed};
@@ -13,14 +13,14 @@ use std::time::Duration;
 /// How long a node may take to describe a program, which it does from memory.
 const DESCRIPTION_WAIT: Duration = Duration::from_secs(2);
 
-/// How a method is reached.
+/// How a method is invoked.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum By {
     Call,
     Query,
 }
 
-/// The command for a kind of method, the list that has these methods, and what one of them is.
+/// For each kind of method: its command, its list in the description, and its name in messages.
 const CALL: (&str, &str, &str) = ("call", "calls", "a call");
 const QUERY: (&str, &str, &str) = ("query", "queries", "a query");
 
@@ -64,19 +64,19 @@ fn compare(description: &Value, by: By, input: &Value) -> Result<()> {
     )))
 }
 
-/// Compares the args with their schema, where there are any to look into.
+/// Validates the args against their schema, if they can be inspected.
 pub(super) fn compare_args(schema: &Value, input: &Value) -> Result<(), String> {
     let mut args = match input.get("args") {
         Some(Value::Object(args)) => args.clone(),
         None if input.get("args_base64").is_none() => Map::new(),
-        // Contracts in Rust take fields in a list as well, and bytes may be anything.
+        // Rust contracts also accept fields as a list, and raw bytes cannot be checked.
         _ => return Ok(()),
     };
     // A schema that refers to parts of itself could keep us busy for ever.
     if schema.to_string().contains("\"$ref\"") || schema::check_schema(schema).is_err() {
         return Ok(());
     }
-    // Whether something that may be `null` may be left out, only the program knows.
+    // Only the program knows whether a nullable field may be omitted.
     let properties = schema.get("properties").and_then(Value::as_object);
     for (name, rule) in properties.into_iter().flatten() {
         if !args.contains_key(name) && schema::check(rule, &Value::Null).is_ok() {
@@ -143,7 +143,7 @@ mod tests {
     }
 
     #[test]
-    fn what_cannot_be_compared_is_for_the_program() {
+    fn uncheckable_arguments_are_left_to_the_program() {
         for (method, more) in [
             ("add", json!({"args": {"by": 1}})),
             ("add", json!({"args": [1, 2]})),

@@ -14,9 +14,9 @@ use std::{
     time::{Duration, UNIX_EPOCH},
 };
 
-/// Records that one question asks for.
+/// Records per request.
 const PAGE_RECORDS: usize = 1_000;
-/// A [`Listing`] ends after the page that brings it to so many records.
+/// A [`Listing`] ends after the page that reaches this many records.
 const LISTING_RECORDS_MAX: usize = 1_000;
 
 /// Show which key did what, when, and under which grant
@@ -57,7 +57,7 @@ pub(crate) struct Args {
     replay: bool,
 }
 
-/// A place in the log, as a person names it.
+/// A log position given by the user.
 #[derive(Clone, Copy, Debug, PartialEq)]
 enum When {
     Entry(u64),
@@ -158,7 +158,7 @@ pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
     Ok(())
 }
 
-/// A search, as a row of questions.
+/// A paginated search.
 struct Pages<'a> {
     remote: &'a Remote,
     /// None after the last page.
@@ -251,7 +251,7 @@ pub(super) struct Listing {
     grants: Vec<AuditGrant>,
     since: u64,
     first_kept: u64,
-    /// If the listing is cut short: the entry with which `althing audit --since` goes on.
+    /// If the listing is truncated, the entry at which `althing audit --since` continues.
     next: Option<u64>,
     #[serde(skip)]
     key: PublicKey,
@@ -282,7 +282,7 @@ pub(super) async fn changes_of(remote: &Remote, key: &PublicKey, since: u64) -> 
 }
 
 impl Listing {
-    /// The listing for people.
+    /// Formats the listing as text.
     pub(super) fn text(&self, names: &Names) -> String {
         let mut lines = vec![if self.records.is_empty() { NOTHING.to_owned() } else { titles() }];
         lines.extend(self.records.iter().map(|record| line(record, names)));
@@ -355,7 +355,7 @@ fn legend<'a>(grants: impl IntoIterator<Item = &'a AuditGrant>, names: &Names) -
     grants.into_iter().map(line).collect()
 }
 
-/// The words for entries from `since` on that the node no longer has.
+/// A warning if the node no longer has all entries from `since` on.
 fn gap(first_kept: u64, since: u64) -> Option<String> {
     (first_kept > since.max(1)).then(|| {
         format!("this node's log begins at entry {first_kept}; earlier instructions are not listed")

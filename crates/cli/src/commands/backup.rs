@@ -55,7 +55,7 @@ pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
     if args.list { list(context, place).await } else { check(context, place, args.id).await }
 }
 
-/// Other commands have such verbs. Here, the verb would become a file with the whole realm in it.
+/// Rejects a word that looks like a subcommand. It would be taken as a file name, and the whole realm written there.
 fn check_is_no_verb(place: &str) -> Result<()> {
     let meant = match place {
         "list" | "ls" | "show" => "althing backup PLACE --list",
@@ -164,7 +164,7 @@ pub(super) async fn report_damage(context: &Context, place: &Place) {
         let status = remote.send(BACKUP_STATUS, &Nothing {}).await?;
         let Some(last) = status.last else { return Ok(()) };
         let (archive, id) = (Archive::open(place)?, last.id.clone());
-        // A file keeps no marks, and has only one backup.
+        // A single file has no damage markers, and holds only one backup.
         let is_file = matches!(place, Place::File(_)) && last.to == place.to_string();
         let is_hit = blocking(move || archive.is_damaged(&id)).await;
         if is_file || is_hit.unwrap_or_else(|error| error.kind == Kind::Invalid) {
@@ -200,7 +200,7 @@ pub(super) fn describe(place: &str, backup: &Backup) -> Vec<(&'static str, Strin
     lines
 }
 
-/// The place that the user names, or else the place of the settings.
+/// The location given by the user, or else the configured one.
 pub(super) fn place(context: &Context, named: Option<&str>) -> Result<Place> {
     if let Some(path) = named.filter(|named| !is_bucket(named)) {
         return Place::parse(path, &S3::default());
@@ -213,11 +213,11 @@ pub(super) fn place(context: &Context, named: Option<&str>) -> Result<Place> {
 }
 
 fn is_bucket(place: &str) -> bool {
-    // `Place::parse` names a scheme that is not known.
+    // `Place::parse` reports an unknown scheme.
     place.contains("://")
 }
 
-/// On a new machine, the environment alone gives the settings.
+/// On a new machine, all settings come from the environment.
 fn settings(context: &Context) -> Result<Settings> {
     Ok(Config::load(context.data()?, &super::up::overrides(context))?.settings)
 }

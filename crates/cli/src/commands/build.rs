@@ -138,11 +138,11 @@ pub(super) async fn build(project: &Project) -> Result<Built> {
     build_into(project, tools()?, out(project)).await
 }
 
-/// Builds `project` into the directory `out`, on a thread that may wait.
+/// Builds `project` into the directory `out`, on a blocking thread.
 pub(super) async fn build_into(project: &Project, tools: Tools, out: PathBuf) -> Result<Built> {
     let project = project.clone();
     blocking(move || {
-        // A mistake in the manifest should not cost a build first. But a manifest may not show its kind.
+        // Report manifest errors before a slow build. But the manifest does not always reveal the project's kind.
         if project.manifest().extension_key.is_some() {
             check_extension(&project)?;
         }
@@ -173,7 +173,7 @@ pub(super) fn out(project: &Project) -> PathBuf {
     project.dir().join("build")
 }
 
-/// The user's tools; what is done to them is said on stderr.
+/// The user's build tools. Progress goes to stderr.
 pub(super) fn tools() -> Result<Tools> {
     Tools::of_user(checkout::tools(), |text| eprintln!("{text}"))
 }
@@ -188,7 +188,7 @@ fn shown(built: &Built, inspected: &Inspected) -> String {
     fields(&pairs) + &inspected.refusals()
 }
 
-/// A path as short as it can be said from here.
+/// Shortens a path relative to the current directory.
 pub(super) fn here(path: &Path) -> String {
     let here = std::env::current_dir().ok();
     let below = here.and_then(|here| path.strip_prefix(here).ok().map(Path::to_owned));

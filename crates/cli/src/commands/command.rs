@@ -10,9 +10,9 @@ use althing_node::{
 };
 use std::time::Duration;
 
-/// Between two questions for the result.
+/// How often to poll for the result.
 const LOOK: Duration = Duration::from_millis(100);
-/// This long after the time of a command, a realm that works has a result for it.
+/// A healthy realm has a result within this time after a command's deadline.
 const GRACE: Duration = Duration::from_secs(45);
 /// Gives a device back to the plugins.
 const AUTO: &str = "auto";
@@ -117,7 +117,7 @@ pub(crate) async fn run(context: &Context, command: Command) -> Outcome {
     verdict(shown.state == CommandState::Done)
 }
 
-/// A command for a mistyped name would only come back as late. A caller that may not list gets no such help.
+/// A command for a mistyped name would just time out. The check is skipped if the caller may not list machines.
 async fn check_machine(remote: &Remote, node: &str) -> Result<()> {
     let Ok(Commands { machines, .. }) = remote.send(COMMAND_LIST, &ListInput::default()).await
     else {
@@ -157,7 +157,7 @@ fn state(shown: &CommandShown) -> String {
 }
 
 impl To {
-    /// The machine and the patience, as each input has them.
+    /// Returns the machine and the timeout, which every input needs.
     async fn checked(&self, remote: &Remote) -> Result<(String, Option<u64>)> {
         check_machine(remote, &self.node).await?;
         Ok((self.node.clone(), Some(self.within.as_millis().try_into().unwrap_or(u64::MAX))))
@@ -189,7 +189,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn speeds_as_people_write_them() {
+    fn parses_fan_speeds() {
         for text in ["60%", "60 %", "0.6", "0,6"] {
             assert_eq!(speed(text), Ok(Some(0.6)), "{text}");
         }

@@ -34,7 +34,7 @@ pub(crate) async fn run(context: &Context, command: Command) -> Outcome {
     let asks_node = url.is_some() || token_file.is_some() || (config.is_none() && runs());
     let file = || Config::load(context.data()?, &super::up::overrides(context));
     let set = async |input: ConfigSetInput| {
-        // With --url, the file of this machine is not meant. The node then says why it refuses.
+        // With --url, never edit the local file. The node explains why it refuses.
         match asks_node && (url.is_some() || !input.names_program()) {
             true => context.remote().await?.send(CONFIG_SET, &input).await,
             false => file()?.set(input),

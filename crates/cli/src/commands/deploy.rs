@@ -1,4 +1,4 @@
-//! `althing deploy` and `upgrade`: a package becomes what a program runs.
+//! `althing deploy` and `upgrade`: make a package the active version of a program.
 
 use super::{
     migration::{Activation, follow},
@@ -108,7 +108,7 @@ pub(crate) enum State {
 }
 
 impl Deployed {
-    /// The result in words: the `change` that was made, the `plan` of a dry run, or the active `version`.
+    /// Describes the result: the `change` that was made, the `plan` of a dry run, or the active `version`.
     fn text(&self, package: &Package, version: &str, change: &str, plan: &str) -> String {
         let (program, size) = (&self.program, size(package.image.len() as u64));
         let line = match self.activation {
@@ -118,7 +118,7 @@ impl Deployed {
             }
             None => return format!("{program}: would {plan}, {size}"),
         };
-        // While actors migrate, the line stands alone.
+        // Omit the note while actors are migrating.
         match &self.note {
             Some(note) if self.state != State::Upgrading => format!("{line}\n{note}"),
             _ => line,
@@ -169,13 +169,13 @@ pub(super) fn version_json(info: &Image) -> Value {
     json!({ "image": info.image, "version": info.manifest.version })
 }
 
-/// The version that `program` runs, for people.
+/// Formats the active version of `program`.
 pub(super) fn running(program: &Program) -> String {
     let active = program.active.as_ref();
     active.map_or_else(|| "nothing".to_owned(), |info| named(&info.manifest.version, &info.image))
 }
 
-/// A version and its image, for people.
+/// Formats a version and its image.
 pub(super) fn named(version: &str, image: &str) -> String {
     match version {
         "" => short(image).to_owned(),
@@ -183,20 +183,20 @@ pub(super) fn named(version: &str, image: &str) -> String {
     }
 }
 
-/// Brings a package to run. What the realm has already is not sent again.
+/// Deploys a package, skipping anything that the realm already has.
 pub(crate) async fn deploy_package(remote: &Remote, package: &Package) -> Result<Deployed> {
     let own = find(remote, package, false).await?;
     bring(remote, package, own.as_ref(), How::default()).await
 }
 
-/// Sends the component, and then looks up the program as the realm has it. A node that lost the component
-/// of a program may answer nothing until it has it again, so the component comes first.
+/// Uploads the component, then looks up the program. The upload comes first, because a node that has lost a program's
+/// component may not respond until it is restored.
 async fn find(remote: &Remote, package: &Package, dry_run: bool) -> Result<Option<Program>> {
     let uploaded = if dry_run { Ok(()) } else { upload(remote, package).await };
     let programs = remote.send(PROGRAM_LIST, &Nothing {}).await?;
     let program = package.program.as_str();
     let own = programs.programs.iter().find(|row| row.program == program);
-    // A caller that may not upload may still be told that all is as it should be.
+    // A caller that may not upload can still be told that the package is already active.
     let is_active =
         own.and_then(|own| own.active.as_ref()).is_some_and(|info| is_of(info, package));
     if !is_active {

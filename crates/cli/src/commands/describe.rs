@@ -81,7 +81,7 @@ fn shown(name: &str, program: &str, kind: &str, description: Option<Value>) -> S
     parts.join("\n\n")
 }
 
-/// A method with its text, and its arguments below each other.
+/// Formats a method with its description, and one argument per line.
 fn method(method: &Value) -> String {
     let mut lines = vec![format!("  {}", printable(&schema::text(method, "name")))];
     lines.extend(paragraphs(method, "    "));
@@ -90,7 +90,7 @@ fn method(method: &Value) -> String {
         Some(properties) => {
             let required = schema::list(args, "required");
             let is_required = |name: &str| required.iter().any(|one| one == name);
-            // The required ones have the author's order, and the others that of their names.
+            // Required arguments keep the author's order. The others are sorted by name.
             let first = required.iter().filter_map(|name| properties.get_key_value(name.as_str()?));
             let rest = properties.iter().filter(|(name, _)| !is_required(name));
             let text = first
@@ -116,7 +116,7 @@ fn argument(rule: &Value, is_required: bool) -> String {
     if about.is_empty() { text } else { format!("{text}. {}", about.replace('\n', " ")) }
 }
 
-/// The paragraphs of what the author says about `of`, each on its line.
+/// The author's description of `of`, one paragraph per line.
 fn paragraphs(of: &Value, indent: &str) -> Option<String> {
     let about = schema::text(of, "about");
     let lines = about.lines().filter(|line| !line.is_empty());

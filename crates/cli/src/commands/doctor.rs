@@ -56,7 +56,7 @@ pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
     verdict(diagnosis.findings.is_empty())
 }
 
-/// The data directory, if the command is about this machine's node and that node takes no calls.
+/// The data directory, if the command targets the local node and that node is down.
 fn stopped_here(context: &Context) -> Result<Option<PathBuf>> {
     let is_down = context.endpoints().is_err_and(|error| error.kind == Kind::Unavailable);
     if !is_down || context.globals.url.is_some() {
@@ -82,7 +82,7 @@ fn check_owner(data: &Path) -> Result<()> {
     )))
 }
 
-/// A stuck job is a finding only after a minute, and a pause is none. So the facts name both.
+/// A stuck job becomes a finding only after a minute, and a pause never does, so both are listed among the facts.
 async fn ask(context: &Context) -> Result<Diagnosis> {
     let remote = context.unflushed_remote().await?;
     let mut diagnosis = remote.send(DOCTOR_CHECK, &Nothing {}).await?;
@@ -96,7 +96,7 @@ async fn ask(context: &Context) -> Result<Diagnosis> {
     Ok(diagnosis)
 }
 
-/// A node that cannot examine itself is a finding. A caller without the right to ask is none.
+/// Turns a node's failure to examine itself into a finding. A permission error stays an error.
 fn unanswered(error: Error) -> Result<Diagnosis> {
     let (id, finding, remedy) = match error.kind {
         Kind::NotFound if error.is(Cause::UnknownOperation) => (
@@ -163,7 +163,7 @@ fn shown(diagnosis: &Diagnosis) -> String {
     let width = checks.iter().map(|checked| checked.check.len()).max().unwrap_or(0);
     let line = |Checked { check, seen }: &Checked| {
         let own = findings.iter().filter(|it| it.check == *check);
-        // The facts of a check may all be good, and still belong to a finding.
+        // A check can have a finding even if all its facts look good.
         match Vec::from_iter(own.map(|it| it.id.as_str())).join(", ").as_str() {
             // This line has the verdict on the whole house.
             "" if check == "house" && !findings.is_empty() => {

@@ -1,4 +1,4 @@
-//! The realm takes any grant. These notes name a grant that probably opens something else than its giver means.
+//! Warnings about grants that probably do not do what the user intends. The realm itself accepts any grant.
 
 use super::{names::Names, rights::Rights};
 use crate::context::Remote;
@@ -6,7 +6,7 @@ use althing_operations::presets::{self, ON_KEYS};
 use althing_operations::{Nothing, api::OPERATION_LIST};
 use althing_protocol::SYS;
 
-/// A name of the keystore hides a token or a machine of the same name.
+/// A name in the keystore shadows a token or a machine of the same name.
 pub(super) fn of_subject(names: &Names, subject: &str) -> Option<String> {
     let name = subject.strip_prefix("key:").unwrap_or(subject);
     let other = names.namesake(name)?;
@@ -24,12 +24,12 @@ pub(super) fn of_prefix(program: &str, methods: &str, prefix: &str) -> Option<St
     })
 }
 
-/// A list takes a star as it is, because a name may have one.
+/// A listing treats `*` literally, because a name may contain it.
 pub(super) fn of_empty_list(prefix: &str) -> Option<&'static str> {
     prefix.contains('*').then_some("a * is not a wildcard in a list; name the folder without it")
 }
 
-/// The realm takes any name of a role.
+/// The realm accepts any role name.
 pub(super) async fn of_role(remote: &Remote, role: &str) -> Option<String> {
     let rights = Rights::of(remote).await.ok()?;
     let lacks_grants = rights.granted_to(format!("role:{role}")).next().is_none();
@@ -41,7 +41,7 @@ pub(super) async fn of_role(remote: &Remote, role: &str) -> Option<String> {
     })
 }
 
-/// Readings lie at more paths than one, and the nodes write them.
+/// Readings are stored under several paths, and the nodes write them.
 pub(super) fn of_private_readings(path: &str) -> Option<String> {
     let node = path.strip_prefix("/readings/")?.split('/').next()?;
     Some(format!(
@@ -50,7 +50,7 @@ pub(super) fn of_private_readings(path: &str) -> Option<String> {
     ))
 }
 
-/// The operations do not name every method. So only a method that is nearly one of theirs is a slip.
+/// The operations do not list every method, so only a near match counts as a typo.
 pub(super) async fn of_methods(remote: &Remote, program: &str, methods: &str) -> Option<String> {
     let is_usual = |method: &str| method == "*" || (program == SYS && ON_KEYS.contains(&method));
     if ![SYS, "node"].contains(&program) || methods.split('|').all(is_usual) {

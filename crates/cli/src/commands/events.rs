@@ -11,7 +11,7 @@ use althing_extensions::{
 use althing_protocol::limits::VALUE_BYTES_MAX;
 use std::time::Duration;
 
-/// One call waits this long for an event. The client's own limit of time is longer.
+/// How long one call waits for an event. The client's timeout is longer.
 const WAIT_MS: u64 = 5_000;
 /// The pause after a call that may succeed later.
 const PAUSE: Duration = Duration::from_millis(500);
@@ -67,7 +67,7 @@ pub(crate) async fn run(context: &Context, command: Command) -> Outcome {
     }
 }
 
-/// The cursor is here, so the subscription goes on across restarts and elections.
+/// The client holds the cursor, so the subscription survives restarts and elections.
 async fn subscribe(remote: &Remote, args: &Subscribe) -> Outcome {
     let mut input = SubscribeInput { topic: args.topic.clone(), ..SubscribeInput::default() };
     let start = remote.send(EVENTS_SUBSCRIBE, &input).await?;
@@ -101,7 +101,7 @@ async fn subscribe(remote: &Remote, args: &Subscribe) -> Outcome {
 
 fn print(out: Output, page: &EventPage) -> Outcome {
     if page.gap {
-        // A program gets no notes, and must learn of this too.
+        // Scripts do not see notes, but need to know about this too.
         tracing::warn!("the log has lost entries before {}; events may be missing", page.next + 1);
     }
     page.events.iter().try_for_each(|event| {

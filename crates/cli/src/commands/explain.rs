@@ -11,7 +11,7 @@ use althing_node::{
 };
 use althing_operations::actor::{ShownFailure, ShownStepKind};
 
-/// Characters of an argument, a result or a value on a line.
+/// Maximum characters shown of an argument, a result or a value.
 const WIDTH: usize = 72;
 
 /// Run an entry again on a copy of the state, and show what it did step by step
@@ -96,7 +96,7 @@ fn instruction(lines: &mut Vec<String>, shown: &InstructionShown) {
     }
 }
 
-/// What became of a message, on a line.
+/// Formats a message's delivery as one line.
 fn delivery(shown: &DeliveryShown) -> String {
     let actor = &shown.actor;
     let Some(step) = &shown.step else {
@@ -119,7 +119,7 @@ fn failed(failure: &ShownFailure) -> String {
     format!("{}: {}", failure.kind, printable(&failure.message))
 }
 
-/// A guest's bytes on a line: as JSON, or else in their `other` form.
+/// Formats a guest's bytes as one line: as JSON, or else in their `other` form.
 fn payload(json: Option<&Value>, other: Option<&String>) -> String {
     let text = json.map(inline).or_else(|| other.cloned()).unwrap_or_default();
     preview(text.as_bytes(), WIDTH)
@@ -157,7 +157,7 @@ fn change(shown: &ChangeShown) -> String {
     format!("    {} {key}: {old} -> {new}", shown.keyspace)
 }
 
-/// Bytes on a line: text in quotes, or base64, and how many there are.
+/// Formats bytes as quoted text or base64, with their length.
 fn bytes(shown: &BytesShown) -> String {
     let start = |text: &str| preview(text.as_bytes(), WIDTH);
     match (&shown.text, shown.base64.as_deref().unwrap_or_default()) {
@@ -240,7 +240,7 @@ mod tests {
     }
 
     #[test]
-    fn a_page_tells_it_in_order() {
+    fn the_output_lists_the_steps_in_order() {
         let page = page(&shown(true));
         for line in [
             "entry 7, run again from the snapshot of entry 3",
@@ -263,7 +263,7 @@ mod tests {
     }
 
     #[test]
-    fn a_divergence_is_not_overlooked() {
+    fn a_divergence_is_reported() {
         assert!(page(&shown(false)).contains("is NOT the one"));
     }
 }

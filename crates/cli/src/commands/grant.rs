@@ -99,7 +99,7 @@ pub(crate) async fn grant(context: &Context, args: Grant) -> Outcome {
     show_with_notes(context.out, output.json, format!("grant {}", output.output.id), notes)
 }
 
-/// Prints the answer to a change: `done` for people, with the `notes` below.
+/// Prints the result of a change. The text form is `done`, followed by the `notes`.
 fn show_with_notes(out: Output, mut answer: Value, done: String, notes: Vec<String>) -> Outcome {
     if !notes.is_empty() {
         answer["note"] = notes.join("\n").into();
@@ -118,7 +118,7 @@ pub(super) async fn new_prefix(remote: &Remote, typed: Option<&str>) -> Result<S
     Ok(if is_reserved { prefix } else { folder })
 }
 
-/// A grant without path and end, which the realm does not have yet.
+/// A new, unsaved grant with no path or expiry.
 pub(super) fn draft(subject: &str, program: &str, method: &str) -> admin::Grant {
     let (subject, program, method) = (subject.into(), program.into(), method.into());
     admin::Grant { subject, program, method, ..admin::Grant::default() }
@@ -152,14 +152,14 @@ pub(super) fn prefix(grant: &admin::Grant) -> Result<Vec<u8>> {
     Ok(prefix.unwrap_or_default())
 }
 
-/// Program and method.
+/// Splits `PROGRAM/METHOD`.
 pub(super) fn split(method: &str) -> Result<(&str, &str)> {
     method.split_once('/').ok_or_else(|| {
         Error::invalid(format!("{method}: expected PROGRAM/METHOD, like sys/put or 'sys/*'"))
     })
 }
 
-/// `NAME` and `key:NAME` become `key:HEX`; anything else is the realm's to judge.
+/// Resolves `NAME` and `key:NAME` to `key:HEX`. The realm validates anything else.
 pub(super) fn subject(names: &Names, subject: &str) -> Result<String> {
     match subject.split_once(':') {
         Some(("key", name)) => Ok(format!("key:{}", names.key(name)?)),
@@ -168,7 +168,7 @@ pub(super) fn subject(names: &Names, subject: &str) -> Result<String> {
     }
 }
 
-/// The subject of a grant. A name that could be taken for another kind of subject stands as a key's.
+/// Formats a grant's subject. A name that could be mistaken for another kind of subject is marked as a key.
 pub(super) fn named(names: &Names, subject: &str) -> String {
     match subject.strip_prefix("key:").and_then(|key| names.find(key)) {
         Some(name) if name == "any" || name.contains(':') => format!("key:{name}"),
@@ -178,7 +178,7 @@ pub(super) fn named(names: &Names, subject: &str) -> String {
     }
 }
 
-/// Whether the realm has that program. Who may not see the programs is not told that one is missing.
+/// Whether the realm has `program`. Also true if the caller may not list programs.
 async fn has_program(remote: &Remote, program: &str) -> bool {
     ["*", SYS, ACTOR, "node"].contains(&program) || !programs::is_missing(remote, program).await
 }
@@ -209,7 +209,7 @@ pub(crate) async fn revoke(context: &Context, args: Revoke) -> Outcome {
     show_with_notes(context.out, output.json, format!("revoked grant {}", args.id), notes)
 }
 
-/// Revokes the grants `ids`. Gives notes on their private paths, which stay closed.
+/// Revokes the grants `ids`. Returns notes on their private paths, which stay closed.
 pub(super) async fn revoke_all(
     remote: &Remote,
     rights: &Rights,
@@ -222,10 +222,10 @@ pub(super) async fn revoke_all(
     Ok(notes)
 }
 
-/// The grants that keys still have whose owner is gone, in words. With `revokes`, they go as well.
+/// Describes the remaining grants of keys whose owner is gone. With `revokes`, also revokes them.
 ///
 /// # Errors
-/// When one cannot be revoked.
+/// Fails if a grant cannot be revoked.
 pub(super) async fn left(
     remote: &Remote,
     keys: &[String],

@@ -17,7 +17,7 @@ use std::{
 };
 
 const BAR: &str = "{spinner} {human_pos} files  {per_sec}  {elapsed}";
-/// How long a node that does not answer is left alone.
+/// Delay before retrying an unresponsive node.
 const PAUSE: Duration = Duration::from_secs(5);
 
 const DETAILS: &str = "\
@@ -131,7 +131,7 @@ impl CapsuleWriter for Remote {
     }
 }
 
-/// Whether tagger gets its batches: it does where it runs, and what it misses is said.
+/// Whether to send batches to tagger: only if it is running. Tells the user what it will miss.
 async fn tags(args: &Args, remote: &Remote) -> Result<bool> {
     if args.no_tag || args.contents {
         return Ok(false);
@@ -202,7 +202,7 @@ async fn drive(
     }
 }
 
-/// Problems are always named, changes when asked for.
+/// Always prints problems. Prints changes only on request.
 fn tell(context: &Context, bar: &ProgressBar, event: Event<'_>) {
     match event {
         Event::Progress(files) => bar.set_position(files),

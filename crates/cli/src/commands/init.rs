@@ -80,7 +80,7 @@ pub(super) fn for_up(context: &Context, data: &Path, name: &str, settings: &Sett
     let options = InitOptions { dir, name, founder: founder()?, settings };
     let paper = Paper::for_terminal(context)?;
     althing_node::init_at(&options, SEMANTICS, paper.as_ref().map(Paper::public).as_ref())?;
-    // After a slip in --data, an empty realm looks like the loss of all files.
+    // After a typo in --data, an empty realm looks as if all files were lost.
     tracing::warn!(
         "made a NEW, empty realm in {}, because that folder held none; if you meant an existing realm, \
          nothing is lost: stop this node, and name that realm's folder with --data",
@@ -94,7 +94,7 @@ pub(super) fn for_up(context: &Context, data: &Path, name: &str, settings: &Sett
     shown.map_err(|stop| Paper::unseen(stop, WORDS_LOST))
 }
 
-/// The user's founder key, made when there is none.
+/// The user's founder key, created if missing.
 pub(crate) fn founder() -> Result<PublicKey> {
     let keys = Context::keystore()?;
     match keys.create(FOUNDER) {

@@ -8,7 +8,7 @@ use althing_sandbox::{Import, Report};
 use althing_wasi::Foreign;
 use std::path::{Path, PathBuf};
 
-/// A component has another version behind the same four bytes.
+/// A component has the same magic bytes, followed by a different version.
 const MODULE_HEADER: &[u8] = b"\0asm\x01\0\0\0";
 
 /// Show what kind of program a .wasm file is, and how to run it or why it would be refused
@@ -34,12 +34,12 @@ pub(crate) fn run(context: &Context, args: &Args) -> Outcome {
     verdict(inspected.is_accepted())
 }
 
-/// What is to be said about the file `file`.
+/// Reads and inspects `file`.
 pub(super) fn read(file: &Path) -> Result<Inspected> {
     let image = image(file)?;
     let (mut report, plugin) = (althing_sandbox::report(&image), Plugin::read(&image));
     if let Some(plugin) = &plugin {
-        // What a realm would say of it does not matter: it runs on a machine.
+        // A plugin runs on one machine, so the realm's checks do not apply.
         report.refusals.clone_from(&plugin.refusals);
         for import in &mut report.imports {
             import.offered = plugin.offers(&import.name);
@@ -53,12 +53,12 @@ pub(super) fn read(file: &Path) -> Result<Inspected> {
     Ok(Inspected { report, hash: Hash::of(&image), plugin, foreign, is_module })
 }
 
-/// The file, whatever is in it. Of one that is too large, enough to see that.
+/// Reads the file without validating it. Reads just enough of an oversized file to detect that.
 pub(super) fn image(file: &Path) -> Result<Vec<u8>> {
     file_head(file, limits::IMAGE_BYTES_MAX)
 }
 
-/// A component, and who would run it.
+/// The result of inspecting a component.
 pub(super) struct Inspected {
     report: Report,
     hash: Hash,
@@ -83,7 +83,7 @@ impl Inspected {
         if plugin.is_task() { Some("job install") } else { extension }
     }
 
-    /// For people: the commands that run `file`. None if it is refused.
+    /// The commands that run `file`. Empty if it would be refused.
     pub(super) fn next(&self, file: &str) -> Vec<(&'static str, String)> {
         const TRANSFORM: &str = "transform FILE --image";
         let commands = match self.installer() {
@@ -111,7 +111,7 @@ impl Inspected {
             || (self.installer().is_some() && self.report.modules == 0)
     }
 
-    /// For programs.
+    /// The output for `--json`.
     pub(super) fn document(&self) -> Value {
         let Self { report, hash, plugin, .. } = self;
         if self.is_plain() {
@@ -161,7 +161,7 @@ impl Inspected {
         }
     }
 
-    /// For people.
+    /// The human-readable output.
     pub(super) fn summary(&self) -> Vec<(&'static str, String)> {
         let report = &self.report;
         let mut pairs = vec![
@@ -191,7 +191,7 @@ impl Inspected {
         pairs
     }
 
-    /// For people: below the summary, why it is refused.
+    /// The reasons for a refusal, shown below the summary.
     pub(super) fn refusals(&self) -> String {
         if self.is_accepted() {
             return String::new();
@@ -205,7 +205,7 @@ impl Inspected {
 }
 
 fn imports(imports: &[Import]) -> String {
-    // What every runtime brings along is one line, unless there is something wrong with it.
+    // The WASI imports that every runtime has share one line, unless they are a problem.
     let is_wasi = |import: &&Import| import.offered && import.name.starts_with("wasi:");
     let (wasi, own): (Vec<_>, Vec<_>) = imports.iter().partition(is_wasi);
     let refused = |import: &Import| if import.offered { "" } else { " (refused)" };

@@ -23,7 +23,7 @@ pub(super) fn catalog() -> Result<Catalog> {
     Ok(Catalog { names, is_bundled: bundle::exists() })
 }
 
-/// Installs each package that somebody asks `node` for.
+/// Serves the install requests that `node` receives.
 pub(super) async fn run(context: &Context, node: &Node) -> Infallible {
     node.install_with(async |name| Box::pin(install(context, node, name)).await).await
 }

@@ -49,10 +49,10 @@ pub(crate) struct Invite {
     owner: bool,
 }
 
-/// Without a time of its own.
+/// The default lifetime of an invitation.
 const TTL: Duration = Duration::from_secs(3_600);
 
-/// Where a node listens for other nodes, unless somebody has said otherwise.
+/// The default address on which a node listens for peers.
 pub(super) const PEERS_LISTEN: &str = "0.0.0.0:3001";
 
 /// The role of a machine that is invited.
@@ -190,7 +190,7 @@ mod tests {
     }
 
     #[test]
-    fn voters_that_are_reached_are_asked_first() {
+    fn reachable_voters_are_asked_first() {
         let members = [
             member(1, "voter", None),
             member(2, "learner", Some("pi:1")),
@@ -208,7 +208,7 @@ mod tests {
     }
 
     #[test]
-    fn an_invitation_is_named_by_its_beginning() {
+    fn an_invitation_is_found_by_prefix() {
         let invites = ["ab".repeat(32), format!("{:c<64}", "ababab")].map(|invite| InviteShown {
             invite,
             role: "voter".into(),

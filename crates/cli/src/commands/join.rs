@@ -13,16 +13,16 @@ use std::{
     time::{Duration, Instant},
 };
 
-/// Said of a voter without an address.
+/// The warning for a voter without an address.
 const UNREACHED: &str = "\
 Other nodes cannot connect to this one: it connects to them. So if it loses the others, none of them can \
 find it. A machine that votes should be reachable: run `althing config set peers.listen 0.0.0.0:3001`. Or \
 let it only follow: `althing demote`.\n\n";
 const PEERS_KEY: &str = "peers.listen";
 const CLIENTS_KEY: &str = "http.listen";
-/// How often the node is asked how far it is.
+/// How often to poll the node's progress.
 const POLL: Duration = Duration::from_millis(100);
-/// A machine that has just joined may ask one that does not know it yet.
+/// A newly joined machine may contact a member that does not know it yet.
 const REFUSED_FOR: Duration = Duration::from_secs(5);
 
 /// Make this machine a member of a realm, bring it up to date, and run its node
@@ -99,8 +99,8 @@ fn is_given(key: &str, settings: &[(String, String)], overrides: &Overrides) -> 
         || overrides.environment.iter().any(|(name, _)| *name == variable)
 }
 
-/// Where this node should listen in order to stand in for the other members. Only the realm's state says whether they
-/// let phones in, so the node has to catch up first. None if they do not, or if their port is taken here.
+/// The address on which this node should listen to stand in for the other members. Only the realm's state shows whether
+/// they accept phones, so the node must catch up first. `None` if they do not, or if their port is in use here.
 async fn listen_of_members(
     context: &Context,
     node: &Node,
@@ -154,15 +154,15 @@ async fn become_owner(node: &Node, token: &JoinToken, local: &PublicKey) -> Resu
 fn token(source: &Source) -> Result<JoinToken> {
     // Saved by PowerShell, each character takes two bytes.
     let text = source.read_text(2 * limits::JOIN_TOKEN_BYTES_MAX)?;
-    // All that `althing invite` printed is the command with the token in it.
+    // Accept the whole output of `althing invite`, which is a command containing the token.
     let text = text.trim_start().strip_prefix("althing join").unwrap_or(&text);
     text.split_whitespace().next().unwrap_or_default().parse()
 }
 
-/// Waits until the node has what the realm has decided, while a bar shows how far it is.
+/// Waits until the node has caught up with the realm, showing a progress bar.
 ///
 /// # Errors
-/// `denied` when the members do not let the node in: it was removed, and keeps its old directory.
+/// `denied` if the members reject the node: it was removed, but still has its old directory.
 async fn catch_up(context: &Context, node: &Node) -> Result<()> {
     let mut let_in = Instant::now();
     let bar = context.out.bar("{spinner}");
@@ -200,7 +200,7 @@ async fn catch_up(context: &Context, node: &Node) -> Result<()> {
     Ok(())
 }
 
-/// Tells who the machine is now, where its node is, and what its callers may do.
+/// Prints the machine's new identity, its node's location, and its callers' rights.
 fn welcome(context: &Context, data: &Path, node: &Node, joined: &Joined, exits: bool) -> Outcome {
     let status = node.realm().status()?;
     let (address, peers) = (format!("http://{}", node.address()), node.realm().peer_address());

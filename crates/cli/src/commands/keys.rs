@@ -59,8 +59,8 @@ pub(crate) async fn run(context: &Context, command: Command) -> Outcome {
     })
 }
 
-/// If the node signs a rotation, the node moves the grants of extensions. With `--key`, the client must ask for that.
-/// Gives a note if grants stay behind.
+/// If the node signs a rotation, it also moves the extensions' grants. With `--key`, the client must request that.
+/// Returns a note if some grants were not moved.
 async fn rekey(remote: &Remote) -> Option<String> {
     if !remote.signs() {
         return None;

@@ -197,7 +197,7 @@ async fn get(context: &Context, typed: &str, is_base64: bool) -> Outcome {
     if context.out.json() {
         return context.out.show(&output, String::new);
     }
-    // A file with the record in it would pass for a copy of the capsule.
+    // Redirected to a file, the record could be mistaken for a copy of the capsule.
     if let Some(bytes) = output.capsule_bytes {
         let (key, size) = (shell_word(typed), output::size(bytes));
         return Err(Error::invalid(format!(
@@ -225,7 +225,7 @@ async fn delete(context: &Context, args: Del) -> Outcome {
     context.out.show(&output, || if output.existed { "deleted" } else { "was not there" }.into())
 }
 
-/// Counts, asks, then deletes page by page. What others write meanwhile may stay.
+/// Counts, asks for confirmation, then deletes page by page. Keys written concurrently may remain.
 async fn delete_prefix(context: &Context, args: Del) -> Outcome {
     let remote = context.remote().await?;
     let mut keys = 0u64;
@@ -265,7 +265,7 @@ async fn delete_prefix(context: &Context, args: Del) -> Outcome {
     context.out.show(&json!({ "deleted": deleted }), || format!("deleted {keys}"))
 }
 
-/// Policies and realm keys go only if `start` names their path. Without the keys, all capsules are lost.
+/// Policies and realm keys are deleted only if `start` names their path. Without the keys, all capsules are lost.
 fn deletable(page: &[Item], start: &[u8]) -> Result<Vec<Vec<u8>>> {
     let is_reserved = |key: &[u8]| is_prefix(RESERVED.as_bytes(), key);
     let mut keys = page.iter().map(Item::key_bytes).collect::<Result<Vec<_>>>()?;
@@ -273,7 +273,7 @@ fn deletable(page: &[Item], start: &[u8]) -> Result<Vec<Vec<u8>>> {
     Ok(keys)
 }
 
-/// A capsule in the place of a value.
+/// The placeholder shown for a capsule.
 fn capsule(bytes: u64) -> String {
     format!("(capsule, {})", output::size(bytes))
 }
@@ -327,7 +327,7 @@ async fn list(context: &Context, args: List) -> Outcome {
 
 async fn txn(context: &Context, args: Txn) -> Outcome {
     let document = args.document.read_json(4 * limits::INSTRUCTION_BYTES_MAX)?;
-    // The operation checks the user's document, and names the faults in it.
+    // The operation validates the user's document and reports its errors.
     let op = Op::<Value, TxnOutput>::new(KV_TXN.name());
     let output = context.perform(op, &args.lease.add_to(document)?).await?;
     context.out.show(&output, || {

@@ -1,4 +1,4 @@
-//! `althing leave` and `transfer-leader`: what a node does about its own place.
+//! `althing leave` and `transfer-leader`: change this node's own role.
 
 use super::{
     capsule::hand_over,
@@ -76,7 +76,7 @@ pub(crate) async fn leave(context: &Context, args: Leave) -> Outcome {
         });
     }
     let leave = async || remote.send(NODE_LEAVE, &Nothing {}).await;
-    // The last voter is refused by the realm, which says what to do: nobody need be asked.
+    // No confirmation for the last voter: the realm refuses, and explains what to do.
     let Left { index } = if voters > 0 {
         let realm = &status.name;
         let question = format!(

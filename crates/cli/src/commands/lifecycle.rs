@@ -144,8 +144,7 @@ pub(crate) async fn rollback(context: &Context, args: Rollback) -> Outcome {
     })
 }
 
-/// The kept version that `to` means: the last one, the one of that version, or the one whose image
-/// begins so.
+/// Finds the kept version that matches `to` by version or image prefix. Defaults to the last one.
 fn target<'a>(program: &'a Program, to: Option<&str>) -> Result<&'a Image> {
     let (name, kept) = (&program.program, &program.versions);
     let Some(to) = to else {
@@ -245,7 +244,7 @@ async fn remove_program(context: &Context, args: RemoveProgram) -> Outcome {
         });
     }
     let may = is_disabled && actors == 0;
-    // What the realm refuses, it says what to do about: nobody need be asked.
+    // No confirmation if the realm will refuse: its error explains what to do.
     if may {
         confirm(args.yes, &format!("Delete {what}?"))?;
     }
@@ -254,7 +253,7 @@ async fn remove_program(context: &Context, args: RemoveProgram) -> Outcome {
     context.out.show(&document, || format!("{name}: deleted, with {} keys", output::number(keys)))
 }
 
-/// An instruction deletes some of the keys. When this ends early, removing again goes on.
+/// Each instruction deletes some of the keys. If interrupted, running the command again resumes.
 async fn remove_all(remote: &Remote, program: &str, shown: &Shown) -> Result<(u64, u64)> {
     let bar = remote.out.bar("{msg} {bar:30} {human_pos} keys");
     bar.set_length(shown.keys.unwrap_or(0));
@@ -279,7 +278,7 @@ mod tests {
     use althing_protocol::Kind;
 
     #[test]
-    fn a_version_is_named_by_itself_or_its_image() {
+    fn a_version_is_found_by_number_or_image() {
         let image = |n: u8| format!("{n:02}").repeat(32);
         let kept = [("2", 2), ("1", 1), ("1", 11)].map(|(version, n)| {
 json!({"version": version, "image": image(n), "kind": "contract", "staged_index": n})

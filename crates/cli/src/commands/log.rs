@@ -9,7 +9,7 @@ use althing_node::{
 use althing_operations::Op;
 use futures::StreamExt as _;
 
-/// Entries of one page, and of one look at what is new.
+/// Entries per page, and per batch when following.
 const PAGE_ENTRIES: usize = 256;
 
 /// Read and verify the log, which holds every change in order
@@ -59,7 +59,7 @@ async fn tail(context: &Context, lines: u64, from: Option<u64>, follow: bool) ->
     if !follow {
         return Ok(());
     }
-    // The stream says that there is something; what it is, the operation shows.
+    // The stream only signals new entries. The operation returns their details.
     let news = remote.client.log(next, true).await?;
     let mut news = news.ready_chunks(PAGE_ENTRIES);
     while let Some(entries) = news.next().await {
@@ -69,7 +69,7 @@ async fn tail(context: &Context, lines: u64, from: Option<u64>, follow: bool) ->
     Ok(())
 }
 
-/// Prints the entries from `next` to `last`, and gives the index after them.
+/// Prints the entries from `next` to `last`, and returns the next index.
 async fn print(remote: &Remote, names: &Names, mut next: u64, last: u64) -> Result<u64, Stop> {
     while next <= last {
         let limit = (last - next + 1).min(PAGE_ENTRIES as u64);
@@ -113,7 +113,7 @@ fn line(entry: &ShownEntry, names: &Names) -> String {
             format!("{}  {}", entry.kind, output::printable(words))
         }
         ([], _) => format!("{}  {}", entry.kind, emitted(entry)).trim_end().to_owned(),
-        // A node of an older version has no words for it.
+        // An older node sends no summary.
         (_, "") => format!("{}  {}", printable(&author), calls(instructions)),
         (_, words) => format!("{}  {}", printable(&author), printable(words)),
     };
@@ -125,13 +125,13 @@ fn line(entry: &ShownEntry, names: &Names) -> String {
     format!("{:>8}  {:24}  {said}", entry.index, or_blank(entry.timestamp_us.map(time)))
 }
 
-/// Such a tick may have hundreds of events, so a line has the node's words for them.
+/// Such a tick may have hundreds of events, so its line shows the node's summary instead.
 fn is_about_jobs_or_leases(entry: &ShownEntry) -> bool {
     let mut events = entry.outcome.iter().flat_map(|outcome| &outcome.events);
     events.any(|event| event.topic.starts_with("jobs.") || event.topic.starts_with("leases."))
 }
 
-/// Topics of what an entry without instructions emitted: a tick, at the end of an upgrade.
+/// The event topics of an entry without instructions, such as the tick that ends an upgrade.
 fn emitted(entry: &ShownEntry) -> String {
     let topic = |event: &ShownEvent| format!("{}/{}", event.program, event.topic);
     let events = entry.outcome.iter().flat_map(|outcome| &outcome.events);
@@ -142,7 +142,7 @@ fn calls(instructions: &[ShownInstruction]) -> String {
     in_runs(instructions.iter().map(|called| format!("{}/{}", called.program, called.method)))
 }
 
-/// Neighbours that are alike are counted.
+/// Collapses consecutive equal names into a count.
 fn in_runs(names: impl Iterator<Item = String>) -> String {
     let names = Vec::from_iter(names);
     let runs = names.chunk_by(|a, b| a == b).map(|run| match run.len() {
@@ -152,7 +152,7 @@ fn in_runs(names: impl Iterator<Item = String>) -> String {
     runs.collect::<Vec<_>>().join(", ")
 }
 
-/// An entry on a page.
+/// Formats an entry in full.
 fn page(entry: &ShownEntry, names: &Names) -> String {
     let mut pairs = vec![
         ("index", entry.index.to_string()),
@@ -204,14 +204,14 @@ fn called(instruction: &ShownInstruction) -> String {
 
 async fn verify(context: &Context) -> Outcome {
     let remote = context.patient_remote().await?;
-    // Not `answer`: an answer of an unknown shape is no verdict on the log.
+    // Not `answer`: a response that cannot be decoded says nothing about the log.
     match remote.send_undecoded(LOG_VERIFY, &Nothing {}).await {
         Ok(json) => {
             let mut verdict = Answer { output: LOG_VERIFY.decode(&json)?, json };
             verdict.json["agrees"] = true.into();
             context.out.show(&verdict, || verified(&verdict))
         }
-        // The node could be asked, and what it found does not agree.
+        // The node responded, and found a mismatch.
         Err(e) if e.kind == Kind::Internal => {
             let verdict = json!({ "agrees": false, "reason": e.message });
             context.out.show(&verdict, || format!("the log does not verify: {}", e.message))?;
@@ -266,7 +266,7 @@ mod tests {
     }
 
     #[test]
-    fn an_entry_on_a_line_counts_and_names_the_first_failure() {
+    fn the_short_format_shows_counts_and_the_first_failure() {
         let mut entry = entry();
         let old = line(&entry, &Names::default());
         assert!(old.contains("sys/put x2") && old.contains("(denied: put: no"), "{old}");
@@ -277,7 +277,7 @@ mod tests {
     }
 
     #[test]
-    fn a_tick_says_what_it_emitted() {
+    fn a_tick_shows_its_events() {
         let event = json!({ "program": "sys", "topic": "program.activated", "data_text": "p" });
         let tick = json!({ "index": 7, "term": 1, "kind": "tick", "timestamp_us": 1_500_000 });
         let mut tick: ShownEntry = serde_json::from_value(tick).unwrap();
@@ -291,7 +291,7 @@ mod tests {
     }
 
     #[test]
-    fn an_entry_on_a_page_has_every_instruction_and_no_control_characters() {
+    fn the_long_format_has_every_instruction_and_no_control_characters() {
         let page = page(&entry(), &Names::default());
         assert_eq!(page.matches("sys/put  /a").count(), 2);
         assert!(!page.contains('\u{7}') && page.contains("session   3"), "{page}");

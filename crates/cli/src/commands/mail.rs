@@ -263,7 +263,7 @@ fn last_seen(us: Option<u64>) -> String {
     us.map_or_else(|| "never".to_owned(), time)
 }
 
-/// The lines of `althing status`. A node that cannot tell has worse news, so a failure gives no line.
+/// The lines for `althing status`. Empty on failure, since the node then has bigger problems to report.
 pub(super) async fn status_lines(remote: &Remote) -> Vec<(&'static str, String)> {
     let line = |it: Account| {
         let seen = last_seen(it.last_mail_us);

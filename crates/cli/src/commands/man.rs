@@ -30,7 +30,7 @@ pub(crate) fn run(context: &Context, args: &Args) -> Outcome {
     })
 }
 
-/// Writes the pages of `command` and of the commands below it. Gives their number.
+/// Writes the pages of `command` and its subcommands. Returns how many.
 fn write(command: &Command, dir: &Path) -> io::Result<u64> {
     let notes = command.get_after_long_help().or(command.get_after_help());
     // clap_mangen would join the lines of the examples.
@@ -54,7 +54,7 @@ fn roff(text: &str) -> String {
         match line.chars().next() {
             None => ".PP".to_owned(),
             Some(' ') => format!(".nf\n{escaped}\n.fi"),
-            // A dot at the start of a line would be a request.
+            // A leading dot would be read as a roff request.
             Some(_) => format!(r"\&{escaped}"),
         }
     };

@@ -74,7 +74,7 @@ async fn serve(context: &Context) -> Result<()> {
             "--key: an assistant acts with the grants of a token; leave the key out, and use --token-file",
         ));
     }
-    // The assistant has its own patience, and cancels a call that takes too long.
+    // The assistant has its own timeout, and cancels slow calls.
     let remote = context.patient_remote().await?;
     if !Server::new(remote).serve_stdio().await? {
         context.out.note(

@@ -158,7 +158,7 @@ fn listed(members: &[MemberShown], names: &Names, has_labels: bool) -> String {
     if unfit.is_empty() { text } else { format!("{text}\n\n{}", unfit.join("\n")) }
 }
 
-/// What a member does now; its role says what it is to do.
+/// A member's current state, which may differ from its assigned role.
 fn state(live: &MemberNow) -> String {
     if live.fork.is_some() {
         return "split off".to_owned();
@@ -194,7 +194,7 @@ fn heard(live: &MemberNow) -> String {
     match (live.heard_ms_ago, live.silent_ms) {
         (Some(ms), Some(_)) => format!("{} s ago", ms / 1_000),
         (Some(_), None) => "now".to_owned(),
-        // The member that leads has not heard this one since it began to lead.
+        // The leader has not heard from this member since its election.
         (None, Some(ms)) => format!("not heard for {} s", ms / 1_000),
         (None, None) => "not heard yet".to_owned(),
     }
@@ -278,13 +278,13 @@ pub(crate) async fn remove(context: &Context, args: &Remove) -> Outcome {
         remote.send(MEMBER_REMOVAL, &input).await
     };
     let removed = if voters == 0 {
-        // The realm refuses, and says what to do: nobody need be asked.
+        // No confirmation: the realm refuses, and explains what to do.
         remove(false).await
     } else {
         let then = consequence(voters);
         confirm(args.yes, &format!("{warning}Remove {}? Then {then}.", named(member)))?;
         if args.yes {
-            // No question has shown these. The node looks after the files.
+            // No prompt has shown these effects. The node takes care of the files.
             let is_shown =
                 |it: &&Effect| it.part != Effect::FILES && it.kind != EffectKind::Unknown;
             for effect in effects.iter().filter(is_shown) {
@@ -314,7 +314,7 @@ pub(crate) async fn remove(context: &Context, args: &Remove) -> Outcome {
     report_removal(&remote, member, index, args.grants).await
 }
 
-/// The `effects` of a departure, as lines before a question. A machine that answers hands its files over.
+/// Formats the `effects` of a departure for the confirmation prompt. A reachable machine hands over its files.
 pub(super) fn warning(effects: &[Effect], is_away: bool) -> String {
     let mut effects = effects.to_vec();
     let moves_files = effects.extract_if(.., |it| !is_away && it.loses_files()).count() > 0;
@@ -361,7 +361,7 @@ fn named(member: &MemberShown) -> String {
     format!("member {}, a {}{place}", member.id, member.role)
 }
 
-/// What it takes to write with so many voters.
+/// Describes the write quorum for this many voters.
 pub(super) fn consequence(voters: usize) -> String {
     match voters {
         0 => "no voter would be left, so the realm will refuse this".to_owned(),
@@ -393,7 +393,7 @@ pub(super) mod tests {
     }
 
     #[test]
-    fn who_removes_a_member_is_told_what_is_left() {
+    fn removal_describes_the_remaining_quorum() {
         let then = |members: &[MemberShown], id| consequence(voters_without(members, id));
         assert_eq!(then(&members(), 1), "2 voters are left, and writes need 2 of them");
         assert_eq!(then(&members(), 2), "3 voters are left, and writes need 2 of them");

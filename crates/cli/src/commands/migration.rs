@@ -1,5 +1,4 @@
-//! Waiting until the actors of a program are migrated to another version, while a bar shows how far it
-//! is.
+//! Waits for a program's actors to migrate to another version, showing a progress bar.
 
 use super::programs::upgrades;
 use crate::prelude::*;
@@ -7,16 +6,16 @@ use althing_operations::actor::ShownUpgrade;
 use serde::Serialize;
 use std::time::Duration;
 
-/// How often the node is asked.
+/// How often to poll the node.
 const POLL: Duration = Duration::from_millis(100);
 
-/// How far the activation of a version has come.
+/// The progress of a version's activation.
 #[derive(Clone, Copy, Debug, PartialEq, Serialize)]
 #[serde(untagged)]
 pub(super) enum Activation {
     /// The contract runs from entry `index`.
     Contract { index: u64 },
-    /// The upgrade of the actors began in entry `index`, and goes on.
+    /// The actor upgrade began in entry `index`, and is still running.
     Migrating { index: u64, migrated: u64, actors: u64 },
     /// The upgrade of the actors began in entry `begun`, and ended in entry `index`.
     Migrated { begun: u64, index: u64, migrated: u64 },
@@ -27,7 +26,7 @@ impl Activation {
         matches!(self, Self::Migrating { .. })
     }
 
-    /// The line for people. `change` names the change, for the case that the version runs.
+    /// Formats the state as one line. `change` describes the change once the version is active.
     pub(super) fn line(self, program: &str, change: &str) -> String {
         let (index, migrated) = match self {
             Self::Migrating { migrated, actors, .. } => {
@@ -76,7 +75,7 @@ fn standing(status: &ShownUpgrade, program: &str, image: &str, begun: u64) -> Re
         let (migrated, actors) = (upgrade.migrated, status.actors);
         return Ok(Activation::Migrating { index: begun, migrated, actors });
     }
-    // The last one may be an earlier one: without actors a version switches at once.
+    // The last recorded upgrade may be an older one, because a program without actors switches immediately.
     let last = status.last.as_ref().filter(|last| last.image == image && last.index >= begun);
     let Some(last) = last else {
         return Ok(Activation::Migrated { begun, index: begun, migrated: 0 });
@@ -100,7 +99,7 @@ mod tests {
     use serde_json::{Value, json};
 
     #[test]
-    fn an_upgrade_goes_on_runs_or_is_discarded() {
+    fn an_upgrade_is_in_progress_finished_or_discarded() {
         let of = |mut status: Value| {
             (status["program"], status["actors"], status["generation"]) =
                 ("ledger".into(), 5.into(), 1.into());

@@ -1,4 +1,4 @@
-//! The commands, a file per group: their flags, the operations they call, how people see the answer.
+//! The commands, one file per group: flags, operation calls and output formatting.
 
 pub(crate) mod access;
 pub(crate) mod actor;
@@ -99,7 +99,7 @@ use std::{
     time::{Duration, Instant},
 };
 
-/// A guest's JSON on one line: a text as it is, `null` as nothing.
+/// Formats a guest's JSON as one line. A string is unquoted, and `null` is empty.
 pub(crate) fn inline(value: &Value) -> String {
     match value {
         Value::String(text) => text.clone(),
@@ -108,12 +108,12 @@ pub(crate) fn inline(value: &Value) -> String {
     }
 }
 
-/// A choice as JSON and policy files spell it.
+/// The name of an enum variant in JSON and policy files.
 pub(crate) fn word(choice: impl serde::Serialize) -> String {
     shown(&json!(choice))
 }
 
-/// JSON for people: a text as it is, anything else as JSON.
+/// Formats JSON for display. A string is unquoted.
 fn shown(value: &Value) -> String {
     match value {
         Value::String(text) => text.clone(),
@@ -121,7 +121,7 @@ fn shown(value: &Value) -> String {
     }
 }
 
-/// Asks after each `pause`, until an answer is settled or `patience` is over. Gives the last answer.
+/// Polls every `pause` until the answer is final or `patience` has elapsed. Returns the last answer.
 async fn poll<T>(
     pause: Duration,
     patience: Duration,

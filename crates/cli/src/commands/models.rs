@@ -113,7 +113,7 @@ fn list(all: &Models) -> String {
     }
 }
 
-/// The realm keeps a model even if no member can run it yet. So a lack that remains is only a note.
+/// The realm stores a model even if no member can run it yet, so a program that is still missing only causes a note.
 pub(super) async fn provide_program(context: &Context, remote: &Remote) -> Result<()> {
     let is_here =
         context.globals.url.is_none() && Endpoint::discover(&context.find_data()?).is_ok();

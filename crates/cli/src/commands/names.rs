@@ -1,4 +1,4 @@
-//! Names of keys: those of this user's keystore, and those of the node, which knows tokens and machines.
+//! Key names from the user's keystore, and from the node, which knows tokens and machines.
 
 use crate::prelude::*;
 use althing_node::{
@@ -7,12 +7,12 @@ use althing_node::{
 };
 use althing_protocol::PublicKey;
 
-/// Names of keys, those of the keystore first. For these, `is` says `key`.
+/// Key names, keystore entries first. Their `is` field is `key`.
 #[derive(Debug, Default)]
 pub(super) struct Names(Vec<Named>);
 
 impl Names {
-    /// All names that can be found. Names are a help: without some of them a command still works.
+    /// Collects all available names. Best effort: commands also work without them.
     pub(super) async fn of(remote: &Remote) -> Self {
         let mut names = keystore();
         // A node of an older version does not know the operation, and a caller may lack the grant.
@@ -22,7 +22,7 @@ impl Names {
         Self(names)
     }
 
-    /// The name of a key. Where another key has the same name, the beginning of the key is with it.
+    /// The name of a key, with a key prefix added if the name is ambiguous.
     pub(super) fn find(&self, key: &str) -> Option<String> {
         let found = self.0.iter().find(|named| named.key == key)?;
         let is_shared = self.0.iter().any(|other| other.name == found.name && other.key != key);
@@ -76,14 +76,14 @@ impl Names {
         }
     }
 
-    /// Another key of the name `wanted` than the one that [`Self::key`] gives.
+    /// A key named `wanted` other than the one that [`Self::key`] returns.
     pub(super) fn namesake(&self, wanted: &str) -> Option<&Named> {
         let mut found = self.0.iter().filter(|named| named.name == wanted);
         let first = found.next()?;
         found.find(|other| other.key != first.key)
     }
 
-    /// As [`Self::key`], but also takes the beginning that lists print of a key with a name or a grant.
+    /// Like [`Self::key`], but also accepts the prefix that listings print, for a key with a name or a grant.
     pub(super) async fn printed_key(&self, remote: &Remote, wanted: &str) -> Result<PublicKey> {
         let unknown = match self.key(wanted) {
             Err(error) if error.kind == Kind::NotFound => error,
@@ -122,7 +122,7 @@ mod tests {
     }
 
     #[test]
-    fn a_name_is_taken_where_it_means_one_key() {
+    fn a_name_resolves_only_if_unambiguous() {
         let names = names(&[
             (1, "camera", "key"),
             (2, "camera", "token"),
@@ -142,7 +142,7 @@ mod tests {
     }
 
     #[test]
-    fn a_key_is_shown_by_its_first_name_and_told_apart() {
+    fn a_key_is_shown_by_its_first_name_and_disambiguated() {
         let names = names(&[(1, "camera", "key"), (2, "local", "token"), (3, "local", "member")]);
         let shown = [1_u8, 2, 9].map(|n| names.or_short(&format!("{n:02x}").repeat(32)));
         assert_eq!(shown, ["camera", "local (020202020202)", "090909090909"]);

@@ -55,7 +55,7 @@ impl Args {
 pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
     let mut signals = up::Signals::new()?;
     let text = args.token.read_text(2 * limits::ACCESS_TOKEN_BYTES_MAX)?;
-    // All that `althing invite` printed is the command with the token in it.
+    // Accept the whole output of `althing invite`, which is a command containing the token.
     let text = text.trim_start().strip_prefix("althing observe").unwrap_or(&text);
     let data = context.data()?;
     let options = ObserveOptions {

@@ -80,7 +80,7 @@ fn describe(operation: &Descriptor) -> String {
     description
 }
 
-/// The fields of a schema, one a line; its own JSON where it is no object.
+/// Lists a schema's fields, one per line. A non-object schema is printed as JSON.
 fn properties(schema: &Value) -> String {
     let Some(fields) = schema.get("properties").and_then(Value::as_object) else {
         return format!("  {schema}\n");

@@ -27,7 +27,7 @@ pub(crate) struct Args {
 }
 
 pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
-    // A node that does not answer is found before a person types 24 words.
+    // Detect an unreachable node before the user types 24 words.
     let local = context.own_remote().await?;
     let tokens = local.send(TOKEN_LIST, &Nothing {}).await?.tokens;
     let key = tokens.iter().find(|token| token.name == LOCAL && !token.is_everywhere);

@@ -250,7 +250,7 @@ async fn bring(remote: &Remote, package: &Shipped) -> Result<Deployed> {
     deploy_package(remote, &package).await
 }
 
-/// The programs of the realm that run something, with the versions that they run.
+/// The realm's active programs and their versions.
 async fn active(remote: &Remote) -> Result<BTreeMap<String, String>> {
     let programs = remote.send(PROGRAM_LIST, &Nothing {}).await?;
     let named = |row: Program| {

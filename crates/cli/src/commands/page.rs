@@ -4,9 +4,9 @@ use crate::prelude::*;
 use althing_client::Endpoint;
 use althing_node::{Node, outputs::node::Identity};
 
-/// The answer of `/v1/identity`, in bytes.
+/// Maximum size of the `/v1/identity` response.
 const IDENTITY_BYTES_MAX: usize = 64 << 10;
-/// For the first byte of the page.
+/// Timeout for the first byte of the page.
 const PAGE_WAIT: std::time::Duration = std::time::Duration::from_secs(5);
 
 /// Print the address that opens the node's page in a browser, signed in
@@ -33,13 +33,13 @@ pub(crate) async fn run(context: &Context, args: &Args) -> Outcome {
     };
     let mut endpoint =
         answering.map_or_else(|| endpoints.remove(0), |it| it.client.endpoint().clone());
-    // The node says if its page is switched off. An address is of use even while the node is away.
+    // The node reports if its page is disabled. The address is useful even while the node is offline.
     if let Err(error) = endpoint.get_range("/", None, PAGE_WAIT).await
         && error.kind == Kind::NotFound
     {
         return Err(error.into());
     }
-    // A token that every node takes may be for another machine.
+    // A token that every node accepts may be meant for another machine.
     let is_for_others = endpoint.token.read()?.realm().is_some();
     if is_for_others
         && context.globals.url.is_none()
@@ -60,7 +60,7 @@ pub(crate) async fn run(context: &Context, args: &Args) -> Outcome {
     context.out.show(&json!({ "address": address }), || code + &address)
 }
 
-/// Where other machines reach the realm, if they do.
+/// The address at which other machines reach the realm, if any.
 async fn elsewhere(endpoint: &Endpoint) -> Result<Option<String>> {
     let body = endpoint.get("/v1/identity").await?.all(IDENTITY_BYTES_MAX).await?;
     let identity: Identity = serde_json::from_slice(&body).unwrap_or_default();
@@ -80,8 +80,8 @@ pub(super) fn for_welcome(node: &Node, endpoint: &Endpoint) -> Result<Option<Str
     is_shown.then(|| address(endpoint)).transpose()
 }
 
-/// The address that opens the page of the node at `endpoint`. The token is behind the `#`, so a browser
-/// never sends it as part of an address.
+/// The URL of the page of the node at `endpoint`. The token is in the fragment, so a browser never sends it as part of
+/// a URL.
 pub(crate) fn address(endpoint: &Endpoint) -> Result<String> {
     let token = endpoint.token.expose();
     if token.is_empty() || !token.bytes().all(|b| b.is_ascii_alphanumeric() || b == b'_') {
@@ -100,7 +100,7 @@ mod tests {
     use althing_client::Token;
 
     #[test]
-    fn the_token_is_behind_the_hash() {
+    fn the_token_is_in_the_url_fragment() {
         let of = |token: &str| address(&Endpoint::new("127.0.0.1:3000/", Token::new(token)));
         assert_eq!(of("althing_ab2\n").unwrap(), "http://127.0.0.1:3000/#token=althing_ab2");
         for bad in ["", "two words", "a&b=c", "a#b", "ä"] {

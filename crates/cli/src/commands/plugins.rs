@@ -1,4 +1,4 @@
-//! `althing plugins`: what measures and shows on this machine.
+//! `althing plugins`: this machine's sensor drivers and displays.
 
 use super::build::shipped_image;
 use crate::{
@@ -20,7 +20,7 @@ use althing_wasi::Foreign;
 use std::{fs, path::Path, time::Duration};
 use tokio::sync::OnceCell;
 
-/// How often the node is asked whether it has noticed that plugins are gone.
+/// How often to check whether the node has noticed the removed plugins.
 const PAUSE: Duration = Duration::from_millis(500);
 /// A plugin ends after a poll and a `save`, each of a minute at most.
 const PATIENCE: Duration = Duration::from_secs(130);
@@ -213,7 +213,7 @@ async fn remove(context: &Context, names: &[String]) -> Outcome {
     if let Some(name) = names.iter().find(|name| !folder.has(name)) {
         return Err(absent(name).into());
     }
-    // A node that does not run measures nothing, and its readings can go later.
+    // A stopped node measures nothing, and its readings can be deleted later.
     let remote = context.remote().await.ok();
     let mut gone = names.to_vec();
     if let Some(remote) = &remote {
@@ -240,7 +240,7 @@ async fn remove(context: &Context, names: &[String]) -> Outcome {
 async fn forget(remote: &Remote, names: &[String]) -> Result<()> {
     let are_gone = |devices: &Devices| devices.plugins.iter().all(|it| !names.contains(&it.name));
     let ask = async || remote.send(DEVICE_LIST, &Nothing {}).await;
-    // The node lets a poll end, and writes their readings until then.
+    // The node lets the current poll finish, and writes their readings until then.
     let devices = poll(PAUSE, PATIENCE, ask, are_gone).await?;
     if !are_gone(&devices) {
         return Err(Error::unavailable(
@@ -273,7 +273,7 @@ pub(super) async fn install_file(context: &Context, file: &Path) -> Result<()> {
     take(&Folder::of(&context.data()?)?, file, &OnceCell::new()).await.map(drop)
 }
 
-/// Takes a file of the user's own. Its name becomes that of the plugin.
+/// Installs the user's own file. The plugin is named after it.
 async fn take(folder: &Folder, file: &Path, python: &OnceCell<()>) -> Result<String> {
     let name = file.file_stem().and_then(|name| name.to_str()).unwrap_or_default();
     let ending = file.extension().and_then(|ending| ending.to_str()).unwrap_or_default();
@@ -320,7 +320,7 @@ pub(super) async fn renew_interpreter(data: &Path) -> Result<()> {
     if is_old { provide(&folder, &OnceCell::new()).await } else { Ok(()) }
 }
 
-/// Puts the interpreter for Python in. A command builds it once at most, and notes that in `python`.
+/// Installs the Python interpreter. `python` ensures that a command builds it at most once.
 async fn provide(folder: &Folder, python: &OnceCell<()>) -> Result<()> {
     let put = async || folder.put_interpreter(&shipped_image("plugins", INTERPRETER).await?);
     python.get_or_try_init(put).await.copied()

@@ -1,4 +1,4 @@
-//! Compiles an image on the node and the voters, and shows how far each is.
+//! Compiles an image on the node and the voters, and shows their progress.
 
 use crate::prelude::*;
 use althing_node::{
@@ -10,14 +10,15 @@ use std::{
     time::{Duration, Instant},
 };
 
-/// How often the node is asked.
+/// How often to poll the node.
 const POLL: Duration = Duration::from_millis(100);
-/// How often the progress is printed where no bar is seen.
+/// How often progress is printed if the bar is hidden.
 const NOTE_EVERY: Duration = Duration::from_secs(5);
-/// How long nothing may move. Metering and linking count no functions, and an older member reports no count.
+/// Stall timeout. The function count does not advance during metering and linking, and an older member reports no
+/// count.
 const STILL_MINUTES_MAX: u64 = 10;
 
-/// Has an uploaded image compiled, and waits until it can be activated: what comes after is quick.
+/// Compiles an uploaded image, and waits until it can be activated. The remaining steps are quick.
 pub(super) async fn prepare(remote: &Remote, image: &str) -> Result<()> {
     let input = ImageInput { image: image.into() };
     let bar = remote.out.bar("compiling, {elapsed}: {msg}");
@@ -44,7 +45,8 @@ pub(super) async fn prepare(remote: &Remote, image: &str) -> Result<()> {
     }
 }
 
-/// The reports of one wait. Only a new report is progress, so a member that comes and goes prolongs nothing.
+/// The reports seen during one wait. Only a new report counts as progress, so a flapping member does not extend the
+/// wait.
 #[derive(Default)]
 struct Progress {
     reports: HashSet<String>,
@@ -52,7 +54,7 @@ struct Progress {
 }
 
 impl Progress {
-    /// Takes the members' reports, and gives them as one line. An error if nothing has moved for too long.
+    /// Records the members' reports, and returns them as one line. Fails if progress has stalled for too long.
     fn note(&mut self, image: &str, reports: Vec<String>, now: Instant) -> Result<String> {
         let (words, known) = (reports.join(", "), self.reports.len());
         self.reports.extend(reports);

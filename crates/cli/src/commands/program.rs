@@ -130,7 +130,7 @@ pub(crate) async fn call(context: &Context, args: Call) -> Outcome {
     Ok(())
 }
 
-/// The operation that makes the instruction for `method` of JSON. `sys` itself reads only protocol buffers.
+/// The operation that builds the instruction for `method` from JSON. `sys` itself reads only protocol buffers.
 fn operation_of_sys(method: &str) -> Result<&'static str> {
     match method {
         "put" => Ok(KV_PUT.name()),
@@ -145,7 +145,7 @@ fn operation_of_sys(method: &str) -> Result<&'static str> {
     }
 }
 
-/// The outcome of a panic is the same for all, so the panic's own words are only in the log.
+/// All panics have the same outcome, so the panic message is only in the log.
 fn with_log(error: Error, program: &str) -> Error {
     if !released::is_panic(&error) {
         return error;
@@ -173,7 +173,7 @@ pub(crate) async fn query(context: &Context, args: Query) -> Outcome {
     given(context.out, &json, answered.output, answered.output_base64)
 }
 
-/// What a program gave: JSON for people, or its bytes as they are.
+/// Prints a program's output as formatted JSON or as raw bytes.
 fn given(out: Output, document: &Value, output: Option<Value>, base64: Option<String>) -> Outcome {
     match &output {
         None if !out.json() => {
@@ -225,7 +225,7 @@ impl Tail {
         let lines = &output.lines;
         for line in &lines[lines.len().saturating_sub(wanted)..] {
             remote.out.item(&json!(line), || {
-                // The lines of one actor need not all say that they are.
+                // Omit the actor's id when showing that actor's own log.
                 let actor = line.actor.as_ref().filter(|id| **id != self.of);
                 let actor = or_blank(actor.map(|id| format!("{id}: ")));
                 format!("{:>8}  {:5}  {actor}{}", line.index, line.level, printable(&line.text))

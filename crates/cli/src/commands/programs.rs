@@ -57,7 +57,7 @@ pub(crate) struct Rules {
     no_publishers: bool,
 }
 
-/// The program as the realm has it.
+/// Looks up a program.
 pub(super) async fn find(remote: &Remote, program: &str) -> Result<Program> {
     let input = ProgramShowInput { program: program.into(), count_keys: false };
     Ok(remote.send(PROGRAM_SHOW, &input).await?.program)
@@ -113,7 +113,7 @@ pub(crate) async fn programs(context: &Context, args: Programs) -> Outcome {
     })
 }
 
-/// Whether calls reach a program, in a word.
+/// One word for whether a program accepts calls.
 pub(super) fn state(program: &Program) -> &'static str {
     match (&program.disabled, &program.active) {
         (Some(disabled), _) if disabled.removing => "removing",
@@ -161,7 +161,7 @@ fn shown(counted: &Shown, upgrades: Option<&ShownUpgrade>, names: &Names) -> Str
     format!("{}\n\n{}", fields(&pairs), images.or("no images"))
 }
 
-/// How many actors there are, and how they are with the versions of their program.
+/// The number of actors, and their upgrade status.
 fn actors(status: &ShownUpgrade) -> Vec<(&'static str, String)> {
     let all = output::number(status.actors);
     let mut pairs = vec![("actors", all.clone())];

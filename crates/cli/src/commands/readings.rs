@@ -1,4 +1,4 @@
-//! `althing readings`: what sensors measure, now and before.
+//! `althing readings`: current and past sensor measurements.
 
 use super::{mqtt, titles};
 use crate::prelude::*;
@@ -13,7 +13,7 @@ pub(super) mod csv;
 mod export;
 mod import;
 
-/// How often `watch` asks.
+/// How often `watch` polls.
 const WATCH_PAUSE: Duration = Duration::from_secs(1);
 
 /// Read the measurements of sensors, and their history
@@ -71,7 +71,7 @@ pub(crate) struct Keep {
     hours: Option<Days>,
 }
 
-/// A number of days; none is for ever.
+/// A number of days. `None` means forever.
 #[derive(Clone, Copy, Debug)]
 struct Days(Option<u32>);
 
@@ -181,7 +181,7 @@ fn value(reading: &Reading) -> String {
     }
 }
 
-/// What a person has to know beside the value.
+/// Caveats to show beside the value.
 fn notes(reading: &Reading) -> String {
     let quality = (reading.quality != QualityShown::Good).then(|| {
         let reason = reading.reason.as_ref().filter(|reason| !reason.is_empty());

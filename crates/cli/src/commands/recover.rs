@@ -69,7 +69,7 @@ pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
     })
 }
 
-/// The data that may be lost, and the members that go.
+/// Describes the data that may be lost, and the members that will be removed.
 fn losses(recovery: &Recovery) -> String {
     let Survived { recovered, last_us, stuck, answering } = &recovery.survived;
     let last = recovered.index - 1;

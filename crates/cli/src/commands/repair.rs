@@ -83,7 +83,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_member_is_a_key_at_an_address() {
+    fn parses_a_member_as_key_and_address() {
         let key = PublicKey([7; 32]);
         let named = contact(&format!("{key}@pi.lan:3001")).unwrap();
         assert_eq!(named, Contact { key, address: "pi.lan:3001".into() });

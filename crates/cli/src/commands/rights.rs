@@ -38,7 +38,7 @@ pub(super) struct RemovedRights {
     pub roles: BTreeSet<String>,
     /// The programs whose rules named the key.
     pub programs: Vec<String>,
-    /// The last entry that took a right.
+    /// The last entry that removed a right.
     pub index: Option<u64>,
     /// The private paths that the key held.
     #[serde(skip)]
@@ -105,7 +105,7 @@ impl Rights {
         self.roles.contains_key(key) || self.grants_of(key).next().is_some()
     }
 
-    /// Whether `key` may grant, without end. Such a key can give itself every other right.
+    /// Whether `key` has a permanent right to grant. Such a key can give itself every other right.
     pub(super) fn is_founder(&self, key: &PublicKey) -> bool {
         self.with_roles(key).any(|grant| grant.expires_us == 0 && allows(grant, "grant"))
     }
@@ -142,7 +142,7 @@ impl Rights {
     }
 }
 
-/// Gives `role` the grants of its preset, if it has one and the realm has no grants for the role yet. Says so.
+/// Gives `role` its preset grants, if it has a preset and no grants yet. Returns a note if it did.
 pub(super) async fn prepare_role(remote: &Remote, role: &str) -> Result<Option<String>> {
     // `sys/role_add` alone is enough for `role add`, whatever the role is called.
     let Some(rights) = none_if(&[Kind::Denied], Rights::of(remote).await)? else { return Ok(None) };
@@ -159,7 +159,7 @@ fn allows(grant: &v1::Grant, method: &str) -> bool {
     grant.covers(&RequiredGrant::new(SYS, method))
 }
 
-/// Runs the instructions in order, in few entries. Gives the last entry.
+/// Runs the instructions in order, batched into few entries. Returns the last entry's index.
 pub(super) async fn submit(
     remote: &Remote,
     instructions: &[v1::Instruction],
@@ -205,8 +205,8 @@ pub(super) async fn programs_of(remote: &Remote, key: &PublicKey) -> Result<Vec<
     Ok(all)
 }
 
-/// The instruction that puts `to` in the place of `from` in the rules of `program`. Without `keeps_publishing`,
-/// `to` becomes a publisher only if no other is left: a program without publishers would take any image.
+/// The instruction that replaces `from` with `to` in the rules of `program`. Without `keeps_publishing`, `to` becomes a
+/// publisher only if no other is left: a program without publishers would accept any image.
 pub(super) fn hand_over(
     program: &Program,
     from: &PublicKey,

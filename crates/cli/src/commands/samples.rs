@@ -10,7 +10,7 @@ use std::{path::Path, time::Duration};
 
 static FILES: Dir<'_> = include_dir!("$CARGO_MANIFEST_DIR/samples");
 
-/// Each part that had its turn has a key below this one. The key outlasts the samples, so they come only once.
+/// Each processed part has a marker key under this one. It outlives the samples, so they are added only once.
 const MARKS: &str = "/page/samples";
 /// The plugin whose readings the rules use.
 const PLUGIN: &str = "dht22";

@@ -3,7 +3,7 @@
 use crate::values;
 use std::net::SocketAddr;
 
-/// What can be said of a node on the command line.
+/// Node settings that can be given on the command line.
 #[derive(Debug, Clone, Default, clap::Args)]
 pub(crate) struct Settings {
     /// Address for clients; port 0 picks a free port [default: 127.0.0.1:3000]

@@ -1,4 +1,4 @@
-//! `althing sign`: a publisher says that an image is a version of a program, or vouches for a transform.
+//! `althing sign`: a publisher signs an image as a version of a program, or as a transform.
 
 use super::inspect;
 use crate::{
@@ -41,7 +41,7 @@ pub(crate) struct Sign {
     /// Sign the component as this program, instead of the name in the manifest
     #[arg(long = "as", value_name = "PROGRAM")]
     program: Option<String>,
-    /// Where the signature goes [default: FILE with the ending .sig]
+    /// Signature file [default: FILE with the extension .sig]
     #[arg(long, value_name = "FILE")]
     out: Option<PathBuf>,
 }

@@ -1,4 +1,4 @@
-//! `althing snapshot`: the state in a file, and back.
+//! `althing snapshot`: saves the state to a file, and restores it.
 
 use super::{confirm, recover::paragraph};
 use crate::prelude::*;

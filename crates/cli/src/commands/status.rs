@@ -69,7 +69,7 @@ fn overview(status: &Status, whole: Option<&House>, mail: Vec<(&str, String)>) -
     [house(whole), machines(whole), shown(status, whole.reads.as_ref(), mail)].join("\n\n")
 }
 
-/// Whether anything needs a person, and what to do about it.
+/// Describes any problems, and how to fix them.
 fn house(house: &House) -> String {
     let said = format!("{} {}", house.sentence, house.rest);
     let mut lines = vec![output::printable(said.trim()).into_owned()];
@@ -148,7 +148,7 @@ fn hashes(status: &Status) -> String {
 
 /// The log's clock. Timers, grants and invitations follow it.
 fn clock(status: &Status) -> String {
-    // A node of an older version says only what time its last entry has.
+    // An older node reports only the time of its last entry.
     let now_us = status.clock_us.max(status.timestamp_us);
     let now = time(now_us);
     if status.clock_ahead_us == 0 {
@@ -161,7 +161,7 @@ fn clock(status: &Status) -> String {
     )
 }
 
-/// Who this node is among the others, and who leads.
+/// Describes this node's role, and names the leader.
 fn member(status: &Status, reads: Option<&Reads>) -> String {
     if status.role == "observer" {
         return format!(
@@ -190,7 +190,7 @@ mod tests {
     use serde_json::json;
 
     #[test]
-    fn what_needs_a_person_comes_with_its_command() {
+    fn a_problem_is_shown_with_the_command_that_fixes_it() {
         let problem = json!({
             "title": "at\u{202e}tic is away", "reason": "It has not answered since 16:58 UTC.",
             "remedy": "Start the machine.", "command": "althing member remove 3", "id": "away-3",

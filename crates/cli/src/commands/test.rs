@@ -53,7 +53,7 @@ pub(crate) struct Args {
 
 pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
     let project = Project::open(&args.dir)?;
-    // A mistake in them should not cost a build first.
+    // Report errors in the scenarios before a slow build.
     let (scenarios, of_actors) = match args.unit {
         true => (Vec::new(), Vec::new()),
         false => (Scenario::read_all(project.dir())?, actors::Scenario::read_all(project.dir())?),
@@ -104,14 +104,14 @@ async fn deploy(
         return deploy_package(&remote, &earlier).await.map(drop);
     }
     let done = deploy_package(&remote, built).await?;
-    // An upgrade needs other bytes than those that run.
+    // An upgrade needs an image that differs from the active one.
     if matches!(wanted, Deployment::Upgrade) && done.state == State::Unchanged {
         deploy_package(&remote, &built.remarked()).await?;
     }
     Ok(())
 }
 
-/// The component that plays scenarios, or why `built` plays none. A plugin in Python has no `built`.
+/// The component to run scenarios against, or an error if `built` cannot run them. A Python plugin has no `built`.
 fn program(built: Option<Built>) -> Result<PathBuf> {
     let (kind, mock) = match built {
         Some(built) if built.is_task => ("a task", "MockJob"),
@@ -138,7 +138,7 @@ async fn play(package: Package, scenarios: Vec<actors::Scenario>) -> Result<Vec<
     .await
 }
 
-/// Runs the unit tests; what they say goes to stderr. Why they failed, if they did.
+/// Runs the unit tests, with their output on stderr. Returns the reason if they failed.
 async fn unit(project: &Project) -> Result<Option<String>> {
     let project = project.clone();
     match blocking(move || project.test_unit(&tools()?, &out(&project))).await {
@@ -157,7 +157,7 @@ fn shown(project: &Project, unit: Option<&str>, reports: &[Report]) -> String {
     lines.join("\n")
 }
 
-/// How scenarios went, for people.
+/// Formats the scenario results.
 pub(super) fn played(reports: &[Report]) -> Vec<String> {
     let mut lines = Vec::new();
     for report in reports {

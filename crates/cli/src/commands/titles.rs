@@ -1,4 +1,4 @@
-//! The names that people give to things, beside their ids.
+//! User-chosen display names, separate from ids.
 
 use crate::prelude::*;
 use althing_context::{records::check_name, titles};
@@ -21,7 +21,7 @@ pub(super) async fn suggest(remote: &Remote, kind: TitleKind, id: &str, title: &
     remote.send(TITLE_SET, &TitleInput { kind, id: id.into(), title, keep: true }).await.map(drop)
 }
 
-/// The whole of a command `rename`. People know the thing as `shown`.
+/// Implements a `rename` command. `shown` is the item's name in messages.
 pub(super) async fn rename(
     remote: &Remote,
     kind: TitleKind,
@@ -36,7 +36,7 @@ pub(super) async fn rename(
     })
 }
 
-/// A thing that exists.
+/// An existing item.
 pub(super) struct Known {
     pub(super) id: String,
     pub(super) title: Option<String>,
@@ -65,7 +65,7 @@ pub(super) fn find(title: &str, known: &[Known]) -> Result<Option<String>> {
     }
 }
 
-/// A free id for a new thing called `title`. It is `noun` if nothing of the title can be spelt.
+/// An unused id for a new item called `title`. Falls back to `noun` if none of the title can be written as an id.
 pub(super) fn new_id(title: &str, noun: &str, known: &[Known]) -> Result<String> {
     titles::check(title)?;
     if title.trim().is_empty() {
@@ -101,7 +101,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_title_finds_its_thing_and_never_takes_the_id_of_another() {
+    fn a_title_resolves_to_its_item_and_never_reuses_an_id() {
         let known =
             [("kuche", Some("Küche")), ("lamp", None), ("a", Some("Fan")), ("b", Some("fan"))];
         let known = known.map(|(id, title)| Known { id: id.into(), title: title.map(Into::into) });

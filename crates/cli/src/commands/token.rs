@@ -154,7 +154,7 @@ async fn take_title(remote: &Remote, args: &mut New) -> Result<Option<String>> {
     Ok(Some(std::mem::replace(&mut args.name, id)))
 }
 
-/// The tokens called `name`: the one that only this node takes, and the one that every node takes.
+/// The tokens called `name`, both node-local and realm-wide.
 async fn named(remote: &Remote, name: &str) -> Result<Vec<Listed>> {
     let list = remote.send(TOKEN_LIST, &Nothing {}).await?;
     Ok(list.tokens.into_iter().filter(|token| token.name == name).collect())
@@ -165,7 +165,7 @@ async fn revoke(context: &Context, typed: String, with_grants: bool, adopt: bool
     let name = &id_of(&remote, typed).await?;
     let found = named(&remote, name).await?;
     let (everywhere, here): (Vec<_>, Vec<_>) = found.iter().partition(|token| token.is_everywhere);
-    // The automations of a token of one node go on for as long as its key has its grants.
+    // The automations of a node-local token keep running as long as its key has grants.
     let ending = found.iter().filter(|token| token.is_everywhere || with_grants || adopt);
     let keys = Vec::from_iter(ending.map(|token| token.key.as_str()));
     let mut notes = authors::offer_to_adopt(&remote, &keys, adopt).await;
@@ -202,7 +202,7 @@ async fn new(context: &Context, mut args: New) -> Outcome {
 }
 
 async fn make(context: &Context, remote: &Remote, args: &New) -> Outcome {
-    // A token that may not be listed may be there: then the realm has two of one name, told apart by their keys.
+    // If the caller may not list tokens, a duplicate name goes unnoticed. The two are then distinguished by their keys.
     if named(remote, &args.name).await.is_ok_and(|found| !found.is_empty()) {
         return Err(presets::name_is_taken(&args.name).into());
     }
@@ -236,7 +236,7 @@ async fn make(context: &Context, remote: &Remote, args: &New) -> Outcome {
     })
 }
 
-/// Makes a token for a machine that reads along, and prints the command that uses it.
+/// Creates a token for an observer, and prints the command that uses it.
 pub(super) async fn invite_observer(remote: &Remote, ttl: Option<Duration>) -> Outcome {
     let list = remote.send(TOKEN_LIST, &Nothing {}).await?;
     let mut names =
@@ -264,7 +264,7 @@ pub(super) async fn invite_observer(remote: &Remote, ttl: Option<Duration>) -> O
     })
 }
 
-/// Makes a token that only this node takes, for a caller that may manage the node, and not the realm.
+/// Creates a node-local token, for a caller that may manage the node but not the realm.
 async fn new_here(remote: &Remote, args: &New, why: &Error) -> Outcome {
     let Answer { output: made, json: mut output } =
         remote.answer(TOKEN_CREATE, &TokenInput { name: args.name.clone() }).await?;
@@ -282,7 +282,7 @@ async fn new_here(remote: &Remote, args: &New, why: &Error) -> Outcome {
     })
 }
 
-/// Writes the token to its file, if there is to be one.
+/// Writes the token to the `--out` file, if given.
 fn put_aside(args: &New, token: &str, output: &mut Value) -> Result<()> {
     let Some(path) = &args.out else { return Ok(()) };
     write_secret(path, token).map_err(|error| {
@@ -304,7 +304,7 @@ fn key_and_token(args: &New, key: &str, token: &str) -> String {
     format!("key {key}\n{token}")
 }
 
-/// A new file for its owner alone; one that is there stays.
+/// Creates a file that only its owner can access. Never overwrites.
 fn write_secret(path: &Path, secret: &str) -> Result<()> {
     let opened = OpenOptions::new().write(true).create_new(true).mode(0o600).open(path);
     let mut file = opened.map_err(|e| values::file_error(path, &e))?;

@@ -115,7 +115,7 @@ async fn print(mut output: Body) -> Result<()> {
 async fn write(mut output: Body, out: &Path) -> Result<u64> {
     let failed = |error: io::Error| values::file_error(out, &error);
     let dir = out.parent().filter(|dir| !dir.as_os_str().is_empty()).unwrap_or(Path::new("."));
-    // What a new file gets from this user's mask.
+    // The usual mode of a new file. The umask still applies.
     let mode = Permissions::from_mode(0o666);
     let mut file = Builder::new().permissions(mode).tempfile_in(dir).map_err(failed)?;
     let mut bytes = 0;
@@ -137,7 +137,7 @@ fn chain(args: &Args) -> Result<Chain> {
         (None, Some(image)) => (vec![Transform::of(image, &args.arguments()?)?], PathBuf::new()),
         (None, None) => return Err(Error::invalid("--image or --policy: is missing")),
     };
-    // As a file would meet them that is written first and read later.
+    // The order that applies to a file that is written and then read.
     transforms.sort_by_key(|transform| transform.trigger == Trigger::OnRead);
     let cache = etcetera::choose_base_strategy()
         .map(|base| base.cache_dir().join("althing/transforms"))

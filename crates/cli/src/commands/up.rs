@@ -154,14 +154,14 @@ fn hide_details(context: &Context, data: &Path) -> Option<LogFile> {
     if are_wanted { None } else { LogFile::capture_stderr(data.join("up.log")).ok() }
 }
 
-/// What tells a node to stop.
+/// The signals that stop a node.
 pub(super) struct Signals {
     interrupt: Signal,
     terminate: Signal,
 }
 
 impl Signals {
-    /// Before anything is started: a signal that comes early is not lost.
+    /// Call this before starting anything, so that an early signal is not lost.
     pub(super) fn new() -> Result<Self> {
         let listen = |kind| {
             signal(kind).map_err(|e| Error::unavailable(format!("cannot listen for signals: {e}")))
@@ -178,8 +178,7 @@ impl Signals {
     }
 }
 
-/// Starts a node, unless it is told to stop before it has started: it may have a long log to run again,
-/// or wait for an image.
+/// Starts a node. A stop signal aborts the start, which may replay a long log or wait for an image.
 pub(super) async fn start(
     context: &Context,
     signals: &mut Signals,
@@ -191,8 +190,8 @@ pub(super) async fn start(
         node = Node::start_with_catalog(config, catalog) => node,
         () = signals.any() => {
             let said = context.out.say("stopping before the node has started");
-            // Its threads can be waited for no sooner than they are done. They may end anywhere: what is
-            // on disk is whole at each moment.
+            // Exit without waiting for its threads, which cannot be interrupted. The data on disk is consistent at all
+            // times.
             std::process::exit(if said.is_ok() { 0 } else { 1 })
         }
     }
@@ -230,9 +229,8 @@ fn elsewhere(text: &str) -> Result<Elsewhere, String> {
     Ok(Elsewhere { member: member.to_owned(), address: address.to_owned() })
 }
 
-/// Waits for the realm to stop by itself: then whoever supervises this process should know. That the
-/// node is no member any more is an end like others, and nothing that a restart mends. One that differs
-/// from the others goes on telling what it knows, until somebody repairs it.
+/// Waits for the realm to stop by itself, so the supervisor can be told. Losing membership is a normal exit, since a
+/// restart would not help. A diverged node keeps reporting its status until it is repaired.
 async fn end(context: &Context, node: &Node) -> Outcome {
     const LOOK: Duration = Duration::from_secs(1);
     loop {
@@ -248,7 +246,7 @@ async fn end(context: &Context, node: &Node) -> Outcome {
     }
 }
 
-/// Deploys what is wanted, and tells where the node is and what to try.
+/// Deploys the requested packages, and prints the node's address and what to try next.
 async fn welcome(context: &Context, data: &Path, node: &Node, packages: Option<&Path>) -> Outcome {
     let endpoint = Endpoint::discover(data)?;
     let url = endpoint.url.clone();
@@ -284,7 +282,7 @@ async fn welcome(context: &Context, data: &Path, node: &Node, packages: Option<&
         if !deployed.is_empty() {
             pairs.push(("packages", deployed.join(", ")));
         }
-        // No terminal belongs to a journal.
+        // The journal has no terminal.
         if crate::service::supervision::prints_to_journal() {
             return fields(&pairs);
         }
@@ -314,7 +312,7 @@ async fn tell_refusal(context: &Context, node: &Node) -> Outcome {
     ))
 }
 
-/// After a machine with a wrong clock has led, time is not what people think.
+/// Warns if a leader with a wrong clock has moved the log's clock ahead.
 fn tell_clock(context: &Context, node: &Node) -> Outcome {
     let ahead = Duration::from_micros(node.realm().status()?.clock_ahead_us);
     if ahead.is_zero() {

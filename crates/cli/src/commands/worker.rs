@@ -106,7 +106,7 @@ fn access(context: &Context) -> Result<(Vec<Endpoint>, SecretKey)> {
     Ok((endpoints, context.signer()?.unwrap_or_else(|| AccessToken::key_of(token.expose()))))
 }
 
-/// The realm knows a worker by key and name. So a twin on this machine finds the directory locked.
+/// The realm identifies a worker by key and name, so a duplicate on this machine finds the directory locked.
 fn usual_dir(key: &PublicKey, name: &str) -> Result<PathBuf> {
     let base = etcetera::choose_base_strategy().map_err(|error| {
         Error::invalid(format!("worker: this user has no home directory ({error}); give --dir DIR"))

@@ -7,7 +7,7 @@ use althing_packaging::{Plugin, read_manifest};
 use althing_protocol::{Error, Hash, ImageClaim, Result, limits::IMAGE_BYTES_MAX};
 use std::path::Path;
 
-/// A component, and the wishes of its author.
+/// An extension's component and manifest.
 #[derive(Debug, PartialEq)]
 pub(crate) struct Package {
     pub manifest: Manifest,
@@ -17,7 +17,7 @@ pub(crate) struct Package {
 }
 
 impl Package {
-    /// Reads a component and its manifest, which by default lies beside it. `name` overrides the manifest's name.
+    /// Reads a component and its manifest, which is beside it by default. `name` overrides the manifest's name.
     ///
     /// # Errors
     /// `not-found` for a missing file, `invalid` for a file that is not understood.

@@ -72,7 +72,7 @@ fn account(user: &str) -> Result<(String, PathBuf)> {
     }
 }
 
-/// Moves the stopped node of `source` to `target`. If the files had to be copied, gives the place of the old files.
+/// Moves the stopped node from `source` to `target`. If the files had to be copied, returns the path of the originals.
 fn transfer(source: &Path, target: &Path) -> Result<Option<PathBuf>> {
     if !machine::is_vacant(target) {
         return Err(Error::conflict(format!(

@@ -35,7 +35,7 @@ pub(crate) fn owns(dir: &Path) -> bool {
     dir == data() && is_installed()
 }
 
-/// Whether there is nothing yet. If something is there, the node judges it.
+/// Whether `dir` is missing or empty. The node validates any content.
 pub(crate) fn is_vacant(dir: &Path) -> bool {
     match fs::read_dir(dir) {
         Ok(mut entries) => entries.next().is_none(),
@@ -55,7 +55,7 @@ pub(super) fn hand_over() -> Result<()> {
     let mut chown = Command::new("chown");
     // -P: the user althing can make links here, and root must not follow them.
     chown.args(["-R", "-P", "--from=0", &format!("{NAME}:{NAME}")]).arg(data());
-    // A running node may delete a file under the hands of chown.
+    // A running node may delete a file while chown runs.
     run(&mut chown).or_else(|_| run(&mut chown)).map(drop)
 }
 

@@ -15,7 +15,7 @@ use tokio::{
 const CHECKS_PER_PERIOD: u32 = 10;
 const SERVING: &str = "serving";
 
-/// Whether stdout leads into the journal, where no token belongs.
+/// Whether stdout goes to the journal, which must not receive tokens.
 pub(crate) fn prints_to_journal() -> bool {
     let Ok(journal) = env::var("JOURNAL_STREAM") else { return false };
     rustix::fs::fstat(io::stdout())
@@ -53,7 +53,7 @@ pub(crate) async fn supervise(node: &Node) -> Infallible {
     }
 }
 
-/// Gives the node's status in words, or a fault that a restart may fix. `backlog` is the backlog at the last check.
+/// Returns the node's status text, or a fault that a restart may fix. `backlog` is the backlog at the last check.
 async fn check(node: &Node, backlog: &mut Option<u64>, wait: Duration) -> Result<String, String> {
     match timeout(wait, knock(node.address())).await {
         Ok(Ok(())) => {}
@@ -62,7 +62,7 @@ async fn check(node: &Node, backlog: &mut Option<u64>, wait: Duration) -> Result
     }
     let realm = Arc::clone(node.realm());
     let read = spawn_blocking(move || -> althing_protocol::Result<_> {
-        // `althing up` ends a stopped realm. Only a realm that differs from the others stays, for its repair.
+        // `althing up` exits when the realm stops. Only a diverged node keeps running, awaiting repair.
         if let Some(reason) = realm.stopped() {
             return Ok((format!("stopped: {reason}"), None));
         }
@@ -81,7 +81,7 @@ async fn check(node: &Node, backlog: &mut Option<u64>, wait: Duration) -> Result
     }
 }
 
-/// Succeeds if the server reacts at all. A server that is full refuses the request, and is well.
+/// Succeeds if the server responds at all. A server at capacity refuses the request, but is healthy.
 async fn knock(address: SocketAddr) -> io::Result<()> {
     let mut stream = TcpStream::connect(address).await?;
     let request = b"GET /healthz HTTP/1.0\r\nHost: localhost\r\n\r\n";

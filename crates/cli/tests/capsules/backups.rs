@@ -1,4 +1,4 @@
-//! Backups that lack something, are damaged, or fit other words; and single files out of a backup.
+//! Backups that are incomplete, damaged, or encrypted to another recovery key, and restoring single files.
 
 use althing_backup::archive::{Archive, Place};
 use althing_harness::{House, User};
@@ -54,7 +54,7 @@ fn restore(house: &House, new: &User, more: &[&str]) -> althing_harness::Ran {
 }
 
 #[test]
-fn a_backup_with_gaps_is_a_need_and_never_the_last_good_one() {
+fn a_backup_with_gaps_is_a_problem_and_never_the_last_good_one() {
     let house = with_words();
     house.random("video", 20 * MIB);
     house.says("capsule put video /videos/");
@@ -104,7 +104,7 @@ fn a_flipped_bit_costs_one_capsule_and_the_next_backup_heals_it() {
 }
 
 #[test]
-fn a_hurt_state_leads_to_the_newest_backup_with_a_whole_one() {
+fn a_damaged_state_points_to_the_newest_intact_backup() {
     let house = with_words();
     let whole = house.json("backup usb/");
     house.says("kv put /note new");
@@ -116,7 +116,7 @@ fn a_hurt_state_leads_to_the_newest_backup_with_a_whole_one() {
 }
 
 #[test]
-fn single_files_come_back_from_their_own_packs_alone() {
+fn single_files_are_restored_from_only_their_own_packs() {
     let house = with_words();
     let film = house.random("film", 20 * MIB);
     house.says("capsule put film /films/");
@@ -149,7 +149,7 @@ fn single_files_come_back_from_their_own_packs_alone() {
 }
 
 #[test]
-fn a_backup_in_the_clear_or_for_other_words_is_a_finding() {
+fn an_unencrypted_backup_or_one_for_another_key_is_a_finding() {
     let house = House::new();
     house.says("backup open/");
     house.ends("doctor", 1, "has no recovery key");
@@ -193,7 +193,7 @@ fn only_a_good_backup_calls_the_heartbeat() {
 }
 
 #[test]
-fn doctor_misses_the_disk_of_the_backups_before_the_next_night() {
+fn doctor_reports_a_missing_backup_disk_before_the_next_run() {
     let user = User::new();
     let [usb, away] = ["usb", "away"].map(|name| user.path(name));
     let house = House::of(user, &["--set", &format!("backup.to={}", usb.display())]);
@@ -265,7 +265,7 @@ fn a_restored_schedule_is_a_problem_until_one_command_resumes_it() {
 }
 
 #[test]
-fn the_data_directory_is_no_place_for_backups() {
+fn a_backup_into_the_data_directory_is_refused() {
     let house = House::new();
     std::os::unix::fs::symlink(house.user.path("data"), house.user.path("link")).unwrap();
     let set = |to: &str| format!("config set backup.to {}", house.user.path(to).display());

@@ -106,7 +106,7 @@ fn the_records_of_a_disk_inside_the_tree_stay_while_it_is_not_mounted() {
 }
 
 #[test]
-fn most_of_a_tree_goes_only_with_the_flag() {
+fn a_mass_delete_requires_the_flag() {
     let house = House::new();
     let commands = [format!("{INGEST} --delete"), "ingest in --no-tag".to_owned()];
     (0..7).for_each(|number| house.user.write(&format!("in/{number}"), "real"));

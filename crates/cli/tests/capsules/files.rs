@@ -83,7 +83,7 @@ fn a_folder_is_put_copied_moved_fetched_and_removed() {
 }
 
 #[test]
-fn a_get_counts_no_mark_of_a_folder_that_it_makes_anyway() {
+fn get_does_not_count_markers_of_non_empty_folders() {
     let house = House::new();
     for folder in ["tree/empty", "tree/full"] {
         fs::create_dir_all(house.user.path(folder)).unwrap();
@@ -111,7 +111,7 @@ fn an_announced_size_beyond_the_limit_is_refused_before_the_first_byte() {
 }
 
 #[test]
-fn a_forgotten_slash_makes_no_file_of_a_folders_name() {
+fn a_forgotten_slash_does_not_create_a_file_named_like_a_folder() {
     let house = House::new();
     house.user.write("a.pdf", "a");
     house.put("/docs/old.pdf", "old");
@@ -140,7 +140,7 @@ fn a_move_checks_its_whole_plan_and_replaces_nothing_unasked() {
 }
 
 #[test]
-fn a_folder_reports_the_paths_that_no_file_in_it_can_have() {
+fn getting_a_folder_reports_paths_that_cannot_be_written_locally() {
     let house = House::new();
     let paths = ["/f/a", "/f/a/b", "/f/a//b", "/f/link/c", "/f/last"];
     paths.iter().for_each(|path| house.put(path, path));
@@ -157,7 +157,7 @@ fn a_folder_reports_the_paths_that_no_file_in_it_can_have() {
 }
 
 #[test]
-fn damage_behind_the_first_byte_is_named_and_replaces_no_file() {
+fn damage_after_the_first_byte_is_reported_and_replaces_no_file() {
     let house = House::new();
     house.user.write("plain.yaml", "encryption: none");
     house.says("policy set / plain.yaml");

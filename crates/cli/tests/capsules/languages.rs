@@ -3,7 +3,7 @@
 use althing_harness::User;
 use std::{fs, path::Path};
 
-/// Puts the contract and its unit test in the place of the template's files, and plays the scenario.
+/// Replaces the template's files with the contract and its unit test, and runs the scenario.
 fn check(language: &str, source: &str, unit_test: &str) {
     let user = User::new();
     let dir = user.path("cutter");

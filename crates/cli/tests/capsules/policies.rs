@@ -24,7 +24,7 @@ fn policy(image: &str) -> String {
     format!("transform:\n  - name: loud\n    image: {image}\n")
 }
 
-/// A house with the capsule `/t/a`, and the policy `rules/p.yaml` whose module lies beside it.
+/// A house with the capsule `/t/a`, and the policy `rules/p.yaml` with its module beside it.
 fn with_policy() -> House {
     let house = House::new();
     house.put("/t/a", "abc");
@@ -65,7 +65,7 @@ fn a_picture_is_resized_for_the_command_and_for_curl() {
     check_chain(&house, &tight, &small);
 }
 
-/// A packed picture is unpacked when it is stored. A read resizes it, and then packs it.
+/// A compressed picture is decompressed on write. A read resizes and then compresses it.
 fn check_chain(house: &House, tight: &str, small: &[u8]) {
     let limits = "    resources:\n      max_memory_pages: 16\n      fuel_limit: 10000000\n";
     let mut chain = tight.replace(limits, "");

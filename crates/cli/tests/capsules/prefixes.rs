@@ -29,7 +29,7 @@ fn a_folder_with_a_star_is_reserved_for_its_writer() {
 }
 
 #[test]
-fn a_star_within_a_prefix_is_refused_and_nothing_stays() {
+fn a_star_within_a_prefix_is_refused_without_side_effects() {
     let house = House::new();
     house.user.write("p.yaml", "transform: []");
     for line in [
@@ -69,7 +69,7 @@ fn a_folder_that_is_reserved_with_its_slash_takes_new_holders() {
 }
 
 #[test]
-fn a_stored_grant_with_a_star_is_a_need_until_it_goes_or_a_key_has_the_star() {
+fn a_stored_grant_with_a_star_is_a_problem_until_revoked_or_a_key_matches() {
     let house = House::new();
     house.says("grant any node/http_get --prefix https://*.example.com");
     assert!(!names_a_star(&house));

@@ -19,7 +19,7 @@ use std::{
 
 const FILE_BYTES: usize = 16 << 20;
 const STALL_BYTES: usize = 12 << 20;
-/// More than the heads of all requests, and the frames around their bytes.
+/// An upper bound for the headers and framing of all requests.
 const FRAMING_BYTES: usize = 64 << 10;
 
 /// A house whose node answers to the address of a relay.
@@ -27,7 +27,7 @@ fn house() -> House {
     House::of(User::new(), &["--set", r#"http.names=["127.0.0.1"]"#])
 }
 
-/// Stands before a node. After `STALL_BYTES` in all, one connection stalls.
+/// A proxy in front of a node. After `STALL_BYTES` in total, one connection stalls.
 struct Relay {
     url: String,
     passed: Arc<AtomicUsize>,
@@ -62,7 +62,8 @@ impl Relay {
         let mut put = house.command(&format!("--url {} capsule put {source} /a", self.url));
         let mut put = put.stdin(File::open(house.user.path("a")).unwrap()).spawn().unwrap();
         let Stalled { client, upload } = self.stalled.recv_timeout(PATIENCE).unwrap();
-        // All that has passed fits into a socket's buffer. A client rightly sends again what the node has not read yet.
+        // Everything relayed so far fits in a socket buffer, and a client correctly resends whatever the node has not
+        // read yet.
         let input = json!({ "path": "/a", "upload": upload });
         until("the node has read what has passed", || {
             let has = house.json(&format!("ops call query:capsule.upload.v1 '{input}'"));
@@ -81,7 +82,7 @@ impl Relay {
     }
 }
 
-/// Relays one connection. Gives it back if it is the one that stalls.
+/// Relays one connection, and returns it if it is the one that stalls.
 fn pass(mut client: TcpStream, mut node: TcpStream, passed: &AtomicUsize) -> Option<Stalled> {
     let (mut from, mut to) = (node.try_clone().unwrap(), client.try_clone().unwrap());
     thread::spawn(move || io::copy(&mut from, &mut to));
@@ -104,7 +105,7 @@ fn upload_in(request: &[u8]) -> Option<String> {
 }
 
 #[test]
-fn a_put_goes_on_after_a_broken_connection() {
+fn a_put_resumes_after_a_broken_connection() {
     let house = house();
     for source in ["a", "-"] {
         let (bytes, relay) = (house.random("a", FILE_BYTES), Relay::before(&house));
@@ -125,7 +126,7 @@ fn the_same_command_continues_a_killed_put() {
 }
 
 #[test]
-fn a_file_that_changes_fails_its_put_and_begins_anew() {
+fn a_file_that_changes_fails_its_put_and_starts_over() {
     let house = house();
     house.random("a", FILE_BYTES);
     let ran = Relay::before(&house).put(&house, "a", |_| {

@@ -1,9 +1,9 @@
-//! Commands as new users have typed them. Each slip used to succeed without a word.
+//! Mistakes that new users have made. Each used to succeed silently.
 
 use althing_harness::{House, User};
 
 #[test]
-fn a_verb_behind_backup_becomes_no_file_with_the_realm_in_it() {
+fn backup_does_not_take_a_verb_as_a_file_name() {
     let house = House::new();
     house.ends("backup list", 2, "althing backup PLACE --list");
     assert!(!house.user.path("list").exists());
@@ -71,7 +71,7 @@ fn a_snapshot_is_found_by_the_name_that_saved_it() {
 }
 
 #[test]
-fn no_remedy_for_a_missing_file_leads_away_from_the_data() {
+fn advice_for_a_missing_file_does_not_mislead() {
     let house = House::new();
     house.put("/photo", "bytes");
     let user = house.stop();

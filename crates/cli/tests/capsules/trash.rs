@@ -14,7 +14,7 @@ fn freed_chunks(house: &House) -> u64 {
 }
 
 #[test]
-fn a_folder_of_many_transactions_comes_back_at_the_first_semantics_too() {
+fn a_folder_that_needs_many_transactions_is_undeleted_at_semantics_1_too() {
     let user = User::new();
     user.says(&["init", "--semantics", "1"]);
     (0..150).for_each(|n| user.write(&format!("f/{n}"), &n.to_string()));
@@ -158,7 +158,7 @@ fn a_snapshot_keeps_the_files_of_its_moment_without_the_trash() {
 }
 
 #[test]
-fn a_file_that_is_destroyed_leaves_the_snapshots_of_its_earlier_paths() {
+fn a_destroyed_file_is_removed_from_snapshots_of_its_earlier_paths() {
     let house = House::new();
     house.put("/p/a", "secret");
     house.says("capsule snapshot take /p monday");

@@ -59,7 +59,7 @@ fn the_first_use_asks_and_takes_nothing_from_the_user() {
 }
 
 #[test]
-fn files_of_datasets_and_snapshots_lie_in_the_one_tree() {
+fn files_of_datasets_and_snapshots_appear_in_the_main_tree() {
     let house = with_datasets();
     for path in
         ["/a/1", "/zfs-old/1", "/zz/1", "/zfs/p/d/1", "/zfs/p/d/2", "/zfs/p/e", "/zfs/p-2/f"]
@@ -174,7 +174,7 @@ fn a_snapshot_keeps_the_bytes_until_it_is_destroyed() {
     assert!(stored_bytes(&house) < SIZE / 8);
 }
 
-/// A contract that gives `answer` to each query. Without an answer, the contract loops.
+/// A contract that returns `answer` to each query, or loops if there is none.
 fn hostile(answer: Option<&str>) -> Vec<u8> {
     let (text, length) =
         (answer.unwrap_or_default().replace('"', "\\22"), answer.map_or(0, str::len));

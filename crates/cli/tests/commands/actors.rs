@@ -1,4 +1,4 @@
-//! The life of actors, as a user leads it.
+//! The actor lifecycle, through the command line.
 
 use althing_harness::{Running, User};
 use serde_json::{Value, json};
@@ -39,7 +39,7 @@ fn from_spawn_to_remove() {
     assert_eq!(replied["sends"][0]["message"], "+7");
     assert_eq!(state(&user, "bank/bob"), "107", "delivered in the same entry");
 
-    // What a contract refuses changes nothing.
+    // A message that a contract refuses changes nothing.
     for (message, code, words) in [
         ("\"?\"", 7, "message contract refused the message: what is that?"),
         ("\"-900 bank/bob\"", 7, "not enough"),
@@ -53,7 +53,7 @@ fn from_spawn_to_remove() {
     }
     assert_eq!(state(&user, "bank/alice"), "98");
 
-    // A message that nobody waits for leaves a step and a letter.
+    // An asynchronous message leaves a step and a dead letter.
     user.says(&["actor", "send", "bank/alice", "\"#\""]);
     let letters = user.json(&["actor", "letters", "bank/alice"]);
     let letter = &letters["letters"][0];
@@ -111,7 +111,7 @@ fn from_spawn_to_remove() {
 }
 
 #[test]
-fn a_state_that_is_not_kept_comes_out_of_the_history() {
+fn a_state_that_is_not_stored_is_replayed_from_the_history() {
     let user = User::new();
     let _node = bank(&user);
     user.says(&["actor", "send", "bank/alice", "\"*40 bank/bob\""]);
@@ -136,7 +136,7 @@ fn a_state_that_is_not_kept_comes_out_of_the_history() {
 }
 
 #[test]
-fn what_actors_log_is_told_by_actor_and_by_program() {
+fn actor_logs_are_shown_by_actor_and_by_program() {
     let user = User::new();
     let _node = bank(&user);
     user.says(&["actor", "request", "bank/alice", "\"ohello\""]);
@@ -227,7 +227,7 @@ fn an_upgrade_is_waited_for_and_one_that_fails_says_why() {
     let shown = user.says(&["programs", "bank"]);
     assert!(shown.contains("actors") && user.says(&["programs"]).contains("actor"), "{shown}");
 
-    // The state contract of this one refuses what bob has.
+    // This version's state contract rejects bob's state.
     let file = build(&user, "0.2.0", &crate::account::refusing(105));
     let (code, kind, text) = user.fails(&["actor", "upgrade", &file]);
     assert_eq!((code, kind.as_str()), (7, "contract-violation"), "{text}");
@@ -267,7 +267,7 @@ fn an_upgrade_is_waited_for_and_one_that_fails_says_why() {
 }
 
 #[test]
-fn who_may_manage_programs_need_not_be_named_for_their_actors() {
+fn program_managers_need_no_separate_grant_for_actors() {
     let user = User::new();
     let _node = bank(&user);
     let token = user.path("ci.token").display().to_string();

@@ -1,5 +1,4 @@
-//! A contract's way from `althing new` to the version after the next, in each language; an actor's to
-//! its scenario.
+//! In each language: a contract from `althing new` through its upgrades, and an actor up to its scenario.
 
 use althing_harness::{User, share_rust_builds};
 use serde_json::json;
@@ -27,7 +26,7 @@ fn replace(path: &Path, from: &str, to: &str) {
     fs::write(path, text.replace(from, to)).unwrap();
 }
 
-/// Makes, tests, builds, deploys, upgrades, rolls back. `source` holds the contract. Gives the project.
+/// Creates, tests, builds, deploys, upgrades and rolls back. `source` holds the contract. Returns the project.
 fn check(user: &User, language: &str, source: &str) -> PathBuf {
     let dir = project(user, language);
     let at = dir.to_str().unwrap();
@@ -86,7 +85,7 @@ fn javascript() {
     check(&User::new(), "js", "app.js");
 }
 
-/// That a component comes of it is what the guests show, which are actors in Rust as well.
+/// The sample guests, which include Rust actors, cover building the component.
 #[test]
 fn actor_in_rust() {
     let user = User::new();
@@ -95,7 +94,7 @@ fn actor_in_rust() {
     assert_eq!(tested["unit"]["passed"], true, "{tested}");
 }
 
-/// The shipped tasks show that a component comes of such a project.
+/// The shipped tasks cover building the component.
 #[test]
 fn task_in_rust() {
     let user = User::new();
@@ -104,8 +103,8 @@ fn task_in_rust() {
     assert_eq!(tested["unit"]["passed"], true, "{tested}");
 }
 
-/// Makes a transform, tests it, and sees that its package is a module without imports; then that a build
-/// refuses one that calls a realm.
+/// Creates and tests a transform, and checks that it builds to a module without imports. A transform that calls the
+/// realm must fail to build.
 #[test]
 fn transform_in_rust() {
     let user = User::new();
@@ -125,7 +124,7 @@ fn transform_in_rust() {
     assert!(ran.err.contains("imports `get` of `althing:contract/db@0.1.0`"), "{ran:?}");
 }
 
-/// The table of behaviour shows that components come of such projects.
+/// The behaviour tables cover building the components.
 #[test]
 fn tasks_in_python_and_javascript() {
     for language in ["python", "js"] {
@@ -146,7 +145,7 @@ fn actor_in_javascript() {
     check_actor("js");
 }
 
-/// Makes an actor, tests it, sees what it became, and what becomes of a scenario that is wrong.
+/// Creates, tests and inspects an actor, then checks that a wrong scenario fails.
 fn check_actor(language: &str) {
     let user = User::new();
     let dir = user.path("my-book");
@@ -193,7 +192,7 @@ fn what_does_not_build_says_where_and_what_to_do(user: &User, dir: &Path) {
 }
 
 #[test]
-fn a_project_is_made_where_there_is_nothing() {
+fn a_project_is_created_only_in_an_empty_directory() {
     let user = User::new();
     user.write("taken/notes.txt", "mine");
     let at = user.path("taken");
@@ -208,7 +207,7 @@ fn a_project_is_made_where_there_is_nothing() {
 }
 
 #[test]
-fn what_is_no_project_or_no_component_is_told() {
+fn an_invalid_project_or_component_is_reported() {
     let user = User::new();
     user.write("empty/notes.txt", "");
     let at = user.path("empty");

@@ -1,4 +1,4 @@
-//! The command as a user has it, against a node of its own.
+//! The command line, against a dedicated node.
 
 use althing_harness::{User, until};
 use serde_json::{Value, json};
@@ -122,7 +122,7 @@ fn a_tree_is_ingested_found_by_tag_and_the_same_after_a_restart() {
     node.interrupt();
 }
 
-/// The files with the tag `image`, from the tree on.
+/// The files with the tag `image`, relative to the tree.
 fn tagged(user: &User) -> Vec<String> {
     let page = user.json(&["query", "tagger", "by_tag", r#"{"tag": "image"}"#]);
     let items = page["output"]["items"].as_array().unwrap().iter();
@@ -153,7 +153,7 @@ fn up_deploys_the_packages_of_a_directory() {
 }
 
 #[test]
-fn a_tree_is_followed() {
+fn ingest_watches_a_tree() {
     let user = User::new();
     let _node = user.up();
     user.write("tree/a", "1");
@@ -164,7 +164,7 @@ fn a_tree_is_followed() {
     user.write("tree/new/b", "2");
     fs::remove_file(user.path("tree/a")).unwrap();
     let key = |name: &str| format!("/files{}/{name}", tree.display());
-    // What is written meanwhile may come in any number of steps.
+    // Concurrent writes may be reported in any number of batches.
     let (mut added, mut deleted) = (0, 0);
     while (added, deleted) != (2, 1) {
         let step = watch.line();
@@ -221,14 +221,14 @@ fn only_the_desktops_key_writes_processed_photos() {
     user.says(&["kv", "put", "/processed_photos/1", "x"]);
     assert_eq!(user.fails(&["revoke", &id]).1, "not-found");
 
-    // What a key signed is in the log under its name.
+    // The log shows each instruction under its signer's name.
     let shown = user.says(&["log", "tail", "-n", "100"]);
     assert!(shown.contains("camera  put /photos/1") && shown.contains("desktop  put "), "{shown}");
     assert_eq!(user.json(&["log", "verify"])["agrees"], true);
 }
 
 #[test]
-fn a_key_of_ones_own_ingests_over_a_stream() {
+fn ingest_with_the_users_key_uses_a_stream() {
     let user = User::new();
     let _node = user.up();
     let key = user.says(&["key", "new", "scanner"]);
@@ -322,7 +322,7 @@ fn the_exit_code_says_what_kind_of_error_it_was() {
 }
 
 #[test]
-fn streams_are_a_document_a_line_and_follow() {
+fn streams_print_one_document_per_line_and_follow() {
     let user = User::new();
     let _node = user.up();
     user.says(&["kv", "put", "/a", "1"]);
@@ -388,7 +388,7 @@ fn there_are_completions_for_shells() {
 
 /// Its author knew docs/formats.md, and nothing of our code.
 #[test]
-fn a_client_of_another_author_follows_the_formats() {
+fn an_independent_client_follows_the_formats() {
     let user = User::new();
     let (_node, said) = user.up_with(&[]);
     let read = |name: &str| fs::read_to_string(user.path("data/callers").join(name)).unwrap();

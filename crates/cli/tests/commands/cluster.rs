@@ -22,7 +22,7 @@ fn invite(machine: &User, args: &[&str]) -> String {
     machine.json(&[&["invite"], args].concat())["token"].as_str().unwrap().to_owned()
 }
 
-/// Flags of a node that takes ports that are free.
+/// Arguments to join on free ports.
 fn joining<'a>(token: &'a str, args: &[&'a str]) -> Vec<&'a str> {
     [&["join", token, "--listen", "127.0.0.1:0"], &PEERS[..], args].concat()
 }
@@ -30,14 +30,14 @@ fn joining<'a>(token: &'a str, args: &[&'a str]) -> Vec<&'a str> {
 /// A machine that joined, and may do everything.
 fn join(first: &User, member: u64) -> (User, Running) {
     let machine = User::new();
-    // All that it prints, as a shell keeps it.
+    // The whole output, as a shell redirect would save it.
     machine.write("token", &first.says(&["invite"]));
     let file = format!("@{}", machine.path("token").display());
     let mut node = machine.start(&joining(&file, &[]));
     let said = node.line();
     assert_eq!(said["member"], json!(member), "{said}");
 
-    // How its own node is, a machine may ask without a grant.
+    // A machine needs no grant for its own node's status.
     assert_eq!(machine.json(&["status"])["member"], json!(member));
     let (code, _, message) = machine.fails(&["kv", "put", "/early", "1"]);
     assert_eq!((code, message.contains("althing grant key:")), (4, true), "{message}");
@@ -49,7 +49,7 @@ fn join(first: &User, member: u64) -> (User, Running) {
     (machine, node)
 }
 
-/// What the members are now, by their ids.
+/// The current state of each member, by id.
 fn now(machine: &User) -> Vec<(u64, String)> {
     let listed = machine.json(&["members"]);
     let members = listed["members"].as_array().unwrap().iter();
@@ -72,7 +72,7 @@ fn get(machine: &User, key: &str) -> String {
 }
 
 #[test]
-fn a_token_opens_every_node_and_ends_at_all_of_them() {
+fn a_token_is_accepted_and_revoked_on_every_node() {
     let (one, node_one) = found();
     let (two, _node_two) = join(&one, 2);
     let file = one.path("phone.token");
@@ -90,7 +90,7 @@ fn a_token_opens_every_node_and_ends_at_all_of_them() {
         let (code, _, message) = phone.fails(&[&at[..], &["kv", "put", "/lamp", "1"]].concat());
         assert_eq!((code, message.contains("lacks a grant")), (4, true), "{message}");
     }
-    // Its name and its end are known everywhere, too.
+    // Its name and expiry are replicated too.
     let tokens = two.json(&["token", "list"])["tokens"].to_string();
     assert!(tokens.contains("phone"), "{tokens}");
     two.says(&["token", "revoke", "phone"]);
@@ -129,7 +129,7 @@ fn three_machines_are_one_realm() {
         let silent_ms = listed["members"][0]["live"]["heard_ms_ago"].as_u64().unwrap_or(u64::MAX);
         (listed["leader"] != 1 && silent_ms > 3_000).then_some(())
     });
-    // Whoever leads now began to ask after that one died.
+    // The current leader only began polling after that member died.
     until("words about the silence of member 1", || {
         let house = three.json(&["status"])["house"].clone();
         (house["needs"][0]["id"] == "member-1-away").then(|| {
@@ -168,7 +168,7 @@ fn three_machines_are_one_realm() {
     two.says(&["kv", "put", "/after", "three"]);
     assert_eq!(get(&one, "/after"), "three");
 
-    // And so does the one that leads; the last one stays.
+    // The leader leaves too. The last member stays.
     one.says(&["leave", "--yes"]);
     node_one.end();
     two.says(&["kv", "put", "/after", "one"]);
@@ -178,7 +178,7 @@ fn three_machines_are_one_realm() {
     assert_eq!(get(&two, "/after"), "one");
 }
 
-/// Whether a node takes requests, as what balances load asks it.
+/// Whether a node passes a load balancer's readiness check.
 fn is_ready(said: &Value) -> bool {
     let address = said["address"].as_str().unwrap().strip_prefix("http://").unwrap();
     let mut stream = TcpStream::connect(address).unwrap();
@@ -209,7 +209,7 @@ fn without_a_majority_a_node_says_what_it_waits_for() {
     assert_eq!(get(&one, "/together"), "again");
 }
 
-/// Joins with what must be refused: exit code and message. Nothing is left of the try.
+/// Tries a join that must fail and leave nothing behind. Returns the exit code and the message.
 fn refused(machine: &User, token: &str) -> (i32, String) {
     let (code, _, message) = machine.fails(&joining(token, &["--exit"]));
     assert!(!machine.path("data").exists(), "{message}");
@@ -217,14 +217,14 @@ fn refused(machine: &User, token: &str) -> (i32, String) {
 }
 
 #[test]
-fn a_token_that_is_not_good_lets_nobody_in() {
+fn an_invalid_token_admits_nobody() {
     let (one, _node) = found();
     let stranger = User::new();
     let is_refused = |token: &str, code: i32, words: &str| {
         let (found, message) = refused(&stranger, token);
         assert_eq!((found, message.contains(words)), (code, true), "{words}: {message}");
     };
-    // A learner, from stdin, and again: the same machine may.
+    // Join as a learner, with the token on stdin. The same machine may repeat the join.
     let token = invite(&one, &["--role", "learner"]);
     let learner = User::new();
     for _ in 0..2 {
@@ -243,7 +243,7 @@ fn a_token_that_is_not_good_lets_nobody_in() {
     is_refused("hello", 2, "does not begin with althing-join-1.");
     assert!(!learner.says(&["up", "--help"]).contains(&token));
 
-    // A token of another realm, brought to this one; and one for a directory of this one.
+    // Another realm's token, sent to this realm, or used with this realm's directory.
     let (other, _other_node) = found();
     let mut foreign: JoinToken = invite(&other, &[]).parse().unwrap();
     let own: JoinToken = token.parse().unwrap();
@@ -252,13 +252,13 @@ fn a_token_that_is_not_good_lets_nobody_in() {
     foreign.contacts.clone_from(&own.contacts);
     is_refused(&foreign.text(), 3, "is not on this node, which has realm");
 
-    // Where the token says somebody else would be.
+    // The token expects a different key at this address.
     let mut moved: JoinToken = invite(&one, &[]).parse().unwrap();
     moved.contacts[0].key = moved.invite();
     let ran: Ran = stranger.run(&joining(&moved.text(), &["--exit"]));
     assert_eq!((ran.code, ran.err.contains("has the key")), (9, true), "{ran:?}");
 
-    // The try keeps the key that the machine would have had, so the next goes on with it.
+    // A failed attempt keeps the machine's key, and the next attempt reuses it.
     let expiring = invite(&one, &["--ttl", "1s"]);
     let log_us = || one.json(&["status"])["clock_us"].as_u64().unwrap();
     let expires_us = log_us() + 1_000_000;

@@ -1,4 +1,4 @@
-//! What a program can do, as a user learns it, and what the command line makes of that.
+//! Program descriptions, and how the command line uses them.
 
 use althing_harness::{User, package};
 use serde_json::{Value, json};
@@ -41,7 +41,7 @@ fn a_contract_lists_its_calls_and_queries() {
 }
 
 #[test]
-fn what_a_contract_does_not_take_is_not_sent() {
+fn invalid_arguments_are_not_sent() {
     let user = User::new();
     let _node = user.up();
     user.deploy("counter");
@@ -56,7 +56,7 @@ fn what_a_contract_does_not_take_is_not_sent() {
         assert_eq!((code, kind.as_str()), (2, "invalid"));
         assert!(message.contains(words), "{message}");
     }
-    // Contracts in Rust take fields in a list as well, which no schema says.
+    // Rust contracts also accept fields as a list, which the schema does not show.
     assert_eq!(user.says(&["call", "counter", "increment", r#"["a", 2]"#]), "2");
 }
 
@@ -64,7 +64,7 @@ fn what_a_contract_does_not_take_is_not_sent() {
 fn a_contract_without_a_description_decides_itself() {
     let user = User::new();
     let _node = user.up();
-    // Another name for the section is as good as none.
+    // Renaming the section hides the description.
     let (component, _) = package("counter");
     let name = b"althing:description";
     let mut bytes = fs::read(component).unwrap();
@@ -81,7 +81,7 @@ fn a_contract_without_a_description_decides_itself() {
 }
 
 #[test]
-fn who_may_not_see_programs_calls_as_before() {
+fn a_caller_that_cannot_see_programs_can_still_call() {
     let user = User::new();
     let _node = user.up();
     user.deploy("counter");

@@ -1,4 +1,4 @@
-//! `althing dev`, with each way in which a program comes to a node.
+//! `althing dev`, with each way of installing a program.
 
 use althing_harness::{House, Running, User, share_rust_builds};
 use althing_testing::checkout;
@@ -66,7 +66,7 @@ fn a_contract_is_upgraded_at_each_save_and_outlives_a_broken_build() {
 }
 
 #[test]
-fn a_task_shows_the_ends_of_its_jobs() {
+fn a_task_shows_the_outcomes_of_its_jobs() {
     let house = House::configured("[node]\nlabels = { name = 'box' }\n[worker]");
     house.soon("role add worker worker@box", "role worker");
     let mut session = Session::begin(&house, "task", "js", &[]);

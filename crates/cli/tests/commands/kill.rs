@@ -57,7 +57,7 @@ async fn connect(home: &Path) -> Client {
     Client::connect(&endpoint, Some(key)).await.unwrap()
 }
 
-/// What one writer has tried, and what was acknowledged: number and index of the entry.
+/// One writer's attempts, and its acknowledged writes with their entry indexes.
 #[derive(Default)]
 struct Progress {
     attempted: AtomicU64,
@@ -69,7 +69,7 @@ async fn write(client: Client, writer: usize, progress: Arc<Progress>) {
     loop {
         let number = progress.attempted.fetch_add(1, Ordering::SeqCst);
         let put = sys::put(format!("/w/{writer}/{number:08}"), format!("{number}"));
-        // Longer than the node lives: what is left unanswered stays unanswered.
+        // Longer than the node lives, so a request that times out will never be answered.
         let answer = tokio::time::timeout(Duration::from_secs(5), client.submit(vec![put])).await;
         let Ok(Ok(outcomes)) = answer else { return };
         let Some(v1::outcome::Result::Output(output)) = &outcomes[0].result else {
@@ -108,7 +108,7 @@ async fn keys(client: &Client, writer: usize) -> Vec<(u64, u64, u64)> {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn what_was_acknowledged_is_there_once_after_fifty_kills() {
+async fn acknowledged_writes_exist_exactly_once_after_fifty_kills() {
     let home = TempDir::new().unwrap();
     let progress: Vec<Arc<Progress>> = (0..WRITERS).map(|_| Arc::default()).collect();
     for round in 0..KILLS {

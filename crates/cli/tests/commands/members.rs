@@ -6,7 +6,7 @@ use data_encoding::BASE64;
 use prost::Message as _;
 use serde_json::{Value, json};
 
-/// What a machine with the key `n` and this token asks the realm for.
+/// Asks to join as a machine with the key `n` and this token.
 fn join(user: &User, token: &str, n: u8) -> Value {
     let token: JoinToken = token.parse().unwrap();
     let join = token.join(&SecretKey::from_seed(&[n; 32]).public(), "pi.lan:4100", Vec::new());
@@ -77,7 +77,7 @@ fn from_the_invitation_to_the_end_of_a_membership() {
 }
 
 #[test]
-fn names_stand_for_keys_wherever_keys_are() {
+fn names_work_wherever_keys_do() {
     let user = User::new();
     let label = "node.labels={name=\"kitchen \u{202e}pi\"}";
     let _node = user.up_with(&["--set", label]);
@@ -99,7 +99,7 @@ fn names_stand_for_keys_wherever_keys_are() {
     let last = user.says(&["log", "tail", "-n", "1"]);
     assert!(last.ends_with("  local  put /photos/\u{fffd}[2J"), "{last}");
 
-    // A key of one's own counts more than a token of that name.
+    // A keystore key takes precedence over a token of the same name.
     let own = user.json(&["key", "new", "phone"])["key"].clone();
     user.says(&["grant", "key:phone", "sys/put"]);
     let grants = user.json(&["grants"]);

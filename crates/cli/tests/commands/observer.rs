@@ -1,4 +1,4 @@
-//! A hub that is no member: it reads a realm over HTTPS, whichever of the realm's machines is there.
+//! An observer hub, which reads a realm over HTTPS from any available member.
 
 use althing_harness::{Running, User, until};
 use serde_json::Value;
@@ -34,7 +34,7 @@ fn invite(member: &User) -> String {
     member.says(&["invite", "--role", "observer"])
 }
 
-/// A machine that reads along.
+/// Starts an observer.
 fn hub(invitation: &str) -> (User, Running) {
     hub_with(invitation, &[])
 }
@@ -56,7 +56,7 @@ fn house(hub: &User) -> Value {
 }
 
 #[test]
-fn it_reads_on_when_the_leader_dies() {
+fn an_observer_keeps_reading_when_the_leader_dies() {
     let (one, _node_one) = founder(&["--set", "timings.handover_seconds=1"]);
     let members = [2, 3].map(|_| {
         let machine = User::new();
@@ -77,7 +77,7 @@ fn it_reads_on_when_the_leader_dies() {
 
     drop(node_two);
     one.says(&["kv", "put", "/lamp", "off"]);
-    // Nothing that was acknowledged is missed, whoever the hub asks now.
+    // No acknowledged write is missed, whichever member the hub now uses.
     assert_eq!(get(&hub, "/lamp"), "off");
     let index = one.json(&["kv", "get", "/lamp"])["modify"].as_u64().unwrap();
     until("two of three voters vouch", || {
@@ -97,7 +97,7 @@ fn it_reads_on_when_the_leader_dies() {
 }
 
 #[test]
-fn it_begins_with_the_state_where_the_log_was_cut() {
+fn an_observer_starts_from_the_state_if_the_log_was_truncated() {
     let cut = ["log.keep_bytes=1", "data.flush_idle_ms=100"];
     let cut: Vec<_> = cut.iter().flat_map(|setting| ["--set", setting]).collect();
     let (one, _node) = founder(&cut);
@@ -124,7 +124,7 @@ fn it_begins_with_the_state_where_the_log_was_cut() {
 }
 
 #[test]
-fn a_light_one_keeps_what_it_was_asked_to() {
+fn a_light_observer_keeps_only_the_requested_keys() {
     let cut = ["--set", "log.keep_bytes=1", "--set", "data.flush_idle_ms=100"];
     let (one, _node) = founder(&cut);
     one.deploy("counter");
@@ -161,9 +161,9 @@ fn a_light_one_keeps_what_it_was_asked_to() {
     assert_eq!(get(&hub, "/kept/late"), "3");
 }
 
-/// The only voter goes back to an older copy of its disk, and writes something else than before.
+/// The only voter reverts to an older copy of its disk, and writes different entries.
 #[test]
-fn it_stops_when_the_log_that_it_read_is_another_one() {
+fn an_observer_stops_when_the_log_forks() {
     let (one, node) = founder(&[]);
     one.says(&["kv", "put", "/a", "1"]);
     let invitation = invite(&one);

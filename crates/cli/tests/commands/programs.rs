@@ -1,4 +1,4 @@
-//! The life of a program, as a user leads it.
+//! The program lifecycle, through the command line.
 
 use althing_harness::{User, package};
 use serde_json::{Value, json};
@@ -24,7 +24,7 @@ fn versions(user: &User) -> Vec<String> {
 }
 
 #[test]
-fn from_the_first_deploy_to_the_last_key() {
+fn from_deploy_to_remove() {
     let user = User::new();
     let node = user.up();
     let file = build(&user, 1);
@@ -85,7 +85,7 @@ fn from_the_first_deploy_to_the_last_key() {
 }
 
 #[test]
-fn publishers_sign_what_runs() {
+fn images_need_a_publishers_signature() {
     let user = User::new();
     let _node = user.up();
     let file = build(&user, 1);
@@ -107,7 +107,7 @@ fn publishers_sign_what_runs() {
     assert_eq!(user.json(&["upgrade", &file])["state"], "activated");
     assert_eq!(user.json(&["programs", "counter"])["active"]["publisher"], release);
 
-    // The signature of version 0.2.0 lies beside version 0.3.0; then it is cut short.
+    // First the signature of 0.2.0 is beside version 0.3.0. Then it is truncated.
     build(&user, 3);
     let (code, _, message) = user.fails(&["upgrade", &file]);
     assert_eq!((code, message.contains("is for image")), (2, true), "{message}");
@@ -128,7 +128,7 @@ fn publishers_sign_what_runs() {
 }
 
 #[test]
-fn a_program_belongs_to_somebody() {
+fn a_program_has_an_owner() {
     let user = User::new();
     let _node = user.up();
     let methods = "sys/stage|activate|rollback|disable|enable|programs|program_rules";
@@ -149,6 +149,6 @@ fn a_program_belongs_to_somebody() {
     user.says(&["--key", "member", "rules", "counter", "--owner", "member", "--no-role"]);
     assert_eq!(user.json(&["rules", "counter"])["owner"], member);
     assert_eq!(user.fails(&["--key", "owner", "enable", "counter"]).0, 4);
-    // Who may grant is never locked out.
+    // A key that may grant is never locked out.
     user.says(&["enable", "counter"]);
 }

@@ -86,7 +86,7 @@ fn readings_are_listed_watched_exported_and_kept() {
     assert_eq!(lines[0], "\u{feff}time (UTC),series,mean,min,max,unit");
     assert_eq!(lines.len(), 3, "{csv}");
     assert!(lines[1].ends_with(",kitchen/bme680/temperature,21.01,21.01,21.01,'=1+1"), "{csv}");
-    // Both values are one, unless an hour began between them.
+    // The two values are merged, unless an hour began between them.
     let exported =
         user.says(&["readings", "export", SERIES, "--from", "1h", "--every", "1h", "--json"]);
     let last: Value = serde_json::from_str(exported.lines().last().unwrap()).unwrap();
@@ -110,7 +110,7 @@ fn told(stream: &mut impl Iterator<Item = String>) -> Vec<String> {
 }
 
 #[test]
-fn a_page_is_told_all_readings_and_then_those_that_change() {
+fn the_page_receives_all_readings_and_then_the_changes() {
     let user = User::new();
     let (_node, said) = user.up_with(&[]);
     let reading = |value: u64| {

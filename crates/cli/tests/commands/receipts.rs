@@ -8,7 +8,7 @@ const EXTENSION: &str =
     concat!(env!("CARGO_MANIFEST_DIR"), "/../../target/extensions/receipts.wasm");
 const MODEL: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../target/models/ocr");
 
-/// Waits until so many receipts count.
+/// Waits until the totals include `receipts` receipts.
 fn totals(user: &User, receipts: u64) -> Value {
     until("the totals", || {
         let totals: Value =
@@ -98,7 +98,7 @@ fn check_corrections(user: &User) {
 }
 
 #[test]
-fn awkward_papers_are_read_right_or_marked() {
+fn difficult_documents_are_read_correctly_or_flagged() {
     let user = User::new();
     let _node = user.up();
     user.says(&["extension", "install", EXTENSION, "--grant", "all"]);

@@ -1,6 +1,6 @@
-//! What was released goes on: its data opens whole, and its operations take and give what they did.
+//! Compatibility with releases: their data opens intact, and their operations keep their inputs and outputs.
 //!
-//! `verify/corpus/releases/` has the data directories of released versions, with what those versions said of them.
+//! `verify/corpus/releases/` has the data directories of released versions, with those versions' output for them.
 
 use althing_harness::User;
 use serde_json::{Value, json};
@@ -22,7 +22,7 @@ fn expected(user: &User, name: &str) -> Value {
     serde_json::from_slice(&fs::read(user.path("expected").join(name)).unwrap()).unwrap()
 }
 
-/// Recomputes the chains from the genesis on. Gives the last index.
+/// Recomputes the chains from genesis. Returns the last index.
 fn verify(user: &User) -> u64 {
     let verified = user.json(&["log", "verify"]);
     assert_eq!((&verified["agrees"], &verified["from"]), (&json!(true), &json!("genesis")));
@@ -41,7 +41,7 @@ fn runs_a_job(user: &User) {
 }
 
 #[test]
-fn released_data_opens_whole() {
+fn released_data_opens_intact() {
     let user = User::new();
     unpack("data.tar.gz", &user);
     let node = user.up();
@@ -143,17 +143,17 @@ fn a_released_realm_switches_and_keeps_the_names_of_its_programs() {
     user.json(&["semantics", "2"]);
     runs_a_job(&user);
     writes_at(2);
-    // After kill -9, the node runs the entries of both numbers again.
+    // After kill -9, the node replays the entries of both semantics versions.
     drop(node);
     let node = user.up();
     writes_at(2);
-    // After a clean stop, the node takes the number from its state file.
+    // After a clean stop, the node reads the semantics version from its state file.
     node.interrupt();
     let _node = user.up();
     writes_at(2);
 }
 
-/// What a schema asks for or gives: each property, with its path.
+/// Collects the path of each property in a schema.
 fn properties(schema: &Value, path: &str, found: &mut BTreeSet<String>) {
     for (name, below) in schema["properties"].as_object().into_iter().flatten() {
         let path = format!("{path}.{name}");
@@ -163,7 +163,7 @@ fn properties(schema: &Value, path: &str, found: &mut BTreeSet<String>) {
 }
 
 #[test]
-fn released_operations_take_and_give_what_they_did() {
+fn released_operations_keep_their_inputs_and_outputs() {
     let user = User::new();
     user.json(&["init"]);
     let _node = user.up();

@@ -57,7 +57,7 @@ fn a_scenario_passes_when_all_is_as_expected() {
 }
 
 #[test]
-fn what_is_not_as_expected_is_named_with_its_line() {
+fn a_mismatch_is_reported_with_its_line() {
     let user = user();
     for (step, words) in [
         ("{send: '+1', state: 100}", "state of actor: answer: expected 100, got 101"),
@@ -65,7 +65,7 @@ fn what_is_not_as_expected_is_named_with_its_line() {
         ("{send: '+1', violation: x}", "expected an error with \"x\", got none"),
         ("{send: '?', violation: other}", "expected an error with \"other\", got"),
         ("{send: '{', violation: x}", "expected a contract violation with \"x\", got"),
-        // What stands in every refusal, or names who refused, is no reason.
+        // Text that is in every refusal, or names its source, does not count as the reason.
         ("{send: '?', violation: contract}", "expected an error with \"contract\", got"),
         ("{send: '?', violation: actor}", "expected an error with \"actor\", got"),
         ("{send: '{', fails: actor}", "expected an error with \"actor\", got"),
@@ -105,7 +105,7 @@ fn actors_that_never_end_are_stopped() {
 }
 
 #[test]
-fn what_cannot_begin_is_an_error() {
+fn a_scenario_that_cannot_start_is_an_error() {
     let user = user();
     let (code, kind, text) = {
         let ran = play(&user, "steps: [{sned: 1}]", &["--json"]);

@@ -1,4 +1,4 @@
-//! A snapshot is saved from a running node, and put back into one that does not run.
+//! Saves a snapshot from a running node, and restores it into a stopped one.
 
 use althing_harness::User;
 use std::fs;
@@ -75,7 +75,7 @@ fn a_realm_comes_back_on_another_machine() {
         let node = user.up();
         assert_eq!(user.json(&["status"])["realm"], saved["realm"]);
         user.says(&["kv", "put", "/a", "1"]);
-        // No snapshot has images: a call waits for nothing, and whoever has the program brings it.
+        // Snapshots contain no images. A call fails without waiting, until the program is deployed again.
         let (_, kind, message) = user.fails(&["call", "counter", "increment"]);
         assert!(kind == "conflict" && message.contains("althing enable counter"), "{message}");
         let (_, kind, message) = user.fails(&["enable", "counter"]);
@@ -96,7 +96,7 @@ fn a_realm_comes_back_on_another_machine() {
     }
 }
 
-/// The node was killed, so it runs the last calls again; but a bad sector has taken the program.
+/// The node was killed, so it replays the last calls, but a bad sector has destroyed the program.
 #[test]
 fn a_node_that_lost_a_program_starts_when_it_is_deployed_again() {
     let user = User::new();

@@ -1,4 +1,4 @@
-//! The data of the release 5919ea28 opens whole, and its backup restores. The README in the archive describes both.
+//! The data of release 5919ea28 opens intact, and its backup restores. The README in the archive describes both.
 
 use althing_harness::{Running, User, until};
 use serde_json::{Value, json};
@@ -18,7 +18,7 @@ fn unpacked() -> User {
     user
 }
 
-/// Starts the node, and gives the address of its S3 too.
+/// Starts the node, and also returns its S3 address.
 fn up(user: &User) -> (Running, String) {
     let (node, said) = user.up_with(&["--set", "s3.listen=127.0.0.1:0"]);
     (node, said["s3"].as_str().unwrap().to_owned())

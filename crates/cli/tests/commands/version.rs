@@ -1,10 +1,10 @@
-//! Each build says what it is.
+//! Version information.
 
 use althing_harness::User;
 use std::process::Command;
 
 #[test]
-fn a_build_says_what_it_is() {
+fn a_build_reports_its_version() {
     let user = User::new();
     let _node = user.up();
     let said = user.says(&["--version"]);

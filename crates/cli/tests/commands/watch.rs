@@ -1,4 +1,4 @@
-//! Whoever watches keys hears of each change once, whatever happens to the node that tells of them.
+//! A watcher receives each change exactly once, whatever happens to its node.
 
 use althing_client::{Client, KeyChange, Options, Watch};
 use althing_harness::Cluster;
@@ -8,13 +8,13 @@ use futures::StreamExt as _;
 use std::time::Duration;
 
 const WRITES: usize = 60;
-/// So many changes were told when the leader is killed.
+/// The number of changes received before the leader is killed.
 const TOLD_BEFORE: usize = 20;
 /// Nothing here takes this long unless it hangs.
 const PATIENCE: Duration = Duration::from_secs(60);
 
-/// Follows the keys from where `watch` is, until `enough` changes are there or the node is gone. What was
-/// told is in `heard`, and `watch` goes on behind it.
+/// Follows `watch` until `enough` changes have arrived or the node is gone. Appends them to `heard`, and advances
+/// `watch` past them.
 async fn follow(client: &Client, watch: &mut Watch, heard: &mut Vec<KeyChange>, enough: usize) {
     let Ok(mut changes) = client.watch(watch).await else { return };
     while heard.len() < enough
@@ -26,7 +26,7 @@ async fn follow(client: &Client, watch: &mut Watch, heard: &mut Vec<KeyChange>, 
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_watcher_of_a_leader_that_dies_goes_on_at_another_node() {
+async fn a_watch_resumes_at_another_node_when_the_leader_dies() {
     let mut cluster = Cluster::of(3).await;
     let leader = cluster.leader().await;
     let follower = cluster.follower().await;

@@ -1,4 +1,4 @@
-//! A node was away for so long that the others have cut the entries off which it lacks.
+//! A node was offline for so long that the others have truncated the entries it lacks.
 
 use althing_client::{Client, Options};
 use althing_harness::Cluster;
@@ -51,7 +51,7 @@ async fn a_node_that_was_away_for_long_gets_a_snapshot() {
     .await;
     cluster.verify();
 
-    // What it got is a whole state: the others can do without one of them now.
+    // It received the complete state, so the realm can now lose another node.
     let leader = cluster.leader().await;
     cluster.machines[leader].kill();
     let value = cluster.machines[away].user.json(&["kv", "get", "/far/7"]);

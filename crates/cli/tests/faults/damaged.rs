@@ -1,4 +1,4 @@
-//! The log of a node that died is not as it left it.
+//! A node's log is damaged while the node is down.
 
 use crate::load::{Load, brisk};
 use althing_harness::{Cluster, Machine};
@@ -19,7 +19,7 @@ fn last_segment(machine: &Machine) -> PathBuf {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_tail_that_nobody_was_promised_is_dropped() {
+async fn an_unacknowledged_tail_is_dropped() {
     let mut cluster = Cluster::of(3).await;
     let mut load = Load::start(cluster.clients(brisk()).await);
     load.more(WRITES).await;
@@ -39,7 +39,7 @@ async fn a_tail_that_nobody_was_promised_is_dropped() {
 
 /// A disk that is full for a moment refuses an entry of the log, and then takes the state with that entry.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_log_that_begins_anew_behind_the_state_can_be_verified() {
+async fn a_log_that_restarts_after_the_state_can_be_verified() {
     let mut cluster = Cluster::of(3).await;
     let place = cluster.follower().await;
     let machine = &mut cluster.machines[place];
@@ -84,7 +84,7 @@ async fn is_replaced(damage: impl FnOnce(&File, u64)) {
     assert_eq!((status["member"].as_u64(), status["voters"].as_u64()), (Some(4), Some(3)));
     load.more(WRITES).await;
 
-    // It counts: with one more dead, it is one of the two that decide.
+    // Its vote counts: after one more failure, the majority needs it.
     let leader = cluster.leader().await;
     let victim = if leader == new { cluster.follower().await } else { leader };
     cluster.machines[victim].kill();
@@ -94,7 +94,7 @@ async fn is_replaced(damage: impl FnOnce(&File, u64)) {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_node_with_a_flipped_bit_in_what_it_promised_is_replaced() {
+async fn a_node_with_a_flipped_bit_in_acknowledged_entries_is_replaced() {
     is_replaced(|segment, length| {
         let mut byte = [0];
         segment.read_exact_at(&mut byte, length / 2).unwrap();
@@ -104,6 +104,6 @@ async fn a_node_with_a_flipped_bit_in_what_it_promised_is_replaced() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_node_that_lost_the_end_of_what_it_promised_is_replaced() {
+async fn a_node_that_lost_acknowledged_entries_is_replaced() {
     is_replaced(|segment, length| segment.set_len(length / 2).unwrap()).await;
 }

@@ -77,7 +77,7 @@ impl Drop for SmallDisk {
 }
 
 #[test]
-fn the_top_of_a_disk_is_no_data_directory_and_a_folder_on_it_is() {
+fn the_data_directory_may_be_a_folder_on_a_disk_but_not_its_root() {
     let (owner, other) = (Machine::new(&[]), Machine::new(&[]));
     let disk = SmallDisk::of(&other, 32 * MIB);
     let [top, folder] = [disk.0.clone(), disk.0.join("althing")].map(|it| it.display().to_string());
@@ -100,7 +100,7 @@ async fn a_leader_whose_disk_fills_hands_over_and_goes_on_when_there_is_room() {
     until("another leads", async || cluster.leader().await != 0).await;
     load.more(WRITES).await;
 
-    // Not a byte is left: it can promise nothing, and says so. The others go on.
+    // With no space left, it cannot acknowledge anything, and reports that. The others continue.
     disk.fill(0);
     until("the realm stops there", async || match cluster.machines[0].status().await {
         Some(status) => status["stopped"].is_string(),
@@ -136,7 +136,7 @@ async fn a_node_short_of_disk_serves_and_does_not_lead() {
     })
     .await;
     let member = cluster.machines[short].status().await.unwrap()["member"].to_string();
-    // Who leads hears of it a moment later; until then the short one gets the leadership, and hands it on.
+    // The leader learns of this a moment later. Until then, the low-disk node accepts the leadership and passes it on.
     let user = &cluster.machines[short].user;
     until("it is not let lead", async || user.run(&["transfer-leader", &member]).code == 5).await;
     let (_, kind, message) = user.fails(&["transfer-leader", &member]);
@@ -155,10 +155,10 @@ async fn a_node_short_of_disk_serves_and_does_not_lead() {
     cluster.verify();
 }
 
-/// Time that a flush of a slow disk takes longer, in milliseconds.
+/// The extra latency of a flush on a slow disk, in milliseconds.
 pub(crate) const FLUSH_MS: u64 = 400;
 
-/// Stands before the system's own flushes. No flush ends while the file exists that `STALL_WHILE` names.
+/// Intercepts the system's flush calls. They block while the file named by `STALL_WHILE` exists.
 pub(crate) const SLOW: &str = r#"
 #include <stdlib.h>
 #include <sys/syscall.h>
@@ -234,7 +234,7 @@ async fn capsules_stop_before_the_log_does_and_gc_frees_the_disk() {
 }
 
 #[tokio::test]
-async fn a_short_disk_costs_the_oldest_versions_of_the_trash_and_the_house_says_so() {
+async fn low_disk_space_purges_the_oldest_trash_and_is_reported() {
     let mut node =
         Machine::new(&["data.disk_low_water_bytes=1048576", "capsules.reserve_bytes=8388608"]);
     let disk = SmallDisk::of(&node, 96 * MIB);

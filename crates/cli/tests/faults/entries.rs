@@ -54,7 +54,7 @@ impl Http {
 }
 
 #[tokio::test]
-async fn id_metadata_and_sidecars_follow_an_entry_and_go_with_it() {
+async fn id_metadata_and_sidecars_move_and_are_deleted_with_their_entry() {
     let mut machine = alone(&[]).await;
     let http = machine.http();
     http.put("/d/a", b"one").ok();

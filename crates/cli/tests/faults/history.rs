@@ -1,9 +1,9 @@
-//! What clients saw of registers, and whether one order explains it: every operation takes effect at
-//! one moment between its call and its answer.
+//! Records register operations, and checks that they are linearizable: each takes effect at one moment between its call
+//! and its response.
 //!
-//! An operation whose fate nobody learnt may take effect at any time after its call, or never. It is
-//! shown to the checker as one that is answered after all others: to take effect there, where nobody
-//! looks any more, is to take no effect. A read without an answer says nothing and is left out.
+//! An operation with an unknown outcome may take effect at any time after its call, or never. The checker sees it as
+//! completing after all others, since an unobserved effect at the very end is the same as none. An unanswered read
+//! carries no information and is left out.
 
 use std::{
     collections::BTreeMap,
@@ -11,10 +11,10 @@ use std::{
 };
 use todc_utils::{Action, History, Specification, WGLChecker};
 
-/// Events shown of a history that nothing explains.
+/// How many events of a non-linearizable history are shown.
 const SHOWN: usize = 24;
 
-/// What a client asks of a register. Every value is written once in a test.
+/// A request to a register. Each value is written only once in a test.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Ask {
     Read,
@@ -22,7 +22,7 @@ pub(crate) enum Ask {
     Swap { from: Option<u64>, to: u64 },
 }
 
-/// What it is told.
+/// The response to a request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Answer {
     Found(Option<u64>),
@@ -35,16 +35,16 @@ pub(crate) enum Answer {
 #[derive(Clone, Copy, Debug)]
 enum Event {
     Asked(u32, Ask),
-    /// To the event of this number.
+    /// The response to the event with this number.
     Answered(usize, Answer),
 }
 
-/// The histories of registers while they are made, in the order in which things happened.
+/// Records register histories in real-time order.
 #[derive(Debug, Default)]
 pub(crate) struct Recorder(Mutex<Vec<Event>>);
 
 impl Recorder {
-    /// Call before the question is sent; gives the number that its answer goes to.
+    /// Call before sending the request. Returns the number under which to record its response.
     pub(crate) fn asked(&self, register: u32, ask: Ask) -> usize {
         let mut events = self.events();
         events.push(Event::Asked(register, ask));
@@ -60,7 +60,7 @@ impl Recorder {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Questions, and those of them that were answered for certain.
+    /// The number of requests, and of those with a definite response.
     pub(crate) fn counts(&self) -> (usize, usize) {
         let events = self.events();
         let asked = events.iter().filter(|event| matches!(event, Event::Asked(..))).count();
@@ -72,7 +72,7 @@ impl Recorder {
     }
 
     /// # Errors
-    /// Names the first register whose answers no order explains, and the first of these.
+    /// Names the first non-linearizable register, and its first offending response.
     pub(crate) fn check(&self) -> Result<(), String> {
         let mut registers: BTreeMap<u32, Vec<Event>> = BTreeMap::new();
         let mut places = Vec::new();
@@ -97,7 +97,7 @@ impl Recorder {
     }
 }
 
-/// The beginning of a history that is explained is so too: what fails first is what is wrong.
+/// Every prefix of a linearizable history is linearizable, so the shortest failing prefix locates the fault.
 fn refuted(register: u32, history: &[Event]) -> String {
     let fails = (1..=history.len()).find(|end| !is_explained(&history[..*end]));
     let end = fails.unwrap_or(history.len());
@@ -117,7 +117,7 @@ fn is_explained(history: &[Event]) -> bool {
     let mut actions = Vec::new();
     let mut unknown = Vec::new();
     for (place, event) in history.iter().enumerate() {
-        // Each operation is a process of its own: one that was given up may still go on.
+        // Each operation is a separate process, because an abandoned one may still be running.
         match *event {
             Event::Asked(_, Ask::Read) if answer(place) == Answer::Unknown => {}
             Event::Asked(_, ask) => {
@@ -135,7 +135,7 @@ fn is_explained(history: &[Event]) -> bool {
         }
     }
     actions.extend(unknown);
-    // The checker knows no empty history.
+    // The checker does not support an empty history.
     actions.is_empty() || WGLChecker::<Register>::is_linearizable(History::from_actions(actions))
 }
 
@@ -165,7 +165,7 @@ impl Specification for Register {
     }
 }
 
-/// What clients, named by letters, ask and are told, one after the other.
+/// Checks a sequence of requests and responses, with clients named by letters.
 #[track_caller]
 fn check(history: &[(char, Option<Ask>, Option<Answer>)], is_explained: bool) {
     let recorder = Recorder::default();
@@ -200,7 +200,7 @@ const FOUND_1: Answer = Answer::Found(Some(1));
 const FOUND_2: Answer = Answer::Found(Some(2));
 
 #[test]
-fn what_one_order_explains_is_accepted() {
+fn linearizable_histories_are_accepted() {
     use Answer::*;
     use Ask::*;
     check(&[], true);
@@ -222,7 +222,7 @@ fn a_stale_read_is_found() {
     let written = [at_once('a', Write(1), Done), at_once('a', Write(2), Done)];
     check(&[&written[..], &[at_once('b', Read, FOUND_1)]].concat(), false);
     check(&[&written[..], &[at_once('b', Read, FOUND_NONE)]].concat(), false);
-    // Time does not run backwards for those who read while it is written.
+    // Reads concurrent with a write must not go back in time.
     let [first, second] = [at_once('b', Read, FOUND_1), at_once('c', Read, FOUND_NONE)];
     check(&[asks('a', Write(1)), first, second, is_told('a', Done)], false);
     check(&[asks('a', Write(1)), second, first, is_told('a', Done)], true);
@@ -240,12 +240,12 @@ fn a_lost_update_is_found() {
 }
 
 #[test]
-fn what_nobody_learnt_may_have_happened_or_not() {
+fn an_unknown_outcome_may_or_may_not_take_effect() {
     use Answer::*;
     use Ask::*;
     let given_up = at_once('a', Write(1), Unknown);
     let [none, one] = [FOUND_NONE, FOUND_1].map(|found| at_once('b', Read, found));
-    // At once, late, never; once only, and for good.
+    // It may take effect immediately, late or never, but at most once, and permanently.
     check(&[given_up, one], true);
     check(&[given_up, none, one], true);
     check(&[given_up, none, none], true);
@@ -261,7 +261,7 @@ fn what_nobody_learnt_may_have_happened_or_not() {
 }
 
 #[test]
-fn a_refutation_names_the_answer() {
+fn a_failure_names_the_offending_response() {
     let recorder = Recorder::default();
     for (register, value) in [(3, 10), (4, 20)] {
         let write = recorder.asked(register, Ask::Write(value));

@@ -1,4 +1,4 @@
-//! kill -9 under load, of one, of as many as the others can do without, of all.
+//! kill -9 under load: one node, the largest minority, or all nodes.
 
 use crate::{
     load::{Load, brisk},

@@ -1,5 +1,5 @@
-//! Clients of three nodes read, write and swap registers while nodes are killed, stand still and hand
-//! the leadership over. One order explains all that they see.
+//! Clients of three nodes read, write and swap registers while nodes are killed, paused, or transfer the leadership.
+//! The history must be linearizable.
 
 use crate::{
     history::{Answer, Ask, Recorder},
@@ -25,10 +25,9 @@ use tokio::{
     time::{sleep, timeout},
 };
 
-/// Each round has registers of its own: what a checker has to order grows with the history of one.
+/// Each round uses fresh registers, because the checker's work grows with a register's history.
 const REGISTERS_A_ROUND: u32 = 4;
-/// A client that gave up on an answer is quiet for so long: what has no answer multiplies the orders
-/// that there are to try.
+/// How long a client pauses after a timeout. Each unanswered request multiplies the orders to check.
 const QUIET: Duration = Duration::from_millis(300);
 /// Answers before a fault, during it, and after it, at most.
 const ANSWERS: usize = 100;
@@ -61,7 +60,7 @@ struct Table {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn one_order_explains_what_clients_see() {
+async fn client_histories_are_linearizable() {
     let mut lots = Lots::draw();
     let mut cluster = Cluster::of(3).await;
     let table = Arc::new(Table::default());
@@ -121,7 +120,7 @@ async fn suffer(cluster: &mut Cluster, fault: Fault, table: &Table, lots: &mut L
             }
         }
         LeaderHandsOver => {
-            // Who was chosen may not be able to take over now: then nothing happens.
+            // The chosen node may be unable to take over, in which case nothing happens.
             cluster.machines[place].user.run(&["transfer-leader"]);
         }
     }
@@ -138,7 +137,7 @@ async fn begin(cluster: &Cluster, table: &Arc<Table>, round: u32, lots: &mut Lot
     clients
 }
 
-/// For clients that give up soon, and never know what came of it.
+/// For clients that time out quickly, and never learn the outcome.
 fn hasty() -> Options {
     let retry = RetryPolicy { total: Duration::ZERO, ..RetryPolicy::default() };
     Options { answer_timeout: Duration::from_millis(250), retry, ..brisk() }
@@ -146,7 +145,7 @@ fn hasty() -> Options {
 
 /// Asks about registers from `first` on until the round is over.
 async fn use_registers(client: Client, table: Arc<Table>, first: u32, mut lots: Lots) {
-    // What the client knows of a register is what it swaps.
+    // A swap expects the value that the client last saw.
     let mut known: BTreeMap<u32, Option<u64>> = BTreeMap::new();
     while !table.is_over.load(Ordering::SeqCst) {
         let register = first + lots.below(REGISTERS_A_ROUND as usize) as u32;
@@ -191,7 +190,7 @@ async fn put_to(client: &Client, register: u32, ask: Ask) -> Answer {
     };
     let outcomes = match client.submit(vec![instruction]).await {
         Ok(outcomes) => outcomes,
-        // Whatever it says: that nothing was done is not for this test to believe.
+        // Treat every error as an unknown outcome, even if it claims that nothing was done.
         Err(error) => return unknown(&error),
     };
     match &outcomes[0].result {

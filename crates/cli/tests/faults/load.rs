@@ -1,4 +1,4 @@
-//! Clients that write numbered keys, and a ledger of what they were told.
+//! Clients that write numbered keys, and a ledger of their responses.
 
 use althing_client::{Client, Options, RetryPolicy};
 use althing_harness::{Cluster, Ran, User};
@@ -18,7 +18,7 @@ use std::{
 };
 use tokio::task::JoinSet;
 
-/// Between two writes of a client: the log has to be verified afterwards.
+/// The pause between a client's writes. It limits the log, which is verified afterwards.
 const THINK: Duration = Duration::from_millis(8);
 
 /// For clients of a node that may be gone for good: they give up soon, and go on with another write.
@@ -43,7 +43,7 @@ pub(crate) enum Writer {
 }
 
 impl Writer {
-    /// Makes a key. Gives the index of the entry.
+    /// Creates a key. Returns the index of the entry.
     async fn put(&self, key: String, value: String) -> Result<u64, Error> {
         let revision: Value = match self {
             Self::Signing(client) => {
@@ -70,7 +70,7 @@ impl Writer {
     }
 }
 
-/// Clients at work.
+/// The running clients.
 pub(crate) struct Load {
     shared: Arc<Shared>,
     writers: JoinSet<Page>,
@@ -84,17 +84,17 @@ struct Shared {
     is_over: AtomicBool,
 }
 
-/// What one writer was told.
+/// One writer's results.
 struct Page {
     writer: usize,
-    /// Numbers of writes and the entries that they are, as acknowledged.
+    /// The entry index of each acknowledged write, by write number.
     acknowledged: BTreeMap<u64, u64>,
     errors: Vec<Error>,
     /// The longest that one write took.
     stall: Duration,
 }
 
-/// What all of them were told.
+/// The results of all writers.
 pub(crate) struct Ledger(Vec<Page>);
 
 impl Load {
@@ -134,7 +134,7 @@ impl Load {
         .await;
     }
 
-    /// Lets what was begun come to its end.
+    /// Stops the clients after their pending writes finish.
     pub(crate) async fn stop(self) -> Ledger {
         self.shared.is_over.store(true, Ordering::SeqCst);
         Ledger(self.writers.join_all().await)
@@ -167,7 +167,7 @@ async fn write(client: Writer, writer: usize, think: Duration, shared: Arc<Share
     page
 }
 
-/// The entry that a put is, which made its key.
+/// The index of the entry in which a put created its key.
 fn written(outcome: &v1::Outcome) -> u64 {
     let Some(v1::outcome::Result::Output(output)) = &outcome.result else {
         panic!("a put failed: {outcome:?}");
@@ -182,7 +182,7 @@ impl Ledger {
         self.0.iter().map(|page| page.acknowledged.len()).sum()
     }
 
-    /// What went wrong for clients, in words, and how often.
+    /// Counts the clients' errors by message.
     pub(crate) fn errors(&self) -> BTreeMap<String, usize> {
         let mut errors = BTreeMap::new();
         for error in self.0.iter().flat_map(|page| &page.errors) {
@@ -196,8 +196,8 @@ impl Ledger {
         self.0.iter().map(|page| page.stall).max().unwrap()
     }
 
-    /// On every machine that runs, by what it has itself: each acknowledged write is there as the
-    /// entry that its client was told, and none is there twice.
+    /// Checks each running machine's local state: every acknowledged write exists exactly once, at the acknowledged
+    /// index.
     pub(crate) async fn check(&self, cluster: &mut Cluster) {
         for error in self.0.iter().flat_map(|page| &page.errors) {
             assert_eq!(error.kind, Kind::Unavailable, "no fault is a reason for: {error}");
@@ -209,7 +209,7 @@ impl Ledger {
         cluster.verify();
     }
 
-    /// The node of `client` has each acknowledged write as the entry that its writer was told, and none twice.
+    /// Checks that the node of `client` has every acknowledged write exactly once, at the acknowledged index.
     pub(crate) async fn check_at(&self, client: &Client) {
         for page in &self.0 {
             let found = keys(client, page.writer).await;

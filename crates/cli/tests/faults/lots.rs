@@ -1,34 +1,34 @@
-//! What a test leaves to chance, and for how long.
+//! Seeded randomness and round counts for tests.
 
 use rand::{Rng as _, RngExt as _, SeedableRng as _, rngs::StdRng, seq::SliceRandom as _};
 use std::env;
 
-/// A source of chance that can be had again.
+/// A reproducible random number generator.
 pub(crate) struct Lots(StdRng);
 
 impl Lots {
-    /// Says its seed.
+    /// Uses the seed from the environment, or a random one, and prints it.
     pub(crate) fn draw() -> Self {
         Self::of(seed().unwrap_or_else(rand::random))
     }
 
-    /// Says the seed.
+    /// Prints the seed.
     pub(crate) fn of(seed: u64) -> Self {
         eprintln!("lots are drawn with ALTHING_FAULT_SEED={seed}");
         Self(StdRng::seed_from_u64(seed))
     }
 
-    /// Chance for somebody else, which does not depend on who draws first.
+    /// Forks an independent generator, so results do not depend on which task draws first.
     pub(crate) fn part(&mut self) -> Self {
         Self(StdRng::seed_from_u64(self.0.next_u64()))
     }
 
-    /// From 0 to below `end`.
+    /// A random number in `0..end`.
     pub(crate) fn below(&mut self, end: usize) -> usize {
         self.0.random_range(0..end)
     }
 
-    /// Once in `times`.
+    /// True with a probability of 1 in `times`.
     pub(crate) fn once_in(&mut self, times: usize) -> bool {
         self.below(times) == 0
     }
@@ -38,7 +38,7 @@ impl Lots {
     }
 }
 
-/// Rounds of a loop that makes `usual` when nobody asks for more.
+/// `ALTHING_FAULT_ROUNDS`, or else `usual`.
 pub(crate) fn rounds(usual: usize) -> usize {
     number("ALTHING_FAULT_ROUNDS").map_or(usual, |rounds| rounds as usize)
 }

@@ -1,10 +1,10 @@
-//! Real nodes, real faults: processes of `althing` on this machine are killed, stopped, cut off and
-//! robbed of their disks while clients use them. What was acknowledged is there afterwards, once, on
-//! every node; what clients saw is what one register per key would have shown them.
+//! Fault tests on real nodes: local `althing` processes are killed, paused, partitioned and lose their disks while
+//! clients use them. Every acknowledged write must exist exactly once on every node, and each key must behave as a
+//! linearizable register.
 //!
-//! - `ALTHING_FAULT_SEED=N` chooses what happens to whom. Every test that draws lots prints its seed,
-//!   and when the system schedules otherwise the same lots still lead elsewhere.
-//! - `ALTHING_FAULT_ROUNDS=N` makes each of the loops N rounds long: some hundreds for a night.
+//! - `ALTHING_FAULT_SEED=N` chooses the faults and their targets. Every randomized test prints its seed. Scheduling can
+//!   still make runs with the same seed differ.
+//! - `ALTHING_FAULT_ROUNDS=N` sets the rounds of each loop. Use a few hundred for an overnight run.
 //!
 //! A test fails if it lacks root or a tool. `cargo xtask test --slow` leaves such tests out, and lists them.
 #![allow(clippy::unwrap_used, clippy::expect_used, missing_docs)]

@@ -10,7 +10,7 @@ const WRITES: u64 = 40;
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_rolling_restart_is_no_error_for_any_client() {
     let mut cluster = Cluster::of(3).await;
-    // As a client is that nobody has told what is going on.
+    // Ordinary clients, unaware of the restarts.
     let mut load = Load::start(cluster.clients(Options::default()).await);
     for place in (0..3).cycle().take(3 * rounds(1)) {
         load.more(WRITES).await;

@@ -1,4 +1,4 @@
-//! Nodes that live, and do not hear each other.
+//! Network partitions between running nodes.
 
 use crate::{
     load::{Load, brisk},
@@ -24,7 +24,7 @@ async fn term(cluster: &mut Cluster, place: usize) -> u64 {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_leader_that_is_cut_off_decides_and_shows_nothing() {
+async fn a_partitioned_leader_commits_nothing_and_serves_no_stale_read() {
     let network = Network::of(3);
     let mut cluster = Cluster::on(network.machines()).await;
     let mut load = Load::start(cluster.clients(brisk()).await);
@@ -51,7 +51,7 @@ async fn a_leader_that_is_cut_off_decides_and_shows_nothing() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn links_that_carry_one_way_only_stop_nobody_else() {
+async fn one_way_links_do_not_block_other_nodes() {
     let network = Network::of(3);
     let mut lots = Lots::draw();
     let mut cluster = Cluster::on(network.machines()).await;
@@ -96,7 +96,7 @@ async fn without_a_majority_nothing_is_decided_until_there_is_one() {
     for place in 0..3 {
         let refused = state(&cluster, place).await.unwrap_err();
         assert_eq!(refused.kind, Kind::Unavailable, "{refused}");
-        // What the node has it shows to who asks for no more.
+        // The node still serves local reads.
         let local = cluster.machines[place].user.json(&["kv", "get", "/state", "--read", "local"]);
         assert_eq!(local["value"], "known");
     }

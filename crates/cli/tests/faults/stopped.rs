@@ -1,4 +1,4 @@
-//! A leader stands still, as one does whose machine sleeps or swaps, and goes on later.
+//! A leader is paused, as if its machine slept or swapped, and later resumes.
 
 use crate::{
     load::{Load, brisk},
@@ -13,7 +13,7 @@ use serde_json::json;
 const WRITES: u64 = 40;
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_leader_that_stood_still_steps_down_and_shows_nothing_old() {
+async fn a_paused_leader_steps_down_and_serves_no_stale_read() {
     let mut cluster = Cluster::of(3).await;
     let mut load = Load::start(cluster.clients(brisk()).await);
     for round in 0..rounds(3) {

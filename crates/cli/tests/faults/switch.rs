@@ -47,7 +47,7 @@ async fn a_switch_needs_its_grant_and_an_envelope_of_its_own() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_switch_goes_upwards_and_happens_once() {
+async fn a_switch_only_raises_the_version_and_happens_once() {
     let mut cluster = Cluster::on(vec![founder(&[])]).await;
     let machine = &cluster.machines[0];
     machine.refuses_switch(&["1"], "conflict", "semantics 1");
@@ -91,7 +91,7 @@ async fn a_silent_voter_holds_the_switch_up() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn learners_that_slept_follow_by_the_log_and_by_a_snapshot() {
+async fn offline_learners_catch_up_by_log_and_by_snapshot() {
     let mut cluster = Cluster::on(vec![founder(SHORT_LOG)]).await;
     let by_log = cluster.add_as("learner", Machine::new(&[])).await;
     let by_snapshot = cluster.add_as("learner", Machine::new(&[])).await;
@@ -134,7 +134,7 @@ async fn kill_in_the_switch(has_reached: fn(&Machine) -> bool) {
     leader.until_ready_to_switch(&[]).await;
     assert!(!has_reached(leader));
     let mut command = leader.user.command(&["semantics", "2"]).spawn().unwrap();
-    // A step of the switch is shorter than a look of `until`.
+    // A step of the switch is shorter than the poll interval of `until`.
     while !has_reached(leader) && command.try_wait().unwrap().is_none() {
         tokio::time::sleep(Duration::from_millis(1)).await;
     }

@@ -23,7 +23,7 @@ const BATCHES: usize = TRANSFERS / BATCH;
 const LEDGERS: usize = 4;
 /// Times that the leader dies.
 const KILLS: usize = 3;
-/// What a ledger has to move.
+/// Each ledger's initial funds.
 const ISSUED: i64 = 1_000_000;
 const ACCOUNTS: [&str; 3] = ["alice", "bob", "carol"];
 
@@ -31,7 +31,7 @@ fn ledger(number: usize) -> String {
     format!("bank/{}", number % LEDGERS)
 }
 
-/// The transfers of a batch. Every other one waits for what comes of it; the others only send.
+/// The transfers of a batch. Every other one waits for its result. The rest are only sent.
 fn transfers(batch: usize) -> Vec<v1::Instruction> {
     let numbers = batch * BATCH..(batch + 1) * BATCH;
     let one = |number: usize| {
@@ -43,7 +43,7 @@ fn transfers(batch: usize) -> Vec<v1::Instruction> {
     numbers.map(one).collect()
 }
 
-/// What each account of a ledger has in the end.
+/// The final balance of each account in a ledger.
 fn expected(of: usize) -> BTreeMap<&'static str, i64> {
     let mut accounts: BTreeMap<_, _> = ACCOUNTS.map(|account| (account, 0)).into();
     for batch in (0..BATCHES).filter(|batch| batch % LEDGERS == of) {
@@ -104,7 +104,7 @@ async fn is_quiet(client: &Client) -> bool {
     actors.iter().all(|actor| actor["waiting"] == 0)
 }
 
-/// What this node itself has of a ledger.
+/// Checks this node's local copy of a ledger.
 async fn check_ledger(client: &Client, number: usize) {
     let id = ledger(number);
     let found = ask(client, "query:actor.state.v1", json!({"actor": id})).await;

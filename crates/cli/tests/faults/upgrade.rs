@@ -1,4 +1,4 @@
-//! Realms that the released binary made move over to the present binary, and to semantics 2.
+//! Upgrades realms from the released binary to the current one, and to semantics 2.
 //!
 //! `cargo xtask test-upgrade` builds the released binary, and names it in `ALTHING_RELEASED`.
 //! Here, that is the first release, 6f6f575.
@@ -25,9 +25,9 @@ const WRITES: u64 = 60;
 const TOKEN_WRITERS: usize = 4;
 /// The pause of a client between two writes.
 const THINK: Duration = Duration::from_millis(50);
-/// The words of the released binary at the entry of the switch.
+/// The released binary's error at the entry of the switch.
 const UNKNOWN_FIELD: &str = "has unknown fields";
-/// The words of the released binary for a state or snapshot from after the switch.
+/// The released binary's error for a state or snapshot from after the switch.
 const NEWER_FORMAT: &str = "format version 2, this program reads up to 1";
 
 pub(crate) fn released() -> PathBuf {
@@ -73,7 +73,7 @@ async fn write_under(place: usize, cluster: &mut Cluster, load: &mut Load) {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 #[ignore = "needs the released binary: cargo xtask test-upgrade"]
-async fn a_realm_of_three_moves_over_while_clients_write() {
+async fn a_realm_of_three_is_upgraded_while_clients_write() {
     let mut cluster = Cluster::on([(); 3].map(|()| released_machine(&[])).into()).await;
     let mut load = Load::of(writers(&cluster, &released()).await, THINK);
     write_under(2, &mut cluster, &mut load).await;
@@ -86,7 +86,7 @@ async fn a_realm_of_three_moves_over_while_clients_write() {
     }
     cluster.machines[2].exchange(present_binary()).await;
 
-    // The node that goes back has led, so its log has entries of the present binary's making.
+    // The node being downgraded has led, so its log has entries written by the current binary.
     for stop in [Machine::terminate, Machine::kill] {
         write_under(2, &mut cluster, &mut load).await;
         stop(&mut cluster.machines[2]);
@@ -118,7 +118,7 @@ async fn images_ticks_and_snapshots_travel_between_the_binaries() {
         cluster.machines[follower].user.deploy(guest);
     }
     cluster.running().user.says(&["actor", "spawn", "bank", "ledger"]);
-    // The released binary cuts its log only at checkpoints, which lie far apart.
+    // The released binary truncates its log only at checkpoints, which are far apart.
     cluster.machines[0].exchange(present_binary()).await;
     cluster.cut_logs().await;
     cluster.machines[0].exchange(released()).await;
@@ -191,7 +191,7 @@ async fn the_released_binary_refuses_a_switched_directory_and_leaves_it_usable()
         assert_eq!(machine.user.json(&["log", "verify"])["agrees"], true);
     }
 
-    // The way back of a realm with one voter.
+    // The downgrade procedure for a realm with one voter.
     machine.terminate();
     let snapshot = machine.snapshot_before_switch();
     machine.user.says(&["snapshot", "restore", snapshot.to_str().unwrap(), "--yes"]);

@@ -41,7 +41,7 @@ impl Webhook {
         self.requests.recv_timeout(althing_testing::PATIENCE).expect("no notice came")
     }
 
-    /// Takes the next notice, which must be this event of this need.
+    /// Receives the next notice, which must be `event` for the problem `need`.
     #[track_caller]
     fn takes(&self, event: &str, need: &str) -> Value {
         let body = self.next().answer("200 OK");
@@ -152,7 +152,7 @@ async fn an_alarm_fires_once_with_the_leader_killed_in_between() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn mistakes_are_named_and_a_failing_webhook_needs_a_person() {
+async fn mistakes_are_explained_and_a_failing_webhook_is_a_problem() {
     let user = User::new();
     let _node = user.up();
     user.deploy("alarm");

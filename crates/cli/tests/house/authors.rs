@@ -1,4 +1,4 @@
-//! A driver's way from `althing new driver` to a node, and through a reload, in each language.
+//! A driver from `althing new driver` to running and reloading on a node, in each language.
 
 use althing_harness::{Running, User, share_rust_builds, until, until_within};
 use althing_testing::checkout;
@@ -42,7 +42,7 @@ impl Author {
         self.user.up_with(&["--board", "simulated", "--set", "polling.interval_seconds=1"]).0
     }
 
-    /// Waits until the newest reading of `series` fits, and gives all readings of that moment.
+    /// Waits until the newest reading of `series` matches, and returns all readings at that moment.
     fn until(&self, series: &str, fits: impl Fn(&Value) -> bool) -> Value {
         until_within(PATIENCE, || {
             let listed = self.user.json(&["readings", "list"]);
@@ -59,7 +59,7 @@ impl Author {
     }
 }
 
-/// Tests the new driver, starts it with a saved state, and reloads it. Gives the node and the author.
+/// Tests the new driver, starts it with a saved state, and reloads it. Returns the node and the author.
 fn check(language: &str) -> (Running, Author) {
     let author = Author::new(language);
     let user = &author.user;

@@ -18,7 +18,7 @@ pub(crate) async fn settles(user: &User, name: &str, state: &str) {
     until(state, has_settled).await;
 }
 
-/// The place of the machine that is connected to the broker.
+/// The index of the machine that is connected to the broker.
 pub(crate) async fn holder_of_the_lease(cluster: &mut Cluster) -> usize {
     let place = async || {
         let holder = cluster.running().user.json(&["mqtt"])["member"].as_u64()?;
@@ -83,7 +83,7 @@ async fn the_plug_gets_one_message_for_each_crossing_with_the_leader_killed_in_b
     promise("a switching after the leader's death", killed.elapsed(), TAKEOVER_MAX);
     settles(user, "dry", "off").await;
 
-    // The dead machine is a need, and the new leader signs with the automation's key.
+    // The dead machine raises a problem, and the new leader signs with the automation's key.
     settles(user, "away", "on").await;
     assert!(user.says(&["kv", "get", "/away"]).contains("yes"));
     assert_eq!(plug.count(PLUG), 2);

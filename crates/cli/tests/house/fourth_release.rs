@@ -1,4 +1,4 @@
-//! The data of the release 5662a800 opens whole, and its backup restores. The README in the archive describes both.
+//! The data of release 5662a800 opens intact, and its backup restores. The README in the archive describes both.
 
 use crate::mosquitto::{Mosquitto, Witness};
 use althing_harness::{

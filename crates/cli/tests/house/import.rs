@@ -31,12 +31,12 @@ fn two_series() -> String {
 }
 
 #[test]
-fn a_file_with_a_mark_semicolons_and_decimal_commas_becomes_series() {
+fn a_file_with_a_bom_semicolons_and_decimal_commas_is_imported() {
     let user = User::new();
     let text =
         "\u{feff}Zeit;Temperatur (°C)\r\n01.01.2026 13:00;-18,5\r\n01.01.2026 13:10;-18,25\r\n";
     let flags = ["--zone", "Europe/Berlin"];
-    // A trial needs no node.
+    // A dry run needs no node.
     let tried = import(&user, "Kühl Truhe.csv", text, &[&flags[..], &["--dry-run"]].concat());
     assert_eq!(
         (&tried["zone"], &tried["imported"]),
@@ -100,7 +100,7 @@ fn a_refusal_names_the_flags_that_choose_a_plan() {
 }
 
 #[test]
-fn an_export_looks_ahead_only_in_empty_time() {
+fn an_export_looks_ahead_only_in_gaps() {
     let user = User::new();
     let (_node, said) = user.up_with(&[]);
     import(&user, "log.csv", &format!("time,air\n{BEGIN_S},1\n{},2\n", BEGIN_S + 600), &[]);
@@ -131,7 +131,7 @@ fn an_export_looks_ahead_only_in_empty_time() {
 }
 
 #[test]
-fn an_exported_file_comes_back_equal() {
+fn export_and_import_round_trip() {
     let (first, second) = (User::new(), User::new());
     let _nodes = (first.up(), second.up());
     let imported = import(&first, "log.csv", &two_series(), &["--as", "shed/log"]);

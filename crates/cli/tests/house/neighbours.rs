@@ -24,7 +24,7 @@ fn a_secret_comes_from_stdin_or_a_file_and_is_never_printed() {
 }
 
 #[test]
-fn a_broker_that_needs_a_person_is_in_the_status() {
+fn a_broker_problem_is_shown_in_the_status() {
     let user = User::new();
     let _node = user.up();
     assert!(user.says(&["mqtt"]).starts_with("no broker"));

@@ -74,7 +74,7 @@ fn put(user: &User, series: &str, value: Option<f64>, unit: &str, interval_s: u6
 }
 
 #[test]
-fn it_has_each_reading_that_the_token_may_see_until_the_reading_is_stale() {
+fn prometheus_gets_each_permitted_reading_until_it_is_stale() {
     let user = User::new();
     let (_node, said) = user.up_with(&[]);
     let token = user.path("scraper.token");

@@ -61,7 +61,7 @@ impl<'a> Host<'a> {
         let mut up = self.command(&[&["up", "--config", config.to_str().unwrap()], more].concat());
         let said = File::create(self.user.path("said")).unwrap();
         up.env("ALTHING_BOARD_KIND", board);
-        // Without a board, this setting would be a need.
+        // Without a board, this setting would raise a problem.
         up.envs((board != "none").then_some(("ALTHING_POLLING_INTERVAL_SECONDS", "1")));
         self.node = Some(up.stdout(said.try_clone().unwrap()).stderr(said).spawn().unwrap());
         until("the node runs", || self.said().contains("Ctrl-C").then_some(()));
@@ -103,7 +103,7 @@ impl<'a> Host<'a> {
         self.user.give_sensor();
     }
 
-    /// Runs the command that `althing status` of `spoke` names, and gives it.
+    /// Runs the command that `althing status` suggests on `spoke`, and returns it.
     fn admit(&self, spoke: &Self) -> String {
         spoke.until_it_says(&["status"], "althing grant");
         let grant =

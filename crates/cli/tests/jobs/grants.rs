@@ -80,7 +80,7 @@ async fn every_node_refuses_a_forged_result() {
 }
 
 #[test]
-fn the_name_of_a_ready_made_role_demands_no_more_grants_of_role_add() {
+fn role_add_needs_no_extra_grants_for_a_preset_role() {
     let house = House::new();
     house.says("token new clerk --role locker --out clerk.token");
     house.says("grant clerk sys/role_add");

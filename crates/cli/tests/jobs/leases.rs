@@ -3,14 +3,14 @@
 use althing_harness::{House, User};
 use serde_json::{Value, json};
 
-/// For a test in which a lease must first hold and then run out. If the machine was too slow for a lease of
-/// that many seconds, `trial` gives none, and runs again with a longer lease.
+/// For a test in which a lease must first hold and then expire. If the machine was too slow for the given TTL in
+/// seconds, `trial` returns `None`, and is retried with a longer one.
 #[track_caller]
 pub(crate) fn with_growing_ttl<T>(trial: impl FnMut(u64) -> Option<T>) -> T {
     [3, 10, 40].into_iter().find_map(trial).expect("the trial failed with each ttl")
 }
 
-/// Takes the name for an hour; the fence.
+/// Acquires the name for an hour, and returns the fence.
 fn acquire(house: &House, name: &str) -> u64 {
     let input = json!({"name": name, "ttl_us": 3_600_000_000_u64});
     house.json(&format!("ops call action:leases.acquire.v1 {input}"))["fence"].as_u64().unwrap()

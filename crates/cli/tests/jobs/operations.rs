@@ -89,7 +89,7 @@ fn until_measured(house: &House, line: &str) {
 }
 
 #[test]
-fn the_house_and_the_metrics_tell_of_dead_letters_and_refused_schedules() {
+fn status_and_metrics_report_dead_letters_and_refused_schedules() {
     let (house, show) = (House::new(), "ops call query:house.show.v1");
     house.submit("x --deadline 1ms");
     house.soon(show, "One job has failed");
@@ -104,7 +104,7 @@ fn the_house_and_the_metrics_tell_of_dead_letters_and_refused_schedules() {
 }
 
 #[test]
-fn a_poll_keeps_no_request_out_and_ends_with_the_node() {
+fn a_poll_blocks_no_request_and_ends_with_the_node() {
     let mut house = House::configured("[limits]\nrequests_max = 1");
     let offer = jobs::offer(&v1::JobOffer { name: "w".into(), slots: 1, ..Default::default() });
     house.says(&format!("ops call action:instruction.submit.v1 '{}'", raw(offer)));

@@ -140,7 +140,7 @@ fn calls_messages_and_jobs_can_wait() {
 }
 
 #[test]
-fn nothing_passes_a_refused_command() {
+fn a_refused_command_blocks_later_ones() {
     let house = house();
     later(&house, "kv put /other x");
     later(&house, "kv put /n 2 --if-value 1");
@@ -259,7 +259,7 @@ fn damage_costs_only_the_damaged_command() {
 }
 
 #[test]
-fn the_list_steers_no_terminal_and_its_remedy_can_be_pasted() {
+fn the_list_escapes_control_characters_and_its_advice_can_be_pasted() {
     let house = house();
     house.user.says(&["--key", "phone", "--later", "kv", "put", "/it's", "\x1b[2J"]);
     house.ends(FLUSH, 4, r"--prefix $'/it\x27s'");

@@ -35,7 +35,7 @@ pub(crate) fn working() -> House {
 }
 
 #[test]
-fn a_wait_gives_the_answer_and_the_end_of_the_job() {
+fn wait_reports_the_answer_and_final_state_of_the_job() {
     let house = working();
     let answer = "hello\t3\\u{1b}[2J\n";
     assert_eq!(house.says(r#"job submit greeting {"times":3} --wait"#), answer);

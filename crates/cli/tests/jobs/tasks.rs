@@ -37,7 +37,7 @@ fn an_owner_installs_and_removes_a_task() {
 }
 
 #[test]
-fn a_worker_brings_checkpoint_bounds_and_grants_to_a_task() {
+fn a_worker_passes_checkpoint_limits_and_grants_to_a_task() {
     let files = tempfile::tempdir().unwrap();
     fs::write(files.path().join("a"), "of this machine").unwrap();
     let house = with_worker(&format!(

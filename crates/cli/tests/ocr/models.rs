@@ -14,7 +14,7 @@ use std::{
     thread,
 };
 
-/// Starts a web server, and gives its address.
+/// Starts a web server, and returns its address.
 fn mirror() -> String {
     let listener = TcpListener::bind("127.0.0.1:0").unwrap();
     let address = format!("http://{}", listener.local_addr().unwrap());

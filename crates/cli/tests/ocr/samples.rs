@@ -7,7 +7,7 @@ use image::{DynamicImage, ImageFormat, RgbaImage};
 use std::{io::Cursor, ops::RangeInclusive};
 
 pub(crate) const TEXT: &str = "Bäckerei Sonne\nRoggenbrot 3,40\nSUMME 5,85";
-/// The amounts come first, so only the places can make the rows.
+/// The amounts come first, so the rows can only be reconstructed from positions.
 pub(crate) const RECEIPT: &str = r"BT /F 10 Tf 110 60 Td (5,85) Tj 0 15 Td (3,40) Tj
     -90 15 Td (B\344ckerei Sonne) Tj 0 -15 Td (Roggenbrot) Tj 0 -15 Td (SUMME) Tj ET";
 
@@ -47,7 +47,7 @@ impl Sample {
         Self { pages: vec![stream("", content)], ..Self::default() }
     }
 
-    /// The receipt, turned against the clock around the middle of its page.
+    /// The receipt, rotated counterclockwise around the centre of its page.
     pub(crate) fn turned(degrees: f64) -> Self {
         let (sin, cos) = degrees.to_radians().sin_cos();
         let turn = format!("{cos:.4} {sin:.4} {:.4} {cos:.4} 75 75 cm 1 0 0 1 -75 -75 cm", -sin);

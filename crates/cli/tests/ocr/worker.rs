@@ -65,7 +65,7 @@ fn the_cache_needs_no_worker_and_a_bomb_ends_only_the_worker() {
     assert_eq!(ocr(&user, &Sample::of(RECEIPT).pdf()), first);
     assert_eq!(worker_of(&node), None);
 
-    // Each filter makes 128 bytes 81 out of two: 4 GiB in the end. The rest are end markers.
+    // Each filter expands two bytes into 128 bytes of 0x81, for 4 GiB in total. The rest are end markers.
     let filters = format!("/Filter [/ASCIIHexDecode {}]", "/RunLengthDecode ".repeat(5));
     let bomb = Sample {
         pages: vec![stream(&filters, "81818181 06040200 8080808080>")],

@@ -17,7 +17,7 @@ pub(crate) fn ask(user: &User, words: &[&str]) -> Option<String> {
     ran.status.success().then(|| String::from_utf8(ran.stdout).unwrap())
 }
 
-/// The items of all lists, without the examples and the text behind them.
+/// The items of all lists, without the examples and the text after them.
 pub(crate) fn items(help: &str) -> Vec<Item> {
     let (mut items, mut heading) = (Vec::<Item>::new(), "");
     for line in help.lines().take_while(|line| *line != "Examples:") {

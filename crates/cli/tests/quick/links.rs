@@ -8,7 +8,7 @@ use std::{
     path::{Path, PathBuf},
 };
 
-/// These files only lead the messages of released binaries on to the present page.
+/// These files only redirect from paths that released binaries print to the current page.
 const SIGNPOSTS: [&str; 2] = ["docs/import.md", "docs/repair.md"];
 
 /// The lines outside blocks of code.

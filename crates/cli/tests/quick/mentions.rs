@@ -4,7 +4,7 @@ use crate::help;
 use althing_harness::{User, page};
 use std::collections::HashMap;
 
-/// These texts stand behind `althing` in stored or hashed bytes. They only look like commands.
+/// These strings follow `althing` in stored or hashed bytes. They only look like commands.
 const MAGIC: [&str; 9] = [
     "blobs 1",
     "capsule id v1",
@@ -42,7 +42,7 @@ fn a_wrong_word_is_found_in_each_kind_of_code() {
     assert_eq!(found, [Some("putt".to_owned()), None, Some("--jsno".to_owned())]);
 }
 
-/// The words behind `althing` of each command in inline code and in fences other than `sh`.
+/// The words after `althing` in each command in inline code and in fences other than `sh`.
 fn commands(page: &str) -> Vec<Vec<String>> {
     let mut lines = Vec::new();
     for (place, part) in page.replace("\\\n", " ").split("```").enumerate() {
@@ -102,7 +102,7 @@ impl Helps {
             } else if word.starts_with('-') {
                 continue;
             } else if path.is_empty() || items.iter().any(|item| item.heading == "Commands") {
-                // Behind a placeholder for a command, any flag may be right.
+                // After a placeholder for a command, any flag may be valid.
                 if !word.starts_with(|c: char| c.is_ascii_lowercase()) {
                     return None;
                 }

@@ -1,4 +1,4 @@
-//! The client against the mock, and against hosts that a healthy node cannot play.
+//! The client against the mock, and against hosts that behave as no healthy node would.
 
 use crate::tourist::tour;
 use althing_sdk::extension::{testing::MockHost, *};
@@ -20,7 +20,7 @@ fn the_mock_passes_the_tour_that_a_node_passes() {
 }
 
 #[test]
-fn bytes_of_each_size_pass_each_remainder_of_a_limit() {
+fn bytes_of_any_size_round_trip_under_each_limit() {
     for limit in 400..404 {
         let client = narrow(limit).client();
         for size in 0..700 {
@@ -106,7 +106,7 @@ fn the_client_waits_only_for_a_rate_and_only_within_its_time() {
 }
 
 #[test]
-fn events_of_a_later_node_are_no_errors() {
+fn events_from_a_newer_node_are_not_errors() {
     assert!(matches!(Event::parse("mail", "{}"), Ok(Event::Other { .. })));
     let payload = r#"{"path": "/a", "type": "shared", "writer": "w", "index": 1, "with": []}"#;
     let event = Event::parse("entry", payload);
@@ -114,7 +114,7 @@ fn events_of_a_later_node_are_no_errors() {
 }
 
 #[test]
-fn the_mock_brings_changes_of_others_at_heard_paths() -> Result<()> {
+fn the_mock_delivers_changes_by_others_at_subscribed_paths() -> Result<()> {
     let host = MockHost::new().hearing("/orders");
     let mut tourist = host.start::<crate::tourist::Tourist>()?;
     host.client().put_capsule("/orders/own", b"")?;

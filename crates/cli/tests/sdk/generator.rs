@@ -1,4 +1,4 @@
-//! Makes the SDK's module `ops` of the registry's schemas.
+//! Generates the SDK's `ops` module from the registry's schemas.
 
 use serde_json::{Value, json};
 use std::collections::BTreeMap;

@@ -65,8 +65,7 @@ pub(super) async fn rollback(context: &Context, args: Rollback) -> Outcome {
     })
 }
 
-/// The state of a step that is not kept: what the history gives when it runs again, from the last state
-/// before it that is kept.
+/// Computes a state that is no longer stored, by replaying the history from the last stored state before it.
 async fn computed(remote: &Remote, args: &Rollback, from: Option<u64>) -> Result<Value> {
     let replayed = run(remote, &args.actor, (from, Some(args.to)), None).await?;
     if let Some(difference) = &replayed.first_difference {

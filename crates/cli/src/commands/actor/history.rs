@@ -13,7 +13,7 @@ use althing_node::{
 };
 use althing_operations::actor::{ShownStep, ShownStepKind};
 
-/// Characters of a message on a line.
+/// Maximum characters shown of a message.
 const WIDTH: usize = 48;
 
 /// Show the steps of an actor: each message, and its result
@@ -102,8 +102,8 @@ fn result(step: &ShownStep) -> String {
     }
 }
 
-/// Replays the steps from one to another, page by page: each page begins with the state that the one
-/// before ended with. `state` is the one before the first step, where the realm does not keep it.
+/// Replays a range of steps, one page at a time. Each page starts from the final state of the previous one. `state` is
+/// the state before the first step, if the realm no longer stores it.
 pub(super) async fn run(
     remote: &Remote,
     actor: &str,
@@ -168,14 +168,13 @@ pub(super) async fn replay(context: &Context, args: Replay) -> Outcome {
     verdict(agrees)
 }
 
-/// The step from which a replay gives the state before the first one that is asked for, when it is that
-/// state which is missing.
+/// If the state before the first requested step is missing, returns the step from which a replay can compute it.
 async fn computed_from(remote: &Remote, args: &Replay) -> Option<u64> {
     let before = args.from?.checked_sub(1)?;
     find(remote, &args.actor, Some(before)).await.ok()?.replay_from
 }
 
-/// The first step that is not as the history says.
+/// Describes the first step that differs from the recorded history.
 pub(super) fn differs(actor: &str, difference: &Difference) -> String {
     format!(
         "{actor}: step {} differs: {} is {} in the history, but {} in the replay",

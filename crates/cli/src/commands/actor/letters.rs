@@ -8,7 +8,7 @@ use althing_operations::{
     api::ACTOR_RETRY,
 };
 
-/// Characters of a message, and of a reason, on a line.
+/// Maximum characters shown of a message or a reason.
 const WIDTH: usize = 48;
 
 /// List dead letters: messages that could not be delivered, and why
@@ -32,7 +32,7 @@ pub(super) async fn letters(context: &Context, args: Letters) -> Outcome {
     let remote = context.remote().await?;
     let mut input = LettersInput { actor: args.actor, after: args.after, limit: None };
     let mut letters = Vec::new();
-    // A page may hold letters for others only, and not be the last.
+    // A page may have no letters for this actor even though more pages follow.
     let more = loop {
         input.limit = Some(args.limit - letters.len() as u64);
         let page = remote.send(ACTOR_LETTERS, &input).await?;
@@ -56,7 +56,7 @@ pub(super) async fn letters(context: &Context, args: Letters) -> Outcome {
     })
 }
 
-/// Who sent a message, in a word.
+/// A short name for the sender.
 pub(super) fn sender(from: &ShownSender) -> String {
     match from {
         ShownSender::Key { key } => format!("key:{}", crate::output::short(key)),
@@ -67,7 +67,7 @@ pub(super) fn sender(from: &ShownSender) -> String {
     }
 }
 
-/// A failure, on a line.
+/// Formats a failure as one line.
 pub(super) fn why(failure: &ShownFailure) -> String {
     format!("{}: {}", failure.kind, preview(failure.message.as_bytes(), 2 * WIDTH))
 }

@@ -58,12 +58,12 @@ pub(super) async fn remove(context: &Context, args: Remove) -> Outcome {
         let when = if may { "" } else { &when };
         return context.out.show(&document, || format!("would delete {what}{when}"));
     }
-    // One that runs is refused by the realm, which says what to do: nobody need be asked.
+    // No confirmation for a running actor: the realm refuses to remove it, and explains what to do.
     if may {
         confirm(args.yes, &format!("Delete {what}?"))?;
     }
     let mut keys = 0;
-    // An instruction deletes some of the keys. When this ends early, removing again goes on.
+    // Each instruction deletes some of the keys. If interrupted, running the command again resumes.
     loop {
         let removed = remote.send(ACTOR_REMOVE, &ActorInput { actor: args.actor.clone() }).await?;
         keys += removed.keys;

@@ -47,7 +47,7 @@ pub(crate) struct State {
     step: Option<u64>,
 }
 
-/// The actor and its state after `step`, where that is kept.
+/// Returns the actor and its state after `step`, if that state is still stored.
 pub(super) async fn find(
     remote: &Remote,
     actor: &str,
@@ -56,7 +56,7 @@ pub(super) async fn find(
     remote.answer(ACTOR_STATE, &StateInput { actor: actor.into(), step }).await
 }
 
-/// An actor, whatever is left of it.
+/// Looks up an actor, even a partly removed one.
 pub(super) async fn info(remote: &Remote, actor: &str) -> Result<ShownActor> {
     let input = ActorListInput { under: Some(actor.into()), limit: Some(1), ..Default::default() };
     let page = remote.send(ACTOR_LIST, &input).await?;

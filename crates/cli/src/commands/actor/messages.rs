@@ -7,7 +7,7 @@ use althing_operations::{
     api::{ACTOR_REQUEST, ACTOR_SEND},
 };
 
-/// Characters of a message on a line.
+/// Maximum characters shown of a message.
 const WIDTH: usize = 100;
 
 #[derive(Debug, clap::Args)]

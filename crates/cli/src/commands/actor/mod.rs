@@ -1,4 +1,4 @@
-//! `althing actor`: JSON state behind contracts, what is sent to it, and where it has been.
+//! `althing actor`: JSON state guarded by contracts, with its messages and history.
 
 mod back;
 mod history;
@@ -162,10 +162,10 @@ fn message_help() -> String {
     format!("The message as JSON: {}", values::HELP)
 }
 
-/// The message that an argument gives. What the realm would read as something else is refused here.
+/// Parses a message argument. Rejects JSON that the realm would interpret differently.
 fn message(source: &Source) -> Result<Value> {
     let text = source.read_text(limits::INSTRUCTION_BYTES_MAX)?;
-    // Where in the text it is no JSON at all, this says.
+    // This parse reports the position of a syntax error.
     serde_json::from_str::<IgnoredAny>(&text).map_err(|e| {
         let e = parser_words(&text, e);
         Error::invalid(format!("message: not JSON: {e}; a string must be quoted: '\"text\"'"))
@@ -177,7 +177,7 @@ fn with_more(page: String, more: bool) -> String {
     if more { page + "\n(there are more: --limit, --after)" } else { page }
 }
 
-/// JSON on a line.
+/// Formats JSON as one line.
 fn line(value: &Value, width: usize) -> String {
     crate::output::preview(value.to_string().as_bytes(), width)
 }

@@ -66,7 +66,7 @@ pub(super) async fn run(context: &Context, args: Test) -> Outcome {
     verdict(report.passed)
 }
 
-/// The project that `scenario` is of: its directory, or the one above it.
+/// Finds the project in the directory of `scenario`, or in its parent.
 fn project(scenario: &Path) -> Result<Project> {
     let path = std::path::absolute(scenario)
         .map_err(|e| Error::invalid(format!("{}: {e}", scenario.display())))?;

@@ -12,7 +12,7 @@ use althing_operations::{
 };
 use std::time::{Duration, SystemTime};
 
-/// Characters of a message on a line.
+/// Maximum characters shown of a message.
 const WIDTH: usize = 60;
 
 /// Send a message to an actor at a given time, by the clock of the log
@@ -73,7 +73,7 @@ pub(crate) struct Timers {
     limit: u64,
 }
 
-/// A time on the command line: as it is, or so long from now.
+/// Parses an absolute time, or `+DURATION` from now.
 fn moment(text: &str) -> Result<SystemTime, String> {
     let found = match text.strip_prefix('+') {
         Some(lifetime) => SystemTime::now().checked_add(values::duration(lifetime)?),
@@ -138,7 +138,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_time_is_said_as_it_is_or_from_now() {
+    fn parses_absolute_and_relative_times() {
         assert_eq!(
             moment("1970-01-01T00:00:01Z").and_then(|at| us(at).map_err(|e| e.message)),
             Ok(1_000_000)

@@ -11,16 +11,16 @@ use std::{
 };
 use toml::Table;
 
-/// The file of a project in which its author notes the driver's section.
+/// The project file with the driver's permission section.
 const PERMISSIONS: &str = "permission.toml";
 
-/// Builds a plugin in Python into the directory `out`, and gives its file.
+/// Builds a Python plugin into the directory `out`, and returns its path.
 pub(in crate::commands) async fn script(project: &Project, out: PathBuf) -> Result<PathBuf> {
     let project = project.clone();
     blocking(move || project.build_script(&tools()?, &out)).await
 }
 
-/// The section that the project asks of a node's `permission.toml`, if the project has such a file.
+/// The section that the project needs in a node's `permission.toml`, if the project has that file.
 pub(super) fn permission(project: &Project) -> Result<Option<String>> {
     let path = project.dir().join(PERMISSIONS);
     let Some(bytes) = unless_missing(&path, fs::read(&path))? else { return Ok(None) };
@@ -39,13 +39,13 @@ fn section(name: &str, text: &str) -> Result<String, String> {
             "must have only the section [plugins.{name}], because althing.toml calls the driver {name}"
         ));
     }
-    // A table that is printed anew would have the addresses in decimal.
+    // Serializing the table again would print the addresses in decimal.
     let lines = text.lines().map(|line| line.trim().replace('\t', " "));
     let lines = lines.filter(|line| !line.is_empty() && !line.starts_with('#'));
     Ok(lines.collect::<Vec<_>>().join("\n"))
 }
 
-/// For people: how the built `file` of the driver `name` comes to run on the node of this machine.
+/// Instructions for installing the built `file` of the driver `name` on the local node.
 pub(super) fn advice(context: &Context, name: &str, file: &Path, section: Option<&str>) -> String {
     // A build needs no home directory.
     let data = context.data().unwrap_or_else(|_| "DATA".into());

@@ -6,10 +6,10 @@ use indicatif::ProgressBar;
 use serde::Serialize;
 use std::{cell::Cell, time::Duration};
 
-/// Capsules under way at once. Their records share the flushes of the log.
+/// Capsules processed concurrently. Their records share log flushes.
 const AT_ONCE: usize = 8;
 
-/// The sum of the work on some capsules.
+/// The totals of a batch.
 #[derive(Debug, Default, Serialize)]
 struct Summary {
     capsules: u64,
@@ -21,7 +21,7 @@ struct Summary {
     failures: Vec<String>,
 }
 
-/// The work on one capsule.
+/// The result for one capsule.
 pub(crate) struct Done {
     pub bytes: u64,
     pub index: Option<u64>,
@@ -47,7 +47,7 @@ impl Batch {
         Self { out, bar }
     }
 
-    /// The part of the bar for one more capsule.
+    /// Returns a progress handle for one capsule.
     pub(crate) fn progress(&self) -> Progress {
         Progress { bar: self.bar.clone(), bytes: Cell::new(0) }
     }
@@ -97,7 +97,7 @@ impl Batch {
 }
 
 impl Summary {
-    /// If many capsules fail in the same words, the cause is the node, and the rest would fail too.
+    /// If many capsules fail with the same message, the node is the cause, and the rest would fail too.
     fn is_hopeless(&self) -> bool {
         let last = self.failures.last_chunk::<AT_ONCE>();
         last.is_some_and(|last| last.iter().all(|message| *message == last[0]))
@@ -111,12 +111,12 @@ pub(crate) struct Progress {
 }
 
 impl Progress {
-    /// Progress that no bar shows.
+    /// Tracks progress without a bar.
     pub(crate) fn hidden() -> Self {
         Self { bar: ProgressBar::hidden(), bytes: Cell::new(0) }
     }
 
-    /// Notes that the capsule has come as far as `bytes`. Bytes that are sent again do not count twice.
+    /// Sets this capsule's progress to `bytes`. Resent bytes are not counted twice.
     pub(crate) fn set(&self, bytes: u64) {
         let before = self.bytes.replace(bytes.max(self.bytes.get()));
         self.bar.inc(bytes.saturating_sub(before));

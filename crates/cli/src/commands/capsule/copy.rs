@@ -12,7 +12,7 @@ use althing_capsules::{
 };
 use althing_node::api::realm::{KV_GET, KvGetInput};
 
-/// Paths that a refusal names.
+/// Maximum paths listed in an error.
 const NAMED_MAX: usize = 5;
 
 #[derive(Debug, clap::Args)]
@@ -63,7 +63,7 @@ async fn run(context: &Context, args: &Args, is_move: bool, replaces: bool) -> O
             if !replaces {
                 check_are_free(&remote, &to, &jobs).await?;
             }
-            // Scripts move folders without a terminal, and a move back undoes this one. So nothing is asked.
+            // No confirmation: scripts move folders without a terminal, and a move can be undone by moving back.
             if is_move {
                 note_users(&remote, from, &to).await;
             }
@@ -108,7 +108,7 @@ fn plan<'a>(items: &'a [Item], from: &str, to: &str) -> Result<Vec<(&'a Item, St
                 "file {new:?}: is one of the sources, and would be replaced; choose a folder other than {to}"
             )));
         }
-        // The root has no mark.
+        // The root has no folder marker.
         if new != "/" {
             jobs.push((item, new));
         }
@@ -152,7 +152,7 @@ fn has(sorted: &[Item], path: &str) -> bool {
     sorted.binary_search_by(|item| item.path.as_str().cmp(path)).is_ok()
 }
 
-/// The mark of a folder has no bytes to lose.
+/// A folder marker has no content to lose.
 fn is_mark(path: &str) -> bool {
     path.ends_with('/')
 }

@@ -1,4 +1,4 @@
-//! Shows the progress while the other members take over the files of one that goes.
+//! Shows progress while the other members take over the files of a departing member.
 
 use super::health::{ASK_AGAIN, Meter};
 use crate::prelude::*;

@@ -67,7 +67,7 @@ pub(super) async fn run(context: &Context, args: &Args) -> Outcome {
             Selected::Folder(folder, items) => get.folder(&folder, &items).await,
         }
     };
-    // An orderly end removes the files that are not whole.
+    // A clean exit removes partial files.
     tokio::select! {
         outcome = all => outcome,
         Ok(()) = tokio::signal::ctrl_c() => {
@@ -76,7 +76,7 @@ pub(super) async fn run(context: &Context, args: &Args) -> Outcome {
     }
 }
 
-/// No trash keeps a local file, and a newer one may hold edits that were never put.
+/// Local files have no trash, and a newer one may contain edits that were never uploaded.
 fn confirm_replacing(args: &Args, selected: &Selected) -> Outcome {
     let target = Path::new(&args.file);
     let files = match selected {
@@ -99,7 +99,7 @@ fn confirm_replacing(args: &Args, selected: &Selected) -> Outcome {
     confirm(false, &question)
 }
 
-/// Each earlier download is newer too, so the bytes decide.
+/// An earlier download is always newer too, so compare the content.
 fn has_newer_content(file: &Path, item: &Item) -> bool {
     let stored = UNIX_EPOCH + Duration::from_micros(item.modified_us);
     let is_newer = |it: fs::Metadata| it.is_file() && it.modified().is_ok_and(|at| at > stored);
@@ -123,7 +123,7 @@ impl Get<'_> {
         self.remote.client.download(&item.path, *raw, range.as_deref(), read).await
     }
 
-    /// A person who takes the files for the originals may put them back.
+    /// A user who mistakes transformed files for the originals might upload them again.
     fn note_transforms(&self, items: &[Item]) {
         if !self.args.raw && items.iter().any(|item| item.is_transformed) {
             self.context.out.note("transforms change these bytes; --raw gives the originals");
@@ -135,7 +135,7 @@ impl Get<'_> {
         if stdout().is_terminal() {
             return sink::to_terminal(download).await;
         }
-        // The program behind a pipe may use the terminal itself.
+        // The program reading the pipe may use the terminal itself.
         let progress = match Path::new("/dev/stdout").is_file() {
             true => Batch::new(self.context.out, download.length()).progress(),
             false => Progress::hidden(),
@@ -175,7 +175,7 @@ impl Get<'_> {
         let batch = Batch::new(self.context.out, bytes.sum());
         let mut jobs: Vec<&Item> = Vec::new();
         for item in items.iter().filter(|item| item.path != folder) {
-            // As in a put, the mark of an inner folder counts only if that folder is empty.
+            // As in a put, a subfolder's marker counts only if that folder is empty.
             jobs.pop_if(|last| last.path.ends_with('/') && item.path.starts_with(&last.path));
             jobs.push(item);
         }

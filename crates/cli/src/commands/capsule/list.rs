@@ -61,7 +61,7 @@ pub(super) async fn run(context: &Context, args: Args) -> Outcome {
     })
 }
 
-/// The pages up to the limit, as one.
+/// Fetches and merges pages up to the limit.
 async fn pages(remote: &Remote, args: &Args) -> Result<CapsulePage> {
     let mut all =
         CapsulePage { capsules: Vec::new(), folders: Vec::new(), next: args.after.clone() };

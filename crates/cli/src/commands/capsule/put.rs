@@ -57,9 +57,9 @@ pub(crate) fn pair(text: &str) -> Result<(String, String), String> {
     Ok((name.to_owned(), value.to_owned()))
 }
 
-/// One capsule to be.
+/// One file to upload.
 struct Job {
-    /// None for the mark of an empty folder.
+    /// `None` for the marker of an empty folder.
     file: Option<PathBuf>,
     path: String,
     /// None for a pipe.

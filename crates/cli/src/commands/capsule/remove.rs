@@ -45,7 +45,7 @@ pub(super) async fn run(context: &Context, args: &Args) -> Outcome {
         snapshots: true,
         ..EmptyInput::default()
     };
-    // The count also refuses a caller that is no owner, before anything is removed.
+    // Counting also rejects a non-owner before anything is removed.
     let has_versions = args.for_good && trash::count(&remote, &versions).await?.capsules > 0;
     match remove(&remote, &path, args).await {
         Err(Stop::Failed(error))

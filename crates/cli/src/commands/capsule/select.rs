@@ -1,4 +1,4 @@
-//! From a path on the command line to the capsules that it means.
+//! Resolves a path on the command line to capsules.
 
 use crate::prelude::*;
 use althing_capsules::{
@@ -9,7 +9,7 @@ use althing_capsules::{
 };
 use althing_protocol::Hash;
 
-/// The facts about a capsule that the work on a folder needs. A folder may have millions of capsules.
+/// Only the fields that folder operations need, since a folder may have millions of capsules.
 pub(crate) struct Item {
     pub path: String,
     pub size: u64,
@@ -19,7 +19,7 @@ pub(crate) struct Item {
     /// Bytes after the `on-read` transforms, if the node knows them.
     pub read_size: Option<u64>,
     pub is_transformed: bool,
-    /// The prefix of the policy that holds.
+    /// The prefix of the policy that applies.
     pub policy: Option<String>,
 }
 
@@ -83,7 +83,7 @@ pub(crate) async fn starting_with(remote: &Remote, prefix: &str) -> Result<Vec<I
     }
 }
 
-/// Whether capsules lie below `path`. None if the node does not say.
+/// Whether there are capsules under `path`. `None` if the request fails.
 pub(crate) async fn is_folder(remote: &Remote, path: &str) -> Option<bool> {
     let input = ListInput { prefix: folder(path), recursive: true, after: None, limit: Some(1) };
     let page = remote.send(CAPSULE_LIST, &input).await.ok()?;

@@ -1,4 +1,4 @@
-//! Places of this machine for the bytes of a capsule.
+//! Local destinations for a download.
 
 use super::batch::Progress;
 use crate::{prelude::*, values::file_error};
@@ -11,10 +11,10 @@ use std::{
 };
 use tokio::{fs::File, io::AsyncWriteExt as _};
 
-/// A capsule that a terminal shows, in bytes.
+/// The most bytes printed to a terminal.
 const SHOWN_BYTES_MAX: usize = 4 << 20;
 
-/// Shows a text. A capsule must not steer the terminal.
+/// Prints text. A capsule must not be able to control the terminal.
 pub(super) async fn to_terminal(mut download: Download<'_>) -> Outcome {
     let mut bytes = Vec::new();
     while let Some(piece) = download.next().await? {
@@ -41,7 +41,7 @@ pub(super) async fn to_stdout(download: Download<'_>, progress: &Progress) -> Ou
     copy(download, &mut File::from_std(stdout.into()), progress, failed).await.map(drop)
 }
 
-/// Writes to a file that the user named, which may be a link, a pipe or a device. Gives the number of bytes.
+/// Writes to a file named by the user, which may be a link, a pipe or a device. Returns the number of bytes.
 pub(super) async fn to_named(
     download: Download<'_>,
     path: &Path,
@@ -59,7 +59,7 @@ pub(super) async fn to_named(
     }
 }
 
-/// Makes or replaces the file at `path`, whole or not at all. Gives the number of bytes.
+/// Atomically creates or replaces the file at `path`. Returns the number of bytes.
 pub(super) async fn to_file(
     download: Download<'_>,
     path: &Path,
@@ -97,7 +97,7 @@ async fn copy<E: From<Error>>(
     Ok(bytes)
 }
 
-/// Makes the folders of the path `below` in `root`, and gives the place of the file. The place is never outside `root`.
+/// Creates the parent folders of `below` in `root`, and returns the file's path, which is never outside `root`.
 pub(crate) fn inside(root: &Path, below: &str) -> Result<PathBuf> {
     if below.split_terminator('/').any(|part| matches!(part, "" | "." | "..")) {
         return Err(Error::invalid(

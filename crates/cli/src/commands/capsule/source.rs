@@ -22,17 +22,17 @@ use tokio::{
     time::{Instant, timeout_at},
 };
 
-/// One read of a file.
+/// Read size for a file.
 const READ_BYTES: usize = 512 << 10;
-/// One read of a pipe, which holds no more.
+/// Read size for a pipe: its buffer capacity.
 const PIPE_BYTES: usize = 64 << 10;
 /// A pipe cannot be read again, so a part of this size stays in memory until the node has it.
 const PART_BYTES: usize = 8 << 20;
 /// After this time a part is sent, even an empty one. So the node keeps the upload of a slow pipe.
 const PART_WAIT: Duration = Duration::from_secs(20);
 
-/// Sends the file at `path`, or stdin for `-`, and gives the number of bytes. A regular file renames the upload after
-/// itself, so that a later command finds the upload again.
+/// Uploads the file at `path`, or stdin for `-`, and returns the number of bytes. The upload of a regular file is named
+/// after the file, so that a later command can resume it.
 pub(super) async fn send(
     client: &Client,
     upload: &mut Upload,
@@ -71,7 +71,7 @@ pub(crate) async fn send_file(client: &Client, upload: &mut Upload, path: &Path)
     send(client, upload, path, &Progress::hidden()).await
 }
 
-/// Sends `bytes` for `path`. Gives the upload as operations take it.
+/// Uploads `bytes` for `path`. Returns the upload in the form that operations accept.
 pub(crate) async fn upload(
     client: &Client,
     path: &str,
@@ -106,7 +106,7 @@ impl Unchanged {
     }
 }
 
-/// Names a file with its content. A program can set back the time of modification, but not the time of change.
+/// Identifies a version of a file. A program can reset the mtime, but not the ctime.
 fn version(file: &Metadata) -> Hash {
     let times = [file.mtime(), file.mtime_nsec(), file.ctime(), file.ctime_nsec()];
     Hash::of(format!("{} {} {} {times:?}", file.dev(), file.ino(), file.len()).as_bytes())
@@ -154,7 +154,7 @@ async fn send_pipe(
     Ok(offset)
 }
 
-/// Sends `part`, which begins at byte `start` of the upload. Gives the offset of its end.
+/// Sends `part`, which begins at byte `start` of the upload. Returns its end offset.
 pub(crate) async fn send_part(
     client: &Client,
     upload: &Upload,

@@ -142,7 +142,7 @@ impl<T: Serialize + DeserializeOwned> Survey<T> {
         self.answers.members.iter().filter_map(|member| member.answer.as_ref())
     }
 
-    /// Prints a table. Below it stand the errors, and each of the `notes` once.
+    /// Prints a table, followed by the errors and the deduplicated `notes`.
     fn show(
         &self,
         context: &Context,

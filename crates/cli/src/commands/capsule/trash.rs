@@ -17,7 +17,7 @@ use schemars::JsonSchema;
 use serde::Serialize;
 use std::time::{Duration, UNIX_EPOCH};
 
-/// Paths that an undelete names.
+/// Maximum paths listed after an undelete.
 const NAMED_MAX: usize = 20;
 
 /// Bring a file or a folder back from the trash, or from a snapshot
@@ -105,7 +105,7 @@ fn name(id: &str) -> String {
     id.chars().take_while(|c| *c != '-').collect()
 }
 
-/// The pages up to `limit`, as one.
+/// Fetches and merges pages up to `limit`.
 pub(crate) async fn pages(
     remote: &Remote,
     mut input: TrashListInput,
@@ -157,7 +157,7 @@ pub(super) async fn undelete(context: &Context, args: &Undelete) -> Outcome {
     }
 }
 
-/// A line for each of the first paths among `count`.
+/// Lists the first few of `count` paths, one per line.
 fn named(paths: &[String], count: u64) -> String {
     let lines = paths.iter().take(NAMED_MAX).map(|path| format!("\n  {}", printable(path)));
     let more = count.saturating_sub(NAMED_MAX as u64);
@@ -176,7 +176,7 @@ pub(super) async fn empty(context: &Context, args: &Empty) -> Outcome {
     context.out.show(&done, || destroyed(&done))
 }
 
-/// The versions that [`destroy`] would take.
+/// Counts the versions that [`destroy`] would delete.
 pub(crate) async fn count(remote: &Remote, input: &EmptyInput) -> Result<TrashStep> {
     destroy(remote, &EmptyInput { dry_run: true, ..input.clone() }).await
 }

@@ -113,7 +113,7 @@ fn client(args: &Args, old: Option<OauthClient>) -> Result<OauthClient> {
             ))
         })
     };
-    // People copy the scopes from a provider's page, where spaces part them.
+    // Users copy the scopes from a provider's page, where they are separated by spaces.
     let scopes: Vec<_> =
         args.scopes.iter().flat_map(|text| text.split_whitespace()).map(str::to_owned).collect();
     let client = OauthClient {

@@ -1,4 +1,4 @@
-//! Waits on loopback for the browser that a provider sends back.
+//! Listens on loopback for the provider's OAuth redirect.
 //!
 //! Any page and any local program can reach the port. Only a request that repeats the secret `state` ends the wait.
 
@@ -13,12 +13,12 @@ use tokio::{
     time::timeout,
 };
 
-/// The head of a request. Other servers on loopback share their cookies with this one.
+/// Maximum size of the request headers. They include the cookies of other servers on loopback.
 const HEAD_BYTES_MAX: u64 = 128 << 10;
-/// A browser opens connections that it never uses. Each may take a place for so long.
+/// Browsers open connections that they never use. Each may occupy a slot for this long.
 const HEAD_WAIT: Duration = Duration::from_secs(10);
 const CONNECTIONS_MAX: usize = 64;
-/// The provider's own words in a message.
+/// Maximum length of the provider's text in a message.
 const WORDS_CHARS_MAX: usize = 200;
 
 pub(super) struct Listener {
@@ -27,7 +27,7 @@ pub(super) struct Listener {
     pub(super) address: String,
 }
 
-/// A request that waits for its page.
+/// A request awaiting its response.
 pub(super) struct Visit {
     stream: TcpStream,
     query: HashMap<String, String>,
@@ -71,7 +71,7 @@ impl Listener {
 }
 
 impl Visit {
-    /// Reads the whole head, because a socket that closes with unread bytes takes the page with it.
+    /// Reads all headers, because closing a socket with unread bytes discards the response.
     async fn read(mut stream: TcpStream) -> Option<Self> {
         let mut lines = BufReader::new((&mut stream).take(HEAD_BYTES_MAX)).split(b'\n');
         let first = String::from_utf8(lines.next_segment().await.ok()??).ok()?;
@@ -107,7 +107,7 @@ impl Visit {
              Cache-Control: no-store\r\nConnection: close\r\nContent-Length: {}\r\n\r\n{text}",
             text.len()
         );
-        // The terminal tells the result too.
+        // The result is also printed in the terminal.
         let _ = timeout(HEAD_WAIT, self.stream.write_all(page.as_bytes())).await;
     }
 }

@@ -6,10 +6,10 @@ use althing_protocol::Result;
 use rustix::termios::{LocalModes, OptionalActions, tcgetattr, tcsetattr};
 use std::io::{self, IsTerminal as _, Write as _, stderr, stdin};
 
-/// In UTF-16, with a mark and a line end, the longest secret is still smaller.
+/// Large enough for the longest secret in UTF-16, with a BOM and a newline.
 const FILE_BYTES_MAX: usize = 4 * SECRET_BYTES_MAX;
 
-/// Editors and `echo` add line ends and blank lines, which are no part of the secret.
+/// Strips the newlines and blank lines that editors and `echo` add.
 pub(crate) fn read(file: Option<String>, prompt: &str) -> Result<String> {
     let text = match file.filter(|file| file != "-") {
         Some(file) => Source::File(file).read_text(FILE_BYTES_MAX)?,
@@ -22,7 +22,7 @@ pub(crate) fn read(file: Option<String>, prompt: &str) -> Result<String> {
     Ok(Vec::from_iter(lines).join("\n"))
 }
 
-/// Reads a line that the terminal does not show.
+/// Reads a line with terminal echo off.
 fn ask(prompt: &str) -> io::Result<String> {
     let usual = tcgetattr(stdin())?;
     let mut hidden = usual.clone();

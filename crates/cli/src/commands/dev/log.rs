@@ -1,4 +1,4 @@
-//! The log of the program under development, wherever its kind keeps one.
+//! Follows the log of the program under development. Its source depends on the kind of program.
 
 use super::{Route, Version};
 use crate::{
@@ -25,7 +25,7 @@ enum Tail {
 }
 
 impl Log {
-    /// A log that leaves out the lines that exist already.
+    /// Starts following the log, skipping existing lines.
     pub(super) async fn begin(remote: &Remote, version: &Version) -> Result<Self, Stop> {
         let Version { name, route, .. } = version;
         let tail = match route {
@@ -43,7 +43,7 @@ impl Log {
         (&self.name, self.route) == (&version.name, version.route)
     }
 
-    /// Prints new lines until an error that will not pass.
+    /// Prints new lines until a permanent error occurs.
     pub(super) async fn follow(&mut self, remote: &Remote) -> Outcome {
         loop {
             self.print_news(remote, usize::MAX).await?;

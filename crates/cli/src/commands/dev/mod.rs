@@ -1,4 +1,4 @@
-//! `althing dev`: after each save, build the project, bring it to the node, and print its log.
+//! `althing dev`: after each save, build the project, install it on the node, and print its log.
 
 mod log;
 mod saves;
@@ -48,7 +48,7 @@ pub(crate) struct Args {
     choices: Choices,
 }
 
-/// The ways in which a program comes to a node.
+/// How a program is installed on a node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "lowercase")]
 enum Route {
@@ -66,7 +66,7 @@ struct Version {
     name: String,
     route: Route,
     file: PathBuf,
-    /// Of the file and the manifest.
+    /// Hash of the file and the manifest.
     hash: Hash,
 }
 
@@ -80,7 +80,7 @@ pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
         let built = build(project.dir()).await;
         if let Ok(version) = &built {
             check_flags(version, &args)?;
-            // The log begins before the installation, which may run the program's first lines.
+            // Follow the log before installing, because the installation may already run the program.
             if !log.as_ref().is_some_and(|log| log.is_of(version)) {
                 log = Some(Log::begin(&remote, version).await?);
             }
@@ -112,7 +112,7 @@ pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
     }
 }
 
-/// Opens the project anew, because its manifest may have changed.
+/// Reopens the project, because its manifest may have changed.
 async fn build(dir: &Path) -> Result<Version> {
     let project = Project::open(dir)?;
     let (route, file) = if project.is_script() {
@@ -141,7 +141,7 @@ async fn build(dir: &Path) -> Result<Version> {
     Ok(Version { name: project.name().to_owned(), route, file, hash })
 }
 
-/// No save can mend a wrong flag, so it ends the command.
+/// A wrong flag ends the command, because editing the sources cannot fix it.
 fn check_flags(Version { name, route, .. }: &Version, args: &Args) -> Result<()> {
     match (route, &args.prefix) {
         (Route::Transform, None) => Err(Error::invalid(format!(

@@ -5,7 +5,8 @@ use althing_ingest::{Touched, Watch};
 use althing_packaging::Project;
 use std::path::{Path, PathBuf};
 
-/// Outside `src`, only files with these endings or names count. The command's own output may go to a file there.
+/// Outside `src`, only files with these extensions or names count, since the command's own output may be redirected to
+/// a file there.
 const ENDINGS: [&str; 7] = ["rs", "toml", "wit", "py", "js", "mjs", "ts"];
 const NAMES: [&str; 2] = ["requirements.txt", "package.json"];
 /// Folders that a build or a test writes.
@@ -17,7 +18,7 @@ pub(in crate::commands) struct Saves {
 }
 
 impl Saves {
-    /// Begins to watch `project`, and says so.
+    /// Starts watching `project`, and prints a note.
     pub(in crate::commands) fn of(project: &Project, out: Output) -> Result<Self, Stop> {
         let dir = project.dir().to_owned();
         let watch = Watch::start(&dir, Some(build::out(project)))?;

@@ -1,4 +1,4 @@
-//! The questions to the owner, and the answers by flags or from stdin.
+//! Asks the owner for consent. The answers come from flags or stdin.
 
 use super::named;
 use crate::{output::preview, output::printable, values::file_error};
@@ -6,7 +6,7 @@ use althing_extensions::{Extension, Permit, RequestShown, VersionShown};
 use althing_protocol::{Error, Result};
 use std::io::{IsTerminal as _, stdin};
 
-/// An author's text must not push the node's words off the screen.
+/// An author's text must not push the node's own text off the screen.
 const AUTHOR_CHARS_MAX: usize = 300;
 
 /// The answers of a script.
@@ -121,7 +121,8 @@ fn introduce(name: &str, version: &VersionShown, changes: &[String]) {
     }
 }
 
-/// A granted request gets no question. And a yes to a withheld request undoes an earlier answer.
+/// Reminds the owner of earlier answers: granted requests are not asked again, and approving a withheld one reverses an
+/// earlier refusal.
 fn recall_answers(active: Option<&VersionShown>, staged: &VersionShown) {
     let before = active.map_or(&[][..], |old| &old.requests);
     for (number, request) in (1..).zip(&staged.requests) {

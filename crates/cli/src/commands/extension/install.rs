@@ -64,7 +64,7 @@ pub(in crate::commands) struct Choices {
 }
 
 impl Choices {
-    /// The changes, as operations take them.
+    /// The changed settings, in the form that operations accept.
     pub(super) fn settings(&self) -> BTreeMap<String, Option<String>> {
         let unset = self.unset.iter().map(|key| (key.clone(), None));
         unset.chain(self.set.iter().cloned().map(|(key, value)| (key, Some(value)))).collect()
@@ -124,7 +124,8 @@ pub(super) async fn bring(
     let staged = stage(remote, package).await?;
     let decided = decide(remote, staged, choices).await;
     let name = package.manifest.name.clone();
-    // A version that failed must not go on asking for its owner. After a conflict, another version may be staged.
+    // A failed version must not keep waiting for the owner's consent. After a conflict, the staged version may be a
+    // different one.
     if let Err(error) = &decided
         && !matches!(error.kind, Kind::Unavailable | Kind::Conflict)
         && let Err(error) = remote.send(EXTENSION_DISCARD, &NameInput { name }).await
@@ -197,7 +198,7 @@ pub(super) async fn decide(
     Ok(activated)
 }
 
-/// Prints the result. If a version still waits, the answer of the command is no.
+/// Prints the result. Exits with 1 if a version is still pending.
 pub(super) fn conclude(context: &Context, extension: &Extension) -> Outcome {
     context.out.show(extension, || status(extension))?;
     verdict(extension.staged.is_none())

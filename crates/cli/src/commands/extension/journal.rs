@@ -85,8 +85,8 @@ impl Tail {
         Self { name: name.to_owned(), member: None, last: None }
     }
 
-    /// Prints the last `wanted` of the lines since the last call. Their times cannot tell which those are, because
-    /// the next node has another clock.
+    /// Prints the last `wanted` lines added since the previous call. Timestamps cannot identify them, because the next
+    /// node has a different clock.
     pub(in crate::commands) async fn print_news(
         &mut self,
         remote: &Remote,

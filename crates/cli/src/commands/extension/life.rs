@@ -8,7 +8,7 @@ use althing_extensions::{
 };
 use althing_operations::Op;
 
-/// Digits of an id that name a version.
+/// The shortest id prefix that selects a version.
 const ID_DIGITS_MIN: usize = 6;
 
 /// Go back to an earlier version of an extension; its grants stay as they are

@@ -84,7 +84,7 @@ pub(crate) async fn run(context: &Context, command: Command) -> Outcome {
         Command::Logs(args) => journal::logs(context, &args).await,
         Command::Rekey => grants::rekey(context).await,
     };
-    // An error may repeat the words of a guest.
+    // An error may quote text from a guest.
     if let Err(Stop::Failed(error)) = &mut outcome {
         error.message = printable_lines(&error.message);
     }
@@ -102,7 +102,7 @@ async fn find(remote: &Remote, name: &str) -> Result<Extension> {
     list.extensions.pop().ok_or_else(|| Error::internal("list of extensions: is empty"))
 }
 
-/// A version and its id, for people.
+/// Formats a version and its id.
 fn named(version: &VersionShown) -> String {
     deploy::named(&printable(&version.version), &version.id)
 }

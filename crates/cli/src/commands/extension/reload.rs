@@ -83,7 +83,7 @@ fn project(source: &Path) -> Result<Project> {
     }
 }
 
-/// A reload never adds an extension, also not after a typing error in the manifest's name.
+/// A reload never installs a new extension, even after a typo in the manifest's name.
 async fn package(remote: &Remote, source: &Path, manifest: Option<PathBuf>) -> Result<Package> {
     let package = Files { manifest, ..Files::default() }.package(remote.out, source).await?;
     check_is_installed(remote, &package.manifest.name).await.map(|()| package)

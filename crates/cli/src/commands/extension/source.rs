@@ -1,4 +1,4 @@
-//! From a word on the command line to a package.
+//! Resolves a command-line argument to a package.
 
 use crate::{
     commands::build::component, package::extension::Package, prelude::*, shipped::ShippedPackages,

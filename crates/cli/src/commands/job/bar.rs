@@ -1,4 +1,4 @@
-//! The line on stderr that shows how far jobs are.
+//! The progress bar for jobs, on stderr.
 
 use super::roughly;
 use crate::prelude::*;
@@ -18,7 +18,7 @@ const SAMPLES_MAX: usize = 64;
 /// A note is not repeated while it is among this number of the latest notes.
 const NOTES_MAX: usize = 8;
 
-/// How far several jobs are.
+/// The progress of several jobs.
 #[derive(Clone, Copy, Debug, Default, Serialize)]
 pub(super) struct Tally {
     pub done: u64,
@@ -153,7 +153,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_rate_leaves_out_earlier_work_and_sinks_in_a_standstill() {
+    fn the_rate_ignores_earlier_work_and_drops_during_a_stall() {
         let (mut pace, begun) = (Pace::default(), Instant::now());
         let rates = [(0, 900), (10, 920), (20, 920), (30, 5), (31, 8)]
             .map(|(second, count)| pace.per_second(begun + Duration::from_secs(second), count));

@@ -6,7 +6,7 @@ use althing_jobs::Usage;
 use althing_node::api::JOBS_TYPES;
 use althing_operations::jobs::{JobType, JobTypes, JobWork};
 
-/// Two names that are this much alike differ by a slip of the hand.
+/// At this similarity, a name counts as a typo of another.
 const LIKENESS_MIN: f64 = 0.7;
 
 pub(super) async fn ask(remote: &Remote) -> Result<Answer<JobTypes>> {
@@ -39,7 +39,7 @@ fn compare(known: &JobType, work: &JobWork) -> Result<(), String> {
     usage.check(work.inputs.len(), work.places.len()).map_err(|error| error.message)
 }
 
-/// Only a host command tells its usage.
+/// Only a host command declares its usage.
 pub(super) fn usage(known: &JobType) -> Option<Usage> {
     serde_json::from_value(known.schema.as_ref()?.get(Usage::KEYWORD)?.clone()).ok()
 }

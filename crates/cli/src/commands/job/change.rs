@@ -83,7 +83,7 @@ pub(super) async fn run(context: &Context, args: Args, change: Change) -> Outcom
 
 async fn select(remote: &Remote, filter: &Filter, change: Change) -> Result<Vec<u64>> {
     if let Some(name) = &filter.group {
-        // A misspelt group must not pass for a group without open jobs.
+        // A misspelt group must not look like a group without open jobs.
         remote.send(JOBS_GROUP, &NameInput { name: name.clone() }).await?;
     }
     let (mut ids, mut next) = (Vec::new(), None);

@@ -1,4 +1,4 @@
-//! Waiting for jobs. A wait outlasts the absence of the node, as the jobs do.
+//! Waits for jobs. Like the jobs themselves, a wait survives a node outage.
 
 use super::{bar::Bar, list::PAGE_JOBS, plain, show};
 use crate::prelude::*;
@@ -12,10 +12,10 @@ use serde::{Serialize, de::DeserializeOwned};
 use std::time::{Duration, Instant};
 
 const PAUSE_MIN: Duration = Duration::from_millis(10);
-/// The longest pause between two questions.
+/// The longest poll interval.
 pub(super) const PAUSE_MAX: Duration = Duration::from_millis(500);
 
-/// Asks a node again and again.
+/// Polls a node.
 pub(super) struct Follower<'a> {
     remote: &'a Remote,
     pub bar: Bar,
@@ -93,7 +93,7 @@ impl<'a> Follower<'a> {
     }
 }
 
-/// Waits for the end of a job. Only the answer goes to stdout, and the exit code names the end.
+/// Waits for a job to end. Only its answer goes to stdout, and the exit code reflects its final state.
 pub(super) async fn job(out: Output, remote: &Remote, id: u64) -> Outcome {
     let follower = Follower::new(remote, Bar::spinner(out));
     let job = loop {

@@ -57,7 +57,7 @@ pub(crate) struct Uninstall {
 }
 
 pub(super) async fn run(context: &Context, args: Args) -> Outcome {
-    // A node that is down should not cost a build first.
+    // Connect first, to avoid a wasted build if the node is down.
     let remote = context.remote().await?;
     let (name, document) = install(&remote, args).await?;
     context.out.show(&document, || {
@@ -65,7 +65,7 @@ pub(super) async fn run(context: &Context, args: Args) -> Outcome {
     })
 }
 
-/// Gives the name of the task, and the answer for `--json`.
+/// Returns the task's name and the output for `--json`.
 pub(crate) async fn install(remote: &Remote, args: Args) -> Result<(ProgramId, Value)> {
     let file = component(remote.out, ShippedPackages::TASKS, &args.source).await?;
     let Package { name, bytes, metadata } =

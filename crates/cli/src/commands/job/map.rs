@@ -24,9 +24,9 @@ use std::{
 
 /// The JSON of one call stays well below the size of an envelope.
 const CALL_BYTES_MAX: usize = limits::ENVELOPE_BYTES_MAX / 8;
-/// Failures that the command names.
+/// Maximum failures listed.
 const NAMED_MAX: u64 = 10;
-/// Each refused request is an entry of the log, so the tries at a full queue become rare.
+/// Each refused request costs a log entry, so back off while the queue is full.
 const FULL_PAUSE_MAX: Duration = Duration::from_secs(30);
 
 /// Submit one job for each file in a folder, and show the progress
@@ -180,7 +180,7 @@ impl<'a> Run<'a> {
         Ok(())
     }
 
-    /// Asks for up to `count` jobs. Gives whether the queue is full.
+    /// Submits up to `count` jobs. Returns whether the queue is full.
     async fn send(&mut self, count: usize) -> Result<bool> {
         let mut bytes = 0;
         let requests = self.unsent.iter().take(count).map(|one| self.mapping.request(one));
@@ -220,7 +220,7 @@ impl<'a> Run<'a> {
         if self.foreign.is_empty() {
             return Ok(());
         }
-        // The counts do not tell whether the last open jobs are foreign.
+        // The counts do not show whether the remaining open jobs belong to this run.
         let mut open = Vec::new();
         let visit = |job: ShownJob| open.extend(job.state.is_open().then_some(job.id));
         self.follower.each(&self.mapping.group, None, visit).await?;
@@ -251,7 +251,7 @@ impl<'a> Run<'a> {
         Tally { done: others - open, failed, cancelled, left: open + self.unsent.len() as u64 }
     }
 
-    /// The bar estimates. The summary looks at each job that is not done.
+    /// The bar is only an estimate. The summary checks each job that is not done.
     async fn finish(mut self) -> Result<Summary> {
         let counts = self.poll().await?;
         let failed = self.count(JobState::Dead, counts.dead, self.before.dead).await?;

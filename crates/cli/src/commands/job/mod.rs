@@ -91,7 +91,7 @@ pub(crate) async fn run(context: &Context, command: Command) -> Outcome {
     }
 }
 
-/// Reads a flag as the enum whose JSON has these words.
+/// Parses a flag as the enum whose JSON names are `words`.
 pub(super) fn one_of<T: DeserializeOwned + Clone + Send + Sync + 'static>(
     words: impl IntoIterator<Item = &'static str>,
 ) -> impl TypedValueParser<Value = T> {
@@ -108,7 +108,7 @@ fn roughly(duration: Duration) -> String {
     Vec::from_iter(output::duration(duration.as_secs()).split(' ').take(2)).join(" ")
 }
 
-/// Text of a job for a terminal. Only tabs and line ends keep their effect.
+/// Escapes a job's text for a terminal, except for tabs and newlines.
 fn plain(text: &str) -> String {
     let line = |line: &str| Vec::from_iter(line.split('\t').map(printable)).join("\t") + "\n";
     text.lines().map(line).collect()

@@ -116,7 +116,7 @@ fn described(rules: &JobRules) -> String {
     fields(&pairs)
 }
 
-/// In words, so that a user sees if the name of a type was read as a label.
+/// Describes a selector, so the user notices if a type name was read as a label.
 fn meaning(selector: &str) -> String {
     match selector {
         "*" => "all jobs".to_owned(),

@@ -1,4 +1,4 @@
-//! `althing job show`, and the words for one job.
+//! `althing job show`, and the formatting of a job.
 
 use crate::{commands::names::Names, prelude::*};
 use althing_node::api::realm::JOBS_SHOW;
@@ -71,7 +71,7 @@ pub(super) fn work(work: &JobWork) -> Vec<(&'static str, String)> {
     pairs
 }
 
-/// The paths that the result put.
+/// The paths that the job wrote.
 pub(super) fn written(job: &ShownJob) -> impl Iterator<Item = String> {
     let more = (job.written_count as usize).saturating_sub(job.written.len());
     job.written.iter().cloned().chain((more > 0).then(|| format!("{more} more")))

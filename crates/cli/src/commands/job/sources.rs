@@ -85,7 +85,7 @@ impl Mapping {
         Ok(Self { group, work, code, over, to, recipe })
     }
 
-    /// The capsules to work on. With `endings`, only the capsules whose names end so, in any case.
+    /// The capsules to process. With `endings`, only those whose names have one of these suffixes, ignoring case.
     pub(super) async fn sources(
         &self,
         follower: &Follower<'_>,
@@ -113,8 +113,8 @@ impl Mapping {
         Ok(sources)
     }
 
-    /// Cancels the open jobs for former versions of `sources` or of the code: such a job could end
-    /// last, and overwrite the new result. Gives the other open jobs of the group.
+    /// Cancels the open jobs for older versions of `sources` or of the code, which could finish last and overwrite the
+    /// new result. Returns the group's other open jobs.
     pub(super) async fn cancel_outdated(
         &self,
         follower: &Follower<'_>,
@@ -177,7 +177,7 @@ impl Mapping {
     }
 }
 
-/// 128 bits, whatever the order of the fields.
+/// A 128-bit hash that is independent of field order.
 fn digest(mut value: Value) -> String {
     value.sort_all_objects();
     blake3::hash(value.to_string().as_bytes()).to_hex()[..32].to_owned()

@@ -78,7 +78,7 @@ pub(super) async fn run(context: &Context, args: Args) -> Outcome {
     context.defer(JOBS_DISPATCH, &input)?;
     let remote = context.remote().await?;
     if args.wait {
-        // A caller who may not see jobs learns that before a job exists.
+        // Fail before creating a job if the caller may not see jobs.
         remote.send(JOBS_LIST, &ListInput { limit: Some(1), ..Default::default() }).await?;
     }
     args.work.check(&remote, &mut input.work).await?;
@@ -100,7 +100,7 @@ pub(super) async fn run(context: &Context, args: Args) -> Outcome {
     Ok(())
 }
 
-/// A missing input is no error: the capsule may arrive before a worker takes the job.
+/// A missing input is not an error: the capsule may arrive before a worker takes the job.
 async fn note_missing_inputs(out: Output, remote: &Remote, input: &DispatchInput) {
     if out.json() || !input.after.is_empty() {
         return;

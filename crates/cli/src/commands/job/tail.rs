@@ -1,4 +1,4 @@
-//! The logs and the ends of all jobs of one type, as they come.
+//! Follows the logs and outcomes of all jobs of one type.
 
 use super::plain;
 use crate::{output::printable_lines, prelude::*};
@@ -6,7 +6,7 @@ use althing_node::api::realm::{JOBS_LIST, JOBS_LOGS};
 use althing_operations::jobs::{JobState, ListInput, LogsInput, ShownJob};
 use std::collections::BTreeMap;
 
-/// Follows the newest jobs of a type: as many as one page of the list has.
+/// Follows the newest page of jobs of a type.
 pub(in crate::commands) struct Tail {
     job_type: String,
     seen: BTreeMap<u64, Seen>,
@@ -25,7 +25,7 @@ impl Tail {
         Self { job_type: job_type.to_owned(), seen: BTreeMap::new() }
     }
 
-    /// Prints the news of the last `wanted` jobs that have any.
+    /// Prints updates for the last `wanted` jobs that have changed.
     pub(in crate::commands) async fn print_news(
         &mut self,
         remote: &Remote,

@@ -7,7 +7,7 @@ use althing_operations::jobs::JobWork;
 use althing_protocol::{json, limits::JOB_SPEC_BYTES_MAX, parser_words};
 use serde_json::Map;
 
-/// A file may have indents, and two bytes a character.
+/// Allows for indentation and two bytes per character.
 const ARGUMENTS_BYTES_MAX: usize = 8 * JOB_SPEC_BYTES_MAX;
 
 #[derive(Debug, clap::Args)]
@@ -110,7 +110,7 @@ fn object(source: &Source) -> Result<Map<String, Value>> {
              files with --input. The command line of a WASI command goes after `--`"
         ))
     })?;
-    // serde takes a field that comes twice, and drops one of its values.
+    // serde accepts a duplicate field, and drops one of its values.
     json::parse("arguments", text.as_bytes())?;
     Ok(arguments)
 }

@@ -1,18 +1,18 @@
 //! The checks before a key loses its rights.
 //!
-//! The realm itself only keeps some key that may grant. That key may be `local`, which dies with its machine, or a
-//! key that nobody has. So these checks count only the founders that a person can be expected to have.
+//! The realm only ensures that some key can still grant. That key may be `local`, which is lost with its machine, or a
+//! key that nobody has. These checks therefore count only the founder keys that a person is likely to hold.
 
 use crate::{commands::rights::Rights, prelude::*};
 use althing_node::{api::NAME_LIST, outputs::node::Named};
 use althing_protocol::PublicKey;
 
-/// The founders of a realm that the user can reach.
+/// The founder keys available to the user.
 #[derive(Debug)]
 pub(super) struct Founders {
-    /// Those of the keystore, then the recovery key.
+    /// The keys in the keystore, then the recovery key.
     held: Vec<PublicKey>,
-    /// The founder of the genesis, if the key still may grant. It may lie on another machine, or be lost.
+    /// The genesis founder, if it can still grant. It may be on another machine, or lost.
     first: Option<PublicKey>,
     names: Vec<Named>,
 }
@@ -29,7 +29,7 @@ impl Founders {
 
     /// A founder that remains without `key`.
     pub(super) fn other_than(&self, key: &PublicKey) -> Option<PublicKey> {
-        // A key at hand is never given up for one that may be lost.
+        // Never give up an available key for one that may be lost.
         let first = self.first.filter(|_| !self.held.contains(key));
         self.held.iter().copied().chain(first).find(|other| other != key)
     }

@@ -67,11 +67,11 @@ impl Wish {
     }
 }
 
-/// A new recovery key, on its way to paper.
+/// A new recovery key that has yet to be written down.
 pub(crate) struct Paper(SecretKey);
 
 impl Paper {
-    /// A key if a person reads stdout. In a journal or a script's log, the words would be no secret.
+    /// Generates a key only if a person is reading stdout. The words would leak in a journal or a script's log.
     pub(crate) fn for_terminal(context: &Context) -> Result<Option<Self>> {
         (stdout().is_terminal() && !context.out.json()).then(|| generate().map(Self)).transpose()
     }
@@ -80,19 +80,19 @@ impl Paper {
         self.0.public()
     }
 
-    /// The words for people. [`words::read`] takes this text as it is.
+    /// Formats the words for display. [`words::read`] accepts this text unchanged.
     pub(crate) fn sheet(&self) -> Result<Zeroizing<String>> {
         Ok(Zeroizing::new(format!("{ADVICE}\n\n{}\n", *words::sheet(&words::of(&self.0)?))))
     }
 
-    /// Adds the key and its words to the document of a command.
+    /// Adds the key and its words to a command's JSON output.
     pub(crate) fn add_to(&self, document: &mut Value) -> Result<()> {
         document["recovery"] = self.public().to_string().into();
         document["words"] = words::of(&self.0)?.join(" ").into();
         Ok(())
     }
 
-    /// A closed stdout is no failure for other commands. Here it has swallowed the only copy of the words.
+    /// Other commands ignore a closed stdout. Here it is an error, because the only copy of the words is lost.
     pub(crate) fn unseen(stop: Stop, remedy: &str) -> Stop {
         let reason = match stop {
             Stop::Failed(error) => error.message,

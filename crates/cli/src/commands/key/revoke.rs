@@ -34,7 +34,7 @@ pub(super) async fn run(context: &Context, args: &Args) -> Outcome {
     founders.refuse_keys_of_nodes(&args.key, &key)?;
     founders.keep_one(&rights, &args.key, &key)?;
 
-    // The programs go first, because the key may be the signer. Their failure must not keep the key alive.
+    // Transfer the programs first, because the key may be the signer. A failure must not prevent the revocation.
     let heir = founders.other_than(&key);
     let programs = pass_programs(&remote, &key, heir).await;
     let taken = rights::take(&remote, &key).await?;
@@ -47,7 +47,7 @@ pub(super) async fn run(context: &Context, args: &Args) -> Outcome {
         true => format!("key {} has no grant, no role and no program", args.key),
         false => format!("revoked key {}: {}", args.key, taken.in_words()),
     };
-    // The search of a long log takes its time.
+    // Print this now, because searching a long log is slow.
     context.out.say([vec![done], notes.clone()].concat().join("\n"))?;
 
     let changes = audit::changes_of(&remote, &key, args.since.unwrap_or(0)).await;
@@ -60,7 +60,7 @@ pub(super) async fn run(context: &Context, args: &Args) -> Outcome {
     context.out.show(&document, || format!("\n{}", changes.text(&names)))
 }
 
-/// Gives the programs of `key` to `heir`. Gives their ids.
+/// Transfers the programs of `key` to `heir`. Returns their ids.
 async fn pass_programs(
     remote: &Remote,
     key: &PublicKey,

@@ -13,7 +13,7 @@ use althing_client::{Keystore, outbox::Outbox};
 use althing_node::outputs::programs::Program;
 use althing_protocol::PublicKey;
 
-/// Of a key's name, so many characters begin the names of its successor and its former key.
+/// How much of a key's name is used as the prefix for the names of its new and old keys.
 const STEM_CHARS_MAX: usize = 40;
 
 /// Move the grants, roles and programs of a key to a new key
@@ -118,7 +118,7 @@ impl<'a> Old<'a> {
         if is_held { Ok(()) } else { self.founders.keep_one(&self.rights, self.name, &self.key) }
     }
 
-    /// Makes the new key, or finds the key of a rotation that was cut off.
+    /// Creates the new key, or reuses the one from an interrupted rotation.
     fn make_successor(&self, keys: &Keystore, successor: &str) -> Result<PublicKey> {
         if keys.show(self.name).ok() != Some(self.key) {
             return Err(Error::not_found(format!(

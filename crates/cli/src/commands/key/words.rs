@@ -10,7 +10,7 @@ const WORDS: usize = 24;
 const WORDS_PER_LINE: usize = 4;
 /// The first letters tell the words of the list apart, and metal plates have no room for more.
 const LETTERS_MIN: usize = 4;
-/// A word of the list is suggested for a word with at most so many wrong letters.
+/// The most wrong letters for which a word from the list is still suggested.
 const TYPOS_MAX: usize = 2;
 
 /// The words of `key`, in order.
@@ -68,7 +68,7 @@ fn ask() -> Result<Zeroizing<String>> {
     }
 }
 
-/// Each word of `text`, with the number that stands before it. A line that begins with `#` is a comment.
+/// Each word of `text`, with its preceding number. A line that begins with `#` is a comment.
 fn entries(text: &str) -> Vec<(Option<usize>, &str)> {
     let lines = text.split(['\n', '\r']).filter(|line| !line.trim_start().starts_with('#'));
     let (mut entries, mut number) = (Vec::new(), None);
@@ -105,7 +105,7 @@ fn parse(text: &str) -> Result<SecretKey, String> {
     Ok(SecretKey::from_seed(seed))
 }
 
-/// The word of the list that `typed` is or begins. `typed` is word number `n`.
+/// The list word that equals or starts with `typed`, which is word number `n`.
 fn listed(n: usize, typed: &str) -> Result<&'static str, String> {
     let list = Language::English.word_list().iter().copied();
     let is_meant =
@@ -135,13 +135,13 @@ mod tests {
     }
 
     #[test]
-    fn the_words_are_those_of_the_standard() {
+    fn the_words_match_bip39() {
         let words = of(&SecretKey::from_seed(&[0; 32])).unwrap();
         assert_eq!(words, [vec!["abandon"; 23], vec!["art"]].concat());
     }
 
     #[test]
-    fn every_way_to_write_the_words_gives_the_key() {
+    fn all_input_formats_yield_the_same_key() {
         for seed in 0..20 {
             let key = SecretKey::from_seed(blake3::hash(&[seed]).as_bytes());
             let words = of(&key).unwrap();
@@ -161,7 +161,7 @@ mod tests {
     }
 
     #[test]
-    fn a_mistake_is_named() {
+    fn errors_identify_the_mistake() {
         let with = |last: &str| public(&format!("{}{last}", "abandon ".repeat(23))).unwrap_err();
         assert!(with("").starts_with("expected 24 words, got 23"));
         assert!(with("art art").starts_with("expected 24 words, got 25"));

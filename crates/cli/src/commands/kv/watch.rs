@@ -8,7 +8,7 @@ use althing_operations::text::{changed_key, decode_base64};
 use futures::StreamExt;
 use std::time::Duration;
 
-/// Until the node is asked again after the connection broke.
+/// Delay before reconnecting.
 const ASK_AGAIN: Duration = Duration::from_secs(1);
 
 /// Print each change of a key, or of all keys with a prefix, until Ctrl-C
@@ -59,7 +59,7 @@ pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
     }
 }
 
-/// The node that is asked, as the user knows it.
+/// The connection state last reported to the user.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Node {
     /// It has not answered yet. An error then ends the command.
@@ -68,7 +68,7 @@ enum Node {
     Away,
 }
 
-/// Prints changes until the connection ends. The outer error is one of printing.
+/// Prints changes until the connection ends. The outer error is an output failure.
 async fn follow(context: &Context, watch: &mut Watch, node: &mut Node) -> Result<Result<()>, Stop> {
     let asked = watch.from;
     let opened = async {

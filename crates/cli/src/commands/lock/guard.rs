@@ -21,16 +21,16 @@ use tokio::{
 
 /// The first argument of a guard. The path of its orders and the command follow.
 const ARGUMENT: &str = "--guard-of-lock";
-/// Exit codes, as a shell has them.
+/// The shell's conventional exit codes.
 const CANNOT_RUN: u8 = 126;
 const NOT_FOUND: u8 = 127;
 const SIGNALLED: i32 = 128;
 const KILLED: u8 = 137;
 
-/// The end of a command.
+/// When to terminate the command.
 #[derive(Clone, Copy, Debug, Default, Serialize, Deserialize)]
 pub(super) struct Deadline {
-    /// The uptime of SIGTERM.
+    /// The uptime at which SIGTERM is sent.
     pub(super) term: Duration,
     /// SIGKILL comes this much later.
     pub(super) grace: Duration,
@@ -51,12 +51,12 @@ pub(super) struct Orders {
 
 impl Orders {
     pub(super) fn send(&self, order: Order) {
-        // Without the order, the guard keeps its deadline.
+        // If the write fails, the guard keeps its current deadline.
         let _ = (&self.writer).write_all(format!("{}\n", serde_json::json!(order)).as_bytes());
     }
 }
 
-/// A guard, as `althing lock` sees it.
+/// The handle that `althing lock` has to a guard.
 pub(super) struct Guard(tokio::process::Child);
 
 impl Guard {
@@ -145,7 +145,7 @@ async fn next(orders: &mut Lines<BufReader<pipe::Receiver>>) -> Option<Order> {
     serde_json::from_str(&orders.next_line().await.ok()??).ok()
 }
 
-/// The command, as the guard sees it.
+/// The guard's handle to the command.
 struct Running {
     pid: Pid,
     /// The exit code of its first process.
@@ -154,7 +154,7 @@ struct Running {
 }
 
 impl Running {
-    /// Says whether a process is left.
+    /// Reaps exited processes, and returns whether any remain.
     fn reap(&mut self) -> bool {
         descendants::reap(|pid, status| {
             if pid == self.pid {

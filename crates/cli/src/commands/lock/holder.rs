@@ -18,9 +18,9 @@ use tokio::time::{sleep, timeout};
 
 /// If a release gets no answer, this many more nodes are asked.
 const RELEASE_RETRIES: u32 = 2;
-/// Between two polls of a name that is held, and between two tries of a node that is offline.
+/// The interval for polling a held name, and for retrying an offline node.
 const PAUSE: Duration = Duration::from_millis(100);
-/// Between two polls, after several lost races.
+/// The poll interval after several lost races.
 const PAUSE_MAX: Duration = Duration::from_secs(4);
 /// The longest wait for one node. Then the next node is asked.
 const ANSWER_WAIT_MAX: Duration = Duration::from_secs(10);
@@ -45,7 +45,7 @@ impl<'a> Holder<'a> {
         leases::check_ttl(ttl_us)?;
         let input =
             AcquireInput { name: args.name.clone(), ttl_us: Some(ttl_us), note: args.note()? };
-        // A connection that signs holds the key's kept session, which the command may need.
+        // A signing connection holds the key's persistent session, which the command may need.
         let client = Some(context.remote().await?.client).filter(|it| it.author().is_none());
         let mut link =
             Link { context, client, lock_folder: LockFolder::take(context), turn: 0, acquires: 0 };
@@ -128,7 +128,7 @@ impl<'a> Holder<'a> {
                 Err(error) if error.kind == Kind::Unavailable && retries < RELEASE_RETRIES => {
                     retries += 1
                 }
-                // The try without an answer has ended the lease.
+                // An earlier, unanswered attempt has already released the lease.
                 Err(error) if retries > 0 && is_about_lease(&error) => break,
                 answer => return answer,
             }
@@ -172,7 +172,7 @@ struct Link<'a> {
 }
 
 impl Link<'_> {
-    /// Acquires a free name. Gives the fence, and the uptime at which the call was sent.
+    /// Acquires a free name. Returns the fence, and the uptime at which the call was sent.
     async fn take(&mut self, input: &AcquireInput) -> Result<(u64, Duration)> {
         let (name, wait) = (&input.name, ANSWER_WAIT_MAX);
         let found = self.ask(LEASES_GET, &LeasesGetInput { name: name.clone() }, wait).await?;

@@ -72,7 +72,7 @@ pub(crate) struct Args {
 }
 
 impl Args {
-    /// Ends with a random mark, by which this process knows its own lease.
+    /// Ends with a random marker, so this process can recognize its own lease.
     fn note(&self) -> Result<String> {
         let mark = format!(" #{:016x}", RandomState::new().hash_one(process::id()));
         let room = limits::NAME_BYTES_MAX - mark.len();

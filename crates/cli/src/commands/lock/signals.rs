@@ -26,8 +26,8 @@ pub(super) fn catch() -> io::Result<impl Stream<Item = Signal> + Unpin> {
     Ok(caught)
 }
 
-/// Whether a key of the terminal may have sent the signal. The command then has the signal already, and many
-/// programs take a second Ctrl-C as an order to skip their clean-up.
+/// Whether a key press in the terminal may have sent the signal. If so, the command has already received it, and many
+/// programs skip their cleanup on a second Ctrl-C.
 pub(super) fn is_from_terminal(signal: Signal) -> bool {
     const GROUP: usize = 5;
     const FOREGROUND_GROUP: usize = 8;

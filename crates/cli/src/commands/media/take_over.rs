@@ -1,4 +1,4 @@
-//! `althing media take-over`: closes the thumbnails that version 0.1 of the extension `photos` left open.
+//! `althing media take-over`: protects the thumbnails that version 0.1 of the `photos` extension left exposed.
 //!
 //! The nodes cannot do this by themselves, because only an owner may destroy a file.
 
@@ -53,7 +53,7 @@ struct OpenThumbnail {
 
 pub(super) async fn run(context: &Context, remote: &Remote, args: &Args) -> Outcome {
     context.refuse_key("sidecars")?;
-    // This refuses a caller that is no owner, before anything is changed.
+    // Rejects a non-owner before anything is changed.
     trash::count(remote, &all_versions(THUMBNAILS)).await?;
     let found = open_thumbnails(remote).await?;
     let count = counted(found.len() as u64, "thumbnail");
@@ -78,10 +78,10 @@ pub(super) async fn run(context: &Context, remote: &Remote, args: &Args) -> Outc
     }
     let batch = Batch::new(remote.out, None);
     batch.run("took over", found, async |thumbnail, _| thumbnail.take_over(remote).await).await?;
-    // The extension goes last, so `althing status` keeps asking after a run that was cut off.
+    // Remove the extension last, so `althing status` keeps prompting after an interrupted run.
     if let Some(old) = &old {
         remote.send(EXTENSION_REMOVE, old).await?;
-        // Its jobs ran until now.
+        // Its jobs may have written more thumbnails meanwhile.
         for thumbnail in open_thumbnails(remote).await? {
             thumbnail.take_over(remote).await?;
         }

@@ -1,4 +1,4 @@
-//! `--later`: the commands that take the flag, and their way into the outbox.
+//! `--later`: which commands accept the flag, and how they are queued in the outbox.
 
 use crate::{cli::Cli, prelude::*};
 use althing_client::shell_word;

@@ -118,7 +118,7 @@ async fn flush(context: &Context, outbox: &Outbox) -> Outcome {
             "command": report.id, "title": report.command.title, "output": report.output,
             "state": if report.output.is_some() { "done" } else { "unknown" },
         });
-        // If nobody reads, the flush goes on: `| head` must not leave half of the commands behind.
+        // Keep flushing if stdout is closed: `| head` must not leave half of the commands unsent.
         if printed.is_ok() {
             printed = context.out.item(&item, || line(outbox, &report));
         }

@@ -18,7 +18,7 @@ impl Proposal {
         Policy::parse(&source.read_text(POLICY_BYTES_MAX)?).map_err(|error| error.at(source.name()))
     }
 
-    /// Sends the images of `policy`, and gives the input for setting or testing it.
+    /// Uploads the images of `policy`, and returns the input for setting or testing it.
     pub(super) async fn upload(&self, remote: &Remote, policy: &Policy) -> Result<PolicySetInput> {
         // All files are read first, so that a missing one leaves no upload behind on the node.
         let mut modules = BTreeMap::new();

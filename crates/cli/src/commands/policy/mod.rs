@@ -17,7 +17,7 @@ use althing_transforms::{Policy, Transform, Trigger};
 use clap::builder::{NonEmptyStringValueParser, TypedValueParser as _};
 use std::{path::Path, time::Duration};
 
-/// `set` waits no longer for its trial, because the first capsule may be a film.
+/// Timeout for the trial run in `set`, because the first capsule may be a film.
 const TRIAL_TIME_MAX: Duration = Duration::from_secs(20);
 
 /// Set how files are stored, and which programs change them
@@ -99,7 +99,7 @@ async fn set(context: &Context, proposal: &Proposal) -> Outcome {
     })
 }
 
-/// Sets `policy`, and tries it on one file. Gives the index of its entry.
+/// Sets `policy`, and tries it on one file. Returns the index of its entry.
 async fn store(remote: &Remote, proposal: &Proposal, policy: &Policy) -> Result<Option<u64>> {
     let input = proposal.upload(remote, policy).await?;
     let index = remote.transact(POLICY_SET, &input).await?;
@@ -111,7 +111,7 @@ async fn store(remote: &Remote, proposal: &Proposal, policy: &Policy) -> Result<
         let input = proposal.upload(remote, policy).await?;
         remote.send(POLICY_TEST, &PolicySetInput { samples_max: Some(1), ..input }).await
     };
-    // The policy is set, so a trial that cannot run is no error.
+    // The policy is already set, so ignore a trial that cannot run.
     if !policy.transform.is_empty()
         && let Ok(Ok(trial)) = tokio::time::timeout(TRIAL_TIME_MAX, trial).await
     {

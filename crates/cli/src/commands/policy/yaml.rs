@@ -75,7 +75,7 @@ fn block(transform: &Transform) -> String {
     lines.join("\n    ")
 }
 
-/// `text` as a scalar that neither YAML nor a terminal takes for anything else.
+/// Quotes `text` as a scalar that is safe for both YAML and a terminal.
 fn quoted(text: &str) -> String {
     let escape = |c| match c {
         '"' | '\\' => format!("\\{c}"),

@@ -2,7 +2,7 @@
 use super::*;
 
 #[test]
-fn what_is_not_ready_is_an_error_that_says_why() {
+fn a_failed_image_is_an_error_with_its_reason() {
     let after = |state, reason: Option<&str>| {
         let reason = reason.map(Into::into);
         is_ready("abc", &ImageStatus { state, reason, ..ImageStatus::default() })
@@ -44,7 +44,7 @@ fn the_wait_lasts_while_a_member_makes_progress() {
 }
 
 #[test]
-fn a_member_that_only_comes_and_goes_ends_the_wait_and_is_named() {
+fn a_flapping_member_times_out_and_is_named() {
     let (mut after, reports) = (wait(), ["member 2 gives no status", "member 2 links it"]);
     for minute in 0..=10 {
         after(minute, &[reports[minute as usize % 2]]).unwrap();

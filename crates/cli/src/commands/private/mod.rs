@@ -94,7 +94,7 @@ pub(crate) async fn run(context: &Context, command: Command) -> Outcome {
     context.out.show(&json!({ "path": path, "notes": notes }), || notes.join("\n"))
 }
 
-/// The folder that a person means. A prefix that matches no file would protect nothing.
+/// Normalizes the folder that the user typed. A prefix that matches no file would protect nothing.
 fn folder(typed: &str) -> Result<String> {
     let path = format!("/{}", prefix::read(typed)?.trim_matches('/'));
     let is_odd = |name: &str| ["", ".", ".."].contains(&name);
@@ -160,9 +160,9 @@ async fn give(remote: &Remote, grants: &[Grant]) -> Result<()> {
     rights::submit(remote, &Vec::from_iter(grants.iter().map(sys::grant))).await.map(drop)
 }
 
-/// Gives the path as the grants have it.
+/// Returns the path as stored in the grants.
 async fn open(remote: &Remote, rights: &Rights, typed: &str, now_us: u64) -> Result<String> {
-    // The opening of a path that was stored with a star must not open the folder above it.
+    // Opening a path that was stored with a `*` must not open its parent folder.
     let is_stored = rights.grants.iter().any(|(_, it)| it.prefix == typed.as_bytes());
     let meant = if is_stored { typed.to_owned() } else { prefix::read(typed)? };
     let is_meant = |prefix: &[u8]| {

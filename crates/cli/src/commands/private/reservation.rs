@@ -9,7 +9,7 @@ use althing_operations::text::shell_word;
 use althing_protocol::{SYS, grant::reservations, v1::Grant};
 use std::collections::BTreeSet;
 
-/// Lets the path of the new exclusive grant outlast it. Gives notes for the grant's giver.
+/// Keeps the path of a new exclusive grant closed after the grant ends. Returns notes for the user.
 pub(in crate::commands) async fn reserve(
     remote: &Remote,
     names: &Names,
@@ -36,7 +36,7 @@ pub(in crate::commands) async fn reserve(
     Ok(notes)
 }
 
-/// Keeps the private paths of the grants `ids` closed, before these grants are revoked. Gives a note for each path.
+/// Keeps the private paths of the grants `ids` closed. Call it before revoking them. Returns a note for each path.
 ///
 /// A failure is only a note, because it must not keep a stolen key alive.
 pub(in crate::commands) async fn keep(
@@ -71,7 +71,7 @@ pub(in crate::commands) async fn keep(
     paths.into_iter().filter_map(note).collect()
 }
 
-/// A tidying of grants must not open a folder.
+/// Cleaning up grants must not open a folder.
 pub(in crate::commands) fn refuse_reservation(id: u64, grant: &Grant) -> Result<()> {
     if !grant.is_reservation() {
         return Ok(());

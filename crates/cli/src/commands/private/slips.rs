@@ -1,4 +1,4 @@
-//! Commands that would show private things to more people than their user expects.
+//! Detects commands that would expose private data to more people than the user expects.
 
 use super::reserves_reads;
 use crate::{commands::rights::Rights, context::Remote, prelude::printable};
@@ -24,7 +24,7 @@ fn has(folder: &str, path: &str) -> bool {
 /// The notes on a move or a copy across the border of a private folder.
 ///
 /// # Errors
-/// `conflict` for the move of a whole private folder into the open. Its user means to rename the folder.
+/// `conflict` if a whole private folder would move to an open path. The user probably wants to rename it.
 pub(crate) async fn of_transfer(
     remote: &Remote,
     from: &str,
@@ -61,8 +61,8 @@ pub(crate) async fn of_transfer(
     })
 }
 
-/// To whatever has copied a file here, the file is missing after a move. Only `ingest` knows better.
-/// For a folder, its first files decide.
+/// After a move, the tool that copied the file here sees it as missing. Only `ingest` handles that. For a folder,
+/// checks its first files.
 async fn source_note(remote: &Remote, path: &str) -> Option<String> {
     let input = ListInput { prefix: path.into(), recursive: true, ..ListInput::default() };
     let files = remote.send(CAPSULE_LIST, &input).await.ok()?.capsules;

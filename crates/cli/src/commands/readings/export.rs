@@ -6,12 +6,12 @@ use althing_node::outputs::readings::HistoryOutput;
 use althing_readings::api::{HistoryInput, READINGS_HISTORY};
 use std::time::{Duration, SystemTime};
 
-/// Values of one answer.
+/// Values per response.
 const PAGE_VALUES: u64 = 5_000;
-/// So much of the history is asked for at once, if all values are wanted.
+/// The time span per request when exporting all values.
 const PAGE_US: u64 = 60 * MINUTE_US;
 const MINUTE_US: u64 = 60_000_000;
-/// One question skips so much empty time. For a longer time, the node would read summaries, not the measured values.
+/// The longest gap that one request skips. For a longer span, the node would read summaries instead of raw values.
 const SKIP_US: u64 = 80 * PAGE_US;
 
 /// Print the history of series, value by value
@@ -51,7 +51,7 @@ pub(super) async fn run(remote: &Remote, args: Args) -> Outcome {
     if is_csv {
         remote.out.bytes(csv::HEAD.as_bytes())?;
     }
-    // One value less than there is room for: the first step may begin before the time.
+    // Leave room for one extra value: the first step may begin before the start time.
     let every_us = args.every.map(|every| every.as_micros() as u64);
     let page_us = every_us.map_or(PAGE_US, |every| every.saturating_mul(PAGE_VALUES - 1));
     for series in &args.series {
@@ -60,7 +60,7 @@ pub(super) async fn run(remote: &Remote, args: Args) -> Outcome {
         // Where values are dense, a look ahead would only make the node read them twice.
         let mut is_in_gap = false;
         while from_us < args.to {
-            // If the long question fails, the pages give the values or the reason.
+            // If the look-ahead fails, the normal requests return the values or the error.
             if is_in_gap
                 && every_us.is_none()
                 && (from_us - args.from).is_multiple_of(SKIP_US)
@@ -90,8 +90,8 @@ pub(super) async fn run(remote: &Remote, args: Args) -> Outcome {
     Ok(())
 }
 
-/// Whether several values fell into one step. Released nodes do not say so. There, a range of values gives it away,
-/// except at a whole minute, where it may be the summary of expired values.
+/// Whether several values were merged into one step. Released nodes do not report this, so infer it from differing min
+/// and max, except at a whole minute, which may summarize expired values.
 fn has_merged_values(page: &HistoryOutput) -> bool {
     let mut rows = page.times_us.iter().zip(page.min.iter().zip(&page.max));
     page.merged
@@ -109,7 +109,7 @@ async fn history(
     remote.send(READINGS_HISTORY, &input).await
 }
 
-/// Tells a series without values in this time from one that there never was.
+/// Distinguishes a series with no values in this range from one that never existed.
 async fn check_series(remote: &Remote, args: &Args, series: &str) -> Outcome {
     let known = read(remote, None).await?;
     if let Some(reading) = known.readings.iter().find(|reading| reading.series == series) {

@@ -1,4 +1,4 @@
-//! Writes a person's correction, and waits until the extension has taken it in.
+//! Writes a user's correction, and waits until the extension has applied it.
 
 use super::{currency, day, entry, list, stored::Summary};
 use crate::prelude::*;
@@ -9,7 +9,7 @@ use std::time::{Duration, Instant};
 /// The namespace of corrections.
 const CORRECTION: &str = "receipts_correction";
 const NAME_CHARS_MAX: usize = 120;
-/// An extension that reads a pile of scans comes to the correction later than this.
+/// An extension with a backlog of scans takes longer than this to reach the correction.
 const PATIENCE: Duration = Duration::from_secs(5);
 const PAUSE: Duration = Duration::from_millis(50);
 
@@ -55,7 +55,7 @@ fn name(text: &str) -> Result<String, String> {
         .ok_or_else(|| format!("must be 1 to {NAME_CHARS_MAX} characters long"))
 }
 
-/// Takes `12.50` and `12,50`. `1.234` and `1,234` have two readings each.
+/// Accepts `12.50` and `12,50`. `1.234` and `1,234` are ambiguous.
 fn amount(text: &str) -> Result<String, String> {
     let digits = text.strip_prefix('-').unwrap_or(text);
     let (whole, part) = digits.split_once(['.', ',']).unwrap_or((digits, "0"));

@@ -141,7 +141,7 @@ pub(super) async fn csv(context: &Context, filter: &Filter) -> Outcome {
         }
     }
     unread::note(context, &remote).await?;
-    // The mark at the beginning tells a spreadsheet that the text is UTF-8.
+    // The BOM tells a spreadsheet that the text is UTF-8.
     let mut lines = format!("\u{feff}{}\r\n", COLUMNS.join(","));
     lines.extend(receipts.iter().map(|receipt| line(receipt)));
     context.out.bytes(lines.as_bytes())

@@ -108,12 +108,12 @@ fn day(text: &str) -> Result<String, String> {
     exists.then(|| text.into()).ok_or_else(|| fault.into())
 }
 
-/// Whether `date` lies in the period `last` or before it.
+/// Whether `date` is in or before the period `last`.
 fn is_until(date: &str, last: &str) -> bool {
     date <= last || date.starts_with(last)
 }
 
-/// A missing date is only in the range without ends.
+/// A missing date matches only an unbounded range.
 fn is_within(date: Option<&str>, from: Option<&str>, to: Option<&str>) -> bool {
     from.is_none_or(|from| date.is_some_and(|date| date >= from))
         && to.is_none_or(|to| date.is_some_and(|date| is_until(date, to)))

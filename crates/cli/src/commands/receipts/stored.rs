@@ -73,7 +73,7 @@ pub(super) struct Receipt {
     pub model: Option<Advice>,
 }
 
-/// The part that a model had in a reading.
+/// What a model contributed to reading a receipt.
 #[derive(Default, Deserialize)]
 #[serde(default)]
 pub(super) struct Advice {

@@ -8,7 +8,7 @@ use althing_extensions::{
 };
 use althing_vdfs::api::{UnreadInput, VDFS_COUNT_UNREAD};
 
-/// The endings that the extension passes over; see `packages/extensions/receipts/src/worker.rs`.
+/// The file extensions that are skipped; see `packages/extensions/receipts/src/worker.rs`.
 const OTHER_ENDINGS: [&str; 9] =
     ["json", "txt", "md", "csv", "ini", "db", "tmp", "part", "crdownload"];
 const MISSING: &str = "the extension is missing: run `althing extension install receipts`";

@@ -101,7 +101,7 @@ impl Job {
     }
 }
 
-/// Makes `file`, whole or not at all, and gives its size. None for the mark of a folder.
+/// Writes `file` atomically, and returns its size. `None` for a folder marker.
 fn write(found: &Extraction, capsule: &Archived, file: &Path) -> Result<Option<u64>> {
     if capsule.path.ends_with('/') {
         return Ok(None);
@@ -131,7 +131,7 @@ fn write(found: &Extraction, capsule: &Archived, file: &Path) -> Result<Option<u
         bytes += chunk.len() as u64;
     }
     let modified = UNIX_EPOCH + Duration::from_micros(capsule.modified_us);
-    // Some file systems take no times.
+    // Some file systems do not support timestamps.
     drop(temporary.as_file().set_modified(modified));
     temporary.as_file().sync_data().map_err(failed)?;
     temporary.persist(file).map_err(|error| failed(error.error))?;

@@ -23,7 +23,7 @@ pub(super) async fn run(context: &Context) -> Outcome {
     }
 }
 
-/// Outlasts a node that stops and starts again.
+/// Survives a node restart.
 async fn watch(context: &Context, screen: Option<&Screen>) -> Outcome {
     let (mut remote, mut printed) = (None, String::new());
     let mut ticks = interval(EVERY);
@@ -55,7 +55,7 @@ async fn watch(context: &Context, screen: Option<&Screen>) -> Outcome {
     }
 }
 
-/// After a failure, the next call connects anew: a node that starts again may have another port.
+/// Reconnects after a failure, because a restarted node may have a different port.
 async fn ask(context: &Context, connection: &mut Option<Remote>) -> Result<Report> {
     let remote = match connection.take() {
         Some(remote) => remote,
@@ -66,7 +66,7 @@ async fn ask(context: &Context, connection: &mut Option<Remote>) -> Result<Repor
     Ok(latest)
 }
 
-/// The words that change only if a person would notice a difference.
+/// A summary that changes only when the difference matters to the user.
 fn gist(report: &Report) -> String {
     let member = format!("Member {}.", super::member(&report.status, None));
     match &report.house {
@@ -86,7 +86,7 @@ fn now() -> String {
     humantime::format_rfc3339_seconds(std::time::SystemTime::now()).to_string()
 }
 
-/// The terminal's second screen. Dropping it brings back the first screen and the cursor.
+/// The terminal's alternate screen. Dropping it restores the main screen and the cursor.
 struct Screen;
 
 impl Screen {

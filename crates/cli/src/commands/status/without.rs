@@ -75,7 +75,7 @@ mod tests {
     }
 
     #[test]
-    fn a_removal_is_offered_only_for_a_machine_that_is_away_and_takes_nothing_with_it() {
+    fn removal_is_offered_only_for_an_offline_machine_if_nothing_is_lost() {
         let offers = |effect: Option<(EffectKind, &str)>, away: &[u64]| {
             let effect = effect.map(|(kind, part)| Effect {
                 kind,

@@ -1,4 +1,4 @@
-//! The token of a guest: its chosen files, and the positions in them.
+//! Guest tokens: the shared files, and their GPS positions.
 
 use super::New;
 use crate::{
@@ -63,7 +63,7 @@ pub(super) fn grants(
     link.grants(positions, |path| presets::copies(existing, GUEST, path, now_us))
 }
 
-/// Notes on the shared paths that have no files, which is usually a slip.
+/// Warns about shared paths that have no files, which usually means a typo.
 pub(super) async fn empty_paths(remote: &Remote, args: &New, folder: &str) -> Vec<String> {
     let mut notes = Vec::new();
     for path in chosen(args).unwrap_or(&[folder.to_owned()]) {

@@ -1,6 +1,6 @@
-//! A token that every node of the realm takes.
+//! Issues a token that every node of the realm accepts.
 //!
-//! It is made here, and nobody keeps it unless it is for S3: the realm learns the name and the grants of its key.
+//! The token is generated locally and not stored, unless it is for S3. The realm learns only its key's name and grants.
 
 use super::{New, guest, lifetime, s3};
 use crate::{
@@ -38,7 +38,7 @@ pub(super) enum Names {
     Voters,
 }
 
-/// Makes the token and its grants. If a grant is refused, nothing stays.
+/// Creates the token and its grants. Undoes everything if a grant is refused.
 ///
 /// # Errors
 /// `denied` without the grants for giving roles and grants.
@@ -95,7 +95,7 @@ async fn allow(remote: &Remote, args: &New, key: &str) -> Result<Vec<String>> {
             notes.extend(doubts::of_role(remote, role).await);
             remote.send(ROLE_ADD, &RoleInput { role: role.clone(), key: key.into() }).await?;
         }
-        // A role has no path, and older nodes let no member of a role end. So the token gets copies.
+        // A role has no path, and role membership cannot expire on older nodes, so copy its grants to the token.
         Some(role) => {
             let (rights, now_us) = (Rights::of(remote).await?, lifetime::now_us(remote).await);
             if role == presets::GUEST {
@@ -124,11 +124,11 @@ async fn allow(remote: &Remote, args: &New, key: &str) -> Result<Vec<String>> {
     Ok(notes)
 }
 
-/// Takes away the sealed secret of `key`, its grants, and then its roles. Gives notes for a new token
-/// of the same person.
+/// Removes the sealed secret of `key`, its grants, and then its roles. Returns notes for giving the same person a new
+/// token.
 ///
 /// # Errors
-/// When one of them cannot be taken away.
+/// Fails if one of them cannot be removed.
 pub(super) async fn end(remote: &Remote, key: &str) -> Result<Vec<String>> {
     s3::forget(remote, key).await?;
     let (rights, public) = (Rights::of(remote).await?, key.parse()?);
@@ -143,7 +143,7 @@ pub(super) async fn end(remote: &Remote, key: &str) -> Result<Vec<String>> {
     Ok(notes)
 }
 
-/// Leads to the members that join later: the realm's address, with its authority in the place of a key.
+/// A contact that also reaches future members: the realm's address, with its authority instead of a key.
 fn contact_of_realm(shown: &AddressShown) -> Option<Contact> {
     let address = shown.url.as_ref()?.strip_prefix("https://")?.to_owned();
     Some(Contact { address, key: shown.authority_id.as_ref()?.parse().ok()? })

@@ -1,7 +1,7 @@
-//! The end of a token that every node takes.
+//! The expiry of realm-wide tokens.
 //!
-//! A token without an end of its own ends with its last grant. So a command that changes its roles or revokes its
-//! ended grants first makes that end its own.
+//! A token with no explicit expiry ends with its last grant. A command that changes its roles or revokes its expired
+//! grants therefore makes that expiry explicit first.
 
 use crate::{
     commands::rights::{self, Rights},
@@ -19,7 +19,7 @@ pub(crate) async fn now_us(remote: &Remote) -> u64 {
     log_time.unwrap_or_else(|| UNIX_EPOCH.elapsed().unwrap_or_default().as_micros() as u64)
 }
 
-/// The token of `subject` and its end, if it has one.
+/// The token of `subject` and its expiry, if it has one.
 async fn ending(remote: &Remote, subject: &str) -> Result<Option<(Listed, u64)>> {
     // A caller that may give grants may not always see the tokens.
     let Some(list) = remote.send_if_offered(TOKEN_LIST).await? else { return Ok(None) };
@@ -29,10 +29,10 @@ async fn ending(remote: &Remote, subject: &str) -> Result<Option<(Listed, u64)>>
     Ok(token.and_then(|token| token.ends_us.filter(|us| *us > 0).map(|us| (token, us))))
 }
 
-/// The end of a new grant or role of `subject`: that of its token.
+/// The expiry for a new grant or role of `subject`, which is its token's expiry.
 ///
 /// # Errors
-/// `conflict` when the token has ended.
+/// `conflict` if the token has expired.
 pub(crate) async fn of_new_right(remote: &Remote, subject: &str) -> Result<Option<u64>> {
     match ending(remote, subject).await? {
         Some((token, ends_us)) if token.has_ended => Err(Error::conflict(format!(
@@ -44,13 +44,13 @@ pub(crate) async fn of_new_right(remote: &Remote, subject: &str) -> Result<Optio
     }
 }
 
-/// Gives the token of `key` this end, unless it has an earlier one.
+/// Sets the expiry of the token of `key`, unless it has an earlier one.
 pub(crate) async fn fix(remote: &Remote, key: &PublicKey, ends_us: u64) -> Result<()> {
     let add = sys::role_add(&member(&TokenRole::End(ends_us).role(), key));
     rights::submit(remote, &[add]).await.map(drop)
 }
 
-/// If `subject` is a token that has ended, lets that end outlast the token's grants.
+/// If `subject` is an expired token, keeps it expired after its grants are gone.
 pub(in crate::commands) async fn keep_ended(
     remote: &Remote,
     rights: &Rights,
@@ -62,7 +62,7 @@ pub(in crate::commands) async fn keep_ended(
     if token.has_ended && lacks_own_end { fix(remote, &key, ends_us).await } else { Ok(()) }
 }
 
-/// Moves the token's own end to `ends_us`, if that is later. Gives a note if it did.
+/// Extends the token's expiry to `ends_us`, if that is later. Returns a note if it did.
 pub(crate) async fn extend(remote: &Remote, subject: &str, ends_us: u64) -> Result<Option<String>> {
     let Some((token, _)) = ending(remote, subject).await?.filter(|(_, us)| *us < ends_us) else {
         return Ok(None);

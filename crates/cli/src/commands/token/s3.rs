@@ -36,7 +36,7 @@ pub(super) async fn new(remote: &Remote, args: &New) -> Outcome {
     })
 }
 
-/// Puts the secret into the realm, and into its file if there is to be one.
+/// Stores the secret in the realm, and in the `--out` file if given.
 async fn keep(remote: &Remote, args: &New, issued: &Issued) -> Result<()> {
     let (key, secret) = (&issued.key, issued.token.secret());
     remote.transact(TOKEN_SEAL, &SealInput { token: secret.to_owned(), sign: false }).await?;

@@ -14,7 +14,7 @@ use indicatif::ProgressBar;
 use std::path::Path;
 use tokio::sync::OnceCell;
 
-/// README tries these, so they come first.
+/// The README uses these, so they come first.
 const IN_README: [&str; 3] = ["counter", "ledger", "bme280"];
 /// Each of these holds an interpreter, which takes long to compile, so they come last.
 const WITH_INTERPRETER: [&str; 2] = ["counter-js", "counter-python"];
@@ -40,7 +40,7 @@ enum Item<'a> {
     Plugin(Folder, Shipped),
     Rules(&'a Board<'a>),
     Program(&'static str),
-    /// A package that README has its reader install. It is only built, so that the reader need not wait.
+    /// A package that the README tells the reader to install. It is only built, so that the reader need not wait.
     Prebuilt {
         folder: &'static str,
         name: &'static str,

@@ -47,7 +47,7 @@ pub(super) async fn run(remote: &Remote, args: &Args, yes: bool) -> Outcome {
     }
     let target = |item: &Item| item.path.replacen(&from, &to, 1);
     let mut checked = BTreeSet::new();
-    // The mark of a folder has no policy.
+    // A folder marker has no policy.
     for item in items.iter().filter(|item| !item.path.ends_with('/')) {
         if checked.insert(&item.policy) {
             check_policies(remote, &item.path, &target(item)).await?;

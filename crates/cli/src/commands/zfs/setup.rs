@@ -17,7 +17,7 @@ use althing_node::{
 use althing_operations::{api::KV_PUT, sys::PutInput};
 use althing_protocol::{SYS, capsules::MOUNTS};
 
-/// The number of the semantics that brings holds and mounts.
+/// The semantics version that introduced holds and mounts.
 const SEMANTICS_MIN: u32 = 2;
 
 pub(super) async fn provide(remote: &Remote, yes: bool) -> Outcome {
@@ -63,8 +63,8 @@ async fn current_setup(remote: &Remote) -> Result<(Option<Vec<u8>>, Option<Progr
     Ok((mounted, programs.into_iter().find(|row| row.program == PROGRAM)))
 }
 
-/// `althing packages install` deploys our program without a mount. Each machine builds other bytes, so the
-/// manifest tells whether the program is ours.
+/// `althing packages install` deploys our program without a mount. Builds differ between machines, so identify it by
+/// its manifest.
 fn check_is_shipped(program: &Program) -> Result<()> {
     let shipped = shipped::all()?.into_iter().find(|package| package.name == PROGRAM);
     let description = shipped.map(|package| package.manifest.description);

@@ -1,4 +1,4 @@
-//! `althing extension`: questions, upgrades, signatures and rotations. The manual follows the usual way.
+//! `althing extension`: consent prompts, upgrades, signatures and rotations. The manual covers the normal path.
 
 mod watch;
 
@@ -118,7 +118,7 @@ fn a_mistake_names_its_remedy_and_installs_nothing() {
 }
 
 #[test]
-fn each_command_takes_a_raw_module_for_an_extension() {
+fn each_command_accepts_a_raw_module_as_an_extension() {
     let house = House::new();
     package(&house, "1", &[], "nop");
     let write = |fields: &str| {

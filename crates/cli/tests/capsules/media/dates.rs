@@ -23,7 +23,7 @@ fn video(frame_bytes: usize, created: u32) -> Vec<u8> {
         .concat()
 }
 
-/// A HEIF file whose Exif data lies behind a megabyte of pixels, as Samsung's phones write it.
+/// A HEIF file whose Exif data follows a megabyte of pixels, as Samsung's phones write it.
 fn heif_with_late_exif() -> Vec<u8> {
     const OFFSET: u32 = 1 << 20;
     let start = PHOTO.windows(6).position(|bytes| bytes == b"Exif\0\0").unwrap();

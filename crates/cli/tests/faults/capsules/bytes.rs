@@ -1,4 +1,4 @@
-//! The bytes that were put come back, or an error does.
+//! A read returns the stored bytes or an error.
 
 use super::{MIB, alone, flip, noise};
 use crate::capsules::HttpClients as _;
@@ -116,7 +116,7 @@ async fn one_upload_more_than_the_limit_is_refused() {
 }
 
 #[tokio::test]
-async fn of_two_writers_of_one_path_one_wins_whole() {
+async fn one_of_two_concurrent_puts_wins_intact() {
     let node = alone(&[]).await;
     let (http, both) = (node.http(), [4, 5].map(|seed| noise(seed, 8 * MIB)));
     thread::scope(|scope| {

@@ -1,4 +1,4 @@
-//! A collection frees space, and takes nothing that is needed.
+//! Garbage collection frees space, and deletes nothing that is needed.
 
 use super::{MIB, alone, noise};
 use crate::{
@@ -11,7 +11,7 @@ use serde_json::json;
 use std::{fs, thread};
 
 #[tokio::test]
-async fn chunks_stay_for_a_second_path_and_a_snapshot_and_a_restore_names_those_that_went() {
+async fn a_second_path_or_a_snapshot_keeps_chunks_and_a_restore_reports_missing_ones() {
     let mut node = alone(&[]).await;
     let http = node.http();
     http.put("/a", &noise(1, 16 * MIB)).ok();
@@ -48,7 +48,7 @@ async fn a_missing_list_of_chunks_stops_the_collection() {
 }
 
 #[tokio::test]
-async fn a_put_at_one_node_keeps_the_chunks_that_it_found_from_the_collections_of_all() {
+async fn a_put_protects_reused_chunks_from_gc_on_all_nodes() {
     let mut cluster = Cluster::of(3).await;
     let [one, two, _] = [0, 1, 2].map(|place| cluster.machines[place].http());
     let bytes = noise(3, 2 * MIB);

@@ -27,7 +27,7 @@ impl Http {
         self.try_call("action:program.call.v1", call)
     }
 
-    /// Counts to the end, and compares the answer with `bytes`. Gives the last entry.
+    /// Counts to the end, and compares the result with `bytes`. Returns the last entry.
     #[track_caller]
     fn count_all(&self, path: &str, bytes: &[u8]) -> u64 {
         let steps = std::iter::repeat_with(|| self.count_step(path, 6 * MIB).json());
@@ -68,7 +68,7 @@ async fn waits_for_the_book(machine: &mut Machine) {
     .await;
 }
 
-/// A number of `/proc/PID/FILE`.
+/// Reads a number from `/proc/PID/FILE`.
 fn kernel_says(machine: &Machine, file: &str, name: &str) -> usize {
     let text = fs::read_to_string(machine.process().join(file)).unwrap();
     let line = text.lines().find_map(|line| line.strip_prefix(name)).unwrap();
@@ -110,7 +110,7 @@ async fn all_nodes_agree_through_damage_restarts_and_collections() {
     cluster.agree().await;
     http.gc();
     assert!(cluster.machines.iter().all(|machine| machine.stored() < MIB));
-    // Both run the entries again, although no shelf has the book.
+    // Both replay the entries, although the book is no longer stored as a file.
     cluster.machines[2].kill();
     cluster.machines[2].start().await;
     cluster.agree_on_leader().await;
@@ -251,7 +251,7 @@ fn observer(member: &User, is_granted: bool) -> (User, Running) {
     (hub, node)
 }
 
-/// Waits until the member has signed the chains that the hub has, behind a new key.
+/// Writes a key, and waits until the member has signed the same chains as the hub has.
 fn follows(hub: &User, member: &User, value: &str) {
     member.says(&["kv", "put", "/lamp", value]);
     let index = member.json(&["status"])["index"].as_u64().unwrap();
@@ -284,7 +284,7 @@ fn an_observer_runs_the_entries_with_the_keys_and_goes_light_without_them() {
     follows(&light, &member, "dim");
     let said = light.says(&["status"]);
     assert!(said.contains("--light") && said.contains("sys/get_keys"), "{said}");
-    // After a kill, the log has entries whose results nobody tells again.
+    // After a kill, the log has entries whose results are not sent again.
     drop(running);
     let _node = start(&light, &["up", "--listen", "127.0.0.1:0"]);
     follows(&light, &member, "bright");

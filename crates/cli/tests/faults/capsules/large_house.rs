@@ -85,7 +85,7 @@ async fn puts_and_collections_go_on_without_two_of_the_first_three_members() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_member_that_was_passed_over_finishes_no_old_put_and_shares_no_old_chunk() {
+async fn a_skipped_member_finishes_no_old_put_and_shares_no_old_chunk() {
     let mut cluster = house(4, &[SOON_GONE]).await;
     let ([first, last], bytes) = ([0, 3].map(|at| cluster.machines[at].http()), noise(1, 2 * MIB));
     first.put("/stays", b"text").ok();

@@ -27,7 +27,7 @@ use std::{
 const MIB: usize = 1 << 20;
 const UPPERCASE: &str = include_str!("../../../../../packages/transforms/uppercase/uppercase.wat");
 
-/// Bytes that neither shrink nor repeat.
+/// Incompressible, non-repeating bytes.
 pub(crate) fn noise(seed: u64, length: usize) -> Vec<u8> {
     let mut bytes = vec![0; length];
     StdRng::seed_from_u64(seed).fill_bytes(&mut bytes);
@@ -40,7 +40,7 @@ pub(crate) async fn alone(settings: &[&str]) -> Machine {
     machine
 }
 
-/// A transform of ABI v0 that runs `code` for each chunk, and gives the first `$len` bytes of the chunk.
+/// An ABI v0 transform that runs `code` for each chunk, and returns the chunk's first `$len` bytes.
 fn transform(code: &str) -> String {
     format!(
         r#"(module (memory (export "memory") 1) (global $calls (mut i32) (i32.const 0))
@@ -142,7 +142,7 @@ impl Http {
         self.capsule(path, &["--upload-file", file.path().to_str().unwrap()])
     }
 
-    /// Removes a capsule for good, so that the trash hides no fault of a collection.
+    /// Removes a capsule permanently, so that the trash cannot mask a garbage collection bug.
     pub(crate) fn remove(&self, path: &str) {
         self.capsule(path, &["-X", "DELETE"]).ok();
         self.empty_trash();
@@ -171,7 +171,7 @@ impl Http {
             .sum()
     }
 
-    /// Empties the trash, and gives the bytes that a collection frees then.
+    /// Empties the trash, collects garbage, and returns the bytes freed.
     pub(crate) fn gc(&self) -> u64 {
         self.empty_trash();
         self.sum("action:capsule.gc.v1", "freed_bytes")
@@ -227,7 +227,7 @@ impl Http {
     }
 }
 
-/// The clients of HTTP that a machine has.
+/// A machine's HTTP clients.
 pub(crate) trait HttpClients {
     /// The caller `local`.
     fn http(&self) -> Http;

@@ -11,8 +11,8 @@ use serde_json::{Value, json};
 use std::{collections::BTreeSet, fs, process::Command};
 use wit_component::{ComponentEncoder, StringEncoding, embed_component_metadata};
 
-/// The answer lies at 2,048: its tag, the scheme at 4, `require` at 8, `spread-by` at 24, the compression at 36 and
-/// the encryption at 38. Before the code of a folder runs, the answer is `replicate 2`.
+/// The result is at offset 2,048: its tag, the scheme at 4, `require` at 8, `spread-by` at 24, the compression at 36
+/// and the encryption at 38. It is `replicate 2` before a folder's code runs.
 const FOLDERS: [(char, &str); 12] = [
     ('t', "unreachable"),
     ('l', "(loop $next (br $next))"),
@@ -89,7 +89,7 @@ pub(crate) async fn place(cluster: &Cluster, prefix: &str, scheme: &str) {
     cluster.running().http().set_policy(prefix, policy);
 }
 
-/// Does `put`, and gives the new files of each machine, once `count` machines have each new chunk.
+/// Runs `put`, and returns each machine's new files once `count` machines have each new chunk.
 async fn written(cluster: &Cluster, count: usize, put: impl FnOnce()) -> Vec<Vec<Part>> {
     let all = || cluster.machines.iter().map(parts);
     let old: BTreeSet<_> = all().flatten().map(|part| part.chunk).collect();
@@ -121,7 +121,7 @@ fn explain(machine: &Machine, path: &str) -> Value {
 }
 
 #[tokio::test]
-async fn the_disks_follow_the_answer_and_no_program_stops_a_put() {
+async fn storage_follows_the_decision_and_no_program_blocks_a_put() {
     let room = |name| Machine::new(&[&format!("node.labels={{room=\"{name}\"}}")]);
     let mut machines = ["loft"; 3].map(room);
     let s3 = format!("{}:9000", machines[0].address);
@@ -181,7 +181,7 @@ async fn constraints_and_packing_are_followed(cluster: &Cluster) {
     }
     http.set_policy("/chacha", json!({"placement": "unruly", "encryption": "none"}));
     http.set_policy("/none/open", json!({"placement": "unruly", "encryption": "none"}));
-    // The same bytes each time: a chunk of another packing must not be shared.
+    // The same bytes each time: chunks with different compression or encryption must not be shared.
     let text = "a secret that repeats ".repeat(1_000);
     // The third and the fourth byte of a chunk name its compression and its cipher.
     for (path, packing) in

@@ -12,8 +12,8 @@ use std::{
     thread,
 };
 
-/// Notes in `NOTES/flushed` what each flush below `capsules` makes last: the size of a file, or the names in a folder.
-/// A flush fails if its path matches the target of the symbolic link `NOTES/fail`.
+/// Records in `NOTES/flushed` what each flush under `capsules` makes durable: a file's size, or a folder's names. A
+/// flush fails if its path matches the target of the symbolic link `NOTES/fail`.
 const NOTING: &str = r#"
 #include <dirent.h>
 #include <errno.h>
@@ -118,7 +118,7 @@ async fn each_acknowledged_file_outlives_failed_flushes_and_a_power_cut() {
         }
         drop(ended);
         acknowledged.extend(ends.iter().take(40).map(Option::unwrap));
-        // From here on, no new folder lasts. A second put into such a folder must not rely on the first one.
+        // From here on, no new folder is durable. A second put into such a folder must not rely on the first one.
         symlink("*/chunks", &fail).unwrap();
         acknowledged.extend(ends.iter().take(80).flatten());
         machine.kill();

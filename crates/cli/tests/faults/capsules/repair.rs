@@ -20,7 +20,7 @@ fn health(http: &Http) -> Value {
     serde_json::from_slice(&reply.body).unwrap_or_default()
 }
 
-/// Waits for a health that passes `test`, and gives it.
+/// Waits for a health report that passes `test`, and returns it.
 async fn until_health(http: &Http, what: &str, test: impl Fn(&Value) -> bool) -> Value {
     let mut last = Value::Null;
     until(what, async || {
@@ -39,8 +39,8 @@ pub(super) fn wait(machine: &Machine) -> Value {
     machine.user.json(&["capsule", "health", "--wait", "--within", "2m"])
 }
 
-/// For each way in which chunks lie on the running machines, like `2+1` or `3 copies`, the number of such chunks.
-/// A stripe with a missing or a doubled shard has the list of its files in place of a name.
+/// Counts the chunks on the running machines by layout, like `2+1` or `3 copies`. A stripe with a missing or duplicate
+/// shard is keyed by its list of files instead.
 pub(super) fn census(cluster: &Cluster) -> BTreeMap<String, usize> {
     let mut chunks = BTreeMap::<_, Vec<_>>::new();
     for (place, machine) in cluster.machines.iter().enumerate().filter(|(_, it)| it.runs()) {
@@ -112,7 +112,7 @@ async fn shards_outlive_a_lost_disk_a_gone_member_and_a_member_that_leaves() {
     assert!(http.gc() > 3 * 40_000);
     assert_census(&cluster, &[("2+1", 16)]);
 
-    // The disk goes while the node runs.
+    // The disk disappears while the node runs.
     let before = disk(&cluster.machines[1]);
     fs::remove_dir_all(cluster.machines[1].data().join("capsules")).unwrap();
     wait(&cluster.machines[0]);
@@ -148,7 +148,7 @@ async fn shards_outlive_a_lost_disk_a_gone_member_and_a_member_that_leaves() {
     // The old disk has a shard of a capsule that is gone meanwhile.
     http.remove(&files[15].0);
     cluster.machines[2].start().await;
-    // The health waits for no member that is gone.
+    // The health check does not wait for a member that is gone.
     until_health(&http, "the member is back", |it| it["members"][2]["state"] == "answers").await;
     wait(&cluster.machines[0]);
     assert!(census(&cluster)["2+1"] == 15 && parts(&cluster.machines[2]).len() > 1);
@@ -169,7 +169,7 @@ async fn shards_outlive_a_lost_disk_a_gone_member_and_a_member_that_leaves() {
 }
 
 #[tokio::test]
-async fn no_copy_goes_before_all_shards_are_there_and_lost_capsules_have_names() {
+async fn copies_stay_until_all_shards_exist_and_lost_capsules_are_listed() {
     const RATE: usize = 2 * MIB;
     let rate = format!("capsules.background_bytes_per_second={RATE}");
     let mut cluster = Cluster::with(3, &[&rate]).await;
@@ -229,7 +229,7 @@ async fn no_copy_goes_before_all_shards_are_there_and_lost_capsules_have_names()
 }
 
 #[tokio::test]
-async fn a_new_member_takes_its_share_once_the_answer_has_lasted() {
+async fn a_new_member_takes_its_share_once_the_decision_is_stable() {
     let mut cluster = Cluster::of(1).await;
     let http = cluster.machines[0].http();
     place(&cluster, "/cold", "1").await;

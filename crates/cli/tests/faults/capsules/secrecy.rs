@@ -1,4 +1,4 @@
-//! No way leads around a policy, and no byte is readable without the keys.
+//! A policy cannot be bypassed, and nothing is readable without the keys.
 
 use super::{UPPERCASE, alone};
 use crate::capsules::HttpClients as _;
@@ -15,14 +15,14 @@ fn lies_on_disk(node: &Machine, text: &str) -> bool {
 }
 
 #[tokio::test]
-async fn no_plaintext_lies_in_the_data_directory_unless_the_policy_says_so() {
+async fn no_plaintext_is_stored_unless_the_policy_says_so() {
     let node = alone(&[]).await;
     let http = node.http();
     http.set_transform("/t", "on-read", UPPERCASE);
     http.set_policy("/open", json!({"encryption": "none"}));
     http.put("/open/a", SECRET.as_bytes()).ok();
     assert!(lies_on_disk(&node, SECRET));
-    // Neither dedupe nor a move may keep the chunk that lies in the clear.
+    // Neither dedupe nor a move may reuse the unencrypted chunk.
     http.put("/t/a", SECRET.as_bytes()).ok();
     http.call("action:capsule.move.v1", json!({"from": "/open/a", "to": "/t/b"}));
     http.gc();
@@ -93,7 +93,7 @@ async fn keys_that_the_owner_deletes_come_back_from_the_spare_copy() {
 }
 
 #[tokio::test]
-async fn another_machine_reads_only_as_far_as_the_imported_keys_go() {
+async fn another_machine_reads_only_files_whose_keys_were_imported() {
     let mut old = alone(&[]).await;
     let exports = ["/early", "/late"].map(|path| {
         old.http().call("action:keys.rotate.v1", json!({}));

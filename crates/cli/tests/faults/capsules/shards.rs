@@ -38,7 +38,7 @@ fn all_parts(cluster: &Cluster) -> Vec<Part> {
     cluster.machines.iter().flat_map(parts).collect()
 }
 
-/// Puts a capsule, and gives the files of each of its stripes, by index.
+/// Puts a capsule, and returns the files of each of its stripes, by index.
 async fn put_stripes(cluster: &Cluster, path: &str, bytes: &[u8]) -> Vec<Vec<PathBuf>> {
     let (http, before) = (cluster.machines[0].http(), all_parts(cluster));
     http.put(path, bytes).ok();
@@ -68,7 +68,7 @@ fn without(files: &[&PathBuf], work: impl FnOnce()) {
     files.iter().zip(saved).for_each(|(file, bytes)| fs::write(file, bytes).unwrap());
 }
 
-/// The bytes that the node takes from other nodes to give `expected`.
+/// The bytes that the node fetches from other nodes to serve `expected`.
 fn traffic(http: &Http, path: &str, expected: &[u8]) -> usize {
     let before = http.metric("peer_received_bytes_total");
     assert!(http.get(path).ok() == expected, "{path} has other bytes");
@@ -76,7 +76,7 @@ fn traffic(http: &Http, path: &str, expected: &[u8]) -> usize {
 }
 
 #[tokio::test]
-async fn four_of_six_shards_give_every_byte_and_three_name_the_capsule() {
+async fn four_of_six_shards_suffice_and_with_three_the_error_names_the_capsule() {
     let mut cluster = Cluster::of(3).await;
     for _ in 0..3 {
         cluster.add_as("learner", Machine::new(&[])).await;
@@ -210,7 +210,7 @@ async fn a_bucket_keeps_shards_and_a_full_disk_fails_no_put() {
         assert!(one.get("/coded/own").ok() == bytes && two.get("/coded/own").ok() == bytes);
     });
 
-    // The realm does not know that this disk takes nothing, so the layout names its member.
+    // The realm does not know that this disk rejects writes, so the layout includes its member.
     let scratch = cluster.machines[2].data().join("capsules/scratch");
     fs::remove_dir_all(&scratch).unwrap();
     fs::write(&scratch, b"").unwrap();

@@ -1,6 +1,6 @@
 //! Six nodes are killed at random during puts, deletes, snapshots, moves and repairs.
 //!
-//! `ALTHING_FAULT_ROUNDS` sets the number of kills, and `ALTHING_FAULT_SEED` repeats a run's lots.
+//! `ALTHING_FAULT_ROUNDS` sets the number of kills, and `ALTHING_FAULT_SEED` repeats a run's random choices.
 
 use super::{
     Http, HttpClients as _, noise,
@@ -40,7 +40,7 @@ impl Shared {
     }
 }
 
-/// Writes at random nodes. Gives the paths that must be readable, each with the seed of its bytes.
+/// Writes at random nodes. Returns the paths that must be readable, each with the seed of its bytes.
 fn write(nodes: &[Http], mut lots: Lots, shared: &Shared) -> BTreeMap<String, u64> {
     let (mut live, mut kept) = (BTreeMap::<String, u64>::new(), BTreeMap::new());
     for seed in (0..).take_while(|_| !shared.ends.load(Ordering::Relaxed)) {

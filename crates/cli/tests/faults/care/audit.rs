@@ -14,9 +14,9 @@ fn summaries(user: &User, filters: &[&str]) -> Vec<String> {
     records(user, filters).iter().map(summary).collect()
 }
 
-/// The key `camera` gets a grant, puts two photos, and loses the grant. Gives the grant's id.
+/// The key `camera` gets a grant, puts two photos, and loses the grant. Returns the grant's id.
 fn camera_puts_photos(user: &User) -> u64 {
-    // The released binary takes no name of a key in a grant.
+    // The released binary does not accept key names in grants.
     let camera = format!("key:{}", user.json(&["key", "new", "camera"])["key"].as_str().unwrap());
     let grant = user.json(&["grant", &camera, "sys/put", "--prefix", "/photos"])["id"].clone();
     for path in ["/photos/a", "/photos/b"] {

@@ -108,7 +108,7 @@ async fn each_fault_of_one_machine_is_named() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_slow_disk_and_a_certificate_that_has_ended_are_named() {
+async fn a_slow_disk_and_an_expired_certificate_are_reported() {
     let machine = Machine::new(&[]);
     let (user, key) = (&machine.user, rcgen::KeyPair::generate().unwrap());
     let mut params = rcgen::CertificateParams::new(["localhost".to_owned()]).unwrap();

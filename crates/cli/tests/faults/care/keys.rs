@@ -38,7 +38,7 @@ fn on_terminal(user: &User, args: &str, typed: &str) -> String {
 }
 
 #[test]
-fn only_a_terminal_or_a_flag_gets_words_from_init() {
+fn init_prints_recovery_words_only_on_a_terminal_or_with_the_flag() {
     let user = User::new();
     let data = |name: &str| user.path(name).display().to_string();
     assert!(!user.says(&["init", "--data", &data("piped")]).contains("24."));

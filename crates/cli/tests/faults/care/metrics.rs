@@ -11,7 +11,7 @@ use std::{
 
 const DASHBOARD: &str = include_str!("../../../../../docs/grafana.json");
 
-/// The tables of the page, each with the beginnings of its names. A metric stands in the last table that fits.
+/// The page's tables, each with its name prefixes. A metric goes in the last table that matches.
 const TABLES: [(&str, &[&str]); 6] = [
     ("Realm and log", &[""]),
     ("Requests", &["request", "connections", "streams"]),

@@ -1,4 +1,4 @@
-//! The day when something broke, and the day after.
+//! Diagnosing and recovering from failures.
 
 mod audit;
 mod backup;

@@ -1,4 +1,4 @@
-//! The binary as a package has it: under a supervisor, with a bundle, and replaced while it serves.
+//! The packaged binary: under a supervisor, with a bundle, and replaced while it serves.
 //!
 //! `dist/try-debian.sh` tries the Debian package itself, under a real systemd.
 
@@ -34,7 +34,7 @@ const CHECKS_PER_PERIOD: usize = 10;
 struct Supervisor(mpsc::Receiver<String>);
 
 impl Supervisor {
-    /// From the machine's next start on.
+    /// Takes effect at the machine's next start.
     fn of(machine: &mut Machine) -> Self {
         let path = machine.user.path("notify");
         let socket = UnixDatagram::bind(&path).unwrap();

@@ -5,7 +5,7 @@ use althing_testing::until;
 use serde_json::{Value, json};
 use std::fs;
 
-/// The needs of the house, in words.
+/// The house's problems, as text.
 fn needs(machine: &Machine) -> String {
     machine.user.json(&["status"])["house"]["needs"].to_string()
 }

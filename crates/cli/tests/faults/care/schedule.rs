@@ -13,7 +13,7 @@ fn status(machine: &Machine) -> Value {
     machine.http().call("query:backup.status.v1", json!({}))
 }
 
-/// The need of the schedule as one text; empty if it needs nobody.
+/// The schedule's problem as text, or empty if there is none.
 fn need(machine: &Machine) -> String {
     let house = machine.http().call("query:house.show.v1", json!({}));
     let mut needs = house["needs"].as_array().unwrap().iter();
@@ -55,7 +55,7 @@ async fn one_member_runs_the_schedule_and_another_goes_on_when_it_dies() {
     let other = &mut cluster.machines[4 - holder as usize];
     other.terminate();
 
-    // The oldest backups are gone, and the increments behind them are whole.
+    // The oldest backups are gone, and the later increments are intact.
     let new = Machine::new(&[]);
     let to = to.to_str().unwrap();
     assert!(new.user.fails(&["restore", to, "--id", "1"]).2.contains("retention has deleted it"));
@@ -82,7 +82,7 @@ async fn a_new_recovery_key_makes_a_backup_due_and_that_backup_replaces_rotten_p
     let pack = fs::read_dir(to.join("packs")).unwrap().next().unwrap().unwrap().path();
     fs::write(&pack, vec![0; fs::read(&pack).unwrap().len()]).unwrap();
     node.user.says(&["key", "recovery", "--replace", "--out", words.to_str().unwrap()]);
-    // A running schedule looks once a minute.
+    // A running schedule polls once a minute.
     node.terminate();
     node.start().await;
     until("a backup for the new words", async || number(&node) == 2).await;

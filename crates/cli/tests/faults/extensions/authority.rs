@@ -98,7 +98,7 @@ async fn with_every_grant_the_rules_of_the_realm_stay_closed() {
 }
 
 #[tokio::test]
-async fn a_manifest_comes_to_grants_at_its_path_and_nowhere_else() {
+async fn a_manifest_yields_grants_only_at_its_path() {
     let machine = alone(&[]).await;
     let notes = machine.http().probe("notes");
     let stage = |operation: &str, path: Option<&str>| {

@@ -41,7 +41,7 @@ async fn a_bad_call_is_an_error_and_no_trap() {
 }
 
 #[tokio::test]
-async fn a_trap_does_not_fill_the_rate_again() {
+async fn a_trap_does_not_reset_the_rate_limit() {
     let machine = alone(&[]).await;
     let settings = json!({"init": [ask(PING, &json!({})), "trap"]});
     let eager = machine
@@ -58,7 +58,7 @@ async fn a_trap_does_not_fill_the_rate_again() {
 }
 
 #[tokio::test]
-async fn memory_processor_and_clock_end_a_guest() {
+async fn memory_cpu_and_time_limits_stop_a_guest() {
     let machine = alone(&[]).await;
     let wild =
         machine.http().probe("wild").install(json!({"settings": {"init": [{"grow": 8 << 20}]}}));
@@ -84,7 +84,7 @@ async fn memory_processor_and_clock_end_a_guest() {
 }
 
 #[tokio::test]
-async fn a_runaway_holds_up_no_other_guest_and_no_stop() {
+async fn a_runaway_guest_blocks_neither_other_guests_nor_shutdown() {
     let mut machine = alone(&[]).await;
     let http = machine.http();
     let manifest = |steps| json!({"events": ["/in"], "grants": may_write("/out"), "limits": {"cpu_ms_max": 60_000}, "settings": steps});
@@ -123,7 +123,7 @@ async fn floods_of_lines_and_calls_are_bounded() {
 }
 
 #[tokio::test]
-async fn the_grant_for_ocr_takes_neither_all_uploads_nor_the_disk() {
+async fn the_ocr_grant_cannot_exhaust_uploads_or_the_disk() {
     let machine = alone(&[]).await;
     let begin = |number: usize| {
         ask(

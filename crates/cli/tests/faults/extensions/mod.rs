@@ -115,7 +115,7 @@ impl Probe {
         self.lines(level).iter().map(|line| serde_json::from_str(line).unwrap()).collect()
     }
 
-    /// Waits for the event `last`, and gives all events in short: `start`, `written /a`.
+    /// Waits for the event `last`, and returns all events in short form: `start`, `written /a`.
     async fn heard(&self, last: &str) -> Vec<String> {
         let short = |event: &Value| {
             ["reason", "type", "path"]

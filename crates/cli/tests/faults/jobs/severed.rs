@@ -7,7 +7,7 @@ use althing_protocol::{Kind, Result};
 use althing_testing::until;
 use serde_json::{Value, json};
 
-/// Gives the fence.
+/// Returns the fence.
 async fn acquire(side: &Queue, seconds: u64) -> Result<Value> {
     let input = json!({"name": "backup", "ttl_us": seconds * 1_000_000});
     Ok(side.call("action:leases.acquire.v1", input).await?["fence"].take())

@@ -61,7 +61,7 @@ async fn a_domain_is_denied_granted_and_revoked_as_the_page_says() {
 
 /// No version runs here, so nothing reaches these places.
 #[tokio::test]
-async fn a_request_comes_to_grants_at_the_places_that_it_names() {
+async fn a_request_yields_grants_for_the_addresses_that_it_names() {
     let machine = alone(&[]).await;
     let (http, probe) = (machine.http(), std::fs::read(PROBE).unwrap());
     let stage = |operation: &str, mut request: Value| {

@@ -1,4 +1,4 @@
-//! An extension's way from `althing extension new` to a node, in Python and in JavaScript.
+//! An extension from `althing extension new` to running on a node, in Python and in JavaScript.
 //!
 //! Each language gets one component: the template with a tour of the SDK. To build and to compile an
 //! interpreter takes long, so `target/` keeps both results until a source changes.
@@ -28,7 +28,7 @@ struct Language {
     /// The template's test, and its words that name the file of the template's code.
     test: (&'static str, &'static str),
     tour_test: &'static str,
-    /// The log's words about the defect in the tour.
+    /// The log message for the deliberate defect in the tour.
     defect: &'static str,
 }
 
@@ -42,7 +42,7 @@ fn edit(path: &Path, change: impl FnOnce(&str) -> String) {
     fs::write(path, change(&fs::read_to_string(path).unwrap())).unwrap();
 }
 
-/// Makes the project, adds the tour, runs the unit tests, and gives the component.
+/// Creates the project, adds the tour, runs the unit tests, and returns the component.
 fn build(user: &User, language: &Language) -> String {
     let Language { name, ending, test: (test, import), tour_test, .. } = *language;
     let dir = user.path("mine");

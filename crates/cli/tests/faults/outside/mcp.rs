@@ -7,7 +7,7 @@ use std::{fs, process::Command};
 
 const LIST: &str = r#"{"jsonrpc": "2.0", "id": 1, "method": "tools/list"}"#;
 
-/// Makes a token, and gives the path of its file.
+/// Creates a token, and returns the path of its file.
 fn token(machine: &Machine, name: &str, flags: &[&str]) -> String {
     let file = machine.user.path(name).display().to_string();
     machine.user.says(&[&["token", "new", name, "--out", &file], flags].concat());

@@ -93,7 +93,7 @@ fn sums<'a>(rows: impl IntoIterator<Item = &'a Value>) -> BTreeMap<&'a str, i64>
     sums
 }
 
-/// One mail passes two others on, and lies in three folders.
+/// One mail forwards two others, and is stored in three folders.
 fn check_attachments(user: &User) {
     let mut mail = b"Subject: Fwd: two\nContent-Type: multipart/mixed; boundary=out\n".to_vec();
     for number in [5, 7] {

@@ -105,7 +105,7 @@ impl Soak {
                 self.linger(lots).await;
                 self.house.cluster.machines[place].resume();
             }
-            // The second absence meets the snapshot that was made for the first.
+            // The second outage finds the snapshot that was made for the first.
             Fault::Absence => {
                 self.stay_away(place, lots).await;
                 self.stay_away(place, lots).await;
@@ -124,7 +124,7 @@ impl Soak {
         self.house.cluster.machines[place].kill();
         match self.house.offers_snapshot() {
             true => self.house.cluster.overfill_logs().await,
-            // The first cut behind the dead node makes a snapshot, which stops later cuts. So the cut comes first.
+            // The first truncation past the dead node creates a snapshot, which blocks later ones. So truncate first.
             false => self.house.cluster.cut_logs().await,
         }
         self.linger(lots).await;
@@ -157,7 +157,7 @@ impl Soak {
         self.house.set_clock(place, 0);
     }
 
-    /// The clocks get as far into the week as the run has got into its time.
+    /// Advances the clocks through the week in proportion to the run's progress.
     fn leap(&mut self) {
         let share = self.begun.elapsed().as_secs_f64() / self.plan.length.as_secs_f64();
         self.house.leap_to((share.min(1.0) * WEEK as f64) as i64);

@@ -5,12 +5,12 @@ use crate::load::Ledger;
 use althing_harness::Machine;
 use std::{collections::BTreeMap, fmt, fs, time::Duration};
 
-/// The differences of one kind of work that the figures name.
+/// Maximum differences listed per workload.
 const DIFFERENCES_SHOWN: usize = 10;
 /// The characters of an error that the figures show.
 const ERROR_CHARS: usize = 150;
 
-/// One kind of work, after the count.
+/// The results of one workload.
 pub(super) struct Row {
     pub(super) name: &'static str,
     pub(super) acknowledged: usize,

@@ -14,12 +14,12 @@ use tempfile::TempDir;
 
 pub(super) const NODES: usize = 3;
 const TARGET: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../target");
-/// A disk has so much room, and more for each minute of the run.
+/// The base size of a disk. More is added for each minute of the run.
 const DISK_BYTES: u64 = 96 * MIB;
 const DISK_BYTES_A_MINUTE: u64 = 4 * MIB;
 /// Less than the smallest error of a clock.
 const AHEAD_US_MAX: u64 = 60_000_000;
-/// The words of a node that ends because its disk is full.
+/// The message of a node that exits because its disk is full.
 const NO_SPACE: &str = "No space left";
 
 /// Settings that the released binary knows too.
@@ -34,7 +34,7 @@ const NEW_SETTINGS: &[&str] = &[
 ];
 
 pub(super) struct House {
-    /// The disks go before the homes in which they are mounted.
+    /// Dropped before the homes in which they are mounted.
     pub(super) disks: Vec<SmallDisk>,
     pub(super) cluster: Cluster,
     clocks: Vec<Clock>,
@@ -95,8 +95,8 @@ impl House {
         .await;
     }
 
-    /// Gives each node the present binary, a board and a worker. Then switches the realm to semantics 2.
-    /// The boards measure at the pace of the clients, which `think` so long.
+    /// Gives each node the current binary, a board and a worker, then switches the realm to semantics 2. The boards
+    /// measure at the clients' pace, which `think` sets.
     pub(super) async fn upgrade(&mut self, think: Duration) {
         for (place, machine) in self.cluster.machines.iter_mut().enumerate() {
             machine.user.binary = self.copies.path().join("althing");
@@ -119,7 +119,7 @@ impl House {
         for member in 1..=NODES {
             self.insist(&["role", "add", "worker", &format!("worker@board-{member}")]).await;
         }
-        // The count at the end of the week asks for the readings of its first day.
+        // The final check reads the first day's readings.
         self.insist(&["readings", "keep", "--raw", "14"]).await;
         let task = format!("{TARGET}/tasks/task-probe.wasm");
         self.insist(&["job", "install", &task, "--name", "probe"]).await;
@@ -184,7 +184,7 @@ impl House {
         })
     }
 
-    /// Sets one clock so many seconds ahead of the others.
+    /// Sets one clock `seconds` ahead of the others.
     pub(super) fn set_clock(&self, place: usize, seconds: i64) {
         self.clocks[place].shift(self.leapt + seconds);
     }
@@ -192,13 +192,13 @@ impl House {
     /// No wrong clock has got into the log, whose time never goes back.
     pub(super) async fn check_time_of_log(&mut self) {
         for machine in &mut self.cluster.machines {
-            // The released binary does not tell.
+            // The released binary does not report this.
             let ahead_us = machine.status().await.and_then(|it| it["clock_ahead_us"].as_u64());
             assert!(ahead_us < Some(AHEAD_US_MAX), "the log's clock is {ahead_us:?} us ahead");
         }
     }
 
-    /// Sets all clocks so many seconds ahead of the real time.
+    /// Sets all clocks `seconds` ahead of the real time.
     pub(super) fn leap_to(&mut self, seconds: i64) {
         self.leapt = seconds;
         self.clocks.iter().for_each(|clock| clock.shift(seconds));

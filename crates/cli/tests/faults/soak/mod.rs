@@ -27,7 +27,7 @@ use work::Crew;
 
 /// The short run always meets its faults in the same order.
 const SHORT_SEED: u64 = 1;
-/// The realm spends one part in so many of the run at semantics 1.
+/// The realm spends `1 / PARTS` of the run at semantics 1.
 const PARTS: u32 = 10;
 
 struct Plan {
@@ -94,8 +94,7 @@ impl Soak {
         eprintln!("{:7.1} s  {what}", self.begun.elapsed().as_secs_f64());
     }
 
-    /// Inflicts each fault of `deck` once, in an order by lot, and again until the run has reached `end`. An
-    /// `end` of zero stands for one round.
+    /// Injects each fault of `deck` in random order, and repeats until `end`. An `end` of zero means one round.
     async fn suffer_until(&mut self, end: Duration, deck: &[Fault], lots: &mut Lots) {
         let mut deck = deck.to_vec();
         loop {
@@ -118,7 +117,7 @@ impl Soak {
         self.keys.more(1).await;
     }
 
-    /// Stops the clients, and compares their books with each node.
+    /// Stops the clients, and compares their records with each node.
     async fn count(mut self) -> Figures {
         self.say("the count");
         let (ledger, books) = tokio::join!(self.keys.stop(), self.crew.stop());
@@ -140,7 +139,7 @@ impl Soak {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn everything_that_was_acknowledged_outlives_a_week_of_faults() {
     let plan = Plan::from_environment();
-    // Each part draws for itself, so that a seed gives the same faults at any speed.
+    // Each part has its own generator, so that a seed produces the same faults at any speed.
     let (mut lots, length) = (Lots::of(plan.seed), plan.length);
     let [mut early, mut late, mut of_clients] = [(); 3].map(|()| lots.part());
     let mut soak = Soak::begin(plan).await;

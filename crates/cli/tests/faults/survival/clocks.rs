@@ -62,7 +62,7 @@ async fn a_lone_machine_keeps_its_trash_until_a_person_accepts_the_leap() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_deletion_that_a_slow_clock_has_dated_gets_its_full_time() {
+async fn a_deletion_dated_by_a_slow_clock_gets_its_full_retention() {
     let mut machines = Vec::from_iter((0..3).map(|_| Machine::new(&[])));
     let clocks = Vec::from_iter(machines.iter_mut().map(Clock::of));
     let mut cluster = Cluster::on(machines).await;

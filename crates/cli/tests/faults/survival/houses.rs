@@ -16,10 +16,10 @@ use althing_testing::{until, until_some};
 use serde_json::json;
 use std::time::{Duration, Instant};
 
-/// A worker that lives has run a job by then.
+/// A live worker runs a job within this time.
 const JOB_WAIT: Duration = Duration::from_secs(5);
 
-/// The lots of one machine.
+/// The random configuration of one machine.
 #[derive(Clone, Copy, Debug, Default)]
 struct Plan {
     is_learner: bool,
@@ -174,7 +174,7 @@ impl House {
         }
     }
 
-    /// The first answer that every member has had its part in. All members reach the first machine.
+    /// The first prediction to which every member has contributed. All members reach the first machine.
     async fn predict(&self, victim: usize) -> Prediction {
         let ask = async || {
             let ran = self.cluster.machines[0].user.run(&[

@@ -48,7 +48,7 @@ async fn invited_owners_reach_each_other_follow_dhcp_and_outlive_the_first_machi
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn voters_without_a_port_are_a_need_whose_command_mends_it() {
+async fn voters_without_a_port_are_a_problem_that_the_suggested_command_fixes() {
     let network = Network::of(3);
     let mut machines = network.plain_machines();
     machines[1..].iter_mut().for_each(|machine| machine.set("peers.listen="));

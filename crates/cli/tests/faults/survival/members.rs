@@ -1,4 +1,4 @@
-//! Members as they are: a pair, a laptop, an old card, a full disk.
+//! Real-world members: a pair, a laptop, an old SD card, a full disk.
 
 use super::{FULL, MAY_FAIL, NO_COPIES, OFTEN_OFF, needs, roll_back, until_status_says};
 use crate::capsules::{HttpClients as _, noise};
@@ -53,7 +53,7 @@ async fn each_machine_names_a_full_keeper_and_what_the_next_failure_stops() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_sleeping_laptop_blocks_no_collection_and_acknowledges_no_put_that_one_has_broken() {
+async fn a_sleeping_laptop_blocks_no_gc_and_acknowledges_no_put_that_gc_broke() {
     let mut cluster = Cluster::of(1).await;
     cluster.add_as("learner", Machine::new(&[NO_COPIES, OFTEN_OFF])).await;
     let [home, laptop] = [0, 1].map(|place| cluster.machines[place].http());

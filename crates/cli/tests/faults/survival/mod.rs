@@ -25,7 +25,7 @@ pub(crate) const FULL: &str = "capsules.reserve_bytes=1000000000000000000";
 const NO_COPIES: &str = "capsules.keep=false";
 pub(crate) const OFTEN_OFF: &str = "node.often_off=true";
 
-/// Waits until `althing status` prints `words`, and gives all that it has printed.
+/// Waits until `althing status` prints `words`, and returns its whole output.
 pub(crate) async fn until_status_says(machine: &Machine, words: &str) -> String {
     let mut said = String::new();
     until(&format!("status says {words:?}"), async || {

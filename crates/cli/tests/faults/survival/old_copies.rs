@@ -39,7 +39,7 @@ async fn compare(cluster: &Cluster) {
     }
 }
 
-/// Follows the steps of `althing salvage --help` for the machine at `place`. Gives the output of the last one.
+/// Follows the steps of `althing salvage --help` for the machine at `place`. Returns the output of the last one.
 async fn salvage(cluster: &mut Cluster, place: usize) -> String {
     // A machine that has gone back rightly waits for the other side until its own next poll has shown it the split.
     for machine in &cluster.machines {
@@ -135,7 +135,8 @@ async fn lose_the_last_write(cluster: &mut Cluster) {
     says(&cluster.machines[1], "kv put /other side");
 }
 
-/// The first machine is off, and alone has `/key`. The second has gone back, and has gone on with the third.
+/// The first machine is off, and is the only one with `/key`. The second was rolled back, and has continued with the
+/// third.
 async fn fork_over_the_last_write() -> Cluster {
     let mut cluster = owners(array::from_fn(|_| Machine::new(&[]))).await;
     cluster.machines[2].terminate();
@@ -205,7 +206,7 @@ async fn a_fork_is_named_everywhere_even_after_the_log_was_cut_and_both_sides_ar
     learner.http().try_call("query:kv.get.v1", json!({"key": "/both"})).refused(503, SPLIT);
     assert_eq!(says(learner, "kv get /both --read local"), "theirs");
 
-    // Only the file on disk tells this start of the fork.
+    // After this restart, the file on disk is the only record of the fork.
     cut_power(&mut cluster.machines);
     cluster.machines[0].start().await;
     until_status_says(&cluster.machines[0], SPLIT).await;

@@ -39,7 +39,7 @@ fn realm_keys(machine: &Machine) -> usize {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_removal_first_mends_the_remaining_copy_reports_its_progress_and_rotates_the_keys() {
+async fn a_removal_first_repairs_the_remaining_copy_reports_progress_and_rotates_the_keys() {
     let photo = noise(1, 20 << 20);
     let mut cluster =
         pair_with_one_good_copy(&photo, &["capsules.background_bytes_per_second=1048576"]).await;

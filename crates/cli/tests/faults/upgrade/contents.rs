@@ -4,7 +4,7 @@ use crate::capsules::{HttpClients as _, noise, placement::place};
 use althing_harness::{Cluster, Machine};
 use std::collections::BTreeMap;
 
-/// No chunk is so large.
+/// Larger than any chunk.
 pub(super) const LARGE_BYTES: usize = (3 << 20) + 1;
 const SMALL_BYTES: usize = 1_000;
 const READINGS: &str = "time,humidity (%)\n2026-01-01T10:00:00Z,61\n2026-01-01T11:00:00Z,62.5\n";
@@ -45,7 +45,7 @@ impl Contents {
         http.settle().await;
     }
 
-    /// Each machine gives the files of `folder`, byte by byte.
+    /// Checks that each machine returns the exact files of `folder`.
     pub(super) fn check_files(&self, machines: &[Machine], folder: &str) {
         for machine in machines {
             for path in paths(folder) {

@@ -1,4 +1,4 @@
-//! Realms of 5919ea28 and of each later release move over to the present binary, and back.
+//! Upgrades realms of 5919ea28 and each later release to the current binary, and downgrades them again.
 
 use super::rolling::{
     self, add_automation_and_private_folder, as_token, delete_files, exchange, exchange_all,
@@ -25,7 +25,7 @@ macro_rules! release {
 
             #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
             #[ignore = "needs the released binary: cargo xtask test-upgrade"]
-            async fn three_nodes_move_over_and_one_goes_back_while_clients_write() {
+            async fn three_nodes_upgrade_and_one_downgrades_while_clients_write() {
                 rolling::move_over_and_back(&old()).await;
             }
 
@@ -49,7 +49,7 @@ macro_rules! release {
 
             #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
             #[ignore = "needs the released binary: cargo xtask test-upgrade"]
-            async fn an_upgrade_moves_no_file_and_the_way_back_loses_none() {
+            async fn an_upgrade_moves_no_file_and_a_downgrade_loses_none() {
                 spread_files_and_go_back(&old()).await;
             }
         }

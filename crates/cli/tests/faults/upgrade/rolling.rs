@@ -1,4 +1,4 @@
-//! The steps and stories that all releases with semantics 2 share. `old` is the binary of such a release.
+//! The steps and scenarios shared by all releases with semantics 2. `old` is the binary of such a release.
 
 use super::{
     THINK,
@@ -100,7 +100,7 @@ pub(super) async fn move_over_and_back(old: &Path) {
     }
 
     for (stop, folder) in [Machine::terminate, Machine::kill].into_iter().zip(["e", "f"]) {
-        // The node that goes back has led, and has stored files with the present binary.
+        // The node being downgraded has led, and has stored files with the current binary.
         exchange(&mut cluster, 2, present_binary()).await;
         write_under(2, &mut cluster, &mut load).await;
         contents.put_files(&cluster.machines[2], folder).await;

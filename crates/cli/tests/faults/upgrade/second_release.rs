@@ -1,4 +1,4 @@
-//! Realms of the release 34baeae move over to the present binary, and back.
+//! Upgrades realms of release 34baeae to the current binary, and downgrades them again.
 //!
 //! `cargo xtask test-upgrade` names the binary of that release in `ALTHING_RELEASED_34BAEAE`.
 
@@ -31,7 +31,7 @@ fn trash(machine: &Machine) -> Vec<Value> {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 #[ignore = "needs the released binary: cargo xtask test-upgrade"]
-async fn three_nodes_move_over_and_one_goes_back_while_clients_write() {
+async fn three_nodes_upgrade_and_one_downgrades_while_clients_write() {
     rolling::move_over_and_back(&old()).await;
 }
 
@@ -72,7 +72,7 @@ async fn one_new_member_fills_the_trash_and_old_nodes_keep_it() {
     cluster.agree().await;
 }
 
-/// Only ann reads her diary, and only an old node lists it for the guest, whose token has an end.
+/// Only ann can read her diary, and only an old node lists it for the guest, whose token has an expiry.
 fn check_access(cluster: &Cluster) {
     for machine in &cluster.machines {
         let run = |name, args: &[&str]| as_token(name, &cluster.machines[0], machine, args);
@@ -97,7 +97,7 @@ async fn check_switching(cluster: &mut Cluster, before: &str, after: &str) {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 #[ignore = "needs the released binary: cargo xtask test-upgrade"]
-async fn a_private_folder_an_automation_and_the_end_of_a_token_outlast_the_way_back() {
+async fn a_private_folder_an_automation_and_a_token_expiry_survive_a_downgrade() {
     let (mut cluster, contents) = old_realm(&old(), &[]).await;
     exchange(&mut cluster, 0, present_binary()).await;
     cluster.hand_over(1).await;

@@ -46,7 +46,7 @@ fn signal(process: &Running, signal: Signal) {
     kill_process(Pid::from_raw(process.id() as i32).unwrap(), signal).unwrap();
 }
 
-/// Waits for the next attempt of a job of the type `hold`; the number of its child.
+/// Waits for the next attempt of a `hold` job, and returns its child's PID.
 fn child_of(house: &House, id: u64) -> u32 {
     let file = house.user.path(&format!("child-{id}"));
     let child = until("the attempt", || fs::read_to_string(&file).ok()?.trim().parse().ok());

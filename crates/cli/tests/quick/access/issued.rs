@@ -1,4 +1,4 @@
-//! Tokens that the node makes and ends, as it does for the page.
+//! Tokens that the node issues and revokes, as it does for the page.
 
 use super::{Home, bearer, request};
 use serde_json::{Value, json};
@@ -31,7 +31,7 @@ impl Home {
 }
 
 #[test]
-fn a_guest_of_the_node_sees_the_present_of_one_folder() {
+fn a_node_issued_guest_sees_only_the_current_files_of_one_folder() {
     let home = Home::new();
     for path in ["/photos/kept", "/photos/regret", "/photos2/other"] {
         home.file(path, "bytes");
@@ -47,7 +47,7 @@ fn a_guest_of_the_node_sees_the_present_of_one_folder() {
     for (name, prefix) in [("gran", "/photos2/"), ("gran", "/"), ("star", "/photos/")] {
         assert!(list(name, prefix).contains("lacks a grant"), "{name} at {prefix}");
     }
-    // The command's guest sees the time since its grant.
+    // A guest created on the command line sees the history since its grant.
     for (operation, past) in
         [("query:trash.list.v1", "regret"), ("query:folder.snapshots.v1", "evening")]
     {
@@ -63,7 +63,7 @@ fn a_guest_of_the_node_sees_the_present_of_one_folder() {
 }
 
 #[test]
-fn the_node_gives_no_more_than_the_caller_may() {
+fn the_node_grants_no_more_than_the_caller_may() {
     let home = Home::new();
     home.issue(json!({"name": "ann", "role": "operator"}));
     home.issue(json!({"name": "ben", "role": "reader"}));

@@ -1,5 +1,5 @@
-//! Random people, rights and ends, with a marker in each name, value, file and picture. Files are moved, deleted and
-//! destroyed, snapshots are taken, and the log is cut. Then each token tries everything.
+//! Random people, rights and expiries, with a marker in each name, value, file and picture. Files are moved, deleted
+//! and destroyed, snapshots are taken, and the log is truncated. Then each token tries everything.
 //!
 //! The property: a marker reaches only a caller whom [`Rules`] allows. `ALTHING_MODEL_SEED` names the first seed, and
 //! `ALTHING_MODEL_SECONDS` goes on with the next seeds for that long.
@@ -162,7 +162,7 @@ impl Run {
         self.plant_in(self.rules.private.last().copied().unwrap());
         self.hide_photos();
         self.automate();
-        // The newest token has the widest grant, and no right to any past.
+        // The newest token has the widest grant, but no access to history.
         self.add_member("household");
         self.note_witnesses();
         for folder in FOLDERS.into_iter().chain([""]) {
@@ -300,7 +300,7 @@ impl Run {
         }
     }
 
-    /// Notes a new marker at `path`, and gives its number.
+    /// Records a new marker at `path`, and returns its number.
     fn mark(&mut self, path: &str) -> usize {
         self.planted.push(Planted {
             path: path.into(),
@@ -478,7 +478,7 @@ impl Run {
         for (name, finds) in self.probe(|probe| probe.undelete()) {
             faults.extend(self.leaks(name, &finds, |it| self.may_see(name, it)));
         }
-        // An undelete by one person brings the past to the others.
+        // One person's undelete makes old content visible to the others.
         for (name, finds) in self.probe(|probe| probe.act()) {
             faults.extend(self.leaks(name, &finds, |it| {
                 it.state != State::Destroyed && it.paths().any(|path| self.rules.reads(name, path))

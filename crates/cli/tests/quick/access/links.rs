@@ -78,7 +78,7 @@ fn no_route_gives_a_guest_the_position_or_a_hash_to_guess_it_by() {
 }
 
 #[test]
-fn positions_take_the_owners_consent_or_another_grant() {
+fn positions_require_the_owners_consent_or_another_grant() {
     let home = Home::new();
     put_photo(&home, "/photos/a.jpg");
     home.file("/photos/notes.txt", "What a view");

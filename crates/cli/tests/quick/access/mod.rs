@@ -40,11 +40,11 @@ impl Home {
         (self.node, self.addresses) = (Some(node), addresses);
     }
 
-    /// Cuts all present entries off the log, and restarts the node, so that it remembers none of them. The token
-    /// `member` has the role household. Gives the first entry after the large values that caused the cut.
+    /// Truncates all current entries from the log, and restarts the node so that it remembers none. The token `member`
+    /// has the role household. Returns the first entry after the large values that forced the truncation.
     fn cut_log(&mut self, member: &str) -> u64 {
         self.restart_with(&["log.keep_bytes=1048576", "data.flush_idle_ms=100"]);
-        // This log lasts only for a moment, so the node must not wait for its next look at the roles.
+        // This log is about to be truncated, so the node cannot wait for its next poll of the roles.
         let look = format!("as {member} capsule list --deleted");
         self.does(&look);
         let last = self.json("kv put /filler 0")["modify"].as_u64();
@@ -72,7 +72,7 @@ impl Home {
         status["first_kept"].as_u64().unwrap()
     }
 
-    /// Makes a token that S3 takes too, and gives its credentials.
+    /// Creates a token that also works for S3, and returns its credentials.
     fn s3_token(&self, name: &str, flags: &str) -> Value {
         let credentials = self.json(&format!("token new {name} --s3 {flags}"));
         self.user.write(name, credentials["secret_key"].as_str().unwrap());
@@ -110,7 +110,7 @@ impl Home {
         self.user.command(&words).current_dir(self.user.path("")).output().unwrap().into()
     }
 
-    /// Runs the commands, which have `;` between them. Gives the output of the last one.
+    /// Runs `;`-separated commands. Returns the output of the last one.
     #[track_caller]
     fn does(&self, lines: &str) -> String {
         let mut out = String::new();
@@ -137,7 +137,7 @@ impl Home {
         until("a denial", || (self.run(line).code == 4).then_some(()));
     }
 
-    /// Makes a token, and gives its key.
+    /// Creates a token, and returns its key.
     fn token(&self, name: &str, flags: &str) -> String {
         self.json(&format!("token new {name} --out {name} {flags}"))["key"].as_str().unwrap().into()
     }
@@ -147,7 +147,7 @@ impl Home {
         self.does(&format!("capsule put file {path}"));
     }
 
-    /// Runs an operation of the owner, without the care that the commands take.
+    /// Runs an operation as the owner, without the command line's safeguards.
     #[track_caller]
     fn call(&self, operation: &str, input: Value) -> Value {
         let token = fs::read_to_string(self.user.path("data/callers/local.token")).unwrap();

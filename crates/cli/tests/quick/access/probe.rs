@@ -21,7 +21,7 @@ const PATH_FIELDS: [&str; 8] =
     ["key", "prefix", "path", "entry", "from", "folder", "like", "series"];
 /// The routes for observers, which OpenAPI does not list.
 const UNLISTED: [&str; 4] = ["/v1/genesis", "/v1/head", "/v1/state", "/v1/board/screen.png"];
-/// A stream has no end. Once it has brought the expected text, it is read until it pauses for so long.
+/// A stream never ends. After the expected text, it is read until it is idle for this long.
 const PAUSE: Duration = Duration::from_millis(100);
 /// The shades of a colour channel that stand for one digit. JPEG changes a plain colour by far less.
 const SHADES: u8 = 25;

@@ -1,4 +1,4 @@
-//! A household's commands, one story each.
+//! A household's commands, one scenario per test.
 
 use super::{Home, reading};
 use serde_json::json;
@@ -52,7 +52,7 @@ fn lists_and_watches_leave_a_private_folder_out() {
 }
 
 #[test]
-fn the_past_begins_with_the_right() {
+fn history_is_visible_only_from_the_time_of_the_grant() {
     let mut home = Home::new();
     home.token("early", "--role household");
     home.token("late", "");
@@ -109,7 +109,7 @@ fn a_private_folder_outlasts_its_holder() {
     let home = Home::new();
     let key = home.token("ann", "");
     home.token("bob", "--role household");
-    // In the other order, the token would end with its first grant, and pass that end on to the second.
+    // In the other order, the token would expire with its first grant, and the second would inherit that expiry.
     home.does(&format!("{RESERVE} /home/lost; {RESERVE} /home/ended --expires 1s"));
     home.does("as ann kv put /home/lost/diary old; as ann kv put /home/lost/diary dear");
     // The released commands gave such grants without a reservation.
@@ -165,11 +165,11 @@ fn a_new_token_takes_nothing_and_gets_no_more_than_its_role() {
 }
 
 #[test]
-fn an_end_stays_an_end() {
+fn an_expired_token_stays_expired() {
     let home = Home::new();
     home.does("kv put /notes/a 1; grant any sys/get");
     let key = home.token("sitter", "--grant sys/get --prefix /notes --ttl 1s");
-    // This token has only the end of its grant, as those of the released commands have.
+    // Only this token's grant has an expiry, as with tokens from released versions.
     home.token("older", "");
     home.does("grant older sys/get --expires 1s");
     for name in ["sitter", "older"] {
@@ -196,7 +196,7 @@ fn an_end_stays_an_end() {
 }
 
 #[test]
-fn a_slip_at_the_border_of_a_private_folder_is_named() {
+fn a_mistake_at_the_boundary_of_a_private_folder_is_reported() {
     let home = Home::new();
     home.token("ann", "--role household");
     home.file("/photos/a", "first");

@@ -1,4 +1,4 @@
-//! Where the trash meets roles and private folders, one story each.
+//! How the trash interacts with roles and private folders, one scenario per test.
 
 use super::Home;
 use serde_json::{Value, json};
@@ -34,7 +34,7 @@ fn a_cut_of_the_log_changes_nobodys_view_of_the_trash() {
     home.does("as ann capsule rm /papers/lease; role add household ben");
     home.token("late", "--role household");
     home.cut_log("ann");
-    // She has the role already, so this is no new beginning.
+    // She already has the role, so its start time is not reset.
     home.does("role add household ann");
     home.token("later", "--role household");
 

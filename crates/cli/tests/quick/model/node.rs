@@ -1,4 +1,4 @@
-//! A node whose capsules lie on a disk of their own, and the routes to its files.
+//! A node that stores its capsules on a separate disk, and the routes to its files.
 
 use crate::http::{request, signed};
 use althing_harness::{Ran, Running, User};

@@ -1,7 +1,7 @@
-//! Plays the tables of `docs/guides/programs/languages.md` on a real node.
+//! Verifies the tables of `docs/guides/programs/languages.md` on a real node.
 //!
-//! Each column is one project from `althing new`, with a program from `programs/`. The program plays the probe that it
-//! is told to play. `players` tells it, and `rows` finds the word for what happened.
+//! Each column is one project from `althing new`, with a program from `programs/` that runs a given probe. `players`
+//! starts the probes, and `rows` classifies the results.
 
 mod page;
 mod players;

@@ -1,4 +1,4 @@
-//! Reads the tables of the page. Whatever the test could not play is a panic.
+//! Parses the page's tables. Panics on anything that the test cannot run.
 
 use super::rows::ROWS;
 use std::fmt;

@@ -1,4 +1,4 @@
-//! Brings a built project to the node, and lets it play probes, with the commands of its kind.
+//! Installs a built project on the node and runs its probes, using the commands for its kind.
 
 use super::{page::Kind, project::Project};
 use althing_harness::{House, Ran, until, until_within};
@@ -194,7 +194,7 @@ fn result(ran: Ran) -> Result<String, String> {
     if ran.code == 0 { Ok(ran.out) } else { Err(ran.err) }
 }
 
-/// Null is no text. Any other value keeps its JSON, and so fits no check.
+/// Null becomes empty. Any other non-string stays JSON, and so matches no check.
 fn text(value: &Value) -> String {
     match value {
         Value::Null => String::new(),

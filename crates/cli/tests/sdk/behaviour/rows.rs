@@ -1,4 +1,4 @@
-//! The rows of the tables. Each finds its word in the evidence alone, without a look at the page.
+//! The rows of the tables. Each derives its verdict from the evidence alone, without reading the page.
 
 use super::{
     page::{Kind, Language, Word},
@@ -14,7 +14,7 @@ const NOISE: [&str; 3] = ["RUST_BACKTRACE", "componentize", "\\n"];
 
 pub(super) struct Row {
     pub(super) name: &'static str,
-    /// Those that the language has are played, in this order.
+    /// The probes to run, in order, if the language supports them.
     probes: &'static [&'static str],
     /// `None` if no word describes what happened.
     pub(super) judge: fn(&Evidence) -> Option<Word>,

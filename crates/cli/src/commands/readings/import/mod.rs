@@ -1,4 +1,4 @@
-//! `althing readings import`: a logger's file becomes series.
+//! `althing readings import`: imports a logger's file as series.
 //!
 //! The whole file is read and checked before the first value is sent.
 

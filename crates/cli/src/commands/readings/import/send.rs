@@ -61,7 +61,7 @@ fn cut_short(error: Error, Imported { added, .. }: Imported) -> Error {
     Error { message: error.message + &rest, ..error }
 }
 
-/// Whole hours of `values`, as many as a request takes.
+/// Splits `values` at hour boundaries into request-sized parts.
 fn parts(mut values: &[Value]) -> Vec<&[Value]> {
     let mut parts = Vec::new();
     while !values.is_empty() {

@@ -52,7 +52,7 @@ fn refuses_call(user: &User, operation: &str, input: &Value, kind: &str, words: 
     refuses(user, &["ops", "call", operation, &file], kind, words);
 }
 
-/// Makes a token with one grant, and gives the path of its file.
+/// Creates a token with one grant, and returns the path of its file.
 fn token(user: &User, name: &str, grant: &[&str]) -> String {
     let file = user.path(name).display().to_string();
     user.says(&[&["token", "new", name, "--out", &file, "--grant"], grant].concat());

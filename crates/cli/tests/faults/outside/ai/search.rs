@@ -101,7 +101,7 @@ fn an_embedding_follows_its_entry(user: &User) {
     assert_eq!(user.json(&["search", "car repair"])["outdated"], 1);
     assert_eq!(index(user, &["/"]), (1, 1));
     assert_eq!(paths(user, &["gardening"])[0], "/garage/1.txt");
-    // The vector knows words that the policy now hides.
+    // The vector encodes words that the policy now hides.
     let redact = concat!(env!("CARGO_MANIFEST_DIR"), "/../../target/transforms/redact.wasm");
     user.write(
         "policy.yaml",

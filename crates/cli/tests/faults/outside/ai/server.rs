@@ -22,12 +22,12 @@ pub(super) fn completion(content: &str) -> (u16, String) {
 }
 
 impl ModelServer {
-    /// `model` gets the body of each request, and gives the words of the model.
+    /// `model` gets the body of each request, and returns the model's reply.
     pub(crate) fn start(model: impl Fn(&Value) -> String + Send + Sync + 'static) -> Self {
         Self::at("127.0.0.1", move |request| completion(&model(request)))
     }
 
-    /// `script` gives status and body. With the status 0, the server stays silent until the node hangs up.
+    /// `script` returns the status and body. With status 0, the server stays silent until the node disconnects.
     pub(super) fn at(
         host: &str,
         script: impl Fn(&Value) -> (u16, String) + Send + Sync + 'static,

@@ -38,7 +38,7 @@ async fn each_message_comes_once() {
     assert_eq!(counts(&http.call(FETCH, all)), (1, 74));
     assert_eq!((account(&machine)["mails"].as_u64(), capsules(&machine, "/post/")), (Some(74), 73));
 
-    // More old messages than one listing takes lie before a new one.
+    // A new message follows more old ones than fit in one listing.
     let long_ago = SystemTime::UNIX_EPOCH + Duration::from_secs(1_000_000_000);
     for number in 1_000..2_100 {
         let old = fs::File::create(server.folder("INBOX").join(format!("new/{number}"))).unwrap();
@@ -127,7 +127,7 @@ async fn an_extension_fetches_with_a_handle() {
         .install(json!({"grants": grants, "settings": {"init": init}}));
     until("the answers", async || probe.lines("info").len() == 3).await;
     let answers = probe.lines("info");
-    // A server that the extension has chosen needs a grant if it lies in the house.
+    // A server chosen by the extension needs a grant if it is on the local network.
     assert!(answers[1].contains("node/http_private"), "{answers:?}");
     assert!(answers[2].contains("/post/2025-03-04-"), "{answers:?}");
 }

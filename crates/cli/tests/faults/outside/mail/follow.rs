@@ -11,7 +11,7 @@ async fn one_node_follows_and_another_takes_over() {
     let server = Dovecot::start(first.address, &[]);
     log_in(first, &server.address, "sesame");
     first.user.says(&["grant", "any", "sys/delete", "--prefix", "/.althing"]);
-    // No look comes within this test, so only IDLE can bring the mail.
+    // No poll happens during this test, so only IDLE can deliver the mail.
     let connect = ["mail", "connect", "home", &server.address, "--every", "25m", "--lease", "5s"];
     first.user.says(&connect);
     until_account(first, "is_pushed", true).await;
@@ -45,7 +45,7 @@ async fn one_node_follows_and_another_takes_over() {
 }
 
 #[tokio::test]
-async fn a_wrong_password_needs_a_person_and_silence_does_not() {
+async fn a_wrong_password_is_a_problem_but_a_silent_server_is_not() {
     let machine = alone(&[]).await;
     let (server, http) = (Dovecot::start(machine.address, &[]), machine.http());
     log_in(&machine, &server.address, "barley");

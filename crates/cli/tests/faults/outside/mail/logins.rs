@@ -71,7 +71,7 @@ async fn an_access_token_logs_in_with_xoauth2() {
     until("the login", async || server.log().contains("Login: user=<anna>, method=XOAUTH2")).await;
 }
 
-/// Returns from the address `login` with a code, as a browser does, and gives the page.
+/// Redirects back from `login` with a code, as a browser does, and returns the page.
 fn come_back(login: &str) -> String {
     let between = |start: &str, end: char| {
         login.split_once(start).unwrap().1.split(end).next().unwrap().to_owned()

@@ -12,7 +12,7 @@ use std::{
 #[derive(Clone, Default)]
 struct Mailbox {
     uids: Vec<usize>,
-    /// A command gets an answer for only so many of its newest messages.
+    /// A command returns at most this many of the newest messages.
     limit: Option<usize>,
     /// The server cannot read this message.
     bad: Option<usize>,
@@ -21,7 +21,7 @@ struct Mailbox {
 }
 
 impl Mailbox {
-    /// Gives the address, and the mailbox to change.
+    /// Returns the address, and a handle for changing the mailbox.
     fn serve(self, machine: &Machine) -> (String, Arc<Mutex<Self>>) {
         let listener = TcpListener::bind("127.0.0.1:0").unwrap();
         let address = format!("imap://{}", listener.local_addr().unwrap());
@@ -83,7 +83,7 @@ impl Mailbox {
 }
 
 #[tokio::test]
-async fn a_server_with_a_limit_gives_all_mail_also_behind_an_old_cursor() {
+async fn all_mail_is_fetched_from_a_limited_server_even_with_an_old_cursor() {
     let machine = alone(&[]).await;
     let newest = Mailbox { uids: (1_008..=1_012).collect(), ..Mailbox::default() };
     let (http, (address, mailbox)) = (machine.http(), newest.serve(&machine));

@@ -21,7 +21,7 @@ const SERIES: &str = "cellar/dht22/humidity";
 const PLUG: &str = "/plug";
 /// Ten years, so that no wrong clock makes the reading stale.
 const INTERVAL_US: u64 = 10 * 365 * 86_400 * 1_000_000;
-/// One step waits so long for a switching. The next step waits on, perhaps at another node.
+/// How long one step waits for a switching. The next step keeps waiting, perhaps at another node.
 const WAIT: Duration = Duration::from_secs(10);
 const LOOK: Duration = Duration::from_millis(100);
 
@@ -95,7 +95,7 @@ pub(super) struct Automation {
     /// The last crossing that was acknowledged.
     crossing: u64,
     acknowledged: usize,
-    /// The disorders that the client has met. By the time of the count, the history has forgotten them.
+    /// The ordering errors that the client saw. They have left the history by the final check.
     disorders: Vec<String>,
 }
 

@@ -12,7 +12,7 @@ use std::collections::BTreeMap;
 /// `/archive` has shards, and `/files` has three copies.
 const FOLDERS: [&str; 2] = ["/files", "/archive"];
 const SMALL_BYTES_MAX: usize = 30_000;
-/// A capsule of several chunks, at most once in so many requests.
+/// A capsule of several chunks, at most once per `LARGE_EVERY` requests.
 const LARGE_BYTES: usize = 2_500_000;
 const LARGE_EVERY: u64 = 40;
 
@@ -61,7 +61,7 @@ pub(super) async fn get(node: &Client, path: &str, read: Freshness) -> Result<Op
     Ok(Some(bytes))
 }
 
-/// A line, unless the node itself has one of the `allowed` contents at `path`.
+/// Describes the mismatch, unless the node has one of the `allowed` contents at `path` locally.
 pub(super) async fn difference(
     node: &Client,
     path: &str,

@@ -16,7 +16,7 @@ use std::collections::{BTreeMap, BTreeSet};
 const INPUT: &str = "/inputs/copy";
 const RESULTS: &str = "/results/";
 const CONTENT: Content = Content { seed: 0, length: 2_000 };
-/// A job runs for up to so long, so that faults meet running jobs.
+/// The longest job duration, so that faults hit running jobs.
 const SLEEP_MS_MAX: usize = 1_000;
 
 pub(super) struct Jobs {

@@ -1,4 +1,4 @@
-//! The clients of the soak. Each does one kind of work at random nodes, and keeps a book of the answers.
+//! The soak test's clients. Each runs one workload against random nodes, and records the responses.
 
 mod automation;
 mod capsules;
@@ -29,14 +29,14 @@ use std::{
 };
 use tokio::{task::JoinHandle, time::sleep};
 
-/// Between two looks at the work that the realm still owes.
+/// How often to poll for the realm's outstanding work.
 const LOOK: Duration = Duration::from_millis(200);
 
 trait Work: Send + Sync {
     /// The name in the figures.
     fn name(&self) -> &'static str;
 
-    /// The token with which the count asks, if the nodes' own callers may not see the work.
+    /// The token for the final check, if the nodes' own callers may not see the work.
     fn token(&self) -> Option<&Token> {
         None
     }
@@ -51,11 +51,11 @@ trait Work: Send + Sync {
         Box::pin(async { 0 })
     }
 
-    /// Compares the book with one node. Gives a line for each difference.
+    /// Compares the records with one node. Returns a line for each difference.
     fn differences<'a>(&'a self, node: &'a Client) -> BoxFuture<'a, Vec<String>>;
 
-    /// Gives a line for each difference that the client met during the run, or that only a change of the realm shows.
-    /// Runs once, after the comparisons.
+    /// Returns a line for each difference that the client saw during the run, or that only a write can reveal. Runs
+    /// once, after the comparisons.
     fn conclude<'a>(&'a self, _nodes: &'a [Client]) -> BoxFuture<'a, Vec<String>> {
         Box::pin(async { Vec::new() })
     }
@@ -72,10 +72,10 @@ async fn value_at(node: &Client, key: &str) -> Result<Option<(String, u64)>> {
     Ok(Some((text, item["modify"].as_u64().unwrap())))
 }
 
-/// A work that has ended, and the errors that it got.
+/// A finished workload and its errors.
 type Book = (Box<dyn Work>, Vec<String>);
 
-/// A client at work.
+/// A running client.
 struct Hand {
     name: &'static str,
     /// The steps that have succeeded.
@@ -83,7 +83,7 @@ struct Hand {
     task: JoinHandle<Book>,
 }
 
-/// All clients at work.
+/// All running clients.
 #[derive(Default)]
 pub(super) struct Crew {
     hands: Vec<Hand>,
@@ -162,7 +162,7 @@ impl Crew {
 pub(super) struct Books(Vec<Book>);
 
 impl Books {
-    /// Waits for the work that the realm owes. If the realm stands still, the count names that work.
+    /// Waits for the realm's outstanding work. If it stalls, the final check reports that work.
     pub(super) async fn until_nothing_is_open(&self, node: &Client) {
         for (work, _) in &self.0 {
             let (mut least, mut since) = (work.open(node).await, Instant::now());

@@ -10,8 +10,7 @@ use futures::future::BoxFuture;
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
 
-/// One question about the history covers so much time, in so many steps. The steps are then shorter than the
-/// interval of a sensor.
+/// The time span and number of steps of one history query. Each step is shorter than a sensor's interval.
 const WINDOW_US: u64 = 1_000_000_000;
 const POINTS: u64 = 5_000;
 

@@ -1,7 +1,7 @@
 //! Puts, replaces, deletes and undeletes files. Each version that lost its path must come back with its bytes.
 //!
-//! A short disk cuts the oldest versions early, and the realm records that first. So a version may be gone only after
-//! such a record, and never if a snapshot of the folder has it.
+//! When disk space is low, the oldest versions are purged early (a cut), and the realm records that first. A version
+//! may be missing only after such a record, and never if a folder snapshot has it.
 
 use super::{
     Work,
@@ -17,13 +17,13 @@ use serde_json::json;
 use std::collections::BTreeMap;
 
 const FOLDER: &str = "/desk";
-/// Each cut writes this key. `althing status` tells of the cut from there.
+/// Each cut writes this key, which `althing status` reads to report it.
 const CUT: &str = "/.althing/nodes/trash-cut";
-/// One request in so many takes a snapshot.
+/// Requests per snapshot.
 const SNAPSHOT_EVERY: u64 = 12;
-/// The count brings back the versions of so many files at once.
+/// Files restored concurrently in the final check.
 const FILES_AT_ONCE: usize = 8;
-/// An election may get in the way of an undelete of the count.
+/// An election may interrupt an undelete in the final check.
 const TRIES: usize = 3;
 
 /// A content that has lost its path.
@@ -65,7 +65,7 @@ impl File {
         let (path, mut lines) = (self.path.as_str(), Vec::new());
         for version in &self.versions {
             let asked = &nodes[version.content.length % nodes.len()];
-            // The comparison with each node has judged a version that is gone.
+            // The per-node comparison has already checked missing versions.
             let Some(id) = listed(asked, path).await.unwrap().remove(&version.content.length)
             else {
                 continue;
@@ -109,7 +109,7 @@ async fn listed(node: &Client, path: &str) -> Result<BTreeMap<usize, String>> {
     }
 }
 
-/// Tells whether the version came back.
+/// Returns whether the version was restored.
 async fn undelete(node: &Client, path: &str, id: &str) -> Result<bool> {
     let input = json!({"path": path, "version": id, "replace": true});
     Ok(node.call("action:trash.undelete.v1", input, Linearizable).await?["capsules"] == 1)
@@ -122,7 +122,7 @@ pub(super) struct Trash {
     live: Vec<File>,
     /// The files whose last change got an error, with the content that the change may have given them.
     retired: Vec<(File, Option<Content>)>,
-    /// The losses that the client has met. By the time of the count, a later cut would explain them.
+    /// The losses that the client saw. By the final check, a later cut could mask them.
     losses: Vec<String>,
     requests: u64,
     acknowledged: usize,

@@ -59,7 +59,7 @@ pub(crate) fn test(args: &[OsString]) -> Result<()> {
     let lines = dir.join("lines.txt");
     step(&format!("running the corpus on {here}"), || record(&lines, &options))?;
     let (mut there, how) = if here == "aarch64" {
-        // Nothing to emulate: the portable interpreter is what is left to compare with.
+        // Nothing to emulate, so compare with the portable interpreter instead.
         let mut command = corpus();
         command.args(["run", "--backend", "portable"]);
         (command, "with the portable interpreter".to_owned())
@@ -92,7 +92,7 @@ pub(crate) fn record(lines: &Path, options: &[&str]) -> Result<()> {
     run(corpus().arg("run").args(options).stdout(file))
 }
 
-/// Builds the corpus for aarch64; gives the binary.
+/// Builds the corpus for aarch64, and returns the binary.
 fn build(dir: &Path) -> Result<PathBuf> {
     let mut cargo = AARCH64.cargo_build(dir)?;
     run(cargo.args(["--package", "althing-corpus", "--profile", PROFILE]))?;

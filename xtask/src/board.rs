@@ -54,7 +54,7 @@ fn made_package() -> Result<PathBuf> {
     package.ok_or_else(|| format!("{}: has no package", dir.display()))
 }
 
-/// Puts the package into `trial`, and the corpus with the lines that it gives on this machine.
+/// Copies the package, the corpus, and the corpus's output on this machine into `trial`.
 fn gather(package: &Path, trial: &Path) -> Result<()> {
     let failed = |error| format!("{}: {error}", trial.display());
     fs::remove_dir_all(trial).ok();

@@ -45,7 +45,7 @@ pub(crate) fn script(name: &str, althing: &Path) -> Command {
     npm
 }
 
-/// Makes the pictures of README and of the tutorial anew.
+/// Regenerates the screenshots for the README and the tutorial.
 pub(crate) fn screenshot() -> Result<()> {
     provide()?;
     debian::provide(&["fonts-inter"], "the pictures want the font Inter: install it")?;

@@ -1,4 +1,4 @@
-//! The checkout, and the files that cargo builds of it.
+//! The checkout and its build artifacts.
 
 use crate::{Result, command::run, tools};
 use std::{
@@ -11,7 +11,7 @@ use std::{
     sync::OnceLock,
 };
 
-/// The process of a step gets this variable. Its cargo would wait for the cargo of another step.
+/// Set for the process of a step, whose cargo would otherwise wait for another step's cargo.
 pub(crate) const ALTHING_IS_BUILT: &str = "XTASK_ALTHING_IS_BUILT";
 
 /// The checkout that `xtask` was built from.
@@ -54,7 +54,7 @@ pub(crate) fn cargo_at(program: impl AsRef<OsStr>) -> Command {
     cargo
 }
 
-/// Builds the optimised `althing` for this machine, and gives its path.
+/// Builds the optimised `althing` for this machine, and returns its path.
 pub(crate) fn release_althing() -> Result<PathBuf> {
     run(cargo().args(["build", "--locked", "--release", "--package", "althing-cli"]))?;
     Ok(target_dir().join("release/althing"))
@@ -65,8 +65,8 @@ pub(crate) fn build_programs() -> Result<()> {
     run(cargo().args(["build", "--locked", "--workspace", "--bins"]))
 }
 
-/// Builds `althing` as the tests use it, once in a run of `xtask`, and gives its path. With `--workspace`, the
-/// dependencies get the features of `crates/tools/one-build`, so the tests reuse them.
+/// Builds `althing` for the tests, once per run of `xtask`, and returns its path. With `--workspace`, the dependencies
+/// get the features of `crates/tools/one-build`, so the tests reuse them.
 pub(crate) fn debug_althing() -> Result<PathBuf> {
     static BUILT: OnceLock<Result<()>> = OnceLock::new();
     let build = || match env::var_os(ALTHING_IS_BUILT) {

@@ -2,10 +2,10 @@
 
 use std::{ops::AddAssign, time::Duration};
 
-/// How tests went.
+/// Counts of test results.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Tested {
-    /// Less than none in a line that takes back tests that an earlier line counted.
+    /// Negative for a line that corrects an earlier line's count.
     pub(crate) passed: i64,
     pub(crate) failed: i64,
 }
@@ -17,7 +17,7 @@ impl AddAssign for Tested {
     }
 }
 
-/// A test runner, known by the lines in which it counts.
+/// A test runner, identified by the format of its summary lines.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Runner {
     /// `Summary [ 1.2s] 3 tests run: 3 passed, 1 failed`
@@ -33,8 +33,8 @@ pub(crate) enum Runner {
 }
 
 impl Runner {
-    /// The counts in `line`, if the runner counts in it. A runner also shows the output of the tests
-    /// that failed, where other runners may count: nextest shows the result line of each test binary.
+    /// The counts in `line`, if it is this runner's summary. The output of failed tests may contain other runners'
+    /// summaries: nextest shows the result line of each test binary.
     pub(crate) fn counts(self, line: &str) -> Option<Tested> {
         let words: Vec<&str> =
             line.split([' ', ',', ';', '=', '(', ')']).filter(|word| !word.is_empty()).collect();
@@ -48,7 +48,7 @@ impl Runner {
                 tested(before("passed"), before("failed") + before("timed"))
             }
             (Self::Cargo, ["test", "result:", ..]) => tested(before("passed"), before("failed")),
-            // How many of them failed stands in a line of its own.
+            // The failure count is on a separate line.
             (Self::Python, ["Ran", _, "test" | "tests", "in", _]) => {
                 tested(before("tests") + before("test"), 0)
             }
@@ -116,7 +116,7 @@ mod tests {
     }
 
     #[test]
-    fn a_failed_test_whose_own_output_counts_is_one_failure() {
+    fn a_failed_test_that_prints_its_own_summary_counts_once() {
         let shown = "    test result: FAILED. 0 passed; 1 failed; 0 ignored; 0 measured";
         check(Runner::Nextest, shown, None);
         check(Runner::Nextest, "Summary [ 2s] 3/9 tests run: 2 passed, 1 failed", Some((2, 1)));

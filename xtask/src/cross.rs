@@ -4,7 +4,7 @@
 //!
 //! 1. the user's own toolchain, when it has the target;
 //! 2. the same after `rustup target add`, when there is rustup;
-//! 3. Debian's packages, which bring the library as source: it is built along.
+//! 3. Debian's packages, which ship the library as source, so it is built too.
 
 use crate::{
     Result,
@@ -75,7 +75,7 @@ impl Processor {
             return Command::new(binary);
         }
         let mut command = Command::new(self.emulator());
-        // Debian puts the libraries of the target here. The emulator's own variable goes first.
+        // Debian puts the target's libraries here. The emulator's own variable takes precedence.
         let libraries = format!("/usr/{}-linux-gnu", self.name);
         if env::var_os("QEMU_LD_PREFIX").is_none() && Path::new(&libraries).is_dir() {
             command.args(["-L", &libraries]);
@@ -122,7 +122,7 @@ fn toolchain(target: &str) -> Result<Command> {
     }
     if works(Command::new("rustup").arg("--version")) {
         eprintln!("adding the target {target} to the toolchain, with rustup");
-        // Its failure is not the end: there may be no network to it, but to Debian's archive.
+        // Ignore a failure: Debian's archive may be reachable even if rustup's server is not.
         run(Command::new("rustup").args(["target", "add", target])).ok();
         if has_target(target) {
             return Ok(cargo());
@@ -130,7 +130,7 @@ fn toolchain(target: &str) -> Result<Command> {
     }
     provide(&RUST_PACKAGES, &format!("`rustup target add {target}`"))?;
     eprintln!("using Debian's {}", RUST_PACKAGES.join(", "));
-    // By their full names: a rustup in the path would answer to the short ones.
+    // Use full paths, because the short names could resolve to rustup.
     let mut cargo = cargo_at("/usr/bin/cargo");
     cargo
         .args(["-Z", "build-std=std,panic_abort"])
@@ -140,7 +140,7 @@ fn toolchain(target: &str) -> Result<Command> {
     Ok(cargo)
 }
 
-/// Has the toolchain in use a standard library for `target`?
+/// Whether the current toolchain has a standard library for `target`.
 fn has_target(target: &str) -> bool {
     let rustc = env::var_os("RUSTC").unwrap_or_else(|| "rustc".into());
     let mut rustc = Command::new(rustc);
@@ -155,7 +155,7 @@ fn has_target(target: &str) -> bool {
     })
 }
 
-/// Packages of Debian, installed unless they are there.
+/// Installs any missing Debian packages.
 fn provide(packages: &[&str], otherwise: &str) -> Result<()> {
     let install = packages.join(" ");
     debian::provide(packages, &format!("on Debian `apt-get install {install}`, else {otherwise}"))

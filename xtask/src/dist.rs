@@ -49,7 +49,7 @@ enum Linking {
     Dynamic,
 }
 
-/// Makes all files. `target/dist` appears only when all of them are made and tried.
+/// Builds all files. `target/dist` appears only after all are built and tested.
 pub(crate) fn build(args: &[OsString]) -> Result<()> {
     let (processors, source) = parse(args)?;
     let (dist, work) = (target_dir().join("dist"), target_dir().join("dist-work"));
@@ -133,7 +133,7 @@ fn parse(args: &[OsString]) -> Result<(Vec<Processor>, Source)> {
     Ok((processors, source))
 }
 
-/// Gives an `althing` that runs on this machine, and has it build the guests.
+/// Returns an `althing` that runs on this machine, after using it to build the guests.
 fn prepare(source: &Source, work: &Path) -> Result<PathBuf> {
     // The next build replaces cargo's file.
     let tool = work.join("althing");
@@ -189,7 +189,7 @@ fn compile_interpreter(processor: Processor, binary: &Path, image: &Path) -> Res
     if ended.status.success() {
         return Ok(());
     }
-    // The other lines tell the progress.
+    // The other lines are progress reports.
     let said = String::from_utf8_lossy(&ended.stderr);
     let reason: Vec<_> = said.lines().filter(|line| line.parse::<u32>().is_err()).collect();
     Err(format!("{}: {}: {}", interpreter.display(), ended.status, reason.join("\n")))
@@ -202,7 +202,7 @@ fn bundle(tool: &Path, image: &Path, binary: &Path) -> Result<()> {
     run(bundle.arg("--image").arg(image).arg(binary).stdout(io::stderr()))
 }
 
-/// Fills `share` as a system has it below `/usr/share`, and packs it for the users of the single file.
+/// Lays out `share` like `/usr/share`, and archives it for users of the standalone binary.
 fn document(tool: &Path, share: &Path, out: &Path) -> Result<()> {
     let man = share.join("man/man1");
     run(Command::new(tool).arg("man").arg(&man).stdout(Stdio::null()))?;
@@ -223,7 +223,7 @@ fn version() -> String {
     format!("{}{}", env!("CARGO_PKG_VERSION"), commit.trim())
 }
 
-/// Gives the names of all files in `out`.
+/// Returns the names of all files in `out`.
 fn write_checksums(out: &Path) -> Result<Vec<OsString>> {
     let files = fs::read_dir(out).and_then(|files| files.map(|it| Ok(it?.file_name())).collect());
     let mut files: Vec<_> = files.map_err(at(out))?;
@@ -264,7 +264,7 @@ mod tests {
     use super::{OsString, Source, parse};
 
     #[test]
-    fn arguments() {
+    fn parses_the_arguments() {
         let parse = |line: &str| {
             let args: Vec<OsString> = line.split_whitespace().map(Into::into).collect();
             parse(&args).map(|(processors, source)| (processors.len(), source))

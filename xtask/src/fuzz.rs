@@ -54,7 +54,7 @@ struct Flags {
     seconds: u32,
 }
 
-/// Builds and runs one target after the other. A find ends only its own target.
+/// Builds and runs each target in turn. A crash stops only its own target.
 pub(crate) fn run_targets(args: &[OsString]) -> Result<()> {
     let flags = Flags::parse(args).map_err(|error| format!("{error}\nUsage: {USAGE}"))?;
     let link_args = provide_libfuzzer()?;
@@ -83,7 +83,7 @@ fn find_libfuzzer() -> Result<Vec<String>> {
         clang_library("fuzzer_no_main")?,
         // These show libFuzzer the words that `memcmp` expects. Nothing refers to them, so the linker would skip them.
         format!("-Wl,--whole-archive,{},--no-whole-archive", clang_library("fuzzer_interceptors")?),
-        // libFuzzer stands behind Rust's own libraries on the linker's command line.
+        // libFuzzer comes after Rust's own libraries on the linker's command line.
         "-Wl,-lstdc++,-lm,-lgcc,-lc".into(),
     ])
 }

@@ -94,7 +94,7 @@ pub(crate) fn other_tests(althing: &Path) -> Result<Vec<(Runner, Command)>> {
 /// would make cargo build the binary again.
 fn scratch_copy(project: &Path) -> Result<PathBuf> {
     let scratch = root().join("target/tmp/unit").join(project.file_name().unwrap_or_default());
-    // The project finds `sdk` and `wit` by relative paths, so the copy lies as deep as the project.
+    // The project finds `sdk` and `wit` by relative paths, so the copy must be at the same depth.
     let copy = scratch.join(project.strip_prefix(root()).unwrap_or(project));
     let emptied = if scratch.exists() { fs::remove_dir_all(&scratch) } else { Ok(()) };
     emptied

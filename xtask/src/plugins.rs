@@ -1,4 +1,4 @@
-//! Tests and checks of what lies in `packages/plugins/`, and of the part of the SDK for Python that belongs to it.
+//! Tests and lints for `packages/plugins/` and the related part of the Python SDK.
 
 mod sdks;
 mod templates;
@@ -40,7 +40,7 @@ pub(crate) fn lint() -> Result<()> {
     templates::lint(&bin, &cache)
 }
 
-/// The number of shipped plugins. The interpreter's project is none.
+/// The number of shipped plugins, excluding the interpreter.
 pub(crate) fn shipped() -> Result<usize> {
     Ok(scripts()?.len() + guests::projects_in("plugins")?.len() - 1)
 }

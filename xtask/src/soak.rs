@@ -1,4 +1,4 @@
-//! `cargo xtask soak`: three nodes work and suffer for an hour, and a count follows.
+//! `cargo xtask soak`: runs three nodes under load and faults for an hour, then checks their data.
 //!
 //! The soak is the test in `crates/cli/tests/faults/soak`. The slow tier runs its short version.
 
@@ -15,7 +15,7 @@ use std::{
 
 const USAGE: &str = "cargo xtask soak [--minutes N] [--seed N] [--binary FILE] [--released FILE]";
 const MINUTES_USUAL: u64 = 60;
-/// The disks of the nodes lie in memory, and grow with the length of the run.
+/// The nodes' disks are in memory, and grow with the length of the run.
 const MINUTES_MAX: u64 = 24 * 60;
 
 #[derive(Debug, Default, PartialEq)]
@@ -75,7 +75,7 @@ fn number(flag: &str, value: &OsStr, max: u64) -> Result<u64> {
         .ok_or_else(|| format!("{flag} {}: wants a whole number from 0 to {max}", value.display()))
 }
 
-/// The whole path, because the test runs in another directory.
+/// The absolute path, because the test runs in another directory.
 fn file(flag: &str, value: &OsStr) -> Result<PathBuf> {
     let path = PathBuf::from(value).canonicalize().ok().filter(|path| path.is_file());
     path.ok_or_else(|| format!("{flag} {}: is no file; name a binary of althing", value.display()))

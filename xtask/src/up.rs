@@ -21,7 +21,7 @@ Althing, from its sources, in three steps:
   3. the node, which prints the address of its page, and then builds the samples and althing-models
 ";
 
-/// Builds `althing` and becomes `althing up`, which gets `args`.
+/// Builds `althing`, and execs `althing up` with `args`.
 pub(crate) fn run_node(mut args: Vec<OsString>) -> Result<()> {
     if args.first().is_some_and(|first| first == "--") {
         args.remove(0);
@@ -50,7 +50,7 @@ pub(crate) fn run_node(mut args: Vec<OsString>) -> Result<()> {
             althing.env(variable, root().join(folder));
         }
     }
-    // A person without hardware sees sensors too. Flags and a variable of the user's own go first.
+    // Show sensors even without hardware. The user's flags and environment take precedence.
     if env::var_os("ALTHING_BOARD_KIND").is_none() {
         althing.env("ALTHING_BOARD_KIND", "simulated");
     }
@@ -62,7 +62,7 @@ pub(crate) fn run_node(mut args: Vec<OsString>) -> Result<()> {
     Err(format!("{}: cannot be started: {error}", binary.display()))
 }
 
-/// A checkout that has an optimised binary keeps it current. Any other checkout gets the build that ends soonest.
+/// Keeps an existing optimised binary up to date. Otherwise uses the quickest build.
 fn build() -> Result<PathBuf> {
     let binary = target_dir().join("release/althing");
     if is_optimised(&binary) {

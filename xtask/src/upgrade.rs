@@ -77,7 +77,7 @@ fn check_unchanged(commit: &str, worktree: &Path) -> Result<()> {
     ))
 }
 
-/// Builds the released binary in little time and disk space. Gives its path.
+/// Builds the released binary, minimizing time and disk space. Returns its path.
 fn build(worktree: &Path) -> Result<PathBuf> {
     // With the user's CARGO_TARGET_DIR, the released binary would replace the present one.
     let target = worktree.join("target");

@@ -1,4 +1,4 @@
-//! The Debian package. Its unit, its scripts and its description lie in `dist/debian`.
+//! The Debian package. Its unit, scripts and description are in `dist/debian`.
 
 use super::{copy, manual, read, remove, write};
 use crate::{
@@ -12,7 +12,7 @@ use std::{io, path::Path, process::Command};
 
 const SCRIPTS: [&str; 3] = ["postinst", "prerm", "postrm"];
 
-/// The made files that go into the package.
+/// The built files that go into the package.
 pub(super) struct Contents<'a> {
     pub(super) binary: &'a Path,
     pub(super) models: &'a Path,

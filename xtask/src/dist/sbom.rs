@@ -70,7 +70,7 @@ fn word_after(text: &str, mark: &str, place: &str) -> Result<String> {
 }
 
 impl Parts {
-    /// Notes that `user` holds `part`. Gives the part's URL.
+    /// Records that `user` depends on `part`. Returns the part's URL.
     fn add(&mut self, user: &str, registry: &str, part: Part) -> String {
         let registry = if part.is_ours { "generic/althing" } else { registry };
         let escaped = part.name.replace('@', "%40");
@@ -109,7 +109,7 @@ impl Parts {
             let part = Part {
                 name: name.into(),
                 version: version.into(),
-                // Older crates write a choice with a slash.
+                // Older crates separate alternative licences with a slash.
                 license: license.split('/').map(str::trim).collect::<Vec<_>>().join(" OR "),
                 sha256: entry.and_then(|entry| word_after(entry, "checksum = \"", name).ok()),
                 is_ours: entry.is_none(),

@@ -46,7 +46,7 @@ pub(super) fn try_out(processor: Processor, binary: &Path, models: &Path) -> Res
     Ok(())
 }
 
-/// A realm in a temporary folder. The folder and the node end with this value.
+/// A realm in a temporary folder. Dropping it stops the node and deletes the folder.
 struct Trial<'a> {
     processor: Processor,
     binary: &'a Path,

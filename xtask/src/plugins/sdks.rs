@@ -29,7 +29,7 @@ pub(super) fn lint(checkers: &Path, scratch: &Path) -> Result<()> {
     run(page_tool("biome", &peers)?.args(["lint", "--error-on-warnings", "."]))
 }
 
-/// The programs that play the table of behaviour.
+/// Lints the probe programs of the behaviour tables.
 fn lint_probes(checkers: &Path) -> Result<()> {
     let dir = root().join("crates/cli/tests/sdk/behaviour/programs");
     run(Command::new(checkers.join("ruff"))

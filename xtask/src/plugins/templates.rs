@@ -29,7 +29,7 @@ pub(super) fn lint(checkers: &Path, scratch: &Path) -> Result<()> {
     run(native_cargo().current_dir(&rust).args(["clippy", "--all-targets", "--", "-D", "warnings"]))
 }
 
-/// Makes a project of `kind` in each language, and gives the folder of all.
+/// Creates a project of `kind` in each language, and returns their parent folder.
 fn projects(kind: &str, scratch: &Path) -> Result<PathBuf> {
     let (althing, projects) = (debug_althing()?, scratch.join(format!("{kind}s")));
     if projects.exists() {
@@ -43,7 +43,7 @@ fn projects(kind: &str, scratch: &Path) -> Result<PathBuf> {
     Ok(projects)
 }
 
-/// Makes the projects of `kind`, checks those in Python and JavaScript, and gives the folder of all.
+/// Creates the projects of `kind`, checks the Python and JavaScript ones, and returns their parent folder.
 fn scripts(kind: &str, checkers: &Path, scratch: &Path) -> Result<PathBuf> {
     let projects = projects(kind, scratch)?;
     let python = projects.join("python");
@@ -56,7 +56,7 @@ fn scripts(kind: &str, checkers: &Path, scratch: &Path) -> Result<PathBuf> {
     Ok(projects)
 }
 
-/// A tool of the page, at work in `dir`.
+/// A command that runs one of the page's tools in `dir`.
 pub(super) fn page_tool(name: &str, dir: &Path) -> Result<Command> {
     let program = root().join("dashboard/node_modules/.bin").join(name);
     if !program.exists() {

@@ -1,7 +1,7 @@
 //! The clients in `clients/`, and whether a node answers as its OpenAPI document says.
 //!
-//! Both clients have types that `clients/generate.py` makes of the document of a node. With `ALTHING_BLESS=1`
-//! these files are written anew. Otherwise a difference is a failure.
+//! `clients/generate.py` generates both clients' types from a node's document. `ALTHING_BLESS=1` rewrites these files.
+//! Otherwise a difference is a failure.
 
 use super::{tested, untested};
 use crate::{
@@ -24,7 +24,7 @@ use std::{
 const PYTHON: [&str; 4] =
     ["datamodel-code-generator==0.114.0", "mypy==2.5.0", "ruff==0.17.8", "schemathesis==4.32.5"];
 
-/// What the examples of the document name, so that they find something.
+/// Creates the data that the document's examples refer to.
 const STATE: [(&str, &str); 4] = [
     ("action:kv.put.v1", r#"{"key": "/notes/first", "value": "hello"}"#),
     ("action:actor.spawn.v1", r#"{"actor": "bank/alice", "program": "ledger"}"#),
@@ -67,7 +67,7 @@ pub(super) fn test() -> Result<Tested> {
     Ok(Tested { passed: sum.passed + 1, ..sum })
 }
 
-/// Installs what checks and makes the sources in Python, and gives its folder of programs.
+/// Installs the Python linters and generators, and returns their `bin` folder.
 pub(super) fn python_tools() -> Result<PathBuf> {
     python::environment(&PYTHON)
 }
@@ -87,7 +87,7 @@ fn check_python(bin: &Path) -> Result<()> {
         .current_dir(clients))
 }
 
-/// Sends what the document allows, and what it does not. It ends with an error if an answer is not in the document.
+/// Sends valid and invalid requests. Fails on an undocumented response.
 fn schemathesis(bin: &Path, node: &Node) -> Result<Command> {
     let mut schemathesis = node.command(bin.join("schemathesis"));
     schemathesis
@@ -118,7 +118,7 @@ impl Node {
         let mut process = up.spawn().map_err(|error| command::unstarted(&up, &error))?;
         let said = process.stdout.take().map(BufReader::new);
         let node = Self { home, process };
-        // The node says where it is once it serves.
+        // The node prints its address once it is serving.
         if said.and_then(|said| said.lines().next()).is_none() {
             return Err("the node ended before it served".into());
         }
@@ -133,14 +133,14 @@ impl Node {
         Ok(node)
     }
 
-    /// A program that takes this node for the one of its machine.
+    /// A command that sees this node as the local one.
     fn command(&self, program: impl AsRef<OsStr>) -> Command {
         Self::with_home(&self.home, program)
     }
 
     fn with_home(home: &Path, program: impl AsRef<OsStr>) -> Command {
         let mut command = Command::new(program);
-        // They may name a node that somebody uses.
+        // These variables may point to a node that is in real use.
         let own = env::vars_os().map(|(name, _)| name);
         for name in own.filter(|name| name.to_string_lossy().starts_with("ALTHING_")) {
             command.env_remove(name);

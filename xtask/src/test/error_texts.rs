@@ -43,7 +43,7 @@ const ALLOWED: &[(&str, &str)] = &[
     ("crates/host/plugins/src/link.rs", "wasmtime's linker has no typed error"),
 ];
 
-/// The ends of expressions that are the text of an error.
+/// Suffixes of expressions that hold an error's text.
 const TEXTS: [&str; 14] = [
     "message",
     "message()",
@@ -80,7 +80,7 @@ const SEARCHES: [&str; 15] = [
     ".endswith(",
 ];
 
-/// The ways to search a text that stand in front of it: a regular expression, and Python's `in`.
+/// Searches that precede their operand: a regular expression, and Python's `in`.
 const SEARCHES_BEFORE: [&str; 3] = [".test(", ".exec(", "\"in"];
 
 /// Comparisons of a message with a literal.

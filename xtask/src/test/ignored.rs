@@ -1,4 +1,4 @@
-//! The tests of the long tier that lie among the others. nextest counts them, but gives no reasons.
+//! Lists the ignored tests of the long tier. nextest counts them, but does not show their reasons.
 
 use super::{report, sources};
 use crate::Result;

@@ -12,7 +12,7 @@ use crate::{
 };
 use std::{env, path::PathBuf, process::Command};
 
-/// What the deterministic core must not reach, whatever brings it along.
+/// Crates that the deterministic core must not depend on, even transitively.
 const IMPURE: &[(&str, &str)] = &[
     ("tokio", "an async runtime"),
     ("mio", "an async runtime"),
@@ -80,8 +80,8 @@ fn cargo_deny() -> Result<PathBuf> {
     Ok(bin.join("cargo-deny"))
 }
 
-/// Patch releases of the engine mend what guests could use against a node. That one is missing fails no
-/// run: it may have come out today.
+/// Engine patch releases fix bugs that guests could exploit. A missing patch does not fail the run, since it may have
+/// been released today.
 pub(super) fn patches() -> Result<Tested> {
     let asked = cargo().args(["update", "--dry-run", "--package", "wasmtime"]).output();
     let said = asked.map(|asked| String::from_utf8_lossy(&asked.stderr).into_owned());

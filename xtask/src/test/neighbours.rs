@@ -59,7 +59,7 @@ pub(crate) fn home_assistant() -> Result<()> {
     run(unittest.current_dir(tests))
 }
 
-/// Installs Home Assistant, and gives its Python.
+/// Installs Home Assistant, and returns its Python interpreter.
 fn install() -> Result<PathBuf> {
     let dir = root().join("target/tools").join(HOME_ASSISTANT);
     let (python, done) = (dir.join("bin/python"), dir.join(INTEGRATION.join("+")));
@@ -69,7 +69,7 @@ fn install() -> Result<PathBuf> {
     eprintln!("installing {HOME_ASSISTANT} with pip");
     run(Command::new("python3").args(["-m", "venv", "--clear"]).arg(&dir))?;
     let pip = ["-m", "pip", "install", "--quiet", "--no-compile", HOME_ASSISTANT];
-    // Without the constraints that lie in the package, pip tries versions for minutes.
+    // Without the package's constraints file, pip backtracks for minutes.
     run(Command::new(&python).args(pip).arg("--no-deps"))?;
     let folder = output(
         Command::new(&python).args(["-c", "import homeassistant as h; print(*h.__path__)"]),

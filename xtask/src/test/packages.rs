@@ -9,7 +9,7 @@ use crate::{
 };
 use std::{fs, process::Command};
 
-/// The guests that the quick tests run. A test builds a missing guest by itself, but renews none.
+/// The guests that the quick tests run. A test builds a missing guest itself, but does not rebuild an outdated one.
 const OF_QUICK_TESTS: [&str; 15] = [
     "guests/alarm",
     "guests/counter",
@@ -64,7 +64,7 @@ pub(super) fn test_sdks() -> Result<Tested> {
     python.args(["-m", "unittest"]).env("PYTHONDONTWRITEBYTECODE", "1");
     let mut sum = tested(Runner::Python, python.current_dir(sdk.join("python")))?;
     let mut node = Command::new("node");
-    // By their names, because versions of Node.js differ in the files that they take for tests.
+    // List the files explicitly, because test discovery differs between Node.js versions.
     node.arg("--test");
     let tests = sdk.join("js/tests");
     for entry in fs::read_dir(&tests).map_err(|error| format!("{}: {error}", tests.display()))? {

@@ -1,4 +1,4 @@
-//! The tests that need more than a user has, and whether this machine can run them.
+//! The tests that need extra privileges, and whether this machine can run them.
 //!
 //! Such a test fails if it lacks its tool. So a run leaves the test out by name, and reports it.
 
@@ -10,7 +10,7 @@ struct Need {
     /// A script that succeeds if the machine has the thing. It leaves nothing behind.
     probe: &'static str,
     reason: &'static str,
-    /// Whether the lack is one of the machine itself. In CI, no other lack excuses a test.
+    /// Whether this is a limitation of the machine itself. In CI, nothing else allows skipping a test.
     is_of_machine: bool,
     tests: &'static [&'static str],
 }
@@ -29,9 +29,9 @@ const NEEDS: [Need; 5] = [
             "care::backup::a_cut_log_settings_and_secrets_survive_a_full_disk_and_a_killed_restore",
             "care::schedule::without_leases_the_leader_backs_up_and_a_full_disk_costs_no_backup",
             "disks::a_leader_whose_disk_fills_hands_over_and_goes_on_when_there_is_room",
-            "disks::a_short_disk_costs_the_oldest_versions_of_the_trash_and_the_house_says_so",
+            "disks::low_disk_space_purges_the_oldest_trash_and_is_reported",
             "disks::capsules_stop_before_the_log_does_and_gc_frees_the_disk",
-            "disks::the_top_of_a_disk_is_no_data_directory_and_a_folder_on_it_is",
+            "disks::the_data_directory_may_be_a_folder_on_a_disk_but_not_its_root",
             "jobs::disks::a_full_node_refuses_new_jobs_and_loses_none",
             "jobs::disks::a_full_worker_fails_the_attempt_and_stores_no_part_of_a_result",
             "soak::everything_that_was_acknowledged_outlives_a_week_of_faults",
@@ -47,8 +47,8 @@ const NEEDS: [Need; 5] = [
             "fourth_release::its_backup_restores",
             "fourth_release::its_data_opens_whole",
             "jobs::severed::only_the_holder_on_the_side_of_the_majority_takes_effect",
-            "severed::a_leader_that_is_cut_off_decides_and_shows_nothing",
-            "severed::links_that_carry_one_way_only_stop_nobody_else",
+            "severed::a_partitioned_leader_commits_nothing_and_serves_no_stale_read",
+            "severed::one_way_links_do_not_block_other_nodes",
             "severed::without_a_majority_nothing_is_decided_until_there_is_one",
             "spokes::two_hosts_need_one_grant",
             "survival::address::a_second_realm_leaves_the_name_to_the_first_and_both_say_so",
@@ -61,7 +61,7 @@ const NEEDS: [Need; 5] = [
             "survival::houses::the_prediction_holds_in_a_third_house",
             "survival::joining::an_address_that_the_machine_has_lost_is_named_with_its_remedy",
             "survival::joining::invited_owners_reach_each_other_follow_dhcp_and_outlive_the_first_machine",
-            "survival::joining::voters_without_a_port_are_a_need_whose_command_mends_it",
+            "survival::joining::voters_without_a_port_are_a_problem_that_the_suggested_command_fixes",
         ],
     },
     Need {

@@ -23,7 +23,7 @@ use std::{
 
 /// With this flag and a name, `xtask test` runs exactly that step.
 pub(super) const FLAG: &str = "--step";
-/// Tests that print nothing for this long hang. nextest keeps printing, and ends such a test itself.
+/// Tests that are silent for this long count as hung. nextest keeps printing, and kills such a test itself.
 const SILENCE_MAX: Duration = Duration::from_secs(15 * 60);
 
 pub(super) struct Running {
@@ -116,7 +116,7 @@ impl Running {
         Ok(Some(Tested { passed: 0, failed: 1 }))
     }
 
-    /// Adds the step to the report. A failure is told at once, because the step's output may have to wait.
+    /// Adds the step to the report. A failure is printed immediately, because the step's output may be delayed.
     pub(super) fn report(&self, tested: Tested) {
         if tested.failed > 0 {
             eprintln!("\n== {}: FAILED; its output is in {}", self.step.name, self.log.display());

@@ -1,4 +1,4 @@
-//! `cargo xtask bench promises`: judges the times that the tiers only print. See `althing_testing::promise`.
+//! `cargo xtask bench promises`: enforces the timings that the tiers only print. See `althing_testing::promise`.
 
 use super::{runner::tested, sources};
 use crate::{

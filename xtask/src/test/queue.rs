@@ -14,7 +14,7 @@ use std::{collections::VecDeque, thread, time::Duration};
 const LANES: usize = 2;
 const POLL: Duration = Duration::from_millis(100);
 
-/// Decides which step is next. Knows no process.
+/// Decides which step is next, without managing processes.
 struct Queue {
     budget: Option<Budget>,
     waiting: Vec<&'static Step>,

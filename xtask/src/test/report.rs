@@ -77,7 +77,7 @@ fn tables(report: &str) -> String {
     text
 }
 
-/// A time, and the thing that took it.
+/// A duration and its label.
 type Row<'a> = (Duration, &'a str);
 
 /// The name of a test begins with that of its target.

@@ -43,7 +43,7 @@ pub(super) fn test() -> Result<Tested> {
     tested(Runner::Python, unittest.args(modules).current_dir(tests))
 }
 
-/// Installs the packages of the lock file in `tests`, and gives their folder.
+/// Installs the packages of the lock file in `tests`, and returns their folder.
 fn javascript_sdk(tests: &Path) -> Result<PathBuf> {
     let dir = root().join("target/tools/aws-sdk-js");
     let failed = |error| format!("{}: {error}", dir.display());

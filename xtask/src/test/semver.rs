@@ -28,7 +28,7 @@ pub(super) fn check() -> Result<Tested> {
     for package in PUBLIC_CRATES {
         let file = format!("{}.json", package.replace('-', "_"));
         let mut compare = Command::new(&checker);
-        // No rise of the version may excuse a break.
+        // A version bump must not excuse a breaking change.
         compare.args(["semver-checks", "--release-type", "minor"]);
         compare.arg("--baseline-rustdoc").arg(released.join(&file));
         match run(compare.arg("--current-rustdoc").arg(current.join(&file))) {

@@ -1,9 +1,9 @@
-//! Reads the sources of the crates, for what nextest does not tell of a test.
+//! Reads the crates' sources, for test details that nextest does not report.
 
 use crate::{Result, checkout::root};
 use std::{fs, io, path::Path};
 
-/// The text of each file of Rust in `crates/`.
+/// The text of each Rust file in `crates/`.
 pub(super) fn all() -> Result<Vec<String>> {
     let mut sources = Vec::new();
     read_below(&root().join("crates"), &mut sources)

@@ -64,8 +64,7 @@ pub(super) fn page() -> Result<Tested> {
     tested(Runner::Node, &mut browser::script("test", &althing))
 }
 
-/// Runs every line of the bench once, as small as can be. The step shows that the bench measures, and
-/// judges no figure.
+/// Runs every benchmark once at minimal scale. This checks that they work, not their results.
 pub(super) fn bench() -> Result<Tested> {
     let mut bench = Command::new(target_dir().join("debug/althing-bench"));
     // Other tests run beside it, and would starve the nodes' compiler and OCR.

@@ -41,7 +41,7 @@ fn has(package: &str) -> bool {
     output.is_ok_and(|output| output.stdout == b"installed")
 }
 
-/// Whether this is Debian, or made of it, and the user is root.
+/// Whether this is Debian or a derivative, and the user is root.
 fn may_install() -> bool {
     let is_root = || Command::new("id").arg("-u").output().is_ok_and(|id| id.stdout == b"0\n");
     works(Command::new("apt-get").arg("--version")) && is_root()

@@ -7,7 +7,7 @@ use crate::{
 };
 use std::env;
 
-/// The oldest line that the page's bundler takes on every machine, as conda-forge and npm have it.
+/// The oldest release line that the page's bundler supports on every machine, as packaged by conda-forge and npm.
 const CONDA_PACKAGE: &str = "nodejs=22.22.3";
 const NPM_VERSION: &str = "22.24.0";
 

@@ -1,4 +1,4 @@
-//! The toolchains for the tests of WASI commands, and one command that a stranger wrote.
+//! The toolchains for the WASI command tests, and one third-party command.
 
 use super::{conda, debian, folder, rust};
 use crate::{Result, checkout::cargo, command::run};

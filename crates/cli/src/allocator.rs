@@ -27,7 +27,7 @@ const PURGE_DELAY: c_int = 15;
 const PURGE_MS: c_long = 100;
 /// With the usual delay, a large get spends a quarter of its time on fresh pages.
 const PURGE_MS_STREAMING: c_long = 2_000;
-const STREAMING_LOOK: Duration = Duration::from_millis(500);
+const STREAMING_POLL_INTERVAL: Duration = Duration::from_millis(500);
 /// `mi_option_page_full_retain`: the full pages of each size that a thread keeps from the others.
 const PAGE_FULL_RETAIN: c_int = 36;
 /// The allocator reserves 1 GiB of addresses at the start. These blocks use them up, with a wide margin.
@@ -62,7 +62,7 @@ pub(crate) async fn follow_streams() -> Infallible {
     while !memory::is_scarce() {
         STREAMED.notified().await;
         mi_option_set_default(PURGE_DELAY, PURGE_MS_STREAMING);
-        tokio::time::sleep(STREAMING_LOOK).await;
+        tokio::time::sleep(STREAMING_POLL_INTERVAL).await;
         // An ongoing stream has already signalled, so the delay is raised again immediately.
         mi_option_set_default(PURGE_DELAY, PURGE_MS);
     }
@@ -98,7 +98,7 @@ pub(crate) fn spill_into(dir: &Path, bytes: u64) -> io::Result<()> {
 }
 
 /// Unmaps the startup code, then releases free memory periodically.
-pub(crate) async fn give_back() -> Infallible {
+pub(crate) async fn release_unused_memory() -> Infallible {
     tokio::time::sleep(SETTLED).await;
     unmap_own_code();
     loop {

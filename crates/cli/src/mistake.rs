@@ -6,7 +6,7 @@ use clap::{
 };
 
 /// The most letters of a name that may be wrong, missing, added or swapped.
-const SLIPS_MAX: usize = 2;
+const TYPOS_MAX: usize = 2;
 /// If more groups have a command of the given name, a tip would be a guess.
 const GROUPS_MAX: usize = 2;
 
@@ -30,7 +30,7 @@ pub(crate) fn explained(
         let names = command.get_subcommands().map(|command| command.get_name().to_owned());
         let slips = |name: &String| strsim::damerau_levenshtein(given, name);
         let near: Vec<String> =
-            names.filter(|name| slips(name) <= SLIPS_MAX.min(name.len() - 1)).collect();
+            names.filter(|name| slips(name) <= TYPOS_MAX.min(name.len() - 1)).collect();
         if !near.is_empty() {
             error.insert(ContextKind::SuggestedSubcommand, ContextValue::Strings(near));
         }

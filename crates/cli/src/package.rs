@@ -71,7 +71,7 @@ impl Package {
     }
 
     /// The same program with a different hash, made by appending an inert custom section.
-    pub(crate) fn remarked(&self) -> Self {
+    pub(crate) fn with_new_hash(&self) -> Self {
         /// Id, size, and a name: `again`.
         const SECTION: &[u8] = b"\x00\x06\x05again";
         let image = [&self.image, SECTION].concat();

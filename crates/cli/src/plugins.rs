@@ -19,7 +19,7 @@ const INTERPRETER_FILE: &str = "interpreters/python.wasm";
 const INSTALLED: &str = "installed-once";
 
 /// The file extensions of plugins.
-pub(crate) const ENDINGS: [&str; 2] = ["py", "wasm"];
+pub(crate) const FILE_EXTENSIONS: [&str; 2] = ["py", "wasm"];
 
 /// A shipped plugin.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -75,7 +75,7 @@ impl Folder {
 
     /// Whether it has a plugin called `name`.
     pub(crate) fn has(&self, name: &str) -> bool {
-        ENDINGS.iter().any(|ending| self.0.join(name).with_extension(ending).is_file())
+        FILE_EXTENSIONS.iter().any(|ending| self.0.join(name).with_extension(ending).is_file())
     }
 
     /// The shipped plugins that were ever installed here.
@@ -112,13 +112,13 @@ impl Folder {
         }
         write_with_folders(&path, bytes)?;
         // Of two files with one name, only one can run.
-        let mut others = ENDINGS.iter().filter(|other| **other != ending);
+        let mut others = FILE_EXTENSIONS.iter().filter(|other| **other != ending);
         others.try_for_each(|other| remove(&path.with_extension(other)))
     }
 
     /// Removes the plugin `name`. Its settings and its saved state stay.
     pub(crate) fn remove(&self, name: &str) -> Result<()> {
-        ENDINGS.iter().try_for_each(|ending| remove(&self.0.join(name).with_extension(ending)))?;
+        FILE_EXTENSIONS.iter().try_for_each(|ending| remove(&self.0.join(name).with_extension(ending)))?;
         // If this file remained, the node would keep writing the series `running`.
         remove(&self.0.join("saved").join(name).with_extension("running"))
     }

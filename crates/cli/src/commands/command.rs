@@ -11,7 +11,7 @@ use althing_node::{
 use std::time::Duration;
 
 /// How often to poll for the result.
-const LOOK: Duration = Duration::from_millis(100);
+const POLL_INTERVAL: Duration = Duration::from_millis(100);
 /// A healthy realm has a result within this time after a command's deadline.
 const GRACE: Duration = Duration::from_secs(45);
 /// Gives a device back to the plugins.
@@ -108,7 +108,7 @@ pub(crate) async fn run(context: &Context, command: Command) -> Outcome {
     }
     let asked = ShowInput { node: to.node, device, id: sent.id };
     let ask = async || remote.answer(COMMAND_SHOW, &asked).await;
-    let shown = poll(LOOK, to.within + GRACE, ask, |shown| has_result(shown)).await?;
+    let shown = poll(POLL_INTERVAL, to.within + GRACE, ask, |shown| has_result(shown)).await?;
     context.out.show(&shown, || {
         let parts = [shown.node.clone(), shown.says.clone(), state(&shown)];
         let parts: Vec<_> = parts.into_iter().filter(|part| !part.is_empty()).collect();

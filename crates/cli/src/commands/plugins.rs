@@ -5,7 +5,7 @@ use crate::{
     bundle,
     commands::poll,
     output::printable_lines,
-    plugins::{self, ENDINGS, Folder, INTERPRETER, Shipped},
+    plugins::{self, FILE_EXTENSIONS, Folder, INTERPRETER, Shipped},
     prelude::*,
     values::file_error,
 };
@@ -277,7 +277,7 @@ pub(super) async fn install_file(context: &Context, file: &Path) -> Result<()> {
 async fn take(folder: &Folder, file: &Path, python: &OnceCell<()>) -> Result<String> {
     let name = file.file_stem().and_then(|name| name.to_str()).unwrap_or_default();
     let ending = file.extension().and_then(|ending| ending.to_str()).unwrap_or_default();
-    if !ENDINGS.contains(&ending) || Plugin::default().check(name).is_err() {
+    if !FILE_EXTENSIONS.contains(&ending) || Plugin::default().check(name).is_err() {
         let names: Vec<_> = plugins::all().iter().map(|it| it.name).collect();
         return Err(Error::invalid(format!(
             "{}: is neither a plugin that ships with althing ({}) nor a file NAME.py or NAME.wasm, where \

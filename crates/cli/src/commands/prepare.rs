@@ -16,7 +16,7 @@ const POLL: Duration = Duration::from_millis(100);
 const NOTE_EVERY: Duration = Duration::from_secs(5);
 /// Stall timeout. The function count does not advance during metering and linking, and an older member reports no
 /// count.
-const STILL_MINUTES_MAX: u64 = 10;
+const STALL_MINUTES_MAX: u64 = 10;
 
 /// Compiles an uploaded image, and waits until it can be activated. The remaining steps are quick.
 pub(super) async fn prepare(remote: &Remote, image: &str) -> Result<()> {
@@ -59,11 +59,11 @@ impl Progress {
         let (words, known) = (reports.join(", "), self.reports.len());
         self.reports.extend(reports);
         self.moved.take_if(|_| self.reports.len() > known);
-        if (now - *self.moved.get_or_insert(now)).as_secs() / 60 < STILL_MINUTES_MAX {
+        if (now - *self.moved.get_or_insert(now)).as_secs() / 60 < STALL_MINUTES_MAX {
             return Ok(words);
         }
         Err(Error::unavailable(format!(
-            "image {image}: no progress for {STILL_MINUTES_MAX} minutes: {words}; see the log of each \
+            "image {image}: no progress for {STALL_MINUTES_MAX} minutes: {words}; see the log of each \
              node that is not ready, then try again"
         )))
     }

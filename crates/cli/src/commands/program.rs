@@ -188,13 +188,13 @@ pub(crate) async fn logs(context: &Context, args: Logs) -> Outcome {
     let remote = context.remote().await?;
     let is_actor = is_actor(&remote, &args.of).await;
     let mut tail = Tail { is_actor, ..Tail::new(&args.of) };
-    tail.print_news(&remote, args.lines).await?;
+    tail.print_new_lines(&remote, args.lines).await?;
     if !args.follow {
         return Ok(());
     }
     loop {
         tokio::time::sleep(POLL).await;
-        tail.print_news(&remote, usize::MAX).await?;
+        tail.print_new_lines(&remote, usize::MAX).await?;
     }
 }
 
@@ -212,7 +212,7 @@ impl Tail {
     }
 
     /// Prints the last `wanted` of the lines since the last call.
-    pub(super) async fn print_news(&mut self, remote: &Remote, wanted: usize) -> Outcome {
+    pub(super) async fn print_new_lines(&mut self, remote: &Remote, wanted: usize) -> Outcome {
         /// As many as a node keeps.
         const LINES_MAX: u64 = 1_000;
         let (id, after, limit) = (self.of.clone(), self.after, Some(LINES_MAX));

@@ -106,7 +106,7 @@ async fn deploy(
     let done = deploy_package(&remote, built).await?;
     // An upgrade needs an image that differs from the active one.
     if matches!(wanted, Deployment::Upgrade) && done.state == State::Unchanged {
-        deploy_package(&remote, &built.remarked()).await?;
+        deploy_package(&remote, &built.with_new_hash()).await?;
     }
     Ok(())
 }

@@ -220,7 +220,7 @@ async fn make(context: &Context, remote: &Remote, args: &New) -> Outcome {
     let mut output = json!({
         "name": args.name, "key": issued.key, "token": *token, "page": issued.page, "notes": issued.notes,
     });
-    if let Err(error) = put_aside(args, &token, &mut output) {
+    if let Err(error) = write_out_file(args, &token, &mut output) {
         issue::end(remote, &issued.key).await?;
         return Err(error.into());
     }
@@ -268,7 +268,7 @@ pub(super) async fn invite_observer(remote: &Remote, ttl: Option<Duration>) -> O
 async fn new_here(remote: &Remote, args: &New, why: &Error) -> Outcome {
     let Answer { output: made, json: mut output } =
         remote.answer(TOKEN_CREATE, &TokenInput { name: args.name.clone() }).await?;
-    if let Err(error) = put_aside(args, &made.token, &mut output) {
+    if let Err(error) = write_out_file(args, &made.token, &mut output) {
         remote.send(TOKEN_REVOKE, &TokenInput { name: args.name.clone() }).await?;
         return Err(error.into());
     }
@@ -283,7 +283,7 @@ async fn new_here(remote: &Remote, args: &New, why: &Error) -> Outcome {
 }
 
 /// Writes the token to the `--out` file, if given.
-fn put_aside(args: &New, token: &str, output: &mut Value) -> Result<()> {
+fn write_out_file(args: &New, token: &str, output: &mut Value) -> Result<()> {
     let Some(path) = &args.out else { return Ok(()) };
     write_secret(path, token).map_err(|error| {
         Error::new(

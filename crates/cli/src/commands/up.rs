@@ -115,9 +115,9 @@ pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
             return future::pending().await;
         }
         welcome(context, &data, &node, args.packages.as_deref()).await?;
-        tell_refusal(context, &node).await?;
-        tell_clock(context, &node)?;
-        tell_grants(context, &node)?;
+        report_refusal(context, &node).await?;
+        report_clock_ahead(context, &node)?;
+        report_missing_grants(context, &node)?;
         let setup = Setup {
             samples: args.samples,
             board: is_simulated.then_some(Board { node: &node, data: &data }),
@@ -211,7 +211,7 @@ pub(super) async fn serve(
         never = supervision::supervise(node) => match never {},
         never = installer::run(context, node) => match never {},
         never = allocator::follow_streams() => match never {},
-        never = allocator::give_back() => match never {},
+        never = allocator::release_unused_memory() => match never {},
     };
     supervision::stopping();
     let stopped = node.shutdown().await;
@@ -232,9 +232,9 @@ fn elsewhere(text: &str) -> Result<Elsewhere, String> {
 /// Waits for the realm to stop by itself, so the supervisor can be told. Losing membership is a normal exit, since a
 /// restart would not help. A diverged node keeps reporting its status until it is repaired.
 async fn end(context: &Context, node: &Node) -> Outcome {
-    const LOOK: Duration = Duration::from_secs(1);
+    const POLL_INTERVAL: Duration = Duration::from_secs(1);
     loop {
-        tokio::time::sleep(LOOK).await;
+        tokio::time::sleep(POLL_INTERVAL).await;
         match node.realm().stopped() {
             None => {}
             Some(_) if node.realm().has_diverged() => {}
@@ -304,7 +304,7 @@ fn invitation(page: &str) -> String {
 }
 
 /// A machine may have been removed while it was off.
-async fn tell_refusal(context: &Context, node: &Node) -> Outcome {
+async fn report_refusal(context: &Context, node: &Node) -> Outcome {
     let Some(why) = node.refusal().await else { return Ok(()) };
     context.out.say(format!(
         "\nTHIS MACHINE IS NO LONGER A MEMBER OF THE REALM. KEEP ITS DISK: it may have the only copy of \
@@ -313,7 +313,7 @@ async fn tell_refusal(context: &Context, node: &Node) -> Outcome {
 }
 
 /// Warns if a leader with a wrong clock has moved the log's clock ahead.
-fn tell_clock(context: &Context, node: &Node) -> Outcome {
+fn report_clock_ahead(context: &Context, node: &Node) -> Outcome {
     let ahead = Duration::from_micros(node.realm().status()?.clock_ahead_us);
     if ahead.is_zero() {
         return Ok(());
@@ -326,7 +326,7 @@ fn tell_clock(context: &Context, node: &Node) -> Outcome {
 }
 
 /// A realm that is older than capsules or readings lacks their grants.
-fn tell_grants(context: &Context, node: &Node) -> Outcome {
+fn report_missing_grants(context: &Context, node: &Node) -> Outcome {
     let missing = node.missing_grants();
     if missing.is_empty() {
         return Ok(());

@@ -55,7 +55,7 @@ pub(crate) async fn supervise(node: &Node) -> Infallible {
 
 /// Returns the node's status text, or a fault that a restart may fix. `backlog` is the backlog at the last check.
 async fn check(node: &Node, backlog: &mut Option<u64>, wait: Duration) -> Result<String, String> {
-    match timeout(wait, knock(node.address())).await {
+    match timeout(wait, probe_server(node.address())).await {
         Ok(Ok(())) => {}
         Ok(Err(error)) => return Err(format!("the port for clients is closed: {error}")),
         Err(_) => return Err("the port for clients is not responding".into()),
@@ -82,7 +82,7 @@ async fn check(node: &Node, backlog: &mut Option<u64>, wait: Duration) -> Result
 }
 
 /// Succeeds if the server responds at all. A server at capacity refuses the request, but is healthy.
-async fn knock(address: SocketAddr) -> io::Result<()> {
+async fn probe_server(address: SocketAddr) -> io::Result<()> {
     let mut stream = TcpStream::connect(address).await?;
     let request = b"GET /healthz HTTP/1.0\r\nHost: localhost\r\n\r\n";
     if stream.write_all(request).await.is_ok() {

@@ -1,6 +1,6 @@
 //! Shows progress while the other members take over the files of a departing member.
 
-use super::health::{ASK_AGAIN, Meter};
+use super::health::{POLL_INTERVAL, Meter};
 use crate::prelude::*;
 use althing_capsules::api::{CAPSULE_DRAIN, CAPSULE_HEALTH, DrainInput};
 use althing_protocol::Cause;
@@ -25,7 +25,7 @@ pub(crate) async fn hand_over<T>(
     let meter = Meter::new(remote.out);
     let show_progress = async {
         loop {
-            sleep(ASK_AGAIN).await;
+            sleep(POLL_INTERVAL).await;
             if let Ok(health) = remote.send(CAPSULE_HEALTH, &Nothing {}).await {
                 meter.show(&health);
             }

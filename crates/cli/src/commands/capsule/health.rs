@@ -7,7 +7,7 @@ use indicatif::ProgressBar;
 use std::time::Duration;
 use tokio::time::{Instant, sleep};
 
-pub(super) const ASK_AGAIN: Duration = Duration::from_millis(300);
+pub(super) const POLL_INTERVAL: Duration = Duration::from_millis(300);
 /// A member that starts needs a moment, so a wait ends only if capsules stay lost for this long.
 const LOST_WAIT: Duration = Duration::from_secs(10);
 /// A wait outlasts an election or a restart of the node, if the node answers again within this time.
@@ -65,7 +65,7 @@ async fn wait(remote: &Remote, within: Option<Duration>) -> Result<Health> {
                 if !is_late && answered.elapsed() < ANSWER_WAIT => {}
             Err(error) => return Err(error),
         }
-        sleep(ASK_AGAIN).await;
+        sleep(POLL_INTERVAL).await;
     }
 }
 

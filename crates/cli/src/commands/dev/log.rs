@@ -9,7 +9,7 @@ use crate::{
 use althing_node::api::drivers::DEVICE_LIST;
 use std::time::Duration;
 
-const ASK_EVERY: Duration = Duration::from_millis(300);
+const POLL_INTERVAL: Duration = Duration::from_millis(300);
 
 pub(super) struct Log {
     name: String,
@@ -36,7 +36,7 @@ impl Log {
             Route::Transform => None,
         };
         let mut log = Self { name: name.clone(), route: *route, tail };
-        log.print_news(remote, 0).await.map(|()| log)
+        log.print_new_lines(remote, 0).await.map(|()| log)
     }
 
     pub(super) fn is_of(&self, version: &Version) -> bool {
@@ -46,18 +46,18 @@ impl Log {
     /// Prints new lines until a permanent error occurs.
     pub(super) async fn follow(&mut self, remote: &Remote) -> Outcome {
         loop {
-            self.print_news(remote, usize::MAX).await?;
-            tokio::time::sleep(ASK_EVERY).await;
+            self.print_new_lines(remote, usize::MAX).await?;
+            tokio::time::sleep(POLL_INTERVAL).await;
         }
     }
 
     /// Prints the last `wanted` of the new lines.
-    async fn print_news(&mut self, remote: &Remote, wanted: usize) -> Outcome {
+    async fn print_new_lines(&mut self, remote: &Remote, wanted: usize) -> Outcome {
         let printed = match &mut self.tail {
-            Some(Tail::Program(tail)) => tail.print_news(remote, wanted).await,
-            Some(Tail::Extension(tail)) => tail.print_news(remote, wanted).await,
-            Some(Tail::Jobs(tail)) => tail.print_news(remote, wanted).await,
-            Some(Tail::Plugin(tail)) => tail.print_news(remote, &self.name, wanted).await,
+            Some(Tail::Program(tail)) => tail.print_new_lines(remote, wanted).await,
+            Some(Tail::Extension(tail)) => tail.print_new_lines(remote, wanted).await,
+            Some(Tail::Jobs(tail)) => tail.print_new_lines(remote, wanted).await,
+            Some(Tail::Plugin(tail)) => tail.print_new_lines(remote, &self.name, wanted).await,
             None => Ok(()),
         };
         match printed {
@@ -79,7 +79,7 @@ struct PluginTail {
 }
 
 impl PluginTail {
-    async fn print_news(&mut self, remote: &Remote, name: &str, wanted: usize) -> Outcome {
+    async fn print_new_lines(&mut self, remote: &Remote, name: &str, wanted: usize) -> Outcome {
         let mut devices = remote.send(DEVICE_LIST, &Nothing {}).await?;
         devices.plugins.retain(|plugin| plugin.name == name);
         let lines = devices.plugins.iter().flat_map(|plugin| &plugin.log);

@@ -7,10 +7,10 @@ use std::path::{Path, PathBuf};
 
 /// Outside `src`, only files with these extensions or names count, since the command's own output may be redirected to
 /// a file there.
-const ENDINGS: [&str; 7] = ["rs", "toml", "wit", "py", "js", "mjs", "ts"];
+const FILE_EXTENSIONS: [&str; 7] = ["rs", "toml", "wit", "py", "js", "mjs", "ts"];
 const NAMES: [&str; 2] = ["requirements.txt", "package.json"];
 /// Folders that a build or a test writes.
-const MADE: [&str; 2] = ["target", "node_modules"];
+const BUILD_FOLDERS: [&str; 2] = ["target", "node_modules"];
 
 pub(in crate::commands) struct Saves {
     dir: PathBuf,
@@ -39,8 +39,8 @@ impl Saves {
 
 fn is_source(path: &Path) -> bool {
     let is_hidden = path.iter().any(|part| part.as_encoded_bytes().starts_with(b"."));
-    let is_made = MADE.iter().any(|folder| path.starts_with(folder));
-    let has_ending = ENDINGS.iter().any(|ending| path.extension() == Some(ending.as_ref()));
+    let is_made = BUILD_FOLDERS.iter().any(|folder| path.starts_with(folder));
+    let has_ending = FILE_EXTENSIONS.iter().any(|ending| path.extension() == Some(ending.as_ref()));
     let has_name = NAMES.iter().any(|name| path == Path::new(name));
     let is_in_src = path.parent().is_some_and(|parent| parent.starts_with("src"));
     !is_hidden && !is_made && (has_ending || has_name || is_in_src)

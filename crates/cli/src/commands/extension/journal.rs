@@ -7,7 +7,7 @@ use althing_extensions::{
 };
 use std::time::Duration;
 
-const ASK_EVERY: Duration = Duration::from_millis(300);
+const POLL_INTERVAL: Duration = Duration::from_millis(300);
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct Journal {
@@ -53,7 +53,7 @@ pub(super) async fn logs(
 ) -> Outcome {
     let remote = context.remote().await?;
     let mut tail = Tail { member: args.member, ..Tail::new(&args.name) };
-    tail.print_news(&remote, args.lines).await?;
+    tail.print_new_lines(&remote, args.lines).await?;
     if tail.last.is_none() {
         context.out.note("no lines on this member");
     }
@@ -87,7 +87,7 @@ impl Tail {
 
     /// Prints the last `wanted` lines added since the previous call. Timestamps cannot identify them, because the next
     /// node has a different clock.
-    pub(in crate::commands) async fn print_news(
+    pub(in crate::commands) async fn print_new_lines(
         &mut self,
         remote: &Remote,
         wanted: usize,
@@ -103,8 +103,8 @@ impl Tail {
     /// Prints new lines, also across elections and restarts.
     pub(super) async fn follow(&mut self, remote: &Remote) -> Outcome {
         loop {
-            tokio::time::sleep(ASK_EVERY).await;
-            match self.print_news(remote, usize::MAX).await {
+            tokio::time::sleep(POLL_INTERVAL).await;
+            match self.print_new_lines(remote, usize::MAX).await {
                 Err(Stop::Failed(error))
                     if matches!(error.kind, Kind::Unavailable | Kind::Exhausted) =>
                 {

@@ -100,7 +100,7 @@ async fn check_is_installed(remote: &Remote, name: &str) -> Result<()> {
 async fn watch(remote: &Remote, project: &Project, choices: &Choices) -> Outcome {
     check_is_installed(remote, project.name()).await?;
     let mut tail = Tail::new(project.name());
-    tail.print_news(remote, 0).await?;
+    tail.print_new_lines(remote, 0).await?;
     let mut choices = choices.clone();
     choices.answers = choices.answers.unattended();
     let mut signals = Signals::new()?;

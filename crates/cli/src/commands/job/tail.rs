@@ -26,7 +26,7 @@ impl Tail {
     }
 
     /// Prints updates for the last `wanted` jobs that have changed.
-    pub(in crate::commands) async fn print_news(
+    pub(in crate::commands) async fn print_new_lines(
         &mut self,
         remote: &Remote,
         wanted: usize,

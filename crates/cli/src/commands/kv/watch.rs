@@ -9,7 +9,7 @@ use futures::StreamExt;
 use std::time::Duration;
 
 /// Delay before reconnecting.
-const ASK_AGAIN: Duration = Duration::from_secs(1);
+const RECONNECT_DELAY: Duration = Duration::from_secs(1);
 
 /// Print each change of a key, or of all keys with a prefix, until Ctrl-C
 #[derive(Debug, clap::Args)]
@@ -51,7 +51,7 @@ pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
                     eprintln!("{}; waiting for the node", error.message);
                     node = Node::Away;
                 }
-                tokio::time::sleep(ASK_AGAIN).await;
+                tokio::time::sleep(RECONNECT_DELAY).await;
             }
             Err(error) => return Err(error.into()),
             Ok(()) => {}

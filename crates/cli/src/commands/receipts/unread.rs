@@ -9,7 +9,7 @@ use althing_extensions::{
 use althing_vdfs::api::{UnreadInput, VDFS_COUNT_UNREAD};
 
 /// The file extensions that are skipped; see `packages/extensions/receipts/src/worker.rs`.
-const OTHER_ENDINGS: [&str; 9] =
+const SKIPPED_EXTENSIONS: [&str; 9] =
     ["json", "txt", "md", "csv", "ini", "db", "tmp", "part", "crdownload"];
 const MISSING: &str = "the extension is missing: run `althing extension install receipts`";
 const SEE_STATE: &str = "`althing extension list` shows the state of the extension";
@@ -19,7 +19,7 @@ pub(super) async fn note(context: &Context, remote: &Remote) -> Result<()> {
     if context.out.json() {
         return Ok(());
     }
-    let except = OTHER_ENDINGS.map(String::from).into();
+    let except = SKIPPED_EXTENSIONS.map(String::from).into();
     let input = UnreadInput { path: FOLDER.into(), namespace: SUMMARY.into(), except };
     let unread = match remote.send(VDFS_COUNT_UNREAD, &input).await {
         // A key may have a grant for the totals alone, and an older node cannot count.

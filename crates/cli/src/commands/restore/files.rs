@@ -65,7 +65,7 @@ impl Job {
         let private = tempfile::Builder::new().permissions(Permissions::from_mode(0o700)).tempdir();
         let scratch = private.map_err(|error| file_error(std::env::temp_dir(), &error))?;
         let found = Extraction::open(place, backup, key.as_ref(), top, *wanted, scratch.path())
-            .map_err(|error| super::with_way_out(error, place, backup, key.as_ref()))?;
+            .map_err(|error| super::with_remedy(error, place, backup, key.as_ref()))?;
         drop(scratch);
         if found.capsules.is_empty() {
             let files = match wanted {

@@ -115,7 +115,7 @@ pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
         let source = Source::open(&at, opened.clone(), key.as_ref(), args.partial);
         let restored =
             source.and_then(|source| restore_backup(&dir, source, purpose(is_dry_run, args.drill)));
-        restored.map_err(|error| with_way_out(error, &at, &opened, key.as_ref()))
+        restored.map_err(|error| with_remedy(error, &at, &opened, key.as_ref()))
     };
     let restored = blocking(restore).await;
     if restored.as_ref().is_err_and(|error| error.kind == Kind::Invalid) {
@@ -180,7 +180,7 @@ fn refuse_gaps(archive: &Archive, newest: Backup) -> Result<Backup, Error> {
 }
 
 /// If state or log is damaged, `--partial` cannot help. The remedy is then the newest backup that has both.
-fn with_way_out(error: Error, place: &Place, backup: &Backup, key: Option<&SecretKey>) -> Error {
+fn with_remedy(error: Error, place: &Place, backup: &Backup, key: Option<&SecretKey>) -> Error {
     let has_state =
         |backup| Source::open(place, backup, key, true).is_ok_and(Source::has_state_and_log);
     let MessageParts { reason: fault, remedy: Some(_) } = MessageParts::of(&error.message) else {

@@ -23,7 +23,7 @@ const PLUG: &str = "/plug";
 const INTERVAL_US: u64 = 10 * 365 * 86_400 * 1_000_000;
 /// How long one step waits for a switching. The next step keeps waiting, perhaps at another node.
 const WAIT: Duration = Duration::from_secs(10);
-const LOOK: Duration = Duration::from_millis(100);
+const POLL_INTERVAL: Duration = Duration::from_millis(100);
 
 fn reading_key() -> String {
     format!("/readings/{SERIES}")
@@ -125,7 +125,7 @@ impl Automation {
             if begun.elapsed() > WAIT {
                 return Err(Error::unavailable("the last crossing is not switched yet"));
             }
-            sleep(LOOK).await;
+            sleep(POLL_INTERVAL).await;
             sight = Sight::at(node).await?;
         }
         if let Some(line) = sight.disorder().filter(|line| !self.disorders.contains(line)) {

@@ -30,7 +30,7 @@ use std::{
 use tokio::{task::JoinHandle, time::sleep};
 
 /// How often to poll for the realm's outstanding work.
-const LOOK: Duration = Duration::from_millis(200);
+const POLL_INTERVAL: Duration = Duration::from_millis(200);
 
 trait Work: Send + Sync {
     /// The name in the figures.
@@ -167,7 +167,7 @@ impl Books {
         for (work, _) in &self.0 {
             let (mut least, mut since) = (work.open(node).await, Instant::now());
             while least > 0 && since.elapsed() < PATIENCE {
-                sleep(LOOK).await;
+                sleep(POLL_INTERVAL).await;
                 let open = work.open(node).await;
                 if open < least {
                     (least, since) = (open, Instant::now());

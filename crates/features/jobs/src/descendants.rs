@@ -9,7 +9,7 @@ use std::{collections::HashMap, fs, io, thread, time::Duration};
 /// The longest pause between two rounds of kills.
 const PAUSE_MAX: Duration = Duration::from_millis(500);
 
-/// From now on, an orphan below this process becomes a child of this process.
+/// Makes this process adopt its orphaned descendants.
 ///
 /// # Errors
 /// When the kernel refuses.
@@ -34,7 +34,7 @@ pub fn signal(signal: Signal) {
     }
 }
 
-/// Hands each child that has ended to `ended`. Says whether a child is left.
+/// Calls `ended` for each child that has exited. Returns whether any child remains.
 pub fn reap(mut ended: impl FnMut(Pid, WaitStatus)) -> bool {
     loop {
         match process::wait(WaitOptions::NOHANG) {
@@ -70,7 +70,7 @@ fn pid_and_parent(entry: &fs::DirEntry) -> Option<(Pid, Pid)> {
 #[cfg(test)]
 mod tests {
     #[test]
-    fn no_name_hides_the_parent() {
+    fn the_parent_is_parsed_whatever_the_process_name() {
         assert_eq!(super::stat_field(b"9 (a\xff) S 1 \n) R 7 8 8", 4), Some(7));
     }
 }

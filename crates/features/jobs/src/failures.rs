@@ -1,8 +1,8 @@
 //! The failures of this worker, by job type. A broken worker fails at once and is free again first, so it would use up
 //! the attempts of jobs that another worker can do.
 //!
-//! So it hands back a job whose last attempt has failed here, and after several failures in a row it rests between
-//! jobs of that type. It does neither unless another worker fits the job: then the jobs are the likely cause.
+//! So it hands back a job whose last attempt failed here, and backs off from a job type after several consecutive
+//! failures. It does neither if no other worker can run the job, because then the jobs are the likely cause.
 
 use std::{
     collections::{BTreeMap, VecDeque},
@@ -10,13 +10,13 @@ use std::{
 };
 use tokio::time::Instant;
 
-/// So many failures in a row make a worker a failing one.
+/// Consecutive failures after which a worker counts as failing.
 const STREAK_MIN: u32 = 3;
 const REST_FIRST: Duration = Duration::from_secs(1);
 const REST_MAX: Duration = Duration::from_secs(60);
-/// Somebody may have mended the worker while no job came.
+/// The worker may have been fixed while it was idle.
 const FORGOTTEN_AFTER: Duration = Duration::from_hours(1);
-/// The failed attempts that are remembered, and the types. Each type takes one of the limits of a claim.
+/// How many failed attempts and job types are remembered. Each type uses one of a claim's limits.
 const ATTEMPTS_MAX: usize = 1_024;
 const TYPES_MAX: usize = 8;
 
@@ -45,7 +45,7 @@ impl Streak {
 
     fn rest(&mut self) {
         let now = Instant::now();
-        // Attempts that ran side by side share one rest.
+        // Concurrent attempts share one backoff.
         if self.rests_until <= now {
             self.rests_until = now + REST_MAX.min(REST_FIRST * (1 << self.rests.min(8)));
             self.rests += 1;
@@ -58,7 +58,7 @@ impl Failures {
         self.types.remove(job_type);
     }
 
-    /// Notes an attempt that has failed here, although another worker fits the job.
+    /// Records an attempt that failed here while another worker could run the job.
     pub(crate) fn failed(&mut self, job_type: &str, attempt: Failed) {
         if self.attempts.len() == ATTEMPTS_MAX {
             self.attempts.pop_front();
@@ -79,8 +79,8 @@ impl Failures {
         self.attempts.contains(&attempt)
     }
 
-    /// The worker hands back the job of `attempt`, and rests so that another worker gets it. Only a failing worker
-    /// does so again: the other worker may be dead, and not count as away yet.
+    /// Records that the job of `attempt` was handed back, and backs off so that another worker gets it. Only a failing
+    /// worker does so repeatedly, because the other worker may be dead but not yet marked as away.
     pub(crate) fn handed_back(&mut self, job_type: &str, attempt: Failed) {
         let streak = self.types.get_mut(job_type);
         if !streak.as_ref().is_some_and(|streak| streak.is_failing()) {
@@ -89,7 +89,7 @@ impl Failures {
         streak.into_iter().for_each(Streak::rest);
     }
 
-    /// The types of which the worker may run only so many jobs now.
+    /// The job types that are currently throttled, with their limits.
     pub(crate) fn limits(&self) -> impl Iterator<Item = (&str, u32)> {
         let now = Instant::now();
         self.types.iter().filter_map(move |(name, streak)| match streak.rests_until > now {
@@ -98,13 +98,13 @@ impl Failures {
         })
     }
 
-    /// The end of the next rest.
+    /// When the next backoff ends.
     pub(crate) fn next_change(&self) -> Option<Instant> {
         let ends = self.types.values().map(|streak| streak.rests_until);
         ends.filter(|end| *end > Instant::now()).min()
     }
 
-    /// A type of which the worker fails each job.
+    /// A job type that always fails on this worker.
     pub(crate) fn failing_type(&self) -> Option<String> {
         self.types.iter().find(|(_, streak)| streak.is_failing()).map(|(name, _)| name.clone())
     }

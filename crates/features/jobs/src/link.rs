@@ -19,7 +19,7 @@ use tokio::{
 
 const WAIT_FIRST: Duration = Duration::from_millis(20);
 const WAIT_MAX: Duration = Duration::from_secs(1);
-/// A shorter outage is no news for the owner.
+/// Shorter outages are not reported to the owner.
 const OUTAGE_TOLD: Duration = Duration::from_secs(2);
 
 pub(crate) struct Link {
@@ -50,7 +50,7 @@ impl Link {
         Ok(Self { key, patience, endpoints, current, is_outage_told })
     }
 
-    /// Repeats `request` until a node decides, or until `outage_max` has passed since the first failure.
+    /// Retries `request` until a node returns a definite result, or `outage_max` has passed since the first failure.
     pub(crate) async fn persist<T, F: Future<Output = Result<T>>>(
         &self,
         outage_max: Duration,
@@ -111,7 +111,7 @@ impl Link {
             ..Options::default()
         };
         let connect = Client::connect_with(endpoint, Some(self.key.clone()), options);
-        // A stranger at one address says nothing about the other addresses.
+        // An unrelated server at one address says nothing about the other addresses.
         let client = within(self.patience, connect).await;
         let client = client.map_err(|error| Error::unavailable(error.message))?;
         Ok(Arc::clone(current.client.insert(Arc::new(client))))

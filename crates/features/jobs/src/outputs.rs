@@ -1,4 +1,4 @@
-//! Finds the files of a command's result, be it a host command or one of WASI.
+//! Collects the output files of a host command or WASI command.
 //!
 //! An input may make a program create links, as an archive does. So each step opens one name in an open folder,
 //! and follows no link.
@@ -17,14 +17,14 @@ use std::{collections::BTreeMap, fs::File, os::fd::AsFd, path::Path};
 /// Levels of folders in a result.
 const DEPTH_MAX: usize = 32;
 
-/// The folder in the realm that takes the files, without a slash at its end.
+/// The destination folder in the realm, without a trailing slash.
 fn folder(spec: &v1::JobSpec) -> Result<String> {
     let place = spec.places.first().ok_or_else(no_place)?;
     let folder = format!("{}/{}", place.trim_end_matches('/'), spec.folder.trim_matches('/'));
     Ok(folder.trim_end_matches('/').to_owned())
 }
 
-/// Opens the files below `out`. Gives them by their paths in the realm.
+/// Opens the files under `out`, and returns them by their paths in the realm.
 pub(crate) fn collect(out: &Path, spec: &v1::JobSpec) -> Result<BTreeMap<String, File>> {
     let mut walk = Walk::default();
     walk.visit(&CWD, out, "")?;

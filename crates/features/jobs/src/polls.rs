@@ -1,4 +1,4 @@
-//! The questions of a worker that write nothing to the log.
+//! A worker's queries, which write nothing to the log.
 
 use crate::{
     Worker,

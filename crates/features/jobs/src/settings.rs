@@ -26,7 +26,7 @@ pub struct Settings {
     pub slots: u32,
     /// If the worker is silent for this long, its jobs go back to the queue.
     pub lease_seconds: u64,
-    /// Labels that count more than the labels of the machine.
+    /// Labels that override the machine's labels.
     pub labels: Labels,
     /// Jobs at once, by selector.
     pub limits: BTreeMap<String, u32>,
@@ -83,7 +83,7 @@ pub struct CommandSettings {
     pub memory_bytes_max: Option<u64>,
     /// Processor time of each process.
     pub cpu_seconds_max: Option<u64>,
-    /// Processes and threads. Holds only with a cgroup.
+    /// The limit on processes and threads. Enforced only with a cgroup.
     pub processes_max: Option<u64>,
     /// Exit codes after which no further attempt can succeed.
     pub permanent_exit_codes: Vec<u8>,
@@ -104,7 +104,7 @@ pub struct TaskSettings {
 }
 
 impl Settings {
-    /// Checks the rules that types alone do not express.
+    /// Validates the settings.
     ///
     /// # Errors
     /// `invalid`, naming the key.
@@ -167,7 +167,7 @@ impl CommandSettings {
 
 impl TaskSettings {
     fn check(&self, name: &str) -> Result<()> {
-        // A path is no name: every key that may write there would get the grants.
+        // A path is not allowed as a name, because any key that can write there would get the grants.
         check_type_name(name)?;
         each_within([
             ("timeout_seconds", self.timeout_seconds, TIMEOUT_SECONDS),

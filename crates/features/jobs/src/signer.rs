@@ -18,7 +18,7 @@ pub(crate) type Verdict = Result<Vec<u8>>;
 /// Leaves room for the rest of the envelope.
 const BATCH_BYTES_MAX: usize = limits::ENVELOPE_BYTES_MAX / 2;
 
-/// A large envelope gets more time. Otherwise a worker behind a slow line would send it again for ever.
+/// A large envelope gets more time, or a worker on a slow link would resend it forever.
 const SLOW_LINE_BYTES_PER_MS: u64 = 16;
 
 #[derive(Default)]
@@ -35,7 +35,7 @@ struct Session {
 }
 
 impl Signer {
-    /// Gives the verdicts in the order of `all`. Waits for as long as no node decides.
+    /// Returns the results in the order of `all`. Retries until a node returns a definite result.
     pub(crate) async fn submit(&mut self, link: &Link, all: &[v1::Instruction]) -> Vec<Verdict> {
         let mut verdicts = Vec::with_capacity(all.len());
         let mut parts = Vec::from_iter(all.chunks(limits::BATCH_PAYLOADS_MAX).rev());

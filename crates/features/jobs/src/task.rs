@@ -109,7 +109,7 @@ impl Tasks {
         // A compilation outlives a cancelled attempt. With one at a time, compilations cannot pile up.
         let engine = engine.lock_owned().await;
         let load = move || {
-            // A transform may give more bytes than the capsule has.
+            // A transform may produce more bytes than the capsule has.
             let (most, mut bytes) = (limits::IMAGE_BYTES_MAX as u64 + 1, Vec::new());
             let read = File::open(file).and_then(|file| file.take(most).read_to_end(&mut bytes));
             read.map_err(disk_error).and_then(|_| engine.load_any(&bytes))
@@ -126,7 +126,7 @@ async fn checkpoint(attempt: &Attempt) -> Result<Vec<u8>> {
     decode_base64("checkpoint", &saved.checkpoint_base64.unwrap_or_default())
 }
 
-/// Serves a task from a blocking thread. Files on disk have numbers, so a task names none of them.
+/// Serves a task from a blocking thread. Files on disk are numbered, so a task cannot choose their names.
 struct Bridge<'a> {
     attempt: &'a Attempt,
     files: BTreeMap<String, File>,

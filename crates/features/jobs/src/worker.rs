@@ -21,12 +21,12 @@ pub enum WorkerState {
     Starts,
     /// The realm has accepted the worker's offer.
     Works,
-    /// The worker tries again until a person mends this cause.
+    /// The worker retries until someone fixes this error.
     Waits(Error),
 }
 
 impl WorkerState {
-    /// The standing of a worker whose `key` lacks the role, with the one command that gives all its grants.
+    /// The state of a worker whose `key` lacks the role. Includes the command that adds all its grants.
     pub fn without_role(key: &PublicKey) -> Self {
         Self::Waits(Error::denied(format!(
             "its key lacks grants. Run this once, on the machine that created the realm:\n  \
@@ -98,13 +98,13 @@ impl Worker {
         self.link.key.public()
     }
 
-    /// Shows each change of the worker's standing once. The channel closes when the worker has ended.
+    /// Reports each change of the worker's state once. The channel closes when the worker has stopped.
     pub fn standing(&self) -> Receiver<WorkerState> {
         self.standing.subscribe()
     }
 
-    /// Works until `stop`, then gives its jobs back. Outlasts lost nodes and missing grants.
-    /// When the labels of the `machine` change, the worker renews its offer.
+    /// Runs until `stop`, then releases its jobs. Survives lost nodes and missing grants. Renews its offer when the
+    /// `machine` labels change.
     pub fn run(self, machine: Receiver<Labels>, stop: CancellationToken) -> BoxFuture<'static, ()> {
         Box::pin(worker_loop::run(self, machine, stop))
     }

@@ -21,7 +21,7 @@ use tokio::{
 };
 use tokio_util::{sync::CancellationToken, task::AbortOnDropHandle};
 
-/// A worker that stops waits this long for the realm. After that, the leases give its jobs back.
+/// How long a stopping worker waits for the realm. After that, lease expiry releases its jobs.
 const STOP_WAIT: Duration = Duration::from_secs(8);
 const REFUSAL_WAIT: Duration = Duration::from_secs(1);
 const OFFER_EVERY: Duration = Duration::from_micros(limits::WORKER_OFFER_EVERY_US);
@@ -195,7 +195,7 @@ impl WorkerLoop {
         Ok(())
     }
 
-    /// Ends the claims until the realm accepts the next offer.
+    /// Stops claiming until the realm accepts the next offer.
     async fn pause(&mut self, error: &Error) {
         // A denial that names no grant is about the token. The role would bring a revoked token back.
         self.worker.stand(match error.cause {
@@ -207,7 +207,7 @@ impl WorkerLoop {
         self.withdraw().await;
         self.expects_work = false;
         self.next_offer = Instant::now() + REFUSAL_WAIT * (1 << self.refusals.min(6));
-        // The node may be cut off, and then knows no new grant.
+        // The node may be partitioned, and unaware of new grants.
         self.worker.link.move_on().await;
     }
 

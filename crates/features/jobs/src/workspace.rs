@@ -13,7 +13,7 @@ use walkdir::WalkDir;
 pub(crate) const OUT: &str = "out";
 /// Files and folders in [`OUT`] that the worker looks at.
 pub(crate) const OUT_ENTRIES_MAX: usize = 4_096;
-/// Begins the names of the directories and cgroups of attempts. A start removes nothing else.
+/// The name prefix of attempt directories and cgroups. Startup cleanup removes nothing else.
 const PREFIX: &str = "althing-attempt-";
 
 pub(crate) struct Workspace {
@@ -24,7 +24,7 @@ pub(crate) struct Workspace {
 }
 
 impl Workspace {
-    /// Takes `dir`, and removes the directories that a crash has left there.
+    /// Locks `dir`, and removes any directories left by a crash.
     pub(crate) fn open(dir: &Path, reserve_bytes: u64) -> Result<Self> {
         let named = |error: Error| error.at(dir.display());
         let failed = |error| named(disk_error(error));
@@ -50,7 +50,7 @@ impl Workspace {
         self.check_room_for(0)
     }
 
-    /// The node may share the disk, and a job must not take the room of its log.
+    /// The node may share the disk, and a job must not use up the space for its log.
     pub(crate) fn check_room_for(&self, bytes: u64) -> Result<()> {
         let disk = rustix::fs::fstatvfs(&self.handle).map_err(disk_error)?;
         let needed = bytes.saturating_add(self.reserve_bytes);

@@ -56,7 +56,7 @@ impl Attempt {
             sleep(NEWS_EVERY.min(self.worker.settings.lease() / 6)).await;
             let progress = self.news.lock().take(self.held, uptime::now());
             if let Some(progress) = progress {
-                // A realm with a full disk refuses progress, but takes a plain renewal.
+                // A realm with a full disk rejects progress, but accepts a plain renewal.
                 let _ = self.renew(jobs::progress(&progress)).await;
             }
             match self.refresh_lease().await {

@@ -51,9 +51,9 @@ pub(crate) struct Attempt {
     /// The private directory. It exists only once the work needs a file.
     pub(crate) dir: PathBuf,
     pub(crate) news: Mutex<News>,
-    /// The uptime from which on the lease may have ended.
+    /// The uptime after which the lease may have expired.
     pub(crate) safe_until: watch::Sender<Duration>,
-    /// Says that the realm has ended the attempt.
+    /// Cancelled when the realm ends the attempt.
     pub(crate) over: CancellationToken,
     /// Tells the work to end, for any reason.
     pub(crate) halt: CancellationToken,
@@ -124,7 +124,7 @@ impl Attempt {
         let _ = self.report(jobs::fail(&fail), held).await;
     }
 
-    /// Comes before the report, so that the claim in the same envelope respects a rest.
+    /// Called before the report, so that the claim in the same envelope respects any backoff.
     async fn note(&self, result: &Result<v1::JobComplete, Failure>) {
         let (worker, job_type) = (&self.worker, &self.spec.job_type);
         match result {
@@ -158,7 +158,7 @@ impl Attempt {
             error = self.watch_disk() => error.into(),
         };
         self.halt.cancel();
-        // The reason for the halt counts, whatever the work answers.
+        // Report the reason for the halt, whatever the work returns.
         let _ = timeout(HALT_WAIT, work).await;
         Err(failure)
     }

@@ -1,4 +1,4 @@
-//! The facts of an attempt that the realm does not have yet. Their size is bounded, however much a job prints.
+//! An attempt's unreported progress. Its size is bounded, however much a job prints.
 
 use althing_protocol::{limits, v1};
 use std::{collections::VecDeque, time::Duration};
@@ -59,7 +59,7 @@ impl Tail {
         text
     }
 
-    /// As [`take`](Self::take), but keeps the first bytes of a character whose rest may come yet.
+    /// Like [`take`](Self::take), but holds back an incomplete UTF-8 character at the end.
     fn take_whole_characters(&mut self) -> String {
         let last = self.bytes.make_contiguous().utf8_chunks().last();
         let begun = last.map_or(0, |chunk| chunk.invalid().len());
@@ -75,7 +75,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_character_survives_a_report_in_its_middle() {
+    fn a_character_split_across_reports_survives() {
         let (mut tail, mut seen) = (Tail::default(), String::new());
         for byte in "þing 🗻".bytes() {
             tail.push(&[byte]);

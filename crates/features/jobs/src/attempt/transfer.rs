@@ -1,6 +1,6 @@
-//! Brings inputs to this machine, and makes capsules of outputs.
+//! Downloads inputs, and uploads outputs as capsules.
 //!
-//! Both pass through files. So a transfer can begin anew at another node without a second run of the job.
+//! Both go through files, so a transfer can restart on another node without rerunning the job.
 
 use super::{Attempt, Product};
 use crate::{
@@ -19,7 +19,7 @@ use tokio::io::AsyncWriteExt as _;
 
 /// If no node serves a transfer for this long, the attempt fails.
 const OUTAGE_MAX: Duration = Duration::from_secs(60);
-/// Tries of an output while the realm has no room. The waits double from 1 s, and add up to 17 minutes.
+/// Upload attempts while the realm is out of space. The delays double from 1 s, and total 17 minutes.
 const ROOM_TRIES: u32 = 10;
 const PIECE_BYTES: u64 = 256 << 10;
 
@@ -30,7 +30,7 @@ pub(super) struct Ticket {
     path: String,
 }
 
-/// The output of `action:capsule.put.v1`. Its own type lies above `realm`.
+/// The output of `action:capsule.put.v1`, whose real type is in a layer above `realm`.
 #[derive(Deserialize)]
 struct Sealed {
     unsigned: Unsigned,
@@ -131,7 +131,7 @@ impl Attempt {
         let sealed =
             ask(Arc::clone(&node), "action:capsule.put.v1".into(), &input, self.freshness()).await;
         let Sealed { unsigned } = sealed.map_err(|error| match error.kind {
-            // The node started anew, or the policy changed. Another upload mends both.
+            // The node restarted, or the policy changed. Uploading again fixes both.
             Kind::Conflict => error.retry_after_ms(0),
             _ => error,
         })?;
@@ -139,7 +139,7 @@ impl Attempt {
         Ok(unsigned.txn)
     }
 
-    /// Returns the tickets, also after a failure: a node has only so many.
+    /// Releases the tickets even after a failure, because a node has a limited number.
     pub(super) async fn confirm(&self, is_done: bool) {
         let tickets = std::mem::take(&mut *self.tickets.lock());
         for Ticket { node, ticket, path } in tickets {

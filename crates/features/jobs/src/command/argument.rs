@@ -124,7 +124,7 @@ impl Argument {
 
     /// Programs give a meaning to `-x`, `+x`, `@file`, `|program`, `/path` and `scheme:`.
     fn check_text(&self, text: &str) -> Result<()> {
-        // Such syntax is ASCII, while words of many languages need marks that count as no letter.
+        // Such syntax is ASCII, and many languages need non-ASCII marks that are not letters.
         let is_plain = |c: char| !c.is_ascii() || c.is_alphanumeric() || " _-.,".contains(c);
         let remedy = match self.regex()? {
             _ if !text.starts_with(char::is_alphanumeric) => {

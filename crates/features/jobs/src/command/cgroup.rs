@@ -52,7 +52,7 @@ impl Cgroups {
         Ok(Self { dir, limits_memory })
     }
 
-    /// Tells the owner which limits hold.
+    /// Describes which limits are enforced, for the owner.
     pub(super) fn note(&self) -> &'static str {
         if self.limits_memory {
             "cgroup v2 limits memory and processes of each job"
@@ -114,7 +114,7 @@ impl Cgroup {
 
 impl Drop for Cgroup {
     fn drop(&mut self) {
-        // The warden has usually emptied the group. If not, the group goes with the worker's service.
+        // The warden has usually emptied the group. If not, it is removed along with the worker's service.
         let _ = fs::write(self.0.join("cgroup.kill"), "1");
         let _ = fs::remove_dir(&self.0);
     }

@@ -1,10 +1,10 @@
 //! The two processes between a worker and a command. Both are the worker's own binary.
 //!
-//! The *warden* has a socket to the worker as its stdin, and reads the end of the lease from it. If the socket closes
-//! or the lease ends, the warden kills all its descendants. So a command outlives no worker that is killed or
-//! frozen. The warden writes the command's process id to the socket, and at its end the wait status.
+//! The *warden* has a socket to the worker as its stdin, and reads the lease's expiry from it. If the socket closes or
+//! the lease expires, the warden kills all its descendants, so a command never outlives a killed or frozen worker. The
+//! warden writes the command's process id to the socket, and finally its wait status.
 //!
-//! The *launcher* takes the limits upon itself and becomes the command. So the limits spare the warden.
+//! The *launcher* applies the limits to itself and execs the command, so the limits do not affect the warden.
 
 use crate::descendants;
 use althing_operations::uptime;
@@ -28,7 +28,7 @@ use std::{
 
 /// Names the running binary, even after an upgrade has replaced its file.
 pub(super) const OWN_BINARY: &str = "/proc/self/exe";
-/// Behind this argument come [`Limits`] as JSON, the program, and its arguments.
+/// This argument is followed by [`Limits`] as JSON, the program, and its arguments.
 pub(super) const WARDEN: &str = "--job-warden";
 const LAUNCHER: &str = "--job-launcher";
 /// The exit code of shells for a program that cannot start.
@@ -77,7 +77,7 @@ fn ward(arguments: impl Iterator<Item = OsString>) -> io::Result<()> {
     Ok(())
 }
 
-/// Gives the wait status of `command`, or none once the command must end.
+/// Returns the wait status of `command`, or `None` once the command must be killed.
 fn watch(command: Pid, mut safe_until: Duration) -> io::Result<Option<i32>> {
     let (of_worker, events) = mpsc::channel();
     let of_command = of_worker.clone();

@@ -44,7 +44,7 @@ pub(crate) struct Command {
 }
 
 impl Commands {
-    /// A missing program is no error, because it must not keep a node from starting.
+    /// A missing program is not an error, because it must not keep a node from starting.
     pub(crate) fn find(all: &Settings) -> Result<Self> {
         let (mut offered, mut notes) = (BTreeMap::new(), Vec::new());
         if all.commands.is_empty() {
@@ -105,7 +105,7 @@ impl Command {
             attempt.download(path, file).await?;
         }
         let ended = self.execute(attempt, line).await;
-        // At the limit of a file, each program fails in its own way.
+        // Each program fails differently when it hits the file size limit.
         attempt.measure_output().await?;
         let (value, spec) = (ended?, spec.clone());
         let files = blocking(move || outputs::collect(&out, &spec)).await?;

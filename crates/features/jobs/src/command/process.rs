@@ -1,4 +1,4 @@
-//! Runs one command line below a warden, and puts its end into words.
+//! Runs one command under a warden, and describes how it exited.
 
 use super::{
     Command, SCRATCH,
@@ -36,7 +36,7 @@ const END_WAIT: Duration = Duration::from_secs(3);
 const REASON_CHARS_MAX: usize = 300;
 
 impl Command {
-    /// Gives the end of the program's stdout. No process of the command is left then.
+    /// Returns the tail of the program's stdout, once all the command's processes are gone.
     pub(super) async fn execute(&self, attempt: &Attempt, line: Line) -> Result<String> {
         let name = workspace::name_of(attempt.held);
         let cgroup =
@@ -151,7 +151,7 @@ impl Command {
     }
 }
 
-/// Reads `pipe` until it closes, or until `overdue`. Gives the end of its text.
+/// Reads `pipe` until it closes, or until `overdue`. Returns the tail of its text.
 async fn copy_to_log(
     attempt: &Attempt,
     pipe: Option<impl AsyncRead + Unpin>,
@@ -163,7 +163,7 @@ async fn copy_to_log(
         while let Ok(length @ 1..) = pipe.read(&mut buffer).await {
             tail.push(&buffer[..length]);
             attempt.news.lock().log.push(&buffer[..length]);
-            // The renewals run in the same task, and a flood would use up its turn each time.
+            // Lease renewals run in the same task, and a flood of output would starve them.
             tokio::task::yield_now().await;
         }
     };
@@ -175,7 +175,7 @@ async fn copy_to_log(
     tail.take()
 }
 
-/// The end of the command, as its warden reports it.
+/// The command's exit status, as reported by its warden.
 async fn status_from(warden: &mut (impl AsyncRead + Unpin)) -> io::Result<ExitStatus> {
     let group = Pid::from_raw(warden.read_i32().await?);
     let status = warden.read_i32().await;

@@ -15,7 +15,7 @@ use std::{
     path::{Path, PathBuf},
 };
 
-/// Leaves a program room for an ending of its own.
+/// Leaves room for a program to append its own extension.
 const FILE_NAME_BYTES_MAX: usize = 200;
 
 #[derive(Debug, PartialEq)]
@@ -224,12 +224,13 @@ pub(crate) fn file_name(path: &str) -> Result<&str> {
     })
 }
 
-/// Without its ending, the name `...jpg` would be the folder above.
+/// Without its extension, the name `...jpg` would refer to the parent folder.
 pub(crate) fn stem(name: &str) -> &str {
     name.rsplit_once('.').map(|(stem, _)| stem).filter(|stem| !is_dots(stem)).unwrap_or(name)
 }
 
-/// Programs read `a[0].png`, `%d.png` and `a,b` as instructions. The ending stays, because it names the format.
+/// Programs interpret `a[0].png`, `%d.png` and `a,b` specially. The extension is kept, because it identifies the
+/// format.
 fn plain(name: &str) -> String {
     let name = name.replace(|c: char| !c.is_alphanumeric() && !".-".contains(c), "_");
     let name = &name[name.ceil_char_boundary(name.len().saturating_sub(FILE_NAME_BYTES_MAX))..];

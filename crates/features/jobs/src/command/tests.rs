@@ -96,7 +96,7 @@ proptest! {
     #![proptest_config(ProptestConfig { cases: 2_000, rng_seed: RngSeed::Fixed(1), ..Default::default() })]
 
     #[test]
-    fn no_job_makes_an_option_or_leaves_its_directory(
+    fn a_job_cannot_inject_an_option_or_escape_its_directory(
         value in "a?[a./ -]{0,4}",
         name in "[a.@-]{0,5}",
     ) {
@@ -110,7 +110,7 @@ proptest! {
     }
 
     #[test]
-    fn any_word_can_be_written_and_none_panics(word in "(\\{|\\}|é|out|/){0,8}") {
+    fn any_word_can_be_escaped_and_none_panics(word in "(\\{|\\}|é|out|/){0,8}") {
         let _ = template(&format!("run = ['p', '{word}']"));
         let text = format!("run = ['p', '{}']", word.replace('{', "{{").replace('}', "}}"));
         prop_assert_eq!(words(&text, &json!({}), &[]).unwrap(), [word]);

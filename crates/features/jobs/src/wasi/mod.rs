@@ -34,7 +34,7 @@ use streams::Streams;
 const IN: &str = "/in";
 /// The folder whose files become the result.
 const OUT: &str = "/out";
-/// The file of an attempt that takes stdout. A result has this name too, if no input gives it one.
+/// The file that captures an attempt's stdout. Also the result's name, unless an input provides one.
 const STDOUT: &str = "stdout";
 
 pub(crate) async fn run(command: Command, attempt: &Arc<Attempt>) -> Result<Product> {
@@ -73,7 +73,7 @@ pub(crate) async fn run(command: Command, attempt: &Arc<Attempt>) -> Result<Prod
     .await
 }
 
-/// Gives the file of each input.
+/// Returns the local file of each input.
 async fn download(attempt: &Attempt, folder: &Path) -> Result<Vec<PathBuf>> {
     let mut files = Vec::new();
     for path in &attempt.spec.inputs {
@@ -107,9 +107,9 @@ fn explain(failure: Failure, run: &Run, job_type: &str) -> Error {
     error.at(format!("command {job_type}"))
 }
 
-/// Moves the file `stdout` into the result, or makes the job's answer of it. Gives the answer.
+/// Moves the file `stdout` into the result, or uses it as the job's answer. Returns the answer.
 ///
-/// Without a `name`, stdout is the result of a command that wrote no file, and the chatter of one that did.
+/// Without a `name`, stdout is the result if the command wrote no file, and otherwise just messages.
 fn place_stdout(
     stdout: &Path,
     name: Option<String>,

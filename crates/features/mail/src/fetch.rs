@@ -13,7 +13,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use std::{collections::BTreeMap, mem::take, net::SocketAddr, sync::Arc, time::Duration};
 
-/// A server that announces mail without end gets no more passes than this allows.
+/// Limits the rate of passes if a server announces mail endlessly.
 const PASS_PAUSE: Duration = Duration::from_millis(250);
 /// Failed messages that the cursor of one folder remembers.
 const FAILED_MAX: usize = 500;
@@ -36,7 +36,7 @@ pub(crate) struct Fetcher<'a> {
     source: &'a Source,
     pub(crate) session: Session,
     writer: MessageWriter,
-    /// The result of the current pass, and the messages at which it may still look.
+    /// The result of the current pass, and how many more messages it may examine.
     fetched: Fetched,
     left: usize,
 }
@@ -57,8 +57,8 @@ impl<'a> Fetcher<'a> {
         Ok(Self { source, session, writer, fetched: Fetched::default(), left: 0 })
     }
 
-    /// Stores the new messages of all folders, and stops after it has looked at `limit` of them. The error of one
-    /// folder waits until the other folders are done.
+    /// Stores the new messages of all folders, examining at most `limit`. An error in one folder is returned only after
+    /// the others are done.
     pub(crate) async fn pass(&mut self, limit: usize) -> Result<Fetched> {
         (self.fetched, self.left) = (Fetched::default(), limit);
         let mut all = Ok(());
@@ -147,7 +147,7 @@ fn is_wanted(source: &Source, listed: &Listed) -> bool {
     source.since.as_ref().zip(listed.day.as_ref()).is_none_or(|(since, day)| day >= since)
 }
 
-/// The number of the first messages that one download and one transaction take; at least one.
+/// How many of the first messages fit into one download and one transaction; at least one.
 fn batch_size(source: &Source, listed: &[Listed], count_max: usize) -> usize {
     let (mut count, mut bytes) = (0, 0_usize);
     let fitting = listed.iter().take_while(|one| {

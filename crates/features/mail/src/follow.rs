@@ -1,4 +1,4 @@
-//! The life of a member towards the connected accounts: it waits for a lease, fetches, and gives the lease up.
+//! A member's loop for each connected account: wait for the lease, fetch, and release the lease.
 
 use crate::{
     Account, Mail, State,
@@ -16,7 +16,7 @@ use std::{collections::BTreeMap, convert::Infallible, sync::Arc, time::Duration}
 use tokio::time::{Instant, sleep};
 use tokio_util::sync::{CancellationToken, DropGuard};
 
-/// Between two looks at the accounts.
+/// How often the accounts are checked for changes.
 const POLL_INTERVAL: Duration = Duration::from_millis(500);
 /// The pause after a failure doubles, from the first of these times to the second.
 const PAUSE_MIN: Duration = Duration::from_secs(1);
@@ -26,7 +26,7 @@ const LOGIN_PAUSE: Duration = Duration::from_secs(15 * 60);
 /// Messages of one pass. So a large mailbox shows as connected long before its last message.
 const PASS_MESSAGES_MAX: usize = 250;
 
-/// An account as the realm has it. If any field changes, the work at the account begins anew.
+/// An account as stored in the realm. If any field changes, its task restarts.
 #[derive(Clone, PartialEq)]
 struct Order {
     name: String,

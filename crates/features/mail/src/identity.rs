@@ -6,12 +6,12 @@ use mail_parser::{DateTime, HeaderName, Message, MessageParser};
 /// Two messages share these digits of their hashes by chance only; the marks have all digits.
 const NAME_DIGITS: usize = 20;
 
-/// The things that stay the same in all copies of a message.
+/// The properties that all copies of a message share.
 #[derive(Debug, PartialEq)]
 pub(crate) struct Identity {
     /// In hexadecimal.
     pub(crate) hash: String,
-    /// The name of the capsule. It tells no sender and no subject, because paths are not encrypted.
+    /// The capsule's name. It reveals neither sender nor subject, because paths are not encrypted.
     pub(crate) file_name: String,
 }
 
@@ -65,7 +65,7 @@ mod tests {
     }
 
     #[test]
-    fn copies_are_one_message_and_other_content_is_another() {
+    fn copies_share_an_identity_and_different_content_does_not() {
         assert!(of(MAIL).file_name.starts_with("2025-03-04-"));
         let folded = MAIL.replace("Your receipt", "Your\r\n receipt");
         for copy in [format!("Received: by b\r\n{MAIL}"), MAIL.replace('\r', ""), folded] {
@@ -98,7 +98,7 @@ mod tests {
 
     proptest::proptest! {
         #[test]
-        fn any_bytes_have_a_name(tail: Vec<u8>, cut in 0..MAIL.len()) {
+        fn arbitrary_bytes_get_a_file_name(tail: Vec<u8>, cut in 0..MAIL.len()) {
             let identity = Identity::of(&[&MAIL.as_bytes()[..cut], &tail].concat());
             proptest::prop_assert!(!identity.file_name.contains('/'));
         }

@@ -1,4 +1,4 @@
-//! Mail: messages come from IMAP servers into capsules, each once, and `parse` takes them apart.
+//! Mail: fetches each message once from an IMAP server into a capsule, and parses messages.
 //!
 //! ```text
 //!   operations ─> once ───┐                    ┌─> imap/     the connection and its commands

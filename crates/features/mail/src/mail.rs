@@ -19,11 +19,11 @@ pub struct Mail {
     pub(crate) node: NodeContext,
     pub(crate) capsules: Arc<Capsules>,
     pub(crate) outbound: Arc<Outbound>,
-    /// The accounts at which this node works. A lease keeps only the other nodes out.
+    /// The accounts that this node is working on. A lease excludes only other nodes.
     busy: Mutex<BTreeSet<String>>,
 }
 
-/// While it lives, no other task of this node works at the account.
+/// A guard that keeps this node's other tasks from working on the account.
 pub(crate) struct Turn {
     mail: Arc<Mail>,
     name: String,

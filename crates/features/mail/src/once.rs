@@ -1,4 +1,4 @@
-//! A single fetch, in the name of a caller.
+//! A single fetch on behalf of a caller.
 
 use crate::{
     Account, Fetched, Mail, State,
@@ -24,7 +24,7 @@ use tokio::time::{Instant, timeout};
 const LEASE: Duration = Duration::from_secs(30);
 /// One fetch, without its wait for mail.
 const FETCH_TIME_MAX: Duration = Duration::from_secs(600);
-/// While a fetch waits, it looks at all folders this often.
+/// While a fetch waits, it polls all folders this often.
 const WAITING_POLL: Duration = Duration::from_secs(10);
 
 pub(crate) struct Once {
@@ -58,7 +58,7 @@ impl Once {
         task.await.map_err(|error| Error::internal(format!("fetching mail: {error}")))?
     }
 
-    /// Checks everything that needs no connection. If an extension chose the server, gives its checked addresses.
+    /// Runs the checks that need no connection. If an extension chose the server, returns its checked addresses.
     async fn allow(&self) -> Result<Option<Vec<SocketAddr>>> {
         let Self { mail, context, account, source, .. } = self;
         let is_own = credentials::is_own(&source.credential);
@@ -84,7 +84,7 @@ impl Once {
                 "account {account}: a node follows it, so its mail arrives automatically; see `althing mail`, or choose another name"
             )));
         }
-        // A look-up carries the name out of the machine, so the credential must name the host first.
+        // A DNS lookup leaks the name, so first check that the credential lists the host.
         credentials::check_receiver(&mail.outbound, &source.credential, &source.address).await?;
         let Receiver { host, port, .. } = source.server()?;
         match is_own {
@@ -95,7 +95,7 @@ impl Once {
         }
     }
 
-    /// Fetches, and tells the realm how it went.
+    /// Fetches, and records the outcome in the realm.
     async fn report(&self, checked: Option<&[SocketAddr]>) -> Result<Fetched> {
         let fetched = timeout(FETCH_TIME_MAX + self.wait, self.fetch(checked)).await;
         let fetched = fetched.unwrap_or_else(|_| {

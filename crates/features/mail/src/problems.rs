@@ -1,4 +1,4 @@
-//! Mail accounts that need a person.
+//! Mail accounts that need attention.
 
 use crate::{Account, AccountList, State, status::remedy_command};
 use althing_context::{Problem, Problems, words};
@@ -41,7 +41,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_short_outage_needs_nobody() {
+    fn a_short_outage_is_not_reported() {
         let trouble = Some("no answer; look".to_owned());
         let failing = |may_pass| Account {
             trouble: trouble.clone(),

@@ -84,7 +84,7 @@ pub(crate) struct Followed {
 /// The folder of an account's capsules. The extension `receipts` reads the default folder.
 ///
 /// # Errors
-/// `invalid` for a wrong name, and for a path that takes no capsules.
+/// `invalid` for a bad name, or a path that cannot hold capsules.
 pub fn folder_of(account: &str, path: Option<&str>) -> Result<String> {
     check_name("account", account)?;
     let folder = match path.filter(|path| !path.is_empty()) {
@@ -155,7 +155,7 @@ impl Source {
     }
 }
 
-/// A line end would begin another command of IMAP.
+/// A line break would inject another IMAP command.
 pub(crate) fn check_text(what: &str, text: &str) -> Result<()> {
     if (1..=NAME_BYTES_MAX).contains(&text.len()) && !text.contains(char::is_control) {
         return Ok(());
@@ -212,7 +212,7 @@ mod tests {
     }
 
     #[test]
-    fn a_source_gets_its_normal_form() {
+    fn a_source_is_normalized() {
         let source = with("since", json!("2025-01-31")).unwrap();
         assert_eq!(
             (&*source.address, &*source.path),

@@ -97,7 +97,7 @@ pub(crate) struct Report {
 /// The reason why a connection has ended.
 pub(crate) struct Fault {
     pub(crate) error: Error,
-    /// Whether a person must renew the credential.
+    /// Whether the user must renew the credential.
     pub(crate) needs_login: bool,
 }
 
@@ -138,7 +138,7 @@ impl Record for Report {
 }
 
 impl Report {
-    /// Writes the report, unless the realm has the same news. A failure keeps its beginning if its reason changes.
+    /// Writes the report unless it is unchanged. A failure keeps its start time if its reason changes.
     pub(crate) async fn write(mut self, mail: &Mail) -> Result<()> {
         (self.account.member, self.account.since_us) = (Some(mail.node.realm.me()), Some(now_us()));
         let name = self.account.name.clone();

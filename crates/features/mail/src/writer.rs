@@ -1,8 +1,8 @@
 //! The folder of the capsules, with its marks and cursors.
 //!
-//! Capsules, marks and cursor change in one transaction, which one key signs. So marks and cursors lie below the
-//! folder, where the same grant covers them. They are attached keys: lists leave them out, and they outlive a
-//! message that a person moves or deletes.
+//! Capsules, marks and cursor change in one transaction, signed by one key. So marks and cursors are stored under the
+//! folder, where the same grant covers them. They are attached keys: lists omit them, and they remain when a message is
+//! moved or deleted.
 
 use crate::{identity::Identity, source::Source};
 use althing_capsules::{Announced, Attributes, Capsules, Change, attached, body_of};
@@ -25,7 +25,7 @@ const WRITES_MAX: usize = 16;
 /// The work that one account has done in a folder of capsules.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub(crate) struct Progress {
-    /// A hash of server, user and first day. The cursors hold for these only.
+    /// A hash of server, user and start date. The cursors are valid only for these.
     mailbox: String,
     /// By the name of the folder on the server.
     pub(crate) cursors: BTreeMap<String, Cursor>,
@@ -34,7 +34,7 @@ pub(crate) struct Progress {
     pub(crate) last_mail_us: Option<u64>,
 }
 
-/// The place in one folder, for as long as the folder has this `validity`.
+/// The position in one folder, valid while the folder has this `validity`.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
 pub(crate) struct Cursor {
@@ -43,7 +43,7 @@ pub(crate) struct Cursor {
     uid: u32,
     /// Of the messages up to this UID, only the `failed` ones need a download.
     pub(crate) last: u32,
-    /// Each connection has another order. So a message that ends the connection does not always come first.
+    /// The order differs for each connection, so a message that breaks the connection is not always tried first.
     pub(crate) failed: HashSet<u32>,
 }
 
@@ -84,7 +84,7 @@ impl MessageWriter {
         let read = capsules
             .inspect(Freshness::Linearizable, move |_, view| progress(view, &own.0, &own.1));
         let (mut progress, revision) = read.await?;
-        // Older versions let cursors pass mail on a server with a limit. Another hash makes those cursors begin anew.
+        // Older versions could skip mail on a server with a limit. A different hash resets those cursors.
         let (since, limit) =
             (since.as_deref().unwrap_or_default(), if has_limit { "\nlimit" } else { "" });
         let mailbox = format!("{address}\n{user}\n{since}{limit}");
@@ -103,7 +103,7 @@ impl MessageWriter {
         }
     }
 
-    /// Stores the new messages of `folder`, and moves its cursor. Gives the paths of the new capsules.
+    /// Stores the new messages of `folder`, and advances its cursor. Returns the paths of the new capsules.
     pub(crate) async fn put(
         &mut self,
         folder: &str,
@@ -135,7 +135,7 @@ impl MessageWriter {
         Ok(paths)
     }
 
-    /// The messages that the folder has not had, by path, each with the key of its mark.
+    /// The messages never stored in this folder before, by path, each with the key of its mark.
     async fn new_ones(
         &self,
         messages: Vec<Vec<u8>>,
@@ -148,7 +148,7 @@ impl MessageWriter {
                 let identity = Identity::of(&message);
                 let path = format!("{folder}/{}", identity.file_name);
                 let mark = attached::key(&folder, &format!("mail/seen/{}", identity.hash));
-                // A message without a mark lies at its path if a person has moved the whole folder here.
+                // A message can exist without a mark if the user has moved the whole folder here.
                 if kv::get(&view, &mark)?.is_none() && kv::get(&view, &path)?.is_none() {
                     new.entry(path).or_insert((mark, message));
                 }

@@ -1,4 +1,4 @@
-//! The client of IMAP: `open` connects and logs in, and `wire` bounds each answer. This file has the commands.
+//! The IMAP client: `open` connects and logs in, and `wire` bounds each response. This file has the commands.
 
 #[cfg(test)]
 mod fuzz;
@@ -44,7 +44,7 @@ pub(crate) struct Listed {
     pub(crate) uid: u32,
     /// Some servers estimate it.
     pub(crate) bytes: usize,
-    /// The day of its arrival as `YYYY-MM-DD`, if the server tells it.
+    /// Its arrival date as `YYYY-MM-DD`, if the server reports it.
     pub(crate) day: Option<String>,
 }
 
@@ -118,7 +118,7 @@ impl Session {
                 Ok(())
             });
             done(fetched.await?)?;
-            // Some servers answer only for the newest messages, so the UIDs below the answer need another question.
+            // Some servers return only the newest messages, so lower UIDs need another request.
             match all.keys().next() {
                 Some(&lowest) if first < lowest && lowest <= last => last = lowest - 1,
                 _ => return Ok(all.into_values().collect()),
@@ -126,8 +126,8 @@ impl Session {
         }
     }
 
-    /// Adds the messages that the server sends of these UIDs to `all`. Their flags stay. A message that is too
-    /// large has no bytes. A server that cannot read one message refuses the command, so a refusal is no error.
+    /// Adds the messages with these UIDs to `all`, without changing their flags. An oversized message has no bytes. A
+    /// server that cannot read one message rejects the whole command, so a rejection is not an error.
     pub(crate) async fn download(
         &mut self,
         uids: &[u32],
@@ -165,7 +165,7 @@ impl Session {
             self.can_idle = self.wire.command("IDLE", |_, _| Ok(())).await? == Ending::GoOn;
             if self.can_idle {
                 self.listen(until).await?;
-                // A connection that died in silence shows here: the server owes an answer.
+                // This detects a dead connection, because the server must respond.
                 return done(self.wire.send("DONE", |_, _| Ok(())).await?);
             }
         }
@@ -177,7 +177,7 @@ impl Session {
         Ok(())
     }
 
-    /// Says goodbye. The work is done by then, so a failure does not matter.
+    /// Logs out. The work is done by then, so errors are ignored.
     pub(crate) async fn close(mut self) {
         let _ = self.wire.command("LOGOUT", |_, _| Ok(())).await;
     }

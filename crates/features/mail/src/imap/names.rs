@@ -45,7 +45,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn folders_and_dates_have_their_own_spelling() {
+    fn converts_imap_folder_names_and_dates() {
         assert_eq!(folder("Käufe/R&D"), "K&AOQ-ufe/R&-D");
         assert_eq!(folder("台北"), "&U,BTFw-");
         assert_eq!(quoted(r#"a"\"#), r#""a\"\\""#);

@@ -1,4 +1,4 @@
-//! From an address to a session: connection, TLS and login.
+//! Opens a session: connection, TLS and login.
 
 use super::{
     Session, done,
@@ -52,7 +52,7 @@ pub(crate) async fn open(
             refusal(source, &secret, &reason)
         });
     }
-    // A server tells some abilities only to its users.
+    // Servers advertise some capabilities only after login.
     let offers = offers(&mut wire).await?;
     let can_idle = offers.contains(&"IDLE".into());
     let has_limit = offers.iter().any(|name| name.starts_with("MESSAGELIMIT"));
@@ -71,7 +71,7 @@ fn refusal(source: &Source, secret: &CredentialSecret, reason: &str) -> Fault {
     Fault { error, needs_login: true }
 }
 
-/// Gives a connection that may carry a secret: it has TLS, or it stays on this machine.
+/// Returns a connection that is safe for secrets: it uses TLS, or stays on this machine.
 async fn connect(source: &Source, checked: Option<&[SocketAddr]>) -> Result<Wire> {
     let (silence, Receiver { scheme, host, port }) = (source.timeout(), source.server()?);
     let connected = match checked {
@@ -126,7 +126,7 @@ pub(super) async fn offers(wire: &mut Wire) -> Result<Vec<String>> {
     done(ending.await?).map(|()| offers)
 }
 
-/// PLAIN comes before LOGIN, because only PLAIN has a rule for letters beyond ASCII.
+/// Prefers PLAIN to LOGIN, because only PLAIN defines how to send non-ASCII characters.
 async fn log_in(wire: &mut Wire, user: &str, secret: &CredentialSecret) -> Result<Ending> {
     let text = secret.secret.as_str();
     if text.contains(['\r', '\n', '\0', '\x01']) {
@@ -148,7 +148,7 @@ async fn log_in(wire: &mut Wire, user: &str, secret: &CredentialSecret) -> Resul
     let answer = Zeroizing::new(encode_base64(Zeroizing::new(answer).as_bytes()));
     wire.secrets.insert(0, answer.clone());
     let mut ending = wire.command(&format!("AUTHENTICATE {mechanism}"), |_, _| Ok(())).await?;
-    // XOAUTH2 tells of a failure by a second request, which wants an empty line.
+    // XOAUTH2 reports failure with a second challenge, which expects an empty line.
     for line in [answer.as_str(), ""] {
         if ending == Ending::GoOn {
             ending = wire.send(line, |_, _| Ok(())).await?;

@@ -12,18 +12,18 @@ use tokio::{
     time::{Instant, timeout, timeout_at},
 };
 
-/// A larger message is passed over. Common providers accept 35 MiB or less.
+/// Larger messages are skipped. Common providers accept 35 MiB or less.
 pub const MESSAGE_BYTES_MAX: usize = 48 << 20;
 /// One response without its literals.
 const TEXT_BYTES_MAX: usize = 64 << 10;
 /// Opening brackets in one response. The parser recurses for each, and the node asks for nothing nested.
 const BRACKETS_MAX: usize = 32;
-/// A whole command may take this many times the silence that is allowed between two bytes.
+/// The timeout for a whole command, as a multiple of the idle timeout between bytes.
 const COMMAND_SILENCES_MAX: u32 = 20;
 const BUFFER_BYTES: usize = 64 << 10;
-/// The server's words in an error.
+/// How much of the server's message an error quotes.
 const QUOTE_CHARS_MAX: usize = 200;
-/// The beginnings of the responses that have an optional code, and then a text for people.
+/// Prefixes of status responses, which have an optional code followed by human-readable text.
 const STATUSES: [&str; 5] = ["* OK", "* NO", "* BAD", "* BYE", "* PREAUTH"];
 
 pub(super) trait Stream: AsyncRead + AsyncWrite + Send + Unpin {}
@@ -36,7 +36,7 @@ pub(super) struct Wire {
     commands: u64,
     /// Whether the server has announced a message since somebody reset this field.
     pub(super) has_news: bool,
-    /// Texts that no error may repeat.
+    /// Secrets to redact from errors.
     pub(super) secrets: Vec<zeroize::Zeroizing<String>>,
 }
 
@@ -48,12 +48,12 @@ pub(super) struct Frame {
     pub(super) is_cut: bool,
 }
 
-/// The end of a command, or the server's request to go on.
+/// A command's completion, or a continuation request.
 #[derive(Debug, PartialEq)]
 pub(super) enum Ending {
     Done,
     GoOn,
-    /// With the server's words.
+    /// Holds the server's message.
     Refused(String),
 }
 
@@ -68,7 +68,7 @@ impl Frame {
         self.words().nth(2).is_some_and(|word| word.eq_ignore_ascii_case(b"FETCH"))
     }
 
-    /// Of an unreadable response about a message, the UID stays. So only that message fails.
+    /// If a response about a message is unparsable, its UID is kept, so only that message fails.
     fn parsed(&self) -> Option<Response<'_>> {
         let parsed = (!self.is_nested).then(|| catch_unwind(|| self.parse()).ok()?);
         parsed.flatten().or_else(|| {
@@ -150,7 +150,7 @@ impl Wire {
         frame.starts_with("* OK").then_some(()).ok_or_else(foreign)
     }
 
-    /// Reads one response that no command asked for. Gives false if none has begun by `until`.
+    /// Reads one unsolicited response. Returns false if none has started by `until`.
     pub(super) async fn listen(&mut self, until: Instant) -> Result<bool> {
         let Ok(filled) = timeout_at(until, self.stream.fill_buf()).await else { return Ok(false) };
         filled.map_err(broken)?;
@@ -163,7 +163,7 @@ impl Wire {
         timeout(most, self.frame()).await.map_err(|_| slow(most))?
     }
 
-    /// Servers send extensions that the parser does not know, so an unreadable response is passed over.
+    /// Servers send extensions that the parser does not know, so unparsable responses are skipped.
     fn untagged<'a>(&mut self, frame: &'a Frame) -> Result<Option<Response<'a>>> {
         if !frame.starts_with("* ") {
             return Err(foreign());
@@ -250,12 +250,12 @@ impl Wire {
         let words = String::from_utf8_lossy(&words[..words.len().min(TEXT_BYTES_MAX)]).into_owned();
         let secrets = self.secrets.iter().filter(|secret| !secret.is_empty());
         let words = secrets.fold(words, |words, secret| words.replace(secret.as_str(), "..."));
-        // The remedy of an error begins at its first semicolon, and a command stands in backticks.
+        // An error's remedy starts at its first semicolon, and backticks mark a command.
         on_one_line(&words.trim().replace(';', ",").replace('`', "'"), QUOTE_CHARS_MAX)
     }
 }
 
-/// The parser panics at a date of NIL. A text that is no date stands for an unknown day.
+/// The parser panics on a NIL date, so replace it with a string that is read as an unknown day.
 fn quote_missing_date(line: &mut [u8]) {
     const NIL: &[u8] = b"INTERNALDATE NIL";
     if let Some(at) = line.windows(NIL.len()).position(|some| some.eq_ignore_ascii_case(NIL)) {
@@ -263,7 +263,7 @@ fn quote_missing_date(line: &mut [u8]) {
     }
 }
 
-/// If `line` ends with `{SIZE}`: the place of the brace, and the size.
+/// If `line` ends with `{SIZE}`, returns the offset of the brace and the size.
 fn literal(line: &[u8]) -> Option<(usize, usize)> {
     let line = line.strip_suffix(b"}\r\n")?;
     let at = line.iter().rposition(|byte| *byte == b'{')?;
@@ -306,7 +306,7 @@ mod tests {
     use super::*;
     use proptest::{prelude::*, test_runner::RngSeed};
 
-    /// Runs a command against a server that sends `answer`, and then stays silent. Gives the size of each body.
+    /// Runs a command against a server that sends `answer` and then stalls. Returns the size of each body.
     async fn ask(answer: impl AsyncRead + Send + Unpin + 'static) -> Result<Vec<Option<usize>>> {
         let (quiet, _open) = tokio::io::duplex(1);
         let stream = tokio::io::join(answer.chain(quiet), tokio::io::sink());
@@ -331,7 +331,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_message_beyond_the_limit_is_passed_over_and_the_next_one_comes() {
+    async fn an_oversized_message_is_skipped_and_the_next_one_is_read() {
         let size = MESSAGE_BYTES_MAX + 1;
         let huge = text(format!("* 1 FETCH (BODY[] {{{size}}}\r\n"))
             .chain(tokio::io::repeat(b'x').take(size as u64));
@@ -340,7 +340,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn an_unknown_response_is_passed_over() {
+    async fn an_unknown_response_is_skipped() {
         assert_eq!(ask(text("* XNEWS 1\r\na1 ok done\r\n")).await, Ok(vec![]));
     }
 
@@ -397,7 +397,7 @@ mod tests {
     proptest! {
         #![proptest_config(ProptestConfig { rng_seed: RngSeed::Fixed(1), ..Default::default() })]
         #[test]
-        fn damage_spares_the_earlier_responses(edits in prop::collection::vec((0..ODD.len(), any::<u8>()), 0..8)) {
+        fn corruption_does_not_affect_earlier_responses(edits in prop::collection::vec((0..ODD.len(), any::<u8>()), 0..8)) {
             let mut odd = ODD.as_bytes().to_vec();
             edits.iter().for_each(|(at, byte)| odd[*at] = *byte);
             let all = described([SOUND.as_bytes(), &odd[..]].concat());
@@ -406,7 +406,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn an_answer_without_end_is_cut_off() {
+    async fn an_endless_response_is_cut_off() {
         let (ours, mut theirs) = tokio::io::duplex(64);
         tokio::spawn(async move { while theirs.write_all(b"* OK wait\r\n").await.is_ok() {} });
         let mut wire = Wire::new(Box::new(ours), Duration::from_millis(50));

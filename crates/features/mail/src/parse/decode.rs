@@ -15,7 +15,7 @@ pub(super) fn body<'a>(encoding: &str, body: &'a [u8]) -> Option<Cow<'a, [u8]>> 
     }
 }
 
-/// An equals sign that begins no escape stays, as RFC 2045 advises.
+/// An equals sign that does not start an escape is kept, as RFC 2045 advises.
 fn quoted_printable(mut rest: &[u8]) -> Vec<u8> {
     let mut bytes = Vec::with_capacity(rest.len());
     while let Some(at) = rest.iter().position(|byte| *byte == b'=') {

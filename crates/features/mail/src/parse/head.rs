@@ -5,7 +5,7 @@ use mail_parser::{Address, HeaderName, MessageParser, MimeHeaders as _, parsers:
 use schemars::JsonSchema;
 use serde::Serialize;
 
-/// The header lines of one part. Later lines are passed over.
+/// The header size limit for one part. Later lines are ignored.
 pub(crate) const HEAD_BYTES_MAX: usize = 256 << 10;
 /// `?` and `*` in one header. An encoded word has four. A part gets fewer, because a mail has many parts.
 pub(crate) const MAIL_MARKS_MAX: usize = 4_000;
@@ -24,7 +24,7 @@ pub(super) struct Head {
     pub(super) subject: Option<String>,
     /// The sender's time and zone, as in RFC 3339. None if the mail has no valid date.
     pub(super) date: Option<String>,
-    /// The senders. Nobody has checked them.
+    /// The senders, unverified.
     pub(super) from: Vec<Mailbox>,
     /// The recipients.
     pub(super) to: Vec<Mailbox>,
@@ -52,7 +52,7 @@ pub(super) struct Header {
     pub(super) value: String,
 }
 
-/// The facts that the header lines tell about a body.
+/// What the headers declare about a body.
 #[derive(Default)]
 pub(super) struct Label {
     /// In lower case, like `text/html`.
@@ -66,7 +66,7 @@ pub(super) struct Label {
     pub(super) is_inline: bool,
 }
 
-/// The header lines and the body of `part`. Without an empty line, the first line that is no header begins the body.
+/// Splits `part` into headers and body. Without an empty line, the body starts at the first non-header line.
 pub(crate) fn split(part: &[u8]) -> (&[u8], &[u8]) {
     let mut at = 0;
     for line in part.split_inclusive(|byte| *byte == b'\n') {
@@ -100,7 +100,7 @@ pub(crate) fn with_few_marks(mut head: Vec<u8>, marks_max: usize) -> Vec<u8> {
     head
 }
 
-/// Careless senders split a letter between two encoded words. The parser decodes each word alone, so they become one.
+/// Some senders split a character across two encoded words. The parser decodes each word separately, so merge them.
 fn with_whole_letters(lines: &str) -> String {
     // The beginning of the last encoded word, like `=?utf-8?q?`.
     let (mut all, mut form) = (String::new(), "=?");
@@ -125,7 +125,7 @@ fn with_whole_letters(lines: &str) -> String {
 }
 
 impl Head {
-    /// None if no line is a header that mails have.
+    /// None if there is no common mail header.
     pub(super) fn read(head: &[u8]) -> Option<Self> {
         use HeaderName::{ContentType, Date, From, MessageId, Received, Subject, To};
         let lines = lines_of(head, MAIL_MARKS_MAX);
@@ -192,7 +192,7 @@ impl Label {
     }
 }
 
-/// The sender chooses the name, so it loses its folders and its control characters. A long name keeps its end.
+/// The sender controls the name, so folders and control characters are stripped. A long name is truncated at the front.
 pub(super) fn file_name(given: &str) -> Option<String> {
     let last = given.rsplit(['/', '\\']).next()?;
     let name = last.replace(althing_operations::text::steers, "");

@@ -1,11 +1,11 @@
-//! HTML as rows of text. A row of a table stays one line, so that a label stands beside its amount.
+//! Converts HTML to text. A table row stays on one line, so that a label is next to its amount.
 
 use mail_parser::decoders::html::add_html_token;
 
 /// The longest name of an entity has 31 letters.
 const ENTITY_BYTES_MAX: usize = 34;
 
-/// The space between two words. If several tags stand there, the greatest gap counts.
+/// The space between two words. With several tags in between, the largest gap wins.
 #[derive(Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord)]
 enum Gap {
     #[default]
@@ -35,7 +35,7 @@ pub(super) fn text(html: &str) -> String {
 }
 
 impl Page {
-    /// Takes the tag whose `<` stood before `rest`, and gives the HTML after the tag.
+    /// Consumes the tag whose `<` preceded `rest`, and returns the remaining HTML.
     fn tag<'a>(&mut self, rest: &'a str) -> &'a str {
         if let Some(comment) = rest.strip_prefix("!--") {
             return comment.split_once("-->").map_or("", |(_, after)| after);

@@ -12,7 +12,7 @@ use std::borrow::Cow;
 
 /// Parts of one mail, with those inside attached mails and `winmail.dat`.
 pub(super) const PARTS_MAX: usize = 2_000;
-/// Parts inside parts.
+/// The maximum nesting depth of parts.
 pub(super) const DEPTH_MAX: usize = 16;
 /// The text in an answer.
 pub(super) const TEXT_BYTES_MAX: usize = 512 << 10;
@@ -38,7 +38,7 @@ pub(super) struct File {
 }
 
 impl Message {
-    /// Reads all that can be read. The error is the reason why `bytes` are no mail.
+    /// Parses as much as possible. The error explains why `bytes` are not a mail.
     pub(super) fn read(bytes: Vec<u8>) -> Result<Self, String> {
         let bytes = as_sent(bytes)?;
         let mail = without_preface(&bytes);
@@ -75,7 +75,7 @@ fn as_sent(mut bytes: Vec<u8>) -> Result<Vec<u8>, String> {
     Ok(bytes)
 }
 
-/// A byte order mark, empty lines and the first line of an mbox are no headers.
+/// Skips a byte order mark, empty lines and an mbox's first line.
 fn without_preface(bytes: &[u8]) -> &[u8] {
     let mail = bytes.strip_prefix("\u{feff}".as_bytes()).unwrap_or(bytes).trim_ascii_start();
     match mail.iter().position(|byte| *byte == b'\n') {
@@ -118,7 +118,7 @@ impl Walk {
         may
     }
 
-    /// Collects the files of `part`, and gives its text.
+    /// Collects the files of `part`, and returns its text.
     fn part(&mut self, part: &[u8], default_type: &str, depth: usize) -> String {
         let (head, body) = head::split(part);
         if head.len() > HEAD_BYTES_MAX {
@@ -242,7 +242,7 @@ fn from_html(charset: Option<&str>, bytes: &[u8]) -> String {
     plain(&html::text(&decode::text(charset, bytes)))
 }
 
-/// Lines end with a line feed, and no character steers a terminal.
+/// Normalizes line endings to LF, and removes terminal control characters.
 fn plain(text: &str) -> String {
     let is_dropped = |c: char| (c.is_control() && !matches!(c, '\n' | '\t')) || c == '\u{feff}';
     text.replace(is_dropped, "").trim_matches('\n').trim_end().into()

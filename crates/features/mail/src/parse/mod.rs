@@ -1,4 +1,4 @@
-//! `query:mail.parse.v1`: a mail, taken apart.
+//! `query:mail.parse.v1`: parses a mail.
 //!
 //! ```text
 //!   message    the parts of a mail, within limits      head    the header lines
@@ -120,11 +120,11 @@ struct Parsed {
 /// A file in a mail.
 #[derive(Serialize, JsonSchema)]
 struct Attachment {
-    /// The place among the attachments, from 1.
+    /// Its position among the attachments, from 1.
     number: u32,
     /// The file name, without folders.
     name: String,
-    /// The media type. For PDF, JPEG, PNG, WebP, HEIC and TIFF, the bytes decide.
+    /// The media type. PDF, JPEG, PNG, WebP, HEIC and TIFF are detected from the content.
     content_type: String,
     /// The number of bytes.
     size: u64,
@@ -149,7 +149,7 @@ async fn parse(parser: Arc<Parser>, context: Context, mut input: ParseInput) -> 
         Some(mail) => (mail, turn),
         None => {
             let bytes = collect(&name, body, MAIL_BYTES_MAX).await?;
-            // If the caller gives up, the work goes on. So the work keeps the turn.
+            // The work continues if the caller gives up, so it must hold the permit.
             let work = spawn_blocking(move || (Hash::of(&bytes), Message::read(bytes), turn));
             let (hash, message, turn) = work
                 .await

@@ -6,7 +6,7 @@ use std::{sync::Arc, time::Duration};
 use tokio::time::sleep;
 use tokio_util::task::AbortOnDropHandle;
 
-/// A mail may take 64 MiB, so it goes soon after its last use.
+/// A mail may take 64 MiB, so it is evicted soon after its last use.
 const LIFETIME: Duration = Duration::from_secs(10);
 
 /// At most one value, under the version of the bytes that it was made from.
@@ -45,7 +45,7 @@ mod tests {
     use super::*;
 
     #[tokio::test(start_paused = true)]
-    async fn only_the_last_value_stays_and_only_for_its_own_lifetime() {
+    async fn only_the_last_value_is_cached_until_it_expires() {
         let recent = Recent::new();
         recent.keep("first".into(), Arc::new(1));
         sleep(LIFETIME * 2 / 3).await;

@@ -1,6 +1,6 @@
 //! Attachments as capsules.
 //!
-//! Clients repeat a query by themselves. So the mail decides the path, and only a free path is written.
+//! Clients retry queries automatically, so the path is derived from the mail, and is written only if it is free.
 
 use super::message::File;
 use althing_capsules::{Announced, Attributes, Capsules, body_of, path};
@@ -12,7 +12,7 @@ use std::sync::Arc;
 /// Many mails have an `invoice.pdf`. With so many digits, a folder holds millions of them.
 const TAG_DIGITS: usize = 16;
 
-/// `FOLDER/invoice-TAG.pdf`. The tag is of the whole mail, so it does not tell the attachment's bytes.
+/// `FOLDER/invoice-TAG.pdf`. The tag is a hash of the whole mail, so it does not reveal the attachment's content.
 pub(super) fn path(folder: &str, mail: &Hash, number: u32, name: &str) -> Result<String> {
     let tag = blake3::hash(format!("{mail} {number}").as_bytes()).to_hex();
     // A file with a dot in front would be hidden.
@@ -21,7 +21,7 @@ pub(super) fn path(folder: &str, mail: &Hash, number: u32, name: &str) -> Result
     path::parse(&format!("{}/{stem}-{}{ending}", folder.trim_end_matches('/'), &tag[..TAG_DIGITS]))
 }
 
-/// Makes a capsule of `file`, unless `path` is taken.
+/// Stores `file` as a capsule, unless `path` exists.
 pub(super) async fn keep(
     capsules: &Arc<Capsules>,
     context: &Context,

@@ -53,7 +53,7 @@ fn usual() -> String {
 }
 
 #[test]
-fn a_mail_gives_headers_text_and_files_in_each_form_that_people_have() {
+fn parses_headers_text_and_files_from_each_common_form() {
     let mail = usual();
     let utf16 = format!("\u{feff}{mail}").encode_utf16().flat_map(u16::to_le_bytes).collect();
     let forms = [
@@ -80,7 +80,7 @@ fn a_mail_gives_headers_text_and_files_in_each_form_that_people_have() {
 }
 
 #[test]
-fn the_files_of_phones_and_scanners_are_told_by_their_bytes() {
+fn phone_and_scanner_files_are_detected_by_content() {
     let heads: [&[u8]; 2] = [b"\0\0\0\x18ftypheic", b"MM\0*"];
     let parts = heads.map(|head| file("Content-Type: application/octet-stream", head));
     let message = read(mixed(&parts));
@@ -98,7 +98,7 @@ fn other_files_are_refused_with_the_cause() {
 }
 
 #[test]
-fn a_mail_without_date_or_end_gives_the_rest() {
+fn a_truncated_or_undated_mail_is_still_parsed() {
     for mail in
         ["Subject: a", "Date: soon\nSubject: a\n", "Date: 99 Mar 2025 10:00 +0000\nSubject: a\n\nb"]
     {
@@ -116,7 +116,7 @@ fn a_mail_without_date_or_end_gives_the_rest() {
 }
 
 #[test]
-fn the_first_line_that_is_no_header_begins_the_body() {
+fn the_first_non_header_line_starts_the_body() {
     for text in ["Rye 3.40\nTotal: 4.59", "Paid at 10:00\n\nThanks"] {
         for mail in [format!("{HEAD}{text}"), mixed(&[text.into()])] {
             let message = read(mail);
@@ -169,7 +169,7 @@ fn a_wrong_character_set_loses_no_letter() {
 }
 
 #[test]
-fn an_attached_mail_gives_its_text_and_files() {
+fn extracts_text_and_files_from_an_attached_mail() {
     let inner = format!("Content-Type: message/rfc822\r\n\r\n{}", usual());
     let message =
         read(HEAD.to_owned() + &multipart("mixed", "outer", &["\r\nSee below".into(), inner]));
@@ -178,7 +178,7 @@ fn an_attached_mail_gives_its_text_and_files() {
 }
 
 #[test]
-fn each_limit_is_a_fault() {
+fn each_exceeded_limit_is_reported_as_a_fault() {
     let message = read(mixed(&vec![pdf("a.pdf"); 1_000]));
     assert!(message.files.len() == 1_000 && message.faults.is_empty());
     let message = read(mixed(&vec![pdf("a.pdf"); PARTS_MAX + 5]));
@@ -257,7 +257,7 @@ fn winmail() -> Vec<u8> {
 }
 
 #[test]
-fn winmail_gives_its_files_and_stays_if_it_is_damaged() {
+fn winmail_is_unpacked_and_kept_if_damaged() {
     let sent = |bytes: &[u8]| {
         read(mixed(&[file("Content-Type: application/ms-tnef; name=winmail.dat", bytes)]))
     };
@@ -277,7 +277,7 @@ fn winmail_gives_its_files_and_stays_if_it_is_damaged() {
 proptest! {
     #![proptest_config(ProptestConfig { rng_seed: RngSeed::Fixed(1), ..Default::default() })]
     #[test]
-    fn no_damage_panics(edits in prop::collection::vec((any::<usize>(), any::<u8>()), 0..12), cut: usize) {
+    fn damaged_mail_never_panics(edits in prop::collection::vec((any::<usize>(), any::<u8>()), 0..12), cut: usize) {
         for mut bytes in [usual().into_bytes(), [b"Content-Type: a/b\n\n".to_vec(), winmail()].concat()] {
             let size = bytes.len();
             edits.iter().for_each(|(at, byte)| bytes[at % size] = *byte);
@@ -288,7 +288,7 @@ proptest! {
     }
 
     #[test]
-    fn no_html_panics(page in "(<|>|/|&|;|#|x|=|'|é|!--|style|td|pre| ){0,40}") {
+    fn arbitrary_html_never_panics(page in "(<|>|/|&|;|#|x|=|'|é|!--|style|td|pre| ){0,40}") {
         html::text(&page);
     }
 }

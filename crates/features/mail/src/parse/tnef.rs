@@ -27,7 +27,7 @@ pub(super) struct Contents<'a> {
     pub(super) html: Option<&'a [u8]>,
     /// Names and bytes. An attached item of Outlook has no bytes.
     pub(super) files: Vec<(String, Option<&'a [u8]>)>,
-    /// False if bytes are damaged or missing, or an attachment is no plain file.
+    /// False if data is damaged or missing, or an attachment is not a plain file.
     pub(super) is_whole: bool,
 }
 
@@ -125,7 +125,7 @@ impl<'a> Reader<'a> {
         self.take(4)?.try_into().ok().map(u32::from_le_bytes)
     }
 
-    /// A length, so many bytes, and padding to a multiple of four.
+    /// Reads a length-prefixed value, padded to a multiple of four.
     fn sized(&mut self) -> Option<&'a [u8]> {
         let length = self.u32()? as usize;
         let value = self.take(length)?;
@@ -133,7 +133,7 @@ impl<'a> Reader<'a> {
         Some(value)
     }
 
-    /// A level, the attribute, a length, so many bytes, and their sum.
+    /// Reads a level, the attribute, length-prefixed data, and a checksum.
     fn attribute(&mut self) -> Option<(u32, &'a [u8])> {
         self.take(1)?;
         let (attribute, length) = (self.u32()?, self.u32()?);

@@ -7,5 +7,5 @@ use althing_operations::Op;
 
 /// Lists the caller's tools.
 pub const MCP_TOOLS: Op<ToolsInput, Tools> = Op::new("query:mcp.tools.v1");
-/// Sets the picks.
+/// Selects the tools that the realm offers.
 pub const MCP_PICK: Op<PickInput, Concluded> = Op::new("action:mcp.pick.v1");

@@ -38,7 +38,7 @@ const DEFAULT: &[&str] = &[
     "vdfs_*",
 ];
 
-/// Queries that store capsules if their input asks for that. Clients run reading tools without a question.
+/// Queries that store capsules on request. Clients run read-only tools without asking the user.
 const STORING_QUERIES: [&str; 1] = ["query:mail.parse.v1"];
 
 /// Whether no input lets `operation` change the realm.
@@ -85,7 +85,7 @@ impl Picks {
     }
 }
 
-/// Refuses a pick that fits no tool, so that a typing error does not pass in silence.
+/// Rejects a pick that matches no tool, so that typos are noticed.
 pub(crate) fn check(picks: &[String], catalog: &Catalog<'_>) -> Result<()> {
     if picks.len() > PICKS_MAX {
         return Err(Error::invalid(format!(

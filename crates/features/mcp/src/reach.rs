@@ -1,4 +1,4 @@
-//! Whether a caller's grants reach an operation at any path.
+//! Whether a caller's grants allow an operation at any path.
 //!
 //! The answer only chooses the tools that a list shows. Each call is checked again, with its real paths.
 
@@ -43,7 +43,7 @@ impl<'a> Reach<'a> {
         }
     }
 
-    /// The grants only suggest needs. The authority decides, because it knows expiry and exclusive grants.
+    /// The grants only supply candidates. The authority decides, because it knows about expiry and exclusive grants.
     fn has_method(&self, needed: &GrantTemplate, method: &str) -> bool {
         let plain =
             RequiredGrant::new(&needed.program, method).at(needed.fixed_path().unwrap_or_default());
@@ -53,7 +53,7 @@ impl<'a> Reach<'a> {
     }
 }
 
-/// A need that the operation can have, and that lies within `grant`.
+/// A grant that the operation could require, and that `grant` covers.
 fn within(grant: &v1::Grant, needed: &GrantTemplate, method: &str) -> Option<RequiredGrant> {
     let program = match needed.program.as_str() {
         ANY_PROGRAM if [SYS, ACTOR, "node"].contains(&grant.program.as_str()) => return None,

@@ -44,10 +44,10 @@ impl Server {
         Self(Arc::new(node))
     }
 
-    /// Serves standard input and output until the input ends. Gives whether a client has begun a conversation.
+    /// Serves standard input and output until EOF. Returns whether a client started a session.
     ///
     /// # Errors
-    /// `invalid` if the client does not begin as the protocol says.
+    /// `invalid` if the client's handshake violates the protocol.
     pub async fn serve_stdio(self) -> Result<bool> {
         let failed = |error| Error::internal(format!("MCP: {error}"));
         match self.serve(rmcp::transport::stdio()).await {
@@ -60,7 +60,7 @@ impl Server {
         }
     }
 
-    /// Answers requests of HTTP. It has no sessions, so each node can answer each request.
+    /// Serves HTTP. There are no sessions, so any node can answer any request.
     ///
     /// The caller must check Host, Origin and token, and must bound the body.
     pub fn over_http(self) -> StreamableHttpService<Self, NeverSessionManager> {
@@ -77,7 +77,7 @@ impl Server {
         Ok(MCP_TOOLS.decode(&self.0.call(MCP_TOOLS.name(), input).await?)?.tools)
     }
 
-    /// Clients show a failed result to the model, which can act on it. Only an unknown tool breaks the protocol.
+    /// Clients show a failed result to the model, which can act on it. Only an unknown tool is a protocol error.
     async fn run(&self, request: CallToolRequestParams) -> Result<CallToolResult, ErrorData> {
         let none = || Error::internal(format!("answer to {MCP_TOOLS}: has no tool"));
         let tools = self.tools(Some(request.name.into())).await;
@@ -164,7 +164,7 @@ mod tests {
     use serde_json::json;
 
     #[test]
-    fn bytes_that_are_text_come_as_text_too() {
+    fn textual_bytes_are_also_returned_as_text() {
         let blocks = |data: &str| json!(readable(json!({"data_base64": data})).content);
         assert_eq!(blocks("bWlsaw==")[1]["text"], "milk");
         assert_eq!(blocks("/w==")[1], Value::Null);

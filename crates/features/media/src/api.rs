@@ -10,13 +10,13 @@ pub use althing_models_wire::{Thumbnail, ThumbnailSize};
 
 use althing_operations::Op;
 
-/// Gives a small copy of a picture or a page.
+/// Returns a thumbnail of a picture or a page.
 pub const MEDIA_THUMBNAIL: Op<ThumbnailInput, Thumbnail> = Op::new("query:media.thumbnail.v1");
 /// Lists pictures and videos with their dates.
 pub const MEDIA_LIST: Op<MediaListInput, MediaPage> = Op::new("query:media.list.v1");
-/// Gives the date of one file.
+/// Returns the date of one file.
 pub const MEDIA_SHOW: Op<MediaShowInput, MediaItem> = Op::new("query:media.show.v1");
 /// Corrects that date.
 pub const MEDIA_SET_DATE: Op<SetDateInput, MediaItem> = Op::new("action:media.set_date.v1");
-/// Names the files that describe some photos.
+/// Lists the companion files of some photos.
 pub const MEDIA_COMPANIONS: Op<CompanionsInput, Companions> = Op::new("query:media.companions.v1");

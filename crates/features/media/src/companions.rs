@@ -1,5 +1,5 @@
-//! The files that an export or an editor puts beside a photo. They tell its name, its time and often its position, so
-//! whoever hides the photo must hide them too.
+//! The files that an export or an editor puts next to a photo. They reveal its name, time and often its position, so
+//! they must be hidden along with it.
 
 use crate::{Media, MediaKind, takeout};
 use althing_capsules::{limits::PAGE_ITEMS_MAX, need, path};

@@ -1,6 +1,6 @@
 //! Hands a file to a worker of `althing-models`, on this node or on another member.
 //!
-//! A question between members is a [`MediaRequest`] as JSON, a zero, and the file.
+//! A request between members is a [`MediaRequest`] as JSON, a zero byte, and the file.
 
 use althing_models_wire::MediaRequest;
 use althing_ocr::{

@@ -25,7 +25,7 @@ pub enum MediaKind {
 }
 
 impl MediaKind {
-    /// The ending comes first, because some clients give each file the type `application/octet-stream`.
+    /// The extension takes priority, because some clients send every file as `application/octet-stream`.
     pub(crate) fn of(path: &str, content_type: &str) -> Option<Self> {
         if is_apple_double(path) {
             return None;
@@ -40,7 +40,7 @@ impl MediaKind {
         })
     }
 
-    /// The kind that the ending of a name stands for, in any letter case.
+    /// The kind for a name's extension, ignoring case.
     pub fn of_name(name: &str) -> Option<Self> {
         if is_apple_double(name) {
             return None;
@@ -64,7 +64,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_ending_or_else_the_type_decides() {
+    fn the_extension_takes_priority_over_the_content_type() {
         for (path, content_type, kind) in [
             ("/a.HEIC", "application/octet-stream", Some(MediaKind::Picture)),
             ("/scan", "image/JPEG; q=1", Some(MediaKind::Picture)),

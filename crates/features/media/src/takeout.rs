@@ -31,7 +31,7 @@ pub(crate) fn json_paths(path: &str) -> Vec<String> {
     paths
 }
 
-/// If `path` is a JSON file, the text with which the paths of its photos begin.
+/// If `path` is a JSON file, returns the path prefix of its photos.
 pub(crate) fn photo_prefix(path: &str) -> Option<&str> {
     let (mut prefix, _) = split_counter(path.strip_suffix(".json")?);
     let last_dot = |path: &str| path.rfind('.').filter(|dot| !path[*dot..].contains('/'));

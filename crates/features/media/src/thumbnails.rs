@@ -1,4 +1,4 @@
-//! Thumbnails. Each request opens the file first, so a thumbnail is never more open than its picture.
+//! Thumbnails. Each request opens the file first, so a thumbnail requires the same access as its picture.
 
 use crate::{Media, MediaKind};
 use althing_capsules::{Body, Capsule, WHOLE, collect};
@@ -122,7 +122,7 @@ async fn make(media: Arc<Media>, request: MediaRequest, bytes: Body) -> Result<B
     encode(&cached)
 }
 
-/// Bounds the thumbnails in the making.
+/// Limits the thumbnails in progress.
 pub(crate) struct Queue {
     waiting: Semaphore,
     loaded: Semaphore,
@@ -148,7 +148,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_full_queue_refuses_at_once_and_room_comes_back() {
+    fn a_full_queue_rejects_immediately_and_slots_are_released() {
         let queue = Queue::new();
         let mut turns = Vec::from_iter((0..LOADED_MAX + WAITING_MAX).map(|_| queue.turn().boxed()));
         let loaded = Vec::from_iter(turns.iter_mut().filter_map(FutureExt::now_or_never));

@@ -52,7 +52,7 @@ pub struct MediaPage {
     pub items: Visible<MediaItem>,
     /// The folders, each with a slash at its end.
     pub folders: Visible<String>,
-    /// The number of files of other kinds that this page has passed over.
+    /// The number of files of other kinds that this page skipped.
     pub others: u64,
     /// The number of pictures and videos that the nodes have yet to read. `taken` may have missed them.
     pub pending: u64,

@@ -30,7 +30,7 @@ pub(crate) async fn follow(media: &Media) {
     loop {
         let begun = Instant::now();
         match reader.round().await {
-            // Half of the time belongs to other work.
+            // Leave half of the time for other work.
             Ok(()) if reader.scan_from.is_some() => sleep(begun.elapsed().min(IDLE_PAUSE)).await,
             Ok(()) => sleep(IDLE_PAUSE).await,
             Err(error) => {
@@ -44,7 +44,7 @@ pub(crate) async fn follow(media: &Media) {
 
 struct Reader<'a> {
     media: &'a Media,
-    /// Where the scan goes on. None between two scans.
+    /// Where the scan resumes. None between scans.
     scan_from: Option<String>,
     /// Whether another scan is needed.
     has_missed_files: bool,
@@ -116,7 +116,7 @@ impl Reader<'_> {
                     Ok(file) => file.read(self.media, member).await,
                     Err(error) => Err(error.clone()),
                 };
-                // A file whose keeper is away must not hold up the others.
+                // A file whose keeper is offline must not block the others.
                 match noted.inspect_err(note_error) {
                     Ok(noted) => change = change.and(noted),
                     Err(_) => self.has_missed_files = true,
@@ -131,7 +131,7 @@ impl Reader<'_> {
         loop {
             match self.media.decoder.choose().await {
                 Ok(member) => return member,
-                // A house may do without the second program. Its files then show as pending.
+                // `althing-models` is optional. Without it, the files show as pending.
                 Err(error) if error.kind == Kind::Conflict => {}
                 Err(error) => note_error(&error),
             }

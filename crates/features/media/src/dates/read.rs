@@ -13,7 +13,7 @@ use bytes::Bytes;
 const PART_BYTES: [usize; 6] = [128 << 10, 256 << 10, 512 << 10, 1 << 20, 4 << 20, 8 << 20];
 const JSON_BYTES_MAX: usize = 1 << 20;
 
-/// A picture or a video of which there is something to read.
+/// A picture or video with dates still to be read.
 pub(super) struct Unread {
     found: Found,
     size: u64,
@@ -45,7 +45,7 @@ impl Unread {
         Ok(has_news.then_some(Self { found, size: file.size, known, takeout_json }))
     }
 
-    /// The change that notes the dates. It is empty if they were known.
+    /// Returns the change that records the dates. It is empty if they were already known.
     pub(super) async fn read(&self, media: &Media, member: Member) -> Result<Change> {
         let camera = match self.known {
             Some(known) => known.camera,

@@ -13,7 +13,7 @@ use althing_operations::Op;
 
 /// Reads the text of a picture or PDF.
 pub const AI_OCR: Op<OcrInput, OcrOutput> = Op::new("query:ai.ocr.v1");
-/// Keeps a model in the realm.
+/// Stores a model in the realm.
 pub const MODELS_INSTALL: Op<InstallModelInput, Concluded> = Op::new("action:models.install.v1");
 /// Removes a model from the realm.
 pub const MODELS_REMOVE: Op<RemoveModelInput, Concluded> = Op::new("action:models.remove.v1");

@@ -11,7 +11,7 @@ use std::{
 };
 use tokio::sync::Mutex;
 
-/// Each result counts this much more, for its key and its places in the collections.
+/// The per-result overhead for its key and collection entries.
 const OVERHEAD_BYTES: usize = 256;
 
 /// The results of one kind of work.
@@ -26,7 +26,7 @@ impl<K: Copy + Eq + Hash + Send + 'static> Cache<K> {
         Self { work, kept: Arc::new(Mutex::new(Entries::new(memory::share(bytes_max)))) }
     }
 
-    /// The result for `key`. If the cache lacks it, `make` runs after `turn` has come.
+    /// Returns the cached result for `key`. On a miss, waits for `turn` and runs `make`.
     pub async fn get_or_make<T: Send + 'static>(
         &self,
         key: K,
@@ -53,7 +53,7 @@ impl<K: Copy + Eq + Hash + Send + 'static> Cache<K> {
     }
 }
 
-/// If there is no room, the oldest result goes.
+/// Evicts the oldest result when full.
 struct Entries<K> {
     results: HashMap<K, Bytes>,
     order: VecDeque<K>,

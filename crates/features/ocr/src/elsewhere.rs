@@ -1,8 +1,8 @@
 //! Finds a member that runs a model, for a node that does not.
 //!
-//! The empty question asks a peer service for its offer, and a member that does not do the work answers `null`. A member
-//! that should do the work and cannot answers `conflict`. So a text or a file goes only to a member that has said that it can use it.
-//! Offers and answers are JSON.
+//! An empty request asks a peer service for its offer. A member that does not do the work answers `null`, and one that
+//! should but cannot answers `conflict`. So a text or file is sent only to a member that has said it can use it. Offers
+//! and answers are JSON.
 
 use althing_protocol::{Error, Kind, Result};
 use althing_realm::Realm;
@@ -11,22 +11,22 @@ use futures::{StreamExt, stream::FuturesUnordered};
 use serde::{Serialize, de::DeserializeOwned};
 use std::time::Duration;
 
-/// The time that a member has for its offer.
+/// The timeout for a member's offer.
 const OFFER_WAIT: Duration = Duration::from_secs(5);
-/// Binaries that run only lower numbers have no peer services.
+/// The first semantics version whose binaries have peer services.
 const SERVICES_SINCE: u32 = 2;
 
-/// The way to the members that do one kind of work.
+/// Finds and calls the members that do one kind of work.
 pub struct Others {
     /// The topic of their peer services.
     pub topic: &'static str,
-    /// The message if no member does the work: the lack, and the remedy.
+    /// The error message if no member does the work, including the fix.
     pub lack: &'static str,
 }
 
 impl Others {
-    /// Asks all other members at once. Gives the first member whose offer `is_preferred`, else the first member
-    /// with any offer.
+    /// Asks all other members concurrently. Returns the first whose offer `is_preferred`, or else the first with any
+    /// offer.
     ///
     /// # Errors
     /// `conflict` when no member does the work; `unavailable` when a member that might do it is silent.

@@ -55,7 +55,7 @@ impl Origin {
     /// The bytes of `file`. `progress` gets the size of each piece that a server sends.
     ///
     /// # Errors
-    /// `not-found` for a folder, `unavailable` for a server; `invalid` for another hash.
+    /// `not-found` for a folder, `unavailable` for a server; `invalid` for a hash mismatch.
     pub async fn fetch(
         &self,
         model: &Model,

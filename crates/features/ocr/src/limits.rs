@@ -17,5 +17,5 @@ pub const QUEUE_CALLS_MAX: usize = 16;
 pub const QUEUE_BYTES_MAX: usize = 2 * FILE_BYTES_MAX;
 /// Bytes of the results that a node keeps in memory.
 pub const CACHE_BYTES_MAX: usize = 32 << 20;
-/// Time by the clock for one page. A busy machine gives the worker hardly any processor time.
+/// The wall-clock limit for one page. A busy machine gives the worker very little CPU time.
 pub const PAGE_WAIT_MAX: Duration = Duration::from_secs(1800);

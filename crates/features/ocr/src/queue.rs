@@ -8,10 +8,10 @@ use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 /// About the time of one page.
 const RETRY_AFTER_MS: u64 = 5_000;
 
-/// Room for one file, until this value is dropped.
+/// A queue slot for one file, released on drop.
 pub(crate) type Place = OwnedSemaphorePermit;
 
-/// The room that a file has in the queue, and its bytes.
+/// A file's queue slot and its bytes.
 pub(crate) type Queued = (Place, bytes::Bytes);
 
 pub(crate) struct Queue(Arc<Semaphore>);
@@ -21,7 +21,7 @@ impl Queue {
         Self(Arc::new(Semaphore::new(QUEUE_BYTES_MAX)))
     }
 
-    /// Takes room for a file of `size` bytes, before the node loads the file.
+    /// Reserves space for a file of `size` bytes, before the node loads it.
     pub(crate) fn enter(&self, name: &str, size: u64) -> Result<Place> {
         if size > FILE_BYTES_MAX as u64 {
             return Err(Error::invalid(format!(
@@ -44,7 +44,7 @@ mod tests {
     use althing_protocol::Kind;
 
     #[test]
-    fn calls_and_bytes_are_bounded_and_room_comes_back() {
+    fn calls_and_bytes_are_bounded_and_slots_are_released() {
         let queue = Queue::new();
         let refusal = |size| queue.enter("file", size).err().map(|error| error.kind);
         for (size, count) in [(0, QUEUE_CALLS_MAX), (FILE_BYTES_MAX as u64, 2)] {

@@ -86,7 +86,7 @@ fn parse<T: DeserializeOwned>(result: &[u8]) -> Result<T> {
         .map_err(|error| Error::internal(format!("result of the OCR worker: {error}")))
 }
 
-/// The error of a task that did not come to its end, because the node stops.
+/// The error for a task interrupted by node shutdown.
 pub(crate) fn interrupted(reason: impl Display) -> Error {
     Error::unavailable(format!("OCR was interrupted ({reason}); try again"))
 }

@@ -10,7 +10,7 @@ use althing_protocol::{Error, Result};
 use bytes::Bytes;
 use std::{sync::Arc, time::Duration};
 
-/// The means of one node to run models.
+/// Everything a node needs to run models.
 pub struct Runner {
     /// The realm, which keeps the models.
     pub capsules: Arc<Capsules>,
@@ -53,7 +53,7 @@ impl Runner {
         encode(&self.runs_models.then_some(model.title))
     }
 
-    /// Checks that this node takes work of other members.
+    /// Checks that this node accepts work from other members.
     pub fn check_offered(&self) -> Result<()> {
         let refusal = || Error::unavailable("the member no longer runs models; try again");
         self.runs_models.then_some(()).ok_or_else(refusal)

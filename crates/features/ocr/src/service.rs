@@ -1,6 +1,6 @@
 //! The OCR of one node. If the node cannot run models, another member reads its files.
 //!
-//! A question between members is a [`Question`] as JSON, a zero, and the file.
+//! A request between members is a [`Question`] as JSON, a zero byte, and the file.
 
 use crate::{
     Cache, Keeper, OcrOutput, OcrPages, Runner,
@@ -27,7 +27,7 @@ pub(crate) const READERS: Others = Others {
 /// Reads pictures and PDFs.
 pub struct Ocr {
     pub(crate) queue: Queue,
-    /// An executable pins one model. So the request, which says whether the model is used, names it.
+    /// Each executable pins one model, and the request says whether it is used, so the key needs no model name.
     pub(crate) cache: Cache<(Hash, Request)>,
     pub(crate) keeper: Keeper,
     pub(crate) runner: Arc<Runner>,

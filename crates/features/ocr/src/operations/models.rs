@@ -148,7 +148,7 @@ async fn list(runner: Arc<Runner>, context: Context, _: ListModelsInput) -> Resu
             installed: model.is_installed(&runner.capsules, context.read).await?,
         });
     }
-    // The lack is that of all models, so the remedy leaves the choice to the person.
+    // The error applies to all models, so the remedy uses a placeholder name.
     let lack = runner.choose(&READERS, "NAME").await.err().map(|error| error.message);
     Ok(Models { models, lack })
 }

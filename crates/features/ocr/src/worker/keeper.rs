@@ -29,7 +29,7 @@ pub(crate) struct File {
 #[derive(Clone)]
 pub struct Keeper {
     runner: Arc<Runner>,
-    /// The argument that tells the program its work.
+    /// The argument that selects the program's mode.
     work: &'static str,
     slot: Arc<Mutex<Option<WarmWorker>>>,
 }
@@ -59,14 +59,14 @@ impl Keeper {
         Self { runner: Arc::clone(runner), work: "media", slot: Arc::default() }
     }
 
-    /// Turns come in the order of asking. So a receipt gets in between two pages of a long PDF.
+    /// Turns are first come, first served, so a receipt can be read between two pages of a long PDF.
     pub async fn turn(&self) -> Turn {
         Turn { keeper: self.clone(), slot: self.slot.clone().lock_owned().await }
     }
 }
 
 impl Turn {
-    /// The meaning of `text`, as JSON.
+    /// The embedding of `text`, as JSON.
     ///
     /// # Errors
     /// `conflict` without the program or the model; `unavailable` when the worker ends.

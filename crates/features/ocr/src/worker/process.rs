@@ -32,7 +32,7 @@ pub(super) struct Worker {
 impl Worker {
     /// `work` is the program's argument: the name of the model that the worker will load, or `media`.
     pub(super) async fn start(program: &Program, work: &str) -> Result<Self> {
-        // The install of any model brings the program.
+        // Installing any model also installs the program.
         let model = model::named(work).unwrap_or(&model::OCR).name;
         let mut child =
             program.start(work).await.map_err(|fault| program.refusal(&fault, model))?;

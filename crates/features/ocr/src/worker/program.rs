@@ -21,14 +21,14 @@ use tokio::{
 const GREETING_WAIT: Duration = Duration::from_secs(30);
 const RETRY_AFTER_MS: u64 = 10_000;
 
-/// The program on this machine. It may come, change and go while the node runs, so each use looks for it.
+/// The program on this machine. It may be installed, replaced or removed while the node runs, so each use looks it up.
 #[derive(Debug, Default)]
 pub struct Program {
     /// The setting `ai.program`.
     named: Option<PathBuf>,
     /// The setting `ai.ocr_niceness`.
     ocr_niceness: u8,
-    /// The inode and the time of change of the file that has passed the last check.
+    /// The inode and change time of the file that last passed the check.
     checked: Mutex<Option<(u64, i64, i64)>>,
 }
 
@@ -58,7 +58,7 @@ impl Program {
         tokio::fs::metadata(self.path()).await.is_ok()
     }
 
-    /// Starts the program, and takes its greeting. Dropping the child kills the process.
+    /// Starts the program and reads its greeting. Dropping the child kills the process.
     pub(super) async fn start(&self, argument: &str) -> Result<Child, String> {
         let mut child = spawn(&self.path(), argument, self.ocr_niceness).map_err(fault)?;
         let mut greeting = [0; GREETING.len()];
@@ -110,7 +110,7 @@ fn spawn(path: &Path, argument: &str, ocr_niceness: u8) -> io::Result<Child> {
         // The node's environment may hold secrets.
         .env_clear()
         .env(OCR_NICENESS, ocr_niceness.to_string())
-        // The log keeps the other cores.
+        // Leave the other cores for the log.
         .envs([("RTEN_NUM_THREADS", "1"), ("RAYON_NUM_THREADS", "1")])
         // The allocator would reserve 1 GiB at a time, and reserved memory counts as used.
         .env("MIMALLOC_ARENA_RESERVE", "256MiB")

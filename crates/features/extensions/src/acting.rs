@@ -1,4 +1,4 @@
-//! The realm as the operations of an extension see it: first the fence, then the grant table.
+//! Authorizes an extension's operations: first the fence, then the grant table.
 
 use crate::{fence, record::Version};
 use althing_capsules::attached;
@@ -73,7 +73,7 @@ impl Authority for Acting {
 }
 
 impl Acting {
-    /// The intake and apply ask the table again. Only the fence is checked here alone.
+    /// Intake and apply check the grant table again, but the fence is checked only here.
     fn check(&self, caller: &Caller, instructions: &[v1::Instruction]) -> Result<()> {
         let (grants, now_us) = self.realm.grants()?;
         for instruction in instructions {

@@ -14,11 +14,11 @@ use althing_operations::{Nothing, Op};
 
 /// Lists the extensions.
 pub const EXTENSION_LIST: Op<ListInput, ExtensionList> = Op::new("query:extension.list.v1");
-/// Gives the last calls of an extension.
+/// Returns an extension's recent calls.
 pub const EXTENSION_AUDIT: Op<InstanceInput, Audit> = Op::new("query:extension.audit.v1");
-/// Gives the last lines that an extension logged.
+/// Returns an extension's recent log lines.
 pub const EXTENSION_LOGS: Op<InstanceInput, Logs> = Op::new("query:extension.logs.v1");
-/// Checks and keeps a package.
+/// Validates and stores a package.
 pub const EXTENSION_STAGE: Op<StageInput, Extension> = Op::new("action:extension.stage.v1");
 /// Deletes the staged version.
 pub const EXTENSION_DISCARD: Op<NameInput, Nothing> = Op::new("action:extension.discard.v1");
@@ -38,7 +38,7 @@ pub const EXTENSION_ENABLE: Op<NameInput, Extension> = Op::new("action:extension
 pub const EXTENSION_REMOVE: Op<NameInput, Nothing> = Op::new("action:extension.remove.v1");
 /// Gives grants to an extension.
 pub const EXTENSION_GRANT: Op<GrantsInput, Extension> = Op::new("action:extension.grant.v1");
-/// Takes grants away.
+/// Revokes grants.
 pub const EXTENSION_REVOKE: Op<GrantsInput, Extension> = Op::new("action:extension.revoke.v1");
 /// Moves the grants of all extensions to their newest keys.
 pub const EXTENSION_REKEY: Op<Nothing, Nothing> = Op::new("action:extension.rekey.v1");

@@ -1,4 +1,4 @@
-//! A version of an extension, compiled. It outlives the instances that are made of it.
+//! A compiled version of an extension. It outlives its instances.
 
 use crate::{
     Extensions, Limits, Manifest,
@@ -38,7 +38,7 @@ pub(crate) struct Code {
     pub(crate) version: Arc<Version>,
     /// The argument of `init`.
     pub(crate) config: String,
-    /// Here, so that a trap does not fill the rate again.
+    /// Stored here so that a trap does not reset the rate limit.
     rate: RateLimit,
 }
 
@@ -82,7 +82,7 @@ impl Code {
 }
 
 impl Extensions {
-    /// A node starts all its extensions at once. Only a few components may lie in its memory meanwhile.
+    /// A node starts all its extensions at once, so this limits how many components are in memory together.
     pub(crate) async fn turn_to_compile(&self) -> Result<OwnedSemaphorePermit> {
         let turn = Arc::clone(&self.compiling).acquire_owned().await;
         turn.map_err(|closed| Error::internal(closed.to_string()))

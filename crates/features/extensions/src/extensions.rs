@@ -42,7 +42,7 @@ pub struct Extensions {
     pub(crate) standing: watch::Sender<PlacementFacts>,
     pub(crate) queues: Queues,
     pub(crate) trials: Trials,
-    /// Ends the pause of each failing extension.
+    /// Ends the backoff of every failing extension.
     pub(crate) mended: watch::Sender<()>,
 }
 
@@ -75,7 +75,7 @@ impl Extensions {
         self.capsules.realm()
     }
 
-    /// Lets `find` read about the extension `name`, in a state that is as fresh as `read`. `find` may block.
+    /// Runs `find` for the extension `name` on a view with freshness `read`. `find` may block.
     pub(crate) fn inspect<T: Send + 'static>(
         &self,
         read: Freshness,
@@ -101,7 +101,7 @@ impl Feature for Extensions {
         operations::operations(&self)
     }
 
-    /// A stop waits for the `cleanup` of each instance. An event under way comes again later.
+    /// Shutdown waits for each instance's `cleanup`. An event in progress is redelivered later.
     fn start(self: Arc<Self>, node: Weak<dyn RunningNode>) {
         self.running_node.get_or_init(|| node);
         self.realm().offer_service(TOPIC, Arc::<Self>::downgrade(&self));

@@ -1,6 +1,6 @@
-//! The things that no extension does, whatever the grant table says.
+//! Hard restrictions on extensions, which no grant overrides.
 //!
-//! The lists name the things that are allowed. So a method that is added to `sys` later stays closed.
+//! These are allowlists, so a method added to `sys` later is denied by default.
 
 use althing_capsules::path::{RESERVED, SCRATCH};
 use althing_outbound::http::place;
@@ -9,11 +9,11 @@ use althing_protocol::{
 };
 use v1::op::Op;
 
-/// The program in grants for the things that one node does.
+/// The program name in grants for node-local operations.
 pub(crate) const NODE: &str = "node";
 pub(crate) const ARGS: &str = "args of sys";
 
-/// Refuses a need that would change the rules of the realm.
+/// Rejects any access that would change the realm's rules.
 pub(crate) fn check(need: &RequiredGrant) -> Result<()> {
     let is_open = match (need.program.as_str(), need.method.as_str()) {
         (SYS, "get" | "get_raw" | "list" | "events") => true,
@@ -49,7 +49,7 @@ pub(crate) fn check_job_type(name: &str) -> Result<()> {
     )))
 }
 
-/// The needs of an instruction. The name of an operation proves nothing, so each instruction passes here.
+/// The grants that an instruction requires. An operation's name proves nothing, so every instruction is checked here.
 pub(crate) fn needs(instruction: &v1::Instruction) -> Result<Vec<RequiredGrant>> {
     let v1::Instruction { program_id, method, args, .. } = instruction;
     let at = |method: &str, key: Vec<u8>| RequiredGrant::new(SYS, method).at(key);
@@ -84,7 +84,7 @@ pub(crate) fn needs(instruction: &v1::Instruction) -> Result<Vec<RequiredGrant>>
         }
         (SYS, jobs::CANCEL | jobs::RETRY) => vec![RequiredGrant::new(SYS, method)],
         (SYS, _) => return Err(closed(&RequiredGrant::new(SYS, method))),
-        // No actor reaches `sys`. The intake knows the paths of these needs.
+        // Actors cannot call `sys`. Intake knows the paths that these grants apply to.
         (ACTOR, _) => Vec::new(),
         _ => vec![RequiredGrant::new(program_id, method)],
     })
@@ -99,7 +99,7 @@ mod tests {
     }
 
     #[test]
-    fn the_methods_for_capsules_open_no_more_than_their_contents() {
+    fn capsule_methods_allow_no_more_than_their_inner_instructions() {
         let call = |program, method| {
             capsules::call(v1::Instruction::new(program, method, Vec::new()), Vec::new())
         };

@@ -32,7 +32,7 @@ use wasmtime::{
 
 /// Characters of a guest's text in the journal.
 const SHOWN_CHARS_MAX: usize = 300;
-/// Fields of an input that tell a person the object of a call.
+/// Input fields that identify the target of a call for display.
 const TARGETS: [&str; 7] = ["entry", "path", "key", "prefix", "actor", "program", "topic"];
 
 /// The host's side of one instance. It lives on the guest's thread.
@@ -127,7 +127,7 @@ impl Gate {
     }
 
     fn admit(&self, realm: Option<&str>, payload: &str) -> Result<Value> {
-        // After a long sleep of the node, the guest may wake before the keeper of the lease ends it.
+        // After a long suspend, the guest may wake before the lease task stops it.
         if self.code.version.manifest.single && !self.shared_state.has_lease() {
             return Err(Error::unavailable(
                 "this node no longer holds the lease; the next holder will continue",
@@ -172,7 +172,7 @@ impl Gate {
         self.wait(self.extensions.running_node()?.call(context, operation, input), yields)
     }
 
-    /// After a rotation, the role tells that the grants have moved to another key.
+    /// After a rotation, the role shows that the grants have moved to another key.
     fn acting(&self, yields: bool) -> Result<Arc<Acting>> {
         let realm = self.extensions.realm();
         let (grants, _) = realm.grants()?;
@@ -191,7 +191,8 @@ impl Gate {
         Ok(Arc::clone(self.acting.borrow_mut().insert(Arc::new(acting))))
     }
 
-    /// The guest's thread does the work itself, which saves two changes of thread. A thread that yields hands it on.
+    /// Runs the work on the guest's thread, which saves two thread switches. A thread that yields hands the work off
+    /// instead.
     fn wait<T: Send + 'static>(
         &self,
         work: impl Future<Output = Result<T>> + Send + 'static,

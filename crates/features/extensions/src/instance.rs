@@ -25,11 +25,12 @@ use wasmtime::{
     component::{self, ComponentNamedList, ComponentType, Lift, Lower},
 };
 
-/// The events of a batch share the limits of one call. So no event begins after this time, or after this part of a limit.
+/// The events of a batch share the limits of one call, so no event starts after this time, or once this fraction of a
+/// limit is used.
 const BATCH_MAX: Duration = Duration::from_millis(10);
 const BATCH_SHARE: u32 = 100;
 
-/// The `progress` of the world.
+/// The WIT type `progress`.
 #[derive(Clone, Copy, PartialEq, ComponentType, Lift)]
 #[component(enum)]
 #[repr(u8)]
@@ -56,7 +57,8 @@ impl Instance {
         let memory_bytes_max = code.limits().memory_bytes_max as usize;
         let bounds = Bounds {
             memory_bytes_max,
-            // Each text of `call` may be as large as the memory. A payload beyond its limit must be an error, no trap.
+            // Each string passed to `call` may be as large as the memory. An oversized payload must be an error, not a
+            // trap.
             transfer_bytes_max: memory_bytes_max.saturating_mul(4),
             cpu_max: Some(Duration::from_millis(code.limits().cpu_ms_max.into())),
             // A guest that keeps a core busy yields even to the node's own background work.
@@ -74,8 +76,8 @@ impl Instance {
         Ok(instance)
     }
 
-    /// Brings letters in order, and counts those that are done in `done`. Stops at the first other answer, or when the
-    /// time for a batch is over.
+    /// Delivers events in order, and counts the completed ones in `done`. Stops at the first other result, or when the
+    /// batch runs out of time.
     ///
     /// The inner error is the guest's answer. After the outer error, the instance is poisoned.
     pub(crate) async fn on_events(

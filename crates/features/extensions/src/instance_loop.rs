@@ -1,4 +1,4 @@
-//! The times in which this node runs one extension: while the placement names it, and while it has the lease.
+//! Runs one extension on this node while the placement selects the node and it holds the lease.
 
 use crate::{
     Extensions,
@@ -20,7 +20,7 @@ use std::{
 };
 use tokio::{select, time::sleep};
 
-/// Between two tries to get the lease, the progress or the code.
+/// Retry interval for getting the lease, the progress or the code.
 const PAUSE: Duration = Duration::from_millis(250);
 
 struct InstanceLoop {
@@ -72,7 +72,7 @@ impl InstanceLoop {
         }
     }
 
-    /// Waits until `find` finds something in the duty of this node and the record.
+    /// Waits until `find` returns `Some` for this node's duty and the record.
     async fn until<T>(&self, find: impl Fn(Option<Duty>, &Record) -> Option<T>) -> T {
         let mut standing = self.extensions.standing.subscribe();
         let mut records = self.shared_state.record.subscribe();
@@ -130,7 +130,7 @@ impl InstanceLoop {
         Ok(())
     }
 
-    /// The progress from which this node goes on. The last holder of the duty may have been another node.
+    /// The progress to resume from. Another node may have held the duty last.
     async fn resume(&self, duty: Duty) -> Result<Progress> {
         let own = (duty == Duty::Each).then(|| self.extensions.realm().me());
         let name = &self.shared_state.name;
@@ -138,7 +138,7 @@ impl InstanceLoop {
             Ok((Record::require(view, name)?, Progress::resumed(view, name, own)?))
         });
         let (newest, progress) = both.await?;
-        // A node that was away must not start a version that the owner has disabled meanwhile.
+        // A node that was offline must not start a version that has since been disabled.
         self.until(|_, known| (known.revision >= newest.revision).then_some(())).await;
         // A slow member may have written for an earlier extension of this name.
         let progress = progress.filter(|progress| progress.cursor >= newest.created);

@@ -1,4 +1,4 @@
-//! Where an extension runs and how it fares, as the state of the realm tells.
+//! Where an extension runs and its health, according to the realm's state.
 
 use crate::{
     Lag, Manifest, State,
@@ -26,7 +26,7 @@ pub struct InstanceShown {
     pub lag: Option<Lag>,
 }
 
-/// The state and the trouble of an extension, which are the sum of its instances, and these instances. Blocks.
+/// Returns an extension's overall state and error, and the instances they derive from. Blocks.
 pub(crate) fn of(
     node: &NodeContext,
     view: &View,

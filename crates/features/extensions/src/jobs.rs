@@ -1,4 +1,4 @@
-//! The jobs of an extension: the checks of its instructions, and their end when the extension is removed.
+//! Checks an extension's job instructions, and cancels its jobs when it is removed.
 
 use crate::{Extensions, acting::Acting, fence, signer::Signer};
 use althing_operations::{Context, Freshness};
@@ -17,7 +17,8 @@ impl Acting {
             let called = (program_id.as_str(), method.as_str());
             if let (SYS, jobs::CANCEL | jobs::RETRY) = called {
                 let v1::JobId { id } = decode(fence::ARGS, args)?;
-                // Only the state tells that a job is another key's. A grant for `any` must not open such a job.
+                // Only the state shows that a job belongs to another key. A grant for `any` must not give access to
+                // such a job.
                 if !self.realm.is_job_of(self.key.public(), id).await? {
                     fence::check(&RequiredGrant::new(SYS, jobs::MANAGE))?;
                 }

@@ -35,7 +35,7 @@ pub struct Called {
 pub(crate) struct Journal(Mutex<VecDeque<Called>>);
 
 impl Journal {
-    /// A loop of equal calls takes one place, so the loop does not push its cause out.
+    /// Merges consecutive identical calls, so that a loop does not evict its cause.
     pub(crate) fn add(&self, mut call: Called) {
         let mut calls = self.0.lock();
         let same = calls.pop_back_if(|last| {

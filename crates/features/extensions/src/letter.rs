@@ -1,4 +1,4 @@
-//! Events, as the reader makes them of entries of the log. All queues share one letter.
+//! Events built from log entries. Each is one `Letter`, shared by all queues.
 
 use crate::{Manifest, topic};
 use althing_capsules::{Capsules, path::MODELS};
@@ -28,12 +28,12 @@ pub struct Published {
 pub(crate) struct Letter {
     pub(crate) cause: Cause,
     pub(crate) payload: String,
-    /// From this cursor on, the next instance would get the letter again.
+    /// An instance that resumes at this cursor would receive the event again.
     pub(crate) cursor: u64,
     pub(crate) time_us: u64,
 }
 
-/// A `need` is the grant that a hearer must have. Its path is the path of the entry, or the topic.
+/// `need` is the grant that a consumer must have. Its path is the entry's path, or the topic.
 pub(crate) enum Cause {
     Entry { need: RequiredGrant, author: PublicKey },
     Published { need: RequiredGrant, publisher: String },
@@ -64,7 +64,7 @@ impl Letter {
         }
     }
 
-    /// The event for people.
+    /// Describes the event for display.
     pub(crate) fn subject(&self) -> String {
         match &self.cause {
             Cause::Entry { need, .. } | Cause::Published { need, .. } => {
@@ -75,7 +75,7 @@ impl Letter {
     }
 }
 
-/// The events that a queue takes.
+/// A queue's event filter.
 #[derive(Default)]
 pub(crate) struct Interests {
     pub(crate) paths: Vec<String>,
@@ -104,7 +104,7 @@ impl Interests {
         }
     }
 
-    /// The grants that open these events.
+    /// The grants required to receive these events.
     pub(crate) fn needs(&self) -> impl Iterator<Item = RequiredGrant> {
         let topics = self.topics.iter().map(|name| topic::need(topic::SUBSCRIBE, name));
         self.paths.iter().map(|path| to_list(path)).chain(topics)
@@ -119,7 +119,7 @@ pub(crate) fn is_model(key: &[u8]) -> bool {
     is_prefix(MODELS.as_bytes(), key)
 }
 
-/// The letters of one entry, for all the `wanted` interests together. `changes` are all its writes, in order. Blocks.
+/// The events of one entry that match any `wanted` interest. `changes` are all its writes, in order. Blocks.
 pub(crate) fn letters(
     capsules: &Capsules,
     view: &View,
@@ -130,7 +130,7 @@ pub(crate) fn letters(
     let has_model = changes.iter().any(|change| is_model(&change.key) && change.value.is_some());
     let announced: Vec<Announcement> = changes
         .extract_if(.., |change| change.key == events::KEY.as_bytes())
-        // An owner may write rubbish at the key. That is no event.
+        // An owner may write invalid data to the key. Ignore it.
         .filter_map(|change| serde_json::from_slice(&change.value?).ok())
         .collect();
     changes.retain(|change| wanted.iter().any(|one| reaches(&one.paths, &change.key)));

@@ -8,7 +8,7 @@
 //!                  │                   lease       │
 //!                  └─> reader ─> letter ─> queue ──┴─> operations/events: subscribers
 //!
-//!   manifest, permit    the wishes of a package, and the grants that they come to
+//!   manifest, permit    a package's requests, and the grants they resolve to
 //!   raw                 a core module in place of a component, between instance and gate
 //! ```
 //!
@@ -67,12 +67,12 @@ pub mod limits {
     pub const PERMITS_MAX: usize = 100;
     /// Calls that the journal of one extension keeps.
     pub const JOURNAL_CALLS_MAX: usize = 500;
-    /// The time for `init`, if the manifest does not set less.
+    /// The timeout for `init`, unless the manifest sets a lower one.
     pub const INIT_MAX: Duration = Duration::from_secs(10);
-    /// The time for the event under way when the owner changes the extension, and the time for `cleanup`.
+    /// The timeout for the current event when the owner changes the extension, and for `cleanup`.
     pub const DRAIN_MAX: Duration = Duration::from_secs(5);
     /// The longest pause after a failure.
     pub const PAUSE_MAX: Duration = Duration::from_secs(60);
-    /// Instances that one event may end before the event is skipped.
+    /// An event is skipped after crashing this many instances.
     pub const CRASHES_MAX: u32 = 3;
 }

@@ -1,4 +1,4 @@
-//! The letters of a queue that one extension may hear.
+//! Filters a queue down to the events that one extension may receive.
 
 use crate::{
     Extensions,
@@ -12,7 +12,7 @@ use althing_protocol::Result;
 use althing_realm::Freshness;
 use std::sync::Arc;
 
-/// Letters that go to the guest's thread at once.
+/// Events sent to the guest's thread in one batch.
 const BATCH_LETTERS_MAX: usize = 256;
 
 pub(crate) struct Mailbox {
@@ -22,9 +22,9 @@ pub(crate) struct Mailbox {
 }
 
 impl Mailbox {
-    /// The oldest letters that are not done. They stay in the queue.
+    /// Returns the oldest unhandled events. They stay in the queue.
     ///
-    /// If the owner has granted none of the paths and topics, the letters wait for a grant.
+    /// If none of the paths and topics is granted, the events wait for a grant.
     pub(crate) async fn next(
         &mut self,
         extensions: &Extensions,
@@ -51,7 +51,7 @@ impl Mailbox {
             Cause::Published { need, publisher } => *publisher != writer && may(need),
             Cause::Resync(_) => true,
         };
-        // The queue may still hold letters for an earlier version.
+        // The queue may still hold events for an earlier version.
         let is_heard = |letter: &Letter| interests.include(letter) && is_open(letter);
         Ok(self.queue.sift(BATCH_LETTERS_MAX, is_heard))
     }

@@ -140,7 +140,7 @@ impl Default for Limits {
 }
 
 impl Limits {
-    /// Key, value, highest value and words of each limit.
+    /// The key, value, maximum and description of each limit.
     fn each(self) -> [(&'static str, u32, u32, String); 7] {
         let count = |key, count, most, of| (key, count, most, format!("{count} {of}"));
         let time = |key, ms, most, of| (key, ms, most, format!("{} s {of}", f64::from(ms) / 1e3));
@@ -160,7 +160,7 @@ impl Limits {
         ]
     }
 
-    /// The limits that are higher than in `old`, in words.
+    /// Describes the limits that are higher than in `old`.
     pub(crate) fn beyond(self, old: Self) -> Vec<String> {
         let higher = zip(self.each(), old.each()).filter(|((_, new, ..), (_, old, ..))| new > old);
         higher.map(|((.., words), _)| words).collect()

@@ -1,4 +1,4 @@
-//! Questions that only the node of an instance can answer, from any node.
+//! Routes requests to the node that runs an instance.
 
 use crate::{
     Extension, Extensions, Lag, Logs, Placement, VersionShown,
@@ -27,11 +27,11 @@ use tokio::{
 
 /// The topic of the peer service.
 pub(crate) const TOPIC: &str = "extensions";
-/// A small node compiles a large component within this time, even behind others.
+/// Long enough for a small node to compile a large component, even when queued after others.
 const ANSWER_WAIT: Duration = Duration::from_secs(3_600);
-/// An election, and the first look of the new leader, end within this time.
+/// Long enough for an election and the new leader's first poll.
 const LEADER_WAIT: Duration = Duration::from_secs(5);
-/// A list does not wait longer for the lags of a member.
+/// How long a listing waits for a member's lag figures.
 const LAGS_WAIT: Duration = Duration::from_secs(1);
 /// An instance that has passed its trial waits this long for its record.
 const RECORD_WAIT: Duration = Duration::from_secs(60);
@@ -83,7 +83,7 @@ impl Extensions {
             return self.ask_at(chosen, &message).await;
         }
         members.sort_by_key(|member| *member != me);
-        // If no instance answers, a new version has none to protect. The leader then lets it pass.
+        // If no instance answers, there is none to protect, so the leader accepts the new version.
         let last = if is_trial { None } else { members.pop() };
         for member in members {
             match self.ask_at(Some(member), &message).await {

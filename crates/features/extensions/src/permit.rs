@@ -1,6 +1,6 @@
-//! From the operations that a manifest names to grants, and from grants to words.
+//! Resolves a manifest's operations to grants, and describes grants for display.
 //!
-//! The owner is asked about the grants, because they decide: one grant opens more operations than a manifest names.
+//! The owner approves grants, not operations, because one grant allows more operations than a manifest lists.
 
 mod outside;
 
@@ -89,7 +89,7 @@ impl Permit {
         outside::check_place(self)
     }
 
-    /// The deed, and its object.
+    /// The verb and object that describe this permit.
     fn phrase(&self) -> (&str, String) {
         if let Some(phrase) = outside::phrase(self) {
             return phrase;
@@ -136,7 +136,7 @@ impl Permit {
     }
 }
 
-/// The permits for a person, like "read and write everything under /notes".
+/// Describes the permits, like "read and write everything under /notes".
 pub(crate) fn words<'a>(permits: impl IntoIterator<Item = &'a Permit>) -> Vec<String> {
     let mut by_object: BTreeMap<String, BTreeSet<&str>> = BTreeMap::new();
     let (requests, others): (Vec<_>, Vec<_>) =
@@ -145,7 +145,7 @@ pub(crate) fn words<'a>(permits: impl IntoIterator<Item = &'a Permit>) -> Vec<St
         by_object.entry(object).or_default().insert(deed);
     }
     let sentence = |(mut object, deeds): (String, BTreeSet<&str>)| {
-        // A list tells more than names.
+        // Listing reveals more than names.
         if deeds.contains("list") && !deeds.contains("read") {
             object += ", and see plain values and metadata there";
         }
@@ -162,7 +162,7 @@ fn listed(words: impl IntoIterator<Item = impl Into<String>>) -> String {
     if words.is_empty() { last } else { format!("{} and {last}", words.join(", ")) }
 }
 
-/// All that `manifest` asks for, with the grants for its events.
+/// Resolves all requests of `manifest`, including the grants for its events.
 pub(crate) fn resolve(manifest: &Manifest, registry: &Registry) -> Result<Vec<GrantRequest>> {
     let mut all = Vec::new();
     for request in &manifest.grants {
@@ -202,7 +202,7 @@ pub(crate) fn resolve(manifest: &Manifest, registry: &Registry) -> Result<Vec<Gr
     Ok(all)
 }
 
-/// A pattern passes over the operations that the request cannot have, unless no other operation is left.
+/// A pattern skips operations that the request cannot be granted, unless none would be left.
 fn of_pattern(
     pattern: &str,
     request: &Request,
@@ -239,7 +239,7 @@ fn lacks(line: &str) -> Error {
     Error::invalid(format!("the request is incomplete; add a line like {line}"))
 }
 
-/// A request for a job needs its grant at the type, and at each place.
+/// Dispatching a job needs a grant for the job type and for each result path.
 fn of_dispatch(request: &Request) -> Result<Vec<Permit>> {
     if request.job_types.is_empty() {
         return Err(lacks("job_types = [\"photo-thumbnails\"]"));

@@ -3,7 +3,7 @@
 use crate::{Manifest, Placement, record::Record};
 use althing_protocol::v1;
 
-/// The facts about this node by which placements decide.
+/// The properties of this node that placement depends on.
 #[derive(Default)]
 pub(crate) struct PlacementFacts {
     pub(crate) leads: bool,
@@ -14,9 +14,9 @@ pub(crate) struct PlacementFacts {
 /// The reason why a node runs an extension.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub(crate) enum Duty {
-    /// The node leads. The next leader goes on from its progress.
+    /// The node is the leader. The next leader resumes from its progress.
     Leader,
-    /// The node has the lease. The next holder goes on from its progress.
+    /// The node holds the lease. The next holder resumes from its progress.
     Single,
     /// The node is one of several. Each has a progress of its own.
     Each,
@@ -44,7 +44,7 @@ pub(crate) fn suits(placement: &Placement, member: &v1::Member) -> bool {
 }
 
 impl PlacementFacts {
-    /// None if this node is no place for the extension.
+    /// None if the extension should not run on this node.
     pub(crate) fn duty(&self, record: &Record) -> Option<Duty> {
         let manifest = &record.active.as_ref()?.manifest;
         let is_placed = match &manifest.placement {

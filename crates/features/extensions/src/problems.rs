@@ -1,6 +1,6 @@
 //! Problems with extensions.
 //!
-//! The words of a guest may name private files, so only the command shows them.
+//! A guest's messages may name private files, so only the command shows them.
 
 use crate::{Extension, State};
 use althing_context::Problem;

@@ -1,6 +1,6 @@
-//! The bounded queues between the one reader of a node and its hearers: extensions and subscribers.
+//! Bounded queues between a node's single log reader and its consumers: extensions and subscribers.
 //!
-//! A full queue loses nothing. It stays at its place in the log, and the reader comes back when there is room.
+//! A full queue loses nothing. It keeps its log position, and the reader returns to it when there is room.
 
 use crate::letter::{Interests, Letter, Reason};
 use althing_realm::now_us;
@@ -14,11 +14,11 @@ use std::{
 };
 use tokio::sync::{Notify, watch};
 
-/// Letters of one queue, and their bytes. The letters of one entry stay together, so they may pass these limits.
+/// Limits on a queue's events and bytes. The events of one entry stay together, so they may exceed these.
 const QUEUE_LETTERS_MAX: usize = 4_096;
 const QUEUE_BYTES_MAX: usize = 1 << 20;
 
-/// None while the hearer is disabled: its events then wait in the log.
+/// None while the consumer is disabled. Its events then wait in the log.
 pub(crate) type Listening = Option<Arc<Interests>>;
 
 /// How far an instance is behind.
@@ -32,7 +32,7 @@ pub struct Lag {
     pub oldest_us: Option<u64>,
 }
 
-/// The letters of some entries in a row.
+/// The events of consecutive log entries.
 pub(crate) struct Page {
     pub(crate) entries: RangeInclusive<u64>,
     pub(crate) letters: Vec<Arc<Letter>>,
@@ -42,7 +42,7 @@ pub(crate) struct Page {
 #[derive(Default)]
 pub(crate) struct Queues {
     all: Mutex<Vec<Weak<Queue>>>,
-    /// Tells the reader of a new queue, and of a queue that has room again.
+    /// Wakes the reader when a queue is added or has room again.
     pub(crate) hungry: Arc<Notify>,
 }
 
@@ -82,9 +82,9 @@ pub(crate) struct Queue {
 struct Backlog {
     letters: VecDeque<Arc<Letter>>,
     bytes: usize,
-    /// The last entry of the log whose letters were put here.
+    /// The last log entry whose events were queued.
     read_to: u64,
-    /// The hearer wants to wake when `read_to` reaches this entry.
+    /// Wake the consumer when `read_to` reaches this entry.
     mark: u64,
 }
 
@@ -93,7 +93,7 @@ impl Backlog {
         self.letters.len() >= QUEUE_LETTERS_MAX || self.bytes >= QUEUE_BYTES_MAX
     }
 
-    /// Only half a queue is worth another read of the log.
+    /// Another log read is worthwhile only once the queue is half empty.
     fn is_roomy(&self) -> bool {
         self.letters.len() <= QUEUE_LETTERS_MAX / 2 && self.bytes <= QUEUE_BYTES_MAX / 2
     }
@@ -103,7 +103,7 @@ impl Backlog {
         self.letters.push_back(letter);
     }
 
-    /// Removes the oldest letters, `count_max` at most.
+    /// Removes up to `count_max` of the oldest events.
     fn pop(&mut self, count_max: usize) -> Vec<Arc<Letter>> {
         let oldest = Vec::from_iter(self.letters.drain(..count_max.min(self.letters.len())));
         self.bytes -= oldest.iter().map(|letter| letter.payload.len()).sum::<usize>();
@@ -131,7 +131,7 @@ impl Queue {
         self.held.lock().is_roomy()
     }
 
-    /// Takes the letters that fit, if `page` has the next entry. Tells whether the hearer was woken.
+    /// Queues the events that fit, if `page` contains the next entry. Returns whether the consumer was woken.
     pub(crate) fn offer(&self, page: &Page, interests: &Interests) -> bool {
         let mut held = self.held.lock();
         let (before, mut read_to, mut last_taken) = (held.read_to, *page.entries.end(), None);
@@ -155,7 +155,7 @@ impl Queue {
         wakes
     }
 
-    /// Says that the log has lost the entries up to `last`.
+    /// Records that the log no longer has the entries up to `last`.
     pub(crate) fn lose(&self, last: u64) {
         let mut held = self.held.lock();
         let gap = Letter::resync(Reason::Gap, held.read_to, now_us());
@@ -164,14 +164,14 @@ impl Queue {
         self.changed.notify_one();
     }
 
-    /// For a hearer without interests.
+    /// Advances the queue of a consumer that subscribes to nothing.
     pub(crate) fn skip(&self, last: u64) {
         let mut held = self.held.lock();
         held.read_to = held.read_to.max(last);
     }
 }
 
-/// The hearer's side.
+/// The consumer's side.
 impl Queue {
     /// All events up to this entry of the log are done.
     pub(crate) fn cursor(&self) -> u64 {
@@ -191,7 +191,7 @@ impl Queue {
         }
     }
 
-    /// Waits until there is a letter, or the reader has come to the entry `mark`.
+    /// Waits until there is an event, or the reader has reached the entry `mark`.
     pub(crate) async fn wait(&self, mark: u64) {
         loop {
             {
@@ -205,7 +205,7 @@ impl Queue {
         }
     }
 
-    /// Of the oldest `count_max` letters, gives those that `is_heard` picks, and ends the others.
+    /// Of the oldest `count_max` events, returns those that match `is_heard` and drops the rest.
     pub(crate) fn sift(
         &self,
         count_max: usize,
@@ -215,18 +215,18 @@ impl Queue {
             let mut heard = held.pop(count_max);
             heard.retain(|letter| is_heard(letter));
             heard.iter().for_each(|letter| held.push(Arc::clone(letter)));
-            // The heard letters go back to the front.
+            // Move the matching events back to the front.
             held.letters.rotate_right(heard.len());
             heard
         })
     }
 
-    /// Ends the oldest `count` letters.
+    /// Removes the oldest `count` events.
     pub(crate) fn pop(&self, count: usize) {
         self.shrink(|held| held.pop(count));
     }
 
-    /// Takes `count` letters and the rest of the last one's entry. Gives the cursor after them, too.
+    /// Takes `count` events and the rest of the last one's entry. Also returns the cursor after them.
     pub(crate) fn take(&self, count: usize) -> (Vec<Arc<Letter>>, u64) {
         self.shrink(|held| {
             let last = held.letters.iter().take(count).next_back().map(|letter| letter.cursor);
@@ -251,7 +251,7 @@ mod tests {
     use crate::{letter::Cause, topic};
     use futures::FutureExt;
 
-    /// Each of the entries 1 to `last` has two letters.
+    /// Each of the entries 1 to `last` has two events.
     fn page(last: u64, bytes: usize) -> Page {
         let letter = |cursor| {
             let cause = Cause::Published { need: topic::need("", "a"), publisher: String::new() };
@@ -267,7 +267,7 @@ mod tests {
     }
 
     #[test]
-    fn a_full_queue_stays_at_its_place_and_misses_nothing() {
+    fn a_full_queue_keeps_its_position_and_misses_nothing() {
         for (bytes, most) in [(1, QUEUE_LETTERS_MAX), (QUEUE_BYTES_MAX / 64, 64)] {
             let (queues, last) = (Queues::default(), most as u64 * 2);
             let ((queue, interests), page) = (open(&queues), page(last, bytes));
@@ -286,7 +286,7 @@ mod tests {
     }
 
     #[test]
-    fn the_cursor_never_passes_a_letter_that_is_not_done() {
+    fn the_cursor_never_passes_an_unhandled_event() {
         let queues = Queues::default();
         let (queue, interests) = open(&queues);
         queue.offer(&page(4, 1), &interests);

@@ -145,7 +145,7 @@ fn run(store: &mut Store<'_>, name: &str, text: Option<&str>) -> OrTrap<i32> {
     Ok(results.first().and_then(Val::i32).unwrap_or(0))
 }
 
-/// Writes `text` and a zero byte into the guest's memory, and gives their address.
+/// Writes `text`, NUL-terminated, into the guest's memory, and returns its address.
 fn give(store: &mut Store<'_>, text: &str) -> OrTrap<u32> {
     let ((instance, memory), count) = (instance(store.data())?, text.len() + 1);
     let mut find = |name| instance.get_func(&mut *store, name);
@@ -156,7 +156,7 @@ fn give(store: &mut Store<'_>, text: &str) -> OrTrap<u32> {
         at as usize
     } else {
         if store.data().data.raw.pages.len() < count {
-            // Pages are never given back, so each new place is at least twice as large.
+            // Pages are never freed, so each new buffer is at least twice as large.
             let size = count.next_power_of_two().max(PAGE_BYTES);
             let start = memory.grow(&mut *store, (size / PAGE_BYTES) as u64)? as usize * PAGE_BYTES;
             store.data_mut().data.raw.pages = start..start + size;

@@ -16,8 +16,8 @@ const FOLLOWER: Follower = Follower { entries_max: 256, bytes_max: 1 << 20 };
 type Hearer = (Arc<Queue>, Arc<Interests>);
 
 impl Extensions {
-    /// Reads from the entry `first` up to `last` at most, and fills each queue that waits within these entries.
-    /// Before that, `inspect` sees all their changes; it may block. Counts the hearers that it woke.
+    /// Reads from entry `first` up to at most `last`, and fills each queue positioned in that range. `inspect` sees all
+    /// the changes first, and may block. Returns the number of consumers woken.
     pub(crate) async fn read_page(
         self: &Arc<Self>,
         first: u64,
@@ -29,7 +29,7 @@ impl Extensions {
             let last = entries.last().map_or(last, |entry| entry.index);
             let changes = entries.iter().map(all_changes).collect::<Result<Vec<_>>>()?;
             inspect(&this, view, &changes)?;
-            // The page has only the letters of these hearers, so no other queue may take it.
+            // The page has only these consumers' events, so no other queue may use it.
             let mut hearers = this.hearers(last);
             hearers
                 .retain(|(queue, _)| queue.wants().is_some_and(|at| (first..=last).contains(&at)));
@@ -50,7 +50,7 @@ impl Extensions {
         FOLLOWER.follow(self.realm(), first, last, look).await
     }
 
-    /// The queues that take events now. A queue without interests goes on to the entry `position`.
+    /// The queues that currently accept events. A queue without interests skips to the entry `position`.
     fn hearers(&self, position: u64) -> Vec<Hearer> {
         let living = self.queues.living().into_iter();
         let mut all =
@@ -60,10 +60,10 @@ impl Extensions {
         all
     }
 
-    /// Reads for the queues that are behind `position` and have room. Tells whether there was such a queue.
+    /// Reads for the queues that lag behind `position` and have room. Returns whether there were any.
     ///
-    /// The hindmost queue gathers the others on its way. The foremost queue has a turn too, so that it does not wait
-    /// for a long backlog of others.
+    /// Reading for the queue furthest behind also serves the others as it reaches them. The queue furthest ahead gets a
+    /// read too, so that it does not wait for their backlog.
     pub(crate) async fn catch_up(self: &Arc<Self>, position: u64) -> Result<bool> {
         let behind = || {
             let roomy = self.hearers(position).into_iter().filter(|(queue, _)| queue.is_roomy());
@@ -84,7 +84,7 @@ impl Extensions {
         let kept = self.realm().first_kept()?;
         for (queue, interests) in self.hearers(position) {
             if queue.wants() == Some(first) {
-                // A resync stands for all changes of entries. Nothing stands for a published event.
+                // A resync replaces lost entry changes, but nothing replaces a published event.
                 let goes_on = first < kept && !interests.topics.is_empty();
                 queue.lose(if goes_on { kept - 1 } else { position });
             }

@@ -22,12 +22,12 @@ pub(crate) struct Version {
     /// BLAKE3 of the component.
     pub(crate) image: String,
     pub(crate) publisher: Option<String>,
-    /// As the node that staged it resolved the manifest. Later operations add nothing to the owner's answer.
+    /// Resolved by the node that staged it, so that operations added later do not widen the owner's approval.
     pub(crate) asked: Vec<GrantRequest>,
 }
 
 impl Version {
-    /// Covers all that the owner is asked about.
+    /// A hash of everything that the owner approves.
     pub(crate) fn id(&self) -> String {
         Hash::of(&encode(self)).to_string()
     }
@@ -40,7 +40,7 @@ impl Version {
         self.asked.iter().flat_map(|asked| &asked.permits)
     }
 
-    /// The things to which the owner must agree before this version replaces `old`.
+    /// The changes that the owner must approve before this version replaces `old`.
     pub(crate) fn news(&self, old: Option<&Self>) -> Vec<String> {
         let was_asked = |new: &&Permit| {
             old.iter().flat_map(|old| old.permits()).any(|old| old.covers(&new.need()))
@@ -50,7 +50,7 @@ impl Version {
         asks.chain(self.cautions(old)).collect()
     }
 
-    /// The news that are no grants.
+    /// The changes to approve other than grants.
     pub(crate) fn cautions(&self, old: Option<&Self>) -> Vec<String> {
         let before = old.map_or_else(Limits::default, |old| old.manifest.limits);
         let limits = self.manifest.limits.beyond(before).join(", ");
@@ -70,7 +70,7 @@ impl Version {
 /// The owner's decisions about one extension.
 #[derive(Clone, Default, Serialize, Deserialize)]
 pub(crate) struct Record {
-    /// A random number. Another number tells the nodes to replace the instance.
+    /// A random number. Changing it makes the nodes replace the instance.
     pub(crate) run: u64,
     pub(crate) is_disabled: bool,
     pub(crate) active: Option<Version>,
@@ -84,7 +84,7 @@ pub(crate) struct Record {
     /// The entry that made the record.
     #[serde(skip)]
     pub(crate) created: u64,
-    /// The keys in which members keep a progress of their own. They go with the extension.
+    /// The keys of per-member progress. They are deleted with the extension.
     #[serde(skip)]
     pub(crate) member_keys: Vec<String>,
 }
@@ -141,7 +141,7 @@ impl Record {
         defaults.map(|(name, default)| (name.clone(), value(name, default))).collect()
     }
 
-    /// None brings the default back.
+    /// A value of `None` restores the default.
     pub(crate) fn set(&mut self, changes: BTreeMap<String, Option<String>>) -> Result<()> {
         let known: Vec<_> = self.settings().into_keys().collect();
         for (name, value) in changes {
@@ -180,10 +180,10 @@ impl Record {
     }
 }
 
-/// The word of a node about its instance. The next instance goes on from here.
+/// A node's report on its instance. The next instance resumes from it.
 #[derive(Clone, Default, PartialEq, Serialize, Deserialize)]
 pub(crate) struct Progress {
-    /// The [`Record::run`] of which the other fields speak.
+    /// The [`Record::run`] that the other fields refer to.
     pub(crate) run: u64,
     /// All events up to this entry of the log are done.
     pub(crate) cursor: u64,
@@ -222,8 +222,8 @@ impl Progress {
         Ok(all.iter().filter_map(|(_, it)| Self::read(it)).map(|it| (it.1.member, it)).collect())
     }
 
-    /// The progress from which `member` goes on, or any node if there is one instance. After a change of the
-    /// placement, it may be a progress of the other kind. Blocks.
+    /// The progress that `member` resumes from, or any node if there is one instance. After a placement change, it may
+    /// be progress of the other kind. Blocks.
     pub(crate) fn resumed(view: &View, name: &str, member: Option<u64>) -> Result<Option<Self>> {
         let mut all = Self::of_members(view, name)?;
         all.retain(|writer, _| member.is_none_or(|member| member == *writer));
@@ -232,7 +232,7 @@ impl Progress {
     }
 }
 
-/// All maps of this crate have texts as keys, so encoding cannot fail.
+/// All maps in this crate have string keys, so encoding cannot fail.
 pub(crate) fn encode(value: &impl Serialize) -> Vec<u8> {
     serde_json::to_vec(value).unwrap_or_default()
 }

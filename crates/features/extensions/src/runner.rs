@@ -1,4 +1,4 @@
-//! The life of one extension on one node: start it, bring its events, replace it.
+//! Runs one extension on one node: starts it, delivers its events, and replaces it.
 
 use crate::{
     Extensions,
@@ -31,7 +31,7 @@ use tokio::{
 
 /// The pause after the first failure. It doubles with each further one.
 const PAUSE_FIRST: Duration = Duration::from_millis(100);
-/// The pause between the steps of long work, so that a guest that always wants more leaves room for others.
+/// The pause between steps of long work, so that a guest that is always busy does not starve others.
 const BREATH: Duration = Duration::from_millis(2);
 /// The cursor is written at most this often. An instance that ends waits as long for the last write.
 const SAVE_EVERY: Duration = Duration::from_secs(1);
@@ -46,16 +46,16 @@ pub(crate) struct Runner {
     code: Option<Arc<Code>>,
     instance: Option<Instance>,
     mailbox: Mailbox,
-    /// The letters that the guest has done, and that are still in the queue.
+    /// The number of handled events that are still in the queue.
     done: Arc<AtomicUsize>,
     progress: Progress,
-    /// The progress that the realm has.
+    /// The progress stored in the realm.
     saved: Progress,
     saved_at: Instant,
-    /// Whether the saved cursor lies before an event that is done.
+    /// Whether an event has been handled since the saved cursor.
     is_unsaved: bool,
     backoff: Backoff,
-    /// Instances that the current event has ended.
+    /// How many instances the current event has crashed.
     crashes: u32,
 }
 
@@ -102,7 +102,7 @@ impl Runner {
         }
         self.settle();
         if self.is_unsaved && shared_state.record().running().is_some() {
-            // Without this write, the last events come again.
+            // Without this write, the last events are redelivered.
             let _ = timeout(SAVE_EVERY, self.save(Duration::ZERO)).await;
         }
         if let Some(instance) = self.instance.take() {
@@ -110,7 +110,7 @@ impl Runner {
         }
     }
 
-    /// One step, and the wait for a reason to take the next one. Tells whether there is a next one.
+    /// Runs one step, then waits for more work. Returns whether to continue.
     async fn turn(&mut self, shared_state: &SharedState) -> bool {
         let (record, mut mended) = (shared_state.record(), self.extensions.mended.subscribe());
         // The record may have changed since the instance loop looked at it.
@@ -203,7 +203,7 @@ impl Runner {
         // If this future is dropped, the guest must end with it.
         let Some(instance) = self.instance.take() else { return Ok(()) };
         let answer = instance.on_events(letters.to_vec(), Arc::clone(&self.done)).await;
-        // The limit of time may have ended the call just when its last letter was done.
+        // The call may have timed out just after handling its last event.
         let Some(current) = letters.get(self.settle()) else {
             self.instance = answer.is_ok().then_some(instance);
             return Ok(());
@@ -214,13 +214,13 @@ impl Runner {
             .map_err(|reason| Error::guest_failed(format!("{}: {reason}", current.subject())))?;
         self.progress.trouble = None;
         if handled == Handled::More {
-            // The pause stays. Else a guest that fails at every second step would flood the log with its troubles.
+            // Do not reset the backoff, or a guest that fails every other step would flood the log with errors.
             sleep(BREATH).await;
         }
         Ok(())
     }
 
-    /// Ends the letters that the guest has done, also if their batch was cut short. Gives their number.
+    /// Removes the handled events, even if their batch was cut short. Returns their count.
     fn settle(&mut self) -> usize {
         let count = std::mem::take(&mut self.done).load(Ordering::Relaxed);
         if count > 0 {
@@ -257,7 +257,7 @@ impl Runner {
         self.save(SAVE_EVERY).await.map(|()| Step::Idle)
     }
 
-    /// Tells the realm of a failure, and gives the pause before the next try.
+    /// Records a failure in the realm, and returns the retry delay.
     async fn fail(&mut self, error: Error) -> Duration {
         if self.progress.trouble.as_ref() != Some(&error.message) {
             self.shared_state.note(Level::Error, &error.message);
@@ -269,7 +269,7 @@ impl Runner {
         self.backoff.pause()
     }
 
-    /// Writes the progress if a person would see a difference, or if events are done and the last write is `age` old.
+    /// Writes the progress if the visible status changed, or if events were handled and the last write is `age` old.
     async fn save(&mut self, age: Duration) -> Result<()> {
         self.progress.cursor = self.mailbox.queue.cursor();
         let is_due = (self.is_unsaved && self.saved_at.elapsed() >= age)
@@ -282,12 +282,12 @@ impl Runner {
         let own = (self.duty == Duty::Each).then_some(self.progress.member);
         let (key, value) = (Progress::key(&self.shared_state.name, own), encode(&self.progress));
         match &self.lease {
-            // The log refuses the word of a former holder.
+            // The log rejects writes from a former lease holder.
             Some(lease) => {
                 let txn = v1::Txn { success: vec![v1::Op::put(key, value)], ..v1::Txn::default() };
                 lease.txn(txn, false).boxed().await?;
             }
-            // A deposed leader must not overwrite the word of the next one.
+            // A deposed leader must not overwrite its successor's progress.
             None if self.duty == Duty::Leader && !self.extensions.realm().leads() => return Ok(()),
             None => {
                 let change = Change::default().put(&key, value);

@@ -1,4 +1,4 @@
-//! The things that supervisor, runner, guest and peer service share of one extension. Each member has a shared state for each one.
+//! Per-extension state that the supervisor, runner, guest and peer service share on each member.
 
 use crate::{
     journal::Journal,

@@ -1,4 +1,4 @@
-//! An extension as people and clients see it. Each node makes this of its own state.
+//! An extension as shown to users and clients. Each node derives this from its own state.
 
 use crate::{
     Extensions, InstanceShown, Limits, Manifest, Permit, Placement, instances,

@@ -1,7 +1,7 @@
 //! The key of an extension, and the instructions that change its grants.
 //!
-//! Each realm key gives the extension another key. The role `extension-NAME` marks the key that has the grants. So the
-//! extension works on between a rotation and the move of its grants.
+//! Each realm key derives a different extension key. The role `extension-NAME` marks the key that has the grants, so
+//! the extension keeps working between a rotation and the move of its grants.
 
 use crate::Permit;
 use althing_capsules::Capsules;
@@ -32,7 +32,7 @@ pub(crate) fn grants_of<'a>(
     grants.iter().filter(move |(_, grant)| grant.subject == subject)
 }
 
-/// The keys of an extension, and the grant table of one moment.
+/// An extension's keys, and a snapshot of the grant table.
 pub(crate) struct Signer {
     role: String,
     /// The newest first. There is at least one.
@@ -69,7 +69,7 @@ impl Signer {
         self.keys.iter().any(|own| own.public() == *key)
     }
 
-    /// Tells whether the extension has a grant.
+    /// Returns a predicate for whether the extension has a grant.
     pub(crate) fn asker(&self) -> impl Fn(&RequiredGrant) -> bool {
         let key = self.key().public();
         move |need| is_shown(&self.table, &key, need, self.now_us)
@@ -90,7 +90,7 @@ impl Signer {
         alike.filter(|(role, _)| *role == self.role).map(|(_, key)| key).collect()
     }
 
-    /// Gives the key its role, and the `permits`.
+    /// Instructions that give the key its role and the `permits`.
     pub(crate) fn giving(&self, permits: &[Permit]) -> Vec<v1::Instruction> {
         let key = self.key().public();
         let grant = |Permit { program, method, prefix }| {
@@ -107,7 +107,7 @@ impl Signer {
         kept.iter().map(sys::grant).chain(ids.iter().copied().map(sys::revoke)).collect()
     }
 
-    /// Takes all grants and roles from `key`.
+    /// Instructions that revoke all grants and roles of `key`.
     pub(crate) fn retiring(&self, grants: &Grants, key: &PublicKey) -> Vec<v1::Instruction> {
         let roles = self.table.roles(key).map(|role| sys::role_remove(&member(role, key)));
         grants_of(grants, key).map(|(id, _)| sys::revoke(*id)).chain(roles).collect()

@@ -1,4 +1,4 @@
-//! The one follower of the log on a node. It keeps a shared state for each extension, and fills all queues.
+//! Follows the log once per node, maintains each extension's shared state, and fills all queues.
 
 use crate::{
     Extensions, instance_loop,
@@ -18,10 +18,10 @@ use std::{
 };
 use tokio::{select, time::sleep};
 
-/// How often a node looks whether it leads, and at its labels. A node that does not follow the log looks at the records as often.
+/// Poll interval for this node's leadership and labels, and for the records if it is not following the log.
 const LOOK: Duration = Duration::from_millis(250);
-/// Waking a guest costs far more than an event does. So the supervisor rests this long for each hearer that it has
-/// woken, and the next events come in a batch.
+/// Waking a guest costs far more than an event does, so the supervisor sleeps this long per woken consumer to batch the
+/// next events.
 const REST_EACH: Duration = Duration::from_millis(1);
 const REST_MAX: Duration = Duration::from_millis(100);
 
@@ -30,9 +30,9 @@ struct Supervisor {
     /// The shared states know the records as of this entry.
     position: u64,
     grants: Arc<GrantTable>,
-    /// The time and the position of the last look at the labels.
+    /// The time and log position at which the labels were last read.
     labelled: Option<(Instant, u64)>,
-    /// Hearers that were woken since the last rest.
+    /// Consumers woken since the last sleep.
     woken: u32,
 }
 
@@ -55,7 +55,7 @@ pub(crate) async fn run(extensions: Arc<Extensions>) {
 }
 
 impl Supervisor {
-    /// Tells whether more is to be read at once.
+    /// Returns whether there is more to read right away.
     async fn step(&mut self) -> Result<bool> {
         let extensions = Arc::clone(&self.extensions);
         let applied = *extensions.realm().applied().borrow();
@@ -73,7 +73,8 @@ impl Supervisor {
         Ok(extensions.catch_up(self.position).await? || applied > self.position)
     }
 
-    /// A node on which nobody listens does not pay with each entry. The leader is about to start a staged extension.
+    /// A node without consumers avoids the cost of reading each entry, except a leader that is about to start a staged
+    /// extension.
     fn follows(&self) -> bool {
         let Extensions { queues, shared_states, .. } = &*self.extensions;
         !queues.is_empty() || (self.extensions.realm().leads() && !shared_states.lock().is_empty())
@@ -91,7 +92,8 @@ impl Supervisor {
         }
     }
 
-    /// Reads the next page of the log. If the node does not follow the log, or the page is gone, looks at all records.
+    /// Reads the next page of the log. Scans all records instead if the node is not following the log, or the page is
+    /// gone.
     async fn advance(&mut self, applied: u64) -> Result<()> {
         if self.position > 0 && self.follows() {
             let read = self.extensions.read_page(self.position + 1, applied, Extensions::follow);
@@ -138,7 +140,7 @@ impl Extensions {
         Ok(())
     }
 
-    /// Looks at all records. Gives the new position. Blocks.
+    /// Scans all records, and returns the new position. Blocks.
     fn scan(self: &Arc<Self>, view: &View) -> Result<u64> {
         let mut names: BTreeSet<_> = self.shared_states.lock().keys().cloned().collect();
         names.extend(Record::names(view)?);
@@ -146,7 +148,7 @@ impl Extensions {
         Ok(view.applied().index)
     }
 
-    /// Makes, tells or ends the shared state of one extension. Blocks.
+    /// Creates, updates or removes one extension's shared state. Blocks.
     fn refresh(self: &Arc<Self>, view: &View, name: &str) -> Result<()> {
         let stored = kv::get(view, &format!("{RECORDS}{name}"))?;
         let known = self.shared_states.lock().get(name).map(|shared_state| shared_state.record());

@@ -1,4 +1,4 @@
-//! The topics of published events, and the grants at them.
+//! Event topics and their grants.
 
 use crate::fence::NODE;
 use althing_operations::text::on_one_line;
@@ -9,7 +9,7 @@ pub(crate) const TOPIC_BYTES_MAX: usize = 200;
 pub(crate) const PUBLISH: &str = "events_publish";
 pub(crate) const SUBSCRIBE: &str = "events_subscribe";
 
-/// A grant and a subscription reach all topics below their own, so a topic has one spelling.
+/// Grants and subscriptions cover all subtopics, so each topic must have a single spelling.
 pub(crate) fn check(topic: &str) -> Result<()> {
     let fits = |byte| matches!(byte, b'a'..=b'z' | b'0'..=b'9' | b'-' | b'_' | b'.');
     let is_word = |word: &str| !word.is_empty() && word.bytes().all(fits);
@@ -27,7 +27,7 @@ pub(crate) fn need(method: &str, topic: &str) -> RequiredGrant {
     RequiredGrant::new(NODE, method).at(topic)
 }
 
-/// The need at a topic that a caller has named. Without a topic, the need is at all topics.
+/// Validates `topic` and returns the grant it requires. `None` requires a grant for all topics.
 pub(crate) fn checked_need(method: &str, topic: Option<&str>) -> Result<RequiredGrant> {
     topic.map_or(Ok(()), check).map(|()| need(method, topic.unwrap_or_default()))
 }

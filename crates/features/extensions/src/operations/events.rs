@@ -22,7 +22,7 @@ use tokio::{
 
 /// A payload as JSON, in bytes.
 const PAYLOAD_BYTES_MAX: usize = 64 << 10;
-/// Lists and objects within each other. Parsers have limits, and one event must not stop each subscriber.
+/// The maximum nesting depth. Parsers have limits, and one event must not break every subscriber.
 const PAYLOAD_DEPTH_MAX: usize = 32;
 const WAIT_MS_MAX: u64 = 30_000;
 const EVENTS_MAX: usize = 1_000;
@@ -95,7 +95,7 @@ pub struct EventPage {
     pub gap: bool,
 }
 
-/// The node signs, so a publisher needs no grant on the tree, and cannot write another's name.
+/// The node signs, so a publisher needs no grant on the tree and cannot impersonate another.
 async fn publish(
     extensions: Arc<Extensions>,
     context: Context,
@@ -133,7 +133,7 @@ fn depth(value: &Value) -> usize {
     }
 }
 
-/// The subscriber keeps its own place, so the node forgets it with the answer.
+/// The subscriber tracks its own cursor, so the node keeps no state between calls.
 async fn subscribe(
     extensions: Arc<Extensions>,
     context: Context,

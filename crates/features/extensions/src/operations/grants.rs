@@ -49,7 +49,7 @@ async fn grant(owner: Owner, mut input: GrantsInput) -> Result<Extension> {
 
 async fn revoke(owner: Owner, mut input: GrantsInput) -> Result<Extension> {
     for permit in &mut input.grants {
-        // A stored grant may have a star that no new grant can have.
+        // A stored grant may contain a `*` that new grants may not.
         permit.prefix = prefix::read(&permit.prefix).unwrap_or_else(|_| permit.prefix.clone());
     }
     let (name, named) = (&input.name, singles(&input.grants)?);
@@ -106,7 +106,7 @@ impl Edit {
     /// Revokes the grants that `is_meant` picks, and counts them.
     pub(super) async fn revoke(&self, is_meant: impl Fn(&Permit) -> bool) -> Result<usize> {
         let (signer, grants) = self.signer().await?;
-        // A grant that an old key kept would come back with the next move.
+        // A grant left on an old key would return at the next rekey.
         let keys: BTreeSet<_> =
             signer.holders().into_iter().chain([signer.key().public()]).collect();
         let held = keys.iter().flat_map(|key| grants_of(&grants, key));
@@ -115,7 +115,7 @@ impl Edit {
         submit(&self.context, &signer.revoking(&grants, &ids)).await.map(|()| ids.len())
     }
 
-    /// Takes all grants and roles from the extension.
+    /// Revokes all the extension's grants and roles.
     pub(super) async fn retire(&self) -> Result<()> {
         self.revoke(|_| true).await?;
         let (signer, grants) = self.signer().await?;
@@ -127,7 +127,7 @@ impl Edit {
 }
 
 impl Extensions {
-    /// Gives the newest key of each extension the grants of its older keys, and revokes these. A rotation ends so.
+    /// Moves each extension's grants from its older keys to its newest key. This is the last step of a rotation.
     ///
     /// # Errors
     /// `denied` when there is something to move, and the caller may not change grants and roles.

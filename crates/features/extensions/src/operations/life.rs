@@ -15,9 +15,9 @@ use serde_json::json;
 use std::{collections::BTreeMap, sync::Arc, time::Duration};
 use tokio::time::timeout;
 
-/// An action waits this long for the word of a node. After that, it answers with the state `starting`.
+/// How long an action waits for a node to report, before returning the state `starting`.
 const SWAP_WAIT: Duration = Duration::from_secs(15);
-/// Digits of an id that name a version.
+/// The shortest id prefix that identifies a version.
 const ID_DIGITS_MIN: usize = 8;
 
 pub(super) fn operations(extensions: &Arc<Extensions>) -> Vec<Operation> {
@@ -33,7 +33,8 @@ pub(super) fn operations(extensions: &Arc<Extensions>) -> Vec<Operation> {
 }
 
 impl Edit {
-    /// Gives `new` its own run. If an instance may be running, its node must first start the next one beside it.
+    /// Assigns `new` a fresh run id. If an instance may be running, its node must first start the next one alongside
+    /// it.
     async fn try_run(&self, new: Record) -> Result<Record> {
         let Self { extensions, name, old, .. } = self;
         let new = Record { run: rand::random(), ..new };
@@ -50,7 +51,7 @@ impl Edit {
         let mut applied = self.extensions.realm().applied();
         self.write(&new).await?;
         let shown = self.show().await?;
-        // No member runs it or can run it, so no word will come.
+        // No member runs it or can run it, so none will report.
         if shown.instances.is_empty() && shown.state != crate::State::Starting {
             return Ok(shown);
         }
@@ -67,12 +68,12 @@ impl Edit {
         self.show().await
     }
 
-    /// `init` may need the `grants`, so they come first. If the old version stays, they go again.
+    /// Adds the `grants` first, because `init` may need them. Revokes them if the upgrade fails.
     async fn upgrade(&self, new: Record, grants: &[Permit]) -> Result<Extension> {
         let given = self.grant(grants).await?;
         let refusal = match self.try_run(new).await {
             Ok(new) => match self.begin_run(new).await {
-                // After `unavailable`, the record may be written yet.
+                // After `unavailable`, the write may still succeed.
                 Err(error) if error.kind != Kind::Unavailable => error,
                 begun => return begun,
             },
@@ -97,7 +98,7 @@ impl Edit {
     }
 }
 
-/// The owner's answer to a staged version.
+/// The owner's approval of a staged version.
 #[derive(Default, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct ActivateInput {
@@ -200,10 +201,10 @@ async fn remove(owner: Owner, NameInput { name }: NameInput) -> Result<Nothing> 
             "extension {name}: is enabled; first run: althing extension disable {name}"
         )));
     }
-    // The grants go first, so an instance that is still ending can add no job and no credential.
+    // Revoke the grants first, so that a stopping instance cannot add a job or credential.
     edit.retire().await?;
     edit.extensions.cancel_jobs(&edit.context, &name).await?;
     credentials::remove_of(&edit.extensions.capsules, &name).await?;
-    // The record goes last. If a step fails, the owner can repeat the command.
+    // Delete the record last, so that the owner can repeat the command if a step fails.
     edit.write(&Record::default()).await.map(|()| Nothing {})
 }

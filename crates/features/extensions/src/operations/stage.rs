@@ -1,4 +1,4 @@
-//! The first step of an install: the realm takes a package, and runs none of it.
+//! The first step of an install: stores a package without running it.
 
 use super::{NameInput, Owner};
 use crate::{
@@ -105,7 +105,7 @@ fn old_or_new(capsules: &Capsules, view: &View, name: &str) -> Result<Record> {
             "extensions: the realm has {EXTENSIONS_MAX}, which is the limit; remove one"
         )));
     }
-    // A rotation would take such a key for an old key of the extension, and move its grants.
+    // A rotation would mistake such a key for an old key of the extension, and move its grants.
     let signer = Signer::of(capsules, view, name)?;
     match signer.holders().iter().find(|key| !signer.is_own(key)) {
         Some(key) => Err(Error::conflict(format!(

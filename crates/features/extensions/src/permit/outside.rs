@@ -1,6 +1,6 @@
 //! The grants that reach beyond the realm: HTTP, credentials, mail, models and topics.
 //!
-//! A request names the places, and never gets such a grant for all places.
+//! A request must name its targets, and never gets such a grant for all targets.
 
 use super::{Permit, lacks};
 use crate::{Request, fence::NODE, topic};
@@ -19,8 +19,8 @@ use std::{
 const HTTP_QUERY: &str = "query:http.request.v1";
 const CREDENTIAL_GET: &str = "query:credentials.get.v1";
 
-/// Whether a pattern that begins with `start` may bring `operation`, whose `permits` these are. A pattern like
-/// `query:*` is older than these grants, and must not ask for more than it did. No pattern asks for a secret.
+/// Whether a pattern starting with `start` includes `operation`, which needs `permits`. A pattern like `query:*`
+/// predates these grants, and must not request more than it used to. No pattern requests a secret.
 pub(super) fn is_meant(start: &str, operation: &str, permits: &[Permit]) -> bool {
     let family = operation.split_once('.').map_or(operation, |(family, _)| family);
     let is_new = |permit: &Permit| phrase(permit).is_some() || is_request(permit);
@@ -106,7 +106,7 @@ fn of_mail(request: &Request) -> Result<Vec<Permit>> {
     Ok(permits)
 }
 
-/// Refuses a line of `request` from which no permit came. Its author expects a grant.
+/// Rejects a field of `request` that produced no permit, since its author expects a grant.
 pub(super) fn check_is_used(request: &Request, permits: &BTreeSet<Permit>) -> Result<()> {
     let lines = [
         ("allowed_domains", !request.allowed_domains.is_empty(), "http_", HTTP_QUERY),
@@ -138,7 +138,7 @@ pub(super) fn is_request(permit: &Permit) -> bool {
     permit.program == NODE && permit.method.starts_with(place::METHODS) && permit.method != PRIVATE
 }
 
-/// The table compares bytes. So a grant at `Example.com` would look right, and open nothing.
+/// The table compares bytes, so a grant for `Example.com` would look right but allow nothing.
 pub(super) fn check_place(permit: &Permit) -> Result<()> {
     let Permit { method, prefix, .. } = permit;
     let refused = |right: &str| {
@@ -171,7 +171,7 @@ pub(super) fn check_place(permit: &Permit) -> Result<()> {
     }
 }
 
-/// One sentence for each place that `permits` open to requests of HTTP.
+/// One sentence for each destination that `permits` allow HTTP requests to.
 pub(super) fn words_for_requests(permits: &[&Permit]) -> Vec<String> {
     let mut by_place: BTreeMap<&str, BTreeSet<String>> = BTreeMap::new();
     for Permit { method, prefix, .. } in permits {
@@ -186,7 +186,7 @@ pub(super) fn words_for_requests(permits: &[&Permit]) -> Vec<String> {
     by_place.into_iter().map(sentence).collect()
 }
 
-/// The deed and its object, for a permit of `node` that is no request of HTTP.
+/// The verb and object that describe a non-HTTP `node` permit.
 pub(super) fn phrase(permit: &Permit) -> Option<(&'static str, String)> {
     let prefix = Some(permit.prefix.as_str()).filter(|_| permit.program == NODE)?;
     let named = |thing: &str| match prefix {

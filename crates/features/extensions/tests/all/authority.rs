@@ -1,4 +1,4 @@
-//! The words with which the host denies a call.
+//! The host's denial messages.
 
 use crate::{
     PUT, alone,
@@ -7,7 +7,7 @@ use crate::{
 use serde_json::json;
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn the_command_in_a_denial_holds_the_guests_path_as_one_word() {
+async fn the_command_in_a_denial_shell_quotes_the_guests_path() {
     let node = alone().await;
     let steps = json!([ask(PUT, &json!({"key": "/a'; reboot #", "value": ""}))]);
     let sly = Probe::install(&node, "sly", json!({"settings": {"init": steps}})).await;

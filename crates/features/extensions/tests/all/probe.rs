@@ -21,14 +21,14 @@ pub(crate) struct Probe<'a> {
 }
 
 impl<'a> Probe<'a> {
-    /// Stages the probe, and says yes to everything.
+    /// Stages the probe, and approves all its requests.
     pub(crate) async fn install(node: &'a TestNode, name: &'static str, manifest: Value) -> Self {
         let probe = Self { node, name };
         probe.activate(&component(), manifest).await;
         probe
     }
 
-    /// Stages `image`, and says yes to everything.
+    /// Stages `image`, and approves all its requests.
     pub(crate) async fn activate(&self, image: &[u8], manifest: Value) {
         let staged = self.try_stage(image, manifest).await.unwrap()["staged"].take();
         let requests = staged["requests"].as_array().unwrap().iter();
@@ -64,7 +64,7 @@ impl<'a> Probe<'a> {
         lines.map(|line| serde_json::from_str(&line.text).unwrap()).collect()
     }
 
-    /// Waits for the event `last`, and gives all events in short: `start`, `written /a`.
+    /// Waits for the event `last`, and returns all events in short form: `start`, `written /a`.
     pub(crate) async fn heard(&self, last: &str) -> Vec<String> {
         let short = |event: &Value| {
             let fields = ["reason", "type", "path"].map(|field| event[field].as_str());

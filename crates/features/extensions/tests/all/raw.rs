@@ -1,4 +1,4 @@
-//! A core module with the raw ABI lives like a component, and its faults end at its own instance.
+//! A core module with the raw ABI behaves like a component, and its faults affect only its own instance.
 
 use crate::{PUT, alone, probe::Probe};
 use althing_protocol::Kind::Invalid;
@@ -160,7 +160,7 @@ async fn a_fault_of_a_raw_module_ends_only_its_instance() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_raw_module_that_does_not_fit_is_not_kept() {
+async fn an_incompatible_raw_module_is_not_staged() {
     let node = alone().await;
     let raw = Probe { node: &node, name: "raw" };
     let foreign = r#"(module (import "env" "now" (func)) (memory (export "memory") 1) (func (export "plugin_init")))"#;

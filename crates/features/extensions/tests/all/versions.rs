@@ -22,7 +22,7 @@ const MINIMAL: &str = r#"(component
     (export "althing:extension/start@1.1.0" (instance $start)))"#;
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn only_a_component_of_the_world_with_a_sound_manifest_is_kept() {
+async fn staging_requires_a_matching_world_and_a_valid_manifest() {
     let node = alone().await;
     let small = Probe { node: &node, name: "small" };
     let of = |text: &str| wat::parse_str(text).unwrap();

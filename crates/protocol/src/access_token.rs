@@ -1,8 +1,8 @@
-//! The token of a person, a phone or a program for every node of a realm: one line of text.
+//! Access tokens: one line of text that identifies a person, phone or program to every node of a realm.
 //!
-//! `SECRET.NODES`. A client sends the secret: a node makes the caller's key of it, and the grants of
-//! that key decide. The rest never has to be sent. It tells our clients where the realm is, and by which
-//! keys they recognise its nodes before they show the secret to one. A browser needs the secret only.
+//! The format is `SECRET.NODES`. A client sends the secret, from which the node derives the caller's key, whose grants
+//! then apply. The rest never has to be sent. It gives our clients the nodes' addresses and keys, so they can
+//! authenticate a node before revealing the secret. A browser needs only the secret.
 
 use crate::{Contact, Error, RealmId, Result, SecretKey, limits, strict, v1};
 use data_encoding::{BASE32_NOPAD, BASE64URL_NOPAD};
@@ -10,18 +10,18 @@ use prost::Message;
 use std::{fmt, str::FromStr};
 use zeroize::Zeroizing;
 
-/// How the secret of every token begins.
+/// The prefix of every token's secret.
 pub const BEARER_PREFIX: &str = "althing_";
 /// The key of the token NAME has the role `token-NAME`, so every node knows its name.
 pub const TOKEN_ROLE: &str = "token-";
 
-/// A fact about a token, which the realm keeps as a role of the token's key. No change of grants touches it.
+/// A token attribute, stored as a role of the token's key. Changes to grants do not affect it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum TokenRole<'a> {
     /// The name.
     Name(&'a str),
-    /// The end, in microseconds since the Unix epoch. This role begins with [`TOKEN_ROLE`] too, because released
-    /// nodes let a token with any other role live for ever.
+    /// The expiry, in microseconds since the Unix epoch. This role also starts with [`TOKEN_ROLE`], because released
+    /// nodes never expire a token that has any other role.
     End(u64),
 }
 
@@ -51,13 +51,13 @@ const CHECKSUM_BYTES: usize = 4;
 pub struct AccessToken {
     /// A client sends it as `authorization: Bearer SECRET`.
     secret: Zeroizing<String>,
-    /// The realm, and its nodes: `HOST:PORT` for HTTPS, and their keys. None in a token of an older version, and
-    /// in one that was cut to its secret.
+    /// The realm, and its nodes' HTTPS `HOST:PORT` and keys. `None` in a token from an older version, or one that
+    /// consists only of the secret.
     nodes: Option<(RealmId, Vec<Contact>)>,
 }
 
 impl AccessToken {
-    /// The token of 32 random bytes.
+    /// Creates a token from 32 random bytes.
     pub fn new(random: &[u8; 32], realm: RealmId, nodes: Vec<Contact>) -> Self {
         let digits = Zeroizing::new(BASE32_NOPAD.encode(random));
         let secret = Zeroizing::new(format!("{BEARER_PREFIX}{}", digits.to_lowercase()));
@@ -79,7 +79,7 @@ impl AccessToken {
         &self.secret
     }
 
-    /// The realm that the token is for, if it says so.
+    /// The token's realm, if it names one.
     pub fn realm(&self) -> Option<RealmId> {
         self.nodes.as_ref().map(|(realm, _)| *realm)
     }
@@ -108,7 +108,7 @@ impl AccessToken {
 impl FromStr for AccessToken {
     type Err = Error;
 
-    /// Reads a token, with blanks around it or without. No error repeats the token: it is a secret.
+    /// Parses a token, ignoring surrounding whitespace. Errors never include the token, because it is secret.
     fn from_str(text: &str) -> Result<Self> {
         let refused = |why: &str| {
             Error::invalid(format!(

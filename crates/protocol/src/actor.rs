@@ -9,8 +9,8 @@ use std::fmt;
 /// The native program that keeps the actors.
 pub const ACTOR: &str = "actor";
 
-/// A valid actor id: 1 to 128 of `a-z A-Z 0-9 . - _ /`. Slashes part segments, none of which is empty:
-/// a grant may reach all actors below one.
+/// A valid actor id: 1 to 128 characters of `a-z A-Z 0-9 . - _ /`. Slashes separate non-empty segments, so a grant can
+/// cover all actors under a prefix.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct ActorId(String);
 
@@ -52,7 +52,7 @@ fn instruction(method: &str, args: &impl Message) -> v1::Instruction {
     v1::Instruction::new(ACTOR, method, args.encode_to_vec())
 }
 
-/// Makes an actor of a program.
+/// Creates an actor that runs `program`.
 pub fn spawn(actor: impl Into<String>, program: impl Into<String>) -> v1::Instruction {
     instruction("spawn", &v1::ActorSpawn { actor: actor.into(), program: program.into() })
 }
@@ -62,12 +62,12 @@ pub fn send(actor: impl Into<String>, message: impl Into<Vec<u8>>) -> v1::Instru
     instruction("send", &v1::ActorSend { actor: actor.into(), message: message.into() })
 }
 
-/// Delivers a message, canonical JSON, and gives what came of it.
+/// Delivers a canonical JSON message and returns the result.
 pub fn request(actor: impl Into<String>, message: impl Into<Vec<u8>>) -> v1::Instruction {
     instruction("request", &v1::ActorSend { actor: actor.into(), message: message.into() })
 }
 
-/// Lets an actor take no more messages.
+/// Stops an actor from accepting messages.
 pub fn stop(actor: impl Into<String>) -> v1::Instruction {
     instruction("stop", &v1::ActorName { actor: actor.into() })
 }
@@ -77,7 +77,7 @@ pub fn remove(actor: impl Into<String>) -> v1::Instruction {
     instruction("remove", &v1::ActorName { actor: actor.into() })
 }
 
-/// Puts the state after an earlier step back.
+/// Restores the state after an earlier step.
 pub fn rollback(args: &v1::ActorRollback) -> v1::Instruction {
     instruction("rollback", args)
 }
@@ -87,12 +87,12 @@ pub fn retry(actor: impl Into<String>, letter: u64) -> v1::Instruction {
     instruction("retry", &v1::ActorRetry { actor: actor.into(), letter })
 }
 
-/// Sends a message at a time.
+/// Sends a message at a given time.
 pub fn send_at(args: &v1::ActorSendAt) -> v1::Instruction {
     instruction("send_at", args)
 }
 
-/// Sends a message again and again.
+/// Sends a message periodically.
 pub fn send_every(args: &v1::ActorSendEvery) -> v1::Instruction {
     instruction("send_every", args)
 }
@@ -103,7 +103,7 @@ pub fn cancel(actor: impl Into<String>, timer: impl Into<String>) -> v1::Instruc
     instruction("cancel", &args)
 }
 
-/// Makes messages of events.
+/// Subscribes an actor to events, which it receives as messages.
 pub fn subscribe(topic: &v1::ActorTopic) -> v1::Instruction {
     instruction("subscribe", topic)
 }

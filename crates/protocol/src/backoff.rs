@@ -1,4 +1,4 @@
-//! The pauses between the tries of work that keeps failing.
+//! Exponential backoff between retries.
 
 use std::time::Duration;
 
@@ -22,8 +22,8 @@ impl Backoff {
         std::mem::replace(&mut self.next, doubled)
     }
 
-    /// The pause after a connection that has `lasted` this long. Only a long connection counts as a success, so a
-    /// server that drops each connection at once gets no storm of them.
+    /// The pause after a connection that `lasted` this long. Only a long-lived connection resets the backoff, so a
+    /// server that drops connections immediately does not cause a reconnect storm.
     pub fn pause_after(&mut self, lasted: Duration) -> Duration {
         if lasted > self.max {
             self.reset();
@@ -42,7 +42,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn pauses_double_up_to_the_limit_and_begin_anew_after_a_success() {
+    fn pauses_double_up_to_the_limit_and_reset_on_success() {
         let seconds = Duration::from_secs;
         let mut backoff = Backoff::new(seconds(2), seconds(10));
         assert_eq!([(); 5].map(|()| backoff.pause().as_secs()), [2, 4, 8, 10, 10]);

@@ -1,4 +1,4 @@
-//! What a binary says of itself: its version, its commit, and whether it is optimised.
+//! Build information: version, commit, and whether the binary is optimised.
 
 use crate::{Error, Result};
 use std::{fmt, str::FromStr, sync::OnceLock};
@@ -7,7 +7,7 @@ const UNOPTIMISED: &str = "unoptimised";
 
 static COMMIT: OnceLock<String> = OnceLock::new();
 
-/// One build of Althing. People read `0.1.1 (1a2b3c4d, unoptimised)`.
+/// One build of Althing, displayed as `0.1.1 (1a2b3c4d, unoptimised)`.
 ///
 /// Between nodes and in JSON, it is a semantic version with metadata: `0.1.1+1a2b3c4d.unoptimised`.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -43,7 +43,8 @@ impl Build {
         }
     }
 
-    /// Names the commit of this process. Only `main` knows it: here, each commit would compile all crates again.
+    /// Sets this process's commit. `main` passes it in, because embedding it here would rebuild all crates on every
+    /// commit.
     pub fn set_commit(commit: &str) {
         if !commit.is_empty() {
             COMMIT.get_or_init(|| commit.to_owned());
@@ -58,7 +59,7 @@ impl Build {
         }
     }
 
-    /// The form for people of a text that another node has sent. A text that is no build stays as it is.
+    /// Formats another node's version string for display. Unparsable text is returned unchanged.
     pub fn describe(semver: &str) -> String {
         semver.parse::<Self>().map_or_else(|_| semver.to_owned(), |build| build.to_string())
     }

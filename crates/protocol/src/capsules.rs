@@ -10,21 +10,21 @@ pub const WRITE: &str = "capsules.write";
 /// The method of `sys` whose grant gives the original of a capsule under `on-read` transforms.
 pub const GET_RAW: &str = "get_raw";
 
-/// The rule of a prefix lies at this path and the prefix.
+/// A prefix's rule is stored at this path followed by the prefix.
 pub const POLICIES: &str = "/.althing/policies";
-/// The key of this path and NAME has the id of the program that keeps the tree below `/NAME`.
+/// The key at this path followed by NAME holds the id of the program that manages the tree under `/NAME`.
 pub const MOUNTS: &str = "/.althing/mounts/";
-/// The record of a capsule that a contract wrote is sealed for a path below this one. No key lies there.
+/// The record of a capsule written by a contract is sealed for a path under this one. No keys are stored there.
 pub const WRITTEN: &str = "/.althing/written/";
 
-/// A capsule, in bytes.
+/// Maximum size of a capsule, in bytes.
 pub const CAPSULE_BYTES_MAX: u64 = 1 << 40;
-/// Capsules that one instruction names.
+/// Maximum number of capsules that one instruction can name.
 pub const NAMED_MAX: usize = 64;
-/// Capsules that the instructions of one envelope name together.
+/// Maximum number of capsules that one envelope's instructions can name in total.
 pub const ENVELOPE_NAMED_MAX: usize = 256;
 
-/// No UTF-8 text begins so. The last byte is the version.
+/// Valid UTF-8 never starts with these bytes. The last byte is the version.
 const MAGIC: &[u8] = b"\xffcapsule\x01";
 const ID_DOMAIN: &[u8] = b"althing capsule id v1";
 
@@ -45,10 +45,10 @@ pub struct Link {
 }
 
 impl Link {
-    /// An encoded link, in bytes.
+    /// The size of an encoded link, in bytes.
     pub const BYTES: usize = 32 + 16 + 8 + 1;
 
-    /// The links, one behind the other.
+    /// Encodes and concatenates the links.
     pub fn encode_all(links: &[Self]) -> Vec<u8> {
         let mut out = Vec::with_capacity(links.len() * Self::BYTES);
         for link in links {
@@ -60,7 +60,7 @@ impl Link {
         out
     }
 
-    /// None if the last link is cut.
+    /// Returns `None` if the last link is truncated.
     pub fn decode_all(bytes: &[u8]) -> Option<Vec<Self>> {
         let decode = |bytes: &[u8]| {
             let (name, rest) = bytes.split_first_chunk()?;
@@ -118,8 +118,8 @@ pub fn is_reserved(path: &str) -> bool {
     crate::is_prefix(b"/.althing", path.as_bytes()) || attached(path).is_some()
 }
 
-/// Whether a policy holds at `path`. No transform runs on a pinned module, so modules cannot form a cycle. The
-/// mark of a folder has no bytes.
+/// Whether policies apply at `path`. No transform runs on a pinned module, so modules cannot form a cycle. A folder
+/// marker has no content.
 pub fn has_policy(path: &str) -> bool {
     !is_reserved(path) && !path.ends_with('/')
 }
@@ -135,7 +135,7 @@ pub fn called(outer: &v1::Instruction) -> Option<v1::CapsulesCall> {
     is_call.then(|| decode("args of sys", &outer.args).ok())?
 }
 
-/// Runs a transaction whose keys may lie in a mount.
+/// Runs a transaction whose keys may be inside a mount.
 pub fn write(txn: &v1::Txn) -> v1::Instruction {
     instruction(WRITE, txn)
 }

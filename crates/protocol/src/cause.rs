@@ -181,7 +181,7 @@ mod tests {
     }
 
     #[test]
-    fn the_name_that_a_member_sends_counts_more_than_its_words() {
+    fn the_cause_name_takes_precedence_over_the_reason_text() {
         for cause in UnfitCause::ALL {
             assert_eq!(UnfitCause::received(cause.name(), "its disk has stopped"), cause);
         }

@@ -4,8 +4,8 @@ use crate::{Error, PublicKey, Result, SecretKey};
 
 const CERTIFICATE_DOMAIN: &[u8] = b"althing certificate v1\0";
 
-/// That a node uses a certificate, in DER. A client that knows the node's key needs no authority to trust it,
-/// and a new certificate needs nothing but a new signature.
+/// A node's claim that it uses this DER certificate. A client that knows the node's key can trust it without a CA, and
+/// rotating the certificate only needs a new signature.
 #[derive(Clone, Copy, Debug)]
 pub struct CertificateClaim<'a>(pub &'a [u8]);
 
@@ -18,7 +18,7 @@ impl CertificateClaim<'_> {
     /// Checks by ZIP-215 rules that `node` signed it.
     ///
     /// # Errors
-    /// `denied` when it did not.
+    /// `denied` if the signature is invalid.
     pub fn verify(&self, node: &PublicKey, signature: &[u8]) -> Result<()> {
         let refused = || Error::denied(format!("certificate: not signed by node {node}"));
         if node.has_signed(&self.message(), signature) { Ok(()) } else { Err(refused()) }

@@ -31,7 +31,7 @@ pub fn next_result_chain(previous: &Hash, index: u64, result: &[u8]) -> Hash {
     link(&RESULT_CHAIN, previous, index, result)
 }
 
-/// Chain over the steps of an actor before the first one: it names the actor.
+/// The initial value of an actor's step chain, derived from its id.
 pub fn actor_chain_start(actor: &str) -> Hash {
     Hash(*Hasher::new_from_context_key(&ACTOR_CHAIN).update(actor.as_bytes()).finalize().as_bytes())
 }

@@ -1,4 +1,4 @@
-//! What voters sign: the values that every node must have found at an index.
+//! Checkpoints: the values that every node must have computed at an index, signed by voters.
 
 use crate::{Error, Hash, PublicKey, RealmId, Result, SecretKey, v1};
 use ed25519_zebra::{Signature, VerificationKey};
@@ -8,7 +8,7 @@ const CHECKPOINT_DOMAIN: &[u8] = b"althing checkpoint v1\0";
 /// The three values of a checkpoint.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct CheckpointValues {
-    /// The entry they hold after.
+    /// The index of the last entry covered.
     pub index: u64,
     /// Chain over entries.
     pub entry_chain: Hash,
@@ -19,13 +19,13 @@ pub struct CheckpointValues {
 }
 
 impl CheckpointValues {
-    /// Vouches for them in `realm`.
+    /// Signs the values for `realm`.
     pub fn sign(&self, realm: &RealmId, key: &SecretKey) -> v1::CheckpointSignature {
         let signature = key.sign(&self.message(realm)).to_vec();
         v1::CheckpointSignature { node: key.public().0.to_vec(), signature }
     }
 
-    /// Checks a signature by ZIP-215 rules; the node whose it is.
+    /// Verifies a signature by ZIP-215 rules, and returns the node that signed.
     ///
     /// # Errors
     /// `invalid` when it is malformed, `denied` when it is not that node's or signs something else.
@@ -62,7 +62,7 @@ impl CheckpointValues {
         [CHECKPOINT_DOMAIN, &realm.0, &index, entries, results, state].concat()
     }
 
-    /// As an entry of the log carries them.
+    /// Builds the checkpoint message for a log entry.
     pub fn with(&self, signatures: Vec<v1::CheckpointSignature>) -> v1::Checkpoint {
         v1::Checkpoint {
             index: self.index,

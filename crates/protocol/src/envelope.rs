@@ -1,4 +1,4 @@
-//! What an author signs, and how a node checks it.
+//! Signing and verifying envelopes.
 //!
 //! The error texts of this module are part of outcomes, so they are frozen.
 
@@ -100,9 +100,9 @@ pub fn verify(envelope: &v1::Envelope, author: &PublicKey) -> Result<()> {
     if is_signed { Ok(()) } else { Err(refused()) }
 }
 
-/// Checks many signatures at once, at about half the price each. `rng` blinds the batch.
+/// Verifies signatures in a batch, at about half the cost each. `rng` blinds the batch.
 ///
-/// ZIP-215 rules: the verdict for each is the one [`verify`] gives.
+/// Under ZIP-215 rules, each result matches that of [`verify`].
 pub fn verify_all(
     envelopes: &[(&v1::Envelope, PublicKey)],
     rng: impl rand_core::CryptoRng,

@@ -1,4 +1,4 @@
-//! One vocabulary of errors for every surface.
+//! The error type shared by all APIs.
 
 use crate::{Cause, limits, released, v1};
 use serde_json::{Value, json};
@@ -7,7 +7,7 @@ use std::fmt;
 /// `Result` with our [`Error`].
 pub type Result<T, E = Error> = std::result::Result<T, E>;
 
-/// What kind of thing went wrong: what a program can act on.
+/// The category of an error, for programs to act on.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, serde::Serialize, serde::Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Kind {
@@ -21,13 +21,13 @@ pub enum Kind {
     Conflict,
     /// A limit on use is reached; later it may work.
     Exhausted,
-    /// A contract of an actor refused.
+    /// An actor's contract was violated.
     ContractViolation,
     /// A guest trapped or returned an error.
     GuestFailed,
-    /// The node cannot serve this now; another one, or later, may.
+    /// The node cannot serve the request now. Retry later, or on another node.
     Unavailable,
-    /// A defect of ours.
+    /// A bug in Althing.
     Internal,
 }
 
@@ -45,7 +45,7 @@ impl Kind {
         Self::Internal,
     ];
 
-    /// The name on every surface.
+    /// The name used in all APIs.
     pub fn name(self) -> &'static str {
         match self {
             Self::Invalid => "invalid",
@@ -71,9 +71,9 @@ impl fmt::Display for Kind {
 #[derive(Clone, Debug, Eq, thiserror::Error)]
 #[error("{kind}: {message}")]
 pub struct Error {
-    /// What a program can act on.
+    /// The machine-readable category.
     pub kind: Kind,
-    /// What a person can act on.
+    /// The human-readable message.
     pub message: String,
     /// When to try again, in milliseconds.
     pub retry_after_ms: Option<u64>,
@@ -102,7 +102,7 @@ macro_rules! constructors {
 }
 
 impl Error {
-    /// An error; its text is cut at [`limits::ERROR_TEXT_BYTES_MAX`].
+    /// Creates an error, truncating its text to [`limits::ERROR_TEXT_BYTES_MAX`].
     pub fn new(kind: Kind, message: impl Into<String>) -> Self {
         let mut message = message.into();
         if message.len() > limits::ERROR_TEXT_BYTES_MAX {
@@ -111,7 +111,8 @@ impl Error {
         Self { kind, message, retry_after_ms: None, cause: None }
     }
 
-    /// An error from another process or from the log. Released nodes and outcomes name no `cause`, so their words give it.
+    /// An error from another process or from the log. Released nodes and outcomes carry no `cause`, so it is inferred
+    /// from the message.
     pub fn received(kind: Kind, message: impl Into<String>, cause: Option<&str>) -> Self {
         let error = Self::new(kind, message);
         let cause = match cause {
@@ -162,7 +163,7 @@ impl Error {
         self.message.contains(thing)
     }
 
-    /// The document in which HTTP, `--json` and extensions get an error: `{"error": {"kind", "message", ...}}`.
+    /// The JSON form used by HTTP, `--json` and extensions: `{"error": {"kind", "message", ...}}`.
     pub fn to_json(&self) -> Value {
         let mut fields = json!({ "kind": self.kind, "message": self.message });
         if let Some(ms) = self.retry_after_ms {
@@ -271,13 +272,13 @@ mod tests {
     }
 
     #[test]
-    fn a_name_in_front_keeps_the_kind_and_the_time_to_try_again() {
+    fn adding_a_subject_keeps_the_kind_and_retry_delay() {
         let error = Error::exhausted("is full").retry_after_ms(7).at("disk");
         assert_eq!(error, Error::exhausted("disk: is full").retry_after_ms(7));
     }
 
     #[test]
-    fn the_cause_survives_other_words_and_is_in_the_json() {
+    fn the_cause_survives_rewording_and_appears_in_json() {
         let error = Error::exhausted("no room").because(Cause::DiskFull).at("upload");
         let fields =
             json!({"kind": "exhausted", "message": "upload: no room", "cause": "disk-full"});
@@ -285,7 +286,7 @@ mod tests {
     }
 
     #[test]
-    fn a_named_cause_counts_more_than_the_words() {
+    fn an_explicit_cause_takes_precedence_over_the_message() {
         let cause = |name| Error::received(Kind::Conflict, "lease /a: is held", name).cause;
         assert_eq!(cause(None), Some(Cause::LeaseConflict));
         assert_eq!(cause(Some("disk-full")), Some(Cause::DiskFull));
@@ -293,7 +294,7 @@ mod tests {
     }
 
     #[test]
-    fn a_long_text_is_cut_at_a_character() {
+    fn a_long_message_is_truncated_at_a_char_boundary() {
         let error = Error::invalid("ä".repeat(limits::ERROR_TEXT_BYTES_MAX));
         assert_eq!(error.message.len(), limits::ERROR_TEXT_BYTES_MAX);
     }

@@ -1,15 +1,15 @@
-//! The reach of a grant, and the grants that keep a path private.
+//! The scope of a grant, and the grants that keep a path private.
 //!
-//! An exclusive grant reserves its path only while it lasts. So a private path also has a *reservation*: an exclusive
-//! grant without end, to a subject that never acts. Every released node obeys it.
+//! An exclusive grant reserves its path only until it expires. So a private path also has a *reservation*: a permanent
+//! exclusive grant to a subject that never acts. Every released node honours it.
 
 use crate::{RequiredGrant, is_prefix, v1::Grant};
 
 /// The subject of reservations. `sys` acts only in the name of an author, and no other program can have its id.
 pub const NOBODY: &str = "program:sys";
-/// A grant that names this method also shows the past from before the grant. `*` does not include it.
+/// A grant that names this method also gives access to history from before the grant. `*` does not include it.
 pub const PAST: &str = "past";
-/// A grant that names this method shows no past at all. `*` does not include it.
+/// A grant that names this method gives no access to history. `*` does not include it.
 pub const PRESENT: &str = "present";
 /// A grant of this method to [`NOBODY`] marks, by its id, the entry that opened a private path.
 pub const OPENED: &str = "opened";
@@ -22,13 +22,13 @@ impl Grant {
 
     /// Whether the grant is for this method, at whatever path.
     pub fn is_for(&self, program: &str, method: &str) -> bool {
-        // Each instruction comes here several times, and a short text splits faster as bytes.
+        // This runs several times per instruction, and short strings split faster as bytes.
         let mut own = self.method.as_bytes().split(|byte| *byte == b'|');
         (self.program == "*" || self.program == program)
             && own.any(|own| own == b"*" || own == method.as_bytes())
     }
 
-    /// Whether `need` lies within the grant. An exclusive grant may still reserve it for others.
+    /// Whether the grant covers `need`. An exclusive grant may still reserve the path for others.
     pub fn covers(&self, need: &RequiredGrant) -> bool {
         self.is_for(&need.program, &need.method) && is_prefix(&self.prefix, &need.path)
     }
@@ -38,7 +38,7 @@ impl Grant {
         self.exclusive && self.subject == NOBODY
     }
 
-    /// Whether the grant reserves without end all that `other` reserves.
+    /// Whether the grant permanently reserves everything that `other` reserves.
     fn outlasts(&self, other: &Self) -> bool {
         self.exclusive
             && self.expires_us == 0
@@ -47,7 +47,8 @@ impl Grant {
     }
 }
 
-/// The reservations that `grants` lack, if no path may open when the grants with the ids `ending` are gone.
+/// The reservations to add to `grants` so that private paths stay private once the grants with the ids `ending` are
+/// gone.
 pub fn reservations(grants: &[(u64, Grant)], ending: &[u64], now_us: u64) -> Vec<Grant> {
     let part =
         |ends| grants.iter().filter(move |(id, _)| ending.contains(id) == ends).map(|(_, it)| it);
@@ -67,7 +68,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_a_lasting_grant_of_all_methods_spares_a_reservation() {
+    fn only_a_permanent_grant_of_all_methods_makes_a_reservation_unnecessary() {
         let grant = |method: &str, expires_us| Grant {
             subject: "role:ann".into(),
             program: "sys".into(),

@@ -1,11 +1,10 @@
-//! A voter's signature at its newest entry: the realm's log came so far, and with these results.
+//! A voter's signed statement of its newest entry and the results up to it.
 
 use crate::{Error, Hash, PublicKey, RealmId, Result, SecretKey};
 
 const HEAD_DOMAIN: &[u8] = b"althing head v1\0";
 
-/// Both chains after an entry. Unlike a checkpoint, a head is there at each moment, and says nothing about the
-/// state.
+/// Both chains after an entry. Unlike a checkpoint, a head is always available, and does not cover the state.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Head {
     /// The last entry in the chains.
@@ -25,7 +24,7 @@ impl Head {
     /// Checks by ZIP-215 rules that `node` signed it for `realm`.
     ///
     /// # Errors
-    /// `denied` when it did not.
+    /// `denied` if the signature is invalid.
     pub fn verify(&self, realm: &RealmId, node: &PublicKey, signature: &[u8]) -> Result<()> {
         let refused = || {
             Error::denied(format!("chains of entry {}: node {node} did not sign them", self.index))

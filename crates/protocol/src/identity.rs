@@ -94,7 +94,7 @@ impl PublicKey {
 pub struct SecretKey(ed25519_zebra::SigningKey);
 
 impl SecretKey {
-    /// The key of a 32-byte seed (RFC 8032). Randomness is the caller's business.
+    /// Derives the key from a 32-byte seed (RFC 8032). The caller supplies the randomness.
     pub fn from_seed(seed: &[u8; 32]) -> Self {
         Self((*seed).into())
     }
@@ -104,7 +104,7 @@ impl SecretKey {
         Zeroizing::new(self.0.into())
     }
 
-    /// The public half.
+    /// The public key.
     pub fn public(&self) -> PublicKey {
         PublicKey(ed25519_zebra::VerificationKeyBytes::from(&self.0).into())
     }

@@ -208,12 +208,12 @@ pub mod sys {
         instruction("activate", args)
     }
 
-    /// Runs an image that was active before from this entry on.
+    /// Reactivates an earlier image, starting with this entry.
     pub fn rollback(args: &v1::Rollback) -> v1::Instruction {
         instruction("rollback", args)
     }
 
-    /// Lets a program refuse calls and queries.
+    /// Makes a program reject calls and queries.
     pub fn disable(program: impl Into<String>) -> v1::Instruction {
         instruction("disable", &v1::ProgramName { program: program.into() })
     }
@@ -223,7 +223,7 @@ pub mod sys {
         instruction("enable", &v1::ProgramName { program: program.into() })
     }
 
-    /// Deletes some keys of a disabled program; with the last of them the program itself.
+    /// Deletes a batch of a disabled program's keys, and the program itself once none are left.
     pub fn remove(program: impl Into<String>) -> v1::Instruction {
         instruction("remove", &v1::ProgramName { program: program.into() })
     }
@@ -238,7 +238,7 @@ pub mod sys {
         instruction("member_invite", args)
     }
 
-    /// Takes an invitation back; `invite` is its public key.
+    /// Revokes an invitation. `invite` is its public key.
     pub fn member_uninvite(invite: &PublicKey) -> v1::Instruction {
         instruction("member_uninvite", &v1::MemberUninvite { invite: invite.0.to_vec() })
     }
@@ -254,7 +254,7 @@ pub mod sys {
         instruction("member_set", args)
     }
 
-    /// Says where the author, a member, is reached, and what it has.
+    /// Reports the signing member's address and labels.
     pub fn member_report(args: &v1::MemberReport) -> v1::Instruction {
         instruction("member_report", args)
     }
@@ -264,8 +264,8 @@ pub mod sys {
         instruction("member_remove", &v1::MemberId { id })
     }
 
-    /// Gives a member the label `lose_files`, in place of those that it was given. A node lets a removal in the same
-    /// batch pass without checking the member's files, and the log shows who asked for that.
+    /// Replaces a member's assigned labels with `lose_files`. A node then accepts a removal in the same batch without
+    /// checking the member's files, and the log records who requested it.
     pub fn member_lose_files(id: u64) -> v1::Instruction {
         let labels = vec![v1::Label { name: "lose_files".into(), value: "true".into() }];
         member_set(&v1::MemberSet { id, given: Some(v1::Labels { labels }), ..Default::default() })
@@ -276,7 +276,7 @@ pub mod sys {
         instruction("member_leave", &v1::MemberLeave {})
     }
 
-    /// Raises the number of the semantics. With `anyway`, learners that cannot follow stay behind.
+    /// Raises the semantics version. With `anyway`, learners that cannot run it are left behind.
     pub fn semantics(to: u32, anyway: bool) -> v1::Instruction {
         instruction("semantics", &v1::Semantics { to, anyway })
     }

@@ -40,7 +40,7 @@ pub fn claim(args: &v1::JobClaim) -> v1::Instruction {
     instruction(CLAIM, args)
 }
 
-/// Moves the end of a job's lease ahead.
+/// Extends a job's lease.
 pub fn renew(args: &v1::JobHeld) -> v1::Instruction {
     instruction("jobs.renew", args)
 }
@@ -50,7 +50,7 @@ pub fn progress(args: &v1::JobProgress) -> v1::Instruction {
     instruction("jobs.progress", args)
 }
 
-/// Writes the result of a job and ends the job, both or neither.
+/// Atomically writes a job's result and completes the job.
 pub fn complete(args: &v1::JobComplete) -> v1::Instruction {
     instruction("jobs.complete", args)
 }
@@ -85,7 +85,7 @@ pub fn unschedule(name: impl Into<String>) -> v1::Instruction {
     instruction("jobs.unschedule", &v1::JobScheduleName { name: name.into() })
 }
 
-/// The path of the package that a worker runs if `job_type` is none of its host commands.
+/// The path of the package that a worker runs if `job_type` is not one of its host commands.
 pub fn package_path(job_type: &str) -> String {
     if job_type.starts_with('/') { job_type.to_owned() } else { format!("{TASKS}/{job_type}") }
 }
@@ -93,7 +93,7 @@ pub fn package_path(job_type: &str) -> String {
 /// A worker gives itself this label while it fails each job of a type. The value is that type.
 pub const FAILING: &str = "failing";
 
-/// Whether the selector of a limit or a pause means jobs of this type with these requirements.
+/// Whether the selector of a limit or pause matches jobs with this type and these requirements.
 pub fn selects(selector: &str, job_type: &str, requires: &[v1::JobRequirement]) -> bool {
     match selector.split_once('=') {
         Some(("type", name)) => name == job_type,
@@ -110,7 +110,7 @@ impl v1::JobSpec {
         Self { job_type: job_type.into(), attempts: 3, backoff_us: 10_000_000, ..Self::default() }
     }
 
-    /// The grants of the author. A worker must not read for an author who may not read.
+    /// The grants that the author needs. A worker must not read data on behalf of an author who lacks access to it.
     pub fn needs(&self) -> Vec<RequiredGrant> {
         let at = |method, path: &String| RequiredGrant::new(SYS, method).at(path.as_str());
         let mut needs = vec![at(REQUEST, &self.job_type)];
@@ -174,7 +174,7 @@ impl fmt::Display for v1::JobRequirement {
 impl JobState {
     /// The states of a job that has not ended.
     pub const OPEN: [Self; 4] = [Self::Queued, Self::Delayed, Self::Blocked, Self::Running];
-    /// The three ends of a job.
+    /// The three terminal states.
     pub const ENDS: [Self; 3] = [Self::Done, Self::Dead, Self::Cancelled];
 
     /// Whether a job in this state has not ended.
@@ -182,7 +182,7 @@ impl JobState {
         Self::OPEN.contains(&self)
     }
 
-    /// The word for the state. When a job enters the state, `sys` emits the event `jobs.WORD`.
+    /// The state's name. When a job enters the state, `sys` emits the event `jobs.NAME`.
     pub fn word(self) -> &'static str {
         match self {
             Self::Queued => "queued",

@@ -1,8 +1,7 @@
-//! What `althing invite` prints and `althing join` takes: one line of text.
+//! Join tokens: one line of text, printed by `althing invite` and passed to `althing join`.
 //!
-//! `althing-join-1.` and base64url, without padding, of an encoded [`JoinToken`](v1::JoinToken) with
-//! four bytes of its hash behind it: a token that lost or changed a character on its way is told
-//! apart from one that is not valid any more.
+//! The format is `althing-join-1.` followed by the unpadded base64url of an encoded [`JoinToken`](v1::JoinToken) and
+//! four bytes of its hash. The checksum distinguishes a corrupted token from one that is no longer valid.
 
 use crate::{Error, PublicKey, RealmId, Result, SecretKey, check_address, limits, strict, v1};
 use data_encoding::BASE64URL_NOPAD;
@@ -19,7 +18,7 @@ const CHECKSUM_BYTES: usize = 4;
 pub struct Contact {
     /// `HOST:PORT` at which it is reached.
     pub address: String,
-    /// Its key: who answers must have it.
+    /// The key that the peer must prove it holds.
     pub key: PublicKey,
 }
 
@@ -46,12 +45,12 @@ pub struct JoinToken {
 }
 
 impl JoinToken {
-    /// The invitation that `sys` knows.
+    /// The public key that identifies the invitation in `sys`.
     pub fn invite(&self) -> PublicKey {
         self.secret.public()
     }
 
-    /// What makes the machine with the key `node` a member; anybody may submit it, nobody can change
+    /// Builds the signed join request for the machine with the key `node`. Anyone can submit it, but no one can alter
     /// it.
     pub fn join(&self, node: &PublicKey, address: &str, labels: Vec<v1::Label>) -> v1::MemberJoin {
         let join = v1::MemberJoin {
@@ -64,7 +63,7 @@ impl JoinToken {
         join.signed(&self.realm, &self.secret)
     }
 
-    /// The text. Who has it can join.
+    /// The token as text. Anyone who has it can join.
     pub fn text(&self) -> Zeroizing<String> {
         let mut token = v1::JoinToken {
             realm: self.realm.0.to_vec(),
@@ -82,7 +81,7 @@ impl JoinToken {
 impl FromStr for JoinToken {
     type Err = Error;
 
-    /// Reads a token, with blanks around it or without. No error repeats the token: it is a secret.
+    /// Parses a token, ignoring surrounding whitespace. Errors never include the token, because it is secret.
     fn from_str(text: &str) -> Result<Self> {
         let refused = |why: &str| {
             Error::invalid(format!(

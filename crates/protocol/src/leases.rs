@@ -17,12 +17,12 @@ pub fn need(name: &str) -> RequiredGrant {
     RequiredGrant::new(SYS, HOLD).at(name)
 }
 
-/// Takes a name that nobody holds.
+/// Acquires a lease on a free name.
 pub fn acquire(args: &v1::LeaseAcquire) -> v1::Instruction {
     instruction("leases.acquire", args)
 }
 
-/// Moves the end of a lease ahead.
+/// Extends a lease.
 pub fn renew(args: &v1::LeaseHeld) -> v1::Instruction {
     instruction("leases.renew", args)
 }
@@ -38,7 +38,7 @@ pub fn txn(args: &v1::LeaseTxn) -> v1::Instruction {
 }
 
 /// # Errors
-/// `invalid`, if no lease may last `ttl_us`.
+/// `invalid` if `ttl_us` is out of range.
 pub fn check_ttl(ttl_us: u64) -> Result<()> {
     if (limits::LEASE_US_MIN..=limits::LEASE_US_MAX).contains(&ttl_us) {
         return Ok(());
@@ -53,7 +53,7 @@ impl v1::Lease {
         Self { holder: holder.0.to_vec(), fence: index, ttl_us, ends_us }
     }
 
-    /// Moves the end ahead of `now_us`.
+    /// Extends the lease to one TTL after `now_us`.
     pub fn renew(&mut self, now_us: u64) {
         self.ends_us = now_us.saturating_add(self.ttl_us);
     }

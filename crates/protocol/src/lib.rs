@@ -1,4 +1,4 @@
-//! What every part of Althing agrees on: messages, identities, signatures, limits, errors.
+//! Definitions shared by all of Althing: messages, identities, signatures, limits and errors.
 //!
 //! No I/O, no clock, no randomness. The bytes are described in `docs/formats.md`.
 
@@ -60,14 +60,14 @@ pub use strict::decode;
 pub use text::{file_error, if_exists, parser_words, read_text, text_of};
 pub use tls::tls_failure;
 
-/// The custom section of a component in which a contract says what its calls and queries take, as JSON.
+/// The custom section in which a contract describes the arguments of its calls and queries, as JSON.
 pub const DESCRIPTION_SECTION: &str = "althing:description";
 
-/// The highest number of the semantics that this binary runs. A number fixes every outcome: methods,
-/// texts of errors, engine features, fuel table, limits.
+/// The highest semantics version that this binary supports. A version determines every outcome: methods, error texts,
+/// engine features, fuel table and limits.
 pub const SEMANTICS: u32 = 2;
 
-/// The lowest number of the semantics. This binary runs every number from here to [`SEMANTICS`].
+/// The lowest semantics version. This binary supports every version from here to [`SEMANTICS`].
 pub const SEMANTICS_FIRST: u32 = 1;
 
 /// Version of the formats that are signed and stored.

@@ -1,4 +1,4 @@
-//! Everything an author, a client or a guest can make grow, with its limit. Units come last.
+//! Limits on everything that an author, client or guest can grow. Units come last.
 
 use crate::{Error, Result};
 use std::{fmt::Display, ops::RangeInclusive};
@@ -13,7 +13,7 @@ pub const ENVELOPE_BYTES_MAX: usize = 4 << 20;
 pub const KEY_BYTES_MAX: usize = 4 << 10;
 /// A value, in bytes.
 pub const VALUE_BYTES_MAX: usize = 1 << 20;
-/// A value as stored: with the revisions that `sys` keeps before it, in bytes.
+/// A stored value, including the revisions that `sys` prepends, in bytes.
 pub const STORED_VALUE_BYTES_MAX: usize = VALUE_BYTES_MAX + (1 << 10);
 /// Keys and values that one instruction may write, in bytes.
 pub const SCOPE_WRITES_BYTES_MAX: usize = 64 << 20;
@@ -35,9 +35,9 @@ pub const SCAN_PAIRS_MAX: usize = 1_000;
 pub const SCAN_BYTES_MAX: usize = 1 << 20;
 /// Keys that one call of `delete-prefix` deletes.
 pub const DELETE_PREFIX_KEYS_MAX: usize = 10_000;
-/// Programs that may be nested below the one an instruction names, each called by the one above.
+/// Depth of nested program calls below an instruction's own program.
 pub const CALL_DEPTH_MAX: u32 = 8;
-/// Conditions, and operations a branch, of a transaction.
+/// Conditions in a transaction, and operations in each branch.
 pub const TXN_OPS_MAX: usize = 128;
 /// Outcomes kept per session, so the largest distance between the sequence numbers in flight.
 pub const SESSION_WINDOW: u64 = 1_024;
@@ -47,11 +47,11 @@ pub const SESSIONS_PER_AUTHOR_MAX: usize = 64;
 pub const SESSION_LABEL_BYTES_MAX: usize = 128;
 /// Grants and role memberships in a realm, each.
 pub const GRANTS_MAX: usize = 4_096;
-/// Members that a realm has in all its life: those that are removed count, for no id comes back.
+/// Members over a realm's lifetime. Removed members count, because ids are never reused.
 pub const MEMBERS_MAX: usize = 1_024;
 /// Voters at a time: a write waits for more than half of them.
 pub const VOTERS_MAX: usize = 9;
-/// A member's leader priority until somebody sets it: there is room above and below.
+/// The default leader priority, which leaves room above and below.
 pub const PRIORITY_DEFAULT: u32 = 100;
 /// Invitations that are neither used nor expired.
 pub const INVITES_MAX: usize = 64;
@@ -65,7 +65,7 @@ pub const LABEL_NAME_BYTES_MAX: usize = 64;
 pub const LABEL_VALUE_BYTES_MAX: usize = 128;
 /// Members that a join token names.
 pub const JOIN_CONTACTS_MAX: usize = 8;
-/// Nodes that an access token names: there are no more voters.
+/// Nodes listed in an access token: enough for all voters.
 pub const ACCESS_CONTACTS_MAX: usize = VOTERS_MAX;
 /// An access token's text, in bytes.
 pub const ACCESS_TOKEN_BYTES_MAX: usize = 8 << 10;
@@ -73,25 +73,25 @@ pub const ACCESS_TOKEN_BYTES_MAX: usize = 8 << 10;
 pub const JOIN_TOKEN_BYTES_MAX: usize = 8 << 10;
 /// Programs in a realm.
 pub const PROGRAMS_MAX: usize = 1_024;
-/// Images kept of a program, besides the active and the staged one: what it can be rolled back to.
+/// Images kept per program for rollback, besides the active and staged ones.
 pub const PROGRAM_VERSIONS_MAX: usize = 8;
 /// Publishers of a program.
 pub const PUBLISHERS_MAX: usize = 16;
-/// Keys that one instruction deletes of a program that is removed.
+/// Keys deleted per instruction when removing a program.
 pub const REMOVE_KEYS_MAX: usize = 10_000;
-/// Keys and values that one instruction reads and deletes of a program that is removed, in bytes.
+/// Keys and values read and deleted per instruction when removing a program, in bytes.
 pub const REMOVE_BYTES_MAX: usize = 16 << 20;
 /// A component, in bytes.
 pub const IMAGE_BYTES_MAX: usize = 64 << 20;
-/// What a contract says of its calls and queries, in bytes.
+/// A contract's description of its calls and queries, in bytes.
 pub const DESCRIPTION_BYTES_MAX: usize = 256 << 10;
 /// One chunk of an upload, in bytes.
 pub const CHUNK_BYTES_MAX: usize = 1 << 20;
-/// Fuel of a call that its manifest says nothing about.
+/// Fuel per call if the manifest sets none.
 pub const FUEL_DEFAULT: u64 = 50_000_000;
 /// Fuel of one call, at most: under a second on the slowest board we support.
 pub const FUEL_MAX: u64 = 500_000_000;
-/// Linear memory of a call that its manifest says nothing about, in bytes.
+/// Linear memory per call if the manifest sets none, in bytes.
 pub const GUEST_MEMORY_BYTES_DEFAULT: u64 = 64 << 20;
 /// Linear memory of one call, at most, in bytes.
 pub const GUEST_MEMORY_BYTES_MAX: u64 = 256 << 20;
@@ -110,44 +110,41 @@ pub const ACTORS_MAX: u64 = 1_000_000;
 pub const ACTOR_STATE_BYTES_MAX: usize = 512 << 10;
 /// A message to an actor as canonical JSON, in bytes.
 pub const ACTOR_MESSAGE_BYTES_MAX: usize = 64 << 10;
-/// Messages that one handling of a message may send.
+/// Messages that an actor may send while handling one message.
 pub const ACTOR_SENDS_MAX: usize = 64;
 /// The same, in bytes of ids and messages.
 pub const ACTOR_SENDS_BYTES_MAX: usize = 256 << 10;
 /// Messages that wait for one actor.
 pub const ACTOR_WAITING_MAX: u64 = 1_024;
-/// Messages that may wait for an actor that is to answer at once.
+/// Messages that may already be queued when an actor receives a synchronous request.
 pub const ACTOR_REQUEST_WAITING_MAX: u64 = 64;
-/// Messages that wait for the actors of one program. It never has more of them, nor more bytes of them,
-/// than there is room left in the realm: so there is always room for those of others.
+/// Messages queued for one program's actors. A program also never queues more messages or bytes than remain free in the
+/// realm, so there is always room for other programs.
 pub const PROGRAM_WAITING_MAX: u64 = 16_384;
 /// Messages that wait in a realm.
 pub const ACTORS_WAITING_MAX: u64 = 262_144;
 /// The same, in bytes.
 pub const ACTORS_WAITING_BYTES_MAX: u64 = 64 << 20;
-/// Fuel that costs a program one turn of the queue of actors: so much more that its next place is behind.
+/// Fuel that counts as one turn in the actor queue. Each such amount delays the program's next slot by a turn.
 pub const ACTOR_TURN_FUEL: u64 = 10_000_000;
-/// Messages in a row of which each made an actor send the next: a chain that is to go on for ever
-/// wants a timer.
+/// Length of a chain in which each message triggers the next. An endless chain needs a timer.
 pub const ACTOR_HOPS_MAX: u32 = 1_024;
-/// Messages that one message may cause, each made by an actor that got one of them. Those that are sent at
-/// once share what is left.
+/// Messages that one message may cause, directly or indirectly. Messages sent together share the remaining budget.
 pub const ACTOR_CAUSED_MAX: u32 = 16_384;
 /// Dead letters that a realm keeps; the oldest go first.
 pub const ACTOR_LETTERS_MAX: u64 = 10_000;
-/// Those of them that are of one program; its oldest go first.
+/// Dead letters kept per program; the oldest go first.
 pub const PROGRAM_LETTERS_MAX: u64 = 2_000;
-/// States of an actor that are kept, to be rolled back to without being given. Those that upgrades made
-/// are kept beside them: one for each upgrade.
+/// Past states kept per actor, which a rollback can restore without the caller supplying them. One more state is kept
+/// for each upgrade.
 pub const ACTOR_STATES_KEPT: u64 = 32;
 /// Timers of one actor.
 pub const ACTOR_TIMERS_EACH_MAX: usize = 64;
-/// Timers of a realm. As with mail, a program never has more of them, nor more bytes, than there is room
-/// left.
+/// Timers in a realm. As with mail, a program never has more timers or bytes than remain free.
 pub const ACTOR_TIMERS_MAX: u64 = 16_384;
-/// Their messages, in bytes.
+/// Total size of timer messages, in bytes.
 pub const ACTOR_TIMERS_BYTES_MAX: u64 = 16 << 20;
-/// How long a timer that goes on waits at least when there was no room for its message, in microseconds.
+/// Minimum retry delay of a periodic timer when there was no room for its message, in microseconds.
 pub const ACTOR_TIMER_RETRY_US: u64 = 10_000_000;
 /// A timer's name, in bytes.
 pub const ACTOR_TIMER_BYTES_MAX: usize = 64;
@@ -157,23 +154,23 @@ pub const ACTOR_PERIOD_US_MIN: u64 = 100_000;
 pub const ACTOR_SUBSCRIPTIONS_MAX: u64 = 4_096;
 /// Actors that one event reaches.
 pub const ACTOR_SUBSCRIBERS_MAX: usize = 256;
-/// The prefix of the keys that an actor is told of, in bytes.
+/// The key prefix of a subscription, in bytes.
 pub const ACTOR_PREFIX_BYTES_MAX: usize = 3 << 10;
-/// Messages that the events and changed keys of one entry become.
+/// Messages generated from one entry's events and changed keys.
 pub const ENTRY_TOPIC_MESSAGES_MAX: usize = 4_096;
 /// The same, in bytes.
 pub const ENTRY_TOPIC_BYTES_MAX: usize = 16 << 20;
-/// Prefixes and subscriptions that are looked at for the events and changed keys of one entry.
+/// Prefix and subscription lookups for one entry's events and changed keys.
 pub const ENTRY_TOPIC_LOOKS_MAX: usize = 131_072;
-/// What an entry may write beyond the limit of its instructions, to note which subscriptions were not
-/// told of something, in bytes: enough for each of them.
+/// Extra bytes that an entry may write, beyond its instructions' limit, to record which subscriptions missed a message.
+/// Enough for all subscriptions.
 pub const ENTRY_NOTES_BYTES_MAX: usize = 32 << 20;
-/// Messages delivered behind the instructions of an entry.
+/// Messages delivered after an entry's instructions.
 pub const ENTRY_DELIVERIES_MAX: usize = 64;
-/// Fuel after which no more deliveries or migrations begin: behind the instructions of an entry, or in a
-/// tick. So they use at most this and one run more.
+/// Fuel budget for deliveries and migrations after an entry's instructions or in a tick. None starts once it is spent,
+/// so it is exceeded by at most one run.
 pub const DELIVERIES_FUEL_MAX: u64 = 200_000_000;
-/// Bytes of writes after which no more deliveries begin there, and no more migrations, each.
+/// The corresponding write budget in bytes, counted separately for deliveries and migrations.
 pub const DELIVERIES_WRITES_BYTES_MAX: usize = 16 << 20;
 /// Messages delivered by a tick.
 pub const TICK_DELIVERIES_MAX: usize = 256;
@@ -183,11 +180,11 @@ pub const TICK_FAMILIES_BYTES_MAX: usize = 8 << 20;
 pub const TICK_TIMERS_MAX: usize = 256;
 /// Bytes of writes after which a tick fires no more timers.
 pub const TICK_TIMERS_BYTES_MAX: usize = 4 << 20;
-/// Actors that one tick migrates, or looks after behind an upgrade.
+/// Actors that one tick migrates, or cleans up after an upgrade.
 pub const TICK_MIGRATIONS_MAX: usize = 256;
 /// Steps of a history that one call replays.
 pub const ACTOR_REPLAY_STEPS_MAX: usize = 1_000;
-/// Levels of a JSON text.
+/// Nesting depth of JSON.
 pub const JSON_DEPTH_MAX: usize = 64;
 
 /// The shortest lease, in microseconds.
@@ -215,7 +212,7 @@ pub const JOB_ATTEMPTS_MAX: u32 = 1_000;
 pub const JOB_BACKOFF_US_MAX: u64 = 6 * 3_600_000_000;
 /// The answer of a job, in bytes.
 pub const JOB_VALUE_BYTES_MAX: usize = 16 << 10;
-/// The printed text that the realm keeps of a job, and that one report carries, in bytes.
+/// A job's printed output, as stored by the realm or sent in one report, in bytes.
 pub const JOB_LOG_BYTES_MAX: usize = 16 << 10;
 /// The checkpoint of a job, in bytes.
 pub const JOB_CHECKPOINT_BYTES_MAX: usize = 256 << 10;
@@ -225,7 +222,7 @@ pub const JOBS_OPEN_MAX: u64 = 2_000_000;
 pub const JOBS_OPEN_BYTES_MAX: u64 = 1 << 30;
 /// Different sets of author, type and requirements among the open jobs. A claim reads them all.
 pub const JOB_LANES_MAX: u64 = 1_024;
-/// Jobs that a realm may keep of each end.
+/// Jobs that a realm may keep in each terminal state.
 pub const JOBS_KEPT_MAX: u64 = 1_000_000;
 /// Jobs that one claim takes.
 pub const CLAIM_JOBS_MAX: u32 = 128;
@@ -246,7 +243,7 @@ pub const SCHEDULE_MISSED_MAX: u32 = 1_000;
 /// A cron expression, in bytes: enough to list every value of every field.
 pub const CRON_BYTES_MAX: usize = 1 << 10;
 
-/// Gives `value` back, if it lies in `range`.
+/// Returns `value` if it is in `range`.
 ///
 /// # Errors
 /// `invalid`, naming `key` and the range.
@@ -260,7 +257,7 @@ pub fn within<T: PartialOrd + Display>(key: &str, value: T, range: RangeInclusiv
 /// As [`within`], for settings that may be absent.
 ///
 /// # Errors
-/// `invalid` for the first setting that lies outside its range.
+/// `invalid` for the first setting that is out of range.
 pub fn each_within<const N: usize>(
     settings: [(&str, Option<u64>, RangeInclusive<u64>); N],
 ) -> Result<()> {

@@ -1,4 +1,4 @@
-//! Members: their roles, what may be said of them, and how a machine proves that it was invited.
+//! Members: roles, addresses, labels, and how a machine proves that it was invited.
 //!
 //! Except in `from_str`, the error texts of this module are part of outcomes, so they are frozen.
 
@@ -12,10 +12,10 @@ pub const NODE_ROLE: &str = "node";
 const JOIN_DOMAIN: &[u8] = b"althing member join v1\0";
 
 impl v1::MemberRole {
-    /// The role that a message has as a number.
+    /// Converts a protobuf enum number to a role.
     ///
     /// # Errors
-    /// `invalid` when it is none.
+    /// `invalid` if the number is not a role.
     pub fn check(number: i32) -> Result<Self> {
         match Self::try_from(number) {
             Ok(role) if role != Self::Unspecified => Ok(role),
@@ -49,7 +49,7 @@ impl FromStr for v1::MemberRole {
 }
 
 impl v1::Member {
-    /// Whether it is a member still.
+    /// Whether it is still a member.
     pub fn is_current(&self) -> bool {
         self.removed == 0
     }
@@ -59,7 +59,7 @@ impl v1::Member {
         self.is_current() && self.role() == v1::MemberRole::Voter
     }
 
-    /// What it says of itself, and what others say, which counts more.
+    /// The member's self-reported labels, overridden by assigned ones.
     pub fn labels(&self) -> BTreeMap<&str, &str> {
         let both = self.labels.iter().chain(&self.given);
         both.map(|label| (label.name.as_str(), label.value.as_str())).collect()
@@ -73,8 +73,7 @@ impl v1::MemberJoin {
         Self { signature, ..self }
     }
 
-    /// Checks that who made this has the invitation's secret and made it for `realm`, by ZIP-215
-    /// rules.
+    /// Verifies by ZIP-215 rules that this was signed for `realm` with the invitation's secret key.
     ///
     /// # Errors
     /// `invalid` when a key is malformed, `denied` when the signature is not the invitation's.
@@ -263,7 +262,7 @@ mod tests {
     }
 
     #[test]
-    fn what_others_say_of_a_member_counts() {
+    fn assigned_labels_override_reported_ones() {
         let label = |name: &str, value: &str| v1::Label { name: name.into(), value: value.into() };
         let member = v1::Member {
             labels: vec![label("arch", "arm64"), label("gpu", "yes")],

@@ -5,7 +5,7 @@ use crate::{Error, Result};
 /// The only wildcard of grants: all subdomains of a host, as in `https://*.example.com`.
 const SUBDOMAINS: &str = "://*.";
 
-/// The prefix that a person means. A final `/*` means the folder, and `\*` is a star in a name.
+/// Parses a prefix typed by a user. A trailing `/*` means the folder, and `\*` is a literal star.
 ///
 /// # Errors
 /// `invalid` for any other star.
@@ -29,7 +29,7 @@ pub fn escape(prefix: &str) -> String {
     Vec::from_iter(prefix.split(SUBDOMAINS).map(|part| part.replace('*', r"\*"))).join(SUBDOMAINS)
 }
 
-/// Whether `prefix` has a star that matches only a star.
+/// Whether `prefix` contains a literal star.
 pub fn has_star(prefix: &str) -> bool {
     prefix.split(SUBDOMAINS).any(|part| part.contains('*'))
 }

@@ -1,4 +1,4 @@
-//! What a publisher signs: that an image is a version of a program.
+//! Publisher signatures, which certify an image as a version of a program.
 //!
 //! The error texts of this module are part of outcomes, so they are frozen.
 
@@ -7,7 +7,7 @@ use ed25519_zebra::{Signature, VerificationKey};
 
 const IMAGE_DOMAIN: &[u8] = b"althing image v1\0";
 
-/// What a publisher's signature says. It names no realm: a package is published once, for all.
+/// The claim that a publisher signs. It names no realm, because a package is published once for all realms.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct ImageClaim<'a> {
     /// Id of the program.
@@ -25,7 +25,7 @@ impl ImageClaim<'_> {
         v1::ImageSignature { publisher: key.public().0.to_vec(), signature }
     }
 
-    /// Checks a signature by ZIP-215 rules; the publisher whose it is.
+    /// Verifies a signature by ZIP-215 rules, and returns the publisher that signed.
     ///
     /// # Errors
     /// `invalid` when it is malformed, `denied` when it is not that publisher's or signs something else.
@@ -50,7 +50,7 @@ impl ImageClaim<'_> {
         }
     }
 
-    /// A program's id has no zero byte and an image 32 bytes, so no two claims share a message.
+    /// A program id contains no zero byte and an image hash is 32 bytes, so no two claims share a message.
     fn message(&self) -> Vec<u8> {
         let (program, version) = (self.program.as_bytes(), self.version.as_bytes());
         [IMAGE_DOMAIN, program, &[0], self.image.as_bytes(), version].concat()

@@ -1,8 +1,8 @@
-//! Recognises the texts of errors that come without a cause. No other code reads the words of a message.
+//! Infers the cause of an error from its text. No other code parses error messages.
 //!
-//! Two kinds of error have only words: outcomes in the log, which are frozen, and the answers of released nodes.
-//! Released nodes and command lines also search our answers for these phrases, so the code that writes one keeps it.
-//! A new cause needs an entry only if it refuses a signed envelope, because that answer has the form of an outcome.
+//! Two kinds of error carry no cause: outcomes in the log, which are frozen, and responses from released nodes.
+//! Released nodes and CLIs also search our responses for these phrases, so they must not be reworded. A new cause needs
+//! an entry here only if it rejects a signed envelope, because that response has the form of an outcome.
 
 use crate::{Cause, Error, Kind, PublicKey, UnfitCause};
 
@@ -30,7 +30,7 @@ pub fn cause(kind: Kind, message: &str) -> Option<Cause> {
         Kind::Conflict if has(": this realm runs semantics ") && has("` switches it") => {
             Cause::SemanticsTooOld
         }
-        // A guest's error is its own text, whatever phrases it has.
+        // A guest chooses its own error text, so phrases in it mean nothing.
         Kind::GuestFailed | Kind::ContractViolation => return None,
         _ if has("has another history") => Cause::OtherHistory,
         _ if has("belongs to no member that this node knows") => Cause::UnknownMember,
@@ -123,7 +123,7 @@ pub fn is_panic(error: &Error) -> bool {
     error.kind == Kind::GuestFailed && error.message.contains("trapped: unreachable code")
 }
 
-/// How people know the holder of a key.
+/// A readable name for the holder of a key.
 #[derive(Clone, Copy, Debug)]
 pub enum Holder<'a> {
     /// The token of this name.
@@ -148,7 +148,7 @@ pub fn naming_holder(refusal: Error, key: &PublicKey, holder: Holder<'_>) -> Err
     Error { message, ..refusal }
 }
 
-/// An error about an upload, with its `name` in place of the word `file`, by which a node calls every upload.
+/// Replaces `file`, the node's generic word for an upload, with `name` in an error.
 pub fn naming_upload(error: Error, name: &str) -> Error {
     match error.message.strip_prefix("file") {
         Some(rest) => error.reworded(format!("{name}{rest}")),

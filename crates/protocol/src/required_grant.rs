@@ -1,4 +1,4 @@
-//! What an author or a caller must be granted.
+//! The grant that an author or caller needs.
 
 use std::fmt;
 
@@ -20,19 +20,19 @@ pub struct RequiredGrant {
 pub type Need = RequiredGrant;
 
 impl RequiredGrant {
-    /// A need without a path.
+    /// Creates a requirement without a path.
     pub fn new(program: impl Into<String>, method: impl Into<String>) -> Self {
         Self { program: program.into(), method: method.into(), path: Vec::new() }
     }
 
-    /// The same need, at `path`.
+    /// Sets the path.
     pub fn at(mut self, path: impl Into<Vec<u8>>) -> Self {
         self.path = path.into();
         self
     }
 }
 
-/// Prefix by whole segments: `/a` reaches `/a` and `/a/b`, not `/ab`.
+/// Matches by whole segments: `/a` covers `/a` and `/a/b`, but not `/ab`.
 pub fn is_prefix(prefix: &[u8], path: &[u8]) -> bool {
     let Some(rest) = path.strip_prefix(prefix) else { return false };
     prefix.is_empty() || prefix.ends_with(b"/") || rest.is_empty() || rest.starts_with(b"/")

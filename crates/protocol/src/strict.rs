@@ -3,8 +3,8 @@
 use crate::{Error, Result};
 use prost::Message;
 
-/// Decodes `bytes` as `M`, refusing unknown fields and any encoding but the one we produce: what
-/// two nodes accept as the same message is the same bytes.
+/// Decodes `bytes` as `M`, rejecting unknown fields and any encoding other than ours, so that equal messages have equal
+/// bytes on every node.
 ///
 /// # Errors
 /// `invalid`, naming `what`.

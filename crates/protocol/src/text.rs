@@ -1,4 +1,4 @@
-//! Text files as people save them.
+//! Reads user-written text files in common encodings.
 
 use crate::{Cause, Error, Result};
 use std::{
@@ -8,8 +8,8 @@ use std::{
     path::Path,
 };
 
-/// The text of a file that a person saved: UTF-8 with or without a byte-order mark, or UTF-16, in which
-/// Windows PowerShell writes what `>` is given. `what` names the file in the error.
+/// Decodes a user's file: UTF-8 with or without a BOM, or UTF-16, which Windows PowerShell's `>` produces. `what` names
+/// the file in errors.
 ///
 /// # Errors
 /// `invalid` for any other encoding, with the remedy.
@@ -21,7 +21,7 @@ pub fn text_of(what: &str, bytes: Vec<u8>) -> Result<String> {
         [0xff, 0xfe, 0, 0, ..] | [0, 0, 0xfe, 0xff, ..] => return refused("but in UTF-32".into()),
         [0xff, 0xfe, body @ ..] => (true, body),
         [0xfe, 0xff, body @ ..] => (false, body),
-        // Text in UTF-16 without a mark; no text in UTF-8 has a zero byte.
+        // UTF-16 without a BOM. UTF-8 text contains no zero bytes.
         [first, 0, _, 0, ..] if *first != 0 => (true, bytes.as_slice()),
         [0, second, 0, _, ..] if *second != 0 => (false, bytes.as_slice()),
         _ => return utf8(bytes).or_else(refused),
@@ -40,13 +40,13 @@ pub fn text_of(what: &str, bytes: Vec<u8>) -> Result<String> {
 /// The text of a file that a person wrote.
 ///
 /// # Errors
-/// Those of the file system, and `invalid` where it is in an encoding that nobody can tell.
+/// File system errors; `invalid` if the encoding is not recognised.
 pub fn read_text(path: &Path) -> Result<String> {
     let bytes = fs::read(path).map_err(|e| file_error(path, &e))?;
     text_of(&path.display().to_string(), bytes)
 }
 
-/// The error of a file of this machine.
+/// Converts an I/O error on a local file.
 pub fn file_error(path: impl AsRef<Path>, error: &io::Error) -> Error {
     let message = format!("{}: {error}", path.as_ref().display());
     let error = match error.kind() {
@@ -58,7 +58,7 @@ pub fn file_error(path: impl AsRef<Path>, error: &io::Error) -> Error {
     error.because(Cause::LocalFile)
 }
 
-/// The result of an access to a file or folder; none if it is not there.
+/// Maps a not-found error to `None`.
 pub fn if_exists<T>(done: io::Result<T>) -> io::Result<Option<T>> {
     match done {
         Err(error) if error.kind() == ErrorKind::NotFound => Ok(None),
@@ -66,14 +66,14 @@ pub fn if_exists<T>(done: io::Result<T>) -> io::Result<Option<T>> {
     }
 }
 
-/// The words of a parser that has refused the typed `text`. They also name a character that web pages and word
-/// processors put in, because the refused line looks right.
+/// Formats a parse error for `text`. Also points out lookalike characters from web pages and word processors, because
+/// the rejected line looks correct.
 pub fn parser_words(text: &str, error: impl Display) -> String {
     let null = "cannot deserialize null into string; use Option<String>";
     let words = error.to_string().replace(null, "the value is missing; write one, or \"\"");
     let number = |rest: &str| rest.split(|c: char| !c.is_ascii_digit()).next()?.parse().ok();
     let blamed: Option<usize> = words.split("line ").skip(1).find_map(number);
-    // A parser of YAML may stumble in a later line. There, a string or a comment may have any character.
+    // A YAML parser may only fail on a later line. On other lines, strings and comments may contain any character.
     let suspects = text.lines().zip(1..).filter_map(|(line, at)| {
         let is_blamed = blamed == Some(at);
         let mut looked_at = line.chars().take_while(|c| is_blamed || !"\"'#".contains(*c));
@@ -119,7 +119,7 @@ mod tests {
     use proptest::prelude::*;
 
     #[test]
-    fn one_text_has_many_forms() {
+    fn decodes_utf8_and_utf16() {
         let text = "{\"name\": \"Käse 🧀\"}\r\n";
         let utf16 =
             |order: fn(u16) -> [u8; 2]| text.encode_utf16().flat_map(order).collect::<Vec<_>>();
@@ -152,7 +152,7 @@ mod tests {
     }
 
     #[test]
-    fn a_character_that_looks_right_is_named() {
+    fn a_lookalike_character_is_reported() {
         for (text, named) in [
             ("a\nb =\u{a0}1", "; line 2 has a no-break space, U+00A0; type a plain space"),
             ("a\u{2003}\nb = \"c”", "; line 2 has curly quotes, U+201D; type straight quotes (\")"),
@@ -165,7 +165,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn any_text_comes_back(text in "[^\0\u{feff}][^\0]*", other: Vec<u8>) {
+        fn any_text_round_trips(text in "[^\0\u{feff}][^\0]*", other: Vec<u8>) {
             prop_assert_eq!(text_of("x", text.clone().into_bytes()).unwrap(), text);
             let _ = text_of("x", other);
         }

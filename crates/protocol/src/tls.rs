@@ -1,7 +1,7 @@
 //! Failures of TLS in plain words.
 
-/// The reason and the remedy, if TLS has caused `error`. Neither repeats a name of the server.
-/// `trusted` is the place where a person gives certificates.
+/// Explains `error` and suggests a fix, if it is a TLS failure. Never includes the server's names. `trusted` says where
+/// the user configures certificates.
 pub fn tls_failure(error: &dyn std::error::Error, trusted: &str) -> Option<String> {
     // Each library wraps the error of rustls in its own way, but all of them show it in `Debug`.
     let names = format!("{error:?}");

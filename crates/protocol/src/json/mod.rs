@@ -12,16 +12,16 @@ use crate::{Error, Result, limits::JSON_DEPTH_MAX};
 use numbers::Integers;
 use serde_json::Value;
 
-/// Levels of an input around a message. With those of the message it is less than serde_json takes.
+/// Extra nesting allowed for the input that wraps a message. The total stays below serde_json's limit.
 const LEVELS_AROUND: usize = 32;
 
 /// The canonical form of the JSON `text`, which errors call `what`.
 ///
 /// # Errors
-/// `invalid` for what is not JSON, and for JSON that two readers could understand differently, as I-JSON
-/// (RFC 7493) has it: a key twice, an integer that no double is, a number beyond all doubles, a lone
-/// surrogate. And for more than [`JSON_DEPTH_MAX`] levels. Unlike there, texts may have noncharacters;
-/// a number with a point or an exponent stands for the nearest double, also when it is an integer.
+/// `invalid` for malformed JSON, nesting deeper than [`JSON_DEPTH_MAX`], and JSON that parsers could interpret
+/// differently according to I-JSON (RFC 7493): duplicate keys, integers that a double cannot represent, numbers outside
+/// the range of doubles, and lone surrogates. Unlike in I-JSON, strings may contain noncharacters. A number with a
+/// decimal point or exponent means the nearest double, even if it is an integer.
 pub fn canonical(what: &str, text: &[u8]) -> Result<Vec<u8>> {
     let mut form = Vec::with_capacity(text.len());
     write::form(&mut form, &read::strict(what, text, JSON_DEPTH_MAX, Integers::Doubles)?);
@@ -33,14 +33,14 @@ pub fn canonical(what: &str, text: &[u8]) -> Result<Vec<u8>> {
 /// # Errors
 /// As [`canonical`].
 pub fn canonical_value(what: &str, value: &Value) -> Result<Vec<u8>> {
-    // A value may be deeper, or have numbers, that its text must not have.
+    // A `Value` may have nesting or numbers that are not allowed in canonical JSON.
     canonical(what, value.to_string().as_bytes())
 }
 
 /// Refuses a `text` that is not canonical.
 ///
 /// # Errors
-/// As [`canonical`]; and when the canonical form is another.
+/// As for [`canonical`], and if `text` differs from its canonical form.
 pub fn check_canonical(what: &str, text: &[u8]) -> Result<()> {
     if canonical(what, text)? == text {
         return Ok(());
@@ -59,11 +59,10 @@ pub fn parse(what: &str, text: &[u8]) -> Result<Value> {
     read::strict(what, text, JSON_DEPTH_MAX, Integers::Doubles).map(Value::from)
 }
 
-/// The value of a JSON `text` in which messages of ours lie: nothing in it is read as something else
-/// without a word. Integers of 64 bits are among what is understood.
+/// Parses JSON `text` that wraps our messages, without silently altering any value. Supports 64-bit integers.
 ///
 /// # Errors
-/// As [`canonical`], but for integers up to 64 bits, and with 32 levels more.
+/// As for [`canonical`], except that 64-bit integers and 32 more levels of nesting are allowed.
 pub fn read(what: &str, text: &[u8]) -> Result<Value> {
     let depth_max = JSON_DEPTH_MAX + LEVELS_AROUND;
     read::strict(what, text, depth_max, Integers::Bits64).map(Value::from)
@@ -82,7 +81,7 @@ mod tests {
     }
 
     #[test]
-    fn one_text_for_one_value() {
+    fn each_value_has_one_canonical_form() {
         for (text, form) in [
             (" { \"b\" : 1.0 , \"a\" : [ ] } ", r#"{"a":[],"b":1}"#),
             ("1e2", "100"),
@@ -116,7 +115,7 @@ mod tests {
     }
 
     #[test]
-    fn what_readers_could_understand_differently_is_refused() {
+    fn ambiguous_json_is_rejected() {
         for (text, reason) in [
             ("", "ends too early"),
             ("{", "ends too early"),
@@ -150,7 +149,7 @@ mod tests {
     }
 
     #[test]
-    fn an_input_may_have_64_bits() {
+    fn inputs_may_contain_64_bit_integers() {
         let of = |text: &str| read("input", text.as_bytes());
         for text in ["18446744073709551615", "-9223372036854775808", "[1,9007199254740993]"] {
             assert_eq!(of(text).unwrap().to_string(), text);
@@ -161,7 +160,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_not_canonical_is_told_so() {
+    fn non_canonical_json_is_reported() {
         let error = check_canonical("state", b"{\"a\": 1}").unwrap_err();
         assert!(error.message.contains("canonical form"), "{error}");
     }
@@ -185,7 +184,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn the_canonical_form_is_its_own(value in values()) {
+        fn canonicalisation_is_idempotent(value in values()) {
             let form = canonical_value("value", &value).unwrap();
             prop_assert_eq!(&canonical("form", &form).unwrap(), &form);
             prop_assert_eq!(&serde_json_canonicalizer::to_vec(&value).unwrap(), &form);
@@ -194,7 +193,7 @@ mod tests {
         }
 
         #[test]
-        fn no_bytes_panic(bytes: Vec<u8>) {
+        fn arbitrary_bytes_do_not_panic(bytes: Vec<u8>) {
             let _ = canonical("bytes", &bytes);
         }
     }

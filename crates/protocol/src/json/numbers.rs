@@ -1,30 +1,30 @@
-//! Integers that a reader could take for other ones: JSON's numbers are doubles.
+//! Detects integers that lose precision when parsed as doubles.
 
 use super::write;
 use crate::{Error, Result};
 
-/// Digits of an integer that is a double, whatever its digits are: 2^53 has 16.
+/// Every integer with this many digits is exact as a double. 2^53 has 16.
 const EXACT_DIGITS: usize = 15;
-/// Up to here all integers are doubles.
+/// All integers up to this one are exact as doubles.
 const EXACT_MAX: u64 = 1 << 53;
 
-/// Which integers are understood.
+/// Which integers are accepted.
 #[derive(Clone, Copy)]
 pub(super) enum Integers {
-    /// Those that are a double, exactly.
+    /// Integers that a double represents exactly.
     Doubles,
     /// Those, and all from -2^63 to 2^64 - 1.
     Bits64,
 }
 
 impl Integers {
-    /// Whether one that was read is surely understood.
+    /// Whether a parsed integer can be accepted without checking its digits.
     pub(super) fn take(self, magnitude: u64) -> bool {
         matches!(self, Self::Bits64) || magnitude <= EXACT_MAX
     }
 }
 
-/// Refuses an integer that would be read as another one, the nearest double, without a word.
+/// Rejects integers that would be silently rounded to the nearest double.
 pub(super) fn check(what: &str, text: &[u8], integers: Integers) -> Result<()> {
     let mut rest = text;
     let mut before = None;
@@ -72,7 +72,7 @@ fn check_integer(what: &str, digits: &[u8], is_negative: bool, integers: Integer
         return Ok(());
     }
     let double: f64 = digits.parse().unwrap_or(f64::INFINITY);
-    // The form in which 1e20 comes back is its own; 2^53 + 1 comes back as 2^53.
+    // The digits of 1e20 round-trip, but 2^53 + 1 comes back as 2^53.
     if double.is_finite() && write::double(&mut ryu_js::Buffer::new(), double) == digits {
         return Ok(());
     }

@@ -1,4 +1,4 @@
-//! Reads JSON, and refuses what two readers could understand differently.
+//! Parses JSON, rejecting input that parsers could interpret differently.
 
 use super::{
     numbers::{self, Integers},
@@ -9,15 +9,15 @@ use serde::de::{DeserializeSeed, Deserializer, IgnoredAny, MapAccess, SeqAccess,
 use serde_json::{Number, Value};
 use std::{borrow::Cow, cell::Cell, cmp::Ordering, fmt};
 
-/// A value. Its texts are parts of the text that was read, where nothing in them was escaped: to make a
-/// map of it takes longer than to read it.
+/// A parsed value. Strings without escapes borrow from the input. There are no maps, because building them takes longer
+/// than parsing.
 pub(super) enum Form<'a> {
     Null,
     Bool(bool),
     Number(Number),
     Text(Cow<'a, str>),
     List(Vec<Self>),
-    /// In the order of a canonical text.
+    /// In canonical order.
     Fields(Vec<Field<'a>>),
 }
 
@@ -54,7 +54,7 @@ pub(super) fn strict<'a>(
     if read.is_err() || state.has_unsure.get() {
         numbers::check(what, text, integers)?;
     }
-    // Its words are those of another crate's version, and this becomes outcomes.
+    // serde_json's messages vary by version, and this error ends up in outcomes.
     read.map_err(|e| {
         let reason = state.reason.take().unwrap_or_else(|| match e.is_eof() {
             true => "ends too early to be JSON".to_owned(),
@@ -65,7 +65,7 @@ pub(super) fn strict<'a>(
     })
 }
 
-/// Whether it follows the grammar, which knows nothing of surrogates.
+/// Whether `text` matches the JSON grammar, which does not check surrogates.
 fn is_json(text: &[u8]) -> bool {
     std::str::from_utf8(text).is_ok_and(|text| serde_json::from_str::<IgnoredAny>(text).is_ok())
 }
@@ -74,7 +74,7 @@ fn is_json(text: &[u8]) -> bool {
 struct ReadState {
     depth_max: usize,
     integers: Integers,
-    /// Whether there is a number of which only its digits can say that it is understood.
+    /// Whether some number can only be validated by checking its original digits.
     has_unsure: Cell<bool>,
     /// Why the text was refused here.
     reason: Cell<Option<String>>,
@@ -106,7 +106,7 @@ impl Strict<'_> {
         Form::Number(number)
     }
 
-    /// Puts the fields into their order.
+    /// Sorts the fields into canonical order.
     fn fields<'a, E: serde::de::Error>(self, mut fields: Vec<Field<'a>>) -> Result<Form<'a>, E> {
         let order = |one: &Field<'_>, other: &Field<'_>| by_units(&one.0, &other.0);
         if !fields.is_sorted_by(|one, other| order(one, other) == Ordering::Less) {

@@ -1,5 +1,5 @@
-//! JSON texts made of the tokens at which readers differ, and what is right for each: an oracle that shares
-//! nothing with what it is held against.
+//! Generates JSON from tokens that parsers disagree on, with the expected results. This oracle shares no code with the
+//! implementation.
 
 #![allow(clippy::unwrap_used)]
 
@@ -7,13 +7,13 @@ use super::{canonical, canonical_value, check_canonical, read};
 use crate::Kind;
 use proptest::prelude::*;
 
-/// What a text should come to.
+/// The expected result for a text.
 #[derive(Clone, Debug)]
 struct Expected {
     text: String,
     /// The canonical form. None: it is refused.
     form: Option<String>,
-    /// Whether it is understood where integers may have 64 bits.
+    /// Whether it is accepted when 64-bit integers are allowed.
     is_read: bool,
 }
 
@@ -24,15 +24,15 @@ impl Expected {
     }
 }
 
-/// The fewest digits that are the positive `number`, of those the nearest ones, of two as near the even ones;
-/// and the exponent of the first.
+/// The shortest digits that round-trip to the positive `number` (nearest, ties to even), and the exponent of the first
+/// digit.
 fn shortest(number: f64) -> (String, i32) {
     for places in 0..17 {
         let nearest = format!("{number:.places$e}");
         let (digits, exponent) = nearest.split_once('e').unwrap();
         let digits: u64 = digits.replace('.', "").parse().unwrap();
         let exponent: i32 = exponent.parse().unwrap();
-        // Those beside it are further away: below a power of two, doubles are closer than above it.
+        // Also try the neighbours, although they are further away: doubles are denser below a power of two than above.
         for digits in [digits, digits + 1, digits - 1] {
             let shown = format!("{digits}e{}", exponent - places as i32);
             if shown.parse() == Ok(number) {
@@ -91,7 +91,7 @@ fn fraction(text: String) -> Expected {
 fn numbers() -> BoxedStrategy<Expected> {
     let integers = prop_oneof![
         (1u32..=25).prop_flat_map(|digits| 0..10u128.pow(digits)),
-        // Around powers of two, those that doubles are and those that they are not.
+        // Integers around powers of two, both representable and not.
         (50u32..84, -3i64..=3)
             .prop_map(|(bits, by)| (1u128 << bits).saturating_add_signed(by.into())),
         (0u32..9, 16u32..=24).prop_map(|(digit, zeros)| u128::from(digit) * 10u128.pow(zeros)),
@@ -102,14 +102,14 @@ fn numbers() -> BoxedStrategy<Expected> {
         3 => (any::<bool>(), integers).prop_map(|(is_negative, digits)| integer(is_negative, digits)),
         3 => "-?(0|[1-9][0-9]{0,24})(\\.[0-9]{1,25})([eE][+-]?[0-9]{1,3})?".prop_map(fraction),
         2 => "-?(0|[1-9][0-9]{0,24})[eE][+-]?[0-9]{1,3}".prop_map(fraction),
-        // All doubles alike, the smallest among them.
+        // Uniform over all doubles, plus subnormals.
         1 => doubles.prop_map(|number| fraction(format!("{number:e}"))),
         1 => (0u64..1 << 52).prop_map(|bits| fraction(format!("{:e}", f64::from_bits(bits)))),
     ]
     .boxed()
 }
 
-/// A part of a string: how it stands in a text, and its UTF-16 units.
+/// A string fragment: its JSON source and its UTF-16 units.
 fn part() -> impl Strategy<Value = (String, Vec<u16>)> {
     let plain = |c: char| (c.to_string(), c.encode_utf16(&mut [0; 2]).to_vec());
     let escaped = |(unit, is_upper): (u16, bool)| match is_upper {
@@ -129,7 +129,7 @@ fn part() -> impl Strategy<Value = (String, Vec<u16>)> {
     let is_plain = |c: &char| *c >= ' ' && !matches!(c, '"' | '\\');
     prop_oneof![
         4 => any::<char>().prop_filter("stands for itself", is_plain).prop_map(plain),
-        // What looks like a number, and is none.
+        // Digits inside a string, which only look like a number.
         2 => "[0-9]{16,25}".prop_map(|text| (text.clone(), text.encode_utf16().collect())),
         3 => prop::sample::select(short.to_vec()).prop_map(|(text, c)| (text.to_owned(), vec![c as u16])),
         2 => (any::<u16>(), any::<bool>()).prop_map(escaped),
@@ -138,7 +138,7 @@ fn part() -> impl Strategy<Value = (String, Vec<u16>)> {
             let units = c.encode_utf16(&mut [0; 2]).to_vec();
             (units.iter().map(|unit| format!("\\u{unit:04x}")).collect(), units)
         }),
-        // Half of a pair.
+        // A lone surrogate.
         1 => (0xd800u16..0xe000, any::<bool>()).prop_map(escaped),
     ]
 }
@@ -183,7 +183,7 @@ fn around(open: char, parts: &[Expected], space: &str, close: char) -> Expected 
     }
 }
 
-/// Fields are in the order of the units of their keys, and none is there twice.
+/// Fields are sorted by the UTF-16 units of their keys, which must be unique.
 fn object(mut fields: Vec<((Expected, Vec<u16>), Expected)>, space: &str) -> Expected {
     let field = |((key, _), value): &((Expected, Vec<u16>), Expected)| Expected {
         text: format!("{}{space}:{space}{}", key.text, value.text),
@@ -223,7 +223,7 @@ fn texts() -> impl Strategy<Value = Expected> {
     })
 }
 
-/// Both readers do with a text what the oracle says.
+/// Checks both parsers against the oracle.
 fn check(expected: &Expected) {
     let Expected { text, form, is_read } = expected;
     match (canonical("text", text.as_bytes()), form) {
@@ -242,7 +242,7 @@ fn check(expected: &Expected) {
 }
 
 #[test]
-fn the_oracle_knows_what_the_standard_says() {
+fn the_oracle_matches_the_examples_in_the_standard() {
     // RFC 8785, appendix B, and ECMA-262.
     for (bits, form) in [
         (0x0000_0000_0000_0000, "0"),

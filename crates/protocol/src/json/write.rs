@@ -33,13 +33,13 @@ pub(super) fn form(out: &mut Vec<u8>, value: &Form<'_>) {
     }
 }
 
-/// Integers that were read are doubles, whose digits are their own.
+/// Parsed integers round-trip through a double, so their digits are already canonical.
 fn number(out: &mut Vec<u8>, number: &Number) {
     if number.is_f64() {
         let number = number.as_f64().unwrap_or_default();
         out.extend_from_slice(double(&mut ryu_js::Buffer::new(), number).as_bytes());
     } else {
-        // Writing to memory does not fail, nor does a number.
+        // Serialising a number to memory cannot fail.
         let _ = serde_json::to_writer(out, number);
     }
 }
@@ -55,7 +55,7 @@ fn comma(out: &mut Vec<u8>, at: usize) {
     }
 }
 
-/// Keys are in the order of their UTF-16 units: in ASCII, that of their bytes.
+/// Compares keys by UTF-16 units. For ASCII, this equals byte order.
 pub(super) fn by_units(one: &str, other: &str) -> Ordering {
     match one.is_ascii() && other.is_ascii() {
         true => one.cmp(other),
@@ -63,8 +63,8 @@ pub(super) fn by_units(one: &str, other: &str) -> Ordering {
     }
 }
 
-/// What serde_json escapes, and how, is what the RFC says.
+/// serde_json escapes strings exactly as the RFC requires.
 fn text(out: &mut Vec<u8>, text: &str) {
-    // Writing to memory does not fail, nor does a string.
+    // Serialising a string to memory cannot fail.
     let _ = serde_json::to_writer(out, text);
 }

@@ -11,7 +11,7 @@ fn denial(path: &str, note: &str) -> Error {
 }
 
 #[test]
-fn the_texts_of_released_nodes_have_their_causes() {
+fn causes_are_inferred_from_the_errors_of_released_nodes() {
     let texts = [
         (
             Kind::Denied,
@@ -111,7 +111,7 @@ fn the_command_of_a_denial_is_safe_to_paste() {
 }
 
 #[test]
-fn the_reasons_of_released_members_have_their_causes() {
+fn unfit_causes_are_inferred_from_the_reasons_of_released_members() {
     assert_eq!(unfit_cause("its realm stopped: the disk failed"), UnfitCause::Stopped);
     assert_eq!(unfit_cause("too little of its disk is free"), UnfitCause::DiskLow);
     assert_eq!(unfit_cause("it is too warm"), UnfitCause::Other);

@@ -1,4 +1,4 @@
-//! An access token comes through whole or is refused, and its secret alone gives access.
+//! An access token is either intact or rejected, and its secret alone gives access.
 
 use althing_protocol::{
     AccessToken, CertificateClaim, Contact, Kind, PublicKey, RealmId, SecretKey, limits,
@@ -14,7 +14,7 @@ fn token(nodes: usize) -> AccessToken {
 }
 
 #[test]
-fn the_text_of_a_token() {
+fn the_token_format_is_stable() {
     let text = token(1).text();
     let secret = "althing_a4dqobyha4dqobyha4dqobyha4dqobyha4dqobyha4dqobyha4dq";
     assert_eq!(AccessToken::secret_in(&text), secret);
@@ -22,11 +22,11 @@ fn the_text_of_a_token() {
     assert_eq!(key, KEY, "no node would know the tokens that were given out");
 }
 
-/// The key of that secret, for good.
+/// The key derived from that secret. It must never change.
 const KEY: &str = "ee66b90c452aeefbc26dc422a4a1b6fe979c496606993833e2500b7eec8b93b9";
 
 #[test]
-fn it_survives_as_text() {
+fn a_token_round_trips_through_text() {
     for nodes in 0..=limits::ACCESS_CONTACTS_MAX {
         let token = token(nodes);
         let read: AccessToken = format!("  {}\n", *token.text()).parse().unwrap();
@@ -38,7 +38,7 @@ fn it_survives_as_text() {
 }
 
 #[test]
-fn a_certificate_is_that_of_who_signed_it() {
+fn a_certificate_verifies_only_for_its_signer() {
     let node = SecretKey::from_seed(&[1; 32]);
     let signature = CertificateClaim(b"certificate").sign(&node);
     CertificateClaim(b"certificate").verify(&node.public(), &signature).unwrap();
@@ -55,7 +55,7 @@ fn a_certificate_is_that_of_who_signed_it() {
 }
 
 proptest! {
-    /// A changed character behind the secret is seen, and no error tells the secret.
+    /// A changed character after the secret is detected, and no error leaks the secret.
     #[test]
     fn a_changed_token_is_refused(at in 61_usize..200, byte in b'A'..=b'z') {
         let text = token(3).text();

@@ -1,4 +1,4 @@
-//! Bytes that must never change: what was signed and stored stays readable.
+//! Bytes that must never change, so that signed and stored data stays readable.
 
 use althing_protocol::{
     Batch, CheckpointValues, Hash, ImageClaim, Kind, RealmId, SecretKey, decode, entry_seed,
@@ -117,7 +117,7 @@ fn a_signed_checkpoint() {
     let signed = <[u8; 64]>::try_from(signature.signature.as_slice()).unwrap();
     let public = ed25519_zebra::VerificationKey::try_from(key().public().0).unwrap();
     public.verify(&signed.into(), &message).unwrap();
-    // What was signed is one realm, one index, three values, and one node's.
+    // The signature binds the realm, the index, all three values and the node.
     let other = Hash([4; 32]);
     for changed in [
         CheckpointValues { index: 1, ..values },
@@ -170,12 +170,12 @@ fn instructions_that_manage_a_program() {
 fn a_message_has_one_encoding() {
     let bytes = entry();
     decode::<v1::Entry>("entry", &bytes).unwrap();
-    // A field that we do not know, and one that is given though it is the default.
+    // An unknown field, and an explicitly encoded default.
     for extra in [&[0xf8, 0x07, 0x01][..], &[0x08, 0x00][..]] {
         let error = decode::<v1::Entry>("entry", &[&bytes, extra].concat()).unwrap_err();
         assert!(error.message.contains("canonical"), "{error}");
     }
-    // A message cut inside a field is no message.
+    // A message truncated inside a field is invalid.
     for cut in 29..bytes.len() {
         assert!(decode::<v1::Entry>("entry", &bytes[..cut]).is_err(), "cut at {cut}");
     }

@@ -1,4 +1,4 @@
-//! A join token comes through whole or is refused, and lets in one key only.
+//! A join token is either intact or rejected, and admits only one key.
 
 use althing_protocol::{Contact, JoinToken, Kind, PublicKey, RealmId, SecretKey, limits, sys, v1};
 use proptest::prelude::*;
@@ -29,7 +29,7 @@ fn join() -> v1::MemberJoin {
 }
 
 #[test]
-fn the_text_of_a_token() {
+fn the_token_format_is_stable() {
     let text = token(1).text();
     assert_eq!(
         *text,
@@ -39,7 +39,7 @@ fn the_text_of_a_token() {
 }
 
 #[test]
-fn it_survives_as_text() {
+fn a_token_round_trips_through_text() {
     for contacts in 1..=limits::JOIN_CONTACTS_MAX {
         let token = token(contacts);
         let read: JoinToken = format!("  {}\n", *token.text()).parse().unwrap();
@@ -50,7 +50,7 @@ fn it_survives_as_text() {
 }
 
 #[test]
-fn what_is_no_token() {
+fn malformed_tokens_are_rejected() {
     for (text, says) in [
         ("", "begin with"),
         ("althing-join-1.", "checksum"),
@@ -69,7 +69,7 @@ fn what_is_no_token() {
 }
 
 #[test]
-fn any_token_cut_short_is_found() {
+fn any_truncation_is_detected() {
     let text = token(2).text();
     for cut in 0..text.len() {
         refused(&text[..cut]);
@@ -138,7 +138,7 @@ proptest! {
     }
 
     #[test]
-    fn any_text_is_no_token(text: String) {
+    fn arbitrary_text_is_rejected(text: String) {
         refused(&text);
         refused(&format!("althing-join-1.{text}"));
     }

@@ -20,7 +20,7 @@ fn a_final_star_means_the_folder() {
 }
 
 #[test]
-fn any_other_star_is_refused_with_the_way_to_mean_it() {
+fn any_other_star_is_rejected_with_a_hint_to_escape_it() {
     for typed in ["*", "/a*", "/a/**", "/a/*.jpg", "/*/a", "/a/*/", "/a/*/*", r"/a\**", "https://*"]
     {
         let error = prefix::read(typed).unwrap_err();

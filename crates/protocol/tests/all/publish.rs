@@ -1,4 +1,4 @@
-//! A publisher's signature says one thing about one image.
+//! A publisher's signature is valid for exactly one claim about one image.
 
 use althing_protocol::{Hash, ImageClaim, Kind, SecretKey, v1};
 use proptest::prelude::*;
@@ -13,7 +13,7 @@ fn signed() -> (Hash, v1::ImageSignature) {
 }
 
 #[test]
-fn it_is_refused_for_anything_else() {
+fn a_signature_is_rejected_for_any_other_claim() {
     let (image, signature) = signed();
     let other = Hash::of(b"other");
     for (program, image, version) in
@@ -26,7 +26,7 @@ fn it_is_refused_for_anything_else() {
 }
 
 #[test]
-fn it_is_refused_in_another_publishers_name() {
+fn a_signature_is_rejected_for_another_publisher() {
     let (image, signature) = signed();
     let claim = ImageClaim { program: "counter", image: &image, version: "1" };
     let forged = v1::ImageSignature { publisher: key(2).public().0.to_vec(), ..signature.clone() };
@@ -35,7 +35,7 @@ fn it_is_refused_in_another_publishers_name() {
 }
 
 #[test]
-fn what_is_cut_short_is_malformed() {
+fn a_truncated_signature_is_malformed() {
     let (image, signature) = signed();
     let claim = ImageClaim { program: "counter", image: &image, version: "1" };
     for bytes in 0..64 {
@@ -51,9 +51,9 @@ fn what_is_cut_short_is_malformed() {
 }
 
 proptest! {
-    /// No byte moves from one part of a claim to the next.
+    /// Moving a byte from one field of a claim to the next changes the signed message.
     #[test]
-    fn claims_do_not_run_together(
+    fn claim_field_boundaries_are_unambiguous(
         program in "[a-z][a-z0-9]{0,5}", version in ".{0,5}", shift in 1usize..5,
     ) {
         let image = Hash::of(b"component");
@@ -68,7 +68,7 @@ proptest! {
     }
 
     #[test]
-    fn any_bytes_are_no_signature(publisher: [u8; 32], signature: Vec<u8>) {
+    fn arbitrary_bytes_are_not_a_valid_signature(publisher: [u8; 32], signature: Vec<u8>) {
         let image = Hash::of(b"component");
         let claim = ImageClaim { program: "counter", image: &image, version: "1" };
         let given = v1::ImageSignature { publisher: publisher.to_vec(), signature };

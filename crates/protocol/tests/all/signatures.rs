@@ -1,4 +1,4 @@
-//! Who signed what.
+//! Envelope signatures.
 
 use althing_protocol::{
     Batch, Kind, RealmId, SecretKey, limits, sign, sys, v1, verify, verify_all,
@@ -15,9 +15,9 @@ fn envelope(seed: u8, text: &str) -> (SecretKey, v1::Envelope) {
 }
 
 proptest! {
-    /// One bad signature in a batch is found, named by its place, and spoils no other.
+    /// A bad signature in a batch is reported at its position and does not affect the others.
     #[test]
-    fn a_batch_judges_as_each_alone(count in 1_usize..40, bad in 0_usize..40, bit in 0_usize..512) {
+    fn batch_verification_matches_single_verification(count in 1_usize..40, bad in 0_usize..40, bit in 0_usize..512) {
         let mut signed: Vec<_> = (0..count).map(|n| envelope(n as u8, &n.to_string())).collect();
         let bad = bad % count;
         signed[bad].1.signature[bit / 8] ^= 1 << (bit % 8);
@@ -29,7 +29,7 @@ proptest! {
         }
     }
 
-    /// What decodes as a batch encodes to the same bytes; nothing panics on rubbish.
+    /// Any input that decodes as a batch re-encodes to the same bytes, and garbage causes no panic.
     #[test]
     fn rubbish_is_refused_or_canonical(body in proptest::collection::vec(any::<u8>(), 0..200)) {
         let envelope = v1::Envelope { body: body.clone(), signature: vec![0; 64] };
@@ -56,7 +56,7 @@ fn a_signature_holds_for_its_author_and_body_only() {
 }
 
 #[test]
-fn limits_are_named() {
+fn errors_name_the_exceeded_limit() {
     let batch = |instructions| Batch {
         realm: RealmId([1; 32]),
         author: SecretKey::from_seed(&[3; 32]).public(),

@@ -1,5 +1,5 @@
-//! The operations whose types this crate defines. The types lie in the module of their subject, because
-//! several subjects have a `RollbackInput` or a `RemoveOutput`.
+//! The operations whose types this crate defines. The types live in per-subject modules, because several subjects have
+//! a `RollbackInput` or a `RemoveOutput`.
 
 use crate::{Descriptors, Nothing, Op, actor, blob, jobs, session, sys, sys::Done};
 
@@ -11,7 +11,7 @@ pub const KV_DELETE: Op<sys::DeleteInput, sys::DeleteOutput> = Op::new("action:k
 pub const KV_CAS: Op<sys::CasInput, sys::PutOutput> = Op::new("action:kv.cas.v1");
 /// Runs a transaction.
 pub const KV_TXN: Op<sys::TxnInput, sys::TxnOutput> = Op::new("action:kv.txn.v1");
-/// Runs a transaction whose keys may lie in mounts.
+/// Runs a transaction whose keys may be inside mounts.
 pub const CAPSULE_WRITE: Op<sys::TxnInput, sys::TxnOutput> = Op::new("action:capsule.write.v1");
 /// Takes a lease.
 pub const LEASES_ACQUIRE: Op<sys::AcquireInput, sys::ShownLease> =
@@ -55,7 +55,7 @@ pub const MEMBER_SET: Op<sys::SetInput, Done> = Op::new("action:member.set.v1");
 pub const MEMBER_REMOVE: Op<sys::RemoveInput, Done> = Op::new("action:member.remove.v1");
 /// [`MEMBER_REMOVE`], with all of its input.
 pub const MEMBER_REMOVAL: Op<sys::RemovalInput, Done> = Op::new(MEMBER_REMOVE.name());
-/// Switches to a higher number of the semantics.
+/// Raises the semantics version.
 pub const SEMANTICS_RAISE: Op<sys::SwitchInput, Done> = Op::new("action:semantics.raise.v1");
 /// Runs instructions in one entry.
 pub const INSTRUCTION_SUBMIT: Op<sys::SubmitInput, sys::SubmitOutput> =
@@ -65,9 +65,9 @@ pub const SESSION_CLOSE: Op<sys::CloseInput, Done> = Op::new("action:session.clo
 /// Lists the sessions of an author.
 pub const SESSION_LIST: Op<session::ListInput, session::ListOutput> =
     Op::new("query:session.list.v1");
-/// Takes one chunk of a blob.
+/// Uploads one chunk of a blob.
 pub const BLOB_PUT: Op<blob::PutInput, blob::Progress> = Op::new("action:blob.put.v1");
-/// Says how much of a blob the node has.
+/// Reports how much of a blob the node has.
 pub const BLOB_STAT: Op<blob::StatInput, blob::Progress> = Op::new("query:blob.stat.v1");
 /// Describes all operations.
 pub const OPERATION_LIST: Op<Nothing, Descriptors> = Op::new("query:operation.list.v1");
@@ -85,7 +85,7 @@ pub const ACTOR_ROLLBACK: Op<actor::RollbackInput, actor::InfoOutput> =
 /// Puts a message into a mailbox.
 pub const ACTOR_SEND: Op<actor::MessageInput, actor::WaitingOutput> =
     Op::new("action:actor.send.v1");
-/// Delivers a message, and gives the actor's step.
+/// Delivers a message and returns the actor's step.
 pub const ACTOR_REQUEST: Op<actor::MessageInput, actor::ReplyOutput> =
     Op::new("action:actor.request.v1");
 /// Sends a dead letter again.
@@ -126,7 +126,7 @@ pub const JOBS_SCHEDULE: Op<jobs::ScheduleInput, jobs::ShownSchedule> =
     Op::new("action:jobs.schedule.v1");
 /// Removes a schedule.
 pub const JOBS_UNSCHEDULE: Op<jobs::NameInput, Done> = Op::new("action:jobs.unschedule.v1");
-/// Gives the checkpoint of a job.
+/// Returns a job's checkpoint.
 pub const JOBS_CHECKPOINT: Op<jobs::IdInput, jobs::JobCheckpoint> =
     Op::new("query:jobs.checkpoint.v1");
 /// Waits for work.

@@ -1,11 +1,11 @@
-//! What node and client agree on to upload a blob: `action:blob.put.v1`, chunk by chunk.
+//! The chunked blob upload protocol, `action:blob.put.v1`, shared by node and client.
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-/// The operation that takes one chunk.
+/// The operation that uploads one chunk.
 pub const PUT: &str = crate::api::BLOB_PUT.name();
-/// The operation that says how much of a blob is there.
+/// The operation that reports upload progress.
 pub const STAT: &str = crate::api::BLOB_STAT.name();
 
 /// One chunk of a blob. Send the chunks in order. Each chunk carries its own hash and the hash of

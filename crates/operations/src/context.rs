@@ -1,4 +1,4 @@
-//! Who asks, how fresh the answer must be, and what decides whether they may.
+//! The context of an operation: caller, read freshness and authorisation.
 
 use althing_protocol::{Error, Kind, PublicKey, Result, v1};
 pub use althing_protocol::{Need, RequiredGrant};
@@ -7,12 +7,12 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use std::{fmt, str::FromStr, sync::Arc};
 
-/// Who asks. Grants are those of the key; the name is for people and logs.
+/// The caller of an operation. Grants belong to the key; the name is for display and logs.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Caller {
-    /// The key whose grants count.
+    /// The key whose grants are checked.
     pub key: PublicKey,
-    /// What the node calls this caller.
+    /// The caller's name on this node.
     pub name: String,
 }
 
@@ -55,7 +55,7 @@ impl FromStr for Freshness {
     }
 }
 
-/// What decides and what changes: the realm, seen from an operation.
+/// An operation's interface to the realm: checks grants and submits instructions.
 pub trait Authority: Send + Sync {
     /// Whether `caller` holds a grant for `need`.
     ///
@@ -68,16 +68,16 @@ pub trait Authority: Send + Sync {
         false
     }
 
-    /// Waits until what `allow` judges by is as fresh as `read`. Where it always is of now, there is
-    /// nothing to wait for.
+    /// Waits until the grants that `allow` checks are as fresh as `read`. Returns immediately if they are always
+    /// current.
     ///
     /// # Errors
-    /// `unavailable` when that cannot be had.
+    /// `unavailable` if that freshness cannot be reached.
     fn reach(&self, _read: Freshness) -> BoxFuture<'_, Result<()>> {
         Box::pin(async { Ok(()) })
     }
 
-    /// Submits `instructions` in `caller`'s name; one outcome each, in order.
+    /// Submits `instructions` on behalf of `caller`. Returns one outcome each, in order.
     fn submit<'a>(
         &'a self,
         caller: &'a Caller,
@@ -85,20 +85,20 @@ pub trait Authority: Send + Sync {
     ) -> BoxFuture<'a, Result<Vec<v1::Outcome>>>;
 }
 
-/// What an operation runs in.
+/// The context in which an operation runs.
 #[derive(Clone)]
 pub struct Context {
-    /// Who asks.
+    /// The authenticated caller.
     pub caller: Caller,
-    /// How fresh what is read must be.
+    /// The required freshness of reads.
     pub read: Freshness,
-    /// What decides and what changes.
+    /// Checks grants and submits instructions.
     pub authority: Arc<dyn Authority>,
 }
 
 impl Context {
-    /// Whether the caller holds a grant for `need`. A node that has not come to the grant yet does not
-    /// refuse: it waits until it is as fresh as what is to be read.
+    /// Checks that the caller holds a grant for `need`. A lagging node catches up to the requested freshness before
+    /// denying access.
     pub async fn allow(&self, need: &RequiredGrant) -> Result<()> {
         match self.authority.allow(&self.caller, need) {
             Err(error) if error.kind == Kind::Denied && self.read != Freshness::Local => {

@@ -1,4 +1,4 @@
-//! What the registry says about an operation.
+//! Operation metadata in the registry.
 
 use schemars::{JsonSchema, Schema, SchemaGenerator, generate::SchemaSettings};
 use serde::{Deserialize, Serialize};
@@ -35,7 +35,7 @@ impl GrantTemplate {
         Self { program: program.into(), method: method.into(), path: None }
     }
 
-    /// No grant at all: what it touches is the caller's own.
+    /// Requires no grant, because the operation only touches the caller's own data.
     pub fn none() -> Self {
         Self::new("", "")
     }
@@ -99,7 +99,7 @@ pub struct Descriptor {
     pub output_type: AddType,
 }
 
-/// Adds a type to a generator and gives a reference to it, for a document that has each type once.
+/// Adds a type to a generator and returns a reference to it, so that a document defines each type once.
 pub type AddType = fn(&mut SchemaGenerator) -> Schema;
 
 fn any_json() -> AddType {
@@ -118,13 +118,12 @@ impl Descriptors {
     pub const LIST: &str = crate::api::OPERATION_LIST.name();
 }
 
-/// Schema of what is read as `T`. Nothing is behind a reference: a person reads it from top to
-/// bottom.
+/// The schema for deserialising `T`. References are inlined, so it can be read from top to bottom.
 pub fn input_schema<T: JsonSchema>() -> Schema {
     settings().into_generator().into_root_schema_for::<T>()
 }
 
-/// Schema of what is written as `T`.
+/// The schema for serialising `T`.
 pub(crate) fn output_schema<T: JsonSchema>() -> Schema {
     settings().for_serialize().into_generator().into_root_schema_for::<T>()
 }

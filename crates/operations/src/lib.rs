@@ -1,15 +1,15 @@
-//! What an operation is: a named, versioned, schema-described thing that the node can do, JSON in
-//! and JSON out. Knows no feature, no state and no I/O.
+//! Operations: named, versioned node functions with JSON input and output described by schemas. This crate has no
+//! features, state or I/O.
 //!
-//! A *query* reads. A replicated *action* becomes instructions: its two halves, [`Operation::plan`]
-//! and [`Operation::render`], are pure, so that a client which holds its own key can run them and
-//! sign what lies between. A *local action* changes the node that runs it and nothing else.
+//! A *query* reads. A replicated *action* becomes instructions. Its two halves, [`Operation::plan`] and
+//! [`Operation::render`], are pure, so a client with its own key can run them and sign the instructions itself. A
+//! *local action* changes only the node that runs it.
 //!
 //! Grants: queries and local actions are checked here, through [`Authority::allow`], before they
 //! run. The instructions of replicated actions are checked at the realm's intake and again when they
 //! are applied; the verdict at apply counts.
 
-/// Converts between an enum of JSON and its twin in the log: both ways, or with `=>` one way.
+/// Converts between a JSON enum and its counterpart in the log: both ways, or one way with `=>`.
 macro_rules! same_variants {
     ($json:ty, $log:ty: $($variant:ident),+) => {
         same_variants!($json => $log: $($variant),+);
@@ -60,7 +60,7 @@ pub use operation::{Nothing, Operation, present, with};
 pub use rate::RateLimit;
 pub use registry::{Registry, RegistryError};
 
-/// Every replicated action: all that becomes instructions.
+/// All replicated actions, which are the operations that become instructions.
 pub fn actions() -> Vec<Operation> {
     [sys::actions(), actor::actions(), jobs::actions()].into_iter().flatten().collect()
 }

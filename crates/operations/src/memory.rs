@@ -8,8 +8,8 @@ use std::{
 
 /// A machine with less memory has smaller caches, and gives freed memory back at once.
 const AMPLE_BYTES: u64 = 1 << 30;
-/// Each version of cgroups: its name in `/proc/self/cgroup`, its folder, the file of the limit, and the line of
-/// `memory.stat` that counts the memory which the kernel cannot take back.
+/// For each cgroup version: its name in `/proc/self/cgroup`, its directory, its limit file, and the `memory.stat` line
+/// that counts unreclaimable memory.
 const CGROUPS: [[&str; 4]; 2] = [
     ["", "sys/fs/cgroup", "memory.max", "anon"],
     ["memory", "sys/fs/cgroup/memory", "memory.limit_in_bytes", "total_rss"],
@@ -20,14 +20,14 @@ static AT_START: LazyLock<Option<Memory>> = LazyLock::new(Memory::now);
 /// The memory of this process at one moment.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Memory {
-    /// The most that it can have.
+    /// The process's memory limit.
     pub limit_bytes: u64,
-    /// How much more it can get now, with the machine's swap.
+    /// The memory still available, including swap.
     pub free_bytes: u64,
 }
 
 impl Memory {
-    /// `None` if the system does not tell.
+    /// Returns `None` if the system does not report it.
     pub fn now() -> Option<Self> {
         Self::below(Path::new("/"))
     }
@@ -59,12 +59,12 @@ pub fn is_scarce() -> bool {
     AT_START.is_some_and(|memory| memory.limit_bytes < AMPLE_BYTES)
 }
 
-/// The size of a cache that has `bytes` where memory is ample.
+/// Scales down a cache size of `bytes` if memory is scarce.
 pub fn share(bytes: usize) -> usize {
     if is_scarce() { bytes / 4 } else { bytes }
 }
 
-/// The number behind the first word `name` of a line.
+/// The number on the line that starts with `name`.
 fn number(lines: &str, name: &str) -> Option<u64> {
     let mut lines = lines.lines().map(str::split_whitespace);
     lines

@@ -32,7 +32,7 @@ pub(crate) fn without_alias(name: &str) -> Option<String> {
     (kind == OperationKind::Action).then(|| format!("action:{middle}.v{version}"))
 }
 
-/// The error for a `name` that is none of `names`. It has up to three names that are near.
+/// The error for an unknown `name`, with up to three suggestions from `names`.
 pub fn unknown_operation<'a>(name: &str, names: impl Iterator<Item = &'a str>) -> Error {
     const SHOWN_MAX: usize = 128;
     let shown: String = name.chars().take(SHOWN_MAX).collect();
@@ -64,7 +64,7 @@ fn nearest<'a>(wanted: &str, names: impl Iterator<Item = &'a str>) -> Vec<&'a st
     scored.into_iter().take(3).map(|(_, name)| name).collect()
 }
 
-/// What people remember of a name: without kind and version, as far as it has them.
+/// Strips the kind and version, if present, leaving the part that people remember.
 fn middle(name: &str) -> &str {
     let rest = name.split_once(':').map_or(name, |(_, rest)| rest);
     match rest.rsplit_once(".v") {
@@ -102,14 +102,14 @@ mod tests {
     }
 
     #[test]
-    fn aliases_are_of_actions_only() {
+    fn only_actions_have_aliases() {
         assert_eq!(without_alias("action:kv.put.input.v1").as_deref(), Some("action:kv.put.v1"));
         assert_eq!(without_alias("query:kv.get.input.v1"), None);
         assert_eq!(without_alias("action:kv.put.v1"), None);
     }
 
     #[test]
-    fn near_names() {
+    fn suggests_similar_names() {
         let names = ["query:kv.get.v1", "query:kv.list.v1", "action:kv.put.v1", "query:x.y.v1"];
         assert_eq!(nearest("query:kv.gett.v1", names.into_iter())[0], "query:kv.get.v1");
         assert_eq!(nearest("kv.put", names.into_iter())[0], "action:kv.put.v1");

@@ -7,7 +7,7 @@ use serde::{Serialize, de::DeserializeOwned};
 use serde_json::Value;
 use std::{fmt, marker::PhantomData};
 
-/// Names an operation that takes `I` and gives `O`. The node and its callers share one constant of this type, so a
+/// Names an operation that takes `I` and returns `O`. The node and its callers share one constant of this type, so a
 /// wrong name or field does not compile.
 pub struct Op<I, O> {
     name: &'static str,
@@ -28,7 +28,7 @@ impl<I, O> Op<I, O> {
     /// `input` as JSON, without the fields that have their defaults: an older node refuses a field that it lacks.
     ///
     /// # Errors
-    /// `invalid` if JSON cannot hold a value, such as a path that is no UTF-8.
+    /// `invalid` if a value cannot be represented in JSON, such as a non-UTF-8 path.
     pub fn encode(self, input: &I) -> Result<Value>
     where
         I: Serialize + JsonSchema,
@@ -148,7 +148,7 @@ mod tests {
     const OP: Op<Input, Part> = Op::new("action:x.v1");
 
     #[test]
-    fn an_input_leaves_out_its_defaults_and_means_the_same() {
+    fn encoding_omits_defaults_and_round_trips() {
         let args = json!({"force": false, "limit": null});
         for (input, sent) in [
             (Input { wait: true, ..Input::default() }, json!({"key": ""})),

@@ -21,15 +21,15 @@ enum Body {
     Replicated { plan: Plan, render: Render, renders_failures: bool },
 }
 
-/// A named thing that the node can do.
+/// A named function that the node offers.
 pub struct Operation {
     pub(crate) descriptor: Arc<Descriptor>,
     body: Body,
 }
 
 impl Operation {
-    /// A query. `need` says which grant this input needs; it is asked for before `run`. If only the state tells
-    /// the grant, `need` gives none, and `run` must ask.
+    /// Creates a query. `need` returns the grant that an input requires, which is checked before `run`. If the grant
+    /// depends on the state, `need` returns `None` and `run` must check it.
     pub fn query<I, N, O, F>(
         name: impl Into<Op<I, O>>,
         summary: &str,
@@ -49,7 +49,7 @@ impl Operation {
         let only_need = Arc::clone(&need);
         let needs: GrantForInput =
             Box::new(move |input| Ok(only_need(&decode(name, input)?)?.into()));
-        // The grant is asked for before `run` is called, whatever `run` does.
+        // Always check the grant before calling `run`.
         let direct: Direct = Box::new(move |context, input| {
             let asked =
                 decode::<I>(name, input).and_then(|input| Ok((need(&input)?.into(), input)));
@@ -107,8 +107,8 @@ impl Operation {
         }
     }
 
-    /// A replicated action: `plan` makes instructions of the input, `render` makes the output of
-    /// their outcomes. `render` sees successes only.
+    /// Creates a replicated action. `plan` turns the input into instructions, and `render` turns their outcomes into
+    /// the output. `render` only sees successes.
     pub fn action<I, O>(
         name: impl Into<Op<I, O>>,
         summary: &str,
@@ -127,7 +127,7 @@ impl Operation {
         Self { descriptor, body: Body::Replicated { plan, render, renders_failures: false } }
     }
 
-    /// The same action, whose `render` sees failures too.
+    /// Makes `render` receive failures too.
     pub(crate) fn rendering_failures(mut self) -> Self {
         if let Body::Replicated { renders_failures, .. } = &mut self.body {
             *renders_failures = true;
@@ -135,13 +135,13 @@ impl Operation {
         self
     }
 
-    /// The same operation, with an input that works in its descriptor.
+    /// Adds a valid example input to the descriptor.
     pub fn example(mut self, input: Value) -> Self {
         Arc::make_mut(&mut self.descriptor).example = Some(input);
         self
     }
 
-    /// What the registry says about it.
+    /// The operation's metadata.
     pub fn descriptor(&self) -> &Descriptor {
         &self.descriptor
     }
@@ -154,7 +154,7 @@ impl Operation {
     /// The instructions of a replicated action; empty for any other operation.
     ///
     /// # Errors
-    /// `invalid`, when the input is not what the schema says or an instruction breaks a limit.
+    /// `invalid` if the input does not match the schema or an instruction exceeds a limit.
     pub fn plan(&self, input: Value) -> Result<Vec<v1::Instruction>> {
         let Body::Replicated { plan, .. } = &self.body else { return Ok(Vec::new()) };
         let instructions = plan(input)?;
@@ -170,7 +170,7 @@ impl Operation {
         Ok(instructions)
     }
 
-    /// The output of a replicated action, of the outcomes of its instructions.
+    /// Builds a replicated action's output from the outcomes of its instructions.
     ///
     /// # Errors
     /// The first failure among the outcomes, with its position if there are several.
@@ -191,7 +191,7 @@ impl Operation {
     /// Runs it in `context`.
     ///
     /// # Errors
-    /// What the input, the grants or the operation say.
+    /// Invalid input, a missing grant, or the operation's own errors.
     pub async fn run(&self, context: Context, input: Value) -> Result<Value> {
         if let Body::Direct(run, _) = &self.body {
             return run(context, input).await;
@@ -256,11 +256,11 @@ fn describe<I: JsonSchema, O: JsonSchema>(
     })
 }
 
-/// No input at all is an empty object. An array is refused: fields have names, not places.
+/// Missing input is treated as an empty object. Arrays are rejected, because fields are named, not positional.
 fn decode<I: DeserializeOwned>(name: &str, input: Value) -> Result<I> {
     let refused = |reason: &dyn fmt::Display| {
         let message = format!("input of {name}: {reason}; see `althing ops describe {name}`");
-        // serde reports an unknown field only in words.
+        // serde reports an unknown field only in the error text.
         Error::received(Kind::Invalid, message, None)
     };
     let input = match input {
@@ -284,7 +284,7 @@ fn encode(output: &impl Serialize) -> Result<Value> {
     serde_json::to_value(output).map_err(|e| Error::internal(format!("output: {e}")))
 }
 
-/// An entry's instructions stand alone: one that fails does not undo the others.
+/// An entry's instructions are independent: one failure does not undo the others.
 fn first_failure(outcomes: &[v1::Outcome]) -> Option<Error> {
     let (position, index, failure) =
         outcomes.iter().enumerate().find_map(|(at, outcome)| match &outcome.result {

@@ -1,4 +1,4 @@
-//! Roles that a realm gets when somebody first has them, and the rights that a token gets and loses.
+//! Role presets, which are installed when a role is first assigned, and helpers to grant and revoke a token's rights.
 
 use crate::shown::preview;
 use althing_protocol::{
@@ -8,11 +8,11 @@ use althing_protocol::{
     v1::{Grant, Instruction, RoleMember},
 };
 
-/// Methods of `sys` whose grants hold at keys.
+/// The `sys` methods whose grants are scoped to keys.
 pub const ON_KEYS: [&str; 6] = ["get", "put", "list", "delete", "get_raw", "put_raw"];
 /// This role reads one folder. It has no preset, because its members would read all folders.
 pub const GUEST: &str = "guest";
-/// The refusal of a guest without a folder.
+/// The error for a guest token without a folder.
 pub const GUEST_NEEDS_FOLDER: &str =
     "role guest: requires a folder; create the token with --role guest --prefix FOLDER";
 
@@ -33,14 +33,14 @@ const WRITES: [May; 2] = [
     (SYS, "put|delete|compare_and_swap|txn|session_open|session_close", None),
     (ACTOR, "send|request|spawn|send_at|send_every|cancel|subscribe|unsubscribe", None),
 ];
-/// A client that signs by itself asks for these.
+/// Needed by clients that sign their own instructions.
 const SIGNS: May = (SYS, "status|sessions|session_open|session_close", None);
 /// Inputs and places are left out: their grants decide which jobs a worker is trusted with.
 const WORKS: [May; 3] = [(SYS, "jobs.claim|seal", None), (SYS, "get", Some(TASKS)), SIGNS];
 const SUBMITS: May = (SYS, "jobs.request|jobs.cancel|jobs.retry|jobs.schedule|jobs.read", None);
 const LOCKS: May = (SYS, "leases.hold|leases.read", None);
 
-/// Each role with the grants that it begins with.
+/// The initial grants of each role.
 fn preset(role: &str) -> Vec<May> {
     match role {
         "household" => vec![(SYS, "get|list|put|delete", None), SIGNS],
@@ -75,7 +75,7 @@ pub fn lacking(grants: &[(u64, Grant)], role: &str) -> Vec<Grant> {
     if of_role(grants, role).is_empty() { drafts(role, preset(role)) } else { Vec::new() }
 }
 
-/// The refusal of a second token called `name`.
+/// The error for a duplicate token name.
 pub fn name_is_taken(name: &str) -> Error {
     Error::conflict(format!(
         "token {name}: already exists; revoke it first, or choose another name"
@@ -97,14 +97,15 @@ pub fn giving(key: &PublicKey, ends_us: u64, grant: Grant) -> Instruction {
     })
 }
 
-/// Takes `roles` from a token. The name goes last, so that a second try finds the token. The end goes before it.
+/// Removes `roles` from a token. The name is removed last, so that a retry still finds the token, and the expiry just
+/// before it.
 pub fn removals(key: &PublicKey, mut roles: Vec<&str>) -> Vec<Instruction> {
     roles.sort_by_key(|role| TokenRole::parse(role).map(|it| matches!(it, TokenRole::Name(_))));
     roles.into_iter().map(|role| sys::role_remove(&member(role, key))).collect()
 }
 
-/// The grants that give a token the present rights of `role` at `path`. They take nothing from anybody, and keep
-/// their ends.
+/// The grants that give a token the current rights of `role` at `path`. They are not exclusive, and keep their expiry
+/// times.
 ///
 /// # Errors
 /// `invalid` if there are none, or if they would open a path that is closed to the role.
@@ -120,7 +121,7 @@ pub fn copies(grants: &[(u64, Grant)], role: &str, path: &str, now_us: u64) -> R
     }
     own.retain(|grant| grant.is_live(now_us));
     for (_, reserved) in grants.iter().filter(|(_, it)| it.exclusive && it.is_live(now_us)) {
-        // A copy has a longer prefix than its source, so it would pass the reservation.
+        // A copy has a longer prefix than its source, so it would bypass the reservation.
         let is_closed = |method: &&str| {
             let need = RequiredGrant::new(SYS, *method).at(path);
             let longest = own.iter().filter(|it| it.covers(&need)).map(|it| it.prefix.len()).max();
@@ -161,7 +162,7 @@ mod tests {
     use althing_protocol::limits;
 
     #[test]
-    fn a_preset_is_one_that_the_realm_takes() {
+    fn every_preset_is_valid() {
         for role in ["household", "reader", "writer", "operator", "worker", "submitter", "locker"] {
             let may = preset(role);
             assert!(!may.is_empty());

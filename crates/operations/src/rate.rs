@@ -1,4 +1,4 @@
-//! A rate per author, for a bounded number of authors.
+//! Per-author rate limiting for a bounded number of authors.
 
 use althing_protocol::{Error, PublicKey, Result};
 use governor::{
@@ -11,13 +11,13 @@ use governor::{
 use parking_lot::Mutex;
 use std::{collections::HashMap, num::NonZeroU32, sync::Arc, time::Duration};
 
-/// Authors remembered at once.
+/// Maximum number of authors tracked.
 const AUTHORS_MAX: usize = 4_096;
 
-/// A rate per author: `per_second` in the long run, `burst` at once.
+/// A per-author rate limit: `per_second` sustained, `burst` at once.
 ///
-/// Remembers a bounded number of authors. One author more forgets the one that is closest to a
-/// full burst, so the most that forgetting gives away is a burst.
+/// Tracks a bounded number of authors. When full, it evicts the author whose bucket is closest to full, so an eviction
+/// gives away at most one burst.
 pub struct RateLimit<C: Clock = DefaultClock> {
     limiter: RateLimiter<PublicKey, Authors, C, NoOpMiddleware<C::Instant>>,
     authors: Authors,
@@ -47,8 +47,8 @@ impl<C: Clock + Clone> RateLimit<C> {
         Self { limiter: RateLimiter::new(quota, authors.clone(), clock), authors, burst }
     }
 
-    /// Takes `cost` of `author`'s rate, all or nothing. Cost 0 is free; a cost above the burst
-    /// takes a whole burst, else it would never pass.
+    /// Charges `cost` to `author`, all or nothing. A cost of 0 is free. The cost is capped at the burst size, or it
+    /// could never pass.
     ///
     /// # Errors
     /// `exhausted`, with the time after which it will pass if the author sends nothing else.
@@ -67,13 +67,13 @@ impl<C: Clock + Clone> RateLimit<C> {
         .retry_after_ms(wait_ms))
     }
 
-    /// Authors remembered now.
+    /// The number of authors currently tracked.
     pub fn authors(&self) -> usize {
         self.authors.0.lock().len()
     }
 }
 
-/// When each author would have its whole burst again.
+/// The time at which each author's bucket is full again.
 #[derive(Clone, Default)]
 struct Authors(Arc<Mutex<HashMap<PublicKey, Nanos>>>);
 
@@ -115,7 +115,7 @@ mod tests {
     }
 
     #[test]
-    fn a_burst_then_the_rate() {
+    fn allows_a_burst_then_the_sustained_rate() {
         let (limit, clock) = limit(10, 5);
         limit.check(&author(1), 5).unwrap();
         let refused = limit.check(&author(1), 1).unwrap_err();
@@ -129,7 +129,7 @@ mod tests {
     }
 
     #[test]
-    fn authors_do_not_share() {
+    fn each_author_has_a_separate_limit() {
         let (limit, _) = limit(1, 1);
         limit.check(&author(1), 1).unwrap();
         limit.check(&author(2), 1).unwrap();

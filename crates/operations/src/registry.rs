@@ -5,19 +5,19 @@ use althing_protocol::Result;
 use serde_json::Value;
 use std::{collections::BTreeMap, sync::Arc};
 
-/// Why a set of operations is not a registry. A defect of the program, found when it starts.
+/// An error in building a registry. It indicates a bug, and is detected at startup.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum RegistryError {
     /// Two operations have one name.
     #[error("operation {0}: registered twice")]
     Duplicate(String),
-    /// The name is not `query:` or `action:`, dotted lower case, and a version; or it says one
-    /// kind and the operation is of the other; or it looks like an alias.
+    /// The name does not consist of `query:` or `action:`, a dotted lowercase part and a version, does not match the
+    /// operation's kind, or looks like an alias.
     #[error(
         "operation {0:?}: not a valid name for its kind, like query:kv.get.v1 or action:kv.put.v1"
     )]
     Name(String),
-    /// Its input accepts unknown fields: a client's typing error would pass in silence.
+    /// The input accepts unknown fields, so a client's typo would be silently ignored.
     #[error("operation {0}: its input accepts unknown fields; add #[serde(deny_unknown_fields)]")]
     UnknownFields(String),
 }
@@ -32,7 +32,7 @@ impl Registry {
     /// Collects `operations`.
     ///
     /// # Errors
-    /// When a name is there twice or an operation is malformed.
+    /// If a name is duplicated or an operation is malformed.
     pub fn new(operations: Vec<Operation>) -> Result<Self, RegistryError> {
         let mut registry = BTreeMap::new();
         for operation in operations {
@@ -56,14 +56,14 @@ impl Registry {
     /// The operation called `name`, or whose alias it is: `action:X.input.v1` is `action:X.v1`.
     ///
     /// # Errors
-    /// `not-found`, with up to three names that are near.
+    /// `not-found`, with up to three similar names.
     pub fn resolve(&self, name: &str) -> Result<&Operation> {
         self.find(name).ok_or_else(|| {
             name::unknown_operation(name, self.operations.keys().map(String::as_str))
         })
     }
 
-    /// As [`resolve`](Self::resolve), without the costly search for near names.
+    /// Like [`resolve`](Self::resolve), without the expensive search for similar names.
     pub fn find(&self, name: &str) -> Option<&Operation> {
         match name::without_alias(name) {
             Some(own) => self.operations.get(&own),
@@ -76,15 +76,15 @@ impl Registry {
         self.operations.values().map(Operation::descriptor)
     }
 
-    /// The same descriptors, to keep. Their schemas take megabytes, so they are not copied.
+    /// Shared handles to all descriptors. Their schemas take megabytes, so they are not copied.
     pub fn shared(&self) -> Vec<Arc<Descriptor>> {
         self.operations.values().map(|operation| Arc::clone(&operation.descriptor)).collect()
     }
 
-    /// Runs the operation called `name`: alias, input, grant, then the operation.
+    /// Resolves `name`, validates the input, checks the grant, and runs the operation.
     ///
     /// # Errors
-    /// What any of these says.
+    /// The error of the first step that fails.
     pub async fn dispatch(&self, context: Context, name: &str, input: Value) -> Result<Value> {
         self.resolve(name)?.run(context, input).await
     }

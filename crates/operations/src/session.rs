@@ -1,4 +1,4 @@
-//! What node and client agree on about sessions: `query:session.list.v1`.
+//! The types of `query:session.list.v1`, shared by node and client.
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};

@@ -1,4 +1,4 @@
-//! Texts, numbers and times as people read them.
+//! Formats text, numbers and times for display.
 
 use crate::text::steers;
 use std::{
@@ -6,8 +6,7 @@ use std::{
     time::{Duration, UNIX_EPOCH},
 };
 
-/// `text` without control characters and marks that turn the direction of writing: what the realm
-/// stores must not steer a terminal.
+/// `text` without control and bidirectional formatting characters, so that stored data cannot manipulate a terminal.
 pub fn printable(text: &str) -> Cow<'_, str> {
     if !text.contains(steers) {
         return Cow::Borrowed(text);
@@ -16,7 +15,7 @@ pub fn printable(text: &str) -> Cow<'_, str> {
     Cow::Owned(text.chars().map(shown).collect())
 }
 
-/// A value on one line: as text where it is text, cut to `width` characters.
+/// A one-line preview of a value. Text is truncated to `width` characters.
 pub fn preview(bytes: &[u8], width: usize) -> String {
     let Ok(text) = std::str::from_utf8(bytes) else {
         return format!("({} bytes)", bytes.len());
@@ -32,7 +31,7 @@ pub fn preview(bytes: &[u8], width: usize) -> String {
 
 /// Microseconds since the epoch as a time in UTC.
 pub fn time(us: u64) -> String {
-    // Past the year 9999 the format has no words.
+    // The format cannot represent years after 9999.
     const LATEST_US: u64 = 253_402_300_799_000_000;
     if us > LATEST_US {
         return format!("{us} us");
@@ -40,13 +39,13 @@ pub fn time(us: u64) -> String {
     humantime::format_rfc3339_millis(UNIX_EPOCH + Duration::from_micros(us)).to_string()
 }
 
-/// A number with its thousands apart.
+/// Formats a number with thousands separators.
 pub fn number(n: u64) -> String {
     let digits = n.to_string();
     Vec::from_iter(digits.as_bytes().rchunks(3).rev().map(String::from_utf8_lossy)).join(" ")
 }
 
-/// So many of something, whose plural ends in an s.
+/// Formats a count and a noun, adding an s for the plural.
 pub fn counted(n: u64, what: &str) -> String {
     format!("{} {what}{}", number(n), if n == 1 { "" } else { "s" })
 }
@@ -56,7 +55,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn previews_fit_and_say_what_is_no_text() {
+    fn previews_are_truncated_and_flag_binary_data() {
         assert_eq!(preview(b"abc", 3), "abc");
         assert_eq!(preview("abäd".as_bytes(), 3), "ab…");
         assert_eq!(preview(&[0xff, 0], 9), "(2 bytes)");

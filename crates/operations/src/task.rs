@@ -20,7 +20,7 @@ pub fn spawn<T: Send + 'static>(work: impl Future<Output = T> + Send + 'static) 
     tokio::spawn::<BoxFuture<'static, T>>(Box::pin(work))
 }
 
-/// Runs `work`, and gives an error about `what` if it panics. For work that parses the bytes of strangers.
+/// Runs `work`, turning a panic into an error about `what`. Use it when parsing untrusted input.
 pub async fn confined<T>(what: &str, work: impl Future<Output = T>) -> Result<T, Error> {
     let ended = AssertUnwindSafe(work).catch_unwind().await;
     ended.map_err(|_| Error::internal(format!("{what}: internal error; see its log")))
@@ -55,7 +55,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_panic_is_an_error_of_its_own_work() {
+    fn a_panic_becomes_an_error() {
         let read = |bytes: &[u8]| confined("reader", async { bytes[0] }).now_or_never();
         assert_eq!(read(b""), Some(Err(Error::internal("reader: internal error; see its log"))));
         assert_eq!(read(b"a"), Some(Ok(b'a')));

@@ -1,4 +1,4 @@
-//! Bytes in JSON: text where they are text, base64 where they are not.
+//! Bytes in JSON: a string if they are valid UTF-8, otherwise base64.
 //!
 //! A field `value` has a sibling `value_base64`; exactly one of the two is there.
 
@@ -9,7 +9,7 @@ use serde_json::{Map, Value};
 /// The bytes of exactly one of `field` and `field_base64`.
 ///
 /// # Errors
-/// `invalid`, when there are none or both, or the base64 is wrong.
+/// `invalid` if neither or both are set, or the base64 is malformed.
 pub fn bytes(field: &str, text: Option<String>, base64: Option<String>) -> Result<Vec<u8>> {
     optional_bytes(field, text, base64)?.ok_or_else(|| {
         Error::invalid(format!("{field}: missing; give {field} (text) or {field}_base64"))
@@ -19,7 +19,7 @@ pub fn bytes(field: &str, text: Option<String>, base64: Option<String>) -> Resul
 /// The bytes of at most one of `field` and `field_base64`.
 ///
 /// # Errors
-/// `invalid`, when there are both or the base64 is wrong.
+/// `invalid` if both are set or the base64 is malformed.
 pub fn optional_bytes(
     field: &str,
     text: Option<String>,
@@ -35,7 +35,7 @@ pub fn optional_bytes(
     }
 }
 
-/// The prefix that a person means by the field `prefix`, or the very bytes of `prefix_base64`.
+/// Parses `prefix` as user input, or takes the bytes of `prefix_base64` literally.
 pub(crate) fn typed_prefix(
     text: Option<String>,
     base64: Option<String>,
@@ -43,7 +43,7 @@ pub(crate) fn typed_prefix(
     optional_bytes("prefix", text.as_deref().map(prefix::read).transpose()?, base64)
 }
 
-/// The bytes that `base64` of `field` stands for.
+/// Decodes the `base64` value of `field`.
 ///
 /// # Errors
 /// `invalid`, naming the field.
@@ -74,7 +74,7 @@ pub fn insert(document: &mut Map<String, Value>, name: &str, bytes: Vec<u8>) {
     };
 }
 
-/// A change of a key, as `GET /v1/watch` and `althing kv watch --json` tell it. A deleted key has no `value`.
+/// A key change as reported by `GET /v1/watch` and `althing kv watch --json`. A deleted key has no `value`.
 pub fn changed_key(key: Vec<u8>, value: Option<Vec<u8>>, modify: u64) -> Value {
     let mut document = Map::new();
     insert(&mut document, "key", key);
@@ -86,7 +86,7 @@ pub fn changed_key(key: Vec<u8>, value: Option<Vec<u8>>, modify: u64) -> Value {
     document.into()
 }
 
-/// The key that `field` shows in hexadecimal.
+/// Parses the hexadecimal public key in `field`.
 ///
 /// # Errors
 /// `invalid`, naming the field.
@@ -94,7 +94,7 @@ pub fn public_key(field: &str, hex: &str) -> Result<PublicKey> {
     hex.parse().map_err(|e: Error| Error::invalid(format!("{field}: {}", e.message)))
 }
 
-/// The hash that `field` shows in hexadecimal.
+/// Parses the hexadecimal hash in `field`.
 ///
 /// # Errors
 /// `invalid`, naming the field.
@@ -102,17 +102,15 @@ pub fn hash(field: &str, hex: &str) -> Result<Hash> {
     hex.parse().map_err(|e: Error| Error::invalid(format!("{field}: {}", e.message)))
 }
 
-/// Whether a character changes how the text around it is shown, and shows nothing itself: control
-/// characters, line ends, and marks that turn the direction of writing. Those that join letters, in
-/// Persian or in an emoji, do not count.
+/// Whether a character is invisible but affects how surrounding text is displayed: control characters, line breaks and
+/// bidirectional marks. Joiners, as used in Persian and emoji, are excluded.
 pub fn steers(c: char) -> bool {
     c.is_control()
         || matches!(c, '\u{ad}' | '\u{61c}' | '\u{200b}' | '\u{200e}' | '\u{200f}' | '\u{feff}')
         || matches!(c, '\u{2028}'..='\u{202e}' | '\u{2060}'..='\u{206f}' | '\u{e0000}'..='\u{e007f}')
 }
 
-/// A name inside a sentence: what steers the text is replaced, and what is longer than `chars_max`
-/// is cut.
+/// Prepares a name for use in a sentence: replaces control and formatting characters, and truncates it to `chars_max`.
 pub fn on_one_line(text: &str, chars_max: usize) -> String {
     let shown = text.chars().map(|c| if steers(c) { char::REPLACEMENT_CHARACTER } else { c });
     match text.chars().nth(chars_max) {
@@ -121,7 +119,7 @@ pub fn on_one_line(text: &str, chars_max: usize) -> String {
     }
 }
 
-/// `text` as one word of a shell.
+/// Quotes `text` as a single shell word.
 pub fn shell_word(text: &str) -> String {
     let is_plain = |b: u8| b.is_ascii_alphanumeric() || b"/._-+=:@%,".contains(&b);
     match !text.is_empty() && text.bytes().all(is_plain) {
@@ -138,7 +136,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn any_bytes_survive(given: Vec<u8>) {
+        fn arbitrary_bytes_round_trip(given: Vec<u8>) {
             let (text, base64) = text_or_base64(given.clone());
             prop_assert!(text.is_some() != base64.is_some());
             prop_assert_eq!(bytes("value", text, base64).unwrap(), given);
@@ -146,7 +144,7 @@ mod tests {
     }
 
     #[test]
-    fn a_name_stays_in_its_place() {
+    fn a_name_is_sanitised_to_one_line() {
         assert_eq!(on_one_line("kitchen", 7), "kitchen");
         assert_eq!(on_one_line("kitchens", 7), "kitche…");
         assert_eq!(on_one_line("a\r\n\u{202e}b\u{2067}", 9), "a\u{fffd}\u{fffd}\u{fffd}b\u{fffd}");
@@ -156,7 +154,7 @@ mod tests {
     }
 
     #[test]
-    fn exactly_one() {
+    fn requires_either_text_or_base64() {
         let some = || Some("YQ==".to_owned());
         assert!(bytes("value", None, None).unwrap_err().message.contains("value_base64"));
         assert!(bytes("value", some(), some()).unwrap_err().message.contains("not both"));

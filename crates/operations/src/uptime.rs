@@ -1,12 +1,12 @@
-//! The clock by which a holder counts its lease.
+//! The clock that lease holders use to track expiry.
 //!
-//! A lease runs out while a laptop sleeps, but `Instant` stands still then. This clock goes on. Nobody can
-//! set it, and all processes of a machine share it.
+//! A lease can expire while a laptop is suspended, but `Instant` stops during suspend. This clock keeps running, cannot
+//! be set, and is shared by all processes on a machine.
 
 use rustix::time::{ClockId, clock_gettime};
 use std::time::Duration;
 
-/// Timers stand still during a suspend too, so a sleeper reads the clock this often.
+/// Poll interval while sleeping, because timers also stop during suspend.
 pub const LOOK: Duration = Duration::from_millis(100);
 
 /// The time since the machine started.

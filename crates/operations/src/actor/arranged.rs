@@ -1,4 +1,4 @@
-//! What is arranged for actors, as JSON shows it: timers, subscriptions and upgrades.
+//! JSON types for actors' timers, subscriptions and upgrades.
 
 use super::shown::{ShownFailure, hex, json};
 use crate::text::text_or_base64;

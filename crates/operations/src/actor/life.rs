@@ -1,4 +1,4 @@
-//! Actors begin, go back, and end.
+//! The actor lifecycle: spawn, roll back, stop and remove.
 
 use super::{ActorInput, ShownActor, canonical, id, on_actor};
 use crate::{Operation, api, sys::only_output};

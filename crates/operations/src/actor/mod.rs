@@ -1,8 +1,8 @@
-//! Every instruction of the native program `actor` as an operation, and how its messages read as
-//! JSON: for queries, for the log and for outputs alike.
+//! An operation for each instruction of the native program `actor`, and the JSON form of its messages, shared by
+//! queries, the log and outputs.
 //!
-//! Messages and states come as any JSON. Planning makes them canonical, and refuses here what every
-//! node would refuse.
+//! Messages and states can be any JSON. Planning canonicalises them, and rejects early any input that every node would
+//! reject.
 
 mod arranged;
 mod life;
@@ -52,7 +52,7 @@ fn id(actor: String) -> Result<String> {
 /// The canonical text of a JSON value, of at most `bytes_max`.
 ///
 /// # Errors
-/// `invalid`, when it has none, or a longer one.
+/// `invalid` if the value has no canonical form or is too long.
 pub fn canonical(what: &str, value: &Value, bytes_max: usize) -> Result<Vec<u8>> {
     let text = canonical_value(what, value)?;
     if text.len() > bytes_max {

@@ -1,4 +1,4 @@
-//! What the realm keeps of actors, as JSON shows it: records, histories and mail.
+//! JSON types for actors' records, histories and mail.
 
 use althing_protocol::{Error, Kind, v1};
 use data_encoding::HEXLOWER;
@@ -6,7 +6,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
-/// The value of the canonical JSON that the realm keeps; `None` for what is none.
+/// Parses canonical JSON stored in the realm. Returns `None` if it is not JSON.
 pub fn json(text: &[u8]) -> Option<Value> {
     serde_json::from_slice(text).ok()
 }

@@ -1,4 +1,4 @@
-//! Messages that the log's clock sends.
+//! Timers, which send messages by the log's clock.
 
 use super::{id, messages::message, on_actor};
 use crate::{Operation, api, sys::done};

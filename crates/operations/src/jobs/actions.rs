@@ -149,7 +149,7 @@ fn statuses(outcomes: &[v1::Outcome]) -> Result<JobsChanged> {
 }
 
 impl JobRefusal {
-    /// The error that the item would give alone.
+    /// The error that the item would return if submitted alone.
     pub fn error(&self) -> Error {
         let kind = Kind::ALL.into_iter().find(|kind| kind.name() == self.kind);
         Error::new(kind.unwrap_or(Kind::Internal), &self.message)

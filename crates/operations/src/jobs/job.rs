@@ -1,4 +1,4 @@
-//! One job, as JSON shows it.
+//! JSON types for a single job.
 
 use super::JobWork;
 use althing_protocol::v1;
@@ -29,7 +29,7 @@ pub enum JobState {
 same_variants!(JobState, v1::JobState: Queued, Delayed, Blocked, Running, Done, Dead, Cancelled);
 
 impl JobState {
-    /// The word that JSON has for the state.
+    /// The state's name in JSON.
     pub fn word(self) -> &'static str {
         v1::JobState::from(self).word()
     }

@@ -1,4 +1,4 @@
-//! The queue, its workers, types and schedules, as JSON shows them.
+//! JSON types for the queue and its workers, job types and schedules.
 
 use super::{JobProgress, JobWait, JobWork, Missed, Overlap, job::filled};
 use althing_protocol::v1::{self, JobState};

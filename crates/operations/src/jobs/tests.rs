@@ -17,7 +17,7 @@ fn a_request_gets_the_usual_defaults_and_rooted_paths() {
 }
 
 #[test]
-fn a_mistake_is_refused_by_name() {
+fn an_invalid_field_is_named_in_the_error() {
     for (mut input, named) in [
         (json!({"require": ["gpu=yes"]}), "unknown field `require`"),
         (json!({"arguments": "{}"}), "expected a map"),
@@ -60,7 +60,7 @@ proptest! {
     #![proptest_config(ProptestConfig { rng_seed: RngSeed::Fixed(1), ..ProptestConfig::default() })]
 
     #[test]
-    fn a_shown_requirement_reads_the_same(
+    fn a_formatted_requirement_round_trips(
         text in "(memory|gpu|\\PC{0,2}) ?>?= ?[0-9]{0,22}(GiB|MB|\\PC{0,2})"
     ) {
         if let Ok(read) = requirement(&text) {

@@ -5,7 +5,7 @@ use althing_protocol::{Error, Result, v1};
 use serde_json::Value;
 use v1::{job_moment::Moment, job_schedule};
 
-/// The years 2001 to 2286. A present time in seconds, milliseconds or nanoseconds lies outside.
+/// The years 2001 to 2286. A current time in seconds, milliseconds or nanoseconds falls outside this range.
 const TIMES_US: std::ops::Range<u64> = 1_000_000_000_000_000..10_000_000_000_000_000;
 
 impl DispatchInput {
@@ -92,7 +92,7 @@ impl From<v1::JobSpec> for JobWork {
     }
 }
 
-/// The log reads an empty text as none. An unset variable of a script must not pass as that.
+/// The log treats an empty string as absent. Reject it, so that a script's unset variable does not go unnoticed.
 fn named(field: &str, text: Option<String>) -> Result<String> {
     match text.as_deref() {
         Some("") => {

@@ -25,7 +25,7 @@ fn without_a_cgroup_the_machine_and_its_swap_count() {
 }
 
 #[test]
-fn the_tightest_group_above_the_process_counts_and_its_cached_files_do_not() {
+fn the_lowest_ancestor_limit_applies_and_page_cache_is_ignored() {
     let found = memory(&[
         MACHINE,
         ("proc/self/cgroup", "0::/system.slice/althing.service/worker\n"),
@@ -41,7 +41,7 @@ fn the_tightest_group_above_the_process_counts_and_its_cached_files_do_not() {
 }
 
 #[test]
-fn the_first_version_of_cgroups_counts_too() {
+fn cgroup_v1_is_supported() {
     let found = memory(&[
         MACHINE,
         ("proc/self/cgroup", "5:cpu:/other\n4:memory:/box\n0::/\n"),

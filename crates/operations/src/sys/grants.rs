@@ -51,7 +51,7 @@ pub(super) fn actions() -> Vec<Operation> {
     ]
 }
 
-/// A grant: a subject, the method that it may use, and the path at which it may.
+/// A grant, which allows a subject to use a method at a path.
 #[derive(Clone, Debug, Default, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct AddInput {

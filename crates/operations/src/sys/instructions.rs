@@ -1,4 +1,4 @@
-//! Any instruction, and sessions.
+//! Submitting arbitrary instructions, and closing sessions.
 
 use super::{done, output};
 use crate::{GrantTemplate, Operation, api, text};

@@ -1,4 +1,4 @@
-//! Members: inviting, changing, removing. A node joins with its own words, not through these.
+//! Inviting, changing and removing members. Joining uses a separate request, not these operations.
 
 use super::done;
 use crate::{GrantTemplate, Operation, api, descriptor::plain_enum, text};

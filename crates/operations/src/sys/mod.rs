@@ -1,4 +1,4 @@
-//! Every `sys` instruction, and any instruction at all, as an operation.
+//! An operation for each `sys` instruction, and one for submitting arbitrary instructions.
 //!
 //! All of them are replicated actions, so all of them run on a node for its callers and in a
 //! client that signs with its own key.

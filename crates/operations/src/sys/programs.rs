@@ -1,4 +1,4 @@
-//! Programs: stage, activate, call, and what manages them.
+//! Staging, activating, calling and managing programs.
 
 use super::{done, only, only_output, output};
 use crate::{GrantTemplate, Operation, api, descriptor::without_default, text};
@@ -288,7 +288,7 @@ fn called(outcomes: &[v1::Outcome]) -> Result<CallOutput> {
     Ok(CallOutput { output, output_base64, fuel, index, events: events.collect() })
 }
 
-/// Nothing for no bytes at all: empty bytes are no JSON, and empty base64 says nothing.
+/// Returns neither for empty bytes, which are not JSON and are pointless in base64.
 fn json_or_base64(bytes: &[u8]) -> (Option<Value>, Option<String>) {
     match serde_json::from_slice(bytes) {
         Ok(json) => (Some(json), None),

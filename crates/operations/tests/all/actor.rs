@@ -1,4 +1,4 @@
-//! Each action of `actor` against the messages of the protocol, and what is refused before it gets there.
+//! Checks each `actor` action against the protocol messages, and its input validation.
 
 use althing_operations::{Registry, actor};
 use althing_protocol::{Error, Kind, Result, actor as instructions, json::read, limits, v1};
@@ -13,7 +13,7 @@ fn plan(name: &str, input: Value) -> Result<Vec<v1::Instruction>> {
     registry().resolve(&format!("action:actor.{name}.v1"))?.plan(input)
 }
 
-/// Plans what stands in `text`, as the surfaces read it.
+/// Parses `text` as the APIs do, and plans the action.
 fn plan_text(name: &str, text: &str) -> Result<Vec<v1::Instruction>> {
     plan(name, read("body", text.as_bytes())?)
 }
@@ -109,7 +109,7 @@ fn timers_and_topics() {
 }
 
 #[test]
-fn what_is_no_json_of_ours_is_refused_with_words() {
+fn unsupported_json_is_rejected_with_a_reason() {
     let with = |message: &str| format!(r#"{{"actor": "a", "message": {message}}}"#);
     for (message, words) in [
         (r#"{"a": 1, "a": 2}"#, "key \"a\" twice"),
@@ -139,7 +139,7 @@ fn what_is_no_json_of_ours_is_refused_with_words() {
 }
 
 #[test]
-fn what_names_nothing_is_refused_with_words() {
+fn invalid_names_are_rejected_with_a_reason() {
     let long = "t".repeat(limits::ACTOR_TIMER_BYTES_MAX + 1);
     for (name, input, words) in [
         ("spawn", json!({"actor": "bank//a", "program": "p"}), "not an actor id"),
@@ -222,7 +222,7 @@ fn outputs() {
             "sends": [{"to": "b", "message": {"pay": 1}, "hash": "04".repeat(32)}],
         })
     );
-    // What is too long for an outcome is not there, which is not the same as null.
+    // A value too long for an outcome is absent, which differs from null.
     (reply.state, reply.sends) = (None, vec![out(b"")]);
     let long = render("request", &reply);
     assert!(long.get("state").is_none() && long["sends"][0].get("message").is_none(), "{long}");

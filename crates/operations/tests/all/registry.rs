@@ -11,13 +11,13 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use std::sync::{Arc, Mutex};
 
-/// Notes what it is asked, and answers as it is told.
+/// A fake authority that records requests and returns preset results.
 #[derive(Default)]
 struct Door {
     asked: Mutex<Vec<RequiredGrant>>,
     ran: Mutex<u32>,
     refusal: Option<Error>,
-    /// Where it sees that there is no reason to refuse any more.
+    /// The freshness at which the grant becomes visible.
     granted: Option<Freshness>,
     reached: Mutex<Option<Freshness>>,
     outcomes: Vec<v1::Outcome>,
@@ -113,7 +113,7 @@ fn outcome(error: Option<Error>) -> v1::Outcome {
 }
 
 #[test]
-fn a_name_twice_fails() {
+fn a_duplicate_name_fails() {
     let door = Arc::default();
     let twice = vec![get("query:kv.get.v1", &door), get("query:kv.get.v1", &door)];
     let error = Registry::new(twice).unwrap_err();
@@ -146,7 +146,7 @@ fn an_input_that_takes_unknown_fields_fails() {
 }
 
 #[test]
-fn the_grant_is_asked_for_before_anything_runs() {
+fn the_grant_is_checked_before_anything_runs() {
     let refusal = Some(Error::denied("sys/get at /a: no grant"));
     let door = Arc::new(Door { refusal: refusal.clone(), ..Door::default() });
     let name = "query:kv.get.v1";
@@ -162,7 +162,7 @@ fn the_grant_is_asked_for_before_anything_runs() {
 }
 
 #[test]
-fn a_node_that_is_behind_refuses_by_what_is_as_fresh_as_the_read() {
+fn a_lagging_node_catches_up_to_the_read_freshness_before_denying() {
     let name = "query:kv.get.v1";
     let refusal = Some(Error::denied("sys/get at /a: no grant"));
     for (granted, asked_for, is_let_in) in [
@@ -193,7 +193,7 @@ fn a_local_action_asks_for_its_grant_too() {
 }
 
 #[test]
-fn an_alias_is_the_operation_itself() {
+fn an_alias_resolves_to_its_operation() {
     let door = Arc::new(Door { outcomes: vec![outcome(None)], ..Door::default() });
     let answer = run(&door, set("action:kv.set.v1"), "action:kv.set.input.v1", json!({"key": "a"}));
     assert_eq!(answer, Ok(json!({"length": 1})));
@@ -203,7 +203,7 @@ fn an_alias_is_the_operation_itself() {
 }
 
 #[test]
-fn an_unknown_name_gets_near_ones() {
+fn an_unknown_name_gets_suggestions() {
     let registry = Registry::new(sys::actions()).unwrap();
     let error = registry.resolve("action:kv.putt.v1").unwrap_err();
     assert_eq!(error.kind, Kind::NotFound);
@@ -234,7 +234,7 @@ fn an_unknown_field_is_named() {
 }
 
 #[test]
-fn a_failed_outcome_is_the_answer() {
+fn a_failed_outcome_is_returned_as_the_error() {
     let conflict = Error::conflict("key a: changed; read it again").retry_after_ms(5);
     let outcomes = vec![outcome(Some(conflict.clone()))];
     let door = Arc::new(Door { outcomes, ..Door::default() });
@@ -249,7 +249,7 @@ fn a_failed_outcome_is_the_answer() {
 }
 
 #[test]
-fn outcomes_that_are_missing_are_a_defect() {
+fn missing_outcomes_are_an_internal_error() {
     let name = "action:kv.set.v1";
     for outcomes in [vec![], vec![outcome(None)], vec![outcome(None); 3]] {
         let door = Arc::new(Door { outcomes, ..Door::default() });

@@ -141,7 +141,7 @@ fn txn() {
 }
 
 #[test]
-fn a_bad_part_of_a_txn_is_named_by_its_place() {
+fn a_txn_error_names_the_position_of_the_invalid_part() {
     let name = "action:kv.txn.v1";
     let good = json!({"get": {"key": "/a"}});
     for (input, says) in [
@@ -230,7 +230,7 @@ fn programs() {
 }
 
 #[test]
-fn what_manages_programs() {
+fn program_management() {
     let (ab, cd) = ("ab".repeat(32), "cd".repeat(32));
     let counter = || "counter".to_owned();
     let rollback = |image| instructions::rollback(&v1::Rollback { program: counter(), image });
@@ -318,7 +318,7 @@ fn members() {
             json!({"id": 2, "address": "pi:4100"}),
             set(v1::MemberSet { address: Some("pi:4100".into()), ..nothing() }),
         ),
-        // In the order that the machine wants, whatever that of the input is.
+        // Sorted as the machine requires, regardless of the input order.
         (
             "set",
             json!({"id": 2, "given": {"rack": "2", "gpu": "yes"}}),
@@ -389,7 +389,7 @@ fn call() {
 }
 
 #[test]
-fn what_a_call_gave() {
+fn call_output_is_rendered() {
     let event = |data: &[u8]| v1::Event {
         program: "counter".into(),
         topic: "added".into(),
@@ -416,7 +416,7 @@ fn what_a_call_gave() {
 }
 
 #[test]
-fn any_instructions() {
+fn arbitrary_instructions() {
     let name = "action:instruction.submit.v1";
     let input = json!({"instructions": [
         {"program": "counter", "method": "add", "args_base64": "AAE="},
@@ -478,7 +478,7 @@ fn descriptors_are_complete_and_their_examples_work() {
 }
 
 #[test]
-fn the_text_of_a_prefix_is_read_and_its_base64_is_literal() {
+fn a_text_prefix_is_parsed_and_a_base64_prefix_is_literal() {
     let grant = |field: &str, prefix: &str| {
         let input = json!({"subject": "any", "program": "sys", "method": "put", field: prefix});
         plan("action:grant.add.v1", input)

@@ -17,12 +17,12 @@ use althing_protocol::limits;
 /// The header, or metadata, of a stream of changes or events: the last entry that the node had applied when the
 /// stream began.
 pub const INDEX: &str = "althing-index";
-/// The header, or metadata, of such a stream if it begins later than asked: the first entry after the caller got its
-/// right.
+/// The header, or metadata, set if such a stream starts later than requested: the first entry after the caller was
+/// granted access.
 pub const FROM: &str = "althing-from";
-/// A request, in bytes: an envelope, or one of that size as base64 in JSON.
+/// Maximum request size in bytes: an envelope, or the same amount of data as base64 in JSON.
 pub const REQUEST_BYTES_MAX: usize = limits::ENVELOPE_BYTES_MAX / 3 * 4 + SLACK_BYTES;
-/// A reply, in bytes: every outcome of a full batch, as base64 in JSON.
+/// Maximum reply size in bytes: all outcomes of a full batch, as base64 in JSON.
 pub const REPLY_BYTES_MAX: usize =
     limits::BATCH_PAYLOADS_MAX * limits::OUTCOME_BYTES_MAX / 3 * 4 + SLACK_BYTES;
 /// Names, numbers and punctuation around the bytes.

@@ -32,8 +32,8 @@ pub fn to_status(error: &Error) -> Status {
     status
 }
 
-/// The error of `status`. One that does not come from our own code, but from the transport or
-/// something on the way, gets the kind that says whether trying again makes sense.
+/// Converts `status` to an error. For a status from the transport or a proxy, the kind indicates whether a retry makes
+/// sense.
 pub fn from_status(status: &Status) -> Error {
     let text = |name| status.metadata().get(name).and_then(|value| value.to_str().ok());
     let named = text(KIND).and_then(|name| Kind::ALL.into_iter().find(|kind| kind.name() == name));
@@ -50,7 +50,7 @@ fn foreign(status: &Status) -> Error {
         Code::AlreadyExists | Code::Aborted | Code::FailedPrecondition => Kind::Conflict,
         Code::ResourceExhausted => Kind::Exhausted,
         Code::Unavailable | Code::DeadlineExceeded | Code::Cancelled => Kind::Unavailable,
-        // A connection that breaks in the middle of a call: its cause hangs on the status.
+        // If the connection breaks during a call, the status has a source error.
         Code::Unknown | Code::Internal if status.source().is_some() => Kind::Unavailable,
         Code::Ok | Code::Unknown | Code::Internal | Code::DataLoss => Kind::Internal,
     };
@@ -96,7 +96,7 @@ mod tests {
     }
 
     #[test]
-    fn a_broken_transport_is_worth_another_try() {
+    fn transport_errors_are_retryable() {
         let broken = Status::from_error(Box::new(std::io::Error::other("connection reset")));
         assert_eq!(from_status(&broken).kind, Kind::Unavailable);
         assert_eq!(from_status(&Status::unavailable("no")).kind, Kind::Unavailable);

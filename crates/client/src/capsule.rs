@@ -1,4 +1,4 @@
-//! The bytes of capsules: uploads that resume, and downloads that say why they broke off.
+//! Capsule transfers: resumable uploads, and downloads that report why they were interrupted.
 
 use crate::{
     Body, Client, Endpoint,
@@ -15,23 +15,23 @@ use serde_json::json;
 use std::{fmt::Display, time::Duration};
 use tokio::time::{Instant, sleep, timeout};
 
-/// The answer to a part of an upload, in bytes.
+/// Size limit for the response to one part of an upload.
 const ANSWER_BYTES_MAX: usize = 4 << 10;
-/// One announced value in an address. A node takes 16 KiB for the head of a request.
+/// Size limit for one announced value in the URL. A node accepts a request head of up to 16 KiB.
 const ANNOUNCED_BYTES_MAX: usize = 6 << 10;
-/// For the next bytes of a download. A transform may read a whole capsule before it gives a byte.
+/// Read timeout for downloads. A transform may read a whole capsule before it outputs a byte.
 const BYTES_WAIT: Duration = Duration::from_secs(10 * 60);
-/// For the reason why a download broke off.
+/// Timeout for finding out why a download was interrupted.
 const REASON_WAIT: Duration = Duration::from_secs(30);
-/// Bytes that may get lost with a connection. The fault lies at most this far behind the last byte that came.
+/// Bytes that may be lost when a connection drops. The fault is at most this far past the last byte received.
 const LOST_BYTES_MAX: u64 = 8 << 20;
-/// The smallest chunk that a node cuts, so that probes at this distance meet each chunk.
+/// A node's minimum chunk size, so that probes at this interval hit every chunk.
 const PROBE_STEP_BYTES: usize = 512 << 10;
 
-/// Bytes on their way to a node. `action:capsule.put.v1` makes a capsule of them.
+/// An upload in progress. `action:capsule.put.v1` turns it into a capsule.
 #[derive(Clone, Debug)]
 pub struct Upload {
-    /// The path of the capsule, with a slash in front.
+    /// The capsule's path, with a leading slash.
     pub path: String,
     /// Uploads with the same name must have the same bytes, because one continues the other.
     pub name: String,
@@ -42,14 +42,14 @@ pub struct Upload {
 }
 
 impl Upload {
-    /// An upload with a name like no other.
+    /// Creates an upload with a unique name.
     pub fn new(path: &str, raw: bool) -> Self {
         let name = format!("{:032x}", rand::random::<u128>());
         Self { path: path.to_owned(), name, raw, announced: String::new() }
     }
 
-    /// Tells the placement program the `size`, the `type` or the `metadata` before the first byte. If the address
-    /// has no room for the value, the program decides without it.
+    /// Passes the `size`, `type` or `metadata` to the placement program before the first byte. If the value does not
+    /// fit in the URL, the program decides without it.
     pub fn announce(&mut self, name: &str, value: &str) {
         let parameter = format!("&{name}={}", encoded(value));
         if parameter.len() <= ANNOUNCED_BYTES_MAX {
@@ -75,11 +75,11 @@ impl Client {
         offset_in(serde_json::from_value(output))
     }
 
-    /// Sends the stream `bytes_from(offset)`, and gives the offset of its end. If the connection breaks, the upload
-    /// goes on with a stream from the node's offset.
+    /// Sends the stream `bytes_from(offset)` and returns its end offset. If the connection drops, the upload resumes
+    /// with a new stream from the node's offset.
     ///
     /// # Errors
-    /// Those of the stream; the node's refusal; `unavailable` when the time for retries passes without progress.
+    /// The stream's or the node's error; `unavailable` if the retry period passes without progress.
     pub async fn append<S: Stream<Item = Result<Bytes>>>(
         &self,
         upload: &Upload,
@@ -96,7 +96,7 @@ impl Client {
                 Err(error) => error,
             };
             let may_pass = is_passing(&error) || error.kind == Kind::Conflict;
-            // Only a person can end a split.
+            // A split history needs manual intervention.
             if source_failed || !may_pass || error.is(Cause::OtherHistory) {
                 return Err(error);
             }
@@ -106,7 +106,7 @@ impl Client {
                 (farthest, stuck_since) = (offset, None);
                 backoff.reset();
             }
-            // Another try mends a conflict only if the offset was its reason.
+            // A retry only resolves a conflict that was caused by the offset.
             if (error.kind == Kind::Conflict && offset == tried)
                 || stuck_since.get_or_insert_with(Instant::now).elapsed() > policy.total
             {
@@ -131,7 +131,7 @@ impl Client {
     /// Begins to read the capsule at `path`. A `range` is written as in HTTP: `0-99`, `100-` or `-100`.
     ///
     /// # Errors
-    /// The node's refusal; `unavailable`.
+    /// The node's error, or `unavailable`.
     pub async fn download(
         &self,
         path: &str,
@@ -146,7 +146,7 @@ impl Client {
         let opened = retry(self.options.retry, was_not_begun, open).await.answer;
         match opened {
             Ok(body) => Ok(Download { body, place }),
-            // An early break takes the head of the answer along.
+            // If the connection drops early, the response headers are lost too.
             Err(error) if error.kind == Kind::Unavailable => {
                 Err(place.fault().await.unwrap_or(error))
             }
@@ -155,7 +155,7 @@ impl Client {
     }
 }
 
-/// The bytes of a capsule, in pieces.
+/// A streaming download of a capsule.
 #[derive(Debug)]
 pub struct Download<'a> {
     body: Body,
@@ -168,10 +168,10 @@ impl Download<'_> {
         self.body.length()
     }
 
-    /// The next piece; none once the capsule is whole.
+    /// Returns the next piece, or `None` once the download is complete.
     ///
     /// # Errors
-    /// The reason why the stream broke off, if the node gives one; else `unavailable`.
+    /// The reason for the interruption if the node reports one, otherwise `unavailable`.
     pub async fn next(&mut self) -> Result<Option<Bytes>> {
         match timeout(BYTES_WAIT, self.body.next()).await.map_err(|_| no_answer(BYTES_WAIT))? {
             Ok(piece) => {
@@ -188,7 +188,7 @@ impl Download<'_> {
     }
 }
 
-/// The byte of a capsule that comes next.
+/// The position of the next byte to download.
 #[derive(Debug)]
 struct Place<'a> {
     endpoint: &'a Endpoint,
@@ -197,7 +197,7 @@ struct Place<'a> {
 }
 
 impl Place<'_> {
-    /// HTTP carries no error after the first byte. But a read that begins at the fault gets an ordinary error.
+    /// HTTP cannot report an error after the first byte, but a read that starts at the fault gets a normal error.
     async fn fault(&self) -> Option<Error> {
         let probe = async {
             let end = self.offset.saturating_add(LOST_BYTES_MAX);
@@ -209,7 +209,7 @@ impl Place<'_> {
             Ok(())
         };
         let fault: Error = timeout(REASON_WAIT, probe).await.ok()?.err()?;
-        // A probe behind the capsule's end is invalid.
+        // A probe past the end of the capsule is invalid.
         (fault.kind != Kind::Invalid).then_some(fault)
     }
 }

@@ -34,7 +34,7 @@ use std::{
 use tokio::sync::Mutex;
 use tonic::Status;
 
-/// Other clients of the same key may open sessions at the same time, this many at least.
+/// At least this many clients with the same key can open sessions concurrently.
 const SESSION_OPEN_TRIES: u32 = 16;
 /// A node gets this head start before the next one is asked too.
 const HEAD_START: Duration = Duration::from_millis(500);
@@ -42,13 +42,13 @@ const HEAD_START: Duration = Duration::from_millis(500);
 /// Timeouts and retries.
 #[derive(Clone, Debug)]
 pub struct Options {
-    /// For a connection to come about.
+    /// Timeout for establishing a connection.
     pub connect_timeout: Duration,
-    /// For one answer; then the connection counts as broken.
+    /// Timeout for one response, after which the connection is considered broken.
     pub answer_timeout: Duration,
     /// When to try again.
     pub retry: RetryPolicy,
-    /// A file in which the number of the key's session lasts, for programs that end soon.
+    /// A file that persists the key's session number, for short-lived programs.
     pub session_file: Option<PathBuf>,
 }
 
@@ -63,24 +63,24 @@ impl Default for Options {
     }
 }
 
-/// Which keys to watch, and from where on.
+/// The keys to watch, and the starting point.
 pub type Watch = rpc::WatchRequest;
 
-/// A connection to a node. Broken connections come back by themselves.
+/// A connection to a node. Reconnects automatically.
 ///
-/// With a key, replicated actions are signed here, and each is done once however often it is sent.
-/// Without one, the node acts in the name of the token's caller.
+/// With a key, replicated actions are signed locally, and each runs once no matter how often it is sent. Without a key,
+/// the node acts on behalf of the token's caller.
 pub struct Client {
     stub: Stub,
     pub(crate) endpoint: Endpoint,
     pub(crate) options: Options,
     key: Option<SecretKey>,
-    /// The session of single submits; opened when it is first needed.
+    /// The session for non-streaming submits, opened on first use.
     session: Mutex<Option<Arc<Session>>>,
-    /// The file with its number, while this client has it.
+    /// The session file, while this client holds its lock.
     kept: Option<KeptSession>,
     has_given_up: AtomicBool,
-    /// What a client can sign itself.
+    /// The actions that the client can sign itself.
     pub(crate) actions: Registry,
 }
 
@@ -91,7 +91,7 @@ impl fmt::Debug for Client {
 }
 
 impl Client {
-    /// Connects to a node. With `key`, signs what changes the realm.
+    /// Connects to a node. If `key` is given, it signs replicated actions.
     ///
     /// # Errors
     /// `unavailable` when there is no node.
@@ -99,7 +99,7 @@ impl Client {
         Self::connect_with(endpoint, key, Options::default()).await
     }
 
-    /// Connects to a node, with timeouts and retries of one's own.
+    /// Connects to a node with custom timeouts and retries.
     ///
     /// # Errors
     /// `unavailable` when there is no node.
@@ -123,7 +123,8 @@ impl Client {
         })
     }
 
-    /// Connects to the first of `endpoints` that answers. A silent machine holds up the next one only for a moment.
+    /// Connects to the first of `endpoints` that responds. An unresponsive machine delays the next attempt only
+    /// briefly.
     ///
     /// # Errors
     /// The first refusal, or else the failure of the first node.
@@ -157,18 +158,18 @@ impl Client {
         &self.endpoint
     }
 
-    /// The public half of the key that signs, if there is one.
+    /// The signer's public key, if there is one.
     pub fn author(&self) -> Option<PublicKey> {
         self.key.as_ref().map(SecretKey::public)
     }
 
     /// Runs an operation. A replicated action is signed here if there is a key.
     ///
-    /// Tries again while the node cannot serve: queries and what is signed always, an action in
-    /// the name of a token only when the node says that it did not begin.
+    /// Retries while the node is unavailable. Queries and signed actions are always retried. An action on behalf of a
+    /// token is retried only if the node reports that it did not start.
     ///
     /// # Errors
-    /// What the operation says.
+    /// The operation's errors.
     pub async fn call(&self, operation: &str, input: Value, read: Freshness) -> Result<Value> {
         if let (Some(_), Some(action)) = (&self.key, self.actions.find(operation)) {
             return self.sign_and_run(action, input).await;
@@ -225,18 +226,17 @@ impl Client {
         retry(self.options.retry, again, attempt).await.answer
     }
 
-    /// Signs `instructions` and submits them in one entry; one outcome each, in order. Many may be
-    /// under way at once. Each stands alone: look at every outcome.
+    /// Signs `instructions` and submits them in one entry. Returns one outcome each, in order. Calls may run
+    /// concurrently. Instructions succeed or fail independently, so check every outcome.
     ///
     /// # Errors
-    /// Why the realm refused all of them; or that the node did not answer in time, in which case
-    /// their fate is unknown.
+    /// The realm rejected the whole batch, or the node timed out. After a timeout the outcome is unknown.
     pub async fn submit(&self, instructions: Vec<v1::Instruction>) -> Result<Vec<v1::Outcome>> {
         let key = self.key()?;
         check(&instructions)?;
         let session = self.session(key).await?;
         let (envelope, tried) = self.submit_in(&session, key, instructions).await?;
-        // Nothing was or will be done in a session that was closed before the first try.
+        // If the session was closed before the first attempt, nothing has run or will run.
         let refused = |kind| matches!(&tried.answer, Err(error) if error.kind == kind);
         // An earlier command that was cut off may have used the number.
         let is_taken = refused(Kind::Conflict) && session.is_resumed;
@@ -270,7 +270,7 @@ impl Client {
         Ok((envelope, Tried { answer, is_refused }))
     }
 
-    /// Sends the same envelope until the node decides.
+    /// Resends the same envelope until the node returns a final result.
     pub(crate) async fn send_envelope(&self, envelope: &v1::Envelope) -> Tried<Vec<v1::Outcome>> {
         let attempt = || async {
             let reply = self.answer(self.stub.clone().submit(envelope.clone())).await?;
@@ -282,7 +282,8 @@ impl Client {
         retry(self.options.retry, is_passing, attempt).await
     }
 
-    /// Opens a session in which the caller numbers and signs. Gives the realm and the session's number.
+    /// Opens a session for which the caller assigns sequence numbers and signs. Returns the realm and the session
+    /// number.
     ///
     /// # Errors
     /// `denied` when the key holds no grant in the realm.
@@ -309,7 +310,7 @@ impl Client {
     /// Describes all operations of the node.
     ///
     /// # Errors
-    /// What `query:operation.list.v1` says.
+    /// The errors of `query:operation.list.v1`.
     pub async fn operations(&self) -> Result<Vec<Descriptor>> {
         Ok(self
             .send_repeatable(api::OPERATION_LIST, &Nothing {}, Freshness::Local)
@@ -317,11 +318,11 @@ impl Client {
             .operations)
     }
 
-    /// Entries of the log from index `from` on (0: from the first that is kept); with `follow`,
-    /// without end.
+    /// Streams log entries starting at index `from` (0: the oldest retained entry). With `follow`, keeps waiting for
+    /// new entries.
     ///
     /// # Errors
-    /// When the node refuses; later errors are in the stream, which ends with them.
+    /// If the node rejects the request. A later error is the last item of the stream.
     pub async fn log(
         &self,
         from: u64,
@@ -331,10 +332,10 @@ impl Client {
         Ok(results(self.answer(self.stub.clone().log(request)).await?))
     }
 
-    /// Events from index `from` on (0: from now on), of `program` and `topic` unless empty.
+    /// Streams events starting at index `from` (0: now), filtered by `program` and `topic` unless they are empty.
     ///
     /// # Errors
-    /// When the node refuses; later errors are in the stream, which ends with them.
+    /// If the node rejects the request. A later error is the last item of the stream.
     pub async fn events(
         &self,
         from: u64,
@@ -346,11 +347,11 @@ impl Client {
         Ok(results(self.answer(self.stub.clone().events(request)).await?))
     }
 
-    /// Changes of keys, without end. If `watch` begins with now, it gets the number of the entry that comes next:
-    /// a client that opens it again after a break misses nothing.
+    /// Streams key changes indefinitely. If `watch` starts now, it is updated with the index of the next entry, so
+    /// reopening it after a disconnect misses nothing.
     ///
     /// # Errors
-    /// When the node refuses; later errors are in the stream, which ends with them.
+    /// If the node rejects the request. A later error is the last item of the stream.
     pub async fn watch(
         &self,
         watch: &mut Watch,
@@ -373,7 +374,7 @@ impl Client {
         Ok(self.response(call).await?.into_inner())
     }
 
-    /// Waits for a response, but not for ever.
+    /// Waits for a response, with a timeout.
     async fn response<T>(
         &self,
         call: impl Future<Output = Result<tonic::Response<T>, Status>>,
@@ -390,13 +391,13 @@ impl Client {
         })
     }
 
-    /// The session of single submits. Opened once, however many ask for it at the same time.
+    /// Returns the session for non-streaming submits. It is opened only once, even with concurrent callers.
     pub(crate) async fn session(&self, key: &SecretKey) -> Result<Arc<Session>> {
         let mut slot = self.session.lock().await;
         if let Some(session) = slot.as_ref().filter(|session| !session.has_gap()) {
             return Ok(Arc::clone(session));
         }
-        // One that was given up is not taken up again.
+        // An abandoned session is never resumed.
         let kept = self.kept.as_ref().filter(|_| !self.has_given_up.load(Ordering::Relaxed));
         let session = match kept {
             Some(kept) => match self.resumed(key, kept).await? {
@@ -412,7 +413,7 @@ impl Client {
         Ok(Arc::clone(slot.insert(session)))
     }
 
-    /// The session whose number was kept, if it is open still.
+    /// Returns the saved session, if it is still open.
     async fn resumed(&self, key: &SecretKey, kept: &KeptSession) -> Result<Option<Arc<Session>>> {
         let (author, realm) = (key.public(), self.realm().await?);
         let Some(number) = kept.number(&realm) else { return Ok(None) };
@@ -421,7 +422,7 @@ impl Client {
         Ok(found.map(|open| Session::resumed(realm, author, number, open.next)))
     }
 
-    /// Drops `session` unless somebody else has replaced it.
+    /// Drops `session` unless it has already been replaced.
     pub(crate) async fn forget(&self, session: &Session) {
         let mut slot = self.session.lock().await;
         if slot.as_ref().is_some_and(|current| current.number == session.number) {
@@ -430,8 +431,8 @@ impl Client {
         }
     }
 
-    /// Opens a session. Another client of this key may take the number first: then the next one.
-    /// The label is like no other, or both would be told of the same session.
+    /// Opens a session. If another client with this key takes the number first, tries the next one. The label must be
+    /// unique, or both clients would get the same session.
     async fn open_session(&self, key: &SecretKey, label: &str) -> Result<Arc<Session>> {
         let author = key.public();
         let realm = self.realm().await?;
@@ -470,7 +471,7 @@ impl Client {
     }
 }
 
-/// The number of the session that an outcome says was opened.
+/// Extracts the new session's number from the outcome.
 fn opened(outcomes: Vec<v1::Outcome>) -> Result<u64> {
     let outcome = counted(outcomes, 1)?.pop().unwrap_or_default();
     match outcome.result {
@@ -489,7 +490,7 @@ pub(crate) fn counted(outcomes: Vec<v1::Outcome>, count: usize) -> Result<Vec<v1
     Err(Error::internal(format!("expected {count} outcomes, got {}", outcomes.len())))
 }
 
-/// Refuses here what the node would refuse: no number is used up for it.
+/// Applies the node's checks locally, so an invalid batch uses up no sequence numbers.
 pub(crate) fn check(instructions: &[v1::Instruction]) -> Result<()> {
     let count = instructions.len();
     if count == 0 || count > limits::BATCH_PAYLOADS_MAX {

@@ -1,4 +1,4 @@
-//! Where a node is, and what it lets in.
+//! A node's address and access token.
 
 use crate::{
     members::Memory,
@@ -25,32 +25,32 @@ pub struct Token {
 }
 
 impl Token {
-    /// The token that `text` is, without surrounding white space.
+    /// Creates a token from `text`, trimming whitespace.
     pub fn new(text: &str) -> Self {
         Self { text: Zeroizing::new(text.trim().to_owned()), memory: None }
     }
 
-    /// The same token, for a client that follows the realm's members, and keeps them in a file in `dir`.
+    /// Makes the client track the realm's members and cache them in a file in `dir`.
     pub fn remembering_in(self, dir: &Path) -> Self {
         Self { memory: Some(Memory::new(dir, &self.text)), ..self }
     }
 
-    /// The members that it has learnt of, or else those that it names.
+    /// Returns the cached members, falling back to those listed in the token.
     fn contacts(&self) -> Result<Vec<Contact>> {
         let named = self.read()?;
         let learnt = self.memory.as_ref().and_then(Memory::recall);
         Ok(learnt.unwrap_or_else(|| named.nodes().to_vec()))
     }
 
-    /// Its secret, for a header.
+    /// Returns the secret, for use in a header.
     pub fn expose(&self) -> &str {
         AccessToken::secret_in(&self.text)
     }
 
-    /// All of it: the secret, the realm and its nodes.
+    /// Parses the whole token: the secret, the realm and its nodes.
     ///
     /// # Errors
-    /// `invalid` when it was cut or changed on its way.
+    /// `invalid` if the token is truncated or corrupted.
     pub fn read(&self) -> Result<AccessToken> {
         self.text.parse()
     }
@@ -62,12 +62,12 @@ impl fmt::Debug for Token {
     }
 }
 
-/// Where a node is, and the token that it lets in.
+/// A node's address and access token.
 #[derive(Clone, Debug)]
 pub struct Endpoint {
     /// Like `http://127.0.0.1:3000`.
     pub url: String,
-    /// Says who calls.
+    /// Identifies the caller.
     pub token: Token,
     trust: Arc<OnceLock<Trust>>,
 }
@@ -99,14 +99,14 @@ impl Endpoint {
         })
     }
 
-    /// The nodes that a token names, in the order in which to ask them.
+    /// Returns the nodes listed in a token, in the order to try them.
     ///
     /// # Errors
-    /// `invalid` when the token was cut or changed on its way.
+    /// `invalid` if the token is truncated or corrupted.
     pub fn of_token(token: &Token) -> Result<Vec<Self>> {
         let contacts = token.contacts()?;
         let urls = contacts.iter().map(|node| format!("https://{}", node.address));
-        // The nodes have the same keys to trust, so they share the certificates that were checked.
+        // All endpoints trust the same keys, so they share the verified certificates.
         let trust = Arc::default();
         let endpoint = |url| Self { url, token: token.clone(), trust: Arc::clone(&trust) };
         Ok(urls.map(endpoint).collect())
@@ -152,7 +152,7 @@ impl Endpoint {
         self.url.starts_with("https://")
     }
 
-    /// Connects. If the URL says `https`, only to a node that the token names.
+    /// Connects. With `https`, accepts only a node listed in the token.
     pub(crate) async fn dial(
         &self,
         speaks: Speaks,
@@ -218,13 +218,13 @@ fn stays_on_this_machine(stream: &TcpStream) -> bool {
     peer.ip().to_canonical().is_loopback() || peer.ip() == local.ip()
 }
 
-/// Whether `dir` exists, and this user may not look into it.
+/// Whether `dir` exists but this user cannot read it.
 fn is_closed(dir: &Path) -> bool {
     fs::read_dir(dir).is_err_and(|error| error.kind() == io::ErrorKind::PermissionDenied)
 }
 
-/// A node that was killed leaves its address behind. Whoever listens there now must not get the
-/// token, so the lock is asked: the system lets go of it when its process ends.
+/// A killed node leaves its address file behind, and another process listening there must not get the token. So this
+/// checks the lock, which the OS releases when the node exits.
 fn check_running(data_dir: &Path) -> Result<()> {
     let path = data_dir.join("lock");
     let is_held = match fs::File::open(&path) {
@@ -235,7 +235,7 @@ fn check_running(data_dir: &Path) -> Result<()> {
     if is_held {
         return Ok(());
     }
-    // After a slip in the name, the remedy would found a second realm.
+    // If the name is mistyped, the suggested command would create a second realm.
     let caution = if data_dir.exists() {
         ""
     } else {
@@ -275,7 +275,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_data_directory_says_where_its_node_is() {
+    fn discovers_the_node_from_its_data_directory() {
         let dir = tempfile::tempdir().unwrap();
         let missing = Endpoint::discover(dir.path()).unwrap_err();
         assert_eq!(missing.kind, Kind::Unavailable);

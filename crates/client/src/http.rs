@@ -22,14 +22,15 @@ use tokio::{
 };
 use tokio_util::task::AbortOnDropHandle;
 
-/// For the head of an answer.
+/// Timeout for the response headers.
 const ANSWER_WAIT: Duration = Duration::from_secs(60);
-/// For the node to take the next piece of a request. It is longer than the node's own waits, whose errors say more.
+/// Timeout for the node to accept the next piece of a request. It exceeds the node's own timeouts, whose errors are
+/// more specific.
 const TAKE_WAIT: Duration = Duration::from_secs(90);
-/// A refusal, in bytes.
+/// Size limit for an error response.
 const REFUSAL_BYTES_MAX: usize = 64 << 10;
 
-/// The body of an answer, in pieces. Its connection ends with it.
+/// A streaming response body. Dropping it closes the connection.
 #[derive(Debug)]
 pub struct Body {
     incoming: Incoming,
@@ -37,12 +38,12 @@ pub struct Body {
 }
 
 impl Body {
-    /// How many bytes there are, if the node says so.
+    /// The length in bytes, if the node reports it.
     pub fn length(&self) -> Option<u64> {
         self.incoming.size_hint().exact()
     }
 
-    /// The next piece; none at the end.
+    /// Returns the next piece, or `None` at the end.
     ///
     /// # Errors
     /// `unavailable` when the connection breaks.
@@ -56,10 +57,10 @@ impl Body {
         Ok(None)
     }
 
-    /// All of it, if that is no more than `bytes_max`.
+    /// Reads the whole body, up to `bytes_max`.
     ///
     /// # Errors
-    /// `invalid` when it is more.
+    /// `invalid` if the body is longer.
     pub async fn all(mut self, bytes_max: usize) -> Result<Vec<u8>> {
         let mut all = Vec::new();
         while let Some(piece) = self.next().await? {
@@ -76,15 +77,15 @@ impl Endpoint {
     /// Asks the node for `path` by HTTP.
     ///
     /// # Errors
-    /// The refusal of the node; `unavailable` when there is no node.
+    /// The node's error; `unavailable` if it cannot be reached.
     pub async fn get(&self, path: &str) -> Result<Body> {
         self.get_from(path, 0).await
     }
 
-    /// Asks the node for `path`, from a byte on.
+    /// Requests `path`, starting at byte `start`.
     ///
     /// # Errors
-    /// The refusal of the node; `unavailable` when there is no node.
+    /// The node's error; `unavailable` if it cannot be reached.
     pub async fn get_from(&self, path: &str, start: u64) -> Result<Body> {
         let range = (start > 0).then(|| format!("{start}-"));
         self.get_range(path, range.as_deref(), ANSWER_WAIT).await
@@ -93,7 +94,7 @@ impl Endpoint {
     /// Asks the node for `path`, or for a `range` of it like `0-99`. The answer must begin within `wait`.
     ///
     /// # Errors
-    /// The refusal of the node; `unavailable` when there is no node.
+    /// The node's error; `unavailable` if it cannot be reached.
     pub async fn get_range(&self, path: &str, range: Option<&str>, wait: Duration) -> Result<Body> {
         let mut request = self.request(Method::GET, path);
         if let Some(range) = range {
@@ -103,19 +104,19 @@ impl Endpoint {
         timeout(wait, answer).await.map_err(|_| no_answer(wait))?
     }
 
-    /// Sends `bytes` to `path`. The caller limits the time.
+    /// Sends `bytes` to `path`. The caller must apply a timeout.
     ///
     /// # Errors
-    /// The refusal of the node; `unavailable` when there is no node.
+    /// The node's error; `unavailable` if it cannot be reached.
     pub async fn post(&self, path: &str, bytes: Bytes) -> Result<Body> {
         let request = self.request(Method::POST, path);
         send(self.dial(Speaks::Http1).await?, request, Full::new(bytes)).await
     }
 
-    /// Sends `pieces` to `path` as they come. If `pieces` fails, the request breaks off: the node sees no clean end.
+    /// Streams `pieces` to `path`. If `pieces` fails, the request is aborted, so the node does not see it as complete.
     ///
     /// # Errors
-    /// Those of `pieces`; the refusal of the node; `unavailable` when the connection breaks or stalls.
+    /// An error from `pieces` or the node; `unavailable` if the connection drops or stalls.
     pub async fn put(&self, path: &str, pieces: impl Stream<Item = Result<Bytes>>) -> Result<Body> {
         let (sender, mut receiver) = mpsc::channel::<Option<Bytes>>(1);
         let frames = stream::poll_fn(move |context| {
@@ -141,7 +142,7 @@ impl Endpoint {
     }
 }
 
-/// Hands `pieces` to a request, and then none for their end. Returns only if they fail or the node stalls.
+/// Feeds `pieces` to a request, followed by `None`. Returns only if they fail or the node stalls.
 async fn feed(
     pieces: impl Stream<Item = Result<Bytes>>,
     request: &mpsc::Sender<Option<Bytes>>,
@@ -154,7 +155,7 @@ async fn feed(
         };
         let is_end = piece.is_none();
         let Ok(taken) = timeout(TAKE_WAIT, request.send(piece)).await else { break };
-        // If the request takes no more, its answer has the reason.
+        // If the request stops accepting data, the response explains why.
         if is_end || taken.is_err() {
             sleep(TAKE_WAIT).await;
             break;

@@ -1,8 +1,8 @@
-//! A session that lasts from command to command.
+//! Persists a session across commands.
 //!
-//! A realm keeps some sessions for each key, and closes the oldest for a new one. If each command opened
-//! its own, a script would soon close the session of a program that runs. So the number of one session
-//! lies in a file beside the key.
+//! A realm keeps a limited number of sessions per key, and closes the oldest to make room. If each command opened its
+//! own, a script would soon evict a running program's session. So one session number is stored in a file next to the
+//! key.
 
 use althing_protocol::RealmId;
 use std::{
@@ -12,9 +12,8 @@ use std::{
     path::Path,
 };
 
-/// The first word of the file.
+/// The first line of the file.
 const HEADER: &str = "althing session v1";
-/// The file, in bytes.
 const FILE_BYTES_MAX: u64 = 1 << 10;
 
 /// The number of the session in `realm`, even while another process uses the session.
@@ -22,13 +21,13 @@ pub(crate) fn peek(path: &Path, realm: &RealmId) -> Option<u64> {
     KeptSession(File::open(path).ok()?).number(realm)
 }
 
-/// The file with the number, held by one process at a time.
+/// The session file, locked by one process at a time.
 #[derive(Debug)]
 pub(crate) struct KeptSession(File);
 
 impl KeptSession {
-    /// None while another process uses the session, and where the file cannot be used: then this one
-    /// opens a session of its own, as without the file.
+    /// Returns `None` if another process is using the session or the file is unusable. The caller then opens its own
+    /// session.
     pub(crate) fn take(path: &Path) -> Option<Self> {
         let mut options = OpenOptions::new();
         options.create(true).truncate(false).read(true).write(true).mode(0o600);
@@ -47,7 +46,7 @@ impl KeptSession {
         rest.trim().parse().ok()
     }
 
-    /// Keeps the number for the next command. Without it, that one opens another session.
+    /// Saves the number, so that the next command does not have to open a new session.
     pub(crate) fn keep(&self, realm: &RealmId, number: u64) {
         let text = format!("{HEADER}\n{realm}\n{number}\n");
         let mut file = &self.0;
@@ -55,7 +54,7 @@ impl KeptSession {
             .set_len(0)
             .and_then(|()| file.seek(SeekFrom::Start(0)))
             .and_then(|_| file.write_all(text.as_bytes()));
-        // The next command opens a session of its own then.
+        // On failure, the next command opens its own session.
         drop(written);
     }
 }
@@ -66,7 +65,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn one_process_has_the_session_of_a_realm() {
+    fn only_one_process_at_a_time_holds_the_session() {
         let dir = tempfile::tempdir().unwrap();
         let path = dir.path().join("phone.session");
         let [own, other] = [RealmId([1; 32]), RealmId([2; 32])];

@@ -20,14 +20,14 @@ use zeroize::Zeroizing;
 
 const HEADER: &str = "althing key v1";
 const COMMENT: &str = "# public key ";
-/// A key file, in bytes, with room for a comment of one's own.
+/// Size limit for a key file, with room for a user's comment.
 const FILE_BYTES_MAX: u64 = 4 << 10;
 const NAME_BYTES_MAX: usize = 64;
 
-/// A new key, of the operating system's randomness.
+/// Generates a key from the operating system's random source.
 ///
 /// # Errors
-/// `internal` when the operating system has none.
+/// `internal` if that source is unavailable.
 pub fn generate() -> Result<SecretKey> {
     let mut seed = Zeroizing::new([0; 32]);
     SysRng.try_fill_bytes(seed.as_mut_slice()).map_err(|e| {
@@ -36,7 +36,7 @@ pub fn generate() -> Result<SecretKey> {
     Ok(SecretKey::from_seed(&seed))
 }
 
-/// Writes a key file at `path`, mode 0600. It appears whole or not at all, and replaces nothing.
+/// Atomically writes a key file at `path`, with mode 0600. Never overwrites a file.
 ///
 /// # Errors
 /// `conflict` when there is a file already.
@@ -46,7 +46,7 @@ pub fn write_key(path: &Path, key: &SecretKey) -> Result<()> {
     write_secret(path, &text)
 }
 
-/// Writes `text` to a new file that only this user can read. The file appears whole or not at all.
+/// Atomically writes `text` to a new file that only this user can read.
 ///
 /// # Errors
 /// `conflict` when the file exists.
@@ -73,8 +73,7 @@ pub fn write_secret(path: &Path, text: &str) -> Result<()> {
 /// Reads a key file.
 ///
 /// # Errors
-/// `not-found`; `denied` when others may read it, with the command that mends it; `invalid` when
-/// it is damaged.
+/// `not-found`; `denied` if other users can read it, with a command to fix that; `invalid` if it is damaged.
 pub fn read_key(path: &Path) -> Result<SecretKey> {
     let shown = path.display();
     let file = fs::File::open(path).map_err(|e| match e.kind() {
@@ -111,12 +110,12 @@ fn parse(text: &str) -> Result<SecretKey, &'static str> {
     }
 }
 
-/// What is known about a key without showing its secret.
+/// Public information about a key.
 #[derive(Clone, Debug)]
 pub struct KeyInfo {
     /// Its name in the store.
     pub name: String,
-    /// Its public half, or what is wrong with the file.
+    /// The public key, or the error from reading the file.
     pub public: Result<PublicKey>,
 }
 
@@ -127,7 +126,7 @@ pub struct Keystore {
 }
 
 impl Keystore {
-    /// Where a user's keys lie: `$XDG_CONFIG_HOME/althing/keys` or what the platform has for it.
+    /// The user's key directory: `$XDG_CONFIG_HOME/althing/keys`, or the platform's equivalent.
     ///
     /// # Errors
     /// `invalid` when the user has no home directory.
@@ -146,10 +145,10 @@ impl Keystore {
         Self::open(Self::default_dir()?)
     }
 
-    /// Opens the store in `dir`, or makes it, mode 0700.
+    /// Opens the store in `dir`, creating it with mode 0700 if needed.
     ///
     /// # Errors
-    /// `denied` when others may look into the directory, with the command that mends it.
+    /// `denied` if other users can access the directory, with a command to fix that.
     pub fn open(dir: impl Into<PathBuf>) -> Result<Self> {
         let dir = dir.into();
         // Parents that are missing get the same mode.
@@ -160,10 +159,10 @@ impl Keystore {
         Ok(Self { dir })
     }
 
-    /// Where commands keep the number of the session of the key `name`.
+    /// The file that stores the session number for the key `name`.
     ///
     /// # Errors
-    /// `invalid` for what is no name.
+    /// `invalid` if `name` is not a valid key name.
     pub fn session_file(&self, name: &str) -> Result<PathBuf> {
         Ok(self.path(name)?.with_extension("session"))
     }
@@ -179,7 +178,7 @@ impl Keystore {
         Ok(key)
     }
 
-    /// Keeps `key` under `name`. If the store has this key under this name already, does nothing.
+    /// Stores `key` under `name`. Does nothing if it is already stored under that name.
     ///
     /// # Errors
     /// `conflict` when another key has the name.
@@ -190,8 +189,8 @@ impl Keystore {
         })
     }
 
-    /// Gives the key `successor` the name `name`. The key that had this name stays, as `former`. After a crash,
-    /// both keys are there, and `name` is one of them.
+    /// Renames the key `name` to `former`, and `successor` to `name`. After a crash, both keys still exist, and `name`
+    /// refers to one of them.
     ///
     /// # Errors
     /// As [`read_key`]; `conflict` when another key is called `former`.
@@ -219,7 +218,7 @@ impl Keystore {
         Ok(self.load(name)?.public())
     }
 
-    /// All keys, by name; damaged ones too, with what is wrong with them.
+    /// Lists all keys by name, including damaged ones with their errors.
     pub fn list(&self) -> Result<Vec<KeyInfo>> {
         let mut names = Vec::new();
         for file in fs::read_dir(&self.dir).map_err(|e| failed(&self.dir, &e))? {
@@ -232,10 +231,10 @@ impl Keystore {
         Ok(names.into_iter().map(info).collect())
     }
 
-    /// Where the key called `name` lies.
+    /// The path of the key called `name`.
     ///
     /// # Errors
-    /// `invalid` when that is no name for a key.
+    /// `invalid` if `name` is not a valid key name.
     pub fn path(&self, name: &str) -> Result<PathBuf> {
         if is_name(name) {
             return Ok(self.dir.join(format!("{name}.key")));

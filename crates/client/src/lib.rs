@@ -1,8 +1,8 @@
-//! What talks to a node: keys on disk, signing, submitting, trying again.
+//! The client for a node: key storage, signing, submitting and retries.
 //!
-//! An envelope is signed once and sent as often as it takes: the node knows it by session and
-//! sequence number, so nothing is done twice. What a node does in the name of a token is not sent
-//! again when its fate is unknown.
+//! An envelope is signed once and resent as often as needed. The node deduplicates it by session and sequence number,
+//! so nothing runs twice. An action that the node performs on behalf of a token is not resent if its outcome is
+//! unknown.
 
 mod capsule;
 mod client;

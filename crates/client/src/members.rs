@@ -1,7 +1,7 @@
 //! The members that a client has learnt of since its token was made.
 //!
-//! A node that has proved itself names the present members. They replace those in the token, so a client finds a machine that
-//! joined later, and stops trusting one that was removed.
+//! An authenticated node lists the current members. They replace those in the token, so a client finds machines that
+//! joined later, and stops trusting removed ones.
 
 use althing_protocol::{Contact, Hash, check_address};
 use serde::{Deserialize, Serialize};
@@ -13,7 +13,7 @@ use std::{
 /// The part of a node's identity that is about its realm.
 #[derive(Debug, Default, Serialize, Deserialize)]
 pub(crate) struct Members {
-    /// Empty from a released node.
+    /// Empty if the node runs an earlier release.
     #[serde(default)]
     members: Vec<Member>,
     realm_url: Option<String>,
@@ -39,7 +39,7 @@ impl Members {
     }
 }
 
-/// The file with the members of one token. It is only a help, so a file that cannot be used counts as missing.
+/// The member cache file for one token. An unusable file is treated as missing.
 #[derive(Clone, Debug)]
 pub(crate) struct Memory(PathBuf);
 

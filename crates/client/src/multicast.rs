@@ -8,7 +8,7 @@ const GROUP: (Ipv4Addr, u16) = (Ipv4Addr::new(224, 0, 0, 251), 5353);
 /// The members of a realm take turns, and the first ones may be dead.
 const ANSWER_WAIT: Duration = Duration::from_millis(1_500);
 
-/// The first address that a machine of the network gives for `host`. Anybody may answer, so it proves nothing.
+/// Returns the first address received for `host`. Any machine on the network can respond, so it is untrusted.
 pub(crate) async fn resolve(host: &str) -> Option<Ipv4Addr> {
     let name = Name::new(host).ok().filter(Name::is_link_local)?;
     let mut query = Packet::new_query(rand::random());

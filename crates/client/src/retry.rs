@@ -4,14 +4,14 @@ use althing_protocol::{Backoff, Error, Kind, Result};
 use std::time::Duration;
 use tokio::time::Instant;
 
-/// When to try again: after a wait that doubles, with jitter, or longer if the node says so.
+/// Exponential backoff with jitter. The node can ask for a longer wait.
 #[derive(Clone, Copy, Debug)]
 pub struct RetryPolicy {
     /// The first wait.
     pub wait_first: Duration,
     /// The longest wait, unless the node asks for more.
     pub wait_max: Duration,
-    /// From the first try on; then the last error is the answer.
+    /// Total time from the first attempt, after which the last error is returned.
     pub total: Duration,
 }
 
@@ -31,28 +31,28 @@ impl Default for RetryPolicy {
     }
 }
 
-/// Whether the same envelope, or the same question, may get another answer later.
+/// Whether the error is transient, so that resending the envelope or query may succeed.
 pub(crate) fn is_passing(error: &Error) -> bool {
     error.kind == Kind::Unavailable || was_not_begun(error)
 }
 
-/// Whether the node said that it did nothing and that later it may.
+/// Whether the node reported that it did nothing and that a retry may succeed.
 pub(crate) fn was_not_begun(error: &Error) -> bool {
     error.kind == Kind::Exhausted && error.retry_after_ms.is_some()
 }
 
-/// How long to wait after `error`. Many clients that failed together do not come back together.
+/// How long to wait after `error`. Jitter keeps clients that failed together from retrying together.
 pub(crate) fn pause(backoff: &mut Backoff, error: &Error) -> Duration {
     let jittered = backoff.pause().mul_f64(rand::random_range(0.5..=1.0));
     jittered.max(Duration::from_millis(error.retry_after_ms.unwrap_or(0)))
 }
 
-/// Whether the node decided against it: it did nothing, and will do nothing.
+/// Whether the node definitely rejected the request, so that it has not run and never will.
 pub(crate) fn is_refusal(error: &Error) -> bool {
     !matches!(error.kind, Kind::Unavailable | Kind::Internal)
 }
 
-/// The answer to the last try, and what the tries before say about it.
+/// The result of the last attempt, with a summary of all attempts.
 pub(crate) struct Tried<T> {
     pub(crate) answer: Result<T>,
     /// Whether every try was refused.

@@ -1,10 +1,11 @@
 //! Encrypted connections to nodes whose keys are known.
 //!
-//! A node's certificate is its own affair: the node makes one, or its owner has one from an authority, and it
-//! changes. So the client asks the node to answer for it. `GET /v1/identity` has the node's signature of the
-//! certificate, and the token names the keys that count. Only then the token is sent.
+//! A node's certificate may be self-generated or issued by a CA, and it changes. So the client asks the node to vouch
+//! for it: `GET /v1/identity` returns the node's signature over the certificate, and the token lists the trusted keys.
+//! The token is sent only after that check.
 //!
-//! A token may also name the authority of its realm. That vouches for the members that joined after the token was made.
+//! A token may also name the realm's certificate authority, which vouches for members that joined after the token was
+//! created.
 
 use crate::members::{Members, Memory};
 use crate::{http, multicast};
@@ -29,9 +30,9 @@ use tokio::net::TcpStream;
 use tokio_rustls::{TlsConnector, client::TlsStream};
 
 const IDENTITY: &str = "/v1/identity";
-/// The answer to that, in bytes.
+/// Size limit for the identity response.
 const IDENTITY_BYTES_MAX: usize = 16 << 10;
-/// Released clients refuse a token with a new field, so an authority's id has the form of a key. It begins with this.
+/// The prefix of an authority's id. Released clients reject tokens with new fields, so the id is formatted as a key.
 const AUTHORITY_MARK: &[u8] = b"realm";
 
 /// The nodes that a client trusts, and the last certificate that each of them has shown.
@@ -45,7 +46,7 @@ pub(crate) struct Trust {
     known: Mutex<BTreeMap<PublicKey, CertificateDer<'static>>>,
 }
 
-/// The HTTP that a connection is for.
+/// The HTTP version of a connection.
 #[derive(Clone, Copy, Debug)]
 pub(crate) enum Speaks {
     Http2,
@@ -88,7 +89,7 @@ impl Trust {
     /// Trusts these nodes.
     ///
     /// # Errors
-    /// `denied` when there are none: then nobody could be told from somebody else.
+    /// `denied` if `nodes` is empty, because no peer could be authenticated.
     pub(crate) fn new(nodes: Vec<PublicKey>, memory: Option<Memory>) -> Result<Self> {
         if nodes.is_empty() {
             return Err(Error::denied(
@@ -116,10 +117,10 @@ impl Trust {
         Ok(Self { nodes, memory, configs, known: Mutex::default() })
     }
 
-    /// Shakes hands with a trusted node at `host`.
+    /// Performs the TLS handshake with a trusted node at `host`.
     ///
     /// # Errors
-    /// `denied` when another one answers.
+    /// `denied` if the peer is not trusted.
     pub(crate) async fn connect(
         &self,
         host: &str,
@@ -131,7 +132,7 @@ impl Trust {
         if self.known.lock().values().any(|known| *known == presented) {
             return Ok(stream);
         }
-        // The realm's name may lead to another member by now.
+        // The realm's name may resolve to another member by now.
         let again = async { TcpStream::connect(stream.get_ref().0.peer_addr()?).await }.await;
         let asked = self.handshake(host, address, again, Speaks::Http1).await?;
         let shown = certificate(&asked)?;
@@ -215,7 +216,7 @@ impl Trust {
     }
 }
 
-/// The machine's resolver and our own question run side by side, because either may wait long and find nothing.
+/// Runs the system resolver and our own mDNS query concurrently, because either may be slow and find nothing.
 async fn dial(host: &str, address: &str) -> io::Result<TcpStream> {
     let port = address.rsplit_once(':').and_then(|(_, port)| port.parse::<u16>().ok());
     let by_multicast =
@@ -236,7 +237,7 @@ fn certificate(stream: &TlsStream<TcpStream>) -> Result<CertificateDer<'static>>
         .ok_or_else(|| Error::denied("the node did not present a certificate"))
 }
 
-/// Takes any certificate whose key the other side has. The node's signature is checked afterwards.
+/// Accepts any certificate whose private key the peer holds. The node's signature is checked afterwards.
 #[derive(Debug)]
 struct AnyCertificate(Arc<CryptoProvider>);
 
@@ -289,13 +290,13 @@ mod tests {
     }
 
     #[test]
-    fn a_certificate_counts_if_a_node_that_the_token_names_signed_it() {
+    fn a_certificate_is_trusted_if_signed_by_a_node_in_the_token() {
         let [own, other] = [1, 2].map(|n| SecretKey::from_seed(&[n; 32]));
         let trust = Trust::new(vec![own.public()], None).unwrap();
         let (shown, forged) = (CertificateDer::from(&b"own"[..]), CertificateDer::from(&b"x"[..]));
         assert_eq!(trust.check(&identity(&own, &shown), &shown, false).unwrap().node, own.public());
         for (told, shown) in [
-            // Somebody between client and node has a certificate too, and repeats what the node says.
+            // A man in the middle presents its own certificate and replays the node's response.
             (identity(&own, &shown), &forged),
             (identity(&other, &shown), &shown),
             (b"{}".to_vec(), &shown),

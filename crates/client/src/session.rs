@@ -1,4 +1,4 @@
-//! A session of the signer: which sequence numbers are used, and that not too many are in flight.
+//! A signer's session. Tracks the used sequence numbers and limits how many are in flight.
 
 use althing_protocol::{Batch, PublicKey, RealmId, Result, SecretKey, limits, sign, v1};
 use parking_lot::Mutex;
@@ -21,18 +21,17 @@ pub(crate) struct Session {
 
 /// Which sequence numbers are used.
 ///
-/// The numbers in flight never span more than the outcomes that the realm keeps, so what is sent
-/// again always finds its outcome; and none is further ahead of a decided one than the realm
-/// accepts. Numbers that were surely refused are used again, or enough refusals would leave the
-/// realm behind for good.
+/// The numbers in flight never span more outcomes than the realm retains, so a resent batch always finds its outcome.
+/// No number is further ahead of a decided one than the realm accepts. Definitely rejected numbers are reused;
+/// otherwise enough rejections would put the client permanently too far ahead.
 struct Window {
     next: u64,
-    /// The highest that is decided, as far as we know.
+    /// The highest number known to be decided.
     decided: u64,
     in_flight: BTreeSet<u64>,
-    /// Ranges above `decided` that nothing came of: first number to the one after the last.
+    /// Rejected ranges above `decided`, mapping start to exclusive end.
     refused: BTreeMap<u64, u64>,
-    /// Whether it is unknown what came of a number: it may be decided yet.
+    /// Whether some number has an unknown outcome, and may still be decided.
     has_gap: bool,
 }
 
@@ -65,14 +64,14 @@ impl Window {
     }
 }
 
-/// What came of sequence numbers.
+/// The result of sending a range of sequence numbers.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Fate {
     /// They have outcomes.
     Decided,
-    /// The node refused them whenever they came, so they have none.
+    /// The node rejected every attempt, so they have no outcomes.
     Refused,
-    /// Nobody told us.
+    /// No definite response arrived.
     Unknown,
 }
 
@@ -113,7 +112,7 @@ impl Session {
         Self::resumed(realm, author, number, 1)
     }
 
-    /// One that an earlier process has used up to the number before `next`.
+    /// Resumes an earlier process's session at sequence number `next`.
     pub(crate) fn resumed(realm: RealmId, author: PublicKey, number: u64, next: u64) -> Arc<Self> {
         let next = next.max(1);
         let window = Window {
@@ -127,7 +126,7 @@ impl Session {
         Arc::new(Self { realm, author, number, is_resumed, window, freed: Notify::new() })
     }
 
-    /// Whether it is unknown what came of a number. What is new then belongs into a new session.
+    /// Whether some number has an unknown outcome. If so, new batches need a new session.
     pub(crate) fn has_gap(&self) -> bool {
         self.window.lock().has_gap
     }
@@ -147,7 +146,7 @@ impl Session {
     /// The next `count` numbers, as soon as the window has room.
     pub(crate) async fn take(self: &Arc<Self>, count: usize) -> Numbers {
         loop {
-            // Registered before it looks, so that it misses no number that is given back.
+            // Register before checking, so that no wakeup is missed.
             let mut freed = std::pin::pin!(self.freed.notified());
             freed.as_mut().enable();
             if let Some(numbers) = self.try_take(count) {

@@ -25,17 +25,16 @@ use tokio::{
 use tokio_stream::wrappers::ReceiverStream;
 use tonic::Streaming;
 
-/// Batches that wait to be signed, and envelopes that wait in the connection.
+/// Queue capacity for unsigned batches, and for envelopes waiting to be sent.
 const QUEUE: usize = 16;
-/// Signed envelopes that are not answered, in bytes.
+/// Maximum total size of unanswered envelopes.
 const IN_FLIGHT_BYTES_MAX: usize = 4 * limits::ENVELOPE_BYTES_MAX;
 
-/// Many signed batches in flight. What was handed over goes on when this is dropped.
+/// Pipelines signed batches. Queued batches are still sent after this is dropped.
 ///
-/// A broken connection comes back, and what was not answered is sent again, the same bytes: each
-/// batch is done once. Batches are sent in order, but one that the node refuses for the moment is
-/// sent again behind others: wait for the answer before sending what depends on it. Once a batch
-/// got no answer in time, the stream takes no other.
+/// After a disconnect, the stream reconnects and resends unanswered batches unchanged, so each runs once. Batches are
+/// sent in order, but a temporarily rejected one is resent after later ones, so wait for its response before sending a
+/// batch that depends on it. Once a batch has timed out, the stream accepts no more.
 #[derive(Debug)]
 pub struct SubmitStream {
     jobs: mpsc::Sender<Job>,
@@ -56,8 +55,8 @@ impl Future for Pending {
 }
 
 impl SubmitStream {
-    /// Hands over 1 to 256 instructions, waiting for room in the queue; they are signed together.
-    /// What they give is in what this returns, now or later.
+    /// Queues 1 to 256 instructions to be signed together, waiting for room if needed. The returned future resolves to
+    /// their outcomes.
     ///
     /// # Errors
     /// `invalid` when an instruction breaks a limit.
@@ -71,7 +70,7 @@ impl SubmitStream {
     /// Waits until every batch is answered.
     pub async fn finish(self) {
         drop(self.jobs);
-        // It ends when nothing is left to do; a panic in it shows in every pending answer.
+        // The driver exits when it has no work left. A panic in it surfaces in every pending response.
         let _ = self.driver.await;
     }
 }
@@ -137,18 +136,18 @@ struct Driver {
     /// Signed and not answered, by sequence number.
     unanswered: BTreeMap<u64, InFlight>,
     unanswered_bytes: usize,
-    /// What of them is not sent on this connection.
+    /// The unanswered batches not yet sent on this connection.
     to_send: BTreeSet<u64>,
     backoff: Backoff,
 }
 
-/// How far one connection is.
+/// The state of one connection.
 struct Progress {
-    /// What was sent and not answered; it is answered in this order.
+    /// Batches sent but not yet answered. Responses arrive in this order.
     sent: VecDeque<u64>,
     /// Nothing is sent before this.
     pause_until: Instant,
-    /// When the oldest that was sent should be answered.
+    /// The response deadline of the oldest sent batch.
     answer_by: Instant,
 }
 
@@ -176,7 +175,7 @@ impl Driver {
         }
     }
 
-    /// Signs what waits for it, if there is room.
+    /// Signs the next waiting batch, if there is room.
     fn sign_next(&mut self) {
         if self.unanswered_bytes >= IN_FLIGHT_BYTES_MAX {
             return;
@@ -208,7 +207,7 @@ impl Driver {
         self.unanswered.insert(sequence, in_flight);
     }
 
-    /// Connects with the first envelopes on the way: a node may read before it answers.
+    /// Connects with the first envelopes already queued, because a node may read before it responds.
     async fn connect(
         &mut self,
     ) -> Result<(mpsc::Sender<v1::Envelope>, Streaming<SubmitReply>, Progress)> {
@@ -275,7 +274,7 @@ impl Driver {
         }
     }
 
-    /// Takes the answer to what was sent first. What is refused for the moment is sent again.
+    /// Handles the response to the oldest sent batch. A temporarily rejected batch is resent.
     fn answered(&mut self, progress: &mut Progress, reply: SubmitReply) -> Result<()> {
         let answered = progress.sent.pop_front();
         let names = (reply.session, reply.sequence);
@@ -295,12 +294,12 @@ impl Driver {
             None => Ok(reply.outcomes),
         };
         let Some(in_flight) = self.unanswered.get_mut(&sequence) else { return Ok(()) };
-        // Only an error that refuses the batch leaves it undone for sure.
+        // Only a rejection guarantees that the batch did not run.
         in_flight.is_refused &= answer.as_ref().is_err_and(is_refusal);
         match answer {
             Err(error) if is_passing(&error) && now < in_flight.give_up => {
                 self.to_send.insert(sequence);
-                // Many that are refused together cost one wait.
+                // Batches that are rejected together share one backoff.
                 if now >= progress.pause_until {
                     progress.pause_until = now + pause(&mut self.backoff, &error);
                 }
@@ -315,8 +314,7 @@ impl Driver {
         Ok(())
     }
 
-    /// Waits before the next connection. What waited long enough, or what no other connection
-    /// would help, gets `error` as its answer.
+    /// Backs off before reconnecting. Batches fail with `error` if they have timed out or reconnecting would not help.
     async fn lost(&mut self, error: &Error) {
         for (sequence, in_flight) in &mut self.unanswered {
             // A batch that was sent and has no answer may have taken effect.
@@ -337,7 +335,7 @@ impl Driver {
         }
     }
 
-    /// Answers a batch; its numbers are free then.
+    /// Completes a batch and releases its sequence numbers.
     fn settle(&mut self, sequence: u64, answer: Result<Vec<v1::Outcome>>) {
         let Some(in_flight) = self.unanswered.remove(&sequence) else { return };
         self.unanswered_bytes -= in_flight.envelope.encoded_len();
@@ -345,7 +343,7 @@ impl Driver {
         let InFlight { count, answer: to, numbers, is_refused, .. } = in_flight;
         let answer = answer.and_then(|outcomes| counted(outcomes, count));
         numbers.settle(Fate::of(&answer, is_refused));
-        // Nobody may be interested any more.
+        // The receiver may have been dropped.
         let _ = to.send(answer);
     }
 }

@@ -17,14 +17,14 @@ use tonic::{
 };
 use tower::{Service, service_fn};
 
-/// A machine without power closes no connection. So the client pings this often.
+/// Keepalive interval. A machine that loses power does not close its connections.
 const PING: Duration = Duration::from_secs(3);
 /// A node answers a ping however long its work takes.
 const PING_WAIT: Duration = Duration::from_secs(10);
 
 pub(crate) type Stub = NodeClient<InterceptedService<Channel, Bearer>>;
 
-/// Shows the token with every request.
+/// Adds the token to every request.
 #[derive(Clone)]
 pub(crate) struct Bearer(MetadataValue<Ascii>);
 
@@ -38,7 +38,7 @@ impl Interceptor for Bearer {
 /// Connects to the node at `endpoint`.
 ///
 /// # Errors
-/// `unavailable` when there is no node; `denied` when another one answers.
+/// `unavailable` if the node cannot be reached; `denied` if the peer is not trusted.
 pub(crate) async fn open(endpoint: &Endpoint, options: &Options) -> Result<Stub> {
     let url = &endpoint.url;
     let mut bearer: MetadataValue<Ascii> =
@@ -46,7 +46,7 @@ pub(crate) async fn open(endpoint: &Endpoint, options: &Options) -> Result<Stub>
             Error::invalid("token: contains invalid characters; copy it again from its file")
         })?;
     bearer.set_sensitive(true);
-    // The connector sees to the encryption: the library would want certificates of authorities.
+    // Our connector handles TLS, because the library would require CA certificates.
     let plain = url.replacen("https://", "http://", 1);
     let patience = options.answer_timeout;
     let (ping, ping_wait) = match endpoint.is_encrypted() {
@@ -84,7 +84,7 @@ fn no_node(url: &str, error: &tonic::transport::Error) -> Error {
     while let Some(deeper) = cause.source() {
         cause = deeper;
     }
-    // Our connector has named the fault itself.
+    // Our connector's errors are already specific.
     if let Some(error) = cause.downcast_ref::<Error>() {
         return error.clone();
     }

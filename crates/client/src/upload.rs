@@ -4,15 +4,15 @@ use crate::Client;
 use althing_operations::{Freshness, api, blob, text::encode_base64};
 use althing_protocol::{Error, Hash, Kind, Result, limits};
 
-/// Times an upload starts anew when the node dropped what it had.
+/// How often an upload restarts after the node drops its partial data.
 const RESTARTS_MAX: u32 = 3;
 
 impl Client {
-    /// Uploads `bytes` unless the node has them, and returns their hash. Goes on where an earlier
-    /// upload stopped. `progress` gets the number of bytes that the node has.
+    /// Uploads `bytes` unless the node already has them, and returns their hash. Resumes an earlier upload. `progress`
+    /// is called with the number of bytes that the node has.
     ///
     /// # Errors
-    /// What `action:blob.put.v1` says.
+    /// The errors of `action:blob.put.v1`.
     pub async fn upload(&self, bytes: &[u8], mut progress: impl FnMut(u64)) -> Result<Hash> {
         let hash = Hash::of(bytes);
         let mut start = 0;
@@ -35,7 +35,7 @@ impl Client {
                     }
                     start = next_start(start, sent.received, bytes.len())?;
                 }
-                // The node lost its part, or its part was somebody's wrong bytes.
+                // The node lost its partial data, or had wrong bytes from another upload.
                 Err(error)
                     if matches!(error.kind, Kind::Conflict | Kind::Invalid)
                         && start > 0
@@ -50,7 +50,7 @@ impl Client {
     }
 }
 
-/// Where the node wants the next chunk: further on, and within the blob.
+/// The offset of the next chunk. It must advance and stay within the blob.
 fn next_start(start: usize, received: u64, size: usize) -> Result<usize> {
     usize::try_from(received).ok().filter(|next| *next > start && *next < size).ok_or_else(|| {
         Error::internal(format!("node has {received} bytes after a chunk at byte {start}"))

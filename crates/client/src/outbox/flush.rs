@@ -13,10 +13,10 @@ use serde_json::Value;
 use std::time::Duration;
 use tokio::time::Instant;
 
-/// How often a flush looks whether the flush of another process has ended.
+/// Poll interval while waiting for another process to finish its flush.
 const LOCK_POLL: Duration = Duration::from_millis(20);
 
-/// A command that a flush has passed.
+/// A command that a flush has processed.
 #[derive(Debug)]
 pub struct Report<'a> {
     /// The command's number.
@@ -27,7 +27,7 @@ pub struct Report<'a> {
     pub output: Option<&'a Value>,
 }
 
-/// The counts of a flush that came to its end.
+/// The totals of a completed flush.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Flushed {
     /// Commands that took effect and left the outbox.
@@ -43,8 +43,8 @@ impl Outbox {
     /// else: a sent command may own the next sequence number of the key's session.
     ///
     /// # Errors
-    /// Names the first command that is refused, damaged or without an answer. That command and all
-    /// later commands stay. `conflict` when another process flushes for longer than an answer may take.
+    /// Names the first command that is rejected, damaged or unanswered. It stays in the outbox with all later commands.
+    /// `conflict` if another process keeps flushing for longer than the response timeout.
     pub fn flush<'a>(
         &'a self,
         client: &'a Client,
@@ -164,7 +164,7 @@ impl Flush<'_> {
         Ok(counts)
     }
 
-    /// The output of a command. None if its outcome is unknown for good.
+    /// Returns the command's output, or `None` if its outcome is permanently unknown.
     async fn one(&self, place: Place, command: &mut Command) -> Result<Option<Value>> {
         let verdict = match command.state() {
             State::Unknown => return Ok(None),
@@ -173,7 +173,7 @@ impl Flush<'_> {
             }
             State::Sent => {
                 let tried = self.client.send_envelope(&command.envelope).await;
-                // A refusal now says nothing about the try of the earlier flush.
+                // A rejection now says nothing about the earlier flush's attempt.
                 self.judge(command, Tried { is_refused: false, ..tried }).await?
             }
             State::Waiting | State::Refused => match self.send_fresh(place, command).await? {
@@ -194,7 +194,7 @@ impl Flush<'_> {
         if state == State::Unknown { Ok(None) } else { Err(error) }
     }
 
-    /// Sends a command that has surely taken no effect, with the next numbers of the session.
+    /// Sends a command that definitely has not run, using the session's next sequence numbers.
     async fn send_fresh(&self, place: Place, command: &mut Command) -> Result<Verdict> {
         let key = self.client.key()?;
         let batch = Batch::decode(&command.envelope)?;

@@ -45,11 +45,11 @@ pub(super) struct Folder(pub(super) PathBuf);
 impl Folder {
     /// All commands, oldest first.
     pub(super) fn places(&self) -> Result<Vec<Place>> {
-        // Each online command comes here. An empty outbox needs no lock, and no writable disk.
+        // Every online command calls this. An empty outbox needs neither a lock nor a writable disk.
         if self.scan()?.is_empty() {
             return Ok(Vec::new());
         }
-        // A scan beside a writer may see a new file and miss the file before it.
+        // A scan concurrent with a writer could see a new file but miss the one before it.
         let _tail = self.lock_tail()?;
         self.scan()
     }
@@ -121,14 +121,14 @@ impl Folder {
     }
 }
 
-/// The right to add commands and to write the head.
+/// The lock for adding commands and writing the head.
 pub(super) struct Tail<'a> {
     folder: &'a Folder,
     _lock: File,
 }
 
 impl Tail<'_> {
-    /// A head that is missing or damaged is made anew from the files. Only its seats are lost.
+    /// A missing or damaged head is rebuilt from the files. Only its session cursors are lost.
     pub(super) fn head(&self) -> Result<Head> {
         let bytes = bytes_of(&self.folder.0.join(HEAD))?.unwrap_or_default();
         record::decode(&bytes).or_else(|_| {
@@ -152,7 +152,7 @@ impl Tail<'_> {
         self.folder.write("tail.new", &self.folder.0.join(HEAD), &record::encode(head))
     }
 
-    /// Writes the head first: a crash may skip an id, but never gives an id twice.
+    /// Writes the head first, so a crash may skip an id but never reuses one.
     pub(super) fn append(&self, mut head: Head, realm: RealmId, command: &[u8]) -> Result<u64> {
         head.last_id += 1;
         head.commands += 1;
@@ -163,7 +163,7 @@ impl Tail<'_> {
     }
 }
 
-/// The right to change and delete commands.
+/// The lock for changing and deleting commands.
 pub(super) struct Front<'a> {
     folder: &'a Folder,
     _lock: File,

@@ -1,4 +1,4 @@
-//! Commands that a key signed without a connection, until a node has answered them.
+//! Stores commands that were signed offline until a node has answered them.
 //!
 //! `folder.rs` has the files and their locks, `record.rs` their bytes. `flush.rs` sends the commands.
 //!
@@ -21,11 +21,11 @@ use record::{Head, SessionCursor};
 use serde_json::Value;
 use std::{collections::BTreeSet, path::PathBuf};
 
-/// Commands in the outbox of one key.
+/// Maximum number of commands in one key's outbox.
 const COMMANDS_MAX: u64 = 100_000;
-/// The files of these commands together, in bytes.
+/// Maximum total size of the command files.
 const BYTES_MAX: u64 = 1 << 30;
-/// A longer title is cut.
+/// Longer titles are truncated.
 const TITLE_BYTES_MAX: usize = 256;
 
 /// The outbox of one key. Several processes may use it at once. All methods block on the disk.
@@ -36,7 +36,7 @@ pub struct Outbox {
     session_file: PathBuf,
 }
 
-/// The realm that a command is for, as far as a machine knows without a connection.
+/// A command's target realm, as far as it is known offline.
 #[derive(Clone, Debug)]
 pub enum Destination {
     /// The realm with this id.
@@ -60,7 +60,7 @@ impl Outbox {
     /// The outbox of the key `name`. Makes no file.
     ///
     /// # Errors
-    /// `invalid` when `name` is no name for a key.
+    /// `invalid` if `name` is not a valid key name.
     pub fn of(keys: &Keystore, name: &str) -> Result<Self> {
         let folder = Folder(keys.path(name)?.with_extension("outbox"));
         Ok(Self { name: name.to_owned(), folder, session_file: keys.session_file(name)? })
@@ -71,8 +71,7 @@ impl Outbox {
         &self.name
     }
 
-    /// Signs a replicated action and keeps it on disk. `title` names the command for people. Gives
-    /// the command's number.
+    /// Signs a replicated action and stores it on disk. `title` is for display. Returns the command's number.
     ///
     /// # Errors
     /// `invalid` for bad input, and for an operation that needs a node; `not-found` when the key has
@@ -133,7 +132,7 @@ impl Outbox {
             Destination::Url(url) => head.seats.iter().find(|seat| seat.url == *url).cloned(),
             Destination::Realm(realm) => {
                 let noted = head.seats.iter().find(|seat| seat.realm == realm.0).cloned();
-                // Only the realm knows how far online commands have counted. A flush asks it.
+                // Only the realm knows which sequence numbers online commands have used. A flush queries it.
                 noted.or_else(|| {
                     Some(SessionCursor::new(realm, "", kept::peek(&self.session_file, realm)?, 1))
                 })
@@ -161,7 +160,7 @@ impl Outbox {
         }))
     }
 
-    /// Deletes commands. Gives the numbers of those commands that may have taken effect.
+    /// Deletes commands. Returns the numbers of those that may have taken effect.
     ///
     /// # Errors
     /// `not-found` when one of `ids` is not in the outbox; `conflict` while another process sends

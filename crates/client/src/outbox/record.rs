@@ -1,5 +1,5 @@
-//! The bytes of the outbox's files: the line `althing outbox v1`, the CRC-32 of the rest in little
-//! endian, and one message of Protocol Buffers.
+//! The outbox file format: the line `althing outbox v1`, the little-endian CRC-32 of the rest, and one protobuf
+//! message.
 
 use althing_protocol::{RealmId, limits, v1};
 use prost::Message;
@@ -11,7 +11,7 @@ pub(super) const FILE_BYTES_MAX: u64 = limits::ENVELOPE_BYTES_MAX as u64 + (64 <
 /// Pairs of realm and address that an outbox remembers.
 const SEATS_MAX: usize = 64;
 
-/// How far a command has come. A command that is done leaves the outbox.
+/// The state of a command. Completed commands are removed from the outbox.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, prost::Enumeration)]
 #[repr(i32)]
 pub enum State {
@@ -28,7 +28,7 @@ pub enum State {
 }
 
 impl State {
-    /// The word for people and scripts.
+    /// The state's name, for display and scripts.
     pub fn name(self) -> &'static str {
         match self {
             Self::Waiting => "waiting",
@@ -43,7 +43,7 @@ impl State {
 /// A command in the outbox.
 #[derive(Clone, PartialEq, Message)]
 pub struct Command {
-    /// Names the command for people.
+    /// A title for display.
     #[prost(string, tag = "1")]
     pub title: String,
     /// The action that made the instructions, and that reads their outcomes.
@@ -69,18 +69,18 @@ impl Command {
     }
 }
 
-/// All that a new command needs, so that adding a command reads no other command.
+/// Everything needed to add a command without reading the others.
 #[derive(Clone, PartialEq, Message)]
 pub(super) struct Head {
     #[prost(uint64, tag = "1")]
     pub(super) last_id: u64,
-    /// An upper bound, like `bytes`: commands that leave are not subtracted. So no crash makes the
-    /// bound too low. At a limit, the files are counted anew.
+    /// An upper bound, like `bytes`. Removed commands are not subtracted, so a crash cannot make it too low. The files
+    /// are recounted when a limit is reached.
     #[prost(uint64, tag = "2")]
     pub(super) commands: u64,
     #[prost(uint64, tag = "3")]
     pub(super) bytes: u64,
-    /// The seat that was used last comes first.
+    /// Most recently used first.
     #[prost(message, repeated, tag = "4")]
     pub(super) seats: Vec<SessionCursor>,
 }
@@ -120,7 +120,7 @@ pub(super) fn encode(message: &impl Message) -> Vec<u8> {
     [HEADER, &crc32fast::hash(&body).to_le_bytes(), &body].concat()
 }
 
-/// The message in a file, or the fault of the file.
+/// Decodes a file, or returns why it is invalid.
 pub(super) fn decode<M: Message + Default>(bytes: &[u8]) -> Result<M, &'static str> {
     let rest = bytes.strip_prefix(HEADER).ok_or("its first line is not `althing outbox v1`")?;
     // Four zeros would pass as the checksum of an empty message.
@@ -141,7 +141,7 @@ mod tests {
         #![proptest_config(ProptestConfig { rng_seed: RngSeed::Fixed(1), ..Default::default() })]
 
         #[test]
-        fn a_file_is_read_as_written_or_not_at_all(
+        fn a_file_round_trips_and_corruption_is_detected(
             body in any::<Vec<u8>>(), at in any::<Index>(), flipped in 1..=255u8,
         ) {
             let mut command = Command::new("put", "action", v1::Envelope { body, signature: vec![] });
@@ -156,7 +156,7 @@ mod tests {
     }
 
     #[test]
-    fn an_address_names_one_realm_and_old_seats_go() {
+    fn an_address_maps_to_one_realm_and_old_cursors_are_evicted() {
         let mut head = Head::default();
         (0..100).for_each(|n| head.remember(SessionCursor::new(&RealmId([n; 32]), "here", 1, 1)));
         assert_eq!(head.seats.len(), SEATS_MAX);

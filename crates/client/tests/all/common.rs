@@ -1,4 +1,4 @@
-//! A node that keeps sessions as the realm does and fails when it is told to.
+//! A fake node that tracks sessions like the realm and supports fault injection.
 #![allow(clippy::unwrap_used, dead_code, unreachable_pub)]
 
 use althing_blobs::{Blobs, Chunk};
@@ -26,23 +26,23 @@ pub const TOKEN: &str = "let-me-in";
 
 /// What goes wrong with the next envelope or call.
 pub enum Fault {
-    /// It is refused, nothing is done.
+    /// The request is rejected without running.
     Refuse(Error),
-    /// It is done, and then this is the answer.
+    /// The request runs, then returns this error.
     DoThenFail(Error),
-    /// It is done, and no answer ever comes.
+    /// The request runs, but never gets a response.
     DoThenHang,
     /// Another client of the key opens a session just before.
     SessionOpenedByAnother,
     /// The session is closed just before.
     SessionClosed,
-    /// It is done, and every connection breaks.
+    /// The request runs, then all connections drop.
     DoThenCut,
     /// Nothing goes wrong.
     Nothing,
 }
 
-/// What was decided in a session, by sequence number.
+/// A session's outcomes, by sequence number.
 #[derive(Default)]
 pub struct Book {
     highest: u64,
@@ -53,9 +53,9 @@ pub struct Book {
 pub struct State {
     pub opens: Book,
     pub sessions: BTreeMap<u64, Book>,
-    /// Args of every instruction, in the order of their doing.
+    /// The arguments of every instruction, in execution order.
     pub done: Vec<Vec<u8>>,
-    /// Every envelope as it came.
+    /// Every envelope received.
     pub envelopes: Vec<v1::Envelope>,
     pub calls: Vec<String>,
     pub faults: VecDeque<Fault>,
@@ -77,7 +77,7 @@ pub fn key() -> SecretKey {
     SecretKey::from_seed(&[1; 32])
 }
 
-/// Waits that make no test slow.
+/// Short timeouts, to keep the tests fast.
 pub fn options() -> Options {
     Options {
         retry: RetryPolicy {
@@ -166,7 +166,7 @@ impl State {
         self.opens.decided.len()
     }
 
-    /// As the realm does it: seats first, then what is new is done.
+    /// Like the realm, checks sequence numbers first, then runs the new instructions.
     fn decide(&mut self, envelope: &v1::Envelope) -> Result<Vec<v1::Outcome>> {
         let batch = Batch::decode(envelope)?;
         verify(envelope, &batch.author)?;
@@ -244,7 +244,7 @@ impl State {
     }
 }
 
-/// Whether a fault is for this call: the client's own questions are spared.
+/// Whether faults apply to this call. The client's internal queries are exempt.
 fn is_tested(operation: &str) -> bool {
     !matches!(operation, "query:realm.status.v1" | session::LIST)
 }

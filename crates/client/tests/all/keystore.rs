@@ -25,7 +25,7 @@ fn set_mode(path: &Path, mode: u32) {
 }
 
 #[test]
-fn a_key_is_its_owners_and_comes_back() {
+fn a_key_is_private_to_its_owner_and_round_trips() {
     let (dir, store) = store();
     let key = store.create("laptop").unwrap();
     let path = store.path("laptop").unwrap();
@@ -67,7 +67,7 @@ fn a_key_is_never_overwritten() {
 }
 
 #[test]
-fn files_that_others_may_use_are_refused_with_the_remedy() {
+fn files_open_to_other_users_are_rejected_with_a_fix() {
     let (dir, store) = store();
     store.create("laptop").unwrap();
     let path = store.path("laptop").unwrap();
@@ -87,7 +87,7 @@ fn files_that_others_may_use_are_refused_with_the_remedy() {
 }
 
 #[test]
-fn a_list_names_what_is_damaged() {
+fn list_reports_damaged_keys() {
     let (_dir, store) = store();
     let good = store.create("good").unwrap();
     store.create("bad").unwrap();
@@ -119,7 +119,7 @@ fn damaged(path: &PathBuf, text: &str) -> Result<SecretKey, Error> {
 }
 
 proptest! {
-    /// One changed character anywhere in what matters is noticed; no secret is in the message.
+    /// Changing any significant character is detected, and the message does not leak the secret.
     #[test]
     fn a_changed_character_is_found(at in 0..1000usize, to in "[0-9a-z #]") {
         let dir = tempfile::tempdir().unwrap();
@@ -137,7 +137,7 @@ proptest! {
     }
 
     #[test]
-    fn a_cut_file_is_found(length in 0..140usize) {
+    fn a_truncated_file_is_detected(length in 0..140usize) {
         let dir = tempfile::tempdir().unwrap();
         let path = dir.path().join("key");
         write_key(&path, &SecretKey::from_seed(&[1; 32])).unwrap();

@@ -1,4 +1,4 @@
-//! Everything else that a client asks of a node: uploads, the log, events; and no node at all.
+//! Uploads, the log, events, and an unreachable node.
 
 use crate::common::{Fault, start};
 use althing_blobs::{Blobs, Chunk};
@@ -43,7 +43,7 @@ async fn an_upload_in_chunks_survives_refusals() {
 }
 
 #[tokio::test]
-async fn an_upload_goes_on_where_another_stopped() {
+async fn an_upload_resumes_where_another_stopped() {
     let (_dir, node) = start_with_blobs().await;
     let image = image();
     let (hash, size) = (Hash::of(&image), image.len() as u64);
@@ -77,7 +77,7 @@ async fn wrong_bytes_of_another_upload_are_replaced() {
 }
 
 #[tokio::test]
-async fn a_node_that_keeps_refusing_an_upload_is_believed() {
+async fn an_upload_gives_up_after_repeated_rejections() {
     let (_dir, node) = start_with_blobs().await;
     let client = node.client_without_key().await;
     let refusal = Error::conflict("blob: gone");
@@ -112,7 +112,7 @@ async fn a_wrong_token_is_denied() {
 }
 
 #[tokio::test]
-async fn nobody_there() {
+async fn connecting_fails_if_no_node_is_listening() {
     // Bound and dropped: nobody listens on that port.
     let address = std::net::TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap();
     let endpoint = Endpoint::new(&address.to_string(), Token::new("x"));

@@ -1,5 +1,4 @@
-//! The outbox under faults that only a scripted node has at the right moment. The tests of the
-//! command line cover the outbox with real nodes.
+//! The outbox under precisely timed faults, which need a scripted node. The CLI tests cover it with real nodes.
 
 use crate::common::{Fault, REALM, Running, key, options, start};
 use althing_client::{
@@ -18,7 +17,7 @@ struct Phone {
 }
 
 impl Phone {
-    /// A phone with two equal commands: a sequence number that both used would lose one.
+    /// A phone with two identical commands. If they shared a sequence number, one would be lost.
     async fn new() -> Self {
         let home = tempfile::tempdir().unwrap();
         let keys = Keystore::open(home.path().join("keys")).unwrap();
@@ -111,7 +110,7 @@ async fn a_command_in_flight_is_marked_and_blocks_only_drops() {
 }
 
 #[tokio::test]
-async fn a_key_does_not_sign_the_command_of_another_key_anew() {
+async fn a_key_does_not_re_sign_another_keys_command() {
     let phone = Phone::new().await;
     phone.push(&SecretKey::from_seed(&[2; 32]));
     phone.node.state().sessions.clear();

@@ -19,7 +19,7 @@ async fn outputs(pending: Pending) -> Vec<Vec<u8>> {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn dropped_connections_double_and_lose_nothing() {
+async fn dropped_connections_neither_duplicate_nor_lose_batches() {
     const BATCHES: u32 = 300;
     let node = start().await;
     let client = node.client().await;
@@ -39,7 +39,7 @@ async fn dropped_connections_double_and_lose_nothing() {
 }
 
 #[tokio::test]
-async fn a_refused_batch_is_its_own_answer() {
+async fn a_rejected_batch_gets_its_own_error() {
     let node = start().await;
     let client = node.client().await;
     let stream = client.submit_stream().await.unwrap();
@@ -57,7 +57,7 @@ async fn a_refused_batch_is_its_own_answer() {
 }
 
 #[tokio::test]
-async fn a_batch_refused_for_the_moment_is_sent_again() {
+async fn a_temporarily_rejected_batch_is_resent() {
     let node = start().await;
     let client = node.client().await;
     let stream = client.submit_stream().await.unwrap();
@@ -79,7 +79,7 @@ async fn a_batch_refused_for_the_moment_is_sent_again() {
 }
 
 #[tokio::test]
-async fn a_bad_batch_costs_nobody_else() {
+async fn an_invalid_batch_does_not_affect_others() {
     let node = start().await;
     let client = node.client().await;
     let stream = client.submit_stream().await.unwrap();
@@ -92,7 +92,7 @@ async fn a_bad_batch_costs_nobody_else() {
 }
 
 #[tokio::test]
-async fn idle_streams_end_and_sessions_are_their_own() {
+async fn idle_streams_finish_and_each_has_its_own_session() {
     let node = start().await;
     let client = node.client().await;
     let idle = client.submit_stream().await.unwrap();
@@ -105,7 +105,7 @@ async fn idle_streams_end_and_sessions_are_their_own() {
 }
 
 #[tokio::test]
-async fn after_an_unknown_fate_a_stream_takes_nothing_else() {
+async fn a_stream_rejects_new_batches_after_an_unknown_outcome() {
     let node = start().await;
     let mut options = options();
     options.retry.total = Duration::from_millis(20);
@@ -123,7 +123,7 @@ async fn after_an_unknown_fate_a_stream_takes_nothing_else() {
 }
 
 #[tokio::test]
-async fn refusals_in_a_stream_leave_room() {
+async fn rejections_do_not_exhaust_the_stream_window() {
     let node = start().await;
     let client = node.client().await;
     let stream = client.submit_stream().await.unwrap();

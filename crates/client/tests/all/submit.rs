@@ -12,7 +12,7 @@ fn instruction(args: impl Into<Vec<u8>>) -> v1::Instruction {
 }
 
 #[tokio::test]
-async fn a_lost_answer_is_asked_for_with_the_same_envelope() {
+async fn the_same_envelope_is_resent_after_a_lost_response() {
     let node = start().await;
     let client = node.client().await;
     client.submit(vec![instruction("first")]).await.unwrap();
@@ -29,7 +29,7 @@ async fn a_lost_answer_is_asked_for_with_the_same_envelope() {
 }
 
 #[tokio::test]
-async fn no_answer_counts_as_lost() {
+async fn a_timeout_is_treated_as_a_lost_response() {
     let node = start().await;
     let mut options = options();
     options.answer_timeout = Duration::from_millis(100);
@@ -51,7 +51,7 @@ async fn the_node_says_when_to_try_again() {
 }
 
 #[tokio::test]
-async fn what_will_not_pass_is_not_tried_again() {
+async fn permanent_errors_are_not_retried() {
     let node = start().await;
     let client = node.client().await;
     client.submit(vec![instruction("x")]).await.unwrap();
@@ -69,7 +69,7 @@ async fn what_will_not_pass_is_not_tried_again() {
 }
 
 #[tokio::test]
-async fn time_is_bounded_and_the_last_error_is_the_answer() {
+async fn retries_time_out_with_the_last_error() {
     let node = start().await;
     let mut options = options();
     options.retry = RetryPolicy { total: Duration::from_millis(50), ..options.retry };
@@ -125,7 +125,7 @@ async fn many_refusals_do_not_use_up_the_window() {
 }
 
 #[tokio::test]
-async fn after_an_unknown_fate_comes_a_new_session() {
+async fn an_unknown_outcome_starts_a_new_session() {
     let node = start().await;
     let mut options = options();
     options.retry.total = Duration::from_millis(20);
@@ -153,7 +153,7 @@ async fn a_closed_session_is_replaced() {
 }
 
 #[tokio::test]
-async fn what_may_be_done_already_is_not_signed_anew() {
+async fn a_batch_that_may_have_run_is_not_signed_again() {
     let node = start().await;
     let client = node.client().await;
     client.submit(vec![instruction("x")]).await.unwrap();
@@ -164,7 +164,7 @@ async fn what_may_be_done_already_is_not_signed_anew() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn many_at_once_share_a_session() {
+async fn concurrent_submits_share_a_session() {
     let node = start().await;
     let client = node.client().await;
     let batches = (0..40u8).map(|n| client.submit(vec![instruction([n]); 64]));
@@ -192,7 +192,7 @@ async fn limits_are_checked_before_a_number_is_used() {
 }
 
 #[tokio::test]
-async fn with_a_key_actions_are_signed_here() {
+async fn with_a_key_actions_are_signed_locally() {
     let node = start().await;
     let client = node.client().await;
     for name in ["action:kv.put.v1", "action:kv.put.input.v1"] {
@@ -247,12 +247,12 @@ async fn the_commands_of_a_key_share_a_session() {
     }
     assert_eq!(node.state().sessions.len(), 1);
     assert_eq!(node.state().done.len(), 70);
-    // Two at once do not use the same numbers.
+    // Concurrent commands do not use the same sequence numbers.
     let (one, other) = (command().await, command().await);
     one.submit(vec![instruction("one")]).await.unwrap();
     other.submit(vec![instruction("other")]).await.unwrap();
     assert_eq!(node.state().sessions.len(), 2);
-    // The session is gone, as the oldest of many.
+    // Simulate the session being evicted as the oldest.
     drop((one, other));
     node.state().sessions.clear();
     command().await.submit(vec![instruction("after")]).await.unwrap();

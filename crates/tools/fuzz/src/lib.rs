@@ -9,13 +9,13 @@ mod trickle;
 
 pub use trickle::Trickle;
 
-/// A parser with its first inputs and its limits.
+/// A parser with its seed inputs and limits.
 pub struct Target {
     /// Returns whether the parser accepted the input. Panics if a property does not hold.
     pub check: fn(&[u8]) -> bool,
     /// Valid inputs, from which the fuzzer derives the others.
     pub seeds: Vec<Vec<u8>>,
-    /// The fuzzer makes no longer input.
+    /// The maximum length of generated inputs.
     pub input_bytes_max: usize,
     /// While fuzzing, a single allocation above this size is a failure.
     pub allocation_bytes_max: usize,
@@ -38,7 +38,7 @@ impl Target {
     }
 }
 
-/// A size of pieces for `input`. It varies between inputs, and is the same when a failure is repeated.
+/// A read size for `input`. It varies between inputs, but is deterministic so that failures reproduce.
 pub fn piece_bytes(input: &[u8]) -> usize {
     // Thousands of tiny pieces would only cost time.
     1 + input.len() % 13 + input.len() / 512

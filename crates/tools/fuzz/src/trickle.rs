@@ -7,7 +7,7 @@ use std::{
 };
 use tokio::io::{AsyncRead, ReadBuf};
 
-/// Gives one piece for each read, and then ends.
+/// Returns one piece per read, then EOF.
 pub struct Trickle {
     bytes: Vec<u8>,
     offset: usize,
@@ -15,7 +15,7 @@ pub struct Trickle {
 }
 
 impl Trickle {
-    /// No read gives more than `piece_bytes` of `bytes`.
+    /// Each read returns at most `piece_bytes` of `bytes`.
     pub fn new(bytes: &[u8], piece_bytes: usize) -> Self {
         Self { bytes: bytes.to_vec(), offset: 0, piece_bytes }
     }

@@ -1,4 +1,4 @@
-//! Machines that are one realm.
+//! Several machines that form one realm.
 
 use crate::Machine;
 use althing_client::{Client, Keystore, Options};
@@ -7,7 +7,7 @@ use althing_testing::until;
 use futures::future::join_all;
 use serde_json::Value;
 
-/// The settings of machines whose logs [`Cluster::cut_logs`] cuts.
+/// The settings that [`Cluster::cut_logs`] requires.
 pub const SHORT_LOG: &[&str] = &["log.keep_bytes=1048576"];
 
 pub struct Cluster {
@@ -32,7 +32,7 @@ impl Cluster {
         let mut machines = machines.into_iter();
         let mut founder = machines.next().unwrap();
         founder.start().await;
-        // Each node knows its own user by a key that has no grants yet.
+        // Each node's local user has its own key, which has no grants yet.
         founder.user.says(&["grant", "any", "*/*"]);
         let keys = Keystore::open(founder.user.path("config/althing/keys")).unwrap();
         let key = keys.load("founder").unwrap();
@@ -43,12 +43,12 @@ impl Cluster {
         cluster
     }
 
-    /// Lets a machine join as a voter, and waits until it votes. Gives its place.
+    /// Adds a machine as a voter and waits until it votes. Returns its index.
     pub async fn add(&mut self, machine: Machine) -> usize {
         self.add_as("voter", machine).await
     }
 
-    /// Lets a machine join, and waits until it has the `role`. Gives its place.
+    /// Adds a machine and waits until it has the `role`. Returns its index.
     pub async fn add_as(&mut self, role: &str, machine: Machine) -> usize {
         self.invite(role, &[], machine).await
     }
@@ -71,17 +71,17 @@ impl Cluster {
         place
     }
 
-    /// A machine that can be asked.
+    /// Any running machine.
     pub fn running(&self) -> &Machine {
         self.machines.iter().find(|machine| machine.runs()).unwrap()
     }
 
-    /// What each machine says of itself; none where none answers.
+    /// Each machine's status, or `None` if it does not respond.
     pub async fn statuses(&mut self) -> Vec<Option<Value>> {
         join_all(self.machines.iter_mut().map(Machine::status)).await
     }
 
-    /// The place of the machine that leads: it says so, and no other one knows of a later leader.
+    /// The index of the machine that claims leadership, once no other machine knows of a later leader.
     pub async fn leader(&mut self) -> usize {
         let mut found = None;
         until("a node leads", async || {
@@ -107,8 +107,8 @@ impl Cluster {
         .await;
     }
 
-    /// Writes until each machine that runs has cut off all entries that exist now. A node that
-    /// lacks one of these entries then needs a snapshot. The machines must have [`SHORT_LOG`].
+    /// Writes until every running machine has purged all current entries. A node that lacks one of them then needs a
+    /// snapshot. Requires [`SHORT_LOG`].
     pub async fn cut_logs(&mut self) {
         let leader = self.leader().await;
         let last = self.machines[leader].number("index").await;
@@ -122,7 +122,7 @@ impl Cluster {
         }
     }
 
-    /// Writes twice as much as [`SHORT_LOG`] keeps, and waits for no cut.
+    /// Writes twice as much as [`SHORT_LOG`] keeps, without waiting for a purge.
     pub async fn overfill_logs(&mut self) {
         let leader = self.leader().await;
         let client = self.machines[leader].client(&self.key, Options::default()).await;
@@ -146,7 +146,7 @@ impl Cluster {
         .await;
     }
 
-    /// The place of a machine that runs and does not lead.
+    /// The index of a running follower.
     pub async fn follower(&mut self) -> usize {
         let leader = self.leader().await;
         let mut places = (0..self.machines.len()).rev();

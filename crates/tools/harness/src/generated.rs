@@ -6,7 +6,7 @@ use std::{env, fs};
 /// The text before this mark is written by hand.
 const MARK: &str = "<!-- Generated";
 
-/// Compares the part of `page` behind its mark with `made`, and returns the whole page. With `ALTHING_BLESS=1`, writes
+/// Compares the part of `page` after its mark with `made`, and returns the whole page. With `ALTHING_BLESS=1`, writes
 /// that part first. `test` is the target of the calling test, and a filter that selects it.
 pub fn assert_current(page: &str, test: &str, made: &str) -> String {
     let bless = format!("ALTHING_BLESS=1 cargo test --workspace --test {test}");

@@ -53,13 +53,13 @@ impl House {
         self.node.take().unwrap().interrupt();
     }
 
-    /// Stops the node as Ctrl-C does, and gives its user.
+    /// Stops the node as Ctrl-C does, and returns its user.
     pub fn stop(mut self) -> User {
         self.down();
         self.user
     }
 
-    /// Kills the node, and gives its user.
+    /// Kills the node and returns its user.
     pub fn kill(self) -> User {
         self.user
     }
@@ -141,13 +141,13 @@ impl House {
         fs::copy(from, self.user.path(to)).expect("`cargo xtask guests` builds the transforms");
     }
 
-    /// Runs `job submit` with the arguments in `line`; the number of the job.
+    /// Runs `job submit` with the arguments in `line`, and returns the job's number.
     #[track_caller]
     pub fn submit(&self, line: &str) -> u64 {
         self.json(&format!("job submit {line}"))["id"].as_u64().unwrap()
     }
 
-    /// Waits until the job has `state`; the document of `job show`.
+    /// Waits until the job is in `state`, and returns the JSON from `job show`.
     pub fn job_when(&self, id: u64, state: &str) -> Value {
         until(&format!("job {id}: {state}"), || {
             Some(self.json(&format!("job show {id}"))).filter(|job| job["state"] == state)

@@ -1,7 +1,7 @@
 //! One machine of a realm: a home, a loopback address of its own, and the process that runs there.
 //!
-//! The address stays the same when the process is started again, and no other process of this system
-//! can take a port of it by chance: connections begin at 127.0.0.1.
+//! The address is stable across restarts. No other process can take one of its ports by accident, because outgoing
+//! connections originate from 127.0.0.1.
 
 use crate::User;
 use althing_client::{Client, Endpoint, Options, RetryPolicy};
@@ -26,7 +26,7 @@ const PEERS_PORT: u16 = 3001;
 /// Lines of a node's log that a failed test shows.
 const LOG_LINES: usize = 40;
 
-/// For questions whether something has happened: no second try, no long wait.
+/// Options for polling: no retries, short timeouts.
 fn impatient() -> Options {
     let none = RetryPolicy { total: Duration::ZERO, ..RetryPolicy::default() };
     let (connect_timeout, answer_timeout) = (Duration::from_secs(1), Duration::from_secs(2));
@@ -37,24 +37,24 @@ fn impatient() -> Options {
 enum Process {
     None,
     Running,
-    /// It gets no time.
+    /// Paused by SIGSTOP.
     Stopped,
 }
 
 pub struct Machine {
     pub user: User,
     pub address: Ipv4Addr,
-    /// Of the configuration, beside where it listens.
+    /// Settings other than the listen addresses.
     settings: Vec<String>,
     /// Where other machines reach it. None leaves that to the node.
     peers: Option<SocketAddr>,
-    /// What runs the node's program, when that is not done at once.
+    /// A wrapper command for the node. Empty to run it directly.
     launcher: Vec<String>,
     environment: Vec<(String, String)>,
     child: Option<Child>,
     process: Process,
     watcher: Option<Client>,
-    /// Not in the home: that may be a disk which gets full.
+    /// Outside the home directory, whose disk a test may fill up.
     logs: TempDir,
 }
 
@@ -88,17 +88,17 @@ impl Machine {
         self
     }
 
-    /// From its next start on, `--peers` has this address, or is left out. Gives the address so far.
+    /// Sets or omits `--peers` for future starts. Returns the previous address.
     pub fn set_peers(&mut self, address: Option<SocketAddr>) -> Option<SocketAddr> {
         std::mem::replace(&mut self.peers, address)
     }
 
-    /// From its next start on.
+    /// Adds a setting for future starts.
     pub fn set(&mut self, setting: &str) {
         self.settings.push(setting.to_owned());
     }
 
-    /// From its next start on, in the environment of its node.
+    /// Sets an environment variable for future starts.
     pub fn set_variable(&mut self, name: &str, value: &Path) {
         self.environment.push((name.to_owned(), value.to_str().unwrap().to_owned()));
     }
@@ -108,7 +108,7 @@ impl Machine {
         self.user.path("data")
     }
 
-    /// Whether its node runs and gets time.
+    /// Whether the node is running and not paused.
     pub fn runs(&self) -> bool {
         self.process == Process::Running
     }
@@ -119,9 +119,9 @@ impl Machine {
         self.until_it_answers().await;
     }
 
-    /// Starts the node, and waits until it answers or ends. Says whether it runs.
+    /// Starts the node and waits until it responds or exits. Returns whether it is running.
     pub async fn tries_to_start(&mut self) -> bool {
-        // The data directory may be another one, with another token.
+        // The data directory, and so the token, may have been replaced.
         self.watcher = None;
         self.begin(&["up"]);
         let is_decided = async || self.has_ended().is_some() || self.status().await.is_some();
@@ -146,7 +146,7 @@ impl Machine {
         self.start().await;
     }
 
-    /// Starts the node, which must end by itself; what it said in this run.
+    /// Starts the node, expects it to exit, and returns this run's output.
     pub async fn refuses_to_start(&mut self) -> String {
         self.refuses(&["up"]).await
     }
@@ -159,7 +159,7 @@ impl Machine {
         self.log()
     }
 
-    /// Waits until its node ends by itself, and not well.
+    /// Waits until the node exits with an error.
     pub async fn fails(&mut self) {
         let child = self.child.as_mut().unwrap();
         let mut ended = None;
@@ -172,7 +172,7 @@ impl Machine {
         assert!(!ended.unwrap().success(), "{}", self.log());
     }
 
-    /// The exit status, if its node has ended by itself since the last look.
+    /// The exit status, if the node has exited since the last check.
     pub fn has_ended(&mut self) -> Option<ExitStatus> {
         let ended = self.child.as_mut()?.try_wait().unwrap()?;
         (self.child, self.process) = (None, Process::None);
@@ -205,7 +205,7 @@ impl Machine {
         .await;
     }
 
-    /// As `althing status --json` has it; none when the node does not answer, or not this caller.
+    /// The status as in `althing status --json`, or `None` if the node does not respond or rejects this caller.
     pub async fn status(&mut self) -> Option<Value> {
         if !self.runs() {
             return None;
@@ -218,7 +218,7 @@ impl Machine {
         watcher.call("query:realm.status.v1", json!({}), Freshness::Local).await.ok()
     }
 
-    /// A number of the node's status. Waits until the node answers with that number.
+    /// Waits until the node's status has the numeric field `name`, and returns it.
     pub async fn number(&mut self, name: &str) -> u64 {
         let number = async || self.status().await?[name].as_u64();
         until_some(&format!("the status has {name}"), number).await
@@ -230,7 +230,7 @@ impl Machine {
         Client::connect_with(&endpoint, Some(key.clone()), options).await.unwrap()
     }
 
-    /// The folder in which the kernel describes the node.
+    /// The node's directory in `/proc`.
     pub fn process(&self) -> PathBuf {
         format!("/proc/{}", self.child.as_ref().unwrap().id()).into()
     }
@@ -282,14 +282,14 @@ impl Machine {
         assert_eq!(self.ended().signal(), Some(Signal::KILL.as_raw()), "it ended before");
     }
 
-    /// SIGTERM, as whoever supervises it would; it ends well.
+    /// Sends SIGTERM, as a supervisor would, and expects a clean exit.
     pub fn terminate(&mut self) {
         self.signal(Signal::TERM);
         let ended = self.ended();
         assert!(ended.success(), "{ended}: {}", self.log());
     }
 
-    /// SIGSTOP: it stands still, and its connections stay open.
+    /// SIGSTOP: the process freezes, and its connections stay open.
     pub fn pause(&mut self) {
         self.signal(Signal::STOP);
         self.process = Process::Stopped;
@@ -304,7 +304,7 @@ impl Machine {
         self.logs.path().join("node.log")
     }
 
-    /// The last that its node said, through all starts.
+    /// The tail of the node's log, across restarts.
     pub fn log(&self) -> String {
         let text = fs::read_to_string(self.log_path()).unwrap_or_default();
         let lines: Vec<_> = text.lines().collect();
@@ -325,7 +325,7 @@ impl Drop for Machine {
     }
 }
 
-/// The same command, run by another.
+/// Wraps `command` in `launcher`.
 pub fn launched(launcher: &[String], command: Command) -> Command {
     let Some((program, args)) = launcher.split_first() else { return command };
     let mut launched = Command::new(program);
@@ -339,12 +339,12 @@ pub fn launched(launcher: &[String], command: Command) -> Command {
     launched
 }
 
-/// Another one for each machine of this process; those of other processes have another middle.
+/// A unique address for each machine in this process. Other processes use different middle octets.
 fn free_address() -> Ipv4Addr {
     static NEXT: AtomicU8 = AtomicU8::new(1);
     let [.., high, low] = std::process::id().to_be_bytes();
     let last = NEXT.fetch_add(1, Ordering::Relaxed);
     assert!(last < 255, "more machines than addresses");
-    // 127.0.0.x is what everybody else uses.
+    // Avoid 127.0.0.x, which other programs use.
     Ipv4Addr::new(127, high | 0x80, low, last)
 }

@@ -1,7 +1,7 @@
-//! A network of its own for the machines of a test: a namespace each, and a bridge between them. It
-//! can be cut for real, which takes root.
+//! An isolated network for a test's machines: one namespace each, connected by a bridge. It supports real partitions,
+//! and requires root.
 //!
-//! Clients of a machine stay where they are. A thread in its namespace takes their connections on.
+//! Clients stay outside. A thread in each machine's namespace forwards their connections.
 
 use crate::{HTTP_PORT, Machine, launched};
 use rustix::thread::{LinkNameSpaceType, move_into_link_name_space};
@@ -15,9 +15,9 @@ use std::{
 };
 use tokio::{io::copy_bidirectional, net::TcpStream};
 
-/// No machine has it: what is sent there is lost.
+/// An unused MAC address, so packets sent to it are lost.
 const NOWHERE: &str = "02:00:00:00:00:ff";
-/// The end of the cable in a namespace.
+/// The interface inside each namespace.
 const CABLE: &str = "eth0";
 
 pub struct Network {
@@ -56,12 +56,12 @@ impl Network {
         format!("{}{place}", self.bridge)
     }
 
-    /// The end of its cable at the bridge.
+    /// The bridge-side interface of a machine.
     fn end(&self, place: usize) -> String {
         format!("{}v{place}", self.bridge)
     }
 
-    /// The machines, each in its place.
+    /// Creates one machine per namespace.
     pub fn machines(&self) -> Vec<Machine> {
         let machines = (0..self.count).map(|place| {
             let space = self.space(place);
@@ -73,7 +73,7 @@ impl Network {
         machines.collect()
     }
 
-    /// The machines, as a person starts them who types only the commands that are printed.
+    /// Creates the machines without `--peers`, like a user who only types the printed commands.
     pub fn plain_machines(&self) -> Vec<Machine> {
         self.machines().into_iter().map(Machine::without_peers_flag).collect()
     }
@@ -111,14 +111,14 @@ impl Network {
         ip(&format!("link set {} up", self.end(place))).unwrap();
     }
 
-    /// Nothing that one sends reaches the other. The other way is open.
+    /// Drops traffic in one direction only.
     pub fn silence(&self, from: usize, to: usize) {
         let (space, to) = (self.space(from), address(to));
         ip(&format!("-n {space} neigh replace {to} lladdr {NOWHERE} dev {CABLE} nud permanent"))
             .unwrap();
     }
 
-    /// Puts everything back.
+    /// Restores all connectivity.
     pub fn mend(&self) {
         for place in 0..self.count {
             self.plug_in(place);
@@ -151,7 +151,7 @@ fn ip(args: &str) -> Result<(), String> {
     }
 }
 
-/// Takes connections to `at` on into a namespace, as long as this process lives.
+/// Forwards connections to `at` into a namespace, for the life of this process.
 fn take_on(space: &str, at: SocketAddr) {
     let space = File::open(format!("/run/netns/{space}")).unwrap();
     // A listener stays in the namespace where it was made.
@@ -159,7 +159,7 @@ fn take_on(space: &str, at: SocketAddr) {
     listener.set_nonblocking(true).unwrap();
     thread::spawn(move || {
         move_into_link_name_space(space.as_fd(), Some(LinkNameSpaceType::Network)).unwrap();
-        // One thread: what it connects to is in the namespace of this one.
+        // Single-threaded, so that outgoing connections use this thread's namespace.
         let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().unwrap();
         runtime.block_on(async {
             let listener = tokio::net::TcpListener::from_std(listener).unwrap();

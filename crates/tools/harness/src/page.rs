@@ -1,9 +1,9 @@
 //! Runs the commands of one page of the manual in order, in a realm of its own.
 //!
-//! A page is a shell script, and its comments count. A command ends with the exit code that its comment
-//! names, and its output contains what stands behind `# prints`. With `# soon prints`, the command is repeated
-//! until then. A command gets the words behind `# answer` as lines on stdin. `# press Ctrl-C` ends the command
-//! that was started last. `page.sh` comes first.
+//! A page runs as a shell script whose comments are directives. A command must exit with the code named in its comment,
+//! and its output must contain the text after `# prints`. With `# soon prints`, it is retried until it does. The words
+//! after `# answer` are passed as lines on stdin. `# press Ctrl-C` stops the most recently started command. `page.sh`
+//! runs first.
 
 use crate::{User, installed_programs, present_binary, user::claim_rust_builds, wasi_tools};
 use althing_testing::checkout;
@@ -21,7 +21,7 @@ pub fn read(page: &str) -> String {
     fs::read_to_string(checkout().join(page)).unwrap()
 }
 
-/// The Markdown files in a folder of the checkout and below it, without those of builds and of packages from outside.
+/// The Markdown files under a folder of the checkout, excluding build output and third-party packages.
 pub fn pages_in(folder: &str) -> Vec<String> {
     let mut pages = Vec::new();
     for entry in fs::read_dir(checkout().join(folder)).unwrap().map(Result::unwrap) {
@@ -38,7 +38,7 @@ pub fn pages_in(folder: &str) -> Vec<String> {
     pages
 }
 
-/// Runs the commands of a page in a directory that looks like a checkout, as far as pages look at it.
+/// Runs a page's commands in a directory that mimics the parts of a checkout that pages use.
 pub fn follow(page: &str) {
     follow_as(&User::new(), page);
 }
@@ -99,7 +99,7 @@ pub fn commands(page: &str) -> Vec<String> {
     ours.map(command).collect()
 }
 
-/// A line as the script has it: with what its comment promises.
+/// Converts a line to script form, adding the checks from its comment.
 fn command(line: &str) -> String {
     if line.starts_with("# press Ctrl-C") {
         return "press_ctrl_c".to_owned();
@@ -120,7 +120,7 @@ fn command(line: &str) -> String {
     line.to_owned()
 }
 
-/// Puts a free port in the place of each port that the script names: pages run side by side.
+/// Replaces each port in the script with a free one, because pages run in parallel.
 fn with_free_ports(script: &str, held: &mut BTreeMap<String, (u16, File)>) -> String {
     ["127.0.0.1:", "0.0.0.0:"].into_iter().fold(script.to_owned(), |script, host| {
         let mut parts = script.split(host);
@@ -145,7 +145,7 @@ fn reserve_port() -> (u16, File) {
         (lock.try_lock().is_ok() && TcpListener::bind(("0.0.0.0", port)).is_ok())
             .then_some((port, lock))
     };
-    // Pages begin at different ports, so a port rests for a while after its last connection.
+    // Pages start searching at different ports, so a port is not reused right after its last connection.
     let first = 20_000 + (std::process::id() % 10_000) as u16;
     (first..32_768).find_map(reserve).unwrap()
 }

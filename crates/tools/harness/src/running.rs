@@ -24,12 +24,12 @@ impl Running {
         self.child.id()
     }
 
-    /// The next line it prints.
+    /// Reads the next output line as JSON.
     pub fn line(&mut self) -> Value {
         serde_json::from_str(&self.text()).unwrap()
     }
 
-    /// The next line it prints for people.
+    /// Reads the next output line as text.
     pub fn text(&mut self) -> String {
         let mut line = String::new();
         self.lines.read_line(&mut line).unwrap();
@@ -37,7 +37,7 @@ impl Running {
         line
     }
 
-    /// Waits until it ends by itself, which must be well.
+    /// Waits for the command to exit, and asserts success.
     pub fn end(mut self) {
         let status = self.child.wait().unwrap();
         assert!(status.success(), "{status}");

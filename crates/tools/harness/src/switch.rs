@@ -25,13 +25,13 @@ impl Machine {
         self.refuses_switch(&["2"], "conflict", words);
     }
 
-    /// Waits until the leader has heard all members that the switch needs.
+    /// Waits until the leader has heard from all members that the switch needs.
     pub async fn until_ready_to_switch(&self, flags: &[&str]) {
         let dry_run = [&["semantics", "2", "--dry-run"], flags].concat();
         until("the realm can switch", async || self.user.run(&dry_run).code == 0).await;
     }
 
-    /// Switches as soon as the realm can. Gives the answer of the command.
+    /// Switches as soon as the realm can. Returns the command's output.
     pub async fn switch(&self, flags: &[&str]) -> Value {
         self.until_ready_to_switch(flags).await;
         self.user.json(&[&["semantics", "2"], flags].concat())

@@ -14,12 +14,12 @@ use std::{
 };
 use tempfile::TempDir;
 
-/// A user: data, configuration and keys lie in a temporary directory.
+/// A user whose data, configuration and keys are in a temporary directory.
 pub struct User {
     home: TempDir,
     /// The binary that runs the user's commands and node.
     pub binary: PathBuf,
-    /// The value of `ALTHING_CACHE`, for the guests that other tests have compiled. A test of compiling has none.
+    /// `ALTHING_CACHE`, which shares compiled guests between tests. `None` in tests of compilation.
     pub cache: Option<PathBuf>,
     /// Whether compiling, OCR and other work keep their low priority. Then they get almost no time while other tests run.
     pub yields: bool,
@@ -93,20 +93,20 @@ impl User {
         Ran::from(child.wait_with_output().unwrap())
     }
 
-    /// Runs a command that must succeed; what it prints to people, without the last line end.
+    /// Runs a command that must succeed, and returns its output without the trailing newline.
     pub fn says(&self, args: &[&str]) -> String {
         let ran = self.run(args);
         assert_eq!(ran.code, 0, "{args:?}: {ran:?}");
         ran.out.trim_end_matches('\n').to_owned()
     }
 
-    /// Runs a command that must succeed with `--json`; the one document it prints.
+    /// Runs a command with `--json` that must succeed, and returns the parsed output.
     pub fn json(&self, args: &[&str]) -> Value {
         let text = self.says(&[args, &["--json"]].concat());
         serde_json::from_str(&text).unwrap_or_else(|e| panic!("{args:?}: {e}: {text}"))
     }
 
-    /// Runs a command that must fail; its exit code, and the kind and message it gives with `--json`.
+    /// Runs a command with `--json` that must fail. Returns the exit code, error kind and message.
     pub fn fails(&self, args: &[&str]) -> (i32, String, String) {
         let ran = self.run(&[args, &["--json"]].concat());
         let document: Value =
@@ -138,7 +138,7 @@ impl User {
         Ran::from(self.command(args).stdout(writer).output().unwrap())
     }
 
-    /// Starts a command that prints a JSON document a line until it is interrupted.
+    /// Starts a command that prints JSON lines until it is interrupted.
     pub fn start(&self, args: &[&str]) -> Running {
         self.start_for_people(&[args, &["--json"]].concat())
     }
@@ -148,12 +148,12 @@ impl User {
         Running::of(self.command(args).stderr(Stdio::inherit()).spawn().unwrap())
     }
 
-    /// Starts the node, and waits until it has said where it is.
+    /// Starts the node and waits until it prints its address.
     pub fn up(&self) -> Running {
         self.up_with(&[]).0
     }
 
-    /// Starts the node with more flags; also what it said.
+    /// Starts the node with extra flags, and also returns its startup output.
     pub fn up_with(&self, args: &[&str]) -> (Running, Value) {
         let mut node = self.start(&[&["up", "--listen", "127.0.0.1:0"], args].concat());
         let said = node.line();
@@ -186,7 +186,7 @@ impl User {
         self.write("data/plugins/installed-once", &names.collect::<String>());
     }
 
-    /// Makes a file in the home with what is above it.
+    /// Writes a file in the home directory, creating its parents.
     pub fn write(&self, name: &str, text: &str) {
         let path = self.path(name);
         fs::create_dir_all(path.parent().unwrap()).unwrap();
@@ -229,8 +229,8 @@ pub(crate) fn claim_rust_builds() -> PathBuf {
     shared
 }
 
-/// Where the toolchains of who runs the tests are: another home would hide them. Tools that builds
-/// install are shared with `cargo xtask guests`.
+/// The real user's toolchain paths, which a temporary home would hide. Tools that builds install are shared with `cargo
+/// xtask guests`.
 fn toolchains() -> Vec<(&'static str, PathBuf)> {
     let home = env::home_dir().unwrap();
     let of = |name, dir| env::var_os(name).map_or_else(|| home.join(dir), PathBuf::from);

@@ -1,15 +1,15 @@
-//! Waits of tests that are not async. `althing_testing` has the others.
+//! Polling helpers for synchronous tests. The async ones are in `althing_testing`.
 
 use althing_testing::{PATIENCE, Wait};
 use std::{thread, time::Duration};
 
-/// Asks until the answer is `Some`.
+/// Polls until `ask` returns `Some`.
 #[track_caller]
 pub fn until<T>(condition: &str, mut ask: impl FnMut() -> Option<T>) -> T {
     until_within(PATIENCE, || ask().ok_or_else(|| condition.to_owned()))
 }
 
-/// Asks until the answer is `Ok`. If `patience` runs out, the test fails with the last error.
+/// Polls until `ask` returns `Ok`. After `patience`, the test fails with the last error.
 #[track_caller]
 pub fn until_within<T>(patience: Duration, mut ask: impl FnMut() -> Result<T, String>) -> T {
     let wait = Wait::begin(patience);

@@ -1,5 +1,4 @@
-//! What differs between a tree and what the realm holds of it: a merge of two streams in key order,
-//! which holds one item of each.
+//! Diffs a tree against its records in the realm by merging two key-ordered streams, buffering one item of each.
 
 use super::{
     guard,
@@ -18,7 +17,8 @@ pub(crate) struct StoredPair {
 }
 
 impl StoredPair {
-    /// An ingest never replaces or deletes a capsule. The form decides, because a node may lack the realm keys.
+    /// An ingest never replaces or deletes a capsule. Only the format is checked, because a node may lack the realm
+    /// keys.
     fn is_capsule(&self) -> bool {
         claimed_size(&self.value).is_some()
     }
@@ -35,9 +35,9 @@ pub(crate) enum Change {
     Deleted(Vec<u8>),
     /// In both, and the same.
     Unchanged(Record),
-    /// Left as it is in the realm: a capsule, an attached key, or a key about which the tree could not be asked.
+    /// Left untouched in the realm: a capsule, an attached key, or a key whose local path was unreadable.
     Withheld,
-    /// A file that could not be taken.
+    /// A file that could not be ingested.
     Problem(Problem),
 }
 
@@ -45,12 +45,12 @@ pub(crate) enum Change {
 pub(crate) struct Diff<W: Stream, K: Stream> {
     walked: Pin<Box<Peekable<W>>>,
     kept: Pin<Box<Peekable<K>>>,
-    /// What the tree could not tell about: a key, or all below it where it ends with a slash.
+    /// The key of an unreadable path. With a trailing slash, it covers the whole subtree.
     unreadable: Option<String>,
-    /// The last key of each side. A side out of order would have us delete what is there.
+    /// The last key from each side. Out-of-order input would make us delete the records of existing files.
     last_walked: Option<String>,
     last_kept: Option<Vec<u8>>,
-    /// Whether the records of a disk that is no longer mounted may go.
+    /// Whether the records of an unmounted disk may be deleted.
     pub allows_unmounted: bool,
 }
 
@@ -66,10 +66,10 @@ impl<W: Stream<Item = Walked>, K: Stream<Item = Result<StoredPair>>> Diff<W, K> 
         }
     }
 
-    /// The next step; `None` once both sides are through.
+    /// Returns the next change, or `None` once both sides are exhausted.
     ///
     /// # Errors
-    /// Those of the realm's side, and `internal` when it is not in order. `conflict` for a disk that is not mounted.
+    /// Errors from reading the realm; `internal` if its keys are out of order; `conflict` for an unmounted disk.
     ///
     /// # Panics
     /// When the tree's side is not in order.
@@ -86,7 +86,7 @@ impl<W: Stream<Item = Walked>, K: Stream<Item = Result<StoredPair>>> Diff<W, K> 
                     (None, Some(_)) => Ordering::Greater,
                     (Some(Walked::Skipped(_)), _) | (Some(_), None) => Ordering::Less,
                     (Some(Walked::Found(record)), Some(kept)) => record.key.as_bytes().cmp(kept),
-                    // It speaks about what follows, so what comes before is decided first.
+                    // The marker covers the keys after it, so handle earlier keys first.
                     (Some(Walked::Unreadable { key, .. }), Some(kept)) => {
                         if key.as_bytes() <= kept { Ordering::Less } else { Ordering::Greater }
                     }
@@ -225,7 +225,7 @@ mod tests {
     }
 
     #[test]
-    fn what_could_not_be_read_is_not_deleted() {
+    fn records_of_unreadable_paths_are_not_deleted() {
         let walked = vec![found("a/", 1), unreadable("a/"), unreadable("b"), found("d", 1)];
         let realm = vec![
             kept("a/", 1),
@@ -252,7 +252,7 @@ mod tests {
     }
 
     #[test]
-    fn an_unreadable_top_covers_all_below_it_for_good() {
+    fn an_unreadable_root_protects_its_whole_subtree() {
         let walked = vec![unreadable("/"), unreadable("/a/"), found("/c", 1)];
         let realm = vec![kept("/a/x", 1), kept("/b", 1), kept("/d", 1)];
         let changes = diff(walked, realm).unwrap();
@@ -283,7 +283,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn applying_the_changes_makes_the_realm_the_tree(tree in sides(), realm in sides()) {
+        fn applying_the_changes_makes_the_realm_match_the_tree(tree in sides(), realm in sides()) {
             let walked = tree.iter().map(|(key, value)| found(key, *value)).collect();
             let pairs = realm.iter().map(|(key, value)| kept(key, *value)).collect();
             let mut result = realm.clone();

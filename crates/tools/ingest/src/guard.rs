@@ -1,9 +1,9 @@
-//! Tells a disk that is not mounted from files that a person has deleted. All functions block.
+//! Distinguishes an unmounted disk from deliberately deleted files. All functions block.
 
 use althing_protocol::{Error, Result};
 use std::{fs, os::unix::fs::MetadataExt as _, path::Path, time::UNIX_EPOCH};
 
-/// So many files may always go, even if they are all that a folder had.
+/// Deleting this many files is always allowed, even if it empties a folder.
 pub(super) const FEW: u64 = 3;
 
 /// Refuses to delete most of the tree at `root`.
@@ -22,8 +22,8 @@ pub(super) fn refusal(folder: &Path, reason: &str) -> Error {
     ))
 }
 
-/// The inode of a folder, a dot, and its time of birth. The roots of two disks often have the same inode. The
-/// number of the device is left out, because it changes from one start to the next. None if `path` is no folder.
+/// A folder's inode and creation time, joined by a dot. The roots of two disks often have the same inode. The device
+/// number is omitted because it changes across reboots. `None` if `path` is not a folder.
 pub(super) fn identity(path: &Path) -> Option<String> {
     let folder = fs::metadata(path).ok().filter(fs::Metadata::is_dir)?;
     let birth = folder.created().ok().and_then(|time| time.duration_since(UNIX_EPOCH).ok());

@@ -1,4 +1,4 @@
-//! What the realm holds of a tree, in key order, read page by page.
+//! Reads a tree's records from the realm in key order, page by page.
 
 use super::diff::StoredPair;
 use althing_client::Client;

@@ -1,8 +1,8 @@
-//! A directory tree's file metadata in the realm, kept as the tree is.
+//! Mirrors a directory tree's file metadata into the realm.
 //!
-//! `walk` gives the tree and `kept` what the realm has of it, both in key order; `diff` merges
-//! them; `send` takes what differs to tagger and `sys`. `watch` says which parts to do again.
-//! `contents` sends the files themselves instead. `guard` keeps a missing disk from deleting anything.
+//! `walk` reads the tree and `kept` reads its records in the realm, both in key order. `diff` merges them, and `send`
+//! submits the differences to tagger and `sys`. `watch` reports which parts to rescan. `contents` uploads the files
+//! themselves instead. `guard` prevents deletions when a disk is missing.
 
 mod contents;
 mod diff;
@@ -34,20 +34,20 @@ use std::{
 };
 use walk::{Walk, Walked};
 
-/// News of a pass, for the person who waits.
+/// A progress event during a pass.
 #[derive(Clone, Copy, Debug)]
 pub enum Event<'a> {
-    /// So many files are done.
+    /// The number of files processed so far.
     Progress(u64),
     /// The path of a file that is added (`+`), changed (`~`), deleted (`-`) or left out as hidden (`!`).
     Changed(char, &'a str),
-    /// The path of a file that cannot be taken, and the reason.
+    /// The path of a file that cannot be ingested, and the reason.
     Skipped(&'a str, &'a str),
     /// A link, pipe or device, which has no contents to put.
     Irregular(&'a Path),
 }
 
-/// Hears each [`Event`].
+/// A callback for each [`Event`].
 pub type Listener<'a> = &'a dyn Fn(Event<'_>);
 
 /// What to ingest, and how.
@@ -55,11 +55,11 @@ pub type Listener<'a> = &'a dyn Fn(Event<'_>);
 pub struct Options {
     /// Absolute, without symlinks.
     pub root: PathBuf,
-    /// The place in the realm.
+    /// The destination in the realm.
     pub prefix: Prefix,
-    /// Left out: the data of a node on this machine.
+    /// A directory to exclude: the local node's data.
     pub without: Option<PathBuf>,
-    /// Tagger gets its batches.
+    /// Whether to send batches to tagger.
     pub tags: bool,
     /// Tagger gets all files, also those that did not change.
     pub retag: bool,
@@ -71,7 +71,7 @@ pub struct Options {
     pub delete: bool,
     /// With contents: a file replaces a capsule that came from elsewhere.
     pub replace: bool,
-    /// Deletions go on although they look like a disk that is not mounted.
+    /// Allows deletions even if they suggest an unmounted disk.
     pub allows_mass_delete: bool,
 }
 
@@ -108,7 +108,7 @@ impl Ingest {
         let (paths, settles_rules) = match touched {
             Touched::Paths(paths) => (paths, false),
             Touched::Everything => {
-                // After an error the comparison below finds what was not done.
+                // After an error, the diff below finds any unfinished work.
                 self.sender.forget();
                 ([(self.options.root.clone(), Reach::Below)].into(), tags && retag && !dry_run)
             }
@@ -161,7 +161,7 @@ impl Ingest {
         summary: &mut Summary,
         listener: Listener<'_>,
     ) -> Result<()> {
-        // A tree that is not there, as when a disk is not mounted, is no reason to delete its records.
+        // Do not delete the records of a missing tree. Its disk may just be unmounted.
         if !self.options.root.is_dir() {
             return Err(Error::not_found(format!(
                 "{}: is no longer a directory; the realm keeps the records of its files",
@@ -203,7 +203,7 @@ impl Ingest {
         Ok(())
     }
 
-    /// Counts and names what tagger did not take.
+    /// Counts and reports the paths that tagger skipped.
     fn untagged(&self, paths: Untagged, summary: &mut Summary, listener: Listener<'_>) {
         for path in paths {
             let reason = "not tagged: its path is too long for tagger".to_owned();
@@ -234,11 +234,11 @@ fn diff<'a>(
     reach: Reach,
 ) -> Diff<impl Stream<Item = Walked> + use<>, impl Stream<Item = Result<StoredPair>> + use<'a>> {
     let prefix = options.prefix.clone();
-    // A file or a directory: one of the two keys at most is right.
+    // The path is a file or a directory, so at most one of these keys is valid.
     let (file, directory) = (prefix.key(path, false), prefix.key(path, true));
     let depth_max = if reach == Reach::Below { usize::MAX } else { 0 };
     let walk = Walk::new(prefix, path, depth_max, options.without.clone());
-    // A path that is gone, or no directory any more, leaves nothing below it.
+    // If the path is gone or no longer a directory, all records under it must go.
     let at_directory = match reach == Reach::Below || !path.is_dir() {
         true => kept::below(client, options.read, &directory).left_stream(),
         false => kept::at(client, options.read, directory).right_stream(),

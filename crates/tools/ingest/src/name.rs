@@ -1,8 +1,8 @@
 //! Names of files as keys.
 //!
-//! A key is `PREFIX/<absolute path>`; a directory's ends with a slash. So the keys of a tree are in
-//! byte order exactly when it is walked in depth, siblings ordered by [`segment`]: what is below
-//! `a/` stays together, and `a.b`, which sorts before `a/`, comes before all of it.
+//! A key is `PREFIX/<absolute path>`, with a trailing slash for a directory. So a depth-first walk with siblings
+//! ordered by [`segment`] yields keys in byte order: everything under `a/` stays together, and `a.b`, which sorts
+//! before `a/`, precedes all of it.
 
 use althing_capsules::path::{RESERVED, check_is_free};
 use althing_protocol::{Error, Result, is_prefix};
@@ -30,7 +30,7 @@ pub(crate) fn escape(name: &OsStr) -> String {
     escaped
 }
 
-/// What a sibling contributes to the key, and what siblings are ordered by.
+/// A directory entry's part of the key, also used to sort siblings.
 pub(crate) fn segment(name: &OsStr, directory: bool) -> String {
     escape(name) + if directory { "/" } else { "" }
 }
@@ -52,7 +52,7 @@ pub(crate) fn path(path: &Path) -> String {
 pub struct Prefix(String);
 
 impl Prefix {
-    /// Checks the prefix: slashes at its end do not count, one at its start is wanted.
+    /// Validates the prefix. A leading slash is required, and trailing slashes are ignored.
     ///
     /// # Errors
     /// `invalid`, saying what a prefix looks like.
@@ -72,11 +72,11 @@ impl Prefix {
         Ok(Self(trimmed.to_owned()))
     }
 
-    /// The path that `key` stands for, as records have it.
+    /// Converts `key` to the path used in records.
     pub(crate) fn path_of(&self, key: &[u8]) -> String {
         let path = key.strip_prefix(self.0.as_bytes()).unwrap_or(key);
         let path = path.strip_suffix(b"/").unwrap_or(path);
-        // Only a key that no ingest wrote is not UTF-8.
+        // Keys written by an ingest are always UTF-8.
         String::from_utf8_lossy(path).into_owned()
     }
 
@@ -99,7 +99,7 @@ mod tests {
     use super::*;
     use proptest::prelude::*;
 
-    /// The way back, which proves that nothing is lost.
+    /// The inverse of `escape`, to prove that it is lossless.
     fn unescape(text: &str) -> Vec<u8> {
         let mut bytes = Vec::new();
         let mut rest = text;

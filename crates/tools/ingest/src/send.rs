@@ -1,7 +1,7 @@
-//! Changes on their way into the realm: tagger first, then `sys`.
+//! Sends changes to the realm: first to tagger, then to `sys`.
 //!
-//! A record in `sys` says that the file is done, so it is written last: what is cut off in between
-//! is found again by the next run. Batches are independent, so many are under way at once.
+//! A record in `sys` marks the file as done, so it is written last, and the next run picks up interrupted work. Batches
+//! are independent, so many are sent concurrently.
 
 use super::walk::{File, FileKind, Record};
 use althing_client::{Client, SubmitStream};
@@ -20,9 +20,9 @@ use tokio::{sync::OnceCell, task::JoinSet};
 pub const TAGGER: &str = "tagger";
 /// Changes in one batch.
 const BATCH_CHANGES_MAX: usize = 128;
-/// Keys and values in one batch, in bytes: with base64 and the tagger's copy well within a message.
+/// Bytes of keys and values per batch. Fits easily in a message, even with base64 and tagger's copy.
 const BATCH_BYTES_MAX: usize = 256 << 10;
-/// Batches under way.
+/// Maximum number of concurrent batches.
 const IN_FLIGHT_MAX: usize = 16;
 
 /// Changes that go together.
@@ -42,20 +42,20 @@ impl Batch {
         self.files.push(record.file);
     }
 
-    /// A file that tagger shall see once more, though `sys` has it.
+    /// Adds a file for retagging, although `sys` already has it.
     pub(crate) fn tag(&mut self, record: Record) {
         self.bytes += record.key.len() + record.value.len();
         self.files.push(record.file);
     }
 
-    /// A key of a file that is gone; `path` is how tagger knows it.
+    /// Adds the key of a deleted file. `path` identifies it to tagger.
     pub(crate) fn delete(&mut self, key: Vec<u8>, path: String) {
         self.bytes += key.len();
         self.instructions.push(sys::delete(key));
         self.deleted.push(path);
     }
 
-    /// Changes in it.
+    /// The number of changes.
     pub(crate) fn len(&self) -> usize {
         self.files.len() + self.deleted.len()
     }
@@ -67,7 +67,7 @@ impl Batch {
     /// The call of tagger for this batch.
     fn tagging(&self) -> Result<v1::Instruction> {
         let upserts = self.files.iter().map(|File { path, size, modified_us, kind, .. }| {
-            // Tagger's clock starts with the epoch.
+            // Tagger does not support times before the epoch.
             let modified_us = u64::try_from(*modified_us).unwrap_or(0);
             Tagged { path, size: *size, modified_us, kind: *kind }
         });
@@ -94,10 +94,10 @@ struct Tagged<'a> {
     kind: FileKind,
 }
 
-/// Paths that tagger did not take: they are longer than its keys.
+/// Paths that tagger skipped because they are too long for its keys.
 pub(crate) type Untagged = Vec<String>;
 
-/// Where batches go.
+/// Submits batches.
 pub(crate) struct Sender {
     shared: Arc<Shared>,
     under_way: JoinSet<Result<Untagged>>,
@@ -105,19 +105,19 @@ pub(crate) struct Sender {
 
 struct Shared {
     client: Arc<Client>,
-    /// Batches signed here, opened when there is something to send.
+    /// The stream for locally signed batches, opened on first use.
     stream: OnceCell<SubmitStream>,
     tags: bool,
 }
 
 impl Sender {
-    /// With `tags`, tagger gets its batches.
+    /// With `tags`, batches also go to tagger.
     pub(crate) fn new(client: Arc<Client>, tags: bool) -> Self {
         let shared = Shared { client, stream: OnceCell::new(), tags };
         Self { shared: Arc::new(shared), under_way: JoinSet::new() }
     }
 
-    /// Sends a batch, waiting for a place; reports on the batches that ended meanwhile.
+    /// Waits for a free slot and sends a batch. Returns the untagged paths of batches that finished meanwhile.
     pub(crate) async fn send(&mut self, batch: Batch) -> Result<Untagged> {
         let untagged = self.wait_until(IN_FLIGHT_MAX - 1).await?;
         if batch.len() > 0 {
@@ -127,7 +127,7 @@ impl Sender {
         Ok(untagged)
     }
 
-    /// Gives up on what is under way. Some of it may be done.
+    /// Abandons the batches in flight. Some may already have been applied.
     pub(crate) fn forget(&mut self) {
         self.under_way = JoinSet::new();
     }
@@ -143,14 +143,14 @@ impl Sender {
         Ok(untagged)
     }
 
-    /// Has tagger look at all files again whose rules changed, step by step. It has seen them all
-    /// by now, so this only settles its books.
+    /// Runs tagger's incremental retag for files whose rules changed. It has already seen them all, so this only
+    /// updates its bookkeeping.
     pub(crate) async fn settle_rules(&self) -> Result<()> {
         let mut before = u64::MAX;
         loop {
             let step = v1::Instruction::new(TAGGER, "retag", b"{}".to_vec());
             let Reply { remaining, .. } = self.shared.ask_tagger(step).await?;
-            // A tagger that gets nowhere is not asked for ever.
+            // Stop if tagger makes no progress.
             if remaining == 0 || remaining >= before {
                 return Ok(());
             }
@@ -173,11 +173,11 @@ impl Shared {
 
     async fn ask_tagger(&self, call: v1::Instruction) -> Result<Reply> {
         let output = self.submit(vec![call]).await?.concat();
-        // Another tagger than ours may reply as it likes.
+        // A third-party tagger may reply in another format.
         Ok(serde_json::from_slice(&output).unwrap_or_default())
     }
 
-    /// Submits instructions of which each must succeed, and gives their outputs.
+    /// Submits instructions that must all succeed, and returns their outputs.
     async fn submit(&self, instructions: Vec<v1::Instruction>) -> Result<Vec<Vec<u8>>> {
         if self.client.author().is_none() {
             // The node signs for the caller.
@@ -197,9 +197,9 @@ impl Shared {
 #[derive(Default, Deserialize)]
 #[serde(default)]
 struct Reply {
-    /// The paths that `files` did not take.
+    /// The paths that `files` skipped.
     skipped: Untagged,
-    /// The files that `retag` has to look at again.
+    /// The number of files that `retag` has yet to process.
     remaining: u64,
 }
 
@@ -238,7 +238,7 @@ mod tests {
     }
 
     #[test]
-    fn tagger_sees_what_sys_has_already_and_sys_does_not() {
+    fn retagging_sends_a_file_to_tagger_but_not_to_sys() {
         let mut batch = Batch::default();
         batch.tag(record("/a"));
         batch.delete(b"/files/b".to_vec(), "/b".into());

@@ -12,25 +12,25 @@ const PROBLEMS_NAMED_MAX: usize = 100;
 pub struct Summary {
     /// The directory.
     pub root: String,
-    /// The place in the realm.
+    /// The destination in the realm.
     pub prefix: String,
     /// Whether nothing was sent.
     pub dry_run: bool,
-    /// Whether tagger got its batches.
+    /// Whether batches were sent to tagger.
     pub tagged: bool,
     /// Files that were found.
     pub scanned: u64,
     /// Files that are new to the realm.
     pub added: u64,
-    /// Files that the realm had in another state.
+    /// Files that differed from the realm's version.
     pub changed: u64,
     /// Files that are gone.
     pub deleted: u64,
-    /// Files that the realm had as they are.
+    /// Files that were already up to date.
     pub unchanged: u64,
     /// Files that were left out because somebody has moved them to a private folder.
     pub hidden: u64,
-    /// Files that could not be taken.
+    /// Files that could not be ingested.
     pub errors: u64,
     /// The time that the pass took.
     pub seconds: f64,
@@ -66,7 +66,7 @@ impl Summary {
         self.seconds = (time.as_secs_f64() * 1_000.0).round() / 1_000.0;
     }
 
-    /// Whether the realm is as it was.
+    /// Whether the pass had no changes and no errors.
     pub fn is_idle(&self) -> bool {
         self.added + self.changed + self.deleted + self.errors == 0
     }

@@ -15,7 +15,7 @@ use std::{
 use tokio::sync::mpsc;
 use walkdir::{DirEntry, IntoIter, WalkDir};
 
-/// The end of the value of a mount point. Tagger does not get this field.
+/// The suffix of a mount point's value. This field is not sent to tagger.
 const MOUNT: &[u8] = br#","mount":true}"#;
 
 /// Metadata of a file: the value under its key, as compact JSON.
@@ -24,7 +24,7 @@ pub(crate) struct File {
     /// The absolute path, escaped as in [`name`].
     pub path: String,
     pub kind: FileKind,
-    /// In bytes; 0 for a directory, whose size says something about its file system only.
+    /// In bytes. 0 for a directory, whose size depends on the file system.
     pub size: u64,
     /// Microseconds since the epoch.
     pub modified_us: i64,
@@ -32,7 +32,7 @@ pub(crate) struct File {
     pub mode: u32,
 }
 
-/// What a file is.
+/// The type of a file.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "lowercase")]
 pub(crate) enum FileKind {
@@ -51,35 +51,33 @@ pub(crate) struct Record {
     pub file: File,
 }
 
-/// What walking finds.
+/// One item from a walk.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Walked {
     Found(Record),
-    /// What has this key, or lies below it where it ends with a slash, could not be read: nobody
-    /// knows whether it is there.
+    /// The path with this key (with a trailing slash, its subtree) could not be read, so it may or may not exist.
     Unreadable {
         key: String,
         problem: Problem,
     },
-    /// Has no place in the realm, nor what is below it.
+    /// The path and its subtree cannot be stored in the realm.
     Skipped(Problem),
 }
 
-/// A file that could not be taken, and why.
+/// A file that could not be ingested, and why.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct Problem {
-    /// On this machine.
+    /// The local path.
     pub path: String,
-    /// In words.
+    /// A human-readable reason.
     pub reason: String,
 }
 
-/// Walks what is at a path: the file itself, and what is below it when it is a directory. Does not
-/// follow symlinks. A path with nothing there gives nothing.
+/// Walks a path, recursively if it is a directory. Does not follow symlinks. A missing path yields nothing.
 pub(crate) struct Walk {
     prefix: Prefix,
     top: PathBuf,
-    /// Left out, with all below it: the node's own data, which every ingest changes.
+    /// An excluded subtree: the node's own data, which every ingest changes.
     without: Option<PathBuf>,
     entries: IntoIter,
 }
@@ -133,7 +131,7 @@ impl Walk {
         }
     }
 
-    /// What has vanished since its directory was read is not there: no problem.
+    /// A file that vanished after its directory was read is not an error.
     fn error(&self, key: String, path: String, error: &walkdir::Error) -> Option<Walked> {
         let cause = error.io_error();
         if cause.is_some_and(|e| e.kind() == io::ErrorKind::NotFound) {
@@ -155,7 +153,7 @@ impl Iterator for Walk {
                     None
                 }
                 Ok(entry) => self.entry(&entry),
-                // Only a directory fails here; without a path it may be any one.
+                // Only directories fail here. If the error has no path, it could be any of them.
                 Err(e) => {
                     let path = e.path().unwrap_or(&self.top);
                     self.error(self.prefix.key(path, true), name::path(path), &e)
@@ -233,7 +231,7 @@ mod tests {
     }
 
     #[test]
-    fn only_the_record_of_a_mount_point_says_mount() {
+    fn only_mount_points_have_the_mount_flag() {
         let value = |top| match Walk::new(Prefix::new("/files").unwrap(), top, 0, None).next() {
             Some(Walked::Found(record)) => record.value,
             other => panic!("{other:?}"),
@@ -244,7 +242,7 @@ mod tests {
     }
 
     #[test]
-    fn a_record_says_what_the_file_is() {
+    fn a_record_contains_the_file_metadata() {
         let dir = tempfile::tempdir().unwrap();
         let root = dir.path().canonicalize().unwrap();
         fs::write(root.join("a.txt"), "hello").unwrap();
@@ -260,7 +258,7 @@ mod tests {
     }
 
     #[test]
-    fn nothing_there_gives_nothing() {
+    fn a_missing_path_yields_nothing() {
         assert_eq!(walk(Path::new("/no/such/path")), []);
     }
 
@@ -286,7 +284,7 @@ mod tests {
     }
 
     #[test]
-    fn a_key_too_long_is_named_and_what_is_below_it_left_out() {
+    fn an_overlong_key_is_reported_and_its_subtree_skipped() {
         let dir = tempfile::tempdir().unwrap();
         let root = dir.path().canonicalize().unwrap();
         // Every control character takes four bytes of a key, so the path itself stays legal.
@@ -299,7 +297,7 @@ mod tests {
         assert!(problem.reason.contains("4096"), "{problem:?}");
     }
 
-    /// Paths of names where the order of keys and that of directories differ.
+    /// Generates paths whose key order differs from directory order.
     fn trees() -> impl Strategy<Value = Vec<Vec<Vec<u8>>>> {
         let byte = prop_oneof![
             Just(b'a'),
@@ -333,7 +331,7 @@ mod tests {
                 let mut path = root.clone();
                 for name in names {
                     path.push(OsStr::from_bytes(name));
-                    // What is a file already stays one: the rest of this path has no place then.
+                    // An existing file stays a file, so the rest of this path cannot be created.
                     let last = std::ptr::eq(name, names.last().unwrap());
                     if last && !path.exists() {
                         fs::write(&path, "").unwrap();

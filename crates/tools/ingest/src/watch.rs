@@ -1,4 +1,4 @@
-//! What the system says has been touched, collected until it is quiet for a moment.
+//! Collects and debounces file system events.
 
 use super::guard;
 use althing_protocol::{Error, Result};
@@ -19,32 +19,32 @@ use tokio::{
     time::{Instant, timeout, timeout_at},
 };
 
-/// So long nothing must happen before what happened is looked at.
+/// Debounce interval.
 const QUIET: Duration = Duration::from_millis(200);
-/// But no longer than this.
+/// Maximum delay while events keep arriving.
 const WAIT_MAX: Duration = Duration::from_secs(2);
 /// More paths than this are cheaper to find by walking the tree.
 const PATHS_MAX: usize = 1_024;
-/// The time between two looks whether the root is still the watched folder.
+/// How often to check that the root is still the watched folder.
 const LOOK: Duration = Duration::from_secs(3);
-/// After this time, the watch begins anew and reads everything. Network shares send no events.
+/// How often to restart the watch and rescan everything, because network shares send no events.
 const RENEWAL: Duration = Duration::from_secs(10 * 60);
 
-/// What to look at again of a path.
+/// How much of a path to rescan.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Reach {
     /// The file or directory itself.
     Alone,
-    /// With all that is below it.
+    /// The whole subtree.
     Below,
 }
 
-/// What was touched.
+/// The paths that may have changed.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Touched {
     /// These paths.
     Paths(BTreeMap<PathBuf, Reach>),
-    /// Nobody knows: everything has to be looked at.
+    /// Unknown, so everything must be rescanned.
     Everything,
 }
 
@@ -68,7 +68,7 @@ impl Touched {
         }
     }
 
-    /// Adds what `event` says. What lies in `without` is nobody's business.
+    /// Records the paths in `event`, ignoring those under `without`.
     fn note(&mut self, event: &Event, without: Option<&Path>) {
         if event.need_rescan() {
             *self = Self::Everything;
@@ -85,7 +85,7 @@ impl Touched {
             if without.is_some_and(|without| path.starts_with(without)) {
                 continue;
             }
-            // A name that comes or goes changes its directory too.
+            // Creating or removing a file also changes its directory.
             if let (Reach::Below, Some(parent)) = (reach, path.parent()) {
                 self.add(parent.to_owned(), Reach::Alone);
             }
@@ -93,11 +93,11 @@ impl Touched {
         }
     }
 
-    /// Leaves out what is outside `root`, and what is below another path that is walked anyway.
+    /// Drops paths outside `root`, and paths under another one that is walked anyway.
     pub(crate) fn within(self, root: &Path) -> Self {
         let Self::Paths(mut paths) = self else { return Self::Everything };
         let mut walked: Option<PathBuf> = None;
-        // Paths are ordered by components, so what is below one follows it.
+        // Paths sort by component, so descendants directly follow their ancestor.
         paths.retain(|path, reach| {
             let covered = walked.as_ref().is_some_and(|above| path.starts_with(above));
             let stays = !covered && path.starts_with(root);
@@ -110,7 +110,7 @@ impl Touched {
     }
 }
 
-/// Follows a tree.
+/// Watches a directory tree.
 pub struct Watch {
     root: PathBuf,
     without: Option<PathBuf>,
@@ -125,7 +125,7 @@ pub struct Watch {
 #[derive(PartialEq)]
 struct Place {
     root: Option<String>,
-    /// The lines of the table of mounts that name the root, or a folder in it.
+    /// The mount table's lines for the root and the folders under it.
     mounts: Vec<String>,
 }
 
@@ -146,10 +146,10 @@ struct Shared {
 }
 
 impl Watch {
-    /// Begins to follow `root`, except for what lies in `without`.
+    /// Starts watching `root`, excluding `without`.
     ///
     /// # Errors
-    /// `exhausted` when the system follows no more directories, `unavailable` when it cannot follow.
+    /// `exhausted` if the system's watch limit is reached; `unavailable` if watching fails otherwise.
     pub fn start(root: &Path, without: Option<PathBuf>) -> Result<Self> {
         let shared = Arc::new(Shared::default());
         let (noted, ignored, watched) = (Arc::clone(&shared), without.clone(), Place::of(root));
@@ -170,7 +170,7 @@ impl Watch {
         Ok(Self { root, without, shared, watcher, watched, begun: Instant::now() })
     }
 
-    /// Waits for the next change. If events may have been missed, watches anew, and reports everything.
+    /// Waits for the next change. If events may have been missed, restarts the watch and reports everything.
     pub async fn next(&mut self) -> Result<Touched> {
         loop {
             let touched = timeout(LOOK, self.touched()).await.unwrap_or_default();
@@ -179,9 +179,9 @@ impl Watch {
                 || self.begun.elapsed() > RENEWAL
                 || self.watched != Place::of(&self.root)
             {
-                // Two watchers at once could pass the system's limit.
+                // Two watchers at once could exceed the system's limit.
                 drop(self.watcher.take());
-                // The pass names a root that is gone.
+                // If the root is missing, the next pass reports it.
                 if self.root.is_dir() {
                     *self = Self::start(&self.root, self.without.take())?;
                 }
@@ -193,7 +193,7 @@ impl Watch {
         }
     }
 
-    /// Waits for something to be touched, and then for quiet.
+    /// Waits for an event, then debounces.
     async fn touched(&self) -> Touched {
         loop {
             while self.shared.touched.lock().is_empty() {
@@ -202,7 +202,7 @@ impl Watch {
             let end = Instant::now() + WAIT_MAX;
             let quiet =
                 async { while timeout(QUIET, self.shared.news.notified()).await.is_ok() {} };
-            // Whether it got quiet or the time is up: now is the time.
+            // Continue either way, whether events stopped or the deadline passed.
             let _ = timeout_at(end, quiet).await;
             let touched = std::mem::take(&mut *self.shared.touched.lock()).within(&self.root);
             if !touched.is_empty() {
@@ -239,7 +239,7 @@ mod tests {
     }
 
     #[test]
-    fn events_say_what_to_look_at() {
+    fn events_determine_the_paths_to_rescan() {
         use Reach::{Alone, Below};
         let data = EventKind::Modify(ModifyKind::Data(DataChange::Any));
         assert_eq!(touched(data, "/t/a"), paths(&[("/t/a", Alone)]));
@@ -260,7 +260,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_walked_anyway_is_left_out() {
+    fn paths_under_a_rescanned_directory_are_dropped() {
         use Reach::{Alone, Below};
         let all = paths(&[
             ("/", Alone),
@@ -275,7 +275,7 @@ mod tests {
     }
 
     #[test]
-    fn too_many_paths_are_everything() {
+    fn too_many_paths_trigger_a_full_rescan() {
         let mut touched = Touched::default();
         for n in 0..=PATHS_MAX {
             touched.add(format!("/t/{n}").into(), Reach::Alone);

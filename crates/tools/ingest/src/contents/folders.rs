@@ -1,4 +1,5 @@
-//! The folders above a file at the time of its put, and now. If a disk is not mounted, another folder has its path.
+//! Compares a file's ancestor folders with those at upload time. If a disk is unmounted, its path refers to a different
+//! folder.
 
 use super::plan::Plan;
 use crate::guard;
@@ -7,7 +8,7 @@ use std::{
     path::{Path, PathBuf},
 };
 
-/// A mark covers so many folders, from the root down.
+/// The number of folders that a mark covers, from the root down.
 const DEPTH_MAX: usize = 16;
 
 /// The identities of the folders above `file`, with spaces between them. Blocks.
@@ -31,15 +32,15 @@ pub(super) struct Former {
 impl Former {
     /// Whether a pass would delete or replace the capsules of a disk that is not mounted.
     ///
-    /// Some file systems number their folders anew at each mount. So a folder counts as the old one if it still has
-    /// most of the old one's files.
+    /// Some file systems assign new inode numbers on each mount. So a folder counts as the same if it still has most of
+    /// its old files.
     pub(super) fn is_at_risk(&self, deletes: bool) -> bool {
         let Self { missing, intact, changed } = *self;
         missing > intact && (deletes || changed > 0 && missing >= intact + changed)
     }
 }
 
-/// The folders that are others than at the put of their files. Blocks.
+/// The folders that have been replaced since their files were uploaded. Blocks.
 pub(super) fn replaced(root: &Path, plan: &Plan) -> BTreeMap<PathBuf, Former> {
     let (mut identities, mut found) = (HashMap::new(), BTreeMap::<_, Former>::new());
     let mut note = |file: &Path, mark: &str, count: fn(&mut Former)| {

@@ -1,4 +1,4 @@
-//! The capsules that the realm holds of a folder, and the marks by which an ingest knows its own.
+//! A folder's capsules in the realm, and the marks that identify the ones this ingest wrote.
 
 use super::local::{self, Stamp};
 use althing_capsules::{
@@ -11,7 +11,7 @@ use althing_operations::Freshness;
 use althing_protocol::{Hash, Result, is_prefix};
 use std::{collections::BTreeMap, path::Path};
 
-/// Names in the metadata of a capsule. The put of another writer drops them.
+/// Capsule metadata keys. A put by another writer drops them.
 const SOURCE: &str = althing_capsules::INGEST_SOURCE;
 const STAMP: &str = "ingest-stamp";
 const FOLDER: &str = "ingest-folder";

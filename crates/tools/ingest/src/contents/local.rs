@@ -13,12 +13,12 @@ use std::{
 /// A file counts as complete only after it has stayed the same for this time.
 const QUIET: Duration = Duration::from_secs(2);
 
-/// A file at one moment.
+/// A snapshot of a file's size and timestamps.
 #[derive(Clone, PartialEq)]
 pub(super) struct Stamp {
     pub size: u64,
     modified: (i64, i64),
-    /// Since the epoch. A program can set back the time of modification, but not this time.
+    /// The ctime, since the epoch. Unlike the mtime, programs cannot set it back.
     changed: Duration,
 }
 
@@ -33,7 +33,7 @@ impl Stamp {
         })
     }
 
-    /// As the metadata of a capsule has it.
+    /// The form stored in capsule metadata.
     pub(super) fn text(&self) -> String {
         let Self { size, modified: (seconds, nanos), changed } = self;
         format!("{size} {seconds}.{nanos:09} {}", changed.as_nanos())
@@ -45,7 +45,7 @@ impl Stamp {
     }
 }
 
-/// The files below `root` that are open for writing. Only Linux tells, and only of this user's processes.
+/// The files under `root` that are open for writing. Works only on Linux, and only for this user's processes.
 pub(super) fn being_written(root: &Path) -> HashSet<PathBuf> {
     const WRITES: u32 = 0o200;
     let list = |dir: PathBuf| fs::read_dir(dir).into_iter().flatten().flatten();
@@ -64,7 +64,7 @@ pub(super) fn hash(path: &Path) -> Result<String> {
     Ok(read.map_err(|error| file_error(path, &error))?.finalize().to_string())
 }
 
-/// Whether the system says that no file is at `path`. An error of the disk or a missing right does not say that.
+/// Whether the OS confirms that there is no file at `path`. I/O and permission errors do not count.
 pub(super) fn is_gone(path: &Path) -> bool {
     match fs::symlink_metadata(path) {
         Ok(found) => found.is_dir(),

@@ -24,7 +24,7 @@ use std::{
     time::Instant,
 };
 
-/// Capsules under way at once. Their records share the flushes of the log.
+/// Concurrent uploads. Their records share log flushes.
 const AT_ONCE: usize = 8;
 const REPLACED: &str = "is not the same folder as at the last ingest, and its files are missing";
 
@@ -40,11 +40,11 @@ enum Done {
     Nothing,
 }
 
-/// Writes capsules in the way of the caller, whose own key may have to sign each change.
+/// Writes capsules on behalf of the caller, whose key may have to sign each change.
 pub trait CapsuleWriter {
-    /// Sends the bytes of `file`, and gives their number.
+    /// Uploads `file` and returns the number of bytes.
     fn send_file(&self, upload: &mut Upload, file: &Path) -> impl Future<Output = Result<u64>>;
-    /// Makes a capsule of an upload.
+    /// Turns an upload into a capsule.
     fn put(&self, input: PutInput) -> impl Future<Output = Result<()>>;
     /// Removes a capsule.
     fn remove(&self, input: RemoveInput) -> impl Future<Output = Result<()>>;
@@ -95,7 +95,7 @@ impl<'a, W: CapsuleWriter> Contents<'a, W> {
         Ok(tally.summary)
     }
 
-    /// A refusal comes before all puts: a stray file on a mount point may have the name of a real one.
+    /// The guard runs before any put, because a stray file on a mount point may have the name of a real one.
     async fn guarded_plan(&self, touched: Touched) -> Result<Plan> {
         let (root, is_whole) = (&self.options.root, touched == Touched::Everything);
         let deletes = self.options.delete;
@@ -111,7 +111,7 @@ impl<'a, W: CapsuleWriter> Contents<'a, W> {
         let may_be_stray = || folders::replaced(root, &plan).values().any(|it| it.changed > 0);
         match check(&plan) {
             _ if self.options.allows_mass_delete => Ok(plan),
-            // Only the whole tree tells how much is left.
+            // Counting the remaining files needs a scan of the whole tree.
             checked if !is_whole && (checked.is_err() || may_be_stray()) => {
                 check(&self.plan(Touched::Everything).await?).map(|()| plan)
             }
@@ -138,7 +138,7 @@ impl<'a, W: CapsuleWriter> Contents<'a, W> {
         Ok(plan)
     }
 
-    /// Waits for the quiet time of the youngest file. Gives the files that are still open for writing then.
+    /// Waits out the newest file's quiet period. Returns the files that are still open for writing.
     async fn settle(&self, puts: &[Put]) -> HashSet<PathBuf> {
         let Some(wait) = puts.iter().map(|put| put.stamp.wait()).max() else {
             return HashSet::new();
@@ -202,7 +202,7 @@ struct Tally<'a> {
     summary: Summary,
     listener: Listener<'a>,
     done: u64,
-    /// A pass over single files belongs to a watch, which hears when an unfinished file is complete.
+    /// Partial passes come from a watch, which is notified when an unfinished file is complete.
     is_whole: bool,
 }
 

@@ -20,7 +20,7 @@ pub(super) struct Plan {
     pub scanned: u64,
     pub unchanged: u64,
     pub puts: Vec<Put>,
-    /// File, path and facts of each own capsule whose file is gone.
+    /// The capsules from this ingest whose files are gone, with their local and realm paths.
     pub missing: Vec<(PathBuf, String, StoredCapsule)>,
     /// Each file that is unchanged since its put, with the mark of its folders.
     pub intact: Vec<(PathBuf, String)>,
@@ -28,7 +28,7 @@ pub(super) struct Plan {
     pub changed: Vec<(PathBuf, String)>,
     /// Links, pipes and devices.
     pub others: Vec<PathBuf>,
-    /// Files and folders that cannot be taken, each with the reason.
+    /// Files and folders that cannot be ingested, with the reasons.
     pub problems: Vec<(PathBuf, String)>,
 }
 

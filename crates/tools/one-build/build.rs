@@ -1,4 +1,4 @@
-//! Cargo heeds the section `build-dependencies` only in a crate with a build script.
+//! Cargo ignores `build-dependencies` unless the crate has a build script.
 
 fn main() {
     println!("cargo:rerun-if-changed=build.rs");

@@ -22,11 +22,11 @@ const PARTS: [(&str, &str); 8] = [
     ("task", "althing/task"),
     ("task", "src/task"),
 ];
-/// The declarations of the SDK for JavaScript. They change with each new operation, and reach no component.
+/// The JavaScript SDK's type declarations. They change with each new operation, but do not affect components.
 const TYPES: &str = "types";
 
-/// Runs `build` unless `component` was built of the same files, with the same `tools`. `build` says which
-/// folder of `wit` has the world of the component; the other worlds are no inputs.
+/// Runs `build` unless `component` was built from the same files and `tools`. `build` returns the folder in `wit` that
+/// defines the component's world. Other worlds do not count as inputs.
 pub(crate) fn unless_fresh(
     project: &Project,
     tools: &str,
@@ -89,7 +89,7 @@ mod tests {
     use std::cell::Cell;
 
     #[test]
-    fn what_is_made_of_the_same_is_not_made_again() {
+    fn unchanged_inputs_skip_the_build() {
         let dir = tempfile::tempdir().unwrap();
         let path = |name: &str| dir.path().join(name);
         let write = |name: &str, text: &str| {

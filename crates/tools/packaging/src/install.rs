@@ -137,8 +137,8 @@ fn is_root() -> bool {
     Command::new("id").arg("-u").output().is_ok_and(|output| output.stdout == b"0\n")
 }
 
-/// A virtual environment of Python with exactly these packages (`NAME==VERSION`), in the directory
-/// `name` of the tools. Gives its directory of programs.
+/// Provides a Python virtual environment with exactly these packages (`NAME==VERSION`) in the tool directory `name`.
+/// Returns its `bin` directory.
 pub(crate) fn venv(tools: &Tools, name: &str, packages: &[&str]) -> Result<PathBuf> {
     let dir = tools.provide(name, |dir| {
         const ADVICE: &str = "install Python 3.11 or newer with its module venv (on Debian: \
@@ -172,7 +172,7 @@ pub(crate) fn require(tools: &Tools, bins: &[&str], debs: &[&str], advice: &str)
     if are_there { Ok(()) } else { debian_install(tools, debs, advice) }
 }
 
-/// A directory of the tools with these packages of npm (`NAME@VERSION`) and their dependencies. Gives its
+/// Provides a tool directory with these npm packages (`NAME@VERSION`) and their dependencies. Returns its
 /// `node_modules`.
 pub(crate) fn npm(tools: &Tools, name: &str, packages: &[&str]) -> Result<PathBuf> {
     let dir = tools.provide(name, |dir| {
@@ -196,7 +196,7 @@ mod tests {
     use std::sync::atomic::{AtomicU32, Ordering};
 
     #[test]
-    fn a_tool_is_installed_once_and_again_only_when_it_was_cut_short() {
+    fn a_tool_is_reinstalled_only_after_an_interrupted_install() {
         let dir = tempfile::tempdir().unwrap();
         let tools = Tools::at(dir.path().join("tools"), |_| {});
         let runs = AtomicU32::new(0);

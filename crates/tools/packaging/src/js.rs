@@ -35,7 +35,7 @@ struct Packages {
 }
 
 impl Packages {
-    /// Those of the project in `dir`. A project without the file has none.
+    /// Reads the packages of the project in `dir`. Empty if it has no `package.json`.
     fn read(dir: &Path) -> Result<Self> {
         let file = dir.join("package.json");
         let Some(bytes) = if_exists(fs::read(&file)).map_err(|e| file_error(&file, &e))? else {
@@ -57,7 +57,7 @@ impl Packages {
     }
 }
 
-/// Builds the component of `project` into the file `component`, and names the folder of its world.
+/// Builds `project` into the file `component`, and returns the folder of its world.
 pub(crate) fn build(project: &Project, tools: &Tools, component: &Path) -> Result<&'static str> {
     let packages: Vec<&str> = TOOLS.split(' ').collect();
     let modules = npm(tools, &packages.join("+"), &packages)?;

@@ -57,7 +57,7 @@ impl ManifestFile {
     /// Reads the manifest at `path`.
     ///
     /// # Errors
-    /// `not-found` when it is not there, `invalid` with the line that is not understood.
+    /// `not-found` if the file is missing; `invalid`, with the offending line.
     pub fn read(path: &Path) -> Result<Self> {
         read_with(path, Self::parse)
     }
@@ -65,7 +65,7 @@ impl ManifestFile {
     /// Reads a manifest from its text.
     ///
     /// # Errors
-    /// `invalid` with the line that is not understood.
+    /// `invalid`, with the offending line.
     pub fn parse(text: &str) -> Result<Self> {
         let mut table: toml::Table = from_toml(text)?;
         let extension_key = extension_key(&table);
@@ -81,7 +81,7 @@ impl ManifestFile {
         Ok(Self { name: ProgramId::new(name)?, package, extension_key })
     }
 
-    /// Refuses the manifest of an extension for a package that is no extension.
+    /// Rejects extension-only keys in the manifest of a program.
     ///
     /// # Errors
     /// `invalid`, naming the key.
@@ -110,8 +110,8 @@ impl ManifestFile {
         )))
     }
 
-    /// Where the manifest of the component `file` is: `FILE` with the ending `.toml`, else
-    /// `althing.toml` beside it.
+    /// Finds the manifest of the component `file`: the same name with the extension `.toml`, or else `althing.toml` in
+    /// the same directory.
     ///
     /// # Errors
     /// `not-found` when neither file exists.
@@ -128,7 +128,7 @@ impl ManifestFile {
     }
 }
 
-/// Reads the manifest at `path` as a type of the caller.
+/// Deserialises the manifest at `path` as `T`.
 pub fn read_manifest<T: DeserializeOwned>(path: &Path) -> Result<T> {
     read_with(path, from_toml)
 }
@@ -157,7 +157,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_is_left_out_is_the_default() {
+    fn omitted_keys_use_defaults() {
         let manifest = ManifestFile::parse("name = \"one\"").unwrap();
         assert_eq!((manifest.name.as_str(), manifest.package.fuel_max), ("one", 0));
         let text = "name = \"two\"\nversion = \"1\"\n[limits]\nfuel_max = 7\n";
@@ -167,7 +167,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_not_understood_is_named() {
+    fn errors_name_the_invalid_part() {
         for (text, words) in [
             ("name = \"x\"\nfule = 1", "fule"),
             ("name = \"x\"\n[limits]\nfule_max = 1", "fule_max"),
@@ -190,7 +190,7 @@ mod tests {
     }
 
     #[test]
-    fn a_manifest_lies_beside_its_component() {
+    fn the_manifest_is_found_next_to_its_component() {
         let dir = tempfile::tempdir().unwrap();
         let file = dir.path().join("x.wasm");
         assert!(ManifestFile::beside(&file).unwrap_err().message.contains("--manifest"));

@@ -55,7 +55,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_takes_long_says_so_until_it_ends() {
+    fn a_long_step_reports_progress_until_it_ends() {
         let (said, heard) = mpsc::channel();
         let patience = Patience::start(Duration::from_millis(1), move |passed| {
             said.send(passed).unwrap();

@@ -241,7 +241,7 @@ mod tests {
     }
 
     #[test]
-    fn a_plugin_is_known_by_what_it_exports() {
+    fn a_plugin_is_recognised_by_its_exports() {
         let read = |exports: &[&str]| {
             let imports =
                 ["althing:driver/i2c@0.1.0", "wasi:clocks/wall-clock@0.2.9", "a:b/spi@1.0.0"];
@@ -294,7 +294,7 @@ mod tests {
     }
 
     #[test]
-    fn what_no_machine_runs_is_told_why() {
+    fn an_unsupported_plugin_is_rejected_with_a_reason() {
         let refused = |image: &[u8], words: &str| {
             let refusals = Plugin::read(image).unwrap().refusals;
             assert!(refusals.len() == 1 && refusals[0].contains(words), "{refusals:?}");

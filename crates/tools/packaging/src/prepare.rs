@@ -151,7 +151,7 @@ mod tests {
     }
 
     #[test]
-    fn every_instance_starts_with_what_was_prepared() {
+    fn every_instance_starts_with_the_prepared_state() {
         let prepare =
             "(drop (memory.grow (i32.const 1))) (i32.store (i32.const 65536) (i32.const 1000))
           (i32.store8 (i32.const 8) (i32.const 7)) (global.set $stack (i32.const 20))";
@@ -165,13 +165,13 @@ mod tests {
     }
 
     #[test]
-    fn what_wants_no_preparation_is_left_alone() {
+    fn a_module_without_the_prepare_export_is_unchanged() {
         let plain = wat::parse_str("(module (memory (export \"memory\") 1))").unwrap();
         assert_eq!(prepared("guest", plain.clone()).unwrap(), plain);
     }
 
     #[test]
-    fn what_fails_says_why() {
+    fn a_failed_preparation_reports_the_reason() {
         let said = "(call $log (i32.const 8) (i32.const 5)) unreachable";
         refused(module(said, ""), "first");
         let sends = "(call $send (i32.const 8) (i32.const 5) (i32.const 8) (i32.const 5))";

@@ -210,7 +210,7 @@ impl Project {
         Ok(Built { component, manifest, is_extension, is_task, is_driver: is_driver(&image) })
     }
 
-    /// Builds a plugin in Python into the directory `out`, and gives its file `NAME.py`.
+    /// Builds a Python plugin into the directory `out`, and returns the path of `NAME.py`.
     ///
     /// # Errors
     /// `invalid` when a node would not load the source: Python said why on stderr. `unavailable` when
@@ -326,7 +326,7 @@ mod tests {
     }
 
     #[test]
-    fn a_module_called_plugin_makes_no_plugin_of_a_program() {
+    fn a_module_named_plugin_does_not_turn_a_program_into_a_plugin() {
         let dir = dir(&["althing.toml", "plugin.py", "vendor/sdk/python/", "vendor/wit/contract/"]);
         let project = Project::open(dir.path()).unwrap();
         assert!(project.is_script());
@@ -337,7 +337,7 @@ mod tests {
     }
 
     #[test]
-    fn a_project_in_a_checkout_uses_what_is_above_it() {
+    fn a_project_in_a_checkout_uses_the_checkouts_sdk() {
         let dir =
             dir(&["guests/x/althing.toml", "guests/x/app.py", "sdk/python/", "wit/contract/"]);
         let project = Project::open(&dir.path().join("guests/x")).unwrap();
@@ -345,7 +345,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_no_project_is_told_why() {
+    fn an_invalid_project_is_rejected_with_a_reason() {
         let check = |files: &[&str], kind, words: &str| {
             let error = Project::open(dir(files).path()).unwrap_err();
             assert!(error.kind == kind && error.message.contains(words), "{files:?}: {error}");
@@ -357,7 +357,7 @@ mod tests {
     }
 
     #[test]
-    fn only_other_bytes_are_written() {
+    fn an_unchanged_file_is_not_rewritten() {
         let dir = tempfile::tempdir().unwrap();
         let path = dir.path().join("file");
         write_if_changed(&path, b"one").unwrap();

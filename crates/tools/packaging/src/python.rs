@@ -39,7 +39,7 @@ const MODULE: &str = "althing_component";
 /// Packages that the program uses besides the SDK, in the format of pip.
 const REQUIREMENTS: &str = "requirements.txt";
 
-/// Builds the component of `project` into the file `component`, and names the folder of its world.
+/// Builds `project` into the file `component`, and returns the folder of its world.
 pub(crate) fn build(project: &Project, tools: &Tools, component: &Path) -> Result<&'static str> {
     let python = with_tools(tools)?;
     let made = tempfile::tempdir().map_err(|e| file_error(env::temp_dir(), &e))?;

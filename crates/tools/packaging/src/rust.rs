@@ -98,7 +98,7 @@ pub(crate) fn tests(project: &Project, tools: &Tools, out: &Path) -> Result<Comm
     Ok(cargo)
 }
 
-/// Where cargo works, for a package that goes to `out`.
+/// Cargo's target directory for a package built into `out`.
 fn target_dir(out: &Path) -> PathBuf {
     out.join("cargo")
 }
@@ -178,7 +178,7 @@ fn component_of(name: &str, module: &[u8], target: Target) -> Result<Vec<u8>> {
     let encoder = wit_component::ComponentEncoder::default();
     let encoder = match target {
         Target::Bare => Ok(encoder),
-        // The SDK imports a small part of WASI by itself, which cannot be merged with the adapter's whole.
+        // The SDK imports a subset of WASI itself, which cannot be merged with the adapter's full interfaces.
         Target::Wasi => encoder
             .merge_imports_based_on_semver(false)
             .adapter(WASI_SNAPSHOT_PREVIEW1_ADAPTER_NAME, WASI_SNAPSHOT_PREVIEW1_REACTOR_ADAPTER),
@@ -328,7 +328,7 @@ mod tests {
     }
 
     #[test]
-    fn a_module_that_is_no_contract_is_told_what_it_lacks() {
+    fn a_module_that_is_not_a_contract_reports_what_is_missing() {
         let empty = b"\0asm\x01\0\0\0";
         assert!(
             component_of("x", &empty[..7], Target::Bare).unwrap_err().message.contains("contract!")

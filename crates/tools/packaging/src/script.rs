@@ -16,7 +16,7 @@ pub(crate) fn build(project: &Project, tools: &Tools, out: &Path) -> Result<Path
     let bytes = fs::read(&source).map_err(|e| file_error(&source, &e))?;
     let text = text_of(&source.display().to_string(), bytes)?;
 
-    // The check runs apart from the project, where a module of the author could hide one of Python.
+    // Run the check outside the project, whose modules could shadow Python's own.
     let apart = tempfile::tempdir().map_err(|e| file_error(env::temp_dir(), &e))?;
     write_if_changed(&apart.path().join(FILE), text.as_bytes())?;
     let mut check = python::native(project, tools)?;

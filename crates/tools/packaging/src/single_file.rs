@@ -16,8 +16,8 @@ const C_OPTIONS: [&str; 8] = [
     "-Wl,--no-entry,--strip-all",
 ];
 
-/// Compiles `NAME.c` or `NAME.wat` in the directory `dir`, which is called `NAME`, and gives the module. Gives
-/// none if the directory has neither file.
+/// Compiles `NAME.c` or `NAME.wat` in `dir`, where `NAME` is the directory's name. Returns the module, or `None` if
+/// neither file exists.
 ///
 /// # Errors
 /// `invalid` when the source does not compile, `unavailable` when the compiler cannot be installed.

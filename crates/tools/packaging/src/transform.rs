@@ -109,7 +109,7 @@ mod tests {
     }
 
     #[test]
-    fn a_package_has_nothing_of_components() {
+    fn packaging_strips_component_exports_and_sections() {
         let package = package("x", &module("")).unwrap();
         wasmparser::Validator::new().validate_all(&package).unwrap();
         let (mut exports, mut notes) = (Vec::new(), Vec::new());

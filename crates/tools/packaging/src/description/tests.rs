@@ -25,7 +25,7 @@ fn refused(source: &str) -> String {
 }
 
 #[test]
-fn a_contract_is_described_in_the_order_of_its_author() {
+fn a_contract_is_described_in_source_order() {
     let call = r#"
         /// Adds `by` to
         /// the counter.
@@ -49,7 +49,7 @@ fn a_contract_is_described_in_the_order_of_its_author() {
 }
 
 #[test]
-fn types_tell_what_json_they_take() {
+fn types_map_to_json_schemas() {
     let text = json!({"type": "string"});
     for (ty, wanted) in [
         ("bool", json!({"type": "boolean"})),
@@ -87,7 +87,7 @@ fn types_tell_what_json_they_take() {
 }
 
 #[test]
-fn attributes_of_serde_count() {
+fn serde_attributes_are_honoured() {
     let args = |fields: &str| calls(&format!("A {{ {fields} }}"))[0]["args"].take();
     let named = args(
         r#"#[serde(rename = "type")] kind: bool, #[serde(skip)] cache: bool, r#in: bool,
@@ -108,7 +108,7 @@ fn attributes_of_serde_count() {
 }
 
 #[test]
-fn variants_are_methods_by_all_their_names() {
+fn each_name_of_a_variant_becomes_a_method() {
     let calls = calls(
         r#"#[serde(rename = "go")] Start, #[serde(alias = "halt")] Stop, #[serde(skip)] Hidden,
         Say(String), Pair(bool, bool), #[serde(deserialize_with = "read")] Odd { a: bool },
@@ -139,7 +139,7 @@ fn a_contract_whose_methods_are_not_certain_is_not_described() {
 }
 
 #[test]
-fn the_text_leaves_the_module_and_nothing_else_does() {
+fn only_the_source_section_is_removed_from_the_module() {
     let rest = r#"(memory 1) (func (export "a")) (@custom "z" "z")"#;
     let plain = wat::parse_str(format!("(module {rest})")).unwrap();
     let custom = r#"(@custom "althing:source" (before first) "text")"#;

@@ -32,7 +32,7 @@ pub(super) fn tuple_of<'a>(types: impl Iterator<Item = &'a Type>) -> Value {
     json!({ "type": "array", "prefixItems": items, "minItems": len, "maxItems": len })
 }
 
-/// The value that a missing field gets by `#[serde(default)]`, if the schema tells it.
+/// The value of a missing field with `#[serde(default)]`, if the schema determines it.
 pub(super) fn default(schema: &Value) -> Option<Value> {
     if is_option(schema) {
         return Some(Value::Null);
@@ -90,7 +90,7 @@ fn integer(name: &str) -> Option<Value> {
     let (sign, bits) = name.split_at_checked(1)?;
     let bits: u32 = match bits {
         "8" | "16" | "32" | "64" => bits.parse().ok()?,
-        // Guests have 32 bits.
+        // Guests are 32-bit.
         "size" => 32,
         // The bounds of 128-bit integers do not fit a `serde_json` number.
         "128" if sign == "i" => return Some(json!({ "type": "integer" })),

@@ -1,7 +1,7 @@
 //! The standard library of a guest in Rust: bare, or on WASI.
 //!
-//! The bare one makes the smallest and fastest guests, but it drops printed text, and panics at the clock. So a build
-//! looks for such calls, and warns.
+//! The bare library produces the smallest and fastest guests, but discards printed text and panics when the clock is
+//! read. So a build warns about such calls.
 
 use crate::transform::{has_export, is_transform};
 use althing_protocol::{Error, Result};

@@ -1,4 +1,4 @@
-//! Sets a purchase on a page.
+//! Lays out a purchase on a page.
 
 use crate::{
     Chance,
@@ -12,7 +12,7 @@ use rand::RngExt as _;
 const ROLL: f32 = 226.0;
 const SHEET: f32 = 420.0;
 
-/// A page in the making, with the habits of its shop.
+/// A page being laid out, in its shop's style.
 struct Layout<'a> {
     purchase: &'a Purchase,
     page: Page,
@@ -21,7 +21,7 @@ struct Layout<'a> {
     total: &'static str,
 }
 
-/// A hard page begins with a logo or a slogan, and may name its shop only in the foot.
+/// A hard sample starts with a logo or slogan, and may name the shop only in the footer.
 pub(crate) fn set(purchase: &Purchase, is_hard: bool, chance: &mut Chance) -> Page {
     let locale = purchase.locale;
     let is_invoice = purchase.shop == Shop::Supplier;

@@ -21,8 +21,8 @@ use rand::{RngExt as _, SeedableRng as _, rngs::Xoshiro256PlusPlus as Chance};
 use serde::{Deserialize, Serialize};
 use std::io;
 
-/// The file of a sample folder that maps file names to their [`Truth`]. The extension passes over
-/// hidden files, so the whole folder can go into the realm.
+/// The file that maps a sample folder's file names to their [`Truth`]. The extension skips hidden files, so the whole
+/// folder can be uploaded.
 pub const TRUTH_FILE: &str = ".truth.json";
 
 /// A folder begins with a plain PDF and a plain scan of each country. Later samples are hard.
@@ -53,8 +53,8 @@ pub struct Truth {
     pub currency: String,
 }
 
-/// Sample `number` of the folder that `seed` names. Odd numbers are PDFs, even numbers are scans.
-/// After the plain samples, each second PDF is a scan with a bad invisible layer.
+/// Generates sample `number` for `seed`. Odd numbers are PDFs, even numbers are scans. After the plain samples, every
+/// other PDF is a scan with a poor invisible text layer.
 pub fn sample(seed: u64, number: u32) -> io::Result<Sample> {
     let is_hard = number > PLAIN_SAMPLES;
     let (purchase, page, mut chance) = draw(seed, number, is_hard);
@@ -67,9 +67,9 @@ pub fn sample(seed: u64, number: u32) -> io::Result<Sample> {
     Ok(Sample::of(purchase, number, ending, bytes))
 }
 
-/// Mail `number` of the folder that `seed` names. Odd numbers have a PDF, and even numbers are the receipt.
+/// Generates mail `number` for `seed`. Odd numbers attach a PDF, and even numbers have the receipt in the body.
 pub fn mail(seed: u64, number: u32) -> Sample {
-    // Beside the files of the same seed, the mails must not be duplicates.
+    // The mails must not duplicate the files generated from the same seed.
     let (purchase, page, _) = draw(!seed, number, false);
     let bytes = mail::of(&purchase, page, &format!("{seed}-{number}"), !number.is_multiple_of(2));
     Sample::of(purchase, number, "eml", bytes)

@@ -5,7 +5,7 @@ use data_encoding::{BASE64, BASE64_MIME};
 
 const MONTHS: [&str; 4] = ["Jan", "Feb", "Mar", "Apr"];
 
-/// `id` tells the mail from all other samples.
+/// `id` must be unique among all samples.
 pub(crate) fn of(purchase: &Purchase, page: Page, id: &str, is_attached: bool) -> Vec<u8> {
     let labels = &purchase.locale.labels;
     let word = |text: &str| format!("=?utf-8?b?{}?=", BASE64.encode(text.as_bytes()));

@@ -94,7 +94,7 @@ impl Page {
         self.finish_with("null".into())
     }
 
-    /// The page as a scanner saves it: `scan`, and a poor reading as invisible text.
+    /// The page as a scanner saves it: `scan`, with poor OCR output as invisible text.
     pub(crate) fn finish_scanned(self, scan: &Scan) -> Vec<u8> {
         let mut page = Self::new(self.width, self.font);
         let (width, height) = (self.width, self.depth + 2.0 * MARGIN);

@@ -1,4 +1,4 @@
-//! A purchase, drawn by chance. Amounts are cents.
+//! A random purchase. Amounts are in cents.
 
 use crate::{Chance, locale::Locale, pick};
 use rand::{RngExt as _, seq::SliceRandom as _};

@@ -70,7 +70,7 @@ impl Ink {
         Some(Self { width: drawn.width().into(), height: drawn.height().into(), pixels })
     }
 
-    /// The ink from 0 to 1 at a point, measured from the middle. None beside the paper.
+    /// Ink coverage from 0 to 1 at a point relative to the centre. `None` outside the paper.
     fn at(&self, x: f32, y: f32) -> Option<f32> {
         let (x, y) = (x + self.width as f32 / 2.0, y + self.height as f32 / 2.0);
         let (column, row) = (x as usize, y as usize);

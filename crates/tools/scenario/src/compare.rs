@@ -1,17 +1,17 @@
-//! What came against what was expected.
+//! Compares actual and expected values.
 
 use serde_json::Value;
 
-/// How much of a value is expected.
+/// How much of a value must match.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Extent {
     /// All of it.
     Whole,
-    /// Of objects only the fields that are named; lists still have as many elements.
+    /// Only the listed fields of objects. Lists must still have the same length.
     Part,
 }
 
-/// Where `got` is not what was expected, a line each; none when it is.
+/// Returns one line for each difference between `expected` and `got`.
 pub(super) fn differences(expected: &Value, got: &Value, extent: Extent) -> Vec<String> {
     differences_at("", Some(expected), Some(got), extent)
 }
@@ -58,7 +58,7 @@ mod tests {
     }
 
     #[test]
-    fn differences_are_named_by_their_place() {
+    fn differences_are_reported_with_their_path() {
         check(json!({"a": [1, {"b": "x"}]}), json!({"a": [1, {"b": "x"}]}), &[], &[]);
         let both = ["answer: expected 1, got \"1\""];
         check(json!(1), json!("1"), &both, &both);

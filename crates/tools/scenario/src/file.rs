@@ -10,7 +10,7 @@ use std::{
 };
 use toml::Spanned;
 
-/// The signer that needs no name: who deploys the contract.
+/// The default signer, which deploys the contract.
 pub(super) const OPERATOR: &str = "me";
 /// How often one step may be repeated.
 const TIMES_MAX: usize = 1_000;
@@ -18,7 +18,7 @@ const TIMES_MAX: usize = 1_000;
 /// A scenario.
 #[derive(Debug)]
 pub struct Scenario {
-    /// Where it is written.
+    /// The scenario's file.
     pub path: PathBuf,
     /// Names of keys, besides `OPERATOR`.
     pub(crate) signers: Vec<String>,
@@ -27,10 +27,10 @@ pub struct Scenario {
     pub(crate) steps: Vec<Step>,
 }
 
-/// A step, and what must come of it.
+/// A step and its expected result.
 #[derive(Clone, Debug)]
 pub(crate) struct Step {
-    /// Where it begins in the file.
+    /// The line on which the step starts.
     pub line: usize,
     pub action: Action,
     pub expected: Expected,
@@ -43,7 +43,7 @@ pub(crate) enum Action {
     Call { method: String, args: Value, signer: String, capsules: Option<Vec<String>> },
     /// A query, by [`OPERATOR`].
     Query { method: String, args: Value },
-    /// The package that was built takes over.
+    /// Upgrades to the newly built package.
     Upgrade,
     /// [`OPERATOR`] stores a capsule.
     Put { path: String, text: String },
@@ -51,7 +51,7 @@ pub(crate) enum Action {
     Remove { path: String },
 }
 
-/// What must come of a step.
+/// The expected result of a step.
 #[derive(Clone, Debug)]
 pub(crate) enum Expected {
     /// It succeeds.
@@ -100,7 +100,7 @@ impl Scenario {
     /// Reads a scenario.
     ///
     /// # Errors
-    /// `invalid`, with the line of what is not understood.
+    /// `invalid`, with the offending line.
     pub fn read(path: &Path) -> Result<Self> {
         let text = read_text(path)?;
         Self::parse(path, &text).map_err(|e| {
@@ -242,7 +242,7 @@ mod tests {
     }
 
     #[test]
-    fn what_makes_no_sense_is_refused_with_its_line() {
+    fn an_invalid_scenario_is_rejected_with_its_line_number() {
         for (text, words) in [
             ("", "no [[step]]"),
             ("[[step]]\ncal = \"x\"", "cal"),

@@ -1,11 +1,11 @@
 //! Scenarios: what a built program must do, step by step.
 //!
 //! ```text
-//!   file      tests/*.toml: what a contract is asked
+//!   file      tests/*.toml: contract scenarios
 //!   run       a node in a temporary directory, and the steps through a client
 //!   capsules  the steps that put and remove capsules
-//!   actors    tests/*.yaml: what actors are sent, with no node
-//!   compare   what came against what was expected
+//!   actors    tests/*.yaml: actor scenarios, run without a node
+//!   compare   compares actual and expected values
 //! ```
 
 pub mod actors;
@@ -23,7 +23,7 @@ use std::{
     path::{Path, PathBuf},
 };
 
-/// The files of a folder with one of these endings, by name; none when there is no folder.
+/// The files in a folder with one of these extensions, sorted by name. Empty if the folder does not exist.
 fn files(dir: &Path, endings: &[&str]) -> Result<Vec<PathBuf>> {
     let mut files = Vec::new();
     let failed = |e: std::io::Error| file_error(dir, &e);

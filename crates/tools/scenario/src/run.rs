@@ -1,4 +1,4 @@
-//! A node of its own, and the steps of a scenario on it.
+//! Runs a scenario on a temporary node.
 
 use super::{
     Scenario, capsules,
@@ -20,9 +20,9 @@ use serde::Serialize;
 use serde_json::{Value, json};
 use std::{collections::BTreeMap, fs, path::Path, time::Duration};
 
-/// Lines of the program's log that are shown of a step that went wrong.
+/// The number of log lines shown for a failed step.
 const LOG_LINES: usize = 20;
-/// An answer may take a compilation.
+/// Long, because a response may have to wait for compilation.
 const ANSWER_WAIT: Duration = Duration::from_secs(60);
 
 /// The package that a scenario wants to run.
@@ -43,9 +43,9 @@ pub struct Report {
     pub scenario: String,
     /// Whether all went as expected.
     pub passed: bool,
-    /// Those that were run: the first that goes wrong is the last.
+    /// The steps that ran, up to and including the first failure.
     pub steps: Vec<Done>,
-    /// How many there are.
+    /// The total number of steps.
     pub steps_in_all: usize,
 }
 
@@ -59,7 +59,7 @@ impl Report {
         }
     }
 
-    /// Gives whether the scenario goes on.
+    /// Returns whether the scenario should continue.
     pub(crate) fn add(&mut self, done: Done) -> bool {
         self.passed &= done.passed;
         self.steps.push(done);
@@ -70,9 +70,9 @@ impl Report {
 /// A step that was run.
 #[derive(Debug, Default, Serialize)]
 pub struct Done {
-    /// Where it begins in the file.
+    /// The line on which the step starts.
     pub line: usize,
-    /// The step in words.
+    /// A description of the step.
     pub does: String,
     /// Whether all went as expected.
     pub passed: bool,
@@ -80,16 +80,15 @@ pub struct Done {
     pub fuel: Option<u64>,
     /// A line for each thing that was not as expected.
     pub differences: Vec<String>,
-    /// What the program logged last, when the step went wrong.
+    /// The tail of the program's log, if the step failed.
     pub log: Vec<String>,
 }
 
-/// Runs `scenario` with `program`, in a realm that is gone afterwards. It lies in the directory `out`,
-/// where compiled images stay for the next one. `deploy` brings a package to run on the realm's node.
+/// Runs `scenario` with `program` in a temporary realm under `out`, where compiled images are cached for the next run.
+/// `deploy` deploys a package to the realm's node.
 ///
 /// # Errors
-/// What keeps the realm from running, or the package from being deployed; not what goes wrong in a
-/// step.
+/// If the realm cannot run or the package cannot be deployed. Failed steps go into the report instead.
 pub async fn run(
     scenario: &Scenario,
     program: &ProgramId,
@@ -98,14 +97,14 @@ pub async fn run(
 ) -> Result<Report> {
     let dir = tempfile::tempdir_in(out).map_err(|e| file_error(out, &e))?;
     let data = dir.path().join("data");
-    // Nobody acts as the founder: the operator may do all that is wanted here.
+    // The founder's key is never used, because the operator has all the grants needed.
     let founder = althing_client::generate()?.public();
     let options =
         InitOptions { dir: data.clone(), name: "scenario".into(), founder, settings: Vec::new() };
     let operator = althing_node::init(&options)?.local.to_string();
     let (kept, cache) = (out.join("compiled"), data.join("realm/cache"));
     carry(&kept, &cache);
-    // Whatever this user's environment says about other nodes.
+    // Ignore settings in the user's environment, which are meant for other nodes.
     let overrides = Overrides {
         flags: vec![
             ("http.listen".to_owned(), "127.0.0.1:0".to_owned()),
@@ -127,8 +126,8 @@ pub async fn run(
     stopped.map(|()| report)
 }
 
-/// Moves a directory of compiled images. That it does not work, because there is none or another run
-/// has it, costs time and nothing else.
+/// Moves a directory of compiled images. Failure only costs time: the directory may be missing or in use by another
+/// run.
 fn carry(from: &Path, to: &Path) {
     if from.is_dir() {
         let _ = fs::remove_dir_all(to);
@@ -167,7 +166,7 @@ impl<'a, D: AsyncFn(&Endpoint, Deployment<'_>) -> Result<()>> Session<'a, D> {
             capsules::grant(&own, program).await?;
         }
         for name in &scenario.signers {
-            // The same in each run, so that what is said of a failure stays the same.
+            // Deterministic, so that failure messages are the same in every run.
             let key = SecretKey::from_seed(Hash::of(name.as_bytes()).as_bytes());
             let public = key.public().to_string();
             let grant = AddInput {
@@ -242,7 +241,7 @@ impl<'a, D: AsyncFn(&Endpoint, Deployment<'_>) -> Result<()>> Session<'a, D> {
             .ok_or_else(|| Error::internal(format!("scenario: nobody connected as {signer}")))
     }
 
-    /// What is wrong with `result`; nothing when it is as expected.
+    /// Lists the differences between `result` and `expected`.
     fn judge(&self, expected: &Expected, result: &Result<Got>) -> Vec<String> {
         match (expected, result) {
             (Expected::Failure(words), Err(error)) => {

@@ -11,17 +11,17 @@ use std::{
     path::{Path, PathBuf},
 };
 
-/// The actor of a scenario that names none.
+/// The default actor id, if the scenario names none.
 const ONLY: &str = "actor";
-/// 2^63: in YAML, what is below it and an integer is read as one.
+/// 2^63. YAML integers below this are parsed as integers.
 const INTEGERS_END: f64 = 9_223_372_036_854_775_808.0;
 
 /// A scenario.
 #[derive(Debug)]
 pub struct Scenario {
-    /// Where it is written.
+    /// The scenario's file.
     pub path: PathBuf,
-    /// The actors that there are.
+    /// The actors, by id.
     pub(crate) actors: BTreeMap<String, Actor>,
     pub(crate) steps: Vec<Step>,
 }
@@ -29,56 +29,56 @@ pub struct Scenario {
 /// An actor of a scenario.
 #[derive(Debug, PartialEq)]
 pub(crate) struct Actor {
-    /// Where it is in the file.
+    /// The line number in the file.
     pub line: usize,
     pub begins: Beginning,
 }
 
-/// How an actor begins.
+/// An actor's initial state.
 #[derive(Debug, PartialEq)]
 pub(crate) enum Beginning {
-    /// With the state that its component makes.
+    /// Created by its component.
     Init,
-    /// With this state, as canonical JSON.
+    /// This state, as canonical JSON.
     State(Vec<u8>),
-    /// With what its component makes of this state of another version.
+    /// Migrated from this state of another version.
     Migrated { state: Vec<u8>, from_version: String },
 }
 
-/// A step, and what must come of it.
+/// A step and its expected result.
 #[derive(Debug)]
 pub(crate) struct Step {
-    /// Where it begins in the file.
+    /// The line on which the step starts.
     pub line: usize,
     /// The actor that the step is about.
     pub to: String,
-    /// What is sent to it, as canonical JSON; nothing when it is only looked at.
+    /// The message as canonical JSON, or `None` if the step only checks the state.
     pub message: Option<Vec<u8>>,
     pub expected: Expected,
     /// Its state, once all messages are delivered.
     pub state: Option<(Value, Extent)>,
     /// Texts that its log must have, in this order.
     pub logs: Vec<String>,
-    /// What cannot be delivered to others, in this order.
+    /// The expected dead letters, in order.
     pub letters: Vec<Letter>,
 }
 
-/// What must become of the message.
+/// The expected result of the message.
 #[derive(Debug)]
 pub(crate) enum Expected {
-    /// It is handled. What is sent, when the scenario says so.
+    /// The message is handled, optionally with these outgoing messages.
     Handled { sends: Option<Value> },
-    /// A contract refuses it, and the reason that it gives contains this.
+    /// A contract rejects it with a reason that contains this text.
     Violation(String),
-    /// It fails in any way, and the error contains this, behind the actor's id.
+    /// It fails in any way, and the error contains this text after the actor's id.
     Failure(String),
 }
 
-/// A message that must not arrive.
+/// An expected dead letter.
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct Letter {
-    /// Whom it is for.
+    /// The recipient.
     pub to: String,
     /// A part of the reason.
     #[serde(default)]
@@ -122,7 +122,7 @@ impl Scenario {
     /// Reads a scenario.
     ///
     /// # Errors
-    /// `invalid`, with the line of what is not understood.
+    /// `invalid`, with the offending line.
     pub fn read(path: &Path) -> Result<Self> {
         let text = read_text(path)?;
         Self::parse(path, &text).map_err(|e| {
@@ -257,13 +257,13 @@ fn as_sent(what: &str, value: &Value, bytes_max: usize) -> Result<Vec<u8>> {
     canonical(what, value, bytes_max)
 }
 
-/// A value as a realm would tell it: 1.0 is 1.
+/// Normalises a value as a realm would: 1.0 becomes 1.
 fn as_stored(what: &str, value: &Value) -> Result<Value> {
     json::parse(what, &as_sent(what, value, limits::ACTOR_STATE_BYTES_MAX)?)
 }
 
-/// Refuses what may have been an integer of more than 64 bits: YAML made a double of it, whatever its
-/// last digits were.
+/// Rejects numbers that may have been integers wider than 64 bits. The YAML parser turns them into doubles, losing
+/// their last digits.
 fn check_digits(what: &str, value: &Value) -> Result<()> {
     match value {
         Value::Number(number) if number.is_f64() => match number.as_f64() {
@@ -331,7 +331,7 @@ mod tests {
     }
 
     #[test]
-    fn what_makes_no_sense_is_refused_with_its_line() {
+    fn an_invalid_scenario_is_rejected_with_its_line_number() {
         let two = "actors: {a: , b: }\n";
         for (text, words) in [
             ("", "end of input"),

@@ -1,9 +1,9 @@
-//! Scenarios of actors: messages, and what must come of them, with no node.
+//! Actor scenarios: messages and their expected results, run without a node.
 //!
 //! ```text
-//!   file    the YAML: what is written
+//!   file    the YAML format
 //!   stage   the actors and their mailboxes: messages are delivered as a realm delivers them
-//!   run     the steps, judged
+//!   run     runs and checks the steps
 //! ```
 
 mod file;

@@ -1,4 +1,4 @@
-//! The steps of a scenario, one after the other, judged.
+//! Runs and checks a scenario's steps in order.
 
 use super::{
     Scenario,
@@ -18,22 +18,22 @@ use etcetera::BaseStrategy as _;
 use serde_json::{Value, json};
 use std::thread;
 
-/// Lines of the actors' logs that are shown of a step that went wrong.
+/// The number of log lines shown for a failed step.
 const LOG_LINES: usize = 20;
 /// Characters of a message that are shown.
 const WIDTH: usize = 60;
 
-/// A component that plays, and what it may use.
+/// The component under test, and its limits.
 pub struct Cast {
     pub(super) image: Image,
     pub(super) limits: ActorLimits,
 }
 
 impl Cast {
-    /// Compiles the component of a package. What was compiled before comes from the user's cache.
+    /// Compiles a package's component, using the user's cache.
     ///
     /// # Errors
-    /// What a realm would refuse about it; `invalid` when it is no actor.
+    /// Any error for which a realm would reject the component; `invalid` if it is not an actor.
     pub fn load(program: &ProgramId, manifest: &Manifest, component: &[u8]) -> Result<Self> {
         let cache = etcetera::choose_base_strategy().ok().map(|base| base.cache_dir());
         let cache_dir = cache.map(|dir| dir.join("althing").join("compiled"));
@@ -63,10 +63,10 @@ impl Cast {
     }
 }
 
-/// Plays `scenario` with the component of `cast`.
+/// Runs `scenario` with the component in `cast`.
 ///
 /// # Errors
-/// What keeps this machine from running the component; not what goes wrong in the scenario.
+/// If this machine cannot run the component. Failed steps go into the report instead.
 pub fn run(scenario: &Scenario, cast: &Cast) -> Result<Report> {
     // Guests need the stack that they have in a realm.
     thread::scope(|scope| {
@@ -118,7 +118,7 @@ fn step(stage: &mut Stage<'_>, step: &Step) -> Result<Done> {
     })
 }
 
-/// What is wrong with what came of a message; nothing when it is as expected.
+/// Lists the differences between a message's actual and expected results.
 fn judge(step: &Step, came: &Came) -> Vec<String> {
     let mut lines = match (&step.expected, &came.error) {
         (Expected::Handled { .. }, Some(error)) => vec![format!("failed: {error}")],
@@ -156,7 +156,7 @@ fn judge(step: &Step, came: &Came) -> Vec<String> {
     lines
 }
 
-/// An error without the actor that it is about, which the scenario names anyway.
+/// Formats an error without the actor's id, which the scenario already names.
 fn told(actor: &str, error: &Error) -> String {
     format!("{}: {}", error.kind.name(), behind(actor, &error.message))
 }
@@ -166,13 +166,12 @@ fn behind<'a>(actor: &str, message: &'a str) -> &'a str {
     name.strip_prefix(actor).and_then(|rest| rest.strip_prefix(": ")).unwrap_or(message)
 }
 
-/// What a contract gave as its reason, behind the words that say which one refused what: they are
-/// the same whatever it was.
+/// Extracts a contract's reason, without the fixed prefix that says which contract rejected what.
 fn reason(refusal: &str) -> &str {
     refusal.split_once(": ").map_or(refusal, |(_, reason)| reason)
 }
 
-/// Whether the expected texts are there, in their order; between them there may be others.
+/// Checks that the expected texts were logged in order. Other lines may come between them.
 fn logged(expected: &[String], logs: &[(String, String)]) -> Option<String> {
     let mut lines = logs.iter();
     let missing = expected.iter().find(|text| !lines.any(|(_, line)| line.contains(*text)))?;

@@ -10,10 +10,10 @@ use althing_protocol::{ActorId, Error, Result, limits};
 use althing_sandbox::{Halt, Sent, Turn};
 use std::collections::{BTreeMap, VecDeque};
 
-/// Messages among actors that one message from outside may cause. A realm bounds the length of each
-/// chain and goes on; here somebody waits for the end.
+/// Maximum deliveries caused by one external message. A realm only limits the length of each chain, but here a user is
+/// waiting for the run to finish.
 pub(super) const DELIVERIES_MAX: usize = 10_000;
-/// Lines that are kept of what one message from outside made actors log.
+/// Log lines kept per external message.
 const LOG_LINES_MAX: usize = 1_000;
 
 /// The actors.
@@ -31,25 +31,25 @@ struct Mail {
     hops: u32,
 }
 
-/// What a message from outside came to, with all that it caused.
+/// The result of an external message, including everything it caused.
 #[derive(Debug, Default)]
 pub(super) struct Came {
     /// Why it was refused.
     pub(super) error: Option<Error>,
-    /// What its receiver sent.
+    /// The messages that the receiver sent.
     pub(super) sends: Vec<Sent>,
     /// Fuel that its receiver used.
     pub(super) fuel: u64,
-    /// Lines that were logged, with who did.
+    /// Log lines, each with the actor that wrote it.
     pub(super) logs: Vec<(String, String)>,
-    /// What could not be delivered to others: whom it was for, and why.
+    /// Dead letters: the recipient and the error.
     pub(super) letters: Vec<(String, Error)>,
-    /// Whether more waits than is delivered: the actors send and send.
+    /// Whether the actors were still sending when the delivery limit was reached.
     pub(super) is_endless: bool,
 }
 
 impl<'a> Stage<'a> {
-    /// Puts the actors on it, each with its first state. An actor that cannot begin gives a failed step instead.
+    /// Creates the actors with their initial states. If one fails to initialise, returns a failed step instead.
     pub(super) fn new(
         cast: &'a Cast,
         actors: &BTreeMap<String, Actor>,
@@ -81,7 +81,7 @@ impl<'a> Stage<'a> {
         Ok(Ok(Self { cast, states, inboxes: BTreeMap::new(), turns: VecDeque::new() }))
     }
 
-    /// The state of an actor that there is.
+    /// The state of an existing actor.
     pub(super) fn state(&self, actor: &str) -> &[u8] {
         self.states.get(actor).map_or(b"null", Vec::as_slice)
     }
@@ -108,7 +108,7 @@ impl<'a> Stage<'a> {
         Ok(came)
     }
 
-    /// One message to one actor: the fuel, and what it sent, which is in the mailboxes already.
+    /// Delivers one message. Returns the fuel used and the outgoing messages, which are already queued.
     fn turn(
         &mut self,
         actor: &str,
@@ -160,7 +160,7 @@ impl<'a> Stage<'a> {
     }
 }
 
-/// What keeps this machine from running a component.
+/// The error for a component that this machine cannot run.
 pub(super) fn halted(halt: Halt) -> Error {
     Error::unavailable(format!("this machine: {halt}"))
 }

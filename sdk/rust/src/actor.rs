@@ -1,4 +1,4 @@
-//! Actors: JSON state, and what may become of it.
+//! Actors: JSON state that changes in response to messages.
 //!
 //! An actor is a type with a state, messages, and a function from both to the next state:
 //!
@@ -6,7 +6,7 @@
 //! use althing_sdk::{Actor, Result, actor, data};
 //!
 //! data! {
-//!     /// What a counter is told.
+//!     /// The messages that a counter accepts.
 //!     pub enum Message {
 //!         Add {
 //!             #[schemars(range(min = 1, max = 1000))]
@@ -15,7 +15,7 @@
 //!         Reset,
 //!     }
 //!
-//!     /// What a counter knows.
+//!     /// A counter's state.
 //!     #[derive(Default)]
 //!     pub struct State {
 //!         #[schemars(range(max = 5000))]
@@ -53,18 +53,17 @@
 //! assert!(error.contains("`add.by`: 1001, wants at most 1000"), "{error}");
 //! ```
 //!
-//! **Contracts.** Before a message is handled, `message_contract` sees it, and `state_contract` the
-//! state; afterwards `state_contract` sees the new state, in an instance of its own. What comes by
-//! itself is that the JSON fits the schema of the type: its shape, and what attributes of schemars say,
-//! such as `range`, `length` and `extend("maxProperties" = 10)`. [`Actor::message_contract`] and
-//! [`Actor::state_contract`] say what no schema can. When one refuses, nothing is stored, nothing is
-//! sent, and the outcome has the reason.
+//! **Contracts.** Before a message is handled, `message_contract` checks it and `state_contract` checks the state.
+//! Afterwards, `state_contract` checks the new state in a fresh instance. The JSON is automatically validated against
+//! the type's schema: its shape, and schemars attributes such as `range`, `length` and `extend("maxProperties" = 10)`.
+//! Use [`Actor::message_contract`] and [`Actor::state_contract`] for rules that a schema cannot express. If a check
+//! fails, nothing is stored or sent, and the outcome contains the reason.
 //!
-//! **An actor knows nothing else**: no clock, no chance, no keyspace, not who sent a message, not its
-//! own id. What it is to know stands in a message.
+//! **An actor has no other inputs**: no clock, randomness or keyspace, and it knows neither the sender nor its own id.
+//! Anything it needs must be in a message.
 //!
-//! **Numbers are those of JSON.** Beyond 2^53 not every integer is one; larger ones are strings. A
-//! `range(max = 9_007_199_254_740_991_u64)` says so before it is too late.
+//! **Numbers are JSON numbers.** Above 2^53, not every integer is representable, so use strings for larger ones.
+//! `range(max = 9_007_199_254_740_991_u64)` catches this early.
 
 mod event;
 mod instance;
@@ -78,60 +77,60 @@ use schemars::JsonSchema;
 use serde::{Serialize, de::DeserializeOwned};
 use serde_json::Value;
 
-/// The code of actors.
+/// The behaviour of an actor.
 pub trait Actor {
-    /// What an actor knows.
+    /// The actor's state.
     type State: Serialize + DeserializeOwned + JsonSchema;
-    /// What it is told.
+    /// The messages that the actor accepts.
     type Message: DeserializeOwned + JsonSchema;
 
-    /// The state of an actor that begins.
+    /// Returns the initial state.
     fn init() -> Self::State;
 
-    /// The state after `message`. What is [`send`]t here goes out once the new state is stored.
+    /// Returns the state after `message`. Messages passed to [`send`] are sent once the new state is stored.
     ///
     /// # Errors
-    /// What `message_contract` should have refused. An error costs the whole fuel limit, a refused
-    /// message does not.
+    /// Prefer rejecting a message in `message_contract`. An error here costs the whole fuel limit, but a rejection does
+    /// not.
     fn handle(message: Self::Message, state: Self::State) -> Result<Self::State>;
 
-    /// Whether an actor in `state` takes `message`, which fits its schema.
+    /// Checks whether an actor in `state` accepts `message`, which already matches its schema.
     ///
     /// # Errors
-    /// The reason why it does not.
+    /// The reason for rejecting the message.
     fn message_contract(message: &Self::Message, state: &Self::State) -> Result<()> {
         let _ = (message, state);
         Ok(())
     }
 
-    /// Whether `state`, which fits its schema, may be.
+    /// Checks that `state`, which already matches its schema, is valid.
     ///
     /// # Errors
-    /// The reason why it may not.
+    /// The reason for rejecting the state.
     fn state_contract(state: &Self::State) -> Result<()> {
         let _ = state;
         Ok(())
     }
 }
 
-/// An actor that takes over the states of another version of itself.
+/// An actor that can migrate states from its other versions.
 pub trait MigrateState: Actor {
-    /// `state` as this version wants it, of an actor whose version was `from_version`: what the
-    /// manifest said. After a rollback it is the version that returns which is asked.
+    /// Converts `state` to this version's format. `from_version` comes from the previous manifest. After a rollback,
+    /// this is called on the restored version.
     ///
-    /// All actors are migrated before one of them runs with the new version. When one cannot be, or
-    /// its new state is refused, all of them stay with the version before.
+    /// All actors are migrated before any runs the new version. If a migration fails or its result is rejected, all of
+    /// them stay on the previous version.
     ///
     /// # Errors
-    /// When it cannot go on from that state.
+    /// If the state cannot be migrated.
     fn migrate(state: Value, from_version: &str) -> Result<Self::State>;
 }
 
-/// Sends a message to an actor, once [`Actor::handle`] has returned and its state is stored. 64
-/// messages may be sent at once, 256 KiB in all. What sends elsewhere than in `handle` fails the call.
+/// Sends a message to an actor once [`Actor::handle`] has returned and its state is stored. One call may send 64
+/// messages, 256 KiB in total. Sending outside `handle` fails the call.
 ///
 /// # Errors
-/// When `message` cannot be JSON.
+/// If `message` cannot be serialised as JSON.
 pub fn send(actor: &str, message: &impl Serialize) -> Result<()> {
     let text = serde_json::to_string(message)
         .map_err(|e| Error::new(format!("message to {actor}: {e}")))?;
@@ -139,19 +138,19 @@ pub fn send(actor: &str, message: &impl Serialize) -> Result<()> {
     Ok(())
 }
 
-/// What the exports of a component do with what they get.
+/// Helpers for the component's exports.
 #[cfg(target_arch = "wasm32")]
 #[doc(hidden)]
 pub mod guest {
     use crate::host;
 
-    /// The answer of a contract; the reason of a refusal is logged.
+    /// Runs a contract check, and logs the reason if it fails.
     pub fn verdict(ask: impl FnOnce() -> Result<(), String>) -> bool {
         host::enter_actor();
         ask().inspect_err(|reason| host::log_line(reason)).is_ok()
     }
 
-    /// The answer, or a trap whose reason is logged.
+    /// Returns the result, or logs the error and traps.
     pub fn or_trap<T>(ask: impl FnOnce() -> Result<T, String>) -> T {
         host::enter_actor();
         ask().unwrap_or_else(|reason| {

@@ -12,24 +12,24 @@ pub mod migrating {
     include!("bindings/migrating.rs");
 }
 
-/// The further import of a contract, from semantics 2 on.
+/// An additional import for contracts, available since semantics 2.
 pub mod capsules {
     include!("bindings/capsules.rs");
 }
 
-/// What the world `described-actor` imports and exports. That world itself imports an interface of types
-/// by name: every component made with this crate would import it too, contracts as well.
+/// The imports and exports of the world `described-actor`. That world is not used directly, because it imports a types
+/// interface by name, which every component built with this crate would then import, even contracts.
 pub mod actor {
     include!("bindings/actor.rs");
 }
 
-/// What an actor exports besides, to take over the states of another version: with the world above it
-/// is the world `migrating-actor`, whose own bindings would have macros of the same names.
+/// The extra export for state migration. Together with the world above it forms `migrating-actor`, whose own bindings
+/// would define conflicting macros.
 pub mod actor_migration {
     include!("bindings/actor_migration.rs");
 }
 
-/// The world of a plugin that measures, with the optional export `memory`. Its types are those that authors use.
+/// The driver world, with the optional export `memory`. It uses the SDK's public types.
 #[cfg(feature = "plugin")]
 pub mod plugin {
     include!("bindings/plugin.rs");

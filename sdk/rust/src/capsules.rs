@@ -3,13 +3,13 @@
 //! A `capsule` argument is a path like `/photos/a.jpg`, or the id of a capsule that this program holds.
 //! For paths, the program needs a grant: `althing grant program:THIS sys/get --prefix /photos/`.
 //!
-//! If a contract uses this module, only a realm at semantics 2 or later stages the contract.
+//! A contract that uses this module can only be staged in a realm at semantics 2 or later.
 //!
 //! ```
 //! use althing_sdk::{Result, capsules};
 //! use std::io;
 //!
-//! /// Copies a capsule in constant memory, and gives the id of the copy.
+//! /// Copies a capsule in constant memory, and returns the id of the copy.
 //! fn copy(path: &str) -> Result<String> {
 //!     let mut copy = capsules::create()?;
 //!     io::copy(&mut capsules::open(path)?, &mut copy)?;
@@ -24,19 +24,19 @@ use std::{
     mem::ManuallyDrop,
 };
 
-/// The most bytes that one read gives, and that one write takes.
+/// Maximum bytes per read or write.
 pub const PIECE_BYTES_MAX: usize = 4 << 10;
-/// The most readers and writers that a call has open.
+/// Maximum open readers and writers per call.
 pub const HANDLES_MAX: usize = 16;
 
 /// One version of a capsule.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Info {
-    /// Names this version, in 64 hexadecimal digits. While the program holds the capsule, the id reaches it.
+    /// Identifies this version, in 64 hexadecimal digits. The program can access the capsule by id while it holds it.
     pub id: String,
     /// Bytes of the content.
     pub size: u64,
-    /// How often this program holds the capsule.
+    /// The number of holds that this program has on the capsule.
     pub holds: u64,
 }
 
@@ -48,7 +48,7 @@ pub fn stat(capsule: &str) -> Result<Info> {
     host::stat(capsule)
 }
 
-/// Keeps a capsule, even if its path is deleted or written anew. Each hold needs its own [`release`].
+/// Keeps a capsule even if its path is deleted or overwritten. Each hold needs its own [`release`].
 ///
 /// # Errors
 /// As [`stat`], and `denied` in a query.
@@ -73,7 +73,7 @@ pub fn open(capsule: &str) -> Result<Reader> {
     Ok(Reader { handle: Handle(host::open(capsule)?), capsule: capsule.to_owned(), position: 0 })
 }
 
-/// Begins a new capsule. The instruction must be one with capsules, although it may name none.
+/// Creates a capsule. The instruction must have a capsule list, which may be empty.
 ///
 /// # Errors
 /// `denied` in a query and in a plain instruction, `exhausted` beyond [`HANDLES_MAX`].
@@ -87,13 +87,12 @@ struct Handle(u32);
 
 impl Drop for Handle {
     fn drop(&mut self) {
-        // If the host has ended the handle already, nothing is left to do.
+        // The host may already have closed the handle.
         let _ = host::close(self.0);
     }
 }
 
-/// A place in an open capsule. Each read is a call of the host, so wrap the reader in an [`io::BufReader`]
-/// for small reads.
+/// Reads an open capsule. Each read is a host call, so wrap the reader in an [`io::BufReader`] for small reads.
 #[derive(Debug)]
 pub struct Reader {
     handle: Handle,
@@ -131,8 +130,8 @@ impl io::Seek for Reader {
     }
 }
 
-/// A capsule that is being written. Without [`Writer::finish`], the bytes are dropped. Each write is a call
-/// of the host, so gather small writes.
+/// Writes a new capsule. Without [`Writer::finish`], the bytes are discarded. Each write is a host call, so buffer
+/// small writes.
 #[derive(Debug)]
 #[must_use = "without `finish`, the bytes are dropped"]
 pub struct Writer {

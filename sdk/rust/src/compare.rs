@@ -1,7 +1,7 @@
 //! `memcmp` and `bcmp` of a guest, eight bytes at a time.
 //!
-//! Those that come with the compiler go byte by byte, and a map is searched by comparing keys: a sixth of
-//! all that an actor with a map in its state does.
+//! The compiler's versions compare byte by byte. Map lookups compare keys, which takes a sixth of the work of an actor
+//! with a map in its state.
 
 #![cfg_attr(target_arch = "wasm32", allow(unsafe_code))]
 
@@ -29,18 +29,18 @@ mod exported {
     use core::slice::from_raw_parts;
 
     /// # Safety
-    /// Both have `len` bytes.
+    /// Both pointers must be valid for `len` bytes.
     #[unsafe(no_mangle)]
     unsafe extern "C" fn memcmp(one: *const u8, other: *const u8, len: usize) -> c_int {
-        // SAFETY: the caller's; code in Rust passes no null.
+        // SAFETY: guaranteed by the caller; Rust code never passes null.
         unsafe { compare(from_raw_parts(one, len), from_raw_parts(other, len)) }
     }
 
     /// # Safety
-    /// Both have `len` bytes.
+    /// Both pointers must be valid for `len` bytes.
     #[unsafe(no_mangle)]
     unsafe extern "C" fn bcmp(one: *const u8, other: *const u8, len: usize) -> c_int {
-        // SAFETY: the caller's.
+        // SAFETY: guaranteed by the caller.
         unsafe { memcmp(one, other, len) }
     }
 }
@@ -56,7 +56,7 @@ mod tests {
             let one: Vec<u8> = (0..len).map(|at: u8| at.wrapping_mul(11)).collect();
             assert_eq!(compare(&one, &one), 0);
             for at in 0..one.len() {
-                // What lies behind the first difference says the opposite.
+                // The bytes after the first difference compare the opposite way.
                 for (byte, behind) in
                     [(one[at].wrapping_add(128), 0), (one[at].wrapping_sub(1), 255)]
                 {

@@ -1,4 +1,4 @@
-//! Who calls, and when: the same on every node.
+//! The caller and time of the current call, identical on every node.
 
 use crate::host;
 use std::fmt;
@@ -6,19 +6,19 @@ use std::fmt;
 /// Who called this program.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum Caller {
-    /// The public key of who signed the instruction, or of who asks in a query.
+    /// The public key that signed the instruction or made the query.
     Key([u8; 32]),
     /// The id of the program that called this one.
     Program(String),
 }
 
-/// `key:` and the key in hexadecimal, or `program:` and the id: as grants name subjects.
+/// Formats the caller as a grant subject: `key:HEX` or `program:ID`.
 impl fmt::Display for Caller {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Key(key) => {
                 const DIGITS: &[u8; 16] = b"0123456789abcdef";
-                // In one piece: what formats each byte costs a call more than the rest of it.
+                // Build the string directly. Formatting each byte would cost more than the rest of the call.
                 let mut text = String::with_capacity(68);
                 text.push_str("key:");
                 for byte in key {
@@ -32,18 +32,18 @@ impl fmt::Display for Caller {
     }
 }
 
-/// Who called this program. Decide with this, never with [`author`], who may do what: a program that
-/// an author calls for one purpose could otherwise act in the author's name for another.
+/// Returns the direct caller. Always use this for authorisation, never [`author`]. Otherwise a program that an author
+/// calls for one purpose could act on the author's behalf for another.
 pub fn caller() -> Caller {
     host::caller()
 }
 
-/// The public key of who signed the instruction, or asks the query.
+/// The public key that signed the instruction or made the query.
 pub fn author() -> [u8; 32] {
     host::author()
 }
 
-/// The index of the log entry; in a query, of the last one that the state holds.
+/// The index of the log entry. In a query, the index of the last applied entry.
 pub fn index() -> u64 {
     host::index()
 }

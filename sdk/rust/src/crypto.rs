@@ -1,9 +1,8 @@
-//! Hashes and signatures at the speed of the processor: what a contract could compute itself costs
-//! many times the fuel there.
+//! Hashes and signature checks at native speed. Computing them inside a contract costs many times more fuel.
 
 use crate::host;
 
-/// The BLAKE3 hash of `data`: what Althing itself uses, and the faster one.
+/// The BLAKE3 hash of `data`. Althing itself uses it, and it is faster than SHA-256.
 pub fn blake3(data: impl AsRef<[u8]>) -> [u8; 32] {
     host::blake3(data.as_ref())
 }
@@ -13,11 +12,10 @@ pub fn sha256(data: impl AsRef<[u8]>) -> [u8; 32] {
     host::sha256(data.as_ref())
 }
 
-/// Whether `signature` (64 bytes) is the Ed25519 signature of `message` by `key` (32 bytes), under
-/// the rules of ZIP-215. Whatever is malformed is false.
+/// Whether `signature` (64 bytes) is the Ed25519 signature of `message` by `key` (32 bytes), under ZIP-215 rules.
+/// Returns false for malformed input.
 ///
-/// The message is verified as it is: put into it what tells one use from another, such as the realm,
-/// the program, and a number that is never used twice.
+/// The message is verified as is, so include your own domain separation, such as the realm, the program and a nonce.
 pub fn verify(
     key: impl AsRef<[u8]>,
     message: impl AsRef<[u8]>,

@@ -1,4 +1,4 @@
-//! The contract's keyspace: an ordered map from bytes to bytes, its own alone.
+//! The contract's private keyspace: an ordered map from bytes to bytes.
 //!
 //! Reads see the writes of the same call. Keys have 1 to 4,096 bytes, values at most 1 MiB.
 
@@ -27,7 +27,7 @@ pub fn get_json<T: DeserializeOwned>(key: impl AsRef<[u8]>) -> Result<Option<T>>
 /// Writes `key`.
 ///
 /// # Errors
-/// When key or value are too long, when the call has written too much, in a query.
+/// If the key or value is too long, the call has written too much, or this is a query.
 pub fn put(key: impl AsRef<[u8]>, value: impl AsRef<[u8]>) -> Result<()> {
     host::db_put(key.as_ref(), value.as_ref())
 }
@@ -35,7 +35,7 @@ pub fn put(key: impl AsRef<[u8]>, value: impl AsRef<[u8]>) -> Result<()> {
 /// Writes `key`, with `value` as JSON.
 ///
 /// # Errors
-/// As [`put`], and when the value cannot be JSON.
+/// As for [`put`], and if the value cannot be serialised as JSON.
 pub fn put_json(key: impl AsRef<[u8]>, value: &(impl Serialize + ?Sized)) -> Result<()> {
     let key = key.as_ref();
     let json = serde_json::to_vec(value).map_err(|error| {
@@ -44,7 +44,7 @@ pub fn put_json(key: impl AsRef<[u8]>, value: &(impl Serialize + ?Sized)) -> Res
     put(key, json)
 }
 
-/// Deletes `key`; true when it was there.
+/// Deletes `key`. Returns whether it existed.
 ///
 /// # Errors
 /// As [`put`].
@@ -60,12 +60,12 @@ pub fn delete_prefix(prefix: impl AsRef<[u8]>, limit: u32) -> Result<Deleted> {
     host::db_delete_prefix(prefix.as_ref(), limit)
 }
 
-/// What [`delete_prefix`] has done.
+/// The result of [`delete_prefix`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Deleted {
     /// Keys that were deleted.
     pub keys: u32,
-    /// There are more keys with that prefix: go on in this call, or in the next instruction.
+    /// Whether keys with the prefix remain. Continue in this call or in the next instruction.
     pub more: bool,
 }
 
@@ -75,7 +75,7 @@ pub fn scan(prefix: impl Into<Vec<u8>>) -> Scan {
     Scan { range, page: 64, pairs: Vec::new().into_iter(), more: true }
 }
 
-/// A value that should be JSON.
+/// Parses a stored value as JSON.
 ///
 /// # Errors
 /// When it is not a `T`.
@@ -93,7 +93,7 @@ pub struct Scan {
     more: bool,
 }
 
-/// What is left of a scan.
+/// The remaining range of a scan.
 #[derive(Debug)]
 pub(crate) struct Range {
     pub(crate) prefix: Vec<u8>,
@@ -124,8 +124,7 @@ impl Scan {
         self
     }
 
-    /// Fetches `pairs` at a time instead of 64. What is fetched is paid for, so ask for no more than
-    /// is used.
+    /// Fetches `pairs` at a time instead of 64. Every fetched pair costs fuel, so request no more than you need.
     #[must_use]
     pub fn page(mut self, pairs: u32) -> Self {
         self.page = pairs.max(1);

@@ -3,7 +3,7 @@ use std::{fmt, io};
 /// `Result` with our [`Error`].
 pub type Result<T, E = Error> = std::result::Result<T, E>;
 
-/// What kind of thing went wrong, in the vocabulary of every surface of Althing.
+/// The category of an error, shared by all of Althing's APIs.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum Kind {
     /// The request is malformed or breaks a limit; sending it again is pointless.
@@ -16,20 +16,20 @@ pub enum Kind {
     Conflict,
     /// A limit on use is reached.
     Exhausted,
-    /// A contract of an actor refused.
+    /// An actor's contract was violated.
     ContractViolation,
     /// A guest trapped or returned an error.
     GuestFailed,
     /// This cannot be served now; later it may.
     Unavailable,
-    /// A defect of the machine.
+    /// A bug in Althing.
     Internal,
 }
 
 /// Why a call fails. Its text becomes the outcome: name the thing, the reason and the remedy.
 ///
-/// The text is part of the replicated state, so it must be the same everywhere: which it is, since
-/// a contract knows nothing that differs between nodes.
+/// The text is part of the replicated state, so it must be identical on every node. That is guaranteed, because a
+/// contract cannot observe anything that differs between nodes.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Error {
     kind: Kind,
@@ -57,8 +57,8 @@ impl Error {
         self.kind
     }
 
-    /// The cause that the node has named for a failed operation of an extension, like `disk-full`. Decide by this,
-    /// and never by the text.
+    /// The cause that the node reported for an extension's failed operation, like `disk-full`. Match on this, never on
+    /// the text.
     pub fn cause(&self) -> Option<&str> {
         self.cause.as_deref()
     }

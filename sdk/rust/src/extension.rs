@@ -62,7 +62,7 @@ pub use serde_json;
 pub use shortcuts::{CreateEntryInput, OcrOptions};
 pub use uuid::Uuid;
 
-/// The life of one instance.
+/// The lifecycle of an extension instance.
 pub trait Extension: Sized {
     /// Makes the instance, within 10 seconds. In a reload, the old instance still runs meanwhile.
     ///
@@ -73,17 +73,17 @@ pub trait Extension: Sized {
     /// Handles an event of the manifest's `events` or `topics`. Events come in order, at least once.
     ///
     /// # Errors
-    /// After an error, the host brings the event again after a pause, and later events wait. So return
-    /// only errors that may pass, like a missing grant.
+    /// After an error, the host redelivers the event after a pause, and later events wait. So only return errors that
+    /// may be temporary, like a missing grant.
     fn on_event(&mut self, _client: &Client, _event: Event) -> Result<Progress> {
         Ok(Progress::Done)
     }
 
-    /// Runs if the instance ends in good order.
+    /// Runs on graceful shutdown.
     fn cleanup(self, _client: &Client) {}
 }
 
-/// Makes an [`Extension`] the one that this crate exports. Once per crate.
+/// Exports an [`Extension`] from this crate. Use it once per crate.
 #[macro_export]
 macro_rules! extension {
     ($extension:ty) => {

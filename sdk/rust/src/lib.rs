@@ -52,13 +52,13 @@
 //! assert_eq!(realm.query::<Greeter>("count", r#"{"name":"Ada"}"#).unwrap(), 1);
 //! ```
 //!
-//! **What holds.** Each call gets a fresh instance: `static`s start anew, only [`db`] lasts. An
-//! error or a panic undoes all that the call wrote and emitted. A panic also costs the whole fuel
-//! limit, and its message is in the log (`althing logs PROGRAM`).
+//! **Guarantees.** Each call gets a fresh instance: `static`s are reset, and only [`db`] persists. An error or panic
+//! rolls back the call's writes and events. A panic also costs the whole fuel limit, and its message goes to the log
+//! (`althing logs PROGRAM`).
 //!
-//! **What there is not.** No clock but [`context::timestamp_us`], no randomness but
-//! [`context::seed`], no files but [`capsules`], no network, no threads. A hash map iterates in the same order on
-//! every node, but in no order that means anything: where order matters, use a `BTreeMap`.
+//! **Restrictions.** There is no network and there are no threads. Time comes only from [`context::timestamp_us`],
+//! randomness from [`context::seed`], and files from [`capsules`]. A hash map's iteration order is the same on every
+//! node, but arbitrary, so use a `BTreeMap` where order matters.
 
 pub mod actor;
 #[cfg(target_arch = "wasm32")]
@@ -112,18 +112,18 @@ pub trait Contract {
     /// outcome.
     ///
     /// # Errors
-    /// Whatever the contract refuses.
+    /// If the contract rejects the call.
     fn apply(call: Self::Call) -> Result<Reply>;
 
-    /// Answers a query. Whatever would write or emit is `denied` here.
+    /// Answers a query. Writing or emitting events fails with `denied`.
     ///
     /// # Errors
-    /// Whatever the contract refuses.
+    /// If the contract rejects the query.
     fn query(query: Self::Query) -> Result<Reply>;
 }
 
-/// Makes an enum a set of methods: each variant is one, named in `snake_case`, and its fields are
-/// its arguments. An unknown method, field or a missing one is refused, and the error names it.
+/// Declares an enum of methods. Each variant is a method, named in `snake_case`, and its fields are the arguments.
+/// Unknown methods, unknown fields and missing fields are rejected with an error that names them.
 ///
 /// Attributes of serde work on variants and fields: `#[serde(default)]` makes an argument optional.
 /// Structs inside should say `#[serde(deny_unknown_fields)]` themselves.
@@ -143,21 +143,21 @@ macro_rules! methods {
     };
 }
 
-/// A contract that is told when it takes over from another version of itself.
+/// A contract that migrates its data when it replaces another version.
 pub trait Migrate {
-    /// Runs once when this version is activated in place of another one, with what the manifest of
-    /// that other one says as its version. It brings what is in [`db`] into the form that this version
-    /// expects. After a rollback it is the version that returns which is told.
+    /// Runs once when this version replaces another, to convert the data in [`db`] to this version's format.
+    /// `from_version` comes from the replaced version's manifest. After a rollback, this is called on the restored
+    /// version.
     ///
-    /// An error undoes everything, and the version that was active stays so. It may query other
-    /// [`programs`], not call them.
+    /// An error rolls everything back, and the previous version stays active. A migration may query other [`programs`],
+    /// but not call them.
     ///
     /// # Errors
-    /// When it cannot go on from that version.
+    /// If the data cannot be migrated from that version.
     fn migrate(from_version: &str) -> Result<()>;
 }
 
-/// Makes a [`Contract`] the one that this crate exports. Once per crate, whose type is `cdylib`.
+/// Exports a [`Contract`] from this crate. Use it once, in a `cdylib` crate.
 ///
 /// `contract!(Mine, migrate)` exports its [`Migrate`] as well.
 #[macro_export]

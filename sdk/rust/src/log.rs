@@ -1,16 +1,16 @@
-//! Lines for people: `althing logs PROGRAM` shows them. They are no part of the state.
+//! Logging. `althing logs PROGRAM` shows the lines. They are not part of the state.
 //!
 //! Use the macros [`debug!`](crate::debug!), [`info!`](crate::info!), [`warn!`](crate::warn!) and
 //! [`error!`](crate::error!).
 
 use crate::host;
 
-/// How much a line matters.
+/// The severity of a log line.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Level {
-    /// For who looks for a defect.
+    /// Details for debugging.
     Debug,
-    /// What happened.
+    /// Normal activity.
     Info,
     /// Something is odd.
     Warn,

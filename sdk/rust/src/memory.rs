@@ -1,9 +1,8 @@
-//! The heap of a guest: the allocator that the standard library has for wasm, which first hands out
-//! memory that the guest starts with.
+//! A guest's heap: the standard library's wasm allocator, set up to use the guest's initial memory first.
 //!
-//! The library's own grows the memory for its very first byte. Each call is a fresh instance, so
-//! each would grow, and shrink again afterwards: two changes of the address space, which take longer
-//! than all else that a small call does. Memory that is never touched costs nothing.
+//! By default it grows memory on the first allocation. Each call is a fresh instance, so each would grow memory and
+//! shrink it afterwards. Those two address space changes take longer than the rest of a small call. Untouched memory
+//! costs nothing.
 
 #![allow(unsafe_code)]
 
@@ -15,10 +14,10 @@ use core::{
 };
 use dlmalloc::{Allocator, Dlmalloc};
 
-/// What most calls need, in bytes.
+/// The initial heap size, enough for most calls.
 const FIRST_BYTES: usize = 256 << 10;
 const PAGE_BYTES: usize = 64 << 10;
-/// What the allocator asks for is a multiple of this.
+/// The granularity of the allocator's requests.
 const GRAIN_BYTES: usize = 4 << 10;
 
 #[global_allocator]
@@ -43,8 +42,8 @@ unsafe impl Sync for Heap {}
 // SAFETY: as above.
 unsafe impl Send for Memory {}
 
-// SAFETY: every piece is handed out once: of `FIRST` the part after `first_used`, which only grows,
-// else pages that did not exist before. Both are zero, and stay until the instance ends.
+// SAFETY: each region is handed out once. It is either the part of `FIRST` after `first_used`, which only grows, or
+// newly added pages. Both are zeroed and live until the instance ends.
 unsafe impl Allocator for Memory {
     fn alloc(&self, size: usize) -> (*mut u8, usize, u32) {
         let used = self.first_used.get();
@@ -87,34 +86,33 @@ unsafe impl Allocator for Memory {
 
 impl Heap {
     /// # Safety
-    /// The reference must be gone before this is called again: no method of the allocator calls
-    /// another one of ours that does.
+    /// The reference must be dropped before this is called again. The allocator never re-enters this method.
     #[allow(clippy::mut_from_ref)]
     unsafe fn inner(&self) -> &mut Dlmalloc<Memory> {
-        // SAFETY: there is one thread, and the caller keeps to the above.
+        // SAFETY: there is one thread, and the caller upholds the requirement above.
         unsafe { &mut *self.0.get() }
     }
 }
 
-// SAFETY: the allocator below keeps the contract, and is given what came from it.
+// SAFETY: the inner allocator upholds the contract, and only receives pointers that it allocated.
 unsafe impl GlobalAlloc for Heap {
     unsafe fn alloc(&self, layout: Layout) -> *mut u8 {
-        // SAFETY: the caller's.
+        // SAFETY: guaranteed by the caller.
         unsafe { self.inner().malloc(layout.size(), layout.align()) }
     }
 
     unsafe fn alloc_zeroed(&self, layout: Layout) -> *mut u8 {
-        // SAFETY: the caller's.
+        // SAFETY: guaranteed by the caller.
         unsafe { self.inner().calloc(layout.size(), layout.align()) }
     }
 
     unsafe fn dealloc(&self, pointer: *mut u8, layout: Layout) {
-        // SAFETY: the caller's.
+        // SAFETY: guaranteed by the caller.
         unsafe { self.inner().free(pointer, layout.size(), layout.align()) }
     }
 
     unsafe fn realloc(&self, pointer: *mut u8, layout: Layout, size: usize) -> *mut u8 {
-        // SAFETY: the caller's.
+        // SAFETY: guaranteed by the caller.
         unsafe { self.inner().realloc(pointer, layout.size(), layout.align(), size) }
     }
 }

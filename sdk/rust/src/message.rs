@@ -15,7 +15,7 @@ use serde::{
 pub struct Reply(Vec<u8>);
 
 impl Reply {
-    /// Bytes that are not JSON. Callers have to know.
+    /// A non-JSON reply. Callers must know its format.
     pub fn raw(bytes: impl Into<Vec<u8>>) -> Self {
         Self(bytes.into())
     }
@@ -29,7 +29,7 @@ impl Reply {
 /// A reply with `value` as JSON; `reply(())` is `null`.
 ///
 /// # Errors
-/// When `value` cannot be JSON, such as a map whose keys are no strings.
+/// If `value` cannot be serialised as JSON, such as a map with non-string keys.
 pub fn reply(value: impl Serialize) -> Result<Reply> {
     serde_json::to_vec(&value).map(Reply).map_err(|error| Error::new(format!("reply: {error}")))
 }
@@ -48,7 +48,7 @@ pub(crate) fn decode<T: DeserializeOwned>(method: &str, args: &[u8]) -> Result<T
     })
 }
 
-/// A method and its arguments, as an enum of serde's.
+/// Presents a method and its arguments to serde as an enum.
 #[derive(Clone, Copy)]
 struct Message<'a> {
     method: &'a str,
@@ -56,7 +56,7 @@ struct Message<'a> {
 }
 
 impl<'a> Message<'a> {
-    /// The arguments, read to their end.
+    /// Parses the arguments, rejecting trailing data.
     fn read<T>(
         self,
         read: impl FnOnce(
@@ -98,7 +98,7 @@ impl<'de> EnumAccess<'de> for Message<'de> {
     }
 }
 
-/// A method without arguments: takes none, by any spelling.
+/// The empty arguments of a method that takes none.
 #[derive(serde::Deserialize)]
 #[serde(deny_unknown_fields)]
 struct NoArgs {}

@@ -2,7 +2,7 @@
 
 use std::panic::PanicHookInfo;
 
-/// The place and the message. The standard library puts them on two lines, but a log or an error shows one.
+/// The location and message on one line. The standard library uses two, but a log or error shows only one.
 pub(crate) fn line_of(panic: &PanicHookInfo<'_>) -> String {
     panic.to_string().replace('\n', " ")
 }

@@ -1,4 +1,4 @@
-//! Placement programs: they decide where the bytes of a capsule lie, and how they are stored.
+//! Placement programs decide where and how a capsule's bytes are stored.
 //!
 //! ```
 //! use althing_sdk::placement::{Decision, Facts};
@@ -32,7 +32,7 @@ use std::{collections::BTreeMap, str::FromStr};
 /// Names and values.
 pub type Labels = BTreeMap<String, String>;
 
-/// All that a placement program knows.
+/// The input of a placement program.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Facts {
     /// The capsule.
@@ -89,16 +89,16 @@ impl Facts {
     }
 }
 
-/// Copies or shards. Each lies on a node of its own.
+/// Copies or shards, each stored on a different node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Scheme {
-    /// So many whole copies.
+    /// This many full copies.
     Replicate(u8),
-    /// Any `data` of the `data + parity` shards give the bytes back.
+    /// Any `data` of the `data + parity` shards are enough to rebuild the bytes.
     Erasure {
         /// Shards that hold a part of the bytes.
         data: u8,
-        /// Further shards. So many nodes may be lost.
+        /// Parity shards. This many nodes may be lost.
         parity: u8,
     },
 }
@@ -150,7 +150,7 @@ pub struct Decision {
     pub require: Vec<(String, String)>,
     /// No node with any of these labels.
     pub avoid: Vec<(String, String)>,
-    /// Only nodes that have this label, each with another value.
+    /// Only nodes that have this label, each with a different value.
     pub spread_by: Option<String>,
     /// If absent, the policy decides.
     pub compression: Option<Compression>,

@@ -1,7 +1,7 @@
-//! Drivers: plugins that measure. They run on one machine, and nothing of them is replicated.
+//! Drivers: plugins that take measurements. They run on one machine and are not replicated.
 //!
-//! A driver is a type that is polled once a cycle. It lives on between two polls, with its fields.
-//! With [`Driver::save`] and [`Driver::restore`], its state also outlasts a reload and a restart of the node.
+//! A driver is a type that is polled once per cycle, and keeps its fields between polls. With [`Driver::save`] and
+//! [`Driver::restore`], its state also survives reloads and node restarts.
 //!
 //! ```
 //! use althing_sdk::{driver, plugin::{Driver, Reading, i2c}};
@@ -32,8 +32,8 @@
 //! assert_eq!(board.poll(&mut Thermometer)[0].value, Some(21.5));
 //! ```
 //!
-//! The crate's type is `cdylib`, and it wants the feature `plugin` of this one. A component imports only
-//! the interfaces that its code uses, and can reach no others.
+//! The crate must be a `cdylib` and enable this SDK's `plugin` feature. A component imports only the interfaces that
+//! its code uses, and cannot access others.
 //!
 //! **When it fails.** A panic ends the driver. Its message goes to the plugin's log, and the driver
 //! starts anew. [`info!`](crate::info!) and the other macros of [`log`](crate::log) write to the same log.
@@ -61,7 +61,7 @@ pub trait Driver: Default {
     fn restore(&mut self, _saved: &str) {}
 }
 
-/// Makes a [`Driver`] the one that this crate exports. Once per crate.
+/// Exports a [`Driver`] from this crate. Use it once per crate.
 #[macro_export]
 macro_rules! driver {
     ($driver:ty) => {
@@ -101,7 +101,7 @@ macro_rules! driver {
     };
 }
 
-/// A call begins, for [`driver!`](crate::driver!).
+/// Sets up a call, for [`driver!`](crate::driver!).
 #[cfg(target_arch = "wasm32")]
 #[doc(hidden)]
 pub fn __enter() {

@@ -1,11 +1,10 @@
 //! Other programs of the realm.
 //!
-//! This program needs the grant for what it calls, whoever signed the instruction: `althing grant
-//! program:THIS OTHER/METHOD`. The other one sees this program as its
-//! [`context::caller`](crate::context::caller).
+//! This program needs a grant for each method it calls, regardless of who signed the instruction: `althing grant
+//! program:THIS OTHER/METHOD`. The callee sees this program as its [`context::caller`](crate::context::caller).
 //!
-//! When a call fails, what the other program wrote and emitted is undone, and the error is returned:
-//! this program may go on. What the call used of the fuel is used.
+//! If a call fails, the callee's writes and events are rolled back and the error is returned, so this program can
+//! continue. Fuel is not refunded.
 
 use crate::{Error, Result, host};
 use serde::{Serialize, de::DeserializeOwned};
@@ -13,13 +12,13 @@ use serde::{Serialize, de::DeserializeOwned};
 /// Runs an instruction of `program`.
 ///
 /// # Errors
-/// What the other program failed with, as `guest-failed`; `denied` without a grant, and in a query or
-/// a migration; `not-found`; `conflict` when it runs already; `exhausted` beyond eight nested calls.
+/// `guest-failed` with the callee's error; `denied` without a grant, or in a query or migration; `not-found`;
+/// `conflict` if the callee is already running; `exhausted` beyond eight nested calls.
 pub fn call(program: &str, method: &str, args: impl AsRef<[u8]>) -> Result<Vec<u8>> {
     host::call_program(program, method, args.as_ref(), false)
 }
 
-/// Asks a query of `program`. Allowed in a query too.
+/// Queries `program`. Also allowed inside a query.
 ///
 /// # Errors
 /// As [`call`].

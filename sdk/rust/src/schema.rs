@@ -1,8 +1,7 @@
-//! JSON against a schema: exactly the keywords that schemas made from types have.
+//! A JSON Schema validator for just the keywords in schemas derived from Rust types.
 //!
-//! A general validator takes two milliseconds to get ready, in each instance, and makes a component
-//! of 2.6 MB; this one takes microseconds. A keyword that it does not know is an error, never passed
-//! over.
+//! A general validator takes two milliseconds to initialise in each instance, and produces a 2.6 MB component. This one
+//! takes microseconds. Unknown keywords are errors, never ignored.
 
 mod fits;
 mod forms;
@@ -20,10 +19,10 @@ use serde_json::Value;
 use std::fmt::Display;
 use words::string;
 
-/// Steps into schema and value together; a value has at most 64 levels.
+/// The recursion limit for schema and value combined. A value has at most 64 levels.
 const DEPTH_MAX: usize = 512;
 
-/// Keywords that say something to people and tools only.
+/// Keywords that do not affect validation.
 const ANNOTATIONS: [&str; 12] = [
     "$schema",
     "$comment",
@@ -59,7 +58,7 @@ const PLAIN: [&str; 16] = [
     "multipleOf",
 ];
 
-/// Why a value does not fit: where, and what is wrong there.
+/// A validation error: its path and reason.
 #[derive(Debug, PartialEq, Eq)]
 struct Misfit {
     path: String,
@@ -73,7 +72,7 @@ impl Misfit {
         Self { path: String::new(), reason: reason.into() }
     }
 
-    /// The same, seen from the value that holds this one.
+    /// Prepends the parent's field or index to the path.
     fn within(mut self, step: impl Display) -> Self {
         let dot = if self.path.is_empty() || self.path.starts_with('[') { "" } else { "." };
         self.path = format!("{step}{dot}{}", self.path);
@@ -99,8 +98,7 @@ pub(crate) fn of<T: JsonSchema>() -> Value {
     schema
 }
 
-/// Gives integers of 32 bits their bounds, as shorter ones have: what is beyond is refused in words that
-/// say where.
+/// Adds bounds to 32-bit integers, as smaller types already have, so that out-of-range errors include the path.
 fn bound_integers(schema: &mut Value) {
     if let Value::Array(schemas) = schema {
         return schemas.iter_mut().for_each(bound_integers);
@@ -120,18 +118,18 @@ fn bound_integers(schema: &mut Value) {
     parts.for_each(|(_, part)| bound_integers(part));
 }
 
-/// Whether `value` fits the schema `root`, or else why not.
+/// Validates `value` against the schema `root`.
 ///
 /// # Errors
-/// Where it does not fit, what is there, and what the schema wants.
+/// A message with the path, the actual value and the schema's requirement.
 pub fn check(root: &Value, value: &Value) -> Result<(), String> {
     Schema { root }.fits(root, value, DEPTH_MAX).map_err(Misfit::into_text)
 }
 
-/// Whether every part of the schema `root` can be checked, or else which cannot.
+/// Checks that this validator supports every part of the schema `root`.
 ///
 /// # Errors
-/// The keyword that is not checked here.
+/// Names the unsupported keyword.
 pub fn check_schema(root: &Value) -> Result<(), String> {
     Schema { root }.is_known(root)
 }

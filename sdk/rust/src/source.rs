@@ -12,15 +12,15 @@ pub trait Methods {
     const SOURCE: &'static str;
 }
 
-/// Has the text of a type: empty for one that [`methods!`](crate::methods) did not make.
+/// Provides a type's source text, which is empty unless [`methods!`](crate::methods) declared it.
 pub struct SourceOf<T>(PhantomData<T>);
 
 impl<T: Methods> SourceOf<T> {
-    /// It hides the constant of [`Unknown`], because Rust looks at a type before its traits.
+    /// Shadows the constant of [`Unknown`], because inherent items take precedence over trait items.
     pub const TEXT: &'static str = T::SOURCE;
 }
 
-/// What [`SourceOf`] has for every type.
+/// The fallback that [`SourceOf`] implements for every type.
 pub trait Unknown {
     /// No text.
     const TEXT: &'static str = "";
@@ -28,7 +28,7 @@ pub trait Unknown {
 
 impl<T> Unknown for SourceOf<T> {}
 
-/// Both texts, with a zero byte between them. `N` is the sum of the lengths, and one.
+/// Joins both texts with a zero byte. `N` is their total length plus one.
 pub const fn both<const N: usize>(calls: &str, queries: &str) -> [u8; N] {
     let mut bytes = [0; N];
     let (first, rest) = bytes.split_at_mut(calls.len());

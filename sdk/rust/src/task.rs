@@ -70,18 +70,18 @@ pub trait Job {
     fn attempt(&self) -> u32;
     /// Paths of capsules.
     fn inputs(&self) -> &[String];
-    /// The result may lie at and below these paths.
+    /// The result may write at and under these paths.
     fn places(&self) -> &[String];
 
     /// Reads one of the inputs. The reader has no buffer.
     fn open(&self, input: &str) -> Result<Box<dyn Read + '_>>;
-    /// Adds a file to the result. `name` lies in the job's folder. With a slash in front, `name` is a path
-    /// within one of the places. Each name can be used once. The writer has no buffer.
+    /// Adds a file to the result. `name` is relative to the job's folder or, with a leading slash, a path within one of
+    /// the places. Each name can be used once. The writer is unbuffered.
     fn create(&self, name: &str) -> Result<Box<dyn Write + '_>>;
     /// Adds a key with a small value to the result. `name` is as for [`create`](Self::create).
     fn put(&self, name: &str, value: &[u8]) -> Result<()>;
 
-    /// Says how far the attempt is. A `total` of 0 is unknown.
+    /// Reports progress. A `total` of 0 means unknown.
     fn progress(&self, done: u64, total: u64, note: &str);
     /// Whether the attempt is over. The task then has one second to return.
     fn is_cancelled(&self) -> bool;
@@ -119,7 +119,7 @@ impl fmt::Display for Failure {
 
 impl std::error::Error for Failure {}
 
-/// A failure of the worker stays as it is. Invalid data is permanent, and any other error is passing.
+/// A failure from the worker is preserved. Invalid data is permanent, and any other error is transient.
 impl From<io::Error> for Failure {
     fn from(error: io::Error) -> Self {
         error.downcast().unwrap_or_else(|error| match error.kind() {
@@ -138,7 +138,7 @@ fn parse<T: Task>(arguments: &str) -> Result<T> {
     serde_json::from_value(value).map_err(|error| refused(&error))
 }
 
-/// Makes a [`Task`] the one that this crate exports. Once per crate.
+/// Exports a [`Task`] from this crate. Use it once per crate.
 #[macro_export]
 macro_rules! task {
     ($task:ty) => {

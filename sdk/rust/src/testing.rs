@@ -1,8 +1,8 @@
 //! To test natively, with `cargo test`: a realm in memory for contracts, and a [`Stage`] for actors.
 //!
-//! The realm keeps the rules that a contract can notice: limits of keys and values, queries that cannot
-//! write, a failed call that leaves nothing behind, programs that call each other. It does not count
-//! fuel or memory, and it grants everything but [`Capsules`].
+//! The realm enforces the rules that a contract can observe: key and value limits, read-only queries, rollback of
+//! failed calls, and calls between programs. It does not meter fuel or memory, and grants everything except
+//! [`Capsules`].
 
 mod capsules;
 mod stage;
@@ -14,14 +14,14 @@ use crate::{Contract, Migrate, log::Level};
 use serde_json::Value;
 use std::{cell::RefCell, collections::BTreeMap};
 
-/// Who calls, and when.
+/// The caller and time of a call.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Context {
-    /// Who signs or asks.
+    /// The key that signs the instruction or makes the query.
     pub author: [u8; 32],
-    /// The program that calls; without one it is the author who does.
+    /// The calling program, or `None` if the author calls directly.
     pub caller: Option<String>,
-    /// Index of the entry; each [`Realm::apply`] moves it on by one.
+    /// The entry index, incremented by each [`Realm::apply`].
     pub index: u64,
     /// The realm's time.
     pub timestamp_us: u64,
@@ -47,12 +47,12 @@ impl Default for Context {
 /// A keyspace.
 pub type Db = BTreeMap<Vec<u8>, Vec<u8>>;
 
-/// A keyspace, and what the calls on it did.
+/// An in-memory realm: a keyspace, and the events and logs of its calls.
 #[derive(Clone, Debug, Default)]
 pub struct Realm {
     /// The keyspace of the program that is tested.
     pub db: Db,
-    /// What the next call sees.
+    /// The context of the next call.
     pub context: Context,
     /// Topics and data of all events so far.
     pub events: Vec<(String, Vec<u8>)>,
@@ -64,11 +64,11 @@ pub struct Realm {
     /// Whether the running call is a part of an instruction or a migration.
     is_entry: bool,
     others: BTreeMap<String, Other>,
-    /// Programs that wait for the one that runs, the outermost first.
+    /// The stack of calling programs, outermost first.
     waiting: Vec<String>,
 }
 
-/// What runs.
+/// The kind of the running call.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 enum Mode {
     #[default]
@@ -93,7 +93,7 @@ thread_local! {
 }
 
 impl Realm {
-    /// An empty one.
+    /// Creates an empty realm.
     pub fn new() -> Self {
         Self::default()
     }
@@ -127,7 +127,7 @@ impl Realm {
         output
     }
 
-    /// Tells the contract that it takes over from `from_version`.
+    /// Runs the contract's migration from `from_version`.
     ///
     /// # Errors
     /// The text of the contract's error. Then nothing but the logs has changed.
@@ -160,7 +160,7 @@ impl Realm {
     /// The keyspace of a program that was registered.
     ///
     /// # Panics
-    /// When it was not.
+    /// If `id` is not registered.
     pub fn db_of(&mut self, id: &str) -> &mut Db {
         match self.others.get_mut(id) {
             Some(other) => &mut other.db,
@@ -168,7 +168,7 @@ impl Realm {
         }
     }
 
-    /// Asks a query with JSON args; the answer is JSON too.
+    /// Runs a query with JSON args, and returns its JSON output.
     ///
     /// # Errors
     /// The text of the contract's error.
@@ -316,7 +316,7 @@ pub(crate) mod host {
         is_query: bool,
     ) -> Result<Vec<u8>> {
         let mode = if is_query { Mode::Query } else { Mode::Apply };
-        // What the callee may change and a failure gives back, and what is the caller's own.
+        // Save the state to restore if the callee fails, and the caller's own state.
         let (run, before, own) = with(|realm| {
             check_call(realm, program, mode)?;
             let before = (realm.others.clone(), realm.events.len(), realm.capsules.holds.clone());

@@ -1,11 +1,11 @@
 //! Transforms: they change a stream of bytes, such as a stored file, on the machine that reads or writes it.
 //!
-//! A transform gets the stream in chunks. It lives from the first chunk to the last, with its fields.
+//! A transform receives the stream in chunks, and keeps its fields from the first chunk to the last.
 //!
 //! ```
 //! use althing_sdk::{Result, transform, transform::{Args, Transform}};
 //!
-//! /// Turns each byte by `by`, which is 13 unless the run says otherwise.
+//! /// Adds `by` to each byte. The default is 13.
 //! struct Turn {
 //!     by: u8,
 //! }
@@ -36,8 +36,8 @@
 //! **When it fails.** An error or a panic ends the run. The text of an error reaches the reader of the
 //! stream, so it should not quote the input. The macros of [`log`](crate::log) write nowhere.
 
-// A function of this module that is not generic says `#[inline]`. Its code would be compiled into the SDK
-// otherwise, and the linker would arrange every contract and actor anew: the same source, another hash.
+// Non-generic functions in this module are `#[inline]`. Otherwise they would be compiled into the SDK and change the
+// link order of every contract and actor, giving the same source a different hash.
 #[cfg(target_arch = "wasm32")]
 #[doc(hidden)]
 pub mod abi;
@@ -56,11 +56,11 @@ pub trait Transform: Sized {
     /// When an argument is missing or wrong.
     fn new(args: &Args) -> Result<Self>;
 
-    /// Takes the next chunk of the input, 64 KiB at most, and adds to the output what is ready. Chunks end
-    /// anywhere: in the middle of a line, or of a letter.
+    /// Processes the next input chunk, at most 64 KiB, and appends any output that is ready. A chunk can end anywhere,
+    /// even in the middle of a line or character.
     ///
     /// # Errors
-    /// When the input is not what this transform reads.
+    /// If the input is invalid.
     fn process(&mut self, input: &[u8], output: &mut Vec<u8>) -> Result<()>;
 
     /// The input has ended. Adds the rest of the output.
@@ -73,7 +73,7 @@ pub trait Transform: Sized {
     }
 }
 
-/// Makes a [`Transform`] the one that this crate exports. Once per crate.
+/// Exports a [`Transform`] from this crate. Use it once per crate.
 #[macro_export]
 macro_rules! transform {
     ($transform:ty) => {

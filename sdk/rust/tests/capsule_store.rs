@@ -89,7 +89,7 @@ fn realm() -> Realm {
 }
 
 #[test]
-fn a_hold_outlasts_the_path_and_counts() {
+fn holds_outlive_the_path_and_are_counted() {
     let mut realm = realm();
     let info = realm.apply::<Files>("hold", &args("/docs/a")).unwrap();
     let id = args(info["id"].as_str().unwrap());
@@ -106,7 +106,7 @@ fn a_hold_outlasts_the_path_and_counts() {
 }
 
 #[test]
-fn reading_needs_grants_and_in_an_instruction_a_name() {
+fn reading_needs_a_grant_and_an_instruction_must_name_the_capsule() {
     let (mut realm, a) = (realm(), args("/docs/a"));
     assert_eq!(realm.query::<Files>("text", &args("/secret")).unwrap_err(), "Denied");
     assert_eq!(realm.query::<Files>("text", &args("/docs/none")).unwrap_err(), "NotFound");

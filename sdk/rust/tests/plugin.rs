@@ -34,7 +34,7 @@ impl Driver for Chip {
 driver!(Chip);
 
 #[test]
-fn a_driver_lives_from_poll_to_poll() {
+fn a_driver_keeps_its_state_between_polls() {
     let (mut board, mut chip) = (FakeBoard::default(), Chip::default());
     let why = |fault: &Fault| Quality::Bad(fault.to_string());
     assert_eq!(board.poll(&mut chip)[0].quality, why(&Fault::NoAnswer));
@@ -48,7 +48,7 @@ fn a_driver_lives_from_poll_to_poll() {
 }
 
 #[test]
-fn registers_go_on_from_where_they_were() {
+fn the_register_address_auto_increments() {
     let mut board = FakeBoard::default();
     board.devices.insert(1, Ok(Registers::new(&[(0xFF, &[7, 8])])));
     let steps = [
@@ -75,7 +75,7 @@ fn the_kernel_has_a_dht22_at_some_pins() {
 }
 
 #[test]
-fn the_rest_of_the_board_does_what_it_is_told() {
+fn the_fake_board_supports_the_other_peripherals() {
     let mut board = FakeBoard { received: b"abc".to_vec(), ..FakeBoard::default() };
     let edges = [gpio::Edge { high: true, at_us: 5 }, gpio::Edge { high: false, at_us: 50 }];
     board.edges.insert(4, edges.to_vec());

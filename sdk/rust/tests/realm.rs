@@ -155,7 +155,7 @@ fn a_call_writes_in_the_keyspace_of_the_callee() {
 }
 
 #[test]
-fn what_fails_is_undone_and_the_rest_stays() {
+fn only_the_failed_call_is_rolled_back() {
     let mut realm = realm();
     let said = realm.apply::<Shop>("try", r#"{"amount":100}"#).unwrap();
     assert_eq!(said, "bank: 100 is too much");
@@ -168,7 +168,7 @@ fn what_fails_is_undone_and_the_rest_stays() {
 }
 
 #[test]
-fn nobody_is_entered_twice() {
+fn reentrant_calls_are_rejected() {
     let mut realm = realm();
     for method in ["greedy", "again"] {
         let args = format!(r#"{{"method":"{method}"}}"#);

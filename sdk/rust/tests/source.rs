@@ -34,7 +34,7 @@ methods! {
 enum Query {}
 
 #[test]
-fn the_text_of_an_enum_has_all_that_its_author_wrote() {
+fn an_enums_source_text_is_complete() {
     let text = SourceOf::<Call>::TEXT;
     for part in ["Five.", "derive(Clone)", "enum Call", "Adds.", "serde(default)", "by: u64"] {
         assert!(text.contains(part), "{part}: {text}");
@@ -49,7 +49,7 @@ fn an_enum_that_was_made_by_hand_has_no_text() {
 }
 
 #[test]
-fn a_zero_byte_lies_between_both_texts() {
+fn a_zero_byte_separates_the_two_texts() {
     const BOTH: [u8; 6] = both("ab", "cde");
     assert_eq!(&BOTH, b"ab\0cde");
 }

@@ -1,4 +1,4 @@
-//! The stage keeps to the order of a realm.
+//! The stage runs actors in the same order as a realm.
 #![allow(clippy::unwrap_used, missing_docs)]
 
 use althing_sdk::{
@@ -24,7 +24,7 @@ data! {
     }
 }
 
-/// Notes what it is told, and tells others. It logs which function runs.
+/// Records messages and sends them to other actors. Logs each function that runs.
 struct Notes;
 
 impl Actor for Notes {
@@ -90,7 +90,7 @@ fn note(text: &str) -> Value {
 }
 
 #[test]
-fn contracts_stand_before_and_behind_what_is_handled() {
+fn contracts_run_before_and_after_handle() {
     let mut stage = stage();
     assert_eq!(stage.send("a", note("x")), Ok(json!({"notes": ["x"], "number": 1})));
     let functions: Vec<_> = stage.logs.iter().map(|(id, line)| format!("{id} {line}")).collect();
@@ -98,7 +98,7 @@ fn contracts_stand_before_and_behind_what_is_handled() {
 }
 
 #[test]
-fn what_is_refused_says_by_whom_and_changes_nothing() {
+fn a_rejection_names_its_source_and_changes_nothing() {
     let mut stage = stage();
     for text in ["1", "2", "3"] {
         stage.send("a", note(text)).unwrap();
@@ -124,7 +124,7 @@ fn what_is_refused_says_by_whom_and_changes_nothing() {
 }
 
 #[test]
-fn what_is_sent_comes_once_it_is_stored_and_what_cannot_is_a_letter() {
+fn messages_are_delivered_after_the_state_is_stored_or_become_dead_letters() {
     let mut stage = stage();
     for text in ["1", "2"] {
         stage.send("b", note(text)).unwrap();
@@ -151,7 +151,7 @@ fn what_is_sent_comes_once_it_is_stored_and_what_cannot_is_a_letter() {
 }
 
 #[test]
-fn a_message_that_leads_to_itself_ends() {
+fn a_message_loop_terminates() {
     let mut stage = stage();
     stage.send("a", json!({"spread": {"text": "x"}})).unwrap();
     assert_eq!((stage.sent.len(), stage.letters.len()), (1025, 1));
@@ -222,13 +222,13 @@ fn actors_that_send_without_end_fail_the_test() {
     let text = panic.downcast_ref::<String>().unwrap();
     assert_eq!(text, "more than 10000 messages follow from this one");
     assert_eq!(stage.sent.len(), 2 * 10_001);
-    // Of two that are sent one is handled meanwhile, until as many wait as may.
+    // Each delivery sends two messages, so the inbox grows until it is full.
     assert_eq!(stage.letters.len(), stage.sent.len() - 10_000 - 1_024);
     assert_eq!(stage.letters[0].reason, "e: 1024 messages wait");
 }
 
 #[test]
-fn json_is_that_of_a_realm() {
+fn json_rules_match_a_realm() {
     let mut stage = Stage::new();
     stage.spawn::<Mirror>("m").unwrap();
     let deep = (0..63).fold(json!(1), |inner, _| json!([inner]));
@@ -252,7 +252,7 @@ fn json_is_that_of_a_realm() {
 }
 
 #[test]
-fn ids_are_those_of_a_realm() {
+fn id_rules_match_a_realm() {
     let mut stage = stage();
     for id in ["", "/a", "a//b", "ä", "a b", &"x".repeat(129)] {
         assert!(stage.spawn::<Notes>(id).unwrap_err().contains("not an actor id"));

@@ -1,11 +1,11 @@
-//! What subscriptions make messages of.
+//! Events that actors receive through subscriptions.
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
-/// An event that a subscription made a message of: `{"event": {...}}`, for which an enum of messages
-/// has a variant `Event(Event)`.
+/// An event delivered by a subscription, as `{"event": {...}}`. To receive it, add a variant `Event(Event)` to the
+/// message enum.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Event {
@@ -15,46 +15,46 @@ pub struct Event {
     pub topic: String,
     /// Index of the entry.
     pub index: u64,
-    /// Its data, when they are JSON.
+    /// The data, if it is JSON.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub data: Option<Value>,
-    /// Its data, when they are another text.
+    /// The data, if it is text but not JSON.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub data_text: Option<String>,
-    /// Its data, when they are no text.
+    /// The data in base64, if it is not text.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub data_base64: Option<String>,
-    /// Whether there are more data than a message holds.
+    /// Whether the data was too large for a message.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub truncated: bool,
 }
 
-/// A key that changed: what an [`Event`] of `sys`, `kv` is about.
+/// A changed key, from an [`Event`] with program `sys` and topic `kv`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Change {
     /// The key, when it is text.
     pub key: Option<String>,
-    /// The key, when it is none.
+    /// The key in base64, if it is not text.
     pub key_base64: Option<String>,
-    /// What became of it.
+    /// The new value.
     pub value: NewValue,
 }
 
-/// What became of a key.
+/// The new value of a changed key.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum NewValue {
-    /// It has a value, which is text.
+    /// A text value.
     Text(String),
-    /// It has a value, which is no text.
+    /// A binary value, in base64.
     Base64(String),
-    /// It has a value, which is longer than a message.
+    /// The value is too large for a message.
     TooLong,
-    /// It is gone.
+    /// The key was deleted.
     Deleted,
 }
 
 impl NewValue {
-    /// The value, if it came, and is text.
+    /// The value, if it was included and is text.
     pub fn text(&self) -> Option<&str> {
         match self {
             Self::Text(text) => Some(text),
@@ -64,12 +64,12 @@ impl NewValue {
 }
 
 impl Event {
-    /// Whether it is about a key.
+    /// Whether this event reports a key change.
     pub fn is_kv(&self) -> bool {
         self.program == "sys" && self.topic == "kv"
     }
 
-    /// The key that changed, if it is about one.
+    /// The key change, if this event reports one.
     pub fn kv(&self) -> Option<Change> {
         let data = self.data.as_ref().filter(|_| self.is_kv())?.as_object()?;
         let text = |name: &str| data.get(name).and_then(Value::as_str).map(str::to_owned);
@@ -93,7 +93,7 @@ mod tests {
     use super::*;
     use serde_json::json;
 
-    /// What a realm sends of a key, read.
+    /// Parses a key event as a realm sends it.
     fn read(data: Value, truncated: bool) -> Option<Change> {
         let mut event = json!({"program": "sys", "topic": "kv", "index": 7, "data": data});
         if truncated {
@@ -103,7 +103,7 @@ mod tests {
     }
 
     #[test]
-    fn what_became_of_a_key_cannot_be_mistaken() {
+    fn each_kind_of_key_change_is_distinguished() {
         for (data, truncated, value) in [
             (json!({"key": "/a", "value": ""}), false, NewValue::Text(String::new())),
             (json!({"key": "/a", "value_base64": "/w=="}), false, NewValue::Base64("/w==".into())),
@@ -122,7 +122,7 @@ mod tests {
     }
 
     #[test]
-    fn only_events_of_keys_are_about_keys() {
+    fn only_kv_events_contain_key_changes() {
         for (program, topic) in [("sys", "programs"), ("book", "kv")] {
             let data = json!({"key": "/a", "value": "x"});
             let event = json!({"program": program, "topic": topic, "index": 7, "data": data});

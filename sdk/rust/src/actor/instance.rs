@@ -1,4 +1,4 @@
-//! The exports of an actor: texts in, texts out.
+//! An actor's exports, which take and return JSON strings.
 
 use super::{Actor, MigrateState};
 use crate::{
@@ -9,21 +9,20 @@ use schemars::JsonSchema;
 use serde::{Serialize, de::DeserializeOwned};
 use std::cell::OnceCell;
 
-/// One instance of the component: what it was prepared with, and what it has read. The functions that it
-/// answers in a row get the same texts.
+/// One component instance, with its prepared schemas and cached inputs. Consecutive calls receive the same JSON.
 #[doc(hidden)]
 pub struct Instance<A: Actor> {
     message: Reader<A::Message>,
     state: Reader<A::State>,
 }
 
-/// What reads texts of a type.
+/// Parses and validates JSON as `T`.
 struct Reader<T> {
     plan: OnceCell<Plan>,
     last: Option<Read<T>>,
 }
 
-/// A text, and the value that it is.
+/// A JSON text and its parsed value.
 struct Read<T> {
     text: String,
     value: Result<T, String>,
@@ -42,8 +41,8 @@ impl<T> Default for Reader<T> {
 }
 
 impl<A: Actor> Instance<A> {
-    /// Makes the schemas. `althing build` keeps the instance in which it has run, and each call starts
-    /// with a copy of that one: to make them takes longer than all else that a small message needs.
+    /// Builds the schemas, which takes longer than handling a small message. `althing build` snapshots the instance
+    /// afterwards, and each call starts from that snapshot.
     pub fn prepare(&self) -> Result<(), String> {
         for (what, plan) in [("message", self.message.plan()), ("state", self.state.plan())] {
             schema::check_schema(plan.schema()).map_err(|reason| format!("{what}: {reason}"))?;
@@ -53,7 +52,7 @@ impl<A: Actor> Instance<A> {
 
     /// The export `init`.
     pub fn init(&self) -> Result<String, String> {
-        // Known before the first message, wherever this was built.
+        // Report schema errors before the first message, however this was built.
         self.prepare()?;
         text(&A::init())
     }
@@ -63,7 +62,7 @@ impl<A: Actor> Instance<A> {
         let message = self.message.read(message).as_ref()?;
         match self.state.read(state) {
             Ok(state) => A::message_contract(message, state).map_err(Error::into_text),
-            // The state contract, which is asked next, says why.
+            // The state contract runs next and reports the error.
             Err(_) => Ok(()),
         }
     }

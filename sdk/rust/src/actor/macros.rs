@@ -1,10 +1,10 @@
-//! What authors say: [`data!`](crate::data) and [`actor!`](crate::actor).
+//! The macros [`data!`](crate::data) and [`actor!`](crate::actor).
 
-/// Makes structs and enums data of an actor: its messages, its state, and what is in them.
+/// Declares the structs and enums for an actor's messages and state, including nested types.
 ///
-/// They derive `Clone`, `Debug`, `PartialEq`, and what makes JSON of them, and a schema. An unknown
-/// field is refused. An enum's variants are named in `snake_case`: `Add { by: u32 }` is
-/// `{"add": {"by": 1}}`. Attributes of serde and schemars work on types, variants and fields.
+/// They derive `Clone`, `Debug`, `PartialEq`, JSON serialisation and a schema. Unknown fields are rejected. Enum
+/// variants are named in `snake_case`: `Add { by: u32 }` is `{"add": {"by": 1}}`. serde and schemars attributes work on
+/// types, variants and fields.
 #[macro_export]
 macro_rules! data {
     ($($(#[$meta:meta])* $vis:vis $kind:ident $name:ident $body:tt)*) => {
@@ -35,7 +35,7 @@ macro_rules! __data {
     };
 }
 
-/// Makes an [`Actor`] the one that this crate exports. Once per crate, whose type is `cdylib`.
+/// Exports an [`Actor`] from this crate. Use it once, in a `cdylib` crate.
 ///
 /// `actor!(Mine, migrate)` exports its [`MigrateState`] as well.
 #[macro_export]

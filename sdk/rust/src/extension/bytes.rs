@@ -1,4 +1,4 @@
-//! Bytes of any size, through payloads and replies of a limited size.
+//! Transfers data of any size through size-limited payloads and replies.
 
 use super::{Client, Entry, Operation, ops};
 use crate::{Error, Kind, Result};
@@ -6,11 +6,11 @@ use data_encoding::BASE64;
 use serde::Serialize;
 use std::fmt::Display;
 
-/// A node reads no larger piece. Larger pieces of an upload would only cost memory.
+/// The node's maximum read size. Larger upload pieces would only waste memory.
 pub(super) const PIECE_BYTES_MAX: usize = 1 << 20;
 /// Room in a reply for the other fields of a piece.
 const PIECE_FRAME_BYTES: usize = 256;
-/// Bytes for OCR, and mails, are sent for this path.
+/// The upload path for OCR input and mails.
 pub(super) const SCRATCH: &str = "/.althing/scratch";
 
 /// An operation that takes bytes inside its input, or as an upload.
@@ -63,7 +63,7 @@ impl TakesBytes for ops::ParseMail {
 }
 
 impl Client {
-    /// Calls an operation with `data`. If `data` does not fit into the payload, it goes ahead as an upload.
+    /// Calls an operation with `data`, uploading it first if it does not fit in the payload.
     pub fn send_with<O: TakesBytes>(&self, mut input: O, data: &[u8]) -> Result<O::Output> {
         *input.fields().0 = Some(String::new());
         let (inline, upload) = match data.len() <= self.room_in(&input)? {
@@ -146,7 +146,7 @@ impl Client {
         // Without any room, the host's error names the limit.
         let room = self.room_in(&append)?.clamp(1, PIECE_BYTES_MAX);
         append.offset = 0;
-        // An empty upload must begin, too.
+        // Empty data still needs one request to create the upload.
         for piece in data.chunks(room).chain(data.is_empty().then_some(data)) {
             append.data_base64 = BASE64.encode(piece);
             append.offset = self.send(&append)?.offset;

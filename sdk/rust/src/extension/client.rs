@@ -1,4 +1,4 @@
-//! One call of an operation: JSON in, JSON out, and the wait for a used-up rate.
+//! Calls operations with JSON input and output, and waits when rate-limited.
 
 use super::Config;
 use crate::{Error, Kind, Result};
@@ -57,12 +57,12 @@ pub struct Client {
 }
 
 impl Client {
-    /// A client of a host of your own. An extension gets its client as an argument.
+    /// Creates a client for a custom host. An extension receives its client as an argument.
     pub fn new(host: impl Host + 'static, config: Config) -> Self {
         Self { host: Rc::new(host), config }
     }
 
-    /// Makes this the client of the functions that take none.
+    /// Makes this the default client for functions without a client parameter.
     pub(super) fn into_current(self) -> Self {
         CURRENT.set(Some(self.clone()));
         self
@@ -91,8 +91,8 @@ impl Client {
 
     /// Calls any operation. `althing ops list` shows all.
     ///
-    /// If the answer is `exhausted` with `retry_after_ms`, the client waits and calls again. If the waits
-    /// of one call would pass half of `wall_ms_max`, the client returns the error.
+    /// On `exhausted` with `retry_after_ms`, the client waits and retries. It returns the error if the call's total
+    /// wait would exceed half of `wall_ms_max`.
     pub fn call<I, O>(&self, method: &str, input: &I) -> Result<O>
     where
         I: Serialize + ?Sized,

@@ -3,7 +3,7 @@
 use serde::Deserialize;
 use std::collections::BTreeMap;
 
-/// The facts that an instance starts with. A change of them starts a new instance.
+/// An instance's configuration. Changing it starts a new instance.
 #[derive(Clone, Debug, Default, Deserialize)]
 pub struct Config {
     /// The name of the extension.
@@ -26,9 +26,9 @@ pub struct Limits {
     pub calls_per_minute: u32,
     /// Linear memory.
     pub memory_bytes_max: u32,
-    /// Time on the processor for one call of an export.
+    /// CPU time per call of an export.
     pub cpu_ms_max: u32,
-    /// Time on the clock for one call of an export, with all waiting.
+    /// Wall-clock time per call of an export, including waits.
     pub wall_ms_max: u32,
     /// The input of an operation.
     pub payload_bytes_max: u32,

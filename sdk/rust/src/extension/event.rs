@@ -5,7 +5,7 @@ use crate::Result;
 use serde::Deserialize;
 use uuid::Uuid;
 
-/// News from the realm.
+/// An event from the realm.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Event {
     /// Another writer has changed an entry.
@@ -45,7 +45,7 @@ pub struct Change {
     pub sidecar: Option<String>,
 }
 
-// JSON has no number that differs from itself.
+// JSON has no NaN.
 impl Eq for Published {}
 
 /// The kind of a change. A move is `Deleted` and then `Written`, with one UUID.
@@ -68,9 +68,9 @@ pub enum ChangeKind {
 /// The state of the work on an event.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Progress {
-    /// The next event may come.
+    /// The event is handled.
     Done,
-    /// The host brings the same event again, with fresh limits of time.
+    /// The host delivers the same event again, with fresh time limits.
     More,
 }
 

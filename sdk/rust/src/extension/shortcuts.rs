@@ -10,7 +10,7 @@ use uuid::Uuid;
 /// A new entry without content. [`ops::CreateEntry`] has the other fields.
 #[derive(Clone, Copy, Debug)]
 pub struct CreateEntryInput<'a> {
-    /// The name for people.
+    /// The display name.
     pub name: &'a str,
     /// The path. If the path is taken, it gets a number: `scan-2.pdf`.
     pub path: &'a str,
@@ -26,7 +26,7 @@ pub struct OcrOptions {
 }
 
 impl Client {
-    /// Makes an entry, and gives its UUID.
+    /// Creates an entry and returns its UUID.
     pub fn create_entry(&self, input: CreateEntryInput<'_>) -> Result<Uuid> {
         let input = ops::CreateEntry {
             name: Some(input.name.into()),
@@ -94,13 +94,13 @@ impl Client {
 
     /// A model's answer to `prompt` about `text`, as JSON. The text may leave the machine.
     ///
-    /// Nobody has checked the answer. [`ops::ClassifyText`] takes a schema, and its output names the model.
+    /// The answer is not validated. [`ops::ClassifyText`] takes a schema, and its output names the model.
     pub fn classify_text(&self, text: &str, prompt: &str) -> Result<Value> {
         let (text, prompt) = (text.to_owned(), Some(prompt.to_owned()));
         Ok(self.send(&ops::ClassifyText { text, prompt, ..Default::default() })?.result)
     }
 
-    /// The one of `labels` that fits `text` best. The realm's own model decides, so the text stays at home.
+    /// Returns the label that best fits `text`. Uses the realm's own model, so the text never leaves the realm.
     pub fn label_text(&self, text: &str, labels: &[&str]) -> Result<String> {
         let labels = Some(labels.iter().map(|label| (*label).to_owned()).collect());
         let answer =
@@ -113,13 +113,13 @@ impl Client {
         Ok(self.send(&ops::GenerateEmbedding { text: text.into() })?.embedding)
     }
 
-    /// Sends GET. The node adds the secret of the `credential`. A status like 404 is no error.
+    /// Sends a GET request. The node adds the `credential`'s secret. A status like 404 is not an error.
     pub fn http_get(&self, url: &str, credential: Option<&str>) -> Result<ops::HttpAnswer> {
         let credential = credential.map(str::to_owned);
         self.send(&ops::HttpQuery { url: url.into(), credential, ..Default::default() })
     }
 
-    /// Publishes an event, and gives the index of its log entry.
+    /// Publishes an event and returns the index of its log entry.
     pub fn publish(&self, topic: &str, payload: &impl Serialize) -> Result<u64> {
         let payload = Some(serde_json::to_value(payload)?);
         Ok(self.send(&ops::Publish { topic: topic.into(), payload })?.index)

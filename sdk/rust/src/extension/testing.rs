@@ -1,4 +1,4 @@
-//! A host for `cargo test`: a tree in memory, denials, and answers that the test gives.
+//! A mock host for `cargo test`, with an in-memory tree, simulated denials and stubbed responses.
 //!
 //! The mock runs the operations on entries, capsules and keys but compare-and-swap, and it notes published events. All other
 //! operations need an [`answer`](MockHost::answer). The mock enforces
@@ -81,7 +81,7 @@ impl MockHost {
         self
     }
 
-    /// Adds a path of the manifest's `events`. Without any, the extension hears the whole tree.
+    /// Adds a path, as in the manifest's `events`. By default, the extension receives events for the whole tree.
     pub fn hearing(self, path: &str) -> Self {
         self.state.borrow_mut().heard.push(tree::folder(path));
         self
@@ -96,7 +96,7 @@ impl MockHost {
         Client::new(caller, self.config.clone()).into_current()
     }
 
-    /// A person's client. No denial holds for it, and its changes become events.
+    /// The owner's client. Denials do not apply to it, and its changes produce events.
     pub fn owner(&self) -> Client {
         Client::new(Caller { state: Rc::clone(&self.state), extension: None }, Config::default())
     }
@@ -108,7 +108,7 @@ impl MockHost {
         Ok(extension)
     }
 
-    /// Adds an event behind the waiting ones.
+    /// Appends an event to the queue.
     pub fn emit(&self, event: Event) {
         self.state.borrow_mut().events.push_back(event);
     }
@@ -130,7 +130,7 @@ impl MockHost {
         )))
     }
 
-    /// Denies an operation to the extension. A pattern that ends with `*` stands for all names that begin so.
+    /// Denies an operation to the extension. A pattern that ends with `*` matches by prefix.
     pub fn deny(&self, pattern: &str) {
         self.state.borrow_mut().denied.insert(pattern.into());
     }
@@ -230,7 +230,7 @@ impl Host for Caller {
         })
     }
 
-    /// The mock has no rate, so no client waits.
+    /// The mock has no rate limit, so clients never wait.
     fn sleep(&self, _: Duration) {}
 
     fn now_us(&self) -> u64 {

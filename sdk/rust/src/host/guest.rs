@@ -120,8 +120,7 @@ pub(crate) fn emit(topic: &str, data: &[u8]) -> Result<()> {
 }
 
 thread_local! {
-    /// Where lines go. Set by the export that runs, so that a component imports what its own world has,
-    /// and nothing of the other.
+    /// The log sink. The running export sets it, so that a component imports only from its own world.
     static LOG: Cell<fn(Level, &str)> = const { Cell::new(|_, _| {}) };
 }
 
@@ -129,7 +128,7 @@ pub(crate) fn log(level: Level, text: &str) {
     LOG.get()(level, text);
 }
 
-/// A call of a contract begins.
+/// Sets up logging for a contract call.
 pub(crate) fn enter_contract() {
     LOG.set(|level, text| {
         let level = match level {
@@ -143,8 +142,8 @@ pub(crate) fn enter_contract() {
     report_panics();
 }
 
-/// A call of an actor begins. Its world has no levels, so they stand in front of the line: the node takes
-/// them off again.
+/// Sets up logging for an actor call. The actor world has no log levels, so the level is sent as a prefix, which the
+/// node strips.
 pub(crate) fn enter_actor() {
     LOG.set(|level, text| match level {
         Level::Debug => log_line(&format!("debug: {text}")),
@@ -156,7 +155,7 @@ pub(crate) fn enter_actor() {
     std::panic::set_hook(Box::new(|panic| log_line(&panics::line_of(panic))));
 }
 
-/// A line of an actor.
+/// Logs a line from an actor.
 pub(crate) fn log_line(text: &str) {
     actor_host::log(text);
 }
@@ -165,36 +164,36 @@ pub(crate) fn send(actor: &str, message: &str) {
     actor_host::send(actor, message);
 }
 
-/// A panic ends the guest without a word otherwise.
+/// Without this hook, a panic ends the guest with no message.
 fn report_panics() {
     std::panic::set_hook(Box::new(|panic| log(Level::Error, &panics::line_of(panic))));
 }
 
-/// The host gives 32 bytes where the world says so.
+/// The host returns exactly 32 bytes wherever the world specifies that.
 fn bytes32(bytes: &[u8]) -> [u8; 32] {
     let mut array = [0; 32];
     array.copy_from_slice(bytes);
     array
 }
 
-/// A poll of a driver begins.
+/// Sets up logging for a driver poll.
 #[cfg(feature = "plugin")]
 pub(crate) fn enter_plugin() {
     use crate::bindings::plugin::althing::driver::log;
     LOG.set(log::log);
-    // The node says why a driver ended by its last line, if that is a warning: what the runtimes of other
-    // languages write to stderr.
+    // The node reports a driver's last line as the reason it stopped, if that line is a warning. Other languages'
+    // stderr output has the same level.
     std::panic::set_hook(Box::new(|panic| log::log(Level::Warn, &panics::line_of(panic))));
 }
 
-/// An instance of an extension begins.
+/// Sets up logging for an extension instance.
 #[cfg(feature = "extension")]
 pub(crate) fn enter_extension() {
     LOG.set(crate::bindings::extension::althing::extension::host::log);
     report_panics();
 }
 
-/// An attempt of a task begins. The log of a job has no levels.
+/// Sets up logging for a task attempt. Job logs have no levels.
 #[cfg(feature = "task")]
 pub(crate) fn enter_task() {
     LOG.set(|_, text| text.lines().for_each(crate::bindings::task::althing::task::host::log));

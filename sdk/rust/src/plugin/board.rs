@@ -1,5 +1,5 @@
-//! The interfaces of `wit/driver/board.wit`, which has their limits. A guest asks the host, and a native
-//! test the board that it made.
+//! The interfaces of `wit/driver/board.wit`, which documents their limits. They call the host in a guest, and the fake
+//! board in a native test.
 
 #[cfg(target_arch = "wasm32")]
 use crate::bindings::plugin::althing::driver as host;
@@ -14,30 +14,30 @@ type Result<T> = std::result::Result<T, Fault>;
 pub mod i2c {
     use super::{Result, host};
 
-    /// A step of a conversation with a device.
+    /// One step of an I²C transaction.
     #[derive(Clone, Debug, PartialEq, Eq)]
     pub enum Step {
         /// Sends these bytes.
         Write(Vec<u8>),
-        /// Receives so many bytes.
+        /// Reads this many bytes.
         Read(u32),
-        /// Waits so many microseconds, at most a second. The host keeps the bus meanwhile.
+        /// Waits this many microseconds, at most one second. The host holds the bus meanwhile.
         Delay(u32),
     }
 
-    /// Does all steps with the device at the 7-bit `address`: the bytes that were read, in a row. No
-    /// other plugin uses the bus between two steps.
+    /// Runs the steps on the device at the 7-bit `address`, and returns all bytes read. No other plugin uses the bus
+    /// between steps.
     ///
     /// # Errors
-    /// Those of the bus.
+    /// Any bus fault.
     pub fn run(address: u8, steps: &[Step]) -> Result<Vec<u8>> {
         host::i2c::run(address, steps)
     }
 
-    /// Sends `data`, and receives `count` bytes: what a device has from a register on.
+    /// Writes `data`, then reads `count` bytes. Typically used to read consecutive registers.
     ///
     /// # Errors
-    /// Those of the bus.
+    /// Any bus fault.
     pub fn write_read(address: u8, data: &[u8], count: u32) -> Result<Vec<u8>> {
         run(address, &[Step::Write(data.to_vec()), Step::Read(count)])
     }
@@ -47,10 +47,10 @@ pub mod i2c {
 pub mod spi {
     use super::{Result, host};
 
-    /// Sends `data`, and returns the bytes that came in meanwhile: as many.
+    /// Sends `data`, and returns the same number of bytes received during the transfer.
     ///
     /// # Errors
-    /// Those of the bus.
+    /// Any bus fault.
     pub fn transfer(data: &[u8]) -> Result<Vec<u8>> {
         host::spi::transfer(data)
     }
@@ -60,18 +60,18 @@ pub mod spi {
 pub mod uart {
     use super::{Result, host};
 
-    /// What has arrived, at most `count_max` bytes. Empty when nothing has.
+    /// Returns up to `count_max` received bytes, or nothing if none have arrived.
     ///
     /// # Errors
-    /// Those of the line.
+    /// Any serial line fault.
     pub fn read(count_max: u32) -> Result<Vec<u8>> {
         host::uart::read(count_max)
     }
 
-    /// Sends `data`, and returns how many bytes of it were taken.
+    /// Sends `data` and returns the number of bytes written.
     ///
     /// # Errors
-    /// Those of the line.
+    /// Any serial line fault.
     pub fn write(data: &[u8]) -> Result<u32> {
         host::uart::write(data)
     }
@@ -79,7 +79,7 @@ pub mod uart {
     /// Sets the speed of the line, in bits a second.
     ///
     /// # Errors
-    /// Those of the line.
+    /// Any serial line fault.
     pub fn set_baud(rate: u32) -> Result<()> {
         host::uart::set_baud(rate)
     }
@@ -144,7 +144,7 @@ pub mod gpio {
     /// Switches the line `frequency_hz` times a second, high for `duty` of the time: 0 to 1.
     ///
     /// # Errors
-    /// When there is no such line, or no such rhythm.
+    /// If the line does not exist, or the frequency or duty cycle is invalid.
     pub fn pwm(pin: u8, frequency_hz: u32, duty: f64) -> Result<()> {
         host::gpio::pwm(pin, frequency_hz, duty)
     }
@@ -165,7 +165,7 @@ pub mod leds {
     /// Sets every LED.
     ///
     /// # Errors
-    /// Those of the board.
+    /// Any board fault.
     pub fn all(colour: Colour) -> Result<()> {
         host::leds::all(colour)
     }
@@ -178,16 +178,16 @@ pub mod system {
     /// Memory of the machine.
     #[derive(Clone, Copy, Debug, PartialEq, Eq)]
     pub struct MemoryUse {
-        /// All of it.
+        /// Total memory.
         pub total_bytes: u64,
-        /// What programs could still get.
+        /// Memory available to programs.
         pub available_bytes: u64,
     }
 
     /// In degrees Celsius.
     ///
     /// # Errors
-    /// When the machine does not tell.
+    /// If the machine does not report it.
     pub fn cpu_temperature() -> Result<f64> {
         host::system::cpu_temperature()
     }
@@ -195,7 +195,7 @@ pub mod system {
     /// Processes that ran or waited to run, on average over the last minute.
     ///
     /// # Errors
-    /// When the machine does not tell.
+    /// If the machine does not report it.
     pub fn load() -> Result<f64> {
         host::system::load()
     }
@@ -203,7 +203,7 @@ pub mod system {
     /// The machine's memory.
     ///
     /// # Errors
-    /// When the machine does not tell.
+    /// If the machine does not report it.
     pub fn memory() -> Result<MemoryUse> {
         host::system::memory()
     }
@@ -211,7 +211,7 @@ pub mod system {
     /// Seconds since the machine started.
     ///
     /// # Errors
-    /// When the machine does not tell.
+    /// If the machine does not report it.
     pub fn uptime() -> Result<u64> {
         host::system::uptime()
     }
@@ -224,7 +224,7 @@ pub mod buzzer {
     /// Sounds for `duration_ms`, at most ten seconds, and returns at once.
     ///
     /// # Errors
-    /// When there is no buzzer, or no such sound.
+    /// If there is no buzzer, or the frequency or duration is invalid.
     pub fn beep(frequency_hz: u32, duration_ms: u32) -> Result<()> {
         host::buzzer::beep(frequency_hz, duration_ms)
     }
@@ -234,16 +234,16 @@ pub mod buzzer {
 pub mod fan {
     use super::{Result, host};
 
-    /// From 0, off, to 1.
+    /// Sets the speed, from 0 (off) to 1.
     ///
     /// # Errors
-    /// When there is no fan, or no such speed.
+    /// If there is no fan, or the speed is out of range.
     pub fn set(speed: f64) -> Result<()> {
         host::fan::set(speed)
     }
 }
 
-/// What the other plugins of this machine measured last.
+/// The latest readings of this machine's other plugins.
 pub mod sensors {
     use super::{Measured, host};
 

@@ -1,4 +1,4 @@
-//! A board for native tests. Everything on it can be set, and what a driver did to it can be looked at.
+//! A fake board for native tests. Set its inputs, then inspect what a driver did.
 
 use crate::{
     log::Level,
@@ -16,11 +16,11 @@ const LED_COUNT: usize = 8;
 
 /// A device with registers. Those that were never set are zero.
 ///
-/// The first byte of a write names a register, and the others set it and those that follow. A read goes
-/// on from there.
+/// The first byte of a write selects a register, and the remaining bytes set consecutive registers. A read continues
+/// from there.
 #[derive(Clone, Debug)]
 pub struct Registers {
-    /// All of them.
+    /// The register values.
     pub values: [u8; 256],
     /// Every write that set something.
     pub writes: Vec<Vec<u8>>,
@@ -28,7 +28,7 @@ pub struct Registers {
 }
 
 impl Registers {
-    /// A device with these values, each from a register on.
+    /// Creates a device from pairs of a start register and consecutive values.
     pub fn new(values: &[(u8, &[u8])]) -> Self {
         let mut device = Self { values: [0; 256], writes: Vec::new(), next: 0 };
         for (register, data) in values {
@@ -61,12 +61,12 @@ impl Registers {
     }
 }
 
-/// A board. What it does not have fails as on a machine.
+/// A fake board. Missing hardware fails as it would on a real machine.
 #[derive(Clone, Debug, Default)]
 pub struct FakeBoard {
     /// Devices on the I²C bus by address, or how they fail.
     pub devices: BTreeMap<u8, Result<Registers, Fault>>,
-    /// Sum of the delays on the I²C bus. Nobody waits here.
+    /// The total delay requested on the I²C bus. The fake does not sleep.
     pub waited_us: u64,
     /// What was sent to the device on the SPI bus. It answers zeros.
     pub spi: Vec<Vec<u8>>,
@@ -80,19 +80,19 @@ pub struct FakeBoard {
     pub pins: BTreeMap<u8, bool>,
     /// The changes that each line will show.
     pub edges: BTreeMap<u8, Vec<Edge>>,
-    /// What `gpio::dht22` gives, by pin. The kernel has no driver for other pins.
+    /// The results of `gpio::dht22`, by pin. Other pins have no kernel driver.
     pub dht22s: BTreeMap<u8, Result<Climate, Fault>>,
-    /// Frequency and duty of the lines that are switched.
+    /// The frequency and duty cycle of each PWM line.
     pub pwm: BTreeMap<u8, (u32, f64)>,
     /// What the row of LEDs shows.
     pub leds: [Colour; LED_COUNT],
-    /// The temperature of the processor, if the machine tells it.
+    /// The CPU temperature, if available.
     pub cpu_temperature: Option<f64>,
-    /// The load, if the machine tells it.
+    /// The load average, if available.
     pub load: Option<f64>,
-    /// The memory, if the machine tells it.
+    /// Memory usage, if available.
     pub memory: Option<MemoryUse>,
-    /// Seconds since the machine started, if it tells them.
+    /// Uptime in seconds, if available.
     pub uptime: Option<u64>,
     /// Frequency and duration of each sound.
     pub beeps: Vec<(u32, u32)>,
@@ -131,7 +131,7 @@ pub(crate) fn log(level: Level, text: &str) -> bool {
     })
 }
 
-/// What a guest gets from its host, by the same names.
+/// Fakes of the host's imports, with the same names.
 pub(crate) mod host {
     use super::{CURRENT, Climate, Edge, FakeBoard, Fault, Measured, MemoryUse, Step};
 

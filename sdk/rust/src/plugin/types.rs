@@ -1,14 +1,14 @@
-//! What plugins and the host tell each other: the types of `wit/driver/types.wit`, by the same names and
-//! in the same order, because the bindings make and read them.
+//! The types that plugins exchange with the host. Names and order must match `wit/driver/types.wit`, because the
+//! bindings use them directly.
 
 use std::fmt;
 
 /// How far a value can be trusted.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Quality {
-    /// It can be.
+    /// The value is reliable.
     Good,
-    /// The value may be off, for this reason: a sensor that still warms up.
+    /// The value may be inaccurate for the given reason, such as a sensor warming up.
     Uncertain(String),
     /// There is no value, for this reason: a sensor that did not answer.
     Bad(String),
@@ -40,7 +40,7 @@ impl Reading {
         Self::of(name, Some(value), unit, Quality::Uncertain(reason.to_string()))
     }
 
-    /// No value, for this reason: words, or a [`Fault`].
+    /// A failed reading. The reason can be text or a [`Fault`].
     pub fn bad(name: &str, unit: &str, reason: impl fmt::Display) -> Self {
         Self::of(name, None, unit, Quality::Bad(reason.to_string()))
     }
@@ -65,7 +65,7 @@ pub struct Measured {
     pub stale: bool,
 }
 
-/// Why a bus did not do what it was asked. Its text is for people.
+/// Why a bus operation failed. The text is for display.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Fault {
     /// Nothing answers at this address.
@@ -74,11 +74,11 @@ pub enum Fault {
     Stuck,
     /// The board has no such bus, pin or LED.
     Absent(String),
-    /// The request cannot be right.
+    /// The request is invalid.
     Invalid(String),
     /// The plugin's world does not have this interface.
     Denied(String),
-    /// Anything else the system said, or a device that answers nonsense.
+    /// Any other system error, or an invalid response from a device.
     Broken(String),
 }
 

@@ -1,4 +1,4 @@
-//! A value against a schema, keyword by keyword.
+//! Validates a value against a schema, keyword by keyword.
 
 use super::{
     ANNOTATIONS, Fit, Misfit, PLAIN, Schema,
@@ -98,7 +98,7 @@ impl Schema<'_> {
                 "properties" | "patternProperties" | "additionalProperties",
                 Value::Object(fields),
             ) => self.fits_fields(keywords, keyword, rule, fields, depth),
-            // What says nothing about values of this kind.
+            // Keywords that do not apply to this type of value.
             (
                 "pattern"
                 | "items"
@@ -115,7 +115,7 @@ impl Schema<'_> {
         }
     }
 
-    /// How many of the forms `value` fits; it is an error when it is none.
+    /// Counts the alternatives that `value` matches. Fails if there are none.
     fn fits_any(self, forms: &Value, value: &Value, depth: usize) -> Fit<usize> {
         let mut fitting = 0;
         let mut likely = Vec::new();
@@ -126,7 +126,7 @@ impl Schema<'_> {
             }
         }
         match (fitting, likely.pop()) {
-            // It is clear which one was meant, so what is wrong with it is what helps.
+            // Only one alternative is plausible, so report its error.
             (0, Some(misfit)) if likely.is_empty() => Err(misfit),
             (0, _) => {
                 let names = items(forms).iter().filter_map(name_of);

@@ -1,4 +1,4 @@
-//! Which of some forms a value is meant to have.
+//! Guesses which of a schema's alternatives a value was meant to match.
 
 use super::{
     rules::has_type,
@@ -6,8 +6,7 @@ use super::{
 };
 use serde_json::Value;
 
-/// Whether nothing at the top of `form` says that `value` is of another one: a field that is not
-/// there, another tag.
+/// Returns false if the top level of `form` rules out `value`, by a missing field or a different tag.
 pub(super) fn may_be_meant(form: &Value, value: &Value) -> bool {
     let Value::Object(keywords) = form else { return true };
     let says = |keyword: &str, fits: fn(&Value, &Value) -> bool| {
@@ -29,7 +28,7 @@ pub(super) fn may_be_meant(form: &Value, value: &Value) -> bool {
         && says("properties", tags)
 }
 
-/// What people call a form: its tag, its only field, its value.
+/// A display name for an alternative: its tag, its only field, or its value.
 pub(super) fn name_of(form: &Value) -> Option<String> {
     if let Some(one) = form.get("const") {
         return Some(one.to_string());

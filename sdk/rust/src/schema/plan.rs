@@ -1,7 +1,7 @@
-//! A first look at a text, without making a value of it: most of what fits is known to fit after it.
+//! A streaming fast path that accepts most valid JSON without building a value.
 //!
-//! What cannot be told on the way, such as which of some forms a value has, is read into a value there
-//! and checked in full. Why something does not fit is not for this look to say.
+//! Parts that cannot be checked while streaming, such as alternatives, are parsed into a value and checked in full.
+//! This pass does not explain failures.
 
 use super::{
     ANNOTATIONS, DEPTH_MAX, Schema,
@@ -14,22 +14,22 @@ use serde::de::{
 use serde_json::{Map, Number, Value};
 use std::{cmp::Ordering, collections::BTreeMap, fmt};
 
-/// A schema, ready to be looked through.
+/// A schema compiled for the fast path.
 #[derive(Debug)]
 pub(crate) struct Plan {
     schema: Value,
-    /// Its parts, the whole of it first. They refer to each other by their places.
+    /// The subschemas, root first. They refer to each other by index.
     nodes: Vec<Node>,
 }
 
-/// What is demanded of a value.
+/// The constraints on a value.
 #[derive(Debug)]
 enum Node {
-    /// Nothing.
+    /// No constraints.
     Any,
-    /// What can be told one after the other.
+    /// Constraints that can be checked while streaming.
     Plain(Box<Plain>),
-    /// What only the full check can tell.
+    /// Constraints that need the full validator.
     Full(Value),
 }
 
@@ -43,7 +43,7 @@ struct Plain {
     object: Size,
     item: Option<usize>,
     named: BTreeMap<String, Field>,
-    /// The bits of all fields that must be there.
+    /// A bit mask of the required fields.
     required: u64,
     other: Other,
 }
@@ -56,7 +56,7 @@ const STRING: u8 = 16;
 const ARRAY: u8 = 32;
 const OBJECT: u8 = 64;
 
-/// Whether a number is within, by how it compares with the limit.
+/// Whether a number is in bounds, given how it compares with the limit.
 type Bound = fn(Ordering) -> bool;
 
 #[derive(Debug, Default)]
@@ -71,15 +71,15 @@ impl Size {
     }
 }
 
-/// A field with a name.
+/// A field declared in the schema.
 #[derive(Clone, Copy, Debug)]
 struct Field {
     node: usize,
-    /// Of a field that must be there; else none.
+    /// The field's bit if it is required, otherwise 0.
     bit: u64,
 }
 
-/// What a field without a name may be.
+/// The rule for undeclared fields.
 #[derive(Clone, Copy, Debug)]
 enum Other {
     Any,
@@ -95,12 +95,12 @@ impl Plan {
         Self { schema, nodes }
     }
 
-    /// What it was made of.
+    /// The source schema.
     pub(crate) fn schema(&self) -> &Value {
         &self.schema
     }
 
-    /// Whether the JSON `text` is known to fit. If not, it may fit nevertheless.
+    /// Whether `text` is definitely valid. If this returns false, it may still be valid.
     pub(crate) fn surely_fits(&self, text: &str) -> bool {
         let mut json = serde_json::Deserializer::from_str(text);
         self.at(0).deserialize(&mut json).is_ok() && json.end().is_ok()
@@ -118,12 +118,12 @@ impl Plan {
 struct Maker<'a> {
     root: &'a Value,
     nodes: Vec<Node>,
-    /// Parts that others refer to, and their places.
+    /// The indices of referenced subschemas.
     referred: BTreeMap<String, usize>,
 }
 
 impl Maker<'_> {
-    /// The place of `schema`.
+    /// Compiles `schema` and returns its index.
     fn add(&mut self, schema: &Value) -> usize {
         let reference = reference(schema);
         if let Some(place) = reference.and_then(|to| self.referred.get(to)) {
@@ -149,7 +149,7 @@ impl Maker<'_> {
         place
     }
 
-    /// None when there is a keyword that takes the full check.
+    /// Returns `None` if a keyword needs the full validator.
     fn plain(&mut self, keywords: &Map<String, Value>) -> Option<Plain> {
         let mut plain = Plain {
             types: u8::MAX,
@@ -183,7 +183,7 @@ impl Maker<'_> {
                 }
                 ("additionalProperties", Value::Bool(false)) => plain.other = Other::Nothing,
                 ("additionalProperties", rule) => plain.other = Other::Node(self.add(rule)),
-                // Below, once all names are known.
+                // Handled below, once all names are known.
                 ("required", _) => {}
                 (name, _) if ANNOTATIONS.contains(&name) => {}
                 _ => return None,
@@ -199,7 +199,7 @@ impl Maker<'_> {
     }
 }
 
-/// What `schema` refers to, if it does nothing else.
+/// The target of `schema`, if it is only a reference.
 fn reference(schema: &Value) -> Option<&str> {
     let keywords = schema.as_object()?;
     let is_alone =
@@ -237,7 +237,7 @@ fn size(rule: &Value) -> Option<usize> {
     rule.as_u64().and_then(|size| size.try_into().ok())
 }
 
-/// A look at one value.
+/// Checks one value.
 #[derive(Clone, Copy)]
 struct Look<'a> {
     plan: &'a Plan,
@@ -349,7 +349,7 @@ impl<'de> Visitor<'de> for Visit<'_> {
     }
 }
 
-/// A look at the name of a field.
+/// Looks up a field name.
 struct Name<'a>(&'a BTreeMap<String, Field>);
 
 impl<'de> DeserializeSeed<'de> for Name<'_> {

@@ -1,4 +1,4 @@
-//! What single keywords demand of numbers, texts and lists.
+//! Keyword checks for numbers, strings and arrays.
 
 use super::{
     Fit, misfit,
@@ -38,7 +38,7 @@ pub(super) fn has_type(rule: &Value, value: &Value) -> Fit {
     }
 }
 
-/// A number, exactly where it is an integer.
+/// Compares two numbers, exactly if both are integers.
 pub(super) fn compare(a: &Number, b: &Number) -> Option<Ordering> {
     match (a.as_i128(), b.as_i128()) {
         (Some(a), Some(b)) => Some(a.cmp(&b)),
@@ -88,7 +88,7 @@ pub(super) fn unique(list: &[Value]) -> Fit {
     }
 }
 
-/// Whether `text` has the pattern; an error is a pattern that cannot be used.
+/// Whether `text` matches `pattern`. Fails if the pattern is unusable.
 pub(super) fn matches(pattern: &str, text: &str) -> Result<bool, String> {
     let digits = |text: &str| !text.is_empty() && text.bytes().all(|b| b.is_ascii_digit());
     match pattern {

@@ -1,4 +1,4 @@
-//! Each keyword, and what a misfit is told; both looks must agree.
+//! Tests each keyword and its error message. The fast path and the full validator must agree.
 
 use super::*;
 use serde_json::json;
@@ -133,7 +133,7 @@ fn every_keyword() {
 }
 
 #[test]
-fn of_forms_the_one_that_was_meant_is_named() {
+fn errors_refer_to_the_intended_alternative() {
     let form = |name: &str, rule: Value| json!({"type": "object", "required": [name], "properties": {name: rule}, "additionalProperties": false});
     let tagged = |tag: &str, rule: Value| json!({"type": "object", "required": ["kind"], "properties": {"kind": {"const": tag}, "n": rule}});
     let external = json!({"oneOf": [
@@ -160,7 +160,7 @@ fn of_forms_the_one_that_was_meant_is_named() {
 }
 
 #[test]
-fn what_cannot_be_checked_is_an_error_wherever_it_stands() {
+fn unsupported_keywords_are_errors_at_any_depth() {
     for below in [
         json!({"unevaluatedProperties": false}),
         json!({"propertyNames": {"maxLength": 1}}),
@@ -180,13 +180,13 @@ fn what_cannot_be_checked_is_an_error_wherever_it_stands() {
 }
 
 #[test]
-fn a_schema_that_only_refers_to_itself_ends() {
+fn a_self_referential_schema_terminates() {
     let schema = json!({"$ref": "#/$defs/A", "$defs": {"A": {"$ref": "#/$defs/A"}}});
     assert_eq!(check(&schema, &json!(1)), Err("nested too deep".into()));
 }
 
 #[test]
-fn patterns_are_a_feature() {
+fn patterns_require_a_cargo_feature() {
     let schema = json!({"pattern": "^a+$"});
     match cfg!(feature = "pattern") {
         true => {

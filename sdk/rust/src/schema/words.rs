@@ -1,4 +1,4 @@
-//! Parts of schemas and values, and how they are named to people.
+//! Helpers to access schemas and values, and to describe them in errors.
 
 use serde_json::Value;
 
@@ -17,7 +17,7 @@ pub(super) fn cut(text: &str) -> &str {
     text.char_indices().nth(SHOWN_CHARS_MAX).map_or(text, |(end, _)| &text[..end])
 }
 
-/// A value in words, however large it is.
+/// A short description of a value of any size.
 pub(super) fn shown(value: &Value) -> String {
     match value {
         Value::Array(list) => format!("a list of {}", list.len()),
@@ -29,7 +29,7 @@ pub(super) fn shown(value: &Value) -> String {
     }
 }
 
-/// The first of some names.
+/// Lists the first few names.
 pub(super) fn listed(names: impl Iterator<Item = String>) -> String {
     const SHOWN: usize = 12;
     let names: Vec<String> = names.take(SHOWN + 1).collect();

@@ -15,7 +15,7 @@ thread_local! {
     static LOG: RefCell<Option<Vec<String>>> = const { RefCell::new(None) };
 }
 
-/// Takes a line if a task runs.
+/// Records a log line if a task is running.
 pub(crate) fn log(text: &str) -> bool {
     LOG.with_borrow_mut(|lines| lines.as_mut().map(|lines| lines.push(text.into())).is_some())
 }

@@ -1,4 +1,4 @@
-//! Capsules in memory, as a test sets them up and looks at them.
+//! In-memory capsules for tests to set up and inspect.
 
 pub(crate) mod host;
 
@@ -6,7 +6,7 @@ use std::{collections::BTreeMap, sync::Arc};
 
 /// The capsules of a [`Realm`](super::Realm), with their holds and grants.
 ///
-/// As in a real realm, a program reaches no path before it has a grant.
+/// As in a real realm, a program needs a grant to access a path.
 #[derive(Clone, Debug, Default)]
 pub struct Capsules {
     paths: BTreeMap<String, Capsule>,
@@ -17,7 +17,7 @@ pub struct Capsules {
     /// Programs and prefixes with `sys/get_raw`.
     raw_grants: Vec<(String, String)>,
     on_read: Vec<String>,
-    /// Capsules so far. The number makes each id new.
+    /// A counter that makes each id unique.
     versions: u64,
     /// The ids that the running instruction names. A plain instruction has no list.
     pub(super) named: Option<Vec<String>>,
@@ -39,7 +39,7 @@ pub(super) struct Hold {
 }
 
 impl Capsules {
-    /// Stores a new capsule at `path`, and gives its id.
+    /// Stores a new capsule at `path` and returns its id.
     pub fn put(&mut self, path: &str, content: impl AsRef<[u8]>) -> String {
         let capsule = self.version(Some(path), content.as_ref());
         let id = capsule.id.clone();

@@ -19,38 +19,37 @@ const SENDS_MAX: usize = 64;
 const SENDS_BYTES_MAX: usize = 256 << 10;
 const HOPS_MAX: u32 = 1_024;
 const WAITING_MAX: usize = 1_024;
-/// Messages among actors that one message of the test may cause. A realm bounds the length of each
-/// chain and goes on; here somebody waits for the end.
+/// Maximum deliveries caused by one test message. A realm only limits the length of each chain, but a test has to
+/// finish.
 const DELIVERIES_MAX: usize = 10_000;
 const LEVELS_MAX: usize = 64;
-/// Up to it every integer is a double.
+/// All integers up to this one are exact as doubles.
 const INTEGER_MAX: u64 = 1 << 53;
 
-/// Actors, and what they did.
+/// Runs actors in memory and records their logs and messages.
 ///
-/// Everything happens in the order of a realm: `message_contract`, `state_contract` and `handle` in one
-/// instance, then `state_contract` in a fresh one; then the new state is stored, and what was sent
-/// waits for its receivers, who take turns. It does not count fuel or memory, it grants everything,
-/// and a panic is one of the test.
+/// The order matches a realm: `message_contract`, `state_contract` and `handle` run in one instance, then
+/// `state_contract` in a fresh one. Then the new state is stored, and outgoing messages are queued for their receivers,
+/// which take turns. The stage does not meter fuel or memory, and grants everything. A panic fails the test.
 #[derive(Debug, Default)]
 pub struct Stage {
-    /// All lines logged so far, with who logged them.
+    /// All log lines so far, each with its actor.
     pub logs: Vec<(String, String)>,
     /// All messages that actors sent so far.
     pub sent: Vec<Sent>,
     /// Those of them that could not be delivered.
     pub letters: Vec<Letter>,
     actors: BTreeMap<String, Member>,
-    /// Actors for whom something waits, each once.
+    /// The actors that have queued messages, each listed once.
     ready: VecDeque<String>,
 }
 
 /// A message that an actor sent.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Sent {
-    /// Who sent it.
+    /// The sender.
     pub from: String,
-    /// Who is to get it.
+    /// The recipient.
     pub to: String,
     /// The message.
     pub message: Value,
@@ -59,11 +58,11 @@ pub struct Sent {
 /// A message that could not be delivered.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Letter {
-    /// Who was to get it.
+    /// The intended recipient.
     pub to: String,
     /// The message.
     pub message: Value,
-    /// Why not.
+    /// Why delivery failed.
     pub reason: String,
 }
 
@@ -72,7 +71,7 @@ struct Member {
     code: Code,
     /// Canonical.
     state: String,
-    /// Messages, with how many were before each of which one led to the next.
+    /// Queued messages with their hop counts.
     inbox: VecDeque<(String, u32)>,
 }
 
@@ -94,7 +93,7 @@ impl Code {
     }
 }
 
-/// What the first instance of a turn does.
+/// The part of a turn that runs in the first instance.
 fn turn<A: Actor>(message: &str, state: &str) -> Result<String, String> {
     let mut instance = Instance::<A>::default();
     instance
@@ -109,7 +108,7 @@ fn turn<A: Actor>(message: &str, state: &str) -> Result<String, String> {
     next.map_err(|reason| format!("handle failed; it logged: {reason}"))
 }
 
-/// What the functions that run on this thread logged and sent.
+/// The log lines and messages captured on this thread.
 #[derive(Debug, Default)]
 struct Hands {
     may_send: bool,
@@ -145,16 +144,15 @@ pub(crate) fn send(actor: &str, message: &str) {
 }
 
 impl Stage {
-    /// An empty one.
+    /// Creates an empty stage.
     pub fn new() -> Self {
         Self::default()
     }
 
-    /// Makes `A` the actor `id`. Gives its first state.
+    /// Spawns an actor of type `A` as `id`, and returns its initial state.
     ///
     /// # Errors
-    /// When `init` fails or the state contract refuses what it returns, and for an id that is not
-    /// one, or is taken.
+    /// If `init` fails, the state contract rejects its result, or the id is invalid or taken.
     pub fn spawn<A: Actor>(&mut self, id: &str) -> Result<Value, String> {
         check_id(id)?;
         if self.actors.contains_key(id) {
@@ -171,12 +169,12 @@ impl Stage {
         Ok(shown)
     }
 
-    /// Gives `message` to the actor `id`, then delivers all that is sent because of it. The answer is
-    /// the state that it made of the actor; states afterwards are those of [`Stage::state`].
+    /// Sends `message` to the actor `id`, then delivers all resulting messages. Returns the actor's state right after
+    /// `message`. Use [`Stage::state`] for the final states.
     ///
     /// # Errors
-    /// Why the message was refused: as in a realm, with the actor's id first. Then nothing has
-    /// changed but the logs. What fails of the messages that follow is in `letters`.
+    /// Why the message was rejected, prefixed with the actor's id as in a realm. Only the logs change in that case.
+    /// Follow-up messages that fail go to `letters`.
     ///
     /// # Panics
     /// When more than 10,000 messages follow.
@@ -191,7 +189,7 @@ impl Stage {
     /// The state of an actor.
     ///
     /// # Panics
-    /// When there is none of this id.
+    /// If there is no actor with this id.
     pub fn state(&self, id: &str) -> Value {
         match self.actors.get(id) {
             Some(member) => value(&member.state),
@@ -199,7 +197,7 @@ impl Stage {
         }
     }
 
-    /// Lets `A` take over the actor `id`, whose version was `from_version`. Gives its new state.
+    /// Migrates the actor `id` from `from_version` to `A`, and returns its new state.
     ///
     /// # Errors
     /// When `migrate` fails, or the state contract refuses what it returns. Then nothing has changed.
@@ -222,7 +220,7 @@ impl Stage {
         Ok(shown)
     }
 
-    /// One message, and the state after it; what was sent waits.
+    /// Handles one message and returns the new state. Outgoing messages are queued.
     fn turn(&mut self, id: &str, message: &str, hops: u32) -> Result<String, String> {
         let Some(member) = self.actors.get(id) else {
             return Err(format!("{id}: there is no actor of that id"));
@@ -264,7 +262,7 @@ impl Stage {
         }
     }
 
-    /// All that waits: each receiver gets one message, and goes to the end if there is another.
+    /// Delivers all queued messages round-robin, one per receiver at a time.
     fn deliver(&mut self) {
         for _ in 0..DELIVERIES_MAX {
             let Some(id) = self.ready.pop_front() else { return };
@@ -304,7 +302,7 @@ fn accepted(code: Code, function: &str, state: &str) -> Result<String, String> {
     Ok(state)
 }
 
-/// What `handle` sent, canonical.
+/// The messages that `handle` sent, in canonical form.
 fn sends() -> Result<Vec<(String, String)>, String> {
     let sends =
         HANDS.with_borrow_mut(|hands| hands.as_mut().map(|hands| mem::take(&mut hands.sends)));
@@ -333,7 +331,7 @@ fn check_id(id: &str) -> Result<(), String> {
     is_id.then_some(()).ok_or_else(|| format!("{id:?}: not an actor id"))
 }
 
-/// The one text of a JSON, if a realm takes it.
+/// Canonicalises JSON, rejecting input that a realm would reject.
 fn canonical(what: &str, text: &str, bytes_max: usize) -> Result<String, String> {
     let refused = |reason: String| format!("{what}: {reason}");
     let value: Value = serde_json::from_str(text).map_err(|e| refused(e.to_string()))?;

@@ -17,7 +17,7 @@ use std::{
     panic,
 };
 
-/// The address of an empty buffer, which is none of the heap's.
+/// The address of an empty buffer, outside the heap.
 const EMPTY: u32 = 1;
 
 thread_local! {
@@ -29,7 +29,7 @@ thread_local! {
 #[inline]
 pub fn alloc(len: u32) -> u32 {
     let Some(layout) = layout(len) else { return EMPTY };
-    // SAFETY: the layout has bytes.
+    // SAFETY: the layout has a non-zero size.
     let buffer = unsafe { heap::alloc(layout) };
     if buffer.is_null() {
         wasm32::unreachable();
@@ -41,7 +41,7 @@ pub fn alloc(len: u32) -> u32 {
 #[inline]
 pub fn dealloc(ptr: u32, len: u32) {
     if let Some(layout) = layout(len) {
-        // SAFETY: the host gives back what it got: a buffer of this layout.
+        // SAFETY: the host returns a buffer that we allocated with this layout.
         unsafe { heap::dealloc(ptr as *mut u8, layout) };
     }
 }
@@ -60,7 +60,7 @@ pub struct Run<T> {
 }
 
 impl<T: Transform> Run<T> {
-    /// Not begun yet.
+    /// Creates a run that has not started.
     #[expect(clippy::new_without_default, reason = "a default is no constant")]
     pub const fn new() -> Self {
         Self { transform: RefCell::new(None) }
@@ -107,7 +107,7 @@ fn begin<T: Transform>(args: &Args) -> T {
     or_trap(start(args))
 }
 
-/// The host has no other way to learn of an error than a trap.
+/// A trap is the only way to report an error to the host.
 fn or_trap<V>(result: Result<V>) -> V {
     result.unwrap_or_else(|error| {
         REFUSAL.set(hand_over(error.into_text().into_bytes()));
@@ -117,7 +117,7 @@ fn or_trap<V>(result: Result<V>) -> V {
 
 #[inline]
 fn hand_over(output: Vec<u8>) -> u64 {
-    // `dealloc` is told the length only, so the buffer must have no room beyond it.
+    // `dealloc` only receives the length, so the buffer must have no spare capacity.
     let output = Box::leak(output.into_boxed_slice());
     (u64::from(output.as_ptr() as u32) << 32) | output.len() as u64
 }

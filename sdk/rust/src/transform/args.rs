@@ -8,10 +8,9 @@ use std::{
     str::FromStr,
 };
 
-/// The arguments of a run: texts, each with a name.
+/// The named string arguments of a run.
 ///
-/// A transform knows the names that it asks for in [`Transform::new`](super::Transform::new). Others are
-/// refused, so a slip in a name does not go unseen.
+/// Arguments that [`Transform::new`](super::Transform::new) does not read are rejected, so typos are caught.
 #[derive(Debug, Default)]
 pub struct Args {
     texts: BTreeMap<String, String>,
@@ -29,14 +28,14 @@ impl Args {
     /// The value of the argument `name`, if it was given.
     ///
     /// # Errors
-    /// When its text is no `T`. The error names the argument and the text.
+    /// If the text cannot be parsed as `T`. The error includes the argument's name and text.
     pub fn parse<T: FromStr<Err: fmt::Display>>(&self, name: &str) -> Result<Option<T>> {
         let Some(text) = self.get(name) else { return Ok(None) };
         let value = text.parse().map(Some);
         value.map_err(|e| Error::new(format!("argument `{name}`: does not take `{text}`: {e}")))
     }
 
-    /// Reads a JSON object of texts.
+    /// Parses a JSON object of strings.
     #[cfg(any(target_arch = "wasm32", test))]
     #[inline]
     pub(super) fn from_json(json: &[u8]) -> Result<Self> {
@@ -45,7 +44,7 @@ impl Args {
         Ok(Self { texts, asked: RefCell::default() })
     }
 
-    /// Refuses an argument that nobody has asked for.
+    /// Rejects arguments that the transform did not read.
     #[inline]
     pub(super) fn refuse_unknown(&self) -> Result<()> {
         let asked = self.asked.borrow();
@@ -73,7 +72,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn an_argument_is_read_or_its_error_names_it() {
+    fn a_parse_error_names_the_argument() {
         let args = Args::from_json(br#"{"width": "80", "font": "serif"}"#).unwrap();
         assert_eq!((args.get("font"), args.get("colour")), (Some("serif"), None));
         assert_eq!(args.parse("width"), Ok(Some(80)));
@@ -83,7 +82,7 @@ mod tests {
     }
 
     #[test]
-    fn a_name_that_nobody_asked_for_is_refused() {
+    fn an_unread_argument_is_rejected() {
         let args: Args = [("widht", "80")].into_iter().collect();
         let refused = |args: &Args| args.refuse_unknown().unwrap_err().into_text();
         assert!(refused(&args).ends_with("`widht`: this transform takes no arguments"));
@@ -95,7 +94,7 @@ mod tests {
     }
 
     #[test]
-    fn arguments_are_an_object_of_texts() {
+    fn arguments_are_an_object_of_strings() {
         for json in ["", "[]", "{\"width\": 80}", "{} {}"] {
             let message = Args::from_json(json.as_bytes()).unwrap_err().into_text();
             assert!(message.starts_with("arguments: are no JSON object of texts"), "{message}");

@@ -3,13 +3,12 @@
 use super::{Args, Transform, start};
 use crate::Result;
 
-/// Runs `input` through the transform `T` in chunks of `chunk_bytes`, and gives the whole output.
+/// Runs `input` through the transform `T` in chunks of `chunk_bytes`, and returns the whole output.
 ///
-/// The output should not depend on `chunk_bytes`: a test with chunks of one byte finds what a transform
-/// forgets between two of them.
+/// The output should not depend on `chunk_bytes`. Test with one-byte chunks to find state that is lost between chunks.
 ///
 /// # Errors
-/// That of the transform, or that an argument is not known to it.
+/// If the transform fails or an argument is unknown.
 ///
 /// # Panics
 /// When `chunk_bytes` is 0.

@@ -112,7 +112,7 @@ impl Tree {
     }
 }
 
-/// A node looks at the ending of the path. The mock does not.
+/// Unlike a node, the mock does not infer the type from the file extension.
 pub(super) fn media_type(given: Option<String>) -> String {
     given.unwrap_or_else(|| "application/octet-stream".into())
 }

@@ -69,7 +69,7 @@ fn check_grant(realm: &Realm, grants: &[(String, String)], name: &str, path: &st
     Err(Error::of(Kind::Denied, text))
 }
 
-/// The capsule that the running program means by a path or an id.
+/// Resolves a path or id for the running program.
 fn reach(realm: &Realm, capsule: &str) -> Result<Capsule> {
     if !capsule.starts_with('/') {
         let hold = realm.capsules.holds.get(&hold_key(realm, capsule));

@@ -17,10 +17,10 @@ pub const GUEST_NEEDS_FOLDER: &str =
     "role guest: requires a folder; create the token with --role guest --prefix FOLDER";
 
 /// A grant: program, methods, and perhaps a path.
-type May = (&'static str, &'static str, Option<&'static str>);
+type PresetGrant = (&'static str, &'static str, Option<&'static str>);
 
 /// The log holds all jobs and leases, so their queries show a reader nothing more.
-const READS: [May; 3] = [
+const READS: [PresetGrant; 3] = [
     (
         SYS,
         "get|list|status|programs|log_read|members|grants|sessions|blob_stat|jobs.read|leases.read",
@@ -29,19 +29,19 @@ const READS: [May; 3] = [
     (ACTOR, "list|state|history|logs|letters|timers|subscriptions", None),
     ("*", "events", None),
 ];
-const WRITES: [May; 2] = [
+const WRITES: [PresetGrant; 2] = [
     (SYS, "put|delete|compare_and_swap|txn|session_open|session_close", None),
     (ACTOR, "send|request|spawn|send_at|send_every|cancel|subscribe|unsubscribe", None),
 ];
 /// Needed by clients that sign their own instructions.
-const SIGNS: May = (SYS, "status|sessions|session_open|session_close", None);
+const SIGNS: PresetGrant = (SYS, "status|sessions|session_open|session_close", None);
 /// Inputs and places are left out: their grants decide which jobs a worker is trusted with.
-const WORKS: [May; 3] = [(SYS, "jobs.claim|seal", None), (SYS, "get", Some(TASKS)), SIGNS];
-const SUBMITS: May = (SYS, "jobs.request|jobs.cancel|jobs.retry|jobs.schedule|jobs.read", None);
-const LOCKS: May = (SYS, "leases.hold|leases.read", None);
+const WORKS: [PresetGrant; 3] = [(SYS, "jobs.claim|seal", None), (SYS, "get", Some(TASKS)), SIGNS];
+const SUBMITS: PresetGrant = (SYS, "jobs.request|jobs.cancel|jobs.retry|jobs.schedule|jobs.read", None);
+const LOCKS: PresetGrant = (SYS, "leases.hold|leases.read", None);
 
 /// The initial grants of each role.
-fn preset(role: &str) -> Vec<May> {
+fn preset(role: &str) -> Vec<PresetGrant> {
     match role {
         "household" => vec![(SYS, "get|list|put|delete", None), SIGNS],
         "reader" => READS.to_vec(),
@@ -54,8 +54,8 @@ fn preset(role: &str) -> Vec<May> {
     }
 }
 
-fn drafts(role: &str, preset: Vec<May>) -> Vec<Grant> {
-    let draft = |(program, method, path): May| Grant {
+fn drafts(role: &str, preset: Vec<PresetGrant>) -> Vec<Grant> {
+    let draft = |(program, method, path): PresetGrant| Grant {
         subject: format!("role:{role}"),
         program: program.into(),
         method: method.into(),

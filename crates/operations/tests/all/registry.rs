@@ -13,7 +13,7 @@ use std::sync::{Arc, Mutex};
 
 /// A fake authority that records requests and returns preset results.
 #[derive(Default)]
-struct Door {
+struct FakeAuthority {
     asked: Mutex<Vec<RequiredGrant>>,
     ran: Mutex<u32>,
     refusal: Option<Error>,
@@ -23,7 +23,7 @@ struct Door {
     outcomes: Vec<v1::Outcome>,
 }
 
-impl Authority for Door {
+impl Authority for FakeAuthority {
     fn allow(&self, _: &Caller, need: &RequiredGrant) -> Result<()> {
         self.asked.lock().unwrap().push(need.clone());
         let is_granted = self.granted.is_some() && self.granted == *self.reached.lock().unwrap();
@@ -69,7 +69,7 @@ fn need(input: &Input) -> Result<RequiredGrant> {
     Ok(RequiredGrant::new("sys", "get").at(input.key.as_str()))
 }
 
-fn get(name: &'static str, door: &Arc<Door>) -> Operation {
+fn get(name: &'static str, door: &Arc<FakeAuthority>) -> Operation {
     let door = Arc::clone(door);
     Operation::query(name, "Measures a key.", grant(), need, move |_, input: Input| {
         *door.ran.lock().unwrap() += 1;
@@ -86,12 +86,12 @@ fn set(name: &'static str) -> Operation {
     Operation::action(name, "Writes a key.", grant(), plan, render)
 }
 
-fn run(door: &Arc<Door>, operation: Operation, name: &str, input: Value) -> Result<Value> {
+fn run(door: &Arc<FakeAuthority>, operation: Operation, name: &str, input: Value) -> Result<Value> {
     read(door, operation, name, input, Freshness::Local)
 }
 
 fn read(
-    door: &Arc<Door>,
+    door: &Arc<FakeAuthority>,
     operation: Operation,
     name: &str,
     input: Value,
@@ -99,7 +99,7 @@ fn read(
 ) -> Result<Value> {
     let registry = Registry::new(vec![operation]).unwrap();
     let caller = Caller { key: PublicKey::default(), name: "test".into() };
-    let authority: Arc<dyn Authority> = Arc::<Door>::clone(door);
+    let authority: Arc<dyn Authority> = Arc::<FakeAuthority>::clone(door);
     let context = Context { caller, read, authority };
     block_on(registry.dispatch(context, name, input))
 }
@@ -148,7 +148,7 @@ fn an_input_that_takes_unknown_fields_fails() {
 #[test]
 fn the_grant_is_checked_before_anything_runs() {
     let refusal = Some(Error::denied("sys/get at /a: no grant"));
-    let door = Arc::new(Door { refusal: refusal.clone(), ..Door::default() });
+    let door = Arc::new(FakeAuthority { refusal: refusal.clone(), ..FakeAuthority::default() });
     let name = "query:kv.get.v1";
     let answer = run(&door, get(name, &door), name, json!({"key": "/a"}));
     assert_eq!(answer.err(), refusal);
@@ -171,7 +171,7 @@ fn a_lagging_node_catches_up_to_the_read_freshness_before_denying() {
         (Some(Freshness::Linearizable), Freshness::Local, false),
         (None, Freshness::Linearizable, false),
     ] {
-        let door = Arc::new(Door { refusal: refusal.clone(), granted, ..Door::default() });
+        let door = Arc::new(FakeAuthority { refusal: refusal.clone(), granted, ..FakeAuthority::default() });
         let answer = read(&door, get(name, &door), name, json!({"key": "/a"}), asked_for);
         assert_eq!(answer.is_ok(), is_let_in, "{granted:?} {asked_for:?}");
         assert_eq!(*door.ran.lock().unwrap(), u32::from(is_let_in));
@@ -181,7 +181,7 @@ fn a_lagging_node_catches_up_to_the_read_freshness_before_denying() {
 #[test]
 fn a_local_action_asks_for_its_grant_too() {
     let refusal = Some(Error::denied("sys/get at /a: no grant"));
-    let door = Arc::new(Door { refusal: refusal.clone(), ..Door::default() });
+    let door = Arc::new(FakeAuthority { refusal: refusal.clone(), ..FakeAuthority::default() });
     let never = |_, input: Input| async move {
         assert!(input.key.is_empty(), "ran without a grant");
         Ok(Output { length: 0 })
@@ -194,7 +194,7 @@ fn a_local_action_asks_for_its_grant_too() {
 
 #[test]
 fn an_alias_resolves_to_its_operation() {
-    let door = Arc::new(Door { outcomes: vec![outcome(None)], ..Door::default() });
+    let door = Arc::new(FakeAuthority { outcomes: vec![outcome(None)], ..FakeAuthority::default() });
     let answer = run(&door, set("action:kv.set.v1"), "action:kv.set.input.v1", json!({"key": "a"}));
     assert_eq!(answer, Ok(json!({"length": 1})));
     let registry = Registry::new(vec![set("action:kv.set.v1")]).unwrap();
@@ -237,12 +237,12 @@ fn an_unknown_field_is_named() {
 fn a_failed_outcome_is_returned_as_the_error() {
     let conflict = Error::conflict("key a: changed; read it again").retry_after_ms(5);
     let outcomes = vec![outcome(Some(conflict.clone()))];
-    let door = Arc::new(Door { outcomes, ..Door::default() });
+    let door = Arc::new(FakeAuthority { outcomes, ..FakeAuthority::default() });
     let name = "action:kv.set.v1";
     assert_eq!(run(&door, set(name), name, json!({"key": "a"})), Err(conflict.clone()));
 
     let outcomes = vec![outcome(None), outcome(Some(conflict)), outcome(None)];
-    let door = Arc::new(Door { outcomes, ..Door::default() });
+    let door = Arc::new(FakeAuthority { outcomes, ..FakeAuthority::default() });
     let error = run(&door, set(name), name, json!({"key": "a,b,c"})).unwrap_err();
     assert_eq!((error.kind, error.retry_after_ms), (Kind::Conflict, Some(5)));
     assert!(error.message.starts_with("instruction 2 of 3 in entry 7: key a: changed"), "{error}");
@@ -252,7 +252,7 @@ fn a_failed_outcome_is_returned_as_the_error() {
 fn missing_outcomes_are_an_internal_error() {
     let name = "action:kv.set.v1";
     for outcomes in [vec![], vec![outcome(None)], vec![outcome(None); 3]] {
-        let door = Arc::new(Door { outcomes, ..Door::default() });
+        let door = Arc::new(FakeAuthority { outcomes, ..FakeAuthority::default() });
         let error = run(&door, set(name), name, json!({"key": "a,b"})).unwrap_err();
         assert_eq!(error.kind, Kind::Internal);
     }

@@ -3,7 +3,7 @@
 use crate::{
     Body, Client, Endpoint,
     client::no_answer,
-    retry::{is_passing, pause, retry, was_not_begun},
+    retry::{is_transient, pause, retry, was_not_begun},
 };
 use althing_operations::Freshness;
 use althing_protocol::{Cause, Error, Kind, Result};
@@ -95,7 +95,7 @@ impl Client {
                 Ok(end) => return Ok(end),
                 Err(error) => error,
             };
-            let may_pass = is_passing(&error) || error.kind == Kind::Conflict;
+            let may_pass = is_transient(&error) || error.kind == Kind::Conflict;
             // A split history needs manual intervention.
             if source_failed || !may_pass || error.is(Cause::OtherHistory) {
                 return Err(error);
@@ -141,7 +141,7 @@ impl Client {
     ) -> Result<Download<'_>> {
         let address = format!("{}&read={}", address(path, raw), encoded(&read.to_string()));
         let first = range.and_then(|range| range.split_once('-')?.0.parse().ok());
-        let place = Place { endpoint: &self.endpoint, address, offset: first.unwrap_or(0) };
+        let place = DownloadCursor { endpoint: &self.endpoint, address, offset: first.unwrap_or(0) };
         let open = || self.endpoint.get_range(&place.address, range, BYTES_WAIT);
         let opened = retry(self.options.retry, was_not_begun, open).await.answer;
         match opened {
@@ -159,7 +159,7 @@ impl Client {
 #[derive(Debug)]
 pub struct Download<'a> {
     body: Body,
-    place: Place<'a>,
+    place: DownloadCursor<'a>,
 }
 
 impl Download<'_> {
@@ -190,13 +190,13 @@ impl Download<'_> {
 
 /// The position of the next byte to download.
 #[derive(Debug)]
-struct Place<'a> {
+struct DownloadCursor<'a> {
     endpoint: &'a Endpoint,
     address: String,
     offset: u64,
 }
 
-impl Place<'_> {
+impl DownloadCursor<'_> {
     /// HTTP cannot report an error after the first byte, but a read that starts at the fault gets a normal error.
     async fn fault(&self) -> Option<Error> {
         let probe = async {

@@ -3,7 +3,7 @@
 use crate::{
     Endpoint, RetryPolicy, SubmitStream,
     kept::KeptSession,
-    retry::{Tried, is_passing, retry, was_not_begun},
+    retry::{Tried, is_transient, retry, was_not_begun},
     session::{Fate, Session},
     stream,
     stub::{self, Stub},
@@ -174,7 +174,7 @@ impl Client {
         if let (Some(_), Some(action)) = (&self.key, self.actions.find(operation)) {
             return self.sign_and_run(action, input).await;
         }
-        let again = if operation.starts_with("query:") { is_passing } else { was_not_begun };
+        let again = if operation.starts_with("query:") { is_transient } else { was_not_begun };
         self.call_remote(operation, &input, read, again).await
     }
 
@@ -197,7 +197,7 @@ impl Client {
         input: &I,
         read: Freshness,
     ) -> Result<O> {
-        let output = self.call_remote(op.name(), &json!(input), read, is_passing).await?;
+        let output = self.call_remote(op.name(), &json!(input), read, is_transient).await?;
         serde_json::from_value(output).map_err(|e| Error::internal(format!("answer to {op}: {e}")))
     }
 
@@ -279,7 +279,7 @@ impl Client {
                 None => Ok(reply.outcomes),
             }
         };
-        retry(self.options.retry, is_passing, attempt).await
+        retry(self.options.retry, is_transient, attempt).await
     }
 
     /// Opens a session for which the caller assigns sequence numbers and signs. Returns the realm and the session
@@ -463,7 +463,7 @@ impl Client {
 
     pub(crate) async fn realm(&self) -> Result<RealmId> {
         const STATUS: &str = "query:realm.status.v1";
-        let status = self.call_remote(STATUS, &json!({}), Freshness::Local, is_passing).await?;
+        let status = self.call_remote(STATUS, &json!({}), Freshness::Local, is_transient).await?;
         status["realm"]
             .as_str()
             .ok_or_else(|| Error::internal(format!("answer to {STATUS}: the realm is missing")))?

@@ -2,7 +2,7 @@
 
 use crate::{
     members::Memory,
-    secure::{Speaks, Trust},
+    secure::{HttpVersion, Trust},
     start_command,
 };
 use althing_protocol::{AccessToken, Contact, Error, Kind, Result};
@@ -155,7 +155,7 @@ impl Endpoint {
     /// Connects. With `https`, accepts only a node listed in the token.
     pub(crate) async fn dial(
         &self,
-        speaks: Speaks,
+        speaks: HttpVersion,
     ) -> Result<Either<TcpStream, TlsStream<TcpStream>>> {
         let (host, port) = self.host_and_port()?;
         let address = match host.contains(':') {

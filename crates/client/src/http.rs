@@ -1,6 +1,6 @@
 //! `GET`, `POST` and `PUT` requests, for files and streams that gRPC does not carry.
 
-use crate::{Endpoint, client::no_answer, secure::Speaks};
+use crate::{Endpoint, client::no_answer, secure::HttpVersion};
 use althing_operations::task::spawn;
 use althing_protocol::{Error, Kind, Result};
 use futures::{FutureExt as _, Stream, TryStreamExt as _, stream};
@@ -100,7 +100,7 @@ impl Endpoint {
         if let Some(range) = range {
             request = request.header(header::RANGE, format!("bytes={range}"));
         }
-        let answer = send(self.dial(Speaks::Http1).await?, request, Empty::new());
+        let answer = send(self.dial(HttpVersion::Http1).await?, request, Empty::new());
         timeout(wait, answer).await.map_err(|_| no_answer(wait))?
     }
 
@@ -110,7 +110,7 @@ impl Endpoint {
     /// The node's error; `unavailable` if it cannot be reached.
     pub async fn post(&self, path: &str, bytes: Bytes) -> Result<Body> {
         let request = self.request(Method::POST, path);
-        send(self.dial(Speaks::Http1).await?, request, Full::new(bytes)).await
+        send(self.dial(HttpVersion::Http1).await?, request, Full::new(bytes)).await
     }
 
     /// Streams `pieces` to `path`. If `pieces` fails, the request is aborted, so the node does not see it as complete.
@@ -125,7 +125,7 @@ impl Endpoint {
                 None => Some(Err(Error::unavailable("the request was cancelled"))),
             })
         });
-        let (stream, request) = (self.dial(Speaks::Http1).await?, self.request(Method::PUT, path));
+        let (stream, request) = (self.dial(HttpVersion::Http1).await?, self.request(Method::PUT, path));
         tokio::select! {
             answer = send(stream, request, StreamBody::new(frames)) => answer,
             error = feed(pieces, &sender) => Err(error),

@@ -32,7 +32,7 @@ impl Default for RetryPolicy {
 }
 
 /// Whether the error is transient, so that resending the envelope or query may succeed.
-pub(crate) fn is_passing(error: &Error) -> bool {
+pub(crate) fn is_transient(error: &Error) -> bool {
     error.kind == Kind::Unavailable || was_not_begun(error)
 }
 

@@ -41,14 +41,14 @@ pub(crate) struct Trust {
     /// The keys of nodes, and the id of the authority.
     nodes: Vec<PublicKey>,
     memory: Option<Memory>,
-    /// In the order of [`Speaks`].
+    /// In the order of [`HttpVersion`].
     configs: [Arc<ClientConfig>; 2],
     known: Mutex<BTreeMap<PublicKey, CertificateDer<'static>>>,
 }
 
 /// The HTTP version of a connection.
 #[derive(Clone, Copy, Debug)]
-pub(crate) enum Speaks {
+pub(crate) enum HttpVersion {
     Http2,
     Http1,
 }
@@ -125,7 +125,7 @@ impl Trust {
         &self,
         host: &str,
         address: &str,
-        speaks: Speaks,
+        speaks: HttpVersion,
     ) -> Result<TlsStream<TcpStream>> {
         let stream = self.handshake(host, address, dial(host, address).await, speaks).await?;
         let presented = certificate(&stream)?;
@@ -134,7 +134,7 @@ impl Trust {
         }
         // The realm's name may resolve to another member by now.
         let again = async { TcpStream::connect(stream.get_ref().0.peer_addr()?).await }.await;
-        let asked = self.handshake(host, address, again, Speaks::Http1).await?;
+        let asked = self.handshake(host, address, again, HttpVersion::Http1).await?;
         let shown = certificate(&asked)?;
         let is_vouched = asked.get_ref().1.peer_certificates().is_some_and(|it| self.vouches(it));
         let identity = http::get_on(asked, address, IDENTITY, IDENTITY_BYTES_MAX).await?;
@@ -158,7 +158,7 @@ impl Trust {
         host: &str,
         address: &str,
         dialled: io::Result<TcpStream>,
-        speaks: Speaks,
+        speaks: HttpVersion,
     ) -> Result<TlsStream<TcpStream>> {
         let failed = |error: &dyn std::error::Error| {
             let words = tls_failure(error, "the node").unwrap_or_else(|| error.to_string());

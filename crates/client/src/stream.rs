@@ -3,7 +3,7 @@
 use crate::{
     Options,
     client::{check, check_envelope, counted, no_answer},
-    retry::{is_passing, is_refusal, pause},
+    retry::{is_transient, is_refusal, pause},
     session::{Fate, Numbers, Session},
     stub::Stub,
 };
@@ -297,7 +297,7 @@ impl Driver {
         // Only a rejection guarantees that the batch did not run.
         in_flight.is_refused &= answer.as_ref().is_err_and(is_refusal);
         match answer {
-            Err(error) if is_passing(&error) && now < in_flight.give_up => {
+            Err(error) if is_transient(&error) && now < in_flight.give_up => {
                 self.to_send.insert(sequence);
                 // Batches that are rejected together share one backoff.
                 if now >= progress.pause_until {
@@ -324,7 +324,7 @@ impl Driver {
         let hopeless: Vec<u64> = self
             .unanswered
             .iter()
-            .filter(|(_, in_flight)| !is_passing(error) || in_flight.give_up <= now)
+            .filter(|(_, in_flight)| !is_transient(error) || in_flight.give_up <= now)
             .map(|(sequence, _)| *sequence)
             .collect();
         for sequence in hopeless {

@@ -1,6 +1,6 @@
 //! The gRPC connection to a node, plain or encrypted.
 
-use crate::{Endpoint, Options, secure::Speaks};
+use crate::{Endpoint, Options, secure::HttpVersion};
 use althing_protocol::{Error, Result};
 use althing_rpc::{NodeClient, REPLY_BYTES_MAX, REQUEST_BYTES_MAX};
 use hyper::{
@@ -75,7 +75,7 @@ fn connector(
 ) -> impl Service<Uri, Response = impl Read + Write + Send + Unpin, Future: Send, Error = Error> {
     service_fn(move |_| {
         let endpoint = endpoint.clone();
-        async move { endpoint.dial(Speaks::Http2).await.map(TokioIo::new) }
+        async move { endpoint.dial(HttpVersion::Http2).await.map(TokioIo::new) }
     })
 }
 

@@ -3,7 +3,7 @@
 
 use super::{
     Command, Outbox, State,
-    folder::{Front, Place},
+    folder::{Front, CommandFile},
     record::SessionCursor,
 };
 use crate::{Client, retry::Tried, session::Fate};
@@ -140,7 +140,7 @@ struct Flush<'a> {
 impl Flush<'_> {
     async fn all(
         &self,
-        places: Vec<Place>,
+        places: Vec<CommandFile>,
         mut counts: Flushed,
         report: &mut (dyn FnMut(Report<'_>) + Send),
     ) -> Result<Flushed> {
@@ -165,7 +165,7 @@ impl Flush<'_> {
     }
 
     /// Returns the command's output, or `None` if its outcome is permanently unknown.
-    async fn one(&self, place: Place, command: &mut Command) -> Result<Option<Value>> {
+    async fn one(&self, place: CommandFile, command: &mut Command) -> Result<Option<Value>> {
         let verdict = match command.state() {
             State::Unknown => return Ok(None),
             State::Partial => {
@@ -195,7 +195,7 @@ impl Flush<'_> {
     }
 
     /// Sends a command that definitely has not run, using the session's next sequence numbers.
-    async fn send_fresh(&self, place: Place, command: &mut Command) -> Result<Verdict> {
+    async fn send_fresh(&self, place: CommandFile, command: &mut Command) -> Result<Verdict> {
         let key = self.client.key()?;
         let batch = Batch::decode(&command.envelope)?;
         // A new signature must not vouch for more than the old signature did.
@@ -247,7 +247,7 @@ impl Flush<'_> {
 
     fn mark(
         &self,
-        place: Place,
+        place: CommandFile,
         command: &mut Command,
         state: State,
         error: Option<&Error>,

@@ -22,12 +22,12 @@ const HEAD: &str = "head";
 
 /// The name of a command's file.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) struct Place {
+pub(super) struct CommandFile {
     pub(super) id: u64,
     pub(super) realm: RealmId,
 }
 
-impl Place {
+impl CommandFile {
     fn name(self) -> String {
         format!("{}.{}", self.id, self.realm)
     }
@@ -44,7 +44,7 @@ pub(super) struct Folder(pub(super) PathBuf);
 
 impl Folder {
     /// All commands, oldest first.
-    pub(super) fn places(&self) -> Result<Vec<Place>> {
+    pub(super) fn places(&self) -> Result<Vec<CommandFile>> {
         // Every online command calls this. An empty outbox needs neither a lock nor a writable disk.
         if self.scan()?.is_empty() {
             return Ok(Vec::new());
@@ -54,22 +54,22 @@ impl Folder {
         self.scan()
     }
 
-    fn scan(&self) -> Result<Vec<Place>> {
+    fn scan(&self) -> Result<Vec<CommandFile>> {
         let mut places = Vec::new();
         for file in present(fs::read_dir(&self.0), &self.0)?.into_iter().flatten() {
             let name = file.map_err(|e| failed(&self.0, &e))?.file_name();
-            places.extend(name.to_str().and_then(Place::parse));
+            places.extend(name.to_str().and_then(CommandFile::parse));
         }
         places.sort_unstable();
         Ok(places)
     }
 
-    pub(super) fn has(&self, place: Place) -> bool {
+    pub(super) fn has(&self, place: CommandFile) -> bool {
         self.path(place).exists()
     }
 
     /// None if the command has left the outbox.
-    pub(super) fn read(&self, place: Place) -> Result<Option<Command>> {
+    pub(super) fn read(&self, place: CommandFile) -> Result<Option<Command>> {
         let path = self.path(place);
         let damaged = |fault| Error::invalid(format!("file {}: damaged, {fault}", path.display()));
         bytes_of(&path)?.map(|bytes| record::decode(&bytes).map_err(damaged)).transpose()
@@ -116,7 +116,7 @@ impl Folder {
         self.sync()
     }
 
-    fn path(&self, place: Place) -> PathBuf {
+    fn path(&self, place: CommandFile) -> PathBuf {
         self.0.join(place.name())
     }
 }
@@ -158,7 +158,7 @@ impl Tail<'_> {
         head.commands += 1;
         head.bytes += command.len() as u64;
         self.set_head(&head)?;
-        let place = Place { id: head.last_id, realm };
+        let place = CommandFile { id: head.last_id, realm };
         self.folder.write("tail.new", &self.folder.path(place), command).map(|()| place.id)
     }
 }
@@ -170,12 +170,12 @@ pub(super) struct Front<'a> {
 }
 
 impl Front<'_> {
-    pub(super) fn replace(&self, place: Place, command: &Command) -> Result<()> {
+    pub(super) fn replace(&self, place: CommandFile, command: &Command) -> Result<()> {
         self.folder.write("front.new", &self.folder.path(place), &record::encode(command))
     }
 
     /// The deletion is durable after the next write, or after [`Folder::sync`].
-    pub(super) fn remove(&self, place: Place) -> Result<()> {
+    pub(super) fn remove(&self, place: CommandFile) -> Result<()> {
         let path = self.folder.path(place);
         fs::remove_file(&path).map_err(|e| failed(&path, &e))
     }

@@ -16,7 +16,7 @@ pub use record::{Command, State};
 use crate::{Keystore, client::check_envelope, kept};
 use althing_operations::{Registry, actions};
 use althing_protocol::{Batch, Error, RealmId, Result, SecretKey, sign};
-use folder::{Folder, Place};
+use folder::{Folder, CommandFile};
 use record::{Head, SessionCursor};
 use serde_json::Value;
 use std::{collections::BTreeSet, path::PathBuf};
@@ -106,7 +106,7 @@ impl Outbox {
 
         let size = bytes.len() as u64;
         let is_full = |head: &Head| head.commands >= COMMANDS_MAX || head.bytes + size > BYTES_MAX;
-        if is_full(&head) || self.folder.has(Place { id: head.last_id + 1, realm }) {
+        if is_full(&head) || self.folder.has(CommandFile { id: head.last_id + 1, realm }) {
             tail.recount(&mut head)?;
         }
         if is_full(&head) {

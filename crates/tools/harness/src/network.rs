@@ -67,7 +67,7 @@ impl Network {
             let space = self.space(place);
             let launcher = ["ip", "netns", "exec", &space].map(str::to_owned);
             let machine = Machine::new(&[]).elsewhere(launcher.into(), address(place));
-            take_on(&space, (machine.address, HTTP_PORT).into());
+            forward_into(&space, (machine.address, HTTP_PORT).into());
             machine
         });
         machines.collect()
@@ -152,7 +152,7 @@ fn ip(args: &str) -> Result<(), String> {
 }
 
 /// Forwards connections to `at` into a namespace, for the life of this process.
-fn take_on(space: &str, at: SocketAddr) {
+fn forward_into(space: &str, at: SocketAddr) {
     let space = File::open(format!("/run/netns/{space}")).unwrap();
     // A listener stays in the namespace where it was made.
     let listener = TcpListener::bind(at).unwrap();

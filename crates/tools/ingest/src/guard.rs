@@ -4,11 +4,11 @@ use althing_protocol::{Error, Result};
 use std::{fs, os::unix::fs::MetadataExt as _, path::Path, time::UNIX_EPOCH};
 
 /// Deleting this many files is always allowed, even if it empties a folder.
-pub(super) const FEW: u64 = 3;
+pub(super) const UNGUARDED_DELETES_MAX: u64 = 3;
 
 /// Refuses to delete most of the tree at `root`.
 pub(super) fn check_share(root: &Path, gone: u64, left: u64) -> Result<()> {
-    if gone <= FEW.max(left) {
+    if gone <= UNGUARDED_DELETES_MAX.max(left) {
         return Ok(());
     }
     Err(refusal(root, &format!("{gone} of its {} files are gone", gone + left)))

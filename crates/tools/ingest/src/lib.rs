@@ -135,7 +135,7 @@ impl Ingest {
         for folder in path.ancestors().skip(1).take_while(|folder| folder.starts_with(root)) {
             self.count(folder, Reach::Alone).await?;
         }
-        if path != root && self.count(path, reach).await?.deleted <= guard::FEW {
+        if path != root && self.count(path, reach).await?.deleted <= guard::UNGUARDED_DELETES_MAX {
             return Ok(());
         }
         let whole = self.count(root, Reach::Below).await?;

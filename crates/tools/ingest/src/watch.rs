@@ -20,15 +20,15 @@ use tokio::{
 };
 
 /// Debounce interval.
-const QUIET: Duration = Duration::from_millis(200);
+const DEBOUNCE: Duration = Duration::from_millis(200);
 /// Maximum delay while events keep arriving.
 const WAIT_MAX: Duration = Duration::from_secs(2);
 /// More paths than this are cheaper to find by walking the tree.
 const PATHS_MAX: usize = 1_024;
 /// How often to check that the root is still the watched folder.
-const LOOK: Duration = Duration::from_secs(3);
+const POLL_INTERVAL: Duration = Duration::from_secs(3);
 /// How often to restart the watch and rescan everything, because network shares send no events.
-const RENEWAL: Duration = Duration::from_secs(10 * 60);
+const RESCAN_INTERVAL: Duration = Duration::from_secs(10 * 60);
 
 /// How much of a path to rescan.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -117,19 +117,19 @@ pub struct Watch {
     shared: Arc<Shared>,
     /// Watches until it is dropped.
     watcher: Option<RecommendedWatcher>,
-    watched: Place,
+    watched: RootIdentity,
     begun: Instant,
 }
 
 /// The system watches folders, not paths. If one of these facts changes, a path may name another folder.
 #[derive(PartialEq)]
-struct Place {
+struct RootIdentity {
     root: Option<String>,
     /// The mount table's lines for the root and the folders under it.
     mounts: Vec<String>,
 }
 
-impl Place {
+impl RootIdentity {
     fn of(root: &Path) -> Self {
         let table = fs::read("/proc/self/mountinfo").unwrap_or_default();
         let (table, name) = (String::from_utf8_lossy(&table), root.to_string_lossy());
@@ -152,7 +152,7 @@ impl Watch {
     /// `exhausted` if the system's watch limit is reached; `unavailable` if watching fails otherwise.
     pub fn start(root: &Path, without: Option<PathBuf>) -> Result<Self> {
         let shared = Arc::new(Shared::default());
-        let (noted, ignored, watched) = (Arc::clone(&shared), without.clone(), Place::of(root));
+        let (noted, ignored, watched) = (Arc::clone(&shared), without.clone(), RootIdentity::of(root));
         let note = move |event: notify::Result<Event>| {
             match event {
                 Ok(event) => noted.touched.lock().note(&event, ignored.as_deref()),
@@ -173,11 +173,11 @@ impl Watch {
     /// Waits for the next change. If events may have been missed, restarts the watch and reports everything.
     pub async fn next(&mut self) -> Result<Touched> {
         loop {
-            let touched = timeout(LOOK, self.touched()).await.unwrap_or_default();
+            let touched = timeout(POLL_INTERVAL, self.touched()).await.unwrap_or_default();
             let is_root_touched = matches!(&touched, Touched::Paths(paths) if paths.get(&self.root) == Some(&Reach::Below));
             if is_root_touched
-                || self.begun.elapsed() > RENEWAL
-                || self.watched != Place::of(&self.root)
+                || self.begun.elapsed() > RESCAN_INTERVAL
+                || self.watched != RootIdentity::of(&self.root)
             {
                 // Two watchers at once could exceed the system's limit.
                 drop(self.watcher.take());
@@ -201,7 +201,7 @@ impl Watch {
             }
             let end = Instant::now() + WAIT_MAX;
             let quiet =
-                async { while timeout(QUIET, self.shared.news.notified()).await.is_ok() {} };
+                async { while timeout(DEBOUNCE, self.shared.news.notified()).await.is_ok() {} };
             // Continue either way, whether events stopped or the deadline passed.
             let _ = timeout_at(end, quiet).await;
             let touched = std::mem::take(&mut *self.shared.touched.lock()).within(&self.root);
@@ -305,7 +305,7 @@ mod tests {
         for (swapped, away) in [("disk/in", "first"), ("disk", "second")] {
             fs::rename(home.join(swapped), home.join(away)).unwrap();
             fs::create_dir_all(&root).unwrap();
-            let mut next = async || timeout(10 * LOOK, watch.next()).await.unwrap().unwrap();
+            let mut next = async || timeout(10 * POLL_INTERVAL, watch.next()).await.unwrap().unwrap();
             assert_eq!(next().await, Touched::Everything, "{swapped}");
             fs::write(root.join("new"), "x").unwrap();
             let Touched::Paths(paths) = next().await else { panic!("everything") };

@@ -23,13 +23,13 @@ fn above<'a>(root: &Path, file: &'a Path) -> impl Iterator<Item = &'a Path> + us
 
 /// The files that were put from a folder whose path now names another folder.
 #[derive(Default)]
-pub(super) struct Former {
+pub(super) struct ReplacedFolder {
     missing: u64,
     intact: u64,
     pub changed: u64,
 }
 
-impl Former {
+impl ReplacedFolder {
     /// Whether a pass would delete or replace the capsules of a disk that is not mounted.
     ///
     /// Some file systems assign new inode numbers on each mount. So a folder counts as the same if it still has most of
@@ -41,9 +41,9 @@ impl Former {
 }
 
 /// The folders that have been replaced since their files were uploaded. Blocks.
-pub(super) fn replaced(root: &Path, plan: &Plan) -> BTreeMap<PathBuf, Former> {
-    let (mut identities, mut found) = (HashMap::new(), BTreeMap::<_, Former>::new());
-    let mut note = |file: &Path, mark: &str, count: fn(&mut Former)| {
+pub(super) fn replaced(root: &Path, plan: &Plan) -> BTreeMap<PathBuf, ReplacedFolder> {
+    let (mut identities, mut found) = (HashMap::new(), BTreeMap::<_, ReplacedFolder>::new());
+    let mut note = |file: &Path, mark: &str, count: fn(&mut ReplacedFolder)| {
         let mut folders = above(root, file).zip(mark.split_whitespace());
         let other = folders.find(|&(folder, then)| {
             let now =

@@ -25,7 +25,7 @@ use std::{
 };
 
 /// Concurrent uploads. Their records share log flushes.
-const AT_ONCE: usize = 8;
+const UPLOADS_MAX: usize = 8;
 const REPLACED: &str = "is not the same folder as at the last ingest, and its files are missing";
 
 /// The result for one file.
@@ -211,7 +211,7 @@ impl Tally<'_> {
         &mut self,
         work: impl Iterator<Item: Future<Output = (&'a PathBuf, Result<Done>)>>,
     ) -> Result<()> {
-        let mut results = stream::iter(work).buffer_unordered(AT_ONCE);
+        let mut results = stream::iter(work).buffer_unordered(UPLOADS_MAX);
         while let Some((file, result)) = results.next().await {
             self.done += 1;
             (self.listener)(Event::Progress(self.done));

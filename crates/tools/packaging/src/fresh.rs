@@ -9,7 +9,7 @@ use std::{fs, path::Path};
 use walkdir::{DirEntry, WalkDir};
 
 /// Directories that are never inputs of a build.
-const MADE: [&str; 6] = ["build", "target", "node_modules", "__pycache__", "tests", ".git"];
+const IGNORED_DIRS: [&str; 6] = ["build", "target", "node_modules", "__pycache__", "tests", ".git"];
 
 /// The parts of the SDKs for Python and JavaScript that only the worlds of one folder use.
 const PARTS: [(&str, &str); 8] = [
@@ -79,7 +79,7 @@ fn inputs(project: &Project, tools: &str, world: &str) -> Result<Hash> {
 }
 
 fn is_written(entry: &DirEntry) -> bool {
-    !MADE.iter().any(|made| entry.file_name() == *made)
+    !IGNORED_DIRS.iter().any(|made| entry.file_name() == *made)
 }
 
 #[cfg(test)]

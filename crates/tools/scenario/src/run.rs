@@ -103,7 +103,7 @@ pub async fn run(
         InitOptions { dir: data.clone(), name: "scenario".into(), founder, settings: Vec::new() };
     let operator = althing_node::init(&options)?.local.to_string();
     let (kept, cache) = (out.join("compiled"), data.join("realm/cache"));
-    carry(&kept, &cache);
+    move_cache(&kept, &cache);
     // Ignore settings in the user's environment, which are meant for other nodes.
     let overrides = Overrides {
         flags: vec![
@@ -121,14 +121,14 @@ pub async fn run(
     };
     let stopped = node.shutdown().await;
     drop(node);
-    carry(&cache, &kept);
+    move_cache(&cache, &kept);
     let report = ran?;
     stopped.map(|()| report)
 }
 
 /// Moves a directory of compiled images. Failure only costs time: the directory may be missing or in use by another
 /// run.
-fn carry(from: &Path, to: &Path) {
+fn move_cache(from: &Path, to: &Path) {
     if from.is_dir() {
         let _ = fs::remove_dir_all(to);
         let _ = fs::rename(from, to);

@@ -12,7 +12,7 @@ use std::{
 };
 
 /// The default actor id, if the scenario names none.
-const ONLY: &str = "actor";
+const DEFAULT_ACTOR: &str = "actor";
 /// 2^63. YAML integers below this are parsed as integers.
 const INTEGERS_END: f64 = 9_223_372_036_854_775_808.0;
 
@@ -31,12 +31,12 @@ pub struct Scenario {
 pub(crate) struct Actor {
     /// The line number in the file.
     pub line: usize,
-    pub begins: Beginning,
+    pub begins: InitialState,
 }
 
 /// An actor's initial state.
 #[derive(Debug, PartialEq)]
-pub(crate) enum Beginning {
+pub(crate) enum InitialState {
     /// Created by its component.
     Init,
     /// This state, as canonical JSON.
@@ -155,7 +155,7 @@ impl Scenario {
             actors.insert(id, Actor { line, begins });
         }
         if actors.is_empty() {
-            actors.insert(ONLY.to_owned(), Actor { line: 1, begins: Beginning::Init });
+            actors.insert(DEFAULT_ACTOR.to_owned(), Actor { line: 1, begins: InitialState::Init });
         }
         if written.steps.is_empty() {
             return Err(Error::invalid("has no steps"));
@@ -171,14 +171,14 @@ impl Scenario {
 }
 
 impl WrittenActor {
-    fn read(self, id: &str) -> Result<Beginning> {
+    fn read(self, id: &str) -> Result<InitialState> {
         let state =
             |state| as_sent(&format!("state of {id}"), &state, limits::ACTOR_STATE_BYTES_MAX);
         let state = self.state.map(state);
         match (state.transpose()?, self.from_version) {
-            (None, None) => Ok(Beginning::Init),
-            (Some(state), None) => Ok(Beginning::State(state)),
-            (Some(state), Some(from_version)) => Ok(Beginning::Migrated { state, from_version }),
+            (None, None) => Ok(InitialState::Init),
+            (Some(state), None) => Ok(InitialState::State(state)),
+            (Some(state), Some(from_version)) => Ok(InitialState::Migrated { state, from_version }),
             (None, Some(_)) => Err(Error::invalid(format!(
                 "actor {id}: `from-version` needs `state`, as that version had it"
             ))),
@@ -296,11 +296,11 @@ mod tests {
         let scenario = Scenario::parse(Path::new("x"), text).unwrap();
         assert_eq!(scenario.steps.iter().map(|step| step.line).collect::<Vec<_>>(), [7, 13, 14]);
         let expected = [
-            ("bank/a", Beginning::Init),
-            ("bank/b", Beginning::State(br#"{"balance":1}"#.to_vec())),
+            ("bank/a", InitialState::Init),
+            ("bank/b", InitialState::State(br#"{"balance":1}"#.to_vec())),
             (
                 "bank/c",
-                Beginning::Migrated { state: b"7".to_vec(), from_version: "0.1.0".to_owned() },
+                InitialState::Migrated { state: b"7".to_vec(), from_version: "0.1.0".to_owned() },
             ),
         ];
         assert!(
@@ -327,7 +327,7 @@ mod tests {
     #[test]
     fn one_actor_needs_no_name() {
         let scenario = Scenario::parse(Path::new("x"), "steps: [{send: {}}]").unwrap();
-        assert_eq!(scenario.steps[0].to, ONLY);
+        assert_eq!(scenario.steps[0].to, DEFAULT_ACTOR);
     }
 
     #[test]

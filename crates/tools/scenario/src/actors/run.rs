@@ -3,7 +3,7 @@
 use super::{
     Scenario,
     file::{Expected, Letter, Step},
-    stage::{Came, DELIVERIES_MAX, Stage, halted},
+    stage::{Delivery, DELIVERIES_MAX, Stage, halted},
 };
 use crate::{
     Done, Report,
@@ -119,7 +119,7 @@ fn step(stage: &mut Stage<'_>, step: &Step) -> Result<Done> {
 }
 
 /// Lists the differences between a message's actual and expected results.
-fn judge(step: &Step, came: &Came) -> Vec<String> {
+fn judge(step: &Step, came: &Delivery) -> Vec<String> {
     let mut lines = match (&step.expected, &came.error) {
         (Expected::Handled { .. }, Some(error)) => vec![format!("failed: {error}")],
         (Expected::Handled { sends: None }, None) => Vec::new(),
@@ -137,8 +137,8 @@ fn judge(step: &Step, came: &Came) -> Vec<String> {
         }
         (expected @ (Expected::Violation(words) | Expected::Failure(words)), Some(error)) => {
             let said = match expected {
-                Expected::Violation(_) => reason(behind(&step.to, &error.message)),
-                _ => &told(&step.to, error),
+                Expected::Violation(_) => reason(without_actor(&step.to, &error.message)),
+                _ => &describe_error(&step.to, error),
             };
             let line = || format!("expected an error with {words:?}, got: {error}");
             Vec::from_iter((!said.contains(words)).then(line))
@@ -157,11 +157,11 @@ fn judge(step: &Step, came: &Came) -> Vec<String> {
 }
 
 /// Formats an error without the actor's id, which the scenario already names.
-fn told(actor: &str, error: &Error) -> String {
-    format!("{}: {}", error.kind.name(), behind(actor, &error.message))
+fn describe_error(actor: &str, error: &Error) -> String {
+    format!("{}: {}", error.kind.name(), without_actor(actor, &error.message))
 }
 
-fn behind<'a>(actor: &str, message: &'a str) -> &'a str {
+fn without_actor<'a>(actor: &str, message: &'a str) -> &'a str {
     let name = message.strip_prefix("actor ").unwrap_or(message);
     name.strip_prefix(actor).and_then(|rest| rest.strip_prefix(": ")).unwrap_or(message)
 }
@@ -182,7 +182,7 @@ fn undelivered(expected: &[Letter], got: &[(String, Error)]) -> Vec<String> {
     let pair = |at: usize| {
         let wrong = match (expected.get(at), got.get(at)) {
             (Some(letter), Some((to, error)))
-                if letter.to != *to || !told(to, error).contains(&letter.fails) =>
+                if letter.to != *to || !describe_error(to, error).contains(&letter.fails) =>
             {
                 let Letter { to: wanted, fails } = letter;
                 format!("expected one to {wanted} with {fails:?}, got one to {to}: {error}")

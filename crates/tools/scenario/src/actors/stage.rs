@@ -2,7 +2,7 @@
 //! have mail take turns, one message a turn.
 
 use super::{
-    file::{Actor, Beginning},
+    file::{Actor, InitialState},
     run::Cast,
 };
 use crate::Done;
@@ -33,7 +33,7 @@ struct Mail {
 
 /// The result of an external message, including everything it caused.
 #[derive(Debug, Default)]
-pub(super) struct Came {
+pub(super) struct Delivery {
     /// Why it was refused.
     pub(super) error: Option<Error>,
     /// The messages that the receiver sent.
@@ -58,9 +58,9 @@ impl<'a> Stage<'a> {
         let mut states = BTreeMap::new();
         for (id, Actor { line, begins }) in actors {
             let turn = match begins {
-                Beginning::Init => image.actor_init(id, limits),
-                Beginning::State(state) => image.actor_check(id, state, limits),
-                Beginning::Migrated { state, from_version } => {
+                InitialState::Init => image.actor_init(id, limits),
+                InitialState::State(state) => image.actor_check(id, state, limits),
+                InitialState::Migrated { state, from_version } => {
                     image.actor_migrate(id, state, from_version, limits)
                 }
             };
@@ -73,8 +73,8 @@ impl<'a> Stage<'a> {
                 }
             };
             let state = match begins {
-                Beginning::State(state) => state.clone(),
-                Beginning::Init | Beginning::Migrated { .. } => next.state,
+                InitialState::State(state) => state.clone(),
+                InitialState::Init | InitialState::Migrated { .. } => next.state,
             };
             states.insert(id.clone(), state);
         }
@@ -87,8 +87,8 @@ impl<'a> Stage<'a> {
     }
 
     /// Delivers a message to an actor, and then all that actors send each other, until none is left.
-    pub(super) fn deliver(&mut self, to: &str, message: &[u8]) -> Result<Came> {
-        let mut came = Came::default();
+    pub(super) fn deliver(&mut self, to: &str, message: &[u8]) -> Result<Delivery> {
+        let mut came = Delivery::default();
         match self.turn(to, message, 0, &mut came)? {
             (fuel, Ok(sends)) => (came.fuel, came.sends) = (fuel, sends),
             (fuel, Err(error)) => (came.fuel, came.error) = (fuel, Some(error)),
@@ -114,7 +114,7 @@ impl<'a> Stage<'a> {
         actor: &str,
         message: &[u8],
         hops: u32,
-        came: &mut Came,
+        came: &mut Delivery,
     ) -> Result<(u64, Result<Vec<Sent>>)> {
         let (state, Cast { image, limits }) = (self.state(actor), self.cast);
         let turn = image.actor_turn(actor, message, state, limits).map_err(halted)?;

@@ -89,7 +89,7 @@ enum Other {
 
 impl Plan {
     pub(crate) fn new(schema: Value) -> Self {
-        let mut maker = Maker { root: &schema, nodes: Vec::new(), referred: BTreeMap::new() };
+        let mut maker = PlanBuilder { root: &schema, nodes: Vec::new(), referred: BTreeMap::new() };
         maker.add(&schema);
         let nodes = maker.nodes;
         Self { schema, nodes }
@@ -106,23 +106,23 @@ impl Plan {
         self.at(0).deserialize(&mut json).is_ok() && json.end().is_ok()
     }
 
-    fn at(&self, place: usize) -> Look<'_> {
-        Look { plan: self, node: &self.nodes[place] }
+    fn at(&self, place: usize) -> ValueCheck<'_> {
+        ValueCheck { plan: self, node: &self.nodes[place] }
     }
 
-    fn at_or_any(&self, place: Option<usize>) -> Look<'_> {
-        place.map_or(Look { plan: self, node: &Node::Any }, |place| self.at(place))
+    fn at_or_any(&self, place: Option<usize>) -> ValueCheck<'_> {
+        place.map_or(ValueCheck { plan: self, node: &Node::Any }, |place| self.at(place))
     }
 }
 
-struct Maker<'a> {
+struct PlanBuilder<'a> {
     root: &'a Value,
     nodes: Vec<Node>,
     /// The indices of referenced subschemas.
     referred: BTreeMap<String, usize>,
 }
 
-impl Maker<'_> {
+impl PlanBuilder<'_> {
     /// Compiles `schema` and returns its index.
     fn add(&mut self, schema: &Value) -> usize {
         let reference = reference(schema);
@@ -239,12 +239,12 @@ fn size(rule: &Value) -> Option<usize> {
 
 /// Checks one value.
 #[derive(Clone, Copy)]
-struct Look<'a> {
+struct ValueCheck<'a> {
     plan: &'a Plan,
     node: &'a Node,
 }
 
-impl<'de> DeserializeSeed<'de> for Look<'_> {
+impl<'de> DeserializeSeed<'de> for ValueCheck<'_> {
     type Value = ();
 
     fn deserialize<D: Deserializer<'de>>(self, json: D) -> Result<(), D::Error> {

@@ -110,18 +110,18 @@ fn turn<A: Actor>(message: &str, state: &str) -> Result<String, String> {
 
 /// The log lines and messages captured on this thread.
 #[derive(Debug, Default)]
-struct Hands {
+struct Captured {
     may_send: bool,
     logs: Vec<String>,
     sends: Vec<(String, String)>,
 }
 
 thread_local! {
-    static HANDS: RefCell<Option<Hands>> = const { RefCell::new(None) };
+    static CAPTURED: RefCell<Option<Captured>> = const { RefCell::new(None) };
 }
 
 fn may_send(may: bool) {
-    HANDS.with_borrow_mut(|hands| {
+    CAPTURED.with_borrow_mut(|hands| {
         if let Some(hands) = hands {
             hands.may_send = may;
         }
@@ -130,14 +130,14 @@ fn may_send(may: bool) {
 
 /// Logs a line, if an actor runs on this thread.
 pub(crate) fn log(text: &str) -> bool {
-    HANDS
+    CAPTURED
         .with_borrow_mut(|hands| hands.as_mut().map(|hands| hands.logs.push(text.to_owned())))
         .is_some()
 }
 
 /// The import `send`.
 pub(crate) fn send(actor: &str, message: &str) {
-    HANDS.with_borrow_mut(|hands| match hands {
+    CAPTURED.with_borrow_mut(|hands| match hands {
         Some(hands) if hands.may_send => hands.sends.push((actor.to_owned(), message.to_owned())),
         _ => panic!("actor::send: only while `handle` runs, on a `testing::Stage`"),
     });
@@ -284,9 +284,9 @@ impl Stage {
 
     /// Runs functions of the actor `id`, and keeps what they log.
     fn run<T>(&mut self, id: &str, work: impl FnOnce() -> Result<T, String>) -> Result<T, String> {
-        HANDS.set(Some(Hands::default()));
+        CAPTURED.set(Some(Captured::default()));
         let result = work();
-        let hands = HANDS.take().unwrap_or_default();
+        let hands = CAPTURED.take().unwrap_or_default();
         self.logs.extend(hands.logs.into_iter().map(|line| (id.to_owned(), line)));
         result.map_err(|reason| format!("{id}: {reason}"))
     }
@@ -305,7 +305,7 @@ fn accepted(code: Code, function: &str, state: &str) -> Result<String, String> {
 /// The messages that `handle` sent, in canonical form.
 fn sends() -> Result<Vec<(String, String)>, String> {
     let sends =
-        HANDS.with_borrow_mut(|hands| hands.as_mut().map(|hands| mem::take(&mut hands.sends)));
+        CAPTURED.with_borrow_mut(|hands| hands.as_mut().map(|hands| mem::take(&mut hands.sends)));
     let sends = sends.unwrap_or_default();
     let bytes: usize = sends.iter().map(|(to, message)| to.len() + message.len()).sum();
     if sends.len() > SENDS_MAX || bytes > SENDS_BYTES_MAX {

@@ -7,7 +7,7 @@ use crate::unit::Conversion;
 /// This many intervals without a value make a gap.
 pub(crate) const MISSED_INTERVALS: u64 = 3;
 
-/// Rows of one unit, each of which stands for `width_us`; 0 if each is one measured value.
+/// Rows with the same unit. Each covers `width_us`, which is 0 for raw values.
 #[derive(Clone, Debug, PartialEq)]
 pub(crate) struct Stretch {
     pub(crate) head: Head,
@@ -16,8 +16,8 @@ pub(crate) struct Stretch {
 }
 
 impl HistoryOutput {
-    /// Draws `stretches`, which are in order of time, with a value for each `step_us` at most. The chart has
-    /// the newest unit. Values that cannot be converted into it are left out. It ends at `end_us`.
+    /// Builds a chart from time-ordered `stretches`, with at most one value per `step_us`, ending at `end_us`. It uses
+    /// the newest unit, and omits values that cannot be converted to it.
     pub(crate) fn of(stretches: &[Stretch], step_us: u64, end_us: u64) -> Self {
         let Some(newest) = stretches.last() else { return Self::default() };
         let unit = newest.head.unit.clone();
@@ -56,10 +56,10 @@ struct Pen {
     drawn: Option<Bucket>,
 }
 
-/// The value that is being drawn, and what is known of the last row in it.
+/// The chart value being accumulated, with details of its last row.
 struct Bucket {
     row: Row,
-    /// The end of what the last row stands for.
+    /// The end of the period that the last row covers.
     until_us: u64,
     interval_us: u64,
 }
@@ -86,7 +86,7 @@ impl Pen {
         }
     }
 
-    /// Ends the value that is being drawn.
+    /// Finishes the current bucket.
     fn lift(&mut self) {
         if let Some(drawn) = self.drawn.take() {
             self.chart.push(drawn.row.time_us, Some(&drawn.row));
@@ -124,7 +124,7 @@ mod tests {
     }
 
     #[test]
-    fn a_mean_of_means_is_weighted_and_the_band_holds_all() {
+    fn a_mean_of_means_is_weighted_and_the_range_covers_all_values() {
         let rows = [(0, 10.0, 1), (10, 20.0, 3), (100, 30.0, 1)];
         let chart = HistoryOutput::of(&[stretch("°C", 10, &rows)], 100, 110);
         assert_eq!(chart.times_us, [0, 100]);

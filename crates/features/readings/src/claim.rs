@@ -21,7 +21,7 @@ pub const MQTT_IN: &str = "mqtt-in";
 const CLAIM: &str = "/.machine";
 /// Others may take a name at the same moment.
 const TRIES_MAX: usize = 8;
-/// The room for a number behind a name, in bytes.
+/// Bytes reserved for a numeric suffix.
 const NUMBER_BYTES: usize = 5;
 
 /// The name that the series of `node` begin with. If it has none yet, returns the name it would get, based on `wish`,
@@ -55,7 +55,7 @@ pub async fn claim(realm: &Arc<Realm>, secret: &SecretKey, wish: &str) -> Result
 
 struct Choice {
     name: String,
-    /// The entry of the last claim to the name, 0 if there is none. None if the name is the node's already.
+    /// The entry of the last claim to the name, or 0 if there is none. None if the node already owns the name.
     claimed: Option<u64>,
 }
 
@@ -149,7 +149,7 @@ mod tests {
     use crate::series::is_name;
 
     #[test]
-    fn any_name_becomes_one_that_fits_and_is_free() {
+    fn any_name_is_made_valid_and_unique() {
         let taken = |name: &str| ["kitchen", "kitchen-2"].contains(&name);
         for (wish, name) in [
             ("Kitchen", "kitchen-3"),

@@ -1,4 +1,4 @@
-//! Columns: the same field of many items, one after the other, which is shorter than item by item.
+//! Columnar encoding, which is more compact than storing item by item.
 
 use crate::varint::{self, Damaged, Input};
 
@@ -40,8 +40,8 @@ pub(crate) fn times(input: &mut Input<'_>, step: u64, count: usize) -> Result<Ve
     Ok(times)
 }
 
-/// The decimals that all `values` have at most, and the values as whole numbers of the last one, if they
-/// are decimal numbers.
+/// If all `values` are decimal numbers, returns their greatest number of decimal places, and the values scaled to
+/// integers.
 pub(crate) fn decimal(values: &[f64]) -> Option<(u8, Vec<i64>)> {
     let mut decimals = 0;
     for value in values {
@@ -52,7 +52,7 @@ pub(crate) fn decimal(values: &[f64]) -> Option<(u8, Vec<i64>)> {
     Some((decimals, wholes.collect::<Option<_>>()?))
 }
 
-/// `value` as a whole number of its last decimal, if nothing is lost by it.
+/// Scales `value` to an integer, if that is lossless.
 fn scaled(value: f64, decimals: u8) -> Option<i64> {
     let power = power(decimals);
     let whole = (value * power).round();
@@ -63,7 +63,7 @@ fn power(decimals: u8) -> f64 {
     10_f64.powi(i32::from(decimals))
 }
 
-/// Writes numbers: decimal ones as the differences of whole numbers, others as the bits that differ.
+/// Writes decimal values as integer deltas, and other values as the bits that differ from the previous one.
 pub(crate) fn put_values(out: &mut Vec<u8>, values: &[f64]) {
     let Some((decimals, wholes)) = decimal(values) else { return put_binary(out, values) };
     out.push(decimals);
@@ -79,7 +79,7 @@ fn put_binary(out: &mut Vec<u8>, values: &[f64]) {
     let differing =
         values.iter().map(|value| value.to_bits() ^ std::mem::replace(&mut last, value.to_bits()));
     let differing: Vec<u64> = differing.collect();
-    // The last bits are zero in values that were floats of 32 bits.
+    // The low bits are zero in values that were 32-bit floats.
     let shift = differing.iter().fold(0, |all, bits| all | bits).trailing_zeros().min(63);
     out.extend([BINARY, shift as u8]);
     differing.into_iter().for_each(|bits| varint::put(out, bits >> shift));

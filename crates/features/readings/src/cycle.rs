@@ -15,7 +15,7 @@ use crate::varint::{Damaged, Input, put_bytes};
 
 const VERSION: u8 = 1;
 
-/// What the keys of the cycles of `node` begin with.
+/// The key prefix for the cycles of `node`.
 pub(crate) fn prefix(node: &str) -> String {
     format!("{HISTORY}{node}/.open/")
 }
@@ -37,7 +37,7 @@ pub(crate) fn encode(points: &[(String, Run<Point>)]) -> Vec<u8> {
     out
 }
 
-/// Hands the points of a cycle to `take`: those of `only` one series, or all.
+/// Calls `take` with a cycle's points, optionally for `only` one series.
 pub(crate) fn decode(
     value: &[u8],
     only: Option<&str>,
@@ -64,7 +64,7 @@ mod tests {
     use crate::run::Head;
 
     #[test]
-    fn a_cycle_gives_all_series_or_one() {
+    fn decodes_all_series_or_a_single_one() {
         let point = |unit: &str, value| {
             let head = Head { unit: unit.into(), interval_us: 5_000_000, simulated: true };
             Run { head, items: vec![Point { time_us: 1_790_000_000_000_000, value }] }

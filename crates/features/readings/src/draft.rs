@@ -7,7 +7,7 @@ use crate::summary::summarise;
 use althing_protocol::Result;
 use std::collections::BTreeMap;
 
-/// The value of one key, in bytes. A usual one has 10,000.
+/// The size limit of one value, in bytes. A typical one has 10,000.
 pub(crate) const VALUE_BYTES_MAX: usize = 512 << 10;
 
 /// Reads a key as it is in the realm.
@@ -100,8 +100,7 @@ pub(crate) fn replace_hour<T: Item>(
     runs
 }
 
-/// The value of `key`. If it is too long, because a plugin changes its unit all the time, the oldest values
-/// go.
+/// Encodes the value of `key`. Drops the oldest values if it is too long, as when a plugin keeps changing its unit.
 fn fitting<T: Item>(key: &str, mut runs: Vec<Run<T>>) -> Vec<u8> {
     loop {
         let value = run::encode(&runs);
@@ -160,7 +159,7 @@ mod tests {
     }
 
     #[test]
-    fn adding_in_parts_or_twice_is_adding_once() {
+    fn adding_in_parts_or_twice_equals_adding_once() {
         let whole = Keys::default();
         let parts = Keys::default();
         whole.add(points(0..7_200, "°C"));

@@ -33,7 +33,7 @@ pub struct NewReadings {
 }
 
 impl NewReadings {
-    /// The part for one caller.
+    /// Filters the readings to those that one caller may see.
     pub fn visible(self, check: &ReadCheck) -> Readings {
         let readings = check.filter(self.readings, |reading| list::need(&reading.series).path);
         Readings { now_us: self.now_us, readings }
@@ -41,7 +41,7 @@ impl NewReadings {
 }
 
 impl Feed {
-    /// For a reader that knows nothing yet.
+    /// Creates a feed whose first update has all readings.
     pub fn new(realm: Arc<Realm>) -> Self {
         Self { realm, told: 0, stale_us: BTreeMap::new() }
     }

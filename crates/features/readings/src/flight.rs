@@ -1,4 +1,4 @@
-//! Readings on their way into the realm.
+//! An in-flight write of readings to the realm.
 
 use crate::newest::Newest;
 use crate::store::fenced_transactions;
@@ -11,16 +11,16 @@ use althing_realm::View;
 use std::{collections::BTreeMap, sync::Arc};
 use tokio_util::task::AbortOnDropHandle;
 
-/// Readings on their way.
+/// An in-flight write.
 pub(crate) struct Flight {
-    /// Gives the name of the node, and after the first flight the readings that the realm had before.
+    /// Returns the node's name and, for the first write, the readings that the realm already had.
     pub(crate) task: AbortOnDropHandle<Result<(String, BTreeMap<String, Newest>)>>,
     /// Kept until the realm has it.
     pub(crate) load: Waiting,
 }
 
 impl Flight {
-    /// Submits `load`. The first flight also finds out the name of `node`.
+    /// Submits `load`. The first write also resolves the name of `node`.
     pub(crate) fn start(of: &Recorder, node: Option<String>, load: Waiting, now_us: u64) -> Self {
         let realm = Arc::clone(&of.realm);
         let secret = of.secret.clone();

@@ -113,7 +113,7 @@ fn history(view: &View, series: &Series, input: &HistoryInput) -> Result<History
     Ok(HistoryOutput { series: series.to_string(), step_us: span.step_us, ..chart })
 }
 
-/// The time of a chart.
+/// The time range of a chart.
 #[derive(Clone, Copy, Debug, PartialEq)]
 struct Span {
     from_us: u64,
@@ -144,7 +144,7 @@ impl Span {
             MINUTE_US..HOUR_US => (Level::Minute, step_us.next_multiple_of(MINUTE_US)),
             _ => (Level::Hour, step_us.checked_next_multiple_of(HOUR_US).unwrap_or(u64::MAX)),
         };
-        // The value of the minute or hour in which it begins belongs to it.
+        // Include the minute or hour in which the range starts.
         let from_us = from_us - from_us % level.row_us().max(1);
         Ok(Self { from_us, to_us, step_us, level })
     }

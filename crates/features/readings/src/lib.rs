@@ -72,7 +72,7 @@ use althing_operations::Operation;
 use althing_realm::Realm;
 use std::sync::Arc;
 
-/// Everything that can be done with readings.
+/// All operations on readings.
 pub fn operations(realm: &Arc<Realm>) -> Vec<Operation> {
     let mut all = vec![list::operation(realm), history::operation(realm), import::operation(realm)];
     all.extend(keep::operations(realm));

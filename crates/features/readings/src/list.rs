@@ -110,7 +110,7 @@ fn all(view: &View, check: &ReadCheck, prefix: &str) -> Result<Readings> {
     Ok(Readings { now_us, readings })
 }
 
-/// Hands each reading below `prefix` to `take`, with the entry that wrote it.
+/// Calls `take` for each reading under `prefix`, with the entry that wrote it.
 pub(crate) fn each(
     view: &View,
     prefix: &str,

@@ -8,9 +8,9 @@ use althing_protocol::{Error, Result};
 pub(crate) const UNIT_BYTES_MAX: usize = 16;
 /// The time between two measurements: long enough for an hour of them to fit into one key, and at most a month.
 pub(crate) const INTERVAL_US: std::ops::RangeInclusive<u64> = 100_000..=31 * 24 * HOUR_US;
-/// A measurement that is older comes too late.
+/// Older measurements are rejected.
 const AGE_US_MAX: u64 = HOUR_US;
-/// Two clocks of one machine never differ by more.
+/// The maximum skew between two clocks on one machine.
 pub const AHEAD_US_MAX: u64 = 10_000_000;
 
 /// A value that a plugin measured, or the reason why there is none.
@@ -37,9 +37,9 @@ pub struct Measurement {
 /// Whether a value can be trusted.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Quality {
-    /// It can.
+    /// The value can be trusted.
     Good,
-    /// It was right once, but nobody knows when. Its time is only that of its arrival.
+    /// The value was correct at an unknown time. Its timestamp is the time of arrival.
     Undated,
     /// It may be off, for this reason.
     Uncertain(String),
@@ -50,7 +50,7 @@ pub enum Quality {
 }
 
 impl Measurement {
-    /// The good measurement that gave `point`.
+    /// Reconstructs a good measurement from `point`.
     pub(crate) fn of(plugin: &str, name: &str, head: &Head, point: Point) -> Self {
         let Head { unit, interval_us, simulated } = head.clone();
         let plugin = plugin.into();
@@ -65,7 +65,7 @@ impl Measurement {
         self.value.filter(|_| !matches!(self.quality, Quality::Bad(_) | Quality::Offline))
     }
 
-    /// What the history keeps of it.
+    /// The part that is stored in the history.
     pub(crate) fn point(&self) -> Option<Run<Point>> {
         let unit = self.unit.clone();
         let interval_us = self.interval_us;

@@ -7,7 +7,7 @@ use althing_operations::text::on_one_line;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-/// A reason is a sentence.
+/// Enough for one sentence.
 const REASON_CHARS_MAX: usize = 200;
 
 /// The value of the key `/readings/NODE/PLUGIN/NAME`, as JSON.
@@ -72,7 +72,7 @@ impl Newest {
         serde_json::to_vec(self).unwrap_or_default()
     }
 
-    /// The measurement that gave this reading.
+    /// Converts this reading back to a measurement.
     pub(crate) fn measurement(self, plugin: &str, name: &str) -> Measurement {
         let Self {
             value,
@@ -167,7 +167,7 @@ mod tests {
     use serde_json::{Value, json};
 
     #[test]
-    fn a_reading_lies_in_the_realm_as_plain_json() {
+    fn a_reading_is_stored_as_plain_json() {
         let mut measured = Measurement {
             plugin: "bme680".into(),
             name: "temperature".into(),

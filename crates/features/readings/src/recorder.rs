@@ -23,7 +23,7 @@ use tokio_util::task::AbortOnDropHandle;
 /// can begin.
 const ANSWER_WAIT: Duration = Duration::from_secs(3);
 
-/// Cycles that one hour adds, in bytes, before they are moved earlier.
+/// Cycles are moved before the hour ends if they exceed this many bytes.
 pub(crate) const OPEN_BYTES_MAX: usize = 4 << 20;
 
 /// Writes what one node measures into the realm, and moves it to the history each hour.
@@ -45,7 +45,7 @@ struct State {
     last: u64,
     waiting: Waiting,
     flight: Option<Flight>,
-    /// Moves cycles that are over. Like a flight it holds the realm, so it ends with the recorder.
+    /// Moves finished cycles. Like an in-flight write it holds the realm, so it is aborted with the recorder.
     closing: Option<AbortOnDropHandle<Result<()>>>,
     /// Cycles before this number are moved, or are being moved.
     closed: u64,
@@ -113,7 +113,7 @@ impl Recorder {
         let us = view.applied().timestamp_us.saturating_sub(now_us);
         check_clock(now_us, Lead { us, ..self.realm.clock_lead()? })?;
         let state = &mut *self.state.lock().await;
-        // The clock was ahead, and is set back. Cycles with numbers of the future would stay open until then.
+        // The clock was ahead and has been set back. Cycles numbered in the future would stay open until then.
         if state.last > now_us.saturating_add(HOUR_US) {
             state.last = 0;
             state.closed = 0;

@@ -1,15 +1,15 @@
 //! The values of the history's keys: items of one series in order of time.
 //!
-//! A key holds *runs*. All items of a run have one unit and one interval, so what a plugin measures in
-//! another unit begins another run, and no reader can mix the two.
+//! A key holds *runs*. All items of a run share a unit and an interval, so a change of unit starts a new run, and no
+//! reader can mix the two.
 //!
 //! ```text
 //! value  version (1 byte, now 1) ‖ run ‖ run ‖ ...
 //! run    unit (length, UTF-8) ‖ interval in microseconds ‖ 1 if simulated, else 0 ‖ number of items ‖ columns
 //! ```
 //!
-//! Numbers are varints. `column.rs` has the columns. A point has its time and value; a row, which stands
-//! for all points of a minute or an hour, has its time, mean, least, greatest and number of points.
+//! Numbers are varints. `column.rs` defines the columns. A point has a time and a value. A row summarises a minute or
+//! an hour with its time, mean, minimum, maximum and point count.
 
 use crate::column;
 use crate::varint::{self, Damaged, Input};
@@ -20,7 +20,7 @@ const VERSION: u8 = 1;
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Head {
     pub(crate) unit: String,
-    /// Between two measurements.
+    /// The time between measurements.
     pub(crate) interval_us: u64,
     pub(crate) simulated: bool,
 }
@@ -39,7 +39,7 @@ pub(crate) struct Point {
     pub(crate) value: f64,
 }
 
-/// All points of a minute or an hour.
+/// The summary of a minute or an hour.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub(crate) struct Row {
     /// The beginning of the minute or hour.
@@ -131,7 +131,7 @@ pub(crate) fn decode<T: Item>(value: &[u8]) -> Result<Vec<Run<T>>, Damaged> {
     Ok(runs)
 }
 
-/// The next run. It holds an item at least.
+/// Reads the next run, which has at least one item.
 pub(crate) fn read<T: Item>(input: &mut Input<'_>) -> Result<Run<T>, Damaged> {
     let unit = input.text()?.to_owned();
     let interval_us = input.number()?;
@@ -145,7 +145,7 @@ pub(crate) fn read<T: Item>(input: &mut Input<'_>) -> Result<Run<T>, Damaged> {
     Ok(Run { head, items })
 }
 
-/// Appends `item` to `runs`, in a new run if its head is another one than the last.
+/// Appends `item` to `runs`, starting a new run if `head` differs from the last.
 pub(crate) fn push<T>(runs: &mut Vec<Run<T>>, head: &Head, item: T) {
     match runs.last_mut() {
         Some(run) if run.head == *head => run.items.push(item),

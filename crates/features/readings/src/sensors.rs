@@ -120,7 +120,7 @@ mod tests {
     }
 
     #[test]
-    fn there_is_room_for_so_many_series() {
+    fn the_number_of_series_is_limited() {
         let mut sensors = Sensors::default();
         for n in 0..PLUGIN_SERIES_MAX {
             sensors.check_room("a", &format!("x{n}")).unwrap();

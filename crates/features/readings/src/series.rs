@@ -33,7 +33,7 @@ impl Series {
         format!("{READINGS}{self}")
     }
 
-    /// What the keys of the history begin with.
+    /// The key prefix of the history.
     pub(crate) fn history(&self) -> String {
         format!("{HISTORY}{self}/")
     }
@@ -73,19 +73,19 @@ pub fn is_name(name: &str) -> bool {
     (1..=NAME_BYTES_MAX).contains(&name.len()) && name.bytes().all(fits)
 }
 
-/// The beginning of a text that somebody else chose, for an error.
+/// Truncates and quotes untrusted text for an error.
 pub(crate) fn shown(text: &str) -> String {
     format!("{:?}", althing_operations::text::on_one_line(text, NAME_BYTES_MAX))
 }
 
-/// What the values of a key of the history stand for.
+/// The resolution of a history key's values.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Level {
     /// The measured values.
     Raw,
-    /// Their mean, least and greatest value of each minute.
+    /// The mean, minimum and maximum per minute.
     Minute,
-    /// The same of each hour.
+    /// The same per hour.
     Hour,
 }
 
@@ -100,7 +100,7 @@ impl Level {
         }
     }
 
-    /// The time that one value stands for; 0 for a measured one.
+    /// The period that one value covers; 0 for raw values.
     pub(crate) fn row_us(self) -> u64 {
         match self {
             Self::Raw => 0,
@@ -127,12 +127,12 @@ impl Level {
         }
     }
 
-    /// What the keys of this level begin with.
+    /// The key prefix of this level.
     pub(crate) fn prefix(self, series: &Series) -> String {
         format!("{}{}/", series.history(), self.name())
     }
 
-    /// The key that has the values of `time_us`. It ends with the second at which its time begins.
+    /// The key that holds the values for `time_us`. It ends with the start of its period, in seconds.
     pub(crate) fn key(self, series: &Series, time_us: u64) -> String {
         let begins_us = time_us / self.key_us() * self.key_us();
         format!("{}{:010}", self.prefix(series), begins_us / SECOND_US)

@@ -32,7 +32,7 @@ pub(crate) fn folders(view: &View, prefix: &str) -> Result<Vec<String>> {
     Ok(names)
 }
 
-/// A write, which may depend on the entry that changed the key last.
+/// A write, optionally conditional on the entry that last changed the key.
 #[derive(Clone, Debug, PartialEq)]
 pub(crate) struct Write {
     pub(crate) key: String,
@@ -56,7 +56,7 @@ impl Write {
     }
 }
 
-/// The writes that change their key. Each depends on the value in `view`.
+/// Drops the writes that change nothing, and makes the rest conditional on the values in `view`.
 pub(crate) fn changing(view: &View, writes: Vec<Write>) -> Result<Vec<Write>> {
     let mut changing = Vec::new();
     for write in writes {
@@ -68,7 +68,7 @@ pub(crate) fn changing(view: &View, writes: Vec<Write>) -> Result<Vec<Write>> {
     Ok(changing)
 }
 
-/// The writes as few transactions, in order. Each is done as a whole or not at all.
+/// Packs the writes, in order, into few transactions. Each is atomic.
 pub(crate) fn transactions(writes: Vec<Write>) -> Vec<v1::Instruction> {
     fenced_transactions(writes, None)
 }

@@ -1,4 +1,4 @@
-//! Submits writes in the name of the node.
+//! Submits writes on behalf of the node.
 
 use crate::store::{Write, transactions};
 use althing_protocol::{Error, Result, SecretKey, limits, v1};
@@ -11,7 +11,7 @@ const ENTRY_BYTES_MAX: usize = limits::ENVELOPE_BYTES_MAX - (64 << 10);
 /// Writes all of `writes`, in as few entries as there is room for.
 ///
 /// # Errors
-/// `conflict` when a key is not what a write depends on; else what the realm says. Some may be written.
+/// `conflict` if a write's condition fails; otherwise the realm's error. Some writes may have succeeded.
 pub(crate) async fn submit(realm: &Realm, secret: &SecretKey, writes: Vec<Write>) -> Result<()> {
     submit_transactions(realm, secret, transactions(writes)).await
 }

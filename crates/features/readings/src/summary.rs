@@ -34,7 +34,7 @@ fn row(points: &[Point], width_us: u64) -> Option<Row> {
     })
 }
 
-/// `mean` without digits that no sensor measured: they would take most of the room.
+/// Rounds away digits that no sensor measured, which would take most of the space.
 fn rounded(mean: f64, values: &[f64]) -> f64 {
     let Some((decimals, _)) = column::decimal(values) else { return mean };
     let power = 10_f64.powi(i32::from(decimals) + MEAN_DECIMALS);
@@ -51,7 +51,7 @@ mod tests {
     }
 
     #[test]
-    fn a_row_stands_for_the_points_of_its_time_and_unit() {
+    fn a_row_summarises_the_points_of_its_period_and_unit() {
         let point = |(time_us, value)| Point { time_us, value };
         let celsius = [(100, 21.0), (110, 21.5), (120, 21.6), (200, 20.0)].map(point).to_vec();
         let fahrenheit = [(210, 68.0), (399, 69.0)].map(point).to_vec();
@@ -72,7 +72,7 @@ mod tests {
     }
 
     #[test]
-    fn the_mean_of_the_largest_numbers_is_a_number() {
+    fn the_mean_of_huge_values_does_not_overflow() {
         let items =
             vec![Point { time_us: 1, value: f64::MAX }, Point { time_us: 2, value: f64::MAX }];
         let rows = summarise(&[Run { head: head(""), items }], 100);

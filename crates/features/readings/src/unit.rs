@@ -44,7 +44,7 @@ pub(crate) fn fault(unit: &str) -> Option<String> {
     })
 }
 
-/// How values of one unit become those of another: times the first number, plus the second.
+/// A linear unit conversion: scale, then offset.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub(crate) struct Conversion(f64, f64);
 

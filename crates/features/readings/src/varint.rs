@@ -1,6 +1,6 @@
-//! Whole numbers of variable length: small ones take one byte.
+//! Variable-length integers. Small ones take one byte.
 
-/// Bytes that are not what the history writes.
+/// The bytes are not a valid history encoding.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Damaged;
 
@@ -36,14 +36,14 @@ impl<'a> Input<'a> {
         Ok((number >> 1) as i64 ^ -((number & 1) as i64))
     }
 
-    /// How many items follow. Each takes a byte at least, so nobody can make a reader reserve more
-    /// memory than a small multiple of the bytes that there are.
+    /// Reads an item count. Each item takes at least a byte, so a reader never allocates more than a small multiple of
+    /// the input size.
     pub(crate) fn count(&mut self) -> Result<usize, Damaged> {
         let count = usize::try_from(self.number()?).map_err(|_| Damaged)?;
         if count <= self.0.len() { Ok(count) } else { Err(Damaged) }
     }
 
-    /// Bytes with their length before them.
+    /// Reads length-prefixed bytes.
     pub(crate) fn bytes(&mut self) -> Result<&'a [u8], Damaged> {
         let length = self.count()?;
         self.0.split_off(..length).ok_or(Damaged)
@@ -54,7 +54,7 @@ impl<'a> Input<'a> {
     }
 }
 
-/// Appends bytes with their length before them.
+/// Appends length-prefixed bytes.
 pub(crate) fn put_bytes(out: &mut Vec<u8>, bytes: &[u8]) {
     put(out, bytes.len() as u64);
     out.extend_from_slice(bytes);
@@ -66,7 +66,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn numbers_come_back() {
+    fn numbers_round_trip() {
         for number in [0, 1, 127, 128, 300, u64::from(u32::MAX), u64::MAX - 1, u64::MAX] {
             let mut bytes = Vec::new();
             put(&mut bytes, number);
@@ -78,7 +78,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_too_long_or_cut_is_damaged() {
+    fn overlong_or_truncated_input_is_rejected() {
         assert_eq!(Input(&[0xff; 11]).number(), Err(Damaged));
         assert_eq!(Input(&[0x80]).number(), Err(Damaged));
         assert_eq!(

@@ -82,7 +82,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn cycles_wait_in_order_and_the_oldest_go_when_there_are_too_many() {
+    fn cycles_queue_in_order_and_the_oldest_are_dropped_when_full() {
         let mut waiting = Waiting::default();
         let mebibyte = |number| Some((number, vec![0; 1 << 20]));
         assert_eq!((0..8).map(|n| waiting.push(mebibyte(n), BTreeMap::new())).sum::<usize>(), 0);

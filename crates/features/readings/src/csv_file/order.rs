@@ -1,4 +1,4 @@
-//! Chooses the order of day, month and year for a file whose user names none.
+//! Infers the order of day, month and year if the user does not specify it.
 
 use super::{Order, Stamp};
 use chrono::{NaiveDateTime, TimeDelta};

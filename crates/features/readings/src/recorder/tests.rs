@@ -1,4 +1,4 @@
-//! Recorders in a realm of one node, at times that the tests make up.
+//! Recorders in a single-node realm, with simulated times.
 
 #![allow(clippy::unwrap_used)]
 use super::*;
@@ -112,7 +112,7 @@ async fn a_measurement_is_the_newest_reading_and_part_of_the_history() {
 }
 
 #[tokio::test]
-async fn hours_that_are_over_move_and_old_values_are_deleted() {
+async fn finished_hours_are_moved_and_old_values_are_deleted() {
     let world = World::new(crate::grants()).await;
     let recorder = world.recorder("kitchen");
     // The log has times, too, and its clock must not be ahead.
@@ -146,7 +146,7 @@ async fn hours_that_are_over_move_and_old_values_are_deleted() {
     assert_eq!(kept, json!({"raw_days": 1, "minute_days": 90, "hour_days": null}));
     let close_at = |us| close::run(Arc::clone(&world.realm), key(200), "kitchen".into(), us, us);
 
-    // The defaults do not stand in for a choice that cannot be read.
+    // An unreadable setting must not fall back to the defaults.
     let of_newer_version = sys::put("/readings-history/.keep", r#"{"raw_years": 9}"#);
     world.realm.submit_as(&key(1), vec![of_newer_version]).await.unwrap();
     let refused = close_at(minute(0) + 30 * DAY_US).await.unwrap_err();
@@ -156,14 +156,14 @@ async fn hours_that_are_over_move_and_old_values_are_deleted() {
     world.call("action:readings.keep.v1", kept).await.unwrap();
     close_at(minute(0) + 3 * DAY_US).await.unwrap();
     assert_eq!(world.keys(&format!("{prefix}bme680/temperature/raw/")).await.len(), 0);
-    // What is left are the values of minutes.
+    // Only the per-minute values remain.
     let all = history(minute(0), minute(150), 5_000).await;
     assert_eq!(all["mean"], json!(expected));
     world.realm.shutdown().await.unwrap();
 }
 
 #[tokio::test]
-async fn a_clock_that_is_ahead_of_the_log_makes_no_history_old_and_hours_close_after_it() {
+async fn a_clock_ahead_of_the_log_expires_no_history_and_hours_still_close() {
     let world = World::new(crate::grants()).await;
     let (recorder, now_us) = (world.recorder("kitchen"), store::now_us());
     let series: Series = "kitchen/bme680/temperature".parse().unwrap();
@@ -262,7 +262,7 @@ async fn a_plugin_that_measures_a_million_things_harms_no_other() {
 }
 
 #[tokio::test]
-async fn a_feed_tells_what_changed_and_what_became_stale() {
+async fn a_feed_reports_changed_and_stale_readings() {
     let world = World::new(crate::grants()).await;
     let (recorder, now_us) = (world.recorder("kitchen"), store::now_us());
     let names = |readings: &crate::NewReadings| {

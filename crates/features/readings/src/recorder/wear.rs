@@ -1,5 +1,5 @@
-//! What recording costs a memory card, and a chart costs its reader. This runs only when it is asked for:
-//! `cargo test -p althing-readings --lib -- --ignored --nocapture wear`.
+//! Measures memory card wear from recording, and the cost of a chart. Runs only on request: `cargo test -p
+//! althing-readings --lib -- --ignored --nocapture wear`.
 
 #![allow(clippy::unwrap_used)]
 use super::tests::{World, key, measured};
@@ -15,7 +15,7 @@ const SERIES: u64 = 30;
 const CYCLE_US: u64 = 5_000_000;
 const CYCLES: u64 = 36;
 
-/// What this process has had written to disks, in bytes.
+/// The bytes that this process has written to disk.
 fn written() -> u64 {
     let io = fs::read_to_string("/proc/self/io").unwrap();
     let line = io.lines().find_map(|line| line.strip_prefix("write_bytes: "));
@@ -51,7 +51,7 @@ async fn thirty_series_write_less_than_a_gigabyte_a_day() {
     }
     let cycles = (written() - idle) * 17_280 / CYCLES;
 
-    // An hour that is made up, and what moving it costs.
+    // Measure the cost of moving a synthetic hour.
     let hour_us = (store::now_us() / HOUR_US + 1) * HOUR_US;
     for n in 0..720 {
         let time_us = hour_us + n * CYCLE_US;

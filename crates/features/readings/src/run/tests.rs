@@ -1,9 +1,9 @@
-//! Seeded properties of the bytes of the history.
+//! Seeded property tests of the history encoding.
 
 #![allow(clippy::unwrap_used)]
 use super::*;
 
-/// Numbers that look random and are the same in each run of the tests.
+/// A deterministic pseudo-random generator.
 pub(crate) struct Dice(pub(crate) u64);
 
 impl Dice {
@@ -48,7 +48,7 @@ impl Dice {
 }
 
 #[test]
-fn what_was_written_comes_back_exactly() {
+fn encoding_round_trips_exactly() {
     let mut dice = Dice(1);
     for _ in 0..2_000 {
         let points = dice.points();
@@ -94,7 +94,7 @@ fn damaged_bytes_neither_panic_nor_take_much_memory() {
 }
 
 #[test]
-fn a_usual_hour_is_short() {
+fn a_typical_hour_encodes_compactly() {
     let head = Head { unit: "°C".into(), interval_us: 5_000_000, simulated: false };
     let (mut dice, mut value) = (Dice(3), 2_143.0);
     let items = (0..720_u64).map(|n| {

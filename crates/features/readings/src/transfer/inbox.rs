@@ -38,7 +38,7 @@ impl Inbox {
         Self { realm, secret, node, closed: 0, open_bytes: 0 }
     }
 
-    /// Checks that no other machine has the name `node`, and gives the note of `spoke`. Reads the disk.
+    /// Checks that no other machine has the name `node`, and returns the note of `spoke`. Reads the disk.
     ///
     /// # Errors
     /// `conflict` names the other machine and the remedy.
@@ -97,7 +97,7 @@ impl Inbox {
         submit(&self.realm, &self.secret, writes.await?).await
     }
 
-    /// Merges `parcel`, then keeps `note`. Keys that have their value already are not written.
+    /// Merges `parcel`, then stores `note`. Unchanged keys are not written.
     ///
     /// # Errors
     /// `exhausted` when the spoke has too many series; else the realm's errors. The old note stays then.

@@ -31,9 +31,9 @@ pub struct Packed {
 #[derive(Default)]
 struct Plan {
     node: String,
-    /// Each key that an entry up to this index wrote is packed, or waits.
+    /// Every key written up to this index is packed or pending.
     seen: u64,
-    /// Keys, each behind the index of its entry.
+    /// Pending keys, ordered by the index of their entry.
     waiting: BTreeSet<(u64, String)>,
 }
 
@@ -43,8 +43,8 @@ impl Outbox {
         Self { realm, plan: Plan { node, seen: after, waiting: BTreeSet::new() } }
     }
 
-    /// Packs the next keys, and gives each key once. None if the hub has all keys. After an error, or if the
-    /// bytes do not arrive, the caller must make a new outbox.
+    /// Packs the next keys, returning each key once. None if the hub has them all. After an error or a failed delivery,
+    /// the caller must create a new outbox.
     ///
     /// # Errors
     /// `unavailable` when the realm has stopped.

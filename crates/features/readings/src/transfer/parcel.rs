@@ -24,7 +24,7 @@ pub const PARCEL_BYTES_MAX: usize = 1 << 20;
 pub(super) const ITEMS_MAX: usize = 4_096;
 /// The clocks of two machines may differ by half of this.
 pub(super) const AHEAD_US_MAX: u64 = 2 * MINUTE_US;
-/// A point of a cycle is not older than the cycle by more.
+/// How much older than its cycle a point may be.
 const BEFORE_CYCLE_US_MAX: u64 = 2 * HOUR_US;
 pub(super) const VERSION: u8 = 1;
 

@@ -20,7 +20,7 @@ fn inbox(hub: &World) -> Inbox {
     Inbox::new(Arc::clone(&hub.realm), key(200), "shed".into())
 }
 
-/// Delivers all keys after the entry `after`. Gives the new cursor and the number of parcels.
+/// Delivers all keys after the entry `after`. Returns the new cursor and the number of parcels.
 async fn deliver(spoke: &World, hub: &World, mut after: u64) -> (u64, usize) {
     let mut outbox = Outbox::new(Arc::clone(&spoke.realm), "shed".into(), after);
     let mut parcels = 0;

@@ -22,7 +22,7 @@ fn days_of(text: &str, dates: Option<Order>) -> String {
 }
 
 #[test]
-fn the_flag_counts_with_each_separator() {
+fn the_dates_flag_applies_with_any_separator() {
     for date in ["10.11.12", "10/11/12", "10-11-12"] {
         assert_eq!(days(&[date], Some(Order::Dmy)), "2012-11-10");
         assert_eq!(days(&[date], Some(Order::Mdy)), "2012-10-11");
@@ -44,7 +44,7 @@ fn a_date_that_contradicts_the_flag_is_refused() {
 }
 
 #[test]
-fn an_open_order_is_asked_for() {
+fn an_ambiguous_date_order_requires_a_choice() {
     assert_eq!(
         days_of(&file("year-first-dots"), None),
         "line 3: \"24.06.11 23:30:00\" can be read in two ways; use --dates dmy for 24 June 2011, or \

@@ -67,7 +67,7 @@ fn each_part_of_the_time_counts() {
 }
 
 #[test]
-fn a_unit_is_known_by_itself_and_not_by_its_place() {
+fn a_unit_is_recognised_by_its_text_and_not_its_position() {
     check(&[
         (
             "shelly",

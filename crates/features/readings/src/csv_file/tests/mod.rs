@@ -91,7 +91,7 @@ fn the_order_of_rows_tells_the_two_hours_of_autumn_apart() {
 }
 
 #[test]
-fn a_zone_in_the_header_counts_unless_the_user_names_one() {
+fn a_zone_in_the_header_applies_unless_the_user_overrides_it() {
     let text = "\"Date Time, GMT+02:00\",a\n2026-01-20 14:00,1\n";
     let unnamed = Choices { zone: None, ..choices() };
     assert_eq!(Sheet::read(text, &unnamed).unwrap().zone, "UTC+02:00, from the header");
@@ -167,7 +167,7 @@ proptest! {
     #![proptest_config(ProptestConfig { rng_seed: RngSeed::Fixed(19), ..ProptestConfig::default() })]
 
     #[test]
-    fn each_number_comes_back_with_either_decimal_mark(value in any::<f64>().prop_filter("finite", |v| v.is_finite())) {
+    fn numbers_round_trip_with_either_decimal_mark(value in any::<f64>().prop_filter("finite", |v| v.is_finite())) {
         for (mark, decimal) in [(".", Mark::Point), (",", Mark::Comma)] {
             let text = format!("time;a\n2026-01-20 14:00;{}\n", value.to_string().replace('.', mark));
             let sheet = Sheet::read(&text, &Choices { decimal: Some(decimal), ..choices() }).unwrap();

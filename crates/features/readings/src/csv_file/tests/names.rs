@@ -33,7 +33,7 @@ fn a_title_in_another_script_gives_a_legible_name() {
 }
 
 #[test]
-fn the_names_that_releases_gave_stay() {
+fn names_from_earlier_releases_are_preserved() {
     assert_eq!(
         columns(&["Küche, °C", "Baño", "CO2 Кухня", "Living room", "temp_c"]),
         ["kuche: Küche", "bano: Baño", "co2: CO2 Кухня", "living-room", "temp"]

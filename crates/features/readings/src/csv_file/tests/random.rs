@@ -1,4 +1,4 @@
-//! Random tables in random layouts come back with their values, or are refused with a flag that helps.
+//! Random tables in random layouts round-trip, or are rejected with a hint at the right flag.
 
 use super::*;
 use chrono::DateTime;
@@ -29,7 +29,7 @@ proptest! {
     #![proptest_config(ProptestConfig { rng_seed: RngSeed::Fixed(44), cases: 128, ..ProptestConfig::default() })]
 
     #[test]
-    fn a_random_table_comes_back(
+    fn a_random_table_round_trips(
         (time, key, top) in (select(&TIMES[..]), select(&KEYS[..]), select(&TOPS[..])),
         (separator, mark) in select(&[(",", "."), (";", ","), ("\t", "."), (";", ".")][..]),
         (sensors, step_min, apart_min) in (1..=3_usize, 5..200_i64, 0..2_i64),

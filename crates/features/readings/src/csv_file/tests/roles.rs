@@ -1,4 +1,4 @@
-//! Columns whose role the title does not tell.
+//! Columns whose role is not clear from the title.
 
 use super::exports::{file, outcome};
 use super::*;
@@ -128,7 +128,7 @@ fn a_sensor_keeps_its_series_in_any_case_script_and_order() {
 }
 
 #[test]
-fn a_title_or_a_cell_that_only_looks_like_a_unit_gives_none() {
+fn text_that_only_looks_like_a_unit_is_not_used_as_one() {
     assert_eq!(plain(&table("wind_avg_km_h", &["3"])), "wind-avg km/h 20T14:00=3");
     assert_eq!(plain(&table("meter,t", &["1SAG11,3"])), "t  20T14:00=3");
 }
@@ -176,7 +176,7 @@ fn whole_numbers_that_are_measured_need_no_choice() {
 }
 
 #[test]
-fn a_letter_is_no_unit_if_its_neighbours_are_labels() {
+fn a_letter_is_not_a_unit_if_its_neighbours_are_labels() {
     assert_eq!(
         plain(&file("lettered")),
         "shelf-e  20T14:00=11 20T14:10=14; shelf-f  20T14:00=12 20T14:10=15; \

@@ -11,7 +11,7 @@ use althing_realm::access::is_private;
 use futures::future::BoxFuture;
 use std::sync::Arc;
 
-/// Offers credentials, and tells of lifecycles that have stopped or cannot be read.
+/// Provides credentials, and reports lifecycles that have stopped or are unreadable.
 pub struct S3(pub Arc<althing_capsules::Capsules>);
 
 impl Feature for S3 {

@@ -22,7 +22,7 @@ pub(crate) const TOKEN_UPLOADS_MAX: usize = 256;
 pub(crate) const PART_NUMBER_MAX: i32 = 10_000;
 /// Parts of all unfinished uploads on a node.
 pub(crate) const PARTS_MAX: usize = 50_000;
-/// A node forgets a multipart upload that nobody touches for this long.
+/// A multipart upload is dropped after being idle this long.
 pub(crate) const UPLOAD_IDLE_MAX: Duration = Duration::from_hours(24);
 /// A node can repeat its response to a completion for this long.
 pub(crate) const COMPLETION_AGE_MAX: Duration = Duration::from_hours(1);

@@ -105,12 +105,12 @@ pub(crate) async fn store(capsules: &Capsules, bucket: &str, settings: &Settings
     capsules.commit_as_node(change).await
 }
 
-/// Each bucket that has settings, with these or with the reason why they cannot be read. No grant is checked.
+/// Lists each bucket's settings, or the error from reading them. No grant is checked.
 pub(crate) async fn all(capsules: &Arc<Capsules>) -> Result<Vec<(String, Result<Settings>)>> {
     let view = capsules.realm().view(Freshness::Local).await?;
     let stored = blocking(move || BUCKETS.list(&view, usize::MAX)).await?;
     let all = stored.into_iter().map(|(name, entry)| {
-        // Alone, the name of such a folder means the originals of another folder.
+        // Without a second suffix, the name would refer to another folder's raw bucket.
         let bucket = if name.ends_with(RAW_SUFFIX) { name + RAW_SUFFIX } else { name };
         let settings = from_entry(&bucket, entry);
         (bucket, settings)
@@ -118,7 +118,7 @@ pub(crate) async fn all(capsules: &Arc<Capsules>) -> Result<Vec<(String, Result<
     Ok(all.collect())
 }
 
-/// For the end of a bucket. No grant is checked.
+/// Removes the settings of a deleted bucket. No grant is checked.
 pub(crate) async fn forget(capsules: &Capsules, bucket: &str) -> Result<()> {
     capsules.commit_as_node(Change::default().delete(&key(bucket))).await
 }

@@ -166,7 +166,7 @@ impl Server {
         code(buckets::delete(self.call(OWNER), input).await)
     }
 
-    /// For each version in the trash, whether its time ends within a year.
+    /// For each version in the trash, whether it expires within a year.
     async fn trash(&self) -> Vec<bool> {
         let page = self.node.call("query:trash.list.v1", json!({"path": "/"})).await;
         let year_us = now_us() + 365 * DAY_SECONDS * 1_000_000;
@@ -202,7 +202,7 @@ fn line(key: &str, id: &str) -> String {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_plain_bucket_has_each_object_as_the_version_null() {
+async fn objects_in_an_unversioned_bucket_have_the_null_version() {
     let server = Server::new().await;
     for key in ["a", "a", "b/c"] {
         server.put(key, key).await;
@@ -275,7 +275,7 @@ async fn a_suspended_bucket_replaces_only_the_version_null() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_writer_neither_configures_a_bucket_nor_reaches_versions_from_before_its_right() {
+async fn a_writer_cannot_configure_a_bucket_or_access_versions_older_than_its_grant() {
     let server = Server::new().await;
     server.versioning(OWNER, "Enabled").await;
     let (old, new) = (server.put("a", "secret").await, server.put("a", "open").await);
@@ -305,7 +305,7 @@ async fn versioning_wins_over_a_trash_that_is_off() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_lifecycle_expires_the_objects_that_its_filters_take() {
+async fn a_lifecycle_expires_the_objects_that_match_its_filters() {
     let server = Server::new().await;
     for (key, text) in [("big/a", "12345"), ("big/b", "1234"), ("logs/a", ""), ("past", "")] {
         server.put(key, text).await;
@@ -363,7 +363,7 @@ async fn a_lifecycle_expires_old_versions_and_then_the_lone_marker() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_lifecycle_whose_token_has_no_grant_is_a_need() {
+async fn a_lifecycle_whose_token_has_no_grant_is_reported_as_a_problem() {
     let server = Server::new().await;
     let capsules = &server.api.capsules;
     server.lifecycle(&[json!({"expiration": {"days": 1}})]).await;
@@ -424,7 +424,7 @@ async fn the_settings_of_a_folder_that_ends_like_a_raw_bucket_reach_no_other_fol
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn settings_that_cannot_be_read_are_a_need() {
+async fn unreadable_settings_are_reported_as_a_problem() {
     let server = Server::new().await;
     let capsules = Arc::clone(&server.api.capsules);
     let of_newer_version = br#"{"cors": "newer"}"#.to_vec();
@@ -448,7 +448,7 @@ async fn after_all_versions_were_deleted_by_id_an_undelete_brings_back_the_newes
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_secret_that_was_used_ends_with_the_entry_that_replaces_or_deletes_it() {
+async fn a_cached_secret_is_invalidated_when_replaced_or_deleted() {
     let Server { node, api } = Server::new().await;
     let (name, owner) = (key(OWNER).public().to_string(), context(&node.realm, OWNER));
     for _ in 0..2 {

@@ -1,4 +1,4 @@
-//! Uploads from the form of a web page. A form whose policy holds becomes a put.
+//! Browser form uploads. A form that satisfies its policy becomes a put.
 
 #[cfg(test)]
 mod fuzz;

@@ -64,7 +64,7 @@ pub(crate) async fn create(
     })
 }
 
-/// As in S3, a SHA of an upload is always composite, and a CRC64NVME never.
+/// As in S3, an upload's SHA is always composite, and its CRC64NVME never is.
 fn is_composite(algorithm: Option<Algorithm>, requested: Option<&str>) -> Answer<bool> {
     use Algorithm::{Crc32, Crc32c, Crc64Nvme, Sha1, Sha256};
     match (algorithm, requested) {

@@ -22,7 +22,7 @@ async fn preflight(node: &Node, origin: &str, method: &str, names: &str) -> Repl
 }
 
 #[tokio::test]
-async fn only_a_rule_lets_an_origin_in() {
+async fn an_origin_is_allowed_only_by_a_matching_rule() {
     let node = Node::start().await;
     node.put("/box/a", "whole").await;
     node.get("/box?cors").await.is(404, "NoSuchCORSConfiguration");

@@ -41,7 +41,7 @@ async fn post(node: &Node, url: &str, form: &str) -> Reply {
 }
 
 #[tokio::test]
-async fn a_form_is_a_put_however_its_bytes_are_cut() {
+async fn a_form_upload_works_however_its_body_is_split() {
     let node = Node::start().await;
     let tags =
         "<Tagging><TagSet><Tag><Key>kind</Key><Value>a bill</Value></Tag></TagSet></Tagging>";

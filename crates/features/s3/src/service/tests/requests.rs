@@ -91,7 +91,7 @@ async fn only_a_well_formed_write_changes_an_object() {
 }
 
 #[tokio::test]
-async fn a_hint_passes_and_a_demand_is_served_or_refused() {
+async fn hint_headers_pass_and_binding_headers_are_honoured_or_rejected() {
     let node = Node::start().await;
     let hints =
         [("x-amz-object-annotation-directive", "EXCLUDE"), ("x-amz-request-payer", "requester")];
@@ -136,7 +136,7 @@ async fn headers_in_a_url_work_as_headers() {
 }
 
 #[tokio::test]
-async fn kept_headers_come_back_as_sent_and_some_answers_have_no_body() {
+async fn stored_headers_round_trip_and_some_responses_have_no_body() {
     let node = Node::start().await;
     let kept = [("content-disposition", "attachment; filename=\"Grüße.pdf\""), ("expires", "0")];
     let put = node.send("PUT /box/a", &kept, "whole").await;
@@ -162,7 +162,7 @@ async fn kept_headers_come_back_as_sent_and_some_answers_have_no_body() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn only_silence_on_the_wire_ends_a_body() {
+async fn a_body_times_out_only_if_the_client_stalls() {
     use althing_capsules::limits::STALL_MAX;
     use futures::TryStreamExt;
     for (pause, is_whole) in [(STALL_MAX * 3 / 4, true), (STALL_MAX * 2, false)] {

@@ -15,7 +15,7 @@ pub const COMMAND_BEEP: Op<BeepInput, Sent> = Op::new("action:command.beep.v1");
 pub const COMMAND_FAN: Op<FanInput, Sent> = Op::new("action:command.fan.v1");
 /// Sets an LED.
 pub const COMMAND_LED: Op<LedInput, Sent> = Op::new("action:command.led.v1");
-/// Tells the result of a command.
+/// Returns the result of a command.
 pub const COMMAND_SHOW: Op<ShowInput, CommandShown> = Op::new("query:command.show.v1");
 /// Lists the machines, and the last commands.
 pub const COMMAND_LIST: Op<ListInput, Commands> = Op::new("query:command.list.v1");

@@ -17,21 +17,21 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use std::{fmt, ops::RangeInclusive, sync::Arc};
 
-/// Commands and their records lie below this path.
+/// Commands and their records are stored under this path.
 const ROOT: &str = "/commands";
 /// The longest time that a command may wait: an hour.
 pub(crate) const WITHIN_MS_MAX: u64 = 3_600_000;
-/// People hear these frequencies.
+/// The audible range.
 const FREQUENCY_HZ: RangeInclusive<u64> = 20..=20_000;
 /// The same limit as for plugins.
 const DURATION_MS: RangeInclusive<u64> = 1..=10_000;
-/// The reason of a failure is a sentence.
+/// Enough for a one-sentence failure reason.
 const REASON_CHARS_MAX: usize = 200;
 
 /// Carries a command out on the board of this machine. It may block.
 pub type Obey = Arc<dyn Fn(&Command) -> Result<()> + Send + Sync>;
 
-/// A thing for a board to do.
+/// A command for a board.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase", deny_unknown_fields)]
 pub enum Command {

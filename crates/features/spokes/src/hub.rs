@@ -1,7 +1,7 @@
-//! The hub: takes pushes, and answers with the cursor and the commands.
+//! The hub: receives pushes, and responds with the cursor and the commands.
 //!
-//! A push needs no token. So the hub checks the small head first: signature, realm, time, size, name, grant and
-//! order. Only then it reads the parcel, and it reads one parcel of a spoke at a time.
+//! A push needs no token, so the hub checks the small head first: signature, realm, time, size, name, grant and order.
+//! Only then does it read the parcel, one at a time per spoke.
 
 mod body;
 mod refusals;
@@ -34,10 +34,10 @@ pub(crate) const HEADS_MAX: usize = 128;
 const HEAD_WAIT: Duration = Duration::from_secs(5);
 /// The clocks of spoke and hub may differ by this much.
 const SKEW_US_MAX: u64 = 60_000_000;
-/// How often the hub looks whether an hour is over.
+/// How often the hub checks whether an hour has ended.
 const TIDY_EVERY: Duration = Duration::from_secs(60);
 
-/// Takes the pushes of spokes.
+/// Receives pushes from spokes.
 pub struct Hub {
     store: CommandStore,
     heads: Semaphore,
@@ -45,7 +45,7 @@ pub struct Hub {
     refusals: Mutex<Refusals>,
 }
 
-/// The memory of one spoke.
+/// The in-memory state for one spoke.
 struct SpokeState {
     /// The author and the time of the last push.
     last: Option<(PublicKey, u64)>,
@@ -67,7 +67,7 @@ struct HubSession {
 #[derive(Default, Serialize, Deserialize)]
 pub(crate) struct Note {
     mark: Option<Mark>,
-    /// Of the last push that wrote. So a hub that starts again takes no parcel twice.
+    /// The send time of the last push that wrote, so that a restarted hub never accepts a parcel twice.
     sent_us: u64,
     pub(crate) heard_us: u64,
 }
@@ -96,7 +96,7 @@ impl Hub {
         Greeting { realm: realm.id().to_string(), node: secret.public().to_string() }
     }
 
-    /// Takes the body of `POST /push`, and gives the signed answer. A parcel must arrive within `patience`.
+    /// Handles the body of `POST /push`, and returns the signed response. A parcel must arrive within `patience`.
     ///
     /// # Errors
     /// The reason and the remedy, for the owner of the spoke.
@@ -163,7 +163,7 @@ impl Hub {
         Ok(note.map(|note| Note::read(&note)))
     }
 
-    /// Uses up the time of `push`, so that each push passes once.
+    /// Records the time of `push`, so that it cannot be replayed.
     fn spoke_state(&self, spoke: &PublicKey, push: &Push) -> Result<SharedSession> {
         let mut spoke_states = self.spoke_states.lock();
         if spoke_states.len() >= SPOKES_MAX && !spoke_states.contains_key(&push.name) {
@@ -186,7 +186,7 @@ impl Hub {
         Inbox::new(Arc::clone(&self.store.realm), self.store.secret.clone(), name.to_owned())
     }
 
-    /// Reads and merges the parcel, if the push has one. Gives the mark that the hub has afterwards.
+    /// Reads and merges the parcel, if the push has one. Returns the hub's resulting mark.
     async fn store<B: AsRef<[u8]>>(
         &self,
         inbox: &mut Inbox,
@@ -287,7 +287,7 @@ impl Hub {
     }
 }
 
-/// Checks everything that can be told without the realm.
+/// Runs the checks that do not need the realm.
 fn check(push: &Push, now_us: u64) -> Result<()> {
     let is_long = |mark: &Mark| mark.realm.len() > 64;
     let has_long_mark = push.delivery.as_ref().is_some_and(|delivery| is_long(&delivery.to));
@@ -313,7 +313,7 @@ fn check(push: &Push, now_us: u64) -> Result<()> {
     }
 }
 
-/// It passes by itself: a spoke whose clock was set back catches up within the skew.
+/// Transient: a spoke whose clock was set back catches up within the allowed skew.
 fn replayed() -> Error {
     Error::unavailable("push: is replayed; the hub has already received this push or a later one")
 }

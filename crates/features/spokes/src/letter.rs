@@ -20,7 +20,7 @@ pub const PUSH: &str = "/push";
 pub(crate) const HEAD_BYTES_MAX: usize = 32 << 10;
 /// Commands in one answer, and so reports in one push. They fit into a head.
 pub(crate) const ORDERS_MAX: usize = 16;
-/// No realm opens this session, so no realm takes a head as an instruction.
+/// No realm opens this session, so a head is never accepted as an instruction.
 const SESSION: u64 = u64::MAX;
 
 /// The answer to `GET /push`. It is not signed: the answer to the first push proves it.
@@ -49,17 +49,17 @@ pub(crate) struct Push {
     pub(crate) name: String,
     /// By the spoke's clock. Rises from push to push.
     pub(crate) sent_us: u64,
-    /// Drawn when the spoke starts.
+    /// Chosen at random when the spoke starts.
     pub(crate) run: u64,
     /// The results of all commands that the hub has not confirmed yet.
     pub(crate) reports: Vec<Report>,
     pub(crate) delivery: Option<Delivery>,
 }
 
-/// The parcel behind a head.
+/// Describes the parcel that follows a head.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(crate) struct Delivery {
-    /// If the hub has another mark, it leaves the parcel out.
+    /// If the hub's mark differs, it ignores the parcel.
     pub(crate) from: Option<Mark>,
     pub(crate) to: Mark,
     pub(crate) bytes: usize,
@@ -69,7 +69,7 @@ pub(crate) struct Delivery {
 /// The head of an answer.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(crate) struct Answer {
-    /// The hash of the push's head, so that nobody can give this answer to another push.
+    /// The hash of the push's head, so that this answer cannot be replayed for another push.
     pub(crate) push: String,
     pub(crate) mark: Option<Mark>,
     pub(crate) orders: Vec<Order>,
@@ -97,14 +97,14 @@ impl Head for Answer {
     const METHOD: &str = "answer.v1";
 }
 
-/// A head whose signature is right.
+/// A head with a verified signature.
 pub(crate) struct Opened<T> {
     pub(crate) realm: RealmId,
     pub(crate) author: PublicKey,
     pub(crate) content: T,
 }
 
-/// A signed head, with its length before it.
+/// Returns a signed, length-prefixed head.
 pub(crate) fn seal<T: Head>(secret: &SecretKey, realm: RealmId, content: &T) -> Result<Vec<u8>> {
     let failed = |error: &dyn std::fmt::Display| Error::internal(format!("{}: {error}", T::METHOD));
     let args = serde_json::to_vec(content).map_err(|error| failed(&error))?;
@@ -116,7 +116,7 @@ pub(crate) fn seal<T: Head>(secret: &SecretKey, realm: RealmId, content: &T) -> 
     Ok([&length.to_be_bytes(), head.as_slice()].concat())
 }
 
-/// The bytes of a sealed head that begins with `start`, the length included.
+/// The size of the sealed head that begins with `start`, including the length prefix.
 pub(crate) fn sealed_bytes(start: &[u8]) -> Result<usize> {
     let length = start.first_chunk().map(|length| usize::from(u16::from_be_bytes(*length)));
     length.filter(|length| *length <= HEAD_BYTES_MAX).map(|length| 2 + length).ok_or_else(no_letter)

@@ -6,8 +6,8 @@
 //!   member's board <── obey <────────────────────────── /commands/MEMBER/DEVICE
 //! ```
 //!
-//! The hub keeps the cursor beside the readings, and each answer tells it. So a spoke writes nothing for a
-//! delivery, and a hub that goes back to a snapshot asks again for the readings that it has lost.
+//! The hub stores the cursor with the readings, and includes it in each answer. So a spoke writes nothing for a
+//! delivery, and a hub restored from a snapshot asks again for the readings it has lost.
 //!
 //! `letter` has the bytes of pushes and answers. `commands/store` has the keys of commands.
 
@@ -38,22 +38,22 @@ use futures::future::{BoxFuture, ok};
 use parking_lot::Mutex;
 use std::sync::Arc;
 
-/// The part that a node has.
+/// A node's role.
 #[derive(Clone, Debug)]
 pub enum Role {
-    /// It neither takes nor sends pushes.
+    /// It neither receives nor sends pushes.
     Voter,
-    /// It takes the pushes of spokes.
+    /// It receives pushes from spokes.
     Hub,
     /// It pushes its readings to a hub.
     Spoke(HubOptions),
 }
 
-/// The node that hubs, spokes and commands start with.
+/// A node's settings for hubs, spokes and commands.
 pub struct Options {
-    /// Its part.
+    /// The node's role.
     pub role: Role,
-    /// The name of its machine. Its series begin with a name like this one.
+    /// The machine's name, from which the prefix of its series is derived.
     pub name: String,
     /// Its board, if it has one.
     pub obey: Option<Obey>,
@@ -99,7 +99,7 @@ impl Spokes {
         self.hub.as_ref()
     }
 
-    /// How the way to the hub is, if this node is a spoke.
+    /// The state of the connection to the hub, if this node is a spoke.
     pub fn link(&self) -> Option<Link> {
         self.link.as_ref().map(|link| link.lock().clone())
     }
@@ -109,7 +109,7 @@ impl Spokes {
         self.hub.as_ref().map_or_else(Vec::new, |hub| hub.refused())
     }
 
-    /// The spokes of this realm, and this node's way to its hub.
+    /// The spokes of this realm, and this node's connection to its hub.
     ///
     /// # Errors
     /// `unavailable` when the realm has stopped.

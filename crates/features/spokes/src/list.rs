@@ -1,4 +1,4 @@
-//! How hub and spokes are, as `query:spoke.list.v1` tells it.
+//! The status of the hub and spokes, as returned by `query:spoke.list.v1`.
 
 use althing_readings::transfer::spoke_need;
 use schemars::JsonSchema;

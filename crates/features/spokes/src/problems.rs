@@ -79,7 +79,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_refusal_needs_a_person_at_once_and_an_absence_after_a_while() {
+    fn a_refusal_is_reported_immediately_and_an_outage_after_a_delay() {
         let titles = |state, now_us| {
             let (url, name, reason) =
                 ("http://hub:1/push".into(), "shed".into(), Some("no".into()));

@@ -20,11 +20,11 @@ use tokio::time::{Instant, sleep, timeout_at};
 
 /// Without readings, a spoke asks for commands this often.
 const ASK_EVERY: Duration = Duration::from_secs(2);
-/// A busy log wakes the spoke no more often.
+/// The minimum time between wake-ups, however busy the log is.
 const LOOK_EVERY: Duration = Duration::from_millis(100);
 /// The wait after a failure doubles from the first value to the second.
 const RETRY: Backoff = Backoff::new(Duration::from_millis(500), Duration::from_secs(8));
-/// For the answer to a push without a parcel, and with one.
+/// The response timeouts for a push without a parcel, and with one.
 const ANSWER_WAIT: [Duration; 2] = [Duration::from_secs(20), Duration::from_secs(300)];
 /// A refusal is not signed, so any machine on the way may have written it.
 const REASON_CHARS_MAX: usize = 600;
@@ -38,7 +38,7 @@ pub(crate) struct Spoke {
     pub(crate) link: Arc<Mutex<Link>>,
     run: u64,
     sent_us: u64,
-    /// Each push has these until one is answered. So the hub never hands a command out again once it is done.
+    /// Sent with every push until one is answered, so the hub never reissues a completed command.
     reports: Vec<Report>,
     retry: Backoff,
 }
@@ -136,7 +136,7 @@ impl Spoke {
         Delivery { from, to, bytes: bytes.len(), hash: letter::hash(bytes) }
     }
 
-    /// Sends one push, and carries out the commands of the answer. Gives the hub's mark.
+    /// Sends one push, and executes the commands in the answer. Returns the hub's mark.
     async fn push(
         &mut self,
         hub: &HubIdentity,

@@ -125,7 +125,7 @@ struct Line {
 #[derive(Default)]
 struct End {
     hub: Option<Arc<Spokes>>,
-    /// Answers with commands that are still to be lost.
+    /// How many more answers with commands to drop.
     loses: usize,
     /// The last answer with commands.
     kept: Option<Vec<u8>>,

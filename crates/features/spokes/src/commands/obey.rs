@@ -1,4 +1,4 @@
-//! Carries commands out, and tidies up after the commands that no machine takes.
+//! Executes commands, and cleans up those that no machine claims.
 
 use super::store::{self, ClaimedCommand, CommandStore, Record};
 use super::{CommandState, Obey, REASON_CHARS_MAX, Report};
@@ -12,9 +12,9 @@ use std::sync::Arc;
 use std::time::Duration;
 use tokio::time::{Instant, sleep};
 
-/// A busy log makes a member look for its commands no more often.
+/// The minimum time between checks for commands, however busy the log is.
 const LOOK_EVERY: Duration = Duration::from_millis(50);
-/// After a failure of the realm.
+/// The retry delay after a realm error.
 const RETRY: Duration = Duration::from_secs(1);
 /// How often the leader tidies up.
 const SWEEP_EVERY: Duration = Duration::from_secs(5);
@@ -52,7 +52,7 @@ pub(crate) async fn carry_out(
     Report { id, state, reason }
 }
 
-/// Carries out the commands that this node's own realm has for the machine called like `wish`.
+/// Executes this realm's commands for this machine, whose name is based on `wish`.
 pub(crate) async fn serve(store: CommandStore, wish: String, obey: Obey) {
     let (mut unrecorded, mut was_told) = (None, None);
     loop {

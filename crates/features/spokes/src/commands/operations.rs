@@ -1,4 +1,4 @@
-//! Sends commands, and tells their results.
+//! Sends commands, and reports their results.
 
 use super::obey::{RECORD_AGE_US_MAX, RECORDS_MAX};
 use super::store::{self, CommandRequest, CommandStore, Record};
@@ -19,7 +19,7 @@ use serde_json::json;
 use std::sync::Arc;
 
 const WITHIN_MS_DEFAULT: u64 = 30_000;
-/// If a machine has taken a command and reports nothing this long after its time, the result is unknown.
+/// If a machine has claimed a command and not reported this long after its deadline, the result is unknown.
 const REPORT_US_MAX: u64 = 30_000_000;
 /// Commands of one list.
 const LISTED_MAX: usize = 100;
@@ -186,7 +186,7 @@ fn plan(node: &str, command: Command, within_ms: Option<u64>) -> Result<Vec<v1::
     Ok(vec![sys::put(store::key(name(node)?, &asked.command.device()), json!(asked).to_string())])
 }
 
-/// No machine's name begins with a hyphen, and such a key would lie before all that `store::waiting` reads.
+/// No machine name starts with a hyphen, and such a key would sort before the range that `store::waiting` reads.
 fn name(node: &str) -> Result<&str> {
     if is_name(node) && !node.starts_with('-') {
         return Ok(node);

@@ -2,11 +2,11 @@
 //!
 //! ```text
 //! /commands/NODE/DEVICE         the command that waits for this device. Its id is the entry that wrote it
-//! /commands/.history/NODE/ID    the record of a command that waits no more
+//! /commands/.history/NODE/ID    the record of a command that is no longer pending
 //! ```
 //!
-//! One transaction deletes the command and writes its record, before any board hears of it. So a command is
-//! carried out once at most. Values that do not read as commands or records are somebody's data, and stay.
+//! One transaction deletes the command and writes its record before any board sees it, so a command runs at most once.
+//! Values that do not parse as commands or records are user data, and are left alone.
 
 use super::{Command, CommandState, REASON_CHARS_MAX, ROOT, Report, WITHIN_MS_MAX, within};
 use crate::time_of_entry;
@@ -20,7 +20,7 @@ use std::sync::Arc;
 use std::time::Duration;
 use tokio::time::Instant;
 
-/// Keys that one look reads.
+/// The maximum number of keys per scan.
 const LOOKED_KEYS_MAX: usize = 4_096;
 
 /// The value of a command's key, as JSON.
@@ -38,13 +38,13 @@ impl CommandRequest {
         within("within_ms", self.within_ms, 1..=WITHIN_MS_MAX)
     }
 
-    /// The end of the time for a command that was sent at `sent_us`. Without that time, the command is late.
+    /// The deadline of a command sent at `sent_us`. If that time is unknown, the command is late.
     pub(super) fn until_us(&self, sent_us: Option<u64>) -> u64 {
         sent_us.map_or(0, |sent_us| sent_us.saturating_add(self.within_ms.saturating_mul(1_000)))
     }
 }
 
-/// A command and its state. Once it waits no more, this is the value of its record's key, as JSON.
+/// A command and its state. Stored as JSON at its record's key once it is no longer pending.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(crate) struct Record {
     pub(super) node: String,
@@ -126,12 +126,12 @@ impl CommandStore {
         blocking(move || waiting(&view, Some(&node))).await
     }
 
-    /// Takes a command. None if it is replaced, or if another node was quicker.
+    /// Claims a command. None if it was replaced, or another node claimed it first.
     pub(crate) async fn take(&self, waiting: Record) -> Result<Option<ClaimedCommand>> {
         let (begun, sent_us) = (Instant::now(), time_of_entry(&self.realm, waiting.id).await);
         let record = Record { sent_us, state: CommandState::Taken, ..waiting };
         let Some(index) = self.close(&record).await? else { return Ok(None) };
-        // The entry just written tells the log's time. This machine's clock may not be set yet.
+        // Take the log's time from the entry just written. This machine's clock may not be set yet.
         let now_us = self.realm.view(Freshness::AtLeast(index)).await?.applied().timestamp_us;
         let left = Duration::from_micros(record.asked.until_us(sent_us).saturating_sub(now_us));
         Ok(Some(ClaimedCommand {
@@ -141,7 +141,7 @@ impl CommandStore {
         }))
     }
 
-    /// Puts a record in the place of a command. Gives the entry, unless the command waits no more.
+    /// Replaces a command with its record. Returns the entry's index, or `None` if it was no longer pending.
     pub(super) async fn close(&self, record: &Record) -> Result<Option<u64>> {
         let key = key(&record.node, &record.asked.command.device());
         self.change(Some((&key, record.id)), vec![v1::Op::delete(key.as_str()), put(record)]).await
@@ -162,7 +162,8 @@ impl CommandStore {
         self.change(Some((&key, stored.modify)), vec![record]).await.map(drop)
     }
 
-    /// Does `ops`, unless the key of `unchanged` has changed since its entry. Gives the new entry if it did them.
+    /// Applies `ops` unless the key of `unchanged` has changed since its entry. Returns the new entry's index if it
+    /// did.
     pub(super) async fn change(
         &self,
         unchanged: Option<(&str, u64)>,

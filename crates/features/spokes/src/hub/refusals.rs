@@ -1,5 +1,4 @@
-//! The machines that a hub has refused lately, for its owner. They lie in memory only: a stranger must not make
-//! the hub write.
+//! Recently refused machines, for the hub's owner. Kept only in memory, so that a stranger cannot make the hub write.
 
 use crate::{Refused, grant_command};
 use althing_protocol::{Kind, PublicKey, Result};

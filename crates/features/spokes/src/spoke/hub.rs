@@ -1,4 +1,4 @@
-//! Which hub a spoke obeys: the address of its configuration, and one key.
+//! Identifies a spoke's hub by its configured address and one key.
 //!
 //! The key is the configured one. Without that, it is the key that answered first at this address.
 
@@ -10,9 +10,9 @@ use std::path::PathBuf;
 use std::time::Duration;
 use std::{fmt, fs, str::FromStr};
 
-/// For the answer to `GET /push`.
+/// The timeout for `GET /push`.
 const GREETING_WAIT: Duration = Duration::from_secs(10);
-/// That answer, in bytes.
+/// The size limit of its response, in bytes.
 const GREETING_BYTES_MAX: usize = 4 << 10;
 
 /// Host and port of a hub.
@@ -102,7 +102,7 @@ impl HubOptions {
             )));
         }
         if pinned != Ok(Some(shown)) {
-            // If the file stays, the next line says so.
+            // If the removal fails, the write below reports it.
             drop(fs::remove_file(&self.pin_file));
             write_secret(&self.pin_file, &format!("{} {shown}\n", self.address))?;
             tracing::info!(hub = %self.address, key = %shown, "this spoke obeys only this hub from now on");
@@ -155,7 +155,7 @@ mod tests {
     }
 
     #[test]
-    fn the_first_key_counts_until_the_owner_names_another_key_or_address() {
+    fn the_first_key_is_pinned_until_the_owner_sets_another_key_or_address() {
         let dir = tempfile::tempdir().unwrap();
         let (first, second) = (PublicKey([1; 32]), PublicKey([2; 32]));
         let pin_file = dir.path().join("hub.pin");

@@ -25,7 +25,7 @@ async fn pair() -> ((Machine, Arc<Spokes>), Machine, Line) {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_member_obeys_once_and_drops_what_is_late() {
+async fn a_member_runs_a_command_once_and_drops_late_ones() {
     let member = Machine::new(HUB).await;
     let node = member.start(Role::Voter, "hall");
     let id = send(&node, "led", json!({"node": "hall", "index": 3, "colour": "#FF8000"})).await;
@@ -48,7 +48,7 @@ async fn a_member_obeys_once_and_drops_what_is_late() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_spoke_obeys_once_though_answers_are_lost_or_repeated() {
+async fn a_spoke_runs_a_command_once_despite_lost_or_repeated_answers() {
     let ((_hub, at_hub), spoke, line) = pair().await;
     line.end.lock().loses = 1;
     let id = send(&at_hub, "beep", json!({"node": "shed", "within_ms": 600_000})).await;
@@ -61,7 +61,7 @@ async fn a_spoke_obeys_once_though_answers_are_lost_or_repeated() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_spoke_that_starts_again_does_not_get_a_command_again() {
+async fn a_restarted_spoke_does_not_get_a_command_twice() {
     let ((hub, at_hub), spoke, line) = pair().await;
     send(&at_hub, "beep", json!({"node": "shed", "within_ms": 600_000})).await;
     let answer =
@@ -87,7 +87,7 @@ async fn more_commands_than_an_answer_holds_arrive_and_late_ones_are_dropped() {
 }
 
 #[tokio::test]
-async fn a_grant_reaches_one_device_and_bad_input_is_named() {
+async fn a_grant_covers_one_device_and_errors_name_bad_input() {
     let member = Machine::new(HUB).await;
     let node = member.start(Role::Voter, "hall");
     let subject = format!("key:{}", key(7).public());
@@ -97,7 +97,7 @@ async fn a_grant_reaches_one_device_and_bad_input_is_named() {
         ..althing_readings::grant_at("/commands/hall/led")
     };
     member.submit(sys::grant(&grant)).await;
-    // A beep at the key of an LED is no command.
+    // A beep stored at an LED's key is not a command.
     let beep =
         json!({"command": {"beep": {"frequency_hz": 440, "duration_ms": 9}}, "within_ms": 600_000});
     member.submit(sys::put("/commands/hall/led/0", beep.to_string())).await;
@@ -125,7 +125,7 @@ async fn a_grant_reaches_one_device_and_bad_input_is_named() {
 }
 
 #[tokio::test]
-async fn commands_that_nobody_fetches_end_and_old_records_are_deleted() {
+async fn unclaimed_commands_expire_and_old_records_are_deleted() {
     let hub = Machine::new(HUB).await;
     let node = hub.start(Role::Hub, "hall");
     node.node.stop().await;

@@ -39,7 +39,7 @@ async fn until_same(hub: &Arc<Spokes>, spoke: &Arc<Spokes>) {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_day_arrives_after_the_grant_and_the_spoke_writes_nothing_for_it() {
+async fn a_day_of_readings_arrives_once_granted_without_writes_on_the_spoke() {
     let (hub, spoke) = (Machine::new(HUB).await, Machine::new(SPOKE).await);
     fill(&spoke, now_us(), 24, 2).await;
     let written = spoke.signed_entries().await;
@@ -114,7 +114,7 @@ async fn restarts_and_a_cut_log_lose_nothing_and_a_hub_that_has_lost_its_state_g
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_mark_of_another_history_counts_for_nothing() {
+async fn a_cursor_from_another_history_is_ignored() {
     let (hub, spoke) = (Machine::new(HUB).await, Machine::new(SPOKE).await);
     hub.admit(SPOKE, "shed").await;
     let at_hub = hub.start(Role::Hub, "hall");

@@ -74,7 +74,7 @@ async fn a_bad_push_is_refused_with_its_reason_and_costs_no_entry() {
 }
 
 #[tokio::test]
-async fn a_hub_that_starts_again_takes_no_parcel_twice() {
+async fn a_restarted_hub_never_accepts_a_parcel_twice() {
     let (hub, at_hub) = hub().await;
     let push = with_parcel(&hub, mark(), &[1]);
     receive(&at_hub, push.clone()).await.unwrap();
@@ -98,7 +98,7 @@ async fn the_hub_reads_no_parcel_of_a_stranger_and_none_with_a_million_values() 
 }
 
 #[tokio::test]
-async fn pushes_that_stall_are_limited_and_end() {
+async fn stalled_pushes_are_limited_and_time_out() {
     let (hub, at_hub) = hub().await;
     let stall = |start: Vec<u8>| {
         let body = stream::iter([Ok(start)]).chain(stream::pending());
@@ -118,7 +118,7 @@ async fn a_key_with_a_wide_grant_gets_a_limited_number_of_names() {
     let (hub, at_hub) = hub().await;
     hub.admit(7, "").await;
     for n in 1..=SPOKES_MAX {
-        // The byte too many ends each push before it writes.
+        // The extra byte fails each push before it writes.
         let body = [sealed(7, &hub, &empty(&format!("m{n}"))), vec![0]].concat();
         let error = receive(&at_hub, body).await.unwrap_err();
         assert_eq!(error.message.contains("is already serving"), n == SPOKES_MAX, "{error}");
@@ -126,7 +126,7 @@ async fn a_key_with_a_wide_grant_gets_a_limited_number_of_names() {
 }
 
 #[test]
-fn no_changed_head_opens() {
+fn a_tampered_head_is_rejected() {
     let whole = letter::seal(&key(SPOKE), Default::default(), &empty("shed")).unwrap();
     assert!(
         letter::open::<Push>(&whole).is_ok() && letter::open::<letter::Answer>(&whole).is_err()

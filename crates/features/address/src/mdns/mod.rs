@@ -66,7 +66,7 @@ fn obstacle(me: u64, listener: &Listener, directory: &Directory) -> Option<Silen
     }
 }
 
-/// Answers for the name until it is dropped, and begins anew whenever the name or the networks change.
+/// Answers for the name until it is dropped, and restarts whenever the name or the networks change.
 pub(crate) async fn run(address: &Address) {
     let Some(listener) = &address.listener else { return };
     let mut directory = address.directory.subscribe();

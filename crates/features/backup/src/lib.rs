@@ -3,7 +3,7 @@
 //! ```text
 //!   take       a running node writes its contents as streams      unpack     a stopped node gets them back
 //!   streams    the names and the order of the streams             files      the machine's settings and secrets
-//!   archive/   where streams lie: a file, a folder, a bucket      schedule/  backups by the clock, retention
+//!   archive/   stream storage: a file, a folder, a bucket         schedule/  backups by the clock, retention
 //!   recovery   the key that opens backups                         operation  `action:backup.take.v1`
 //!   extract    single capsules come back as bytes                 heartbeat  a webhook hears of good backups
 //! ```

@@ -1,7 +1,7 @@
 //! Signs the worker's instructions, many under one signature, and gets one verdict for each.
 //!
-//! After the loss of a node, the same envelope goes to the next node, which knows its outcomes. A claim that was
-//! signed anew would leave the jobs of the first claim without a worker.
+//! After a node is lost, the same envelope goes to the next node, which knows its outcomes. Signing a new claim would
+//! leave the jobs of the first one without a worker.
 
 use crate::link::{Link, is_of_node, within};
 use althing_protocol::{Batch, Error, Kind, RealmId, Result, limits, sign, v1};

@@ -9,7 +9,7 @@ use althing_protocol::{Hash, Kind, Result, SYS};
 use althing_realm::{Freshness, kv};
 use std::sync::Arc;
 
-/// Many mails have an `invoice.pdf`. With so many digits, a folder holds millions of them.
+/// Many mails have an `invoice.pdf`. This many digits let a folder hold millions of them.
 const TAG_DIGITS: usize = 16;
 
 /// `FOLDER/invoice-TAG.pdf`. The tag is a hash of the whole mail, so it does not reveal the attachment's content.

@@ -93,7 +93,7 @@ impl Edit {
         both.await
     }
 
-    /// Gives the extension the `permits` that it lacks, and returns these.
+    /// Adds the `permits` that the extension lacks, and returns those.
     pub(super) async fn grant(&self, permits: &[Permit]) -> Result<Vec<Permit>> {
         let (mut permits, (signer, grants)) = (singles(permits)?, self.signer().await?);
         permits.iter().try_for_each(Permit::check)?;

@@ -8,11 +8,11 @@ use tokio::time::Instant;
 /// Long enough for the answer of another realm whose first member is dead.
 const LISTEN: Duration = Duration::from_secs(2);
 /// Interval between probes for the name. Without probes, two owners might never notice each other.
-const CALM: Duration = Duration::from_secs(60);
+const PROBE_INTERVAL: Duration = Duration::from_secs(60);
 /// The probe interval while there is a problem.
-const TROUBLED: Duration = Duration::from_secs(5);
+const FAST_PROBE_INTERVAL: Duration = Duration::from_secs(5);
 /// A rival that has not answered for this long is gone.
-const RIVAL_LASTS: Duration = Duration::from_secs(14);
+const RIVAL_TTL: Duration = Duration::from_secs(14);
 
 pub(super) struct Claim {
     next_question: Instant,
@@ -51,10 +51,10 @@ impl Claim {
             return true;
         }
         self.is_listening = false;
-        self.rival.take_if(|(_, heard)| now >= *heard + RIVAL_LASTS);
+        self.rival.take_if(|(_, heard)| now >= *heard + RIVAL_TTL);
         let is_calm = self.has_heard && self.rival.is_none();
         self.is_held |= is_calm;
-        self.next_question = now + if is_calm { CALM } else { TROUBLED };
+        self.next_question = now + if is_calm { PROBE_INTERVAL } else { FAST_PROBE_INTERVAL };
         true
     }
 
@@ -70,7 +70,7 @@ impl Claim {
     pub(super) fn note_rival(&mut self, address: Ipv4Addr, now: Instant) {
         // The first address stays, or the members of another realm would change the report with each turn.
         self.rival = Some((self.rival.map_or(address, |(first, _)| first), now));
-        self.next_question = self.next_question.min(now + TROUBLED);
+        self.next_question = self.next_question.min(now + FAST_PROBE_INTERVAL);
     }
 
     pub(super) fn is_held(&self) -> bool {

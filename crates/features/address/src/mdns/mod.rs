@@ -26,14 +26,14 @@ use tokio::time::{Instant, sleep, sleep_until};
 use turns::{Reply, Turns};
 
 /// Interval for polling this machine's networks, and for retrying after a failure.
-const LOOK: Duration = Duration::from_secs(10);
+const POLL_INTERVAL: Duration = Duration::from_secs(10);
 /// The largest packet of mDNS.
 const PACKET_BYTES_MAX: usize = 9_000;
 /// After this many packets, the node rests for [`REST`]. The kernel drops the excess of a flood.
 const BURST: u32 = 100;
 const REST: Duration = Duration::from_millis(100);
 /// How long the realm's health is cached.
-const HEALTH_LASTS: Duration = Duration::from_secs(1);
+const HEALTH_TTL: Duration = Duration::from_secs(1);
 
 /// The name to answer for, and where.
 #[derive(PartialEq)]
@@ -74,7 +74,7 @@ pub(crate) async fn run(address: &Address) {
         let plan = Plan::of(address, listener);
         let outdated = async {
             while Plan::of(address, listener) == plan {
-                let _ = tokio::time::timeout(LOOK, directory.changed()).await;
+                let _ = tokio::time::timeout(POLL_INTERVAL, directory.changed()).await;
             }
         };
         tokio::select! {
@@ -98,7 +98,7 @@ async fn carry_out(address: &Address, Plan { name, links }: &Plan) {
     let Err(error) = async { Responder::new(address, name, links)?.run().await }.await;
     let why = format!("UDP port {} cannot be used: {error}", socket::GROUP.port());
     address.standing.send_replace(Standing::Silent(Silence::NoMulticast(why)));
-    sleep(LOOK).await;
+    sleep(POLL_INTERVAL).await;
 }
 
 /// Whether this member could serve a client that resolves the name to it.
@@ -233,7 +233,7 @@ impl<'a> Responder<'a> {
     }
 
     async fn health(&mut self, now: Instant) -> Health {
-        if let Some((health, _)) = self.health.filter(|(_, at)| now < *at + HEALTH_LASTS) {
+        if let Some((health, _)) = self.health.filter(|(_, at)| now < *at + HEALTH_TTL) {
             return health;
         }
         let health = blocking_with(&self.address.node.realm, |realm| {

@@ -13,7 +13,7 @@ use serde::{Deserialize, Serialize};
 use std::{cmp::Reverse, collections::BTreeMap, sync::Arc};
 
 /// An index is named after its pack, with this suffix.
-pub(super) const ENDING: &str = ".index";
+pub(super) const SUFFIX: &str = ".index";
 /// This is enough for a pack of the smallest pieces.
 const INDEX_BYTES_MAX: u64 = 64 << 20;
 /// How many unfinished runs keep their packs. Those with the fewest packs are dropped first.
@@ -53,7 +53,7 @@ impl Indexer {
         self.catalog_cipher
             .seal_in_place_append_tag(id.index_nonce(), Aad::empty(), &mut bytes)
             .map_err(pack::refused)?;
-        medium.put(Group::Packs, &format!("{id}{ENDING}"), bytes)
+        medium.put(Group::Packs, &format!("{id}{SUFFIX}"), bytes)
     }
 }
 
@@ -79,7 +79,7 @@ pub(super) fn learn(
 
 /// None if the index is gone, is damaged, or was made for another recovery key.
 fn load(medium: &dyn Medium, plan: &Plan, id: PackId, bytes: u64) -> Result<Option<Index>> {
-    let (name, range) = (format!("{id}{ENDING}"), 0..bytes.min(INDEX_BYTES_MAX));
+    let (name, range) = (format!("{id}{SUFFIX}"), 0..bytes.min(INDEX_BYTES_MAX));
     let mut stored = match medium.get(Group::Packs, &name, range) {
         Err(error) if error.kind == Kind::NotFound => return Ok(None),
         stored => stored?,
@@ -101,5 +101,5 @@ pub(super) fn trim(medium: &dyn Medium) -> Result<bool> {
 
 /// From now on, only a manifest keeps the pack.
 pub(super) fn remove(medium: &dyn Medium, id: PackId) -> Result<()> {
-    medium.remove(Group::Packs, &format!("{id}{ENDING}"))
+    medium.remove(Group::Packs, &format!("{id}{SUFFIX}"))
 }

@@ -17,7 +17,7 @@ use std::{
 /// This is enough for about 15 TB in one backup.
 pub(super) const MANIFEST_BYTES_MAX: u64 = 256 << 20;
 /// The hash of the rest follows on the same line.
-const FIRST_WORDS: &str = "althing backup 1 ";
+const MAGIC: &str = "althing backup 1 ";
 /// The end of the year 9999.
 const SECONDS_MAX: u64 = 253_402_300_799;
 
@@ -98,11 +98,11 @@ impl Manifest {
         let bytes = medium.get(Group::Backups, name, 0..*bytes)?;
         let (first, json) =
             str::from_utf8(&bytes).ok().and_then(|it| it.split_once('\n')).ok_or_else(damaged)?;
-        let (words, hash) = first.split_at_checked(FIRST_WORDS.len()).ok_or_else(damaged)?;
+        let (words, hash) = first.split_at_checked(MAGIC.len()).ok_or_else(damaged)?;
         if hash != Hash::of(json.as_bytes()).to_string() {
             return Err(damaged());
         }
-        if words != FIRST_WORDS {
+        if words != MAGIC {
             return Err(refused(
                 "has a newer format, or its header has been altered; use a newer althing",
             ));
@@ -116,7 +116,7 @@ impl Manifest {
     pub(super) fn store(&self, medium: &dyn Medium) -> Result<()> {
         let json = serde_json::to_string(self)
             .map_err(|error| Error::internal(format!("manifest: {error}")))?;
-        let text = format!("{FIRST_WORDS}{}\n{json}", Hash::of(json.as_bytes()));
+        let text = format!("{MAGIC}{}\n{json}", Hash::of(json.as_bytes()));
         if text.len() as u64 > MANIFEST_BYTES_MAX {
             return Err(Error::exhausted("backup: has too many packs; take it with --no-capsules"));
         }

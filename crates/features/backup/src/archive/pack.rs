@@ -193,7 +193,7 @@ pub(super) fn list(medium: &dyn Medium) -> Result<Listing> {
         BTreeMap::from_iter(objects.iter().filter_map(|it| Some((id(&it.name)?, it.bytes))))
     };
     let damaged = ending_in(MARK).into_keys().collect();
-    Ok(Listing { sizes: ending_in(""), damaged, indexes: ending_in(index::ENDING) })
+    Ok(Listing { sizes: ending_in(""), damaged, indexes: ending_in(index::SUFFIX) })
 }
 
 /// The sizes of the packs that are not marked as damaged.

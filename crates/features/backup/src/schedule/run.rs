@@ -21,7 +21,7 @@ const LEASE: &str = "althing/backup";
 const LEASE_TIME_MIN: Duration = Duration::from_secs(5);
 const LEASE_TIME_MAX: Duration = Duration::from_secs(120);
 /// Poll interval while a backup is due but another node has the lease, or the realm has no leader.
-const LOOK: Duration = Duration::from_secs(1);
+const POLL_INTERVAL: Duration = Duration::from_secs(1);
 /// A longer wait would miss that the machine has slept, or that its clock was set.
 const WAIT_MAX: Duration = Duration::from_secs(60);
 /// The pause after a failure doubles, from the first of these times to the second. It never exceeds the interval.
@@ -70,7 +70,7 @@ async fn withdraw(schedule: &Schedule) {
         if is_own { commit(backups, Change::default().delete(SCHEDULE)).await } else { Ok(()) }
     };
     while delete().await.is_err_and(|error| error.kind == Kind::Unavailable) {
-        sleep(LOOK).await;
+        sleep(POLL_INTERVAL).await;
     }
 }
 
@@ -90,11 +90,11 @@ impl Member<'_> {
                     let terms = LeaseTerms { name: LEASE.into(), note: "takes a backup", ttl };
                     match backups.node.take_lease(&terms).await {
                         Ok(lease) => return Some(lease),
-                        Err(_) => LOOK,
+                        Err(_) => POLL_INTERVAL,
                     }
                 }
                 Ok(Duration::ZERO) if backups.node.realm.leads() => return None,
-                Ok(Duration::ZERO) | Err(_) => LOOK,
+                Ok(Duration::ZERO) | Err(_) => POLL_INTERVAL,
                 Ok(left) => left.min(WAIT_MAX),
             };
             sleep(wait).await;

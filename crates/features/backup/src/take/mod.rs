@@ -121,7 +121,7 @@ impl Backups {
                     .into(),
             );
         }
-        warnings.extend(self.doubt_of(&place));
+        warnings.extend(self.same_disk_warning(&place));
         if is_fresh && let Err(error) = schedule::record(self, &place, &backup, &gaps).await {
             warnings.push(format!("the backup was not recorded in the realm: {}", error.message));
         }
@@ -129,7 +129,7 @@ impl Backups {
     }
 
     /// Returns a warning if `place` would be lost together with this machine's disk.
-    fn doubt_of(&self, place: &Place) -> Option<String> {
+    fn same_disk_warning(&self, place: &Place) -> Option<String> {
         let (Place::File(path) | Place::Folder(path)) = place else { return None };
         let (path, data) = (path.canonicalize().ok()?, self.dir.canonicalize().ok()?);
         let fault = if path.starts_with(data) {

@@ -75,7 +75,7 @@ fn the_next_run_sends_only_the_packs_that_a_failed_or_killed_run_has_left_out() 
         assert!(backup.added_bytes < 3 * MIB as u64, "{backup:?}");
         store.archive.retain(&NEWEST_ONLY).unwrap();
         store.gives(&backup, &[&film]);
-        assert_eq!(count(&server, index::ENDING), 0);
+        assert_eq!(count(&server, index::SUFFIX), 0);
     }
 }
 
@@ -84,7 +84,7 @@ fn the_packs_of_failed_runs_are_bounded_and_serve_no_other_key() {
     let (store, server) = bucket();
     for run in 0..index::RUNS_MAX + 5 {
         let objects =
-            ["", index::ENDING].map(|end| (format!("packs/{run:016x}-000000{end}"), vec![1]));
+            ["", index::SUFFIX].map(|end| (format!("packs/{run:016x}-000000{end}"), vec![1]));
         server.lock().objects.extend(objects);
     }
     fail(&server, "PUT /b/backups", 403, 1);

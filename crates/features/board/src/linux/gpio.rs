@@ -24,7 +24,7 @@ use crate::{Edge, Fault, Slope, check};
 /// The longest queue of edges that the kernel gives to a request.
 const QUEUE_EDGES: u32 = 1024;
 /// A wait polls this often for edges that another call has taken from the queue.
-const LOOK: Duration = Duration::from_millis(50);
+const POLL_INTERVAL: Duration = Duration::from_millis(50);
 
 pub(super) struct Chip {
     port: Port<BTreeMap<u8, Arc<Line>>>,
@@ -93,7 +93,7 @@ impl Chip {
             let came = line.look(mark);
             let came =
                 came.or_else(|error| self.with_line(pin, Mode::Input, SLACK, |_| Err(error)))?;
-            let left = within.saturating_sub(begun.elapsed()).min(LOOK);
+            let left = within.saturating_sub(begun.elapsed()).min(POLL_INTERVAL);
             match came {
                 Some(true) => return Ok(true),
                 _ if left.is_zero() => return Ok(false),

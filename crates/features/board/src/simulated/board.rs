@@ -15,7 +15,7 @@ use crate::{Board, Colour, Edge, Fault, Slope, Step, check};
 /// A wrong checksum differs from the right one by these bits.
 const WRONG_BITS: u8 = 0x55;
 /// A wait for an edge polls the line this often.
-const LOOK: Duration = Duration::from_millis(10);
+const POLL_INTERVAL: Duration = Duration::from_millis(10);
 
 impl Simulated {
     /// The time and air as seen by a device with this fault.
@@ -168,7 +168,7 @@ impl Board for Simulated {
             if left.is_zero() {
                 return Ok(false);
             }
-            self.clock.sleep(left.min(LOOK));
+            self.clock.sleep(left.min(POLL_INTERVAL));
         }
         Ok(true)
     }

@@ -8,13 +8,13 @@ use crate::{Board, Slope, Step};
 
 /// A clock that advances only in `sleep`.
 #[derive(Default)]
-struct HandClock {
+struct ManualClock {
     passed: Mutex<Duration>,
 }
 
 const DATE: Duration = Duration::from_secs(1_790_000_000);
 
-impl Clock for HandClock {
+impl Clock for ManualClock {
     fn steady(&self) -> Duration {
         *self.passed.lock()
     }
@@ -26,8 +26,8 @@ impl Clock for HandClock {
     }
 }
 
-fn board() -> (Simulated, Arc<HandClock>) {
-    let clock = Arc::new(HandClock::default());
+fn board() -> (Simulated, Arc<ManualClock>) {
+    let clock = Arc::new(ManualClock::default());
     (Simulated::build(PARTS.iter().collect(), 7, clock.clone()), clock)
 }
 
@@ -71,7 +71,7 @@ fn every_device_responds_at_its_address() {
 
 #[test]
 fn a_board_has_the_devices_that_it_is_given() {
-    let with = |names: &[&str]| Simulated::with(names, 0, Arc::new(HandClock::default()));
+    let with = |names: &[&str]| Simulated::with(names, 0, Arc::new(ManualClock::default()));
     let board = with(&["bme280"]).unwrap();
     assert_eq!(chip_id(&board, 0x75), Ok(vec![0x60]));
     assert_eq!(chip_id(&board, 0x77), Err(Fault::NoAnswer));

@@ -6,7 +6,7 @@ use std::collections::HashMap;
 /// File systems take 255 bytes. The rest is room for a number.
 const NAME_BYTES_MAX: usize = 240;
 /// Longer text after the last dot is not treated as an extension.
-const ENDING_BYTES_MAX: usize = 16;
+const EXTENSION_BYTES_MAX: usize = 16;
 /// Windows forbids the first nine. Its old code pages turn the others into a slash, a backslash, a colon or a dot.
 const FORBIDDEN: &str = "/\\:*?\"<>|／＼：．∕∖⁄∶¥₩";
 
@@ -27,7 +27,7 @@ pub(crate) fn portable(name: &str) -> String {
 }
 
 fn split_ending(name: &str) -> (&str, &str) {
-    let dot = name.rfind('.').filter(|dot| *dot > 0 && name.len() - dot <= ENDING_BYTES_MAX);
+    let dot = name.rfind('.').filter(|dot| *dot > 0 && name.len() - dot <= EXTENSION_BYTES_MAX);
     name.split_at(dot.unwrap_or(name.len()))
 }
 

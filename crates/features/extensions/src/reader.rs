@@ -13,7 +13,7 @@ use std::sync::Arc;
 const FOLLOWER: Follower = Follower { entries_max: 256, bytes_max: 1 << 20 };
 
 /// A queue, and its interests during one read.
-type Hearer = (Arc<Queue>, Arc<Interests>);
+type Consumer = (Arc<Queue>, Arc<Interests>);
 
 impl Extensions {
     /// Reads from entry `first` up to at most `last`, and fills each queue positioned in that range. `inspect` sees all
@@ -30,18 +30,18 @@ impl Extensions {
             let changes = entries.iter().map(all_changes).collect::<Result<Vec<_>>>()?;
             inspect(&this, view, &changes)?;
             // The page has only these consumers' events, so no other queue may use it.
-            let mut hearers = this.hearers(last);
-            hearers
+            let mut consumers = this.consumers(last);
+            consumers
                 .retain(|(queue, _)| queue.wants().is_some_and(|at| (first..=last).contains(&at)));
-            if hearers.is_empty() {
+            if consumers.is_empty() {
                 return Ok(0);
             }
-            let wanted = Vec::from_iter(hearers.iter().map(|(_, interests)| Arc::clone(interests)));
+            let wanted = Vec::from_iter(consumers.iter().map(|(_, interests)| Arc::clone(interests)));
             let mut page = Page { entries: first..=last, letters: Vec::new() };
             for (entry, changes) in entries.iter().zip(changes) {
                 page.letters.extend(letters(&this.capsules, view, entry, changes, &wanted)?);
             }
-            let woken = hearers.iter().map(|(queue, interests)| queue.offer(&page, interests));
+            let woken = consumers.iter().map(|(queue, interests)| queue.offer(&page, interests));
             Ok(woken.map(u32::from).sum())
         };
         let look = |entries: Vec<_>| {
@@ -51,7 +51,7 @@ impl Extensions {
     }
 
     /// The queues that currently accept events. A queue without interests skips to the entry `position`.
-    fn hearers(&self, position: u64) -> Vec<Hearer> {
+    fn consumers(&self, position: u64) -> Vec<Consumer> {
         let living = self.queues.living().into_iter();
         let mut all =
             Vec::from_iter(living.filter_map(|queue| queue.listening().map(|it| (queue, it))));
@@ -66,7 +66,7 @@ impl Extensions {
     /// read too, so that it does not wait for their backlog.
     pub(crate) async fn catch_up(self: &Arc<Self>, position: u64) -> Result<bool> {
         let behind = || {
-            let roomy = self.hearers(position).into_iter().filter(|(queue, _)| queue.is_roomy());
+            let roomy = self.consumers(position).into_iter().filter(|(queue, _)| queue.is_roomy());
             roomy.filter_map(|(queue, _)| queue.wants()).filter(|at| *at <= position)
         };
         let Some(hindmost) = behind().min() else { return Ok(false) };
@@ -82,7 +82,7 @@ impl Extensions {
             return Ok(());
         }
         let kept = self.realm().first_kept()?;
-        for (queue, interests) in self.hearers(position) {
+        for (queue, interests) in self.consumers(position) {
             if queue.wants() == Some(first) {
                 // A resync replaces lost entry changes, but nothing replaces a published event.
                 let goes_on = first < kept && !interests.topics.is_empty();

@@ -32,7 +32,7 @@ use tokio::{
 /// The pause after the first failure. It doubles with each further one.
 const PAUSE_FIRST: Duration = Duration::from_millis(100);
 /// The pause between steps of long work, so that a guest that is always busy does not starve others.
-const BREATH: Duration = Duration::from_millis(2);
+const STEP_PAUSE: Duration = Duration::from_millis(2);
 /// The cursor is written at most this often. An instance that ends waits as long for the last write.
 const SAVE_EVERY: Duration = Duration::from_secs(1);
 /// The cursor of an extension without events follows the log in steps of this many entries.
@@ -215,7 +215,7 @@ impl Runner {
         self.progress.trouble = None;
         if handled == Handled::More {
             // Do not reset the backoff, or a guest that fails every other step would flood the log with errors.
-            sleep(BREATH).await;
+            sleep(STEP_PAUSE).await;
         }
         Ok(())
     }

@@ -19,7 +19,7 @@ use std::{
 use tokio::{select, time::sleep};
 
 /// Poll interval for this node's leadership and labels, and for the records if it is not following the log.
-const LOOK: Duration = Duration::from_millis(250);
+const POLL_INTERVAL: Duration = Duration::from_millis(250);
 /// Waking a guest costs far more than an event does, so the supervisor sleeps this long per woken consumer to batch the
 /// next events.
 const REST_EACH: Duration = Duration::from_millis(1);
@@ -48,7 +48,7 @@ pub(crate) async fn run(extensions: Arc<Extensions>) {
             Err(error) => {
                 tracing::debug!(%error, "the extensions are waiting for the log");
                 althing_context::note_error(&error);
-                stopping.run_until_cancelled(sleep(LOOK)).await;
+                stopping.run_until_cancelled(sleep(POLL_INTERVAL)).await;
             }
         }
     }
@@ -88,7 +88,7 @@ impl Supervisor {
         select! {
             Ok(_) = applied.wait_for(|index| *index > self.position), if self.follows() => {}
             () = queues.hungry.notified() => {}
-            () = sleep(LOOK) => {}
+            () = sleep(POLL_INTERVAL) => {}
         }
     }
 
@@ -111,7 +111,7 @@ impl Supervisor {
 
     async fn read_labels(&mut self) -> Result<()> {
         let is_fresh =
-            |(time, position): (Instant, u64)| position == self.position || time.elapsed() < LOOK;
+            |(time, position): (Instant, u64)| position == self.position || time.elapsed() < POLL_INTERVAL;
         if self.labelled.is_some_and(is_fresh) || self.extensions.shared_states.lock().is_empty() {
             return Ok(());
         }

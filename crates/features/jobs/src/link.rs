@@ -20,7 +20,7 @@ use tokio::{
 const WAIT_FIRST: Duration = Duration::from_millis(20);
 const WAIT_MAX: Duration = Duration::from_secs(1);
 /// Shorter outages are not reported to the owner.
-const OUTAGE_TOLD: Duration = Duration::from_secs(2);
+const REPORT_OUTAGE_AFTER: Duration = Duration::from_secs(2);
 
 pub(crate) struct Link {
     pub(crate) key: SecretKey,
@@ -71,7 +71,7 @@ impl Link {
             if outage >= outage_max {
                 return Err(error);
             }
-            if outage >= OUTAGE_TOLD && !self.is_outage_told.swap(true, Relaxed) {
+            if outage >= REPORT_OUTAGE_AFTER && !self.is_outage_told.swap(true, Relaxed) {
                 tracing::warn!("the worker is waiting for the realm: {}", error.message);
             }
             let asked = Duration::from_millis(error.retry_after_ms.unwrap_or(0));

@@ -9,7 +9,7 @@ use althing_protocol::{Error, Kind, Result, jobs, v1};
 use std::time::Duration;
 use tokio::time::sleep;
 
-const NEWS_EVERY: Duration = Duration::from_secs(1);
+const PROGRESS_INTERVAL: Duration = Duration::from_secs(1);
 
 impl Attempt {
     /// Renews the lease if a third of it has passed.
@@ -53,7 +53,7 @@ impl Attempt {
 
     async fn keep_renewing(&self) -> Error {
         loop {
-            sleep(NEWS_EVERY.min(self.worker.settings.lease() / 6)).await;
+            sleep(PROGRESS_INTERVAL.min(self.worker.settings.lease() / 6)).await;
             let progress = self.news.lock().take(self.held, uptime::now());
             if let Some(progress) = progress {
                 // A realm with a full disk rejects progress, but accepts a plain renewal.

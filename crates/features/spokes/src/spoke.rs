@@ -21,7 +21,7 @@ use tokio::time::{Instant, sleep, timeout_at};
 /// Without readings, a spoke asks for commands this often.
 const ASK_EVERY: Duration = Duration::from_secs(2);
 /// The minimum time between wake-ups, however busy the log is.
-const LOOK_EVERY: Duration = Duration::from_millis(100);
+const POLL_INTERVAL: Duration = Duration::from_millis(100);
 /// The wait after a failure doubles from the first value to the second.
 const RETRY: Backoff = Backoff::new(Duration::from_millis(500), Duration::from_secs(8));
 /// The response timeouts for a push without a parcel, and with one.
@@ -91,7 +91,7 @@ impl Spoke {
                     self.set_link_state(LinkState::Delivered, None);
                     self.retry.reset();
                     if self.reports.is_empty() && Instant::now() < due {
-                        sleep(LOOK_EVERY).await;
+                        sleep(POLL_INTERVAL).await;
                         drop(timeout_at(due, applied.changed()).await);
                         continue;
                     }

@@ -13,7 +13,7 @@ use std::time::Duration;
 use tokio::time::{Instant, sleep};
 
 /// The minimum time between checks for commands, however busy the log is.
-const LOOK_EVERY: Duration = Duration::from_millis(50);
+const POLL_INTERVAL: Duration = Duration::from_millis(50);
 /// The retry delay after a realm error.
 const RETRY: Duration = Duration::from_secs(1);
 /// How often the leader tidies up.
@@ -86,7 +86,7 @@ async fn follow(
             *unrecorded = Some(carry_out(Some(obey), taken).await);
             continue;
         }
-        sleep(LOOK_EVERY).await;
+        sleep(POLL_INTERVAL).await;
         applied.changed().await.map_err(|_| Error::unavailable("realm: has stopped"))?;
     }
 }

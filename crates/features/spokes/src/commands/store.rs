@@ -21,7 +21,7 @@ use std::time::Duration;
 use tokio::time::Instant;
 
 /// The maximum number of keys per scan.
-const LOOKED_KEYS_MAX: usize = 4_096;
+const SCAN_KEYS_MAX: usize = 4_096;
 
 /// The value of a command's key, as JSON.
 #[derive(Clone, Debug, Serialize, Deserialize)]
@@ -107,7 +107,7 @@ fn read<T>(
     kv::each(view, prefix, start, |key, stored| {
         found.extend(std::str::from_utf8(&key).ok().and_then(|key| parse(key, stored)));
         looked += 1;
-        let has_room = looked < LOOKED_KEYS_MAX;
+        let has_room = looked < SCAN_KEYS_MAX;
         Ok(if has_room { ControlFlow::Continue(()) } else { ControlFlow::Break(()) })
     })?;
     Ok(found)

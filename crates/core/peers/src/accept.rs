@@ -129,7 +129,7 @@ async fn receive(
     Ok(())
 }
 
-/// Runs the TLS handshake, and reads the peer's greeting. Gives the key that the peer proved, and its boot number.
+/// Runs the TLS handshake, and reads the peer's greeting. Returns the peer's authenticated key and its boot number.
 async fn introduce(
     shared: &Shared,
     acceptor: &TlsAcceptor,

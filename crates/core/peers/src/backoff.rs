@@ -29,7 +29,7 @@ impl Backoff {
         self.last.as_ref().filter(|(at, _)| *at > now).map(|(at, error)| (*at, error))
     }
 
-    /// Why dialling failed last.
+    /// The last dial error.
     pub(crate) fn failure(&self) -> Option<&Error> {
         self.last.as_ref().map(|(_, error)| error)
     }
@@ -42,7 +42,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn waits_grow_to_the_bound_and_start_anew() {
+    fn delays_grow_to_the_limit_and_reset() {
         let now = Instant::now();
         let mut backoff = Backoff::default();
         assert!(backoff.until(now).is_none());

@@ -14,7 +14,7 @@ use althing_protocol::{Error, Result};
 use std::{sync::Arc, time::Instant};
 use tokio::{net::TcpStream, time::timeout};
 
-/// Dials `to`, tells the table, and runs the connection until it ends.
+/// Dials `to`, updates the table, and runs the connection until it ends.
 pub(crate) async fn dial(shared: Arc<Shared>, to: Peer, dial: Dial) {
     let greeted = timeout(limits::HANDSHAKE_MAX, greet(&shared, &to, dial.id));
     let failure = match dial.stop.run_until_cancelled(greeted).await {

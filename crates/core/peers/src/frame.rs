@@ -14,12 +14,12 @@ use std::{
 use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt};
 
 const HEAD_BYTES: usize = 5;
-/// The most bytes in one read, and the most that are reserved for a body of which nothing has arrived.
+/// Maximum bytes per read, and the most that is reserved for a body before any of it has arrived.
 const READ_BYTES: usize = 64 << 10;
 /// A full buffer grows by at most this factor. Each step copies the buffer, and a chunk takes only one step.
 const GROWTH_MAX: usize = 64;
-/// The multiplexer sends pieces of this size, so a short frame is one piece. With a multiple of 4 KiB, each copy of a
-/// piece would land a few bytes behind its source's place in a page, and some processors copy that far more slowly.
+/// The multiplexer sends pieces of this size, so a short frame is one piece. With a multiple of 4 KiB, each copy's
+/// destination would be a few bytes after its source's offset within a page, which is far slower on some CPUs.
 pub(crate) const PIECE_BYTES: usize = 15_000;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -103,7 +103,7 @@ impl<R: AsyncRead + Unpin> Reader<R> {
             if arrived == self.buffer.capacity() {
                 self.buffer.reserve((len - arrived).min(READ_BYTES.max(GROWTH_MAX * arrived)));
             }
-            // The adapter of the stream zeroes all the room that it gets, at each read.
+            // The stream adapter zeroes the whole buffer that it is given, on every read.
             if self.io.read_buf(&mut (&mut self.buffer).limit(READ_BYTES)).await? == 0 {
                 return Err(FrameError::Cut);
             }
@@ -215,7 +215,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn frames_survive_any_cutting(
+        fn frames_round_trip_however_the_stream_is_split(
             bodies in prop::collection::vec(prop::collection::vec(any::<u8>(), 0..300), 0..8),
             pipe_bytes in 1..64usize,
         ) {
@@ -243,7 +243,7 @@ mod tests {
         }
 
         #[test]
-        fn no_bytes_panic(bytes: Vec<u8>) {
+        fn arbitrary_bytes_do_not_panic(bytes: Vec<u8>) {
             block(async {
                 let mut reader = reader(bytes.as_slice());
                 while reader.frame().await.is_ok() {}
@@ -264,7 +264,7 @@ mod tests {
     }
 
     #[test]
-    fn memory_follows_what_arrived() {
+    fn memory_grows_only_as_bytes_arrive() {
         block(async {
             let head = (limits::FRAME_BYTES_MAX as u32).to_be_bytes();
             let mut bytes = head.to_vec();

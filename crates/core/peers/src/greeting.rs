@@ -61,7 +61,7 @@ impl Greeting {
                 v1::Failure::from(error).encode_raw(&mut rest);
             }
         }
-        // The text of an error is cut long before this, see `Error::new`.
+        // Error messages are truncated well below this limit, see `Error::new`.
         rest.truncate(REST_BYTES_MAX);
         let length = rest.len() as u16;
         [&MAGIC[..], &version.to_be_bytes(), &length.to_be_bytes(), &rest].concat()
@@ -120,7 +120,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn every_verdict_survives_the_wire() {
+    async fn every_verdict_round_trips() {
         let refused = Error::denied("ä".repeat(4_000)).retry_after_ms(9);
         for verdict in [Verdict::Welcome, Verdict::Yield, Verdict::Refused(refused)] {
             let greeting = Greeting { boot: u64::MAX - 1, verdict };
@@ -132,7 +132,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn another_version_is_named_whatever_it_says() {
+    async fn a_version_mismatch_is_reported_whatever_the_body() {
         let mut bytes = Greeting { boot: 0, verdict: Verdict::Welcome }.encode(2);
         bytes[10..].fill(0xff);
         let error = read_all(&bytes).await.0.unwrap_err().to_string();
@@ -141,7 +141,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn no_bytes_panic(tail: Vec<u8>, skip in 0..=12usize) {
+        fn arbitrary_bytes_do_not_panic(tail: Vec<u8>, skip in 0..=12usize) {
             let head = Greeting { boot: 0, verdict: Verdict::Welcome }.encode(VERSION);
             let bytes = [&head[..skip], &tail].concat();
             futures::executor::block_on(async {

@@ -49,14 +49,14 @@ mod tests {
 
     proptest! {
         #[test]
-        fn a_header_survives_the_wire(kind: u8, realm: [u8; 32], pipe: bool) {
+        fn a_header_round_trips(kind: u8, realm: [u8; 32], pipe: bool) {
             let form = if pipe { Form::Pipe } else { Form::Call };
             let header = Header { form, kind: Kind(kind), realm: RealmId(realm) };
             prop_assert_eq!(Header::decode(&header.encode()), Some(header));
         }
 
         #[test]
-        fn what_decodes_encodes_to_the_same(bytes in prop::collection::vec(0..4u8, 34..37)) {
+        fn a_decoded_header_reencodes_identically(bytes in prop::collection::vec(0..4u8, 34..37)) {
             if let Some(header) = Header::decode(&bytes) {
                 prop_assert_eq!(header.encode(), bytes);
             }

@@ -5,7 +5,7 @@
 //! streams            yamux, a window each                           link, wire
 //! one connection     dialling, greeting, backoff                    table, dial, accept, greeting
 //! TLS 1.3            both sides prove their node's ed25519 key      tls
-//! TCP                whether bytes still move                       pulse
+//! TCP                detects silence and stalls                     pulse
 //! ```
 //!
 //! This crate knows keys, addresses, realm ids and opaque bytes. The [`Handler`] interprets and authorises messages. A

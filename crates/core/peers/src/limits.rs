@@ -1,4 +1,4 @@
-//! Limits on the resources and the time that a peer can take. Units come last.
+//! Limits on the resources and time that a peer can use.
 
 use std::time::Duration;
 
@@ -6,7 +6,7 @@ use std::time::Duration;
 pub const FRAME_BYTES_MAX: usize = 16 << 20;
 /// Connections with members.
 pub const MEMBER_CONNECTIONS_MAX: usize = 256;
-/// Connections with keys that are no member's: machines that want to join.
+/// Connections with non-members: machines that want to join.
 pub const STRANGER_CONNECTIONS_MAX: usize = 16;
 /// Connections with strangers from one source: an IPv4 address or an IPv6 /64 network. So one machine with many keys
 /// cannot keep the others out.
@@ -22,8 +22,8 @@ pub const STREAMS_MAX: usize = 256;
 pub const URGENT_STREAMS_MAX: usize = 4;
 /// The part that all other kinds share.
 pub const ORDINARY_STREAMS_MAX: usize = STREAMS_MAX - URGENT_STREAMS_MAX;
-/// Streams of a peer that a node serves at a time; one more is closed. The limit is doubled, because a peer may open
-/// new streams before this node has seen the old ones end.
+/// Streams that a node serves at a time for one peer; further ones are closed. The limit is doubled, because a peer may
+/// open new streams before this node has seen the old ones end.
 pub const SERVED_STREAMS_MAX: usize = 2 * STREAMS_MAX;
 /// Streams of a stranger that a node serves at a time.
 pub const STRANGER_STREAMS_MAX: usize = 4;
@@ -32,7 +32,7 @@ pub const STRANGER_CALL_BYTES_MAX: usize = 64 << 10;
 /// The total growth of a connection's receive windows beyond their initial size, in bytes. The windows do not grow if a
 /// stranger opened the connection.
 pub const WINDOW_GROWTH_BYTES_MAX: usize = 64 << 20;
-/// Bodies of calls that are being received or handled for one peer, in bytes; one more waits.
+/// Total bytes of call bodies being received or handled for one peer. Further calls wait.
 pub const CALL_BYTES_MAX: usize = 64 << 20;
 /// Bodies up to this size do not count towards [`CALL_BYTES_MAX`], so bulk data cannot delay a heartbeat.
 pub const SMALL_CALL_BYTES_MAX: usize = 64 << 10;

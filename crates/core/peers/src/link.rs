@@ -34,7 +34,7 @@ use tokio_util::{
 /// The multiplexer ends a connection that has more streams than this, counting both sides and streams that just ended.
 /// This crate's own limits apply before that.
 const TRACKED_STREAMS_MAX: usize = 2 * limits::STREAMS_MAX + limits::SERVED_STREAMS_MAX;
-/// The number of the first stream that the side which dialled opens.
+/// The id of the first stream that the dialling side opens.
 const FIRST_ID: u32 = 1;
 /// The capacity of the queue of requests to open a stream.
 const OPENS_MAX: usize = 64;
@@ -55,7 +55,7 @@ pub(crate) struct Link {
     pub(crate) pulse: Arc<Pulse>,
     /// Cancelled when the connection ends, or to end it.
     pub(crate) over: CancellationToken,
-    /// Bytes of call bodies that the peer may have us hold.
+    /// Limits the bytes of call bodies that we buffer for this peer.
     pub(crate) bodies: Arc<Semaphore>,
     reason: OnceLock<String>,
     opens: mpsc::Sender<oneshot::Sender<yamux::Stream>>,

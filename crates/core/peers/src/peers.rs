@@ -25,13 +25,13 @@ use tokio_util::sync::DropGuard;
 /// A node, and where to find it.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Peer {
-    /// The key that it proves.
+    /// The key that it must authenticate with.
     pub key: PublicKey,
     /// `host:port`; a name is looked up each time it is dialled.
     pub address: String,
 }
 
-/// The connections of this node with its peers. Cheap to clone; all end when the last clone goes.
+/// This node's connections to its peers. Cheap to clone. All connections close when the last clone is dropped.
 #[derive(Clone)]
 pub struct Peers {
     shared: Arc<Shared>,
@@ -59,7 +59,7 @@ impl Peers {
         Ok(peers)
     }
 
-    /// Begins to listen at `address`, unless this node listens already. Gives the address in force.
+    /// Starts listening on `address`, unless this node is already listening. Returns the bound address.
     ///
     /// # Errors
     /// The address cannot be listened on.
@@ -174,7 +174,7 @@ impl Peers {
         self.shared.table.lock().connected_since(key)
     }
 
-    /// Whether a second machine with `key` keeps calling, beside the one that is connected.
+    /// Whether a second machine with `key` keeps trying to connect while the first is connected.
     pub fn has_twin(&self, key: &PublicKey) -> bool {
         self.shared.table.lock().has_twin(key)
     }

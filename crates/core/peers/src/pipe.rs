@@ -25,7 +25,7 @@ pub struct PipeSender {
     writer: StreamWriter,
     /// Ends the other half when this one is dropped unfinished.
     guard: Option<DropGuard>,
-    /// Cancelled when the other half was dropped before the end came, or the connection ended.
+    /// Cancelled when the other half is dropped before the end of the stream, or the connection ends.
     over: CancellationToken,
     resources: Arc<Resources>,
 }
@@ -33,7 +33,7 @@ pub struct PipeSender {
 /// The half of a [`Pipe`] that receives.
 pub struct PipeReceiver {
     reader: StreamReader,
-    /// Ends the other half when this one is dropped before the end came.
+    /// Ends the other half if this one is dropped before the end of the stream.
     guard: Option<DropGuard>,
     /// Cancelled when the other half was dropped unfinished, or the connection ended.
     over: CancellationToken,

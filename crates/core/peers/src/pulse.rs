@@ -15,7 +15,7 @@ use tokio::io::{AsyncRead, AsyncWrite, BufReader, ReadBuf};
 /// TLS asks for 4 KiB at a time. Without a buffer, each of these reads is a system call.
 const READ_BYTES: usize = 64 << 10;
 
-/// When bytes moved last.
+/// When the connection last made progress.
 pub(crate) struct Pulse {
     heard: Mutex<Instant>,
     /// The time since which writes are blocked.
@@ -114,7 +114,7 @@ mod tests {
     use tokio::io::{AsyncReadExt, AsyncWriteExt};
 
     #[tokio::test]
-    async fn what_tls_keeps_has_not_moved() {
+    async fn bytes_buffered_by_tls_do_not_count_as_progress() {
         let identity = |seed| Identity::new(&SecretKey::from_seed(&[seed; 32])).unwrap();
         let (here, there) = (identity(1), identity(2));
         let (near, far) = tokio::io::duplex(4 << 10);

@@ -21,7 +21,7 @@ pub(crate) struct Shared {
     pub(crate) stop: CancellationToken,
     pub(crate) tasks: TaskTracker,
     pub(crate) notices: Notices,
-    /// No method of the table leaves it half-changed, so a panic under the lock spoils nothing.
+    /// No method leaves the table half-updated, so a panic under the lock is harmless.
     pub(crate) table: Mutex<Table>,
 }
 

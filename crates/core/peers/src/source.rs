@@ -22,7 +22,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_a_machine_chooses_does_not_count() {
+    fn address_parts_that_a_peer_can_choose_are_ignored() {
         for (one, other, same) in [
             ("10.0.0.1:1", "10.0.0.1:2", true),
             ("10.0.0.1:1", "10.0.0.2:1", false),

@@ -39,7 +39,7 @@ struct Slot {
     state: State,
     backoff: Backoff,
     traffic: Arc<Traffic>,
-    /// When a second machine with the key was last refused, beside the present connection.
+    /// When a second machine with the same key was last rejected during the current connection.
     twin_refused: Option<Instant>,
 }
 
@@ -298,7 +298,7 @@ impl Table {
     }
 }
 
-/// The refusal of a second machine with one key.
+/// The error for a second machine with the same key.
 fn twins(key: &PublicKey, address: &str) -> Error {
     Error::conflict(format!(
         "node {key}: a machine at {address} is up and has the same key; was a data directory copied? \

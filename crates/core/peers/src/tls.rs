@@ -1,8 +1,8 @@
 //! TLS 1.3 between nodes: both sides prove the ed25519 key that they are known by (RFC 7250 raw
 //! public keys), and there are no certificates.
 //!
-//! There is one group, and two suites of equal strength: AES where both sides have its instructions, else ChaCha20.
-//! Resumption is off, so every connection proves both keys.
+//! There is one key exchange group, and two equally strong cipher suites: AES if both sides have hardware support,
+//! otherwise ChaCha20. Resumption is off, so every connection authenticates both keys.
 
 use crate::{frame::PIECE_BYTES, pulse::Watched};
 use althing_protocol::{Error, PublicKey, Result, SecretKey};
@@ -236,7 +236,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_key_is_itself_again_after_tls() {
+    fn a_key_round_trips_through_the_tls_encoding() {
         let secret = SecretKey::from_seed(&[7; 32]);
         let identity = Identity::new(&secret).unwrap();
         assert_eq!(parse_spki(&identity.key.cert[0]), Some(secret.public()));
@@ -246,7 +246,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_no_ed25519_key_is_none() {
+    fn parsing_rejects_anything_but_an_ed25519_key() {
         for bytes in [vec![], SPKI_PREFIX.to_vec(), [&SPKI_PREFIX[..], &[0; 33]].concat()] {
             assert_eq!(parse_spki(&CertificateDer::from(bytes)), None);
         }

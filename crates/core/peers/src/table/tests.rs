@@ -74,7 +74,7 @@ fn accept_by(
     table.accept(&peer(from), source, boot, who, make)
 }
 
-/// A message between the two nodes that dial each other: a greeting there, a verdict back.
+/// A message between two nodes that dial each other: a greeting, or the verdict in reply.
 #[derive(Clone, Debug)]
 enum Step {
     Greet { small: bool },
@@ -118,7 +118,7 @@ fn play(order: &[Step]) -> (Option<bool>, Option<bool>) {
 }
 
 #[test]
-fn both_dial_and_one_connection_stays_in_every_order() {
+fn simultaneous_dials_leave_one_connection_in_every_order() {
     let side = |small| [Step::Greet { small }, Step::Arrive { small }, Step::Answer { small }];
     let (small, large) = (side(true), side(false));
     let mut seen = [false; 2];
@@ -140,7 +140,7 @@ fn both_dial_and_one_connection_stays_in_every_order() {
 }
 
 #[test]
-fn of_two_machines_with_one_key_the_first_stays() {
+fn the_first_of_two_machines_with_the_same_key_stays_connected() {
     let mut table = Table::new(SMALL);
     let dial = dial(&mut table, LARGE);
     assert!(table.greet(&LARGE, dial.id));
@@ -174,7 +174,7 @@ fn strangers_do_not_fill_the_table() {
 }
 
 #[test]
-fn one_source_does_not_take_the_places_of_all_strangers() {
+fn one_source_cannot_take_all_stranger_slots() {
     let (mut table, key) = (Table::new(SMALL), |n: usize| PublicKey([n as u8 + 10; 32]));
     let mut come = |who: &dyn Handler, n, from| accept_by(who, &mut table, key(n), 7, source(from));
     for n in 0..limits::STRANGER_CONNECTIONS_PER_SOURCE_MAX {

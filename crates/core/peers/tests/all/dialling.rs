@@ -12,7 +12,7 @@ use std::{
 use tokio::net::TcpListener;
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn both_dial_and_one_connection_stays() {
+async fn simultaneous_dials_leave_one_connection() {
     for round in 0..20 {
         let (one, other) = Node::pair().await;
         let (to_one, to_other) = (one.peer(), other.peer());
@@ -27,7 +27,7 @@ async fn both_dial_and_one_connection_stays() {
 }
 
 #[tokio::test]
-async fn an_address_where_everybody_is_turned_away_is_left_alone() {
+async fn an_address_that_rejects_connections_is_dialled_with_backoff() {
     let node = Node::start(1).await;
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let peer = node.at(listener.local_addr().unwrap());
@@ -55,7 +55,7 @@ async fn an_address_where_everybody_is_turned_away_is_left_alone() {
 }
 
 #[tokio::test]
-async fn a_peer_that_comes_back_is_found() {
+async fn a_restarted_peer_is_reconnected() {
     let (one, other) = Node::pair().await;
     let address = other.peers.local_addr().unwrap();
     one.echo(&other.peer()).await;

@@ -8,7 +8,7 @@ use bytes::Bytes;
 use std::sync::atomic::Ordering::SeqCst;
 
 #[tokio::test]
-async fn another_key_at_the_address_is_named() {
+async fn an_unexpected_key_at_the_address_is_reported() {
     let (one, other) = Node::pair().await;
     let wanted = SecretKey::from_seed(&[3; 32]).public();
     let peer = althing_peers::Peer { key: wanted, address: other.peer().address };
@@ -32,7 +32,7 @@ async fn a_key_that_is_not_proven_is_refused() {
 }
 
 #[tokio::test]
-async fn a_stranger_does_what_strangers_may() {
+async fn a_stranger_can_only_send_the_allowed_kinds() {
     let (node, stranger) = (Node::start(1).await, Node::start(2).await);
     assert!(stranger.ask(&node.peer(), JOIN, SOON).await.is_ok());
     let refusal = ["denied", &stranger.key.public().to_string(), "join first"];
@@ -46,7 +46,7 @@ async fn a_stranger_does_what_strangers_may() {
 }
 
 #[tokio::test]
-async fn a_stranger_makes_nobody_hold_much() {
+async fn a_stranger_cannot_make_a_node_buffer_much() {
     let (node, stranger) = (Node::start(1).await, Node::start(2).await);
     let join = async |len: usize| {
         let body = Bytes::from(vec![7; len]);
@@ -63,7 +63,7 @@ async fn a_stranger_makes_nobody_hold_much() {
 }
 
 #[tokio::test]
-async fn a_removed_key_is_cut_and_stays_out() {
+async fn a_removed_key_is_disconnected_and_cannot_reconnect() {
     let (one, other) = Node::pair().await;
     let removed = async { one.ask(&other.peer(), GATED, SOON).await };
     let remove = async {
@@ -81,7 +81,7 @@ async fn a_removed_key_is_cut_and_stays_out() {
 }
 
 #[tokio::test]
-async fn of_two_machines_with_one_key_the_first_stays() {
+async fn the_first_of_two_machines_with_the_same_key_stays_connected() {
     let (one, other) = Node::pair().await;
     one.echo(&other.peer()).await;
     let copy = Node::start(1).await;
@@ -96,7 +96,7 @@ async fn of_two_machines_with_one_key_the_first_stays() {
 }
 
 #[tokio::test]
-async fn an_address_that_leads_back_is_named() {
+async fn dialling_the_nodes_own_address_is_reported() {
     let node = Node::start(1).await;
     check_error(node.ask(&node.peer(), ECHO, SOON).await, &["conflict", "same key"]);
 }

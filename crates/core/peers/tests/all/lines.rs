@@ -62,7 +62,7 @@ async fn visit(node: &Node, key: &SecretKey) -> Vec<String> {
 }
 
 #[tokio::test]
-async fn strangers_that_come_and_go_leave_no_lines() {
+async fn connections_from_strangers_are_not_logged() {
     let node = Node::start(1).await;
     let key = SecretKey::from_seed(&[3; 32]);
     for _ in 0..3 {

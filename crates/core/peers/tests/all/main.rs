@@ -1,6 +1,6 @@
 //! Connections between nodes, as the realm uses them.
 //!
-//! All files are modules of one program, which is linked once.
+//! All files are modules of one test binary, which is linked once.
 #![allow(missing_docs)]
 
 mod dialling;

@@ -1,10 +1,10 @@
-//! A handler that panics costs the one stream that it served.
+//! A handler panic affects only the stream that it was serving.
 #![allow(clippy::unwrap_used, clippy::expect_used)]
 
 use crate::support::{ECHO, Node, PANIC, REALM, SOON, check_error};
 
 #[tokio::test]
-async fn a_handler_that_panics_costs_one_stream() {
+async fn a_handler_panic_affects_only_its_stream() {
     let (one, other) = Node::pair().await;
     let mut pipe = one.peers.pipe(&other.peer(), &REALM, ECHO, SOON).await.unwrap();
     check_error(one.ask(&other.peer(), PANIC, SOON).await, &["internal", "kind 4", "its log"]);

@@ -16,7 +16,7 @@ const FRAMES: usize = 500;
 const HELD_BYTES_MAX: usize = 1 << 20;
 
 #[tokio::test]
-async fn who_does_not_read_stops_the_sender() {
+async fn a_receiver_that_does_not_read_blocks_the_sender() {
     let (one, other) = Node::pair().await;
     let pipe = one.peers.pipe(&other.peer(), &REALM, GATED, SOON).await.unwrap();
     let (mut sender, mut receiver) = pipe.split();
@@ -48,7 +48,7 @@ async fn who_does_not_read_stops_the_sender() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn thousands_of_calls_at_once_take_turns_and_an_urgent_one_passes() {
+async fn concurrent_calls_queue_and_an_urgent_call_bypasses_them() {
     let (one, other) = Node::pair().await;
     let peer = other.peer();
     let calls = (0..3_000).map(|_| one.ask(&peer, GATED, SOON));
@@ -85,7 +85,7 @@ async fn bodies_that_wait_for_their_handlers_are_bounded() {
 }
 
 #[tokio::test]
-async fn calls_that_are_given_up_leave_nothing_behind() {
+async fn cancelled_calls_leak_nothing() {
     let (one, other) = Node::pair().await;
     let peer = other.peer();
     one.echo(&peer).await;

@@ -14,7 +14,7 @@ use tokio::{
     time::timeout,
 };
 
-/// Sends `bytes` to a node; it hangs up within the time for a handshake, and serves others.
+/// Sends `bytes` to a node, and checks that it disconnects within the handshake timeout and still serves others.
 async fn check(bytes: &[u8]) {
     let (one, other) = Node::pair().await;
     let mut tcp = TcpStream::connect(other.peers.local_addr().unwrap()).await.unwrap();
@@ -63,7 +63,7 @@ async fn tls_without_a_key() {
 }
 
 #[tokio::test]
-async fn a_node_that_speaks_another_version_is_told() {
+async fn a_peer_with_another_protocol_version_is_notified() {
     let (one, other) = Node::pair().await;
     let mut tls = raw::tls(other.peers.local_addr().unwrap(), Some(&one.key), None).await.unwrap();
     let answer = raw::greet(&mut tls, 2).await.unwrap();
@@ -74,7 +74,7 @@ async fn a_node_that_speaks_another_version_is_told() {
     one.echo(&other.peer()).await;
 }
 
-/// `count` connections from 127.0.0.`host` that say nothing.
+/// Opens `count` connections from 127.0.0.`host` that send nothing.
 async fn silent(to: SocketAddr, host: u8, count: usize) -> Vec<TcpStream> {
     let mut silent = vec![];
     for _ in 0..count {
@@ -86,7 +86,7 @@ async fn silent(to: SocketAddr, host: u8, count: usize) -> Vec<TcpStream> {
 }
 
 #[tokio::test]
-async fn many_who_say_nothing_from_one_address_leave_room_for_others() {
+async fn idle_handshakes_from_one_address_leave_room_for_others() {
     let (one, other) = Node::pair().await;
     let address = other.peers.local_addr().unwrap();
     let mut silent = silent(address, 2, limits::HANDSHAKES_MAX).await;
@@ -102,7 +102,7 @@ async fn many_who_say_nothing_from_one_address_leave_room_for_others() {
 }
 
 #[tokio::test]
-async fn more_who_say_nothing_than_there_are_places() {
+async fn idle_handshakes_time_out_and_free_their_slots() {
     let (one, other) = Node::pair().await;
     let address = other.peers.local_addr().unwrap();
     let mut all = vec![];
@@ -117,7 +117,7 @@ async fn more_who_say_nothing_than_there_are_places() {
 }
 
 #[tokio::test]
-async fn a_listener_that_is_no_node() {
+async fn dialling_a_listener_that_is_not_a_node_fails() {
     let node = Node::start(1).await;
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let address = listener.local_addr().unwrap();

@@ -1,4 +1,4 @@
-//! Peers that are slow, silent, or out of reach without a word.
+//! Peers that are slow, silent, or unreachable without any error.
 #![allow(clippy::unwrap_used, clippy::expect_used)]
 
 use crate::support::{ECHO, GATED, Node, REALM, SOON, check_error, eventually, proxy::Proxy, raw};
@@ -74,7 +74,7 @@ async fn check_partition(there: bool, back: bool) {
 }
 
 #[tokio::test]
-async fn a_partition_both_ways_or_one() {
+async fn one_way_and_two_way_partitions_are_detected() {
     tokio::join!(
         check_partition(true, true),
         check_partition(true, false),
@@ -83,7 +83,7 @@ async fn a_partition_both_ways_or_one() {
 }
 
 #[tokio::test]
-async fn a_quiet_connection_stays() {
+async fn a_quiet_connection_stays_open() {
     let (one, other) = Node::pair().await;
     let mut pipe = one.peers.pipe(&other.peer(), &REALM, ECHO, SOON).await.unwrap();
     let quiet = tokio::time::timeout(limits::SILENCE_MAX * 2, pipe.recv()).await;
@@ -93,13 +93,13 @@ async fn a_quiet_connection_stays() {
 }
 
 #[tokio::test]
-async fn who_lives_and_takes_nothing_is_cut() {
+async fn a_live_peer_that_reads_nothing_is_disconnected() {
     let node = Node::start(1).await;
     let key = SecretKey::from_seed(&[3; 32]);
     node.does.add(key.public());
     let mut tls = raw::tls(node.peers.local_addr().unwrap(), Some(&key), None).await.unwrap();
     raw::greet(&mut tls, 1).await.unwrap();
-    // As many answers as fit into the windows of their streams, and not into the network between.
+    // Enough responses to fill the network buffers while still fitting their streams' windows.
     let body = vec![0; 200 << 10];
     let call = [&raw::header(ECHO.0)[..], &(body.len() as u32).to_be_bytes(), &[0], &body].concat();
     tls.write_all(&raw::piece(1, true, &[0])).await.unwrap();

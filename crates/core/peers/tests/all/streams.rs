@@ -62,7 +62,7 @@ async fn a_header_of_another_version() {
 }
 
 #[tokio::test]
-async fn a_stream_that_says_nothing() {
+async fn a_silent_stream_is_closed() {
     // Send half a header, because the peer sees a stream only from its first byte.
     check(&raw::header(ECHO.0)[..20], &[]).await;
 }
@@ -78,7 +78,7 @@ async fn more_streams_than_allowed() {
     }
     let full = || other.does.running.load(SeqCst) == limits::SERVED_STREAMS_MAX;
     eventually("it serves some", full).await;
-    // The last ones were closed, the others were not hurt.
+    // The last ones were closed, and the others are unaffected.
     for pipe in pipes.split_off(limits::SERVED_STREAMS_MAX) {
         assert!(raw::rest(pipe).await.is_empty());
     }

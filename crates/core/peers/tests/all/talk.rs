@@ -18,7 +18,7 @@ async fn both_sides_use_the_one_connection() {
 }
 
 #[tokio::test]
-async fn a_node_that_does_not_listen_is_reached_over_what_it_dialled() {
+async fn a_non_listening_node_is_reached_over_its_outgoing_connection() {
     let (one, other) = (Node::start_on(1, None).await, Node::start(2).await);
     one.knows(&other);
     other.knows(&one);
@@ -40,7 +40,7 @@ async fn the_largest_message_arrives_and_a_larger_one_is_not_sent() {
 }
 
 #[tokio::test]
-async fn an_error_of_the_handler_arrives_as_it_was() {
+async fn a_handler_error_arrives_unchanged() {
     let (one, other) = Node::pair().await;
     let error = Error::conflict("thing: reason; remedy").retry_after_ms(7);
     assert_eq!(one.ask(&other.peer(), FAIL, SOON).await, Err(error));
@@ -70,7 +70,7 @@ async fn frames_of_a_pipe_arrive_in_order() {
 }
 
 #[tokio::test]
-async fn a_pipe_that_is_dropped_is_an_error_there() {
+async fn dropping_a_pipe_is_an_error_on_the_other_side() {
     let (one, other) = Node::pair().await;
     let pipe = one.peers.pipe(&other.peer(), &REALM, ECHO, SOON).await.unwrap();
     eventually("the pipe is served", || other.does.running.load(SeqCst) == 1).await;
@@ -93,7 +93,7 @@ async fn a_dropped_half_ends_the_other() {
 }
 
 #[tokio::test]
-async fn a_machine_that_is_no_node_yet_calls_once() {
+async fn call_once_works_without_a_node() {
     let node = Node::start(1).await;
     let key = SecretKey::from_seed(&[2; 32]);
     let body = Bytes::from_static(b"let me in");
@@ -103,7 +103,7 @@ async fn a_machine_that_is_no_node_yet_calls_once() {
 }
 
 #[tokio::test]
-async fn what_went_where_is_counted() {
+async fn traffic_is_counted_per_peer() {
     let (one, other) = Node::pair().await;
     let body = Bytes::from(vec![7; 100_000]);
     one.peers.call(&other.peer(), &REALM, ECHO, body, SOON).await.unwrap();
@@ -119,7 +119,7 @@ async fn what_went_where_is_counted() {
 }
 
 #[tokio::test]
-async fn stopping_ends_what_runs() {
+async fn shutdown_ends_running_work() {
     let (one, other) = Node::pair().await;
     let mut pipe = one.peers.pipe(&other.peer(), &REALM, ECHO, SOON).await.unwrap();
     let (peer, call) = (other.peer(), async { one.ask(&other.peer(), GATED, SOON).await });
@@ -136,7 +136,7 @@ async fn stopping_ends_what_runs() {
 }
 
 #[tokio::test]
-async fn dropping_the_last_clone_ends_all() {
+async fn dropping_the_last_clone_closes_all_connections() {
     let (one, other) = Node::pair().await;
     one.echo(&other.peer()).await;
     let (clone, address) = (other.peers.clone(), other.peer().address);

@@ -19,7 +19,7 @@ use std::{
 use tokio::sync::Semaphore;
 
 pub(crate) const REALM: RealmId = RealmId([9; 32]);
-/// Long enough for everything that is to succeed.
+/// A timeout long enough for anything that should succeed.
 pub(crate) const SOON: Duration = Duration::from_secs(20);
 
 /// Echoes a call, or the frames of a pipe.
@@ -216,7 +216,7 @@ pub(crate) async fn eventually(what: &str, mut holds: impl FnMut() -> bool) {
     tokio::time::timeout(SOON, poll).await.unwrap_or_else(|_| panic!("never: {what}"));
 }
 
-/// The error names all of `words`.
+/// Asserts that the error contains all of `words`.
 pub(crate) fn check_error<T: std::fmt::Debug>(result: Result<T, Error>, words: &[&str]) {
     let error = result.expect_err("an error").to_string();
     for word in words {

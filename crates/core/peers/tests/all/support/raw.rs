@@ -93,7 +93,7 @@ pub(crate) async fn tls(
     TlsConnector::from(Arc::new(config)).connect(name, TcpStream::connect(to).await?).await
 }
 
-/// A greeting of `version`, from a node that welcomes.
+/// A greeting of `version` that accepts the connection.
 pub(crate) fn greeting(version: u16) -> Vec<u8> {
     let rest = [7; 8].into_iter().chain([0]);
     b"althing\0".iter().copied().chain(version.to_be_bytes()).chain([0, 9]).chain(rest).collect()
@@ -181,7 +181,7 @@ async fn open(opens: &mpsc::Sender<Open>) -> yamux::Stream {
     receiver.await.unwrap()
 }
 
-/// A piece of a stream, as the multiplexer has it on the wire; the first piece opens the stream.
+/// Encodes a yamux data frame. The first one opens the stream.
 pub(crate) fn piece(stream: u32, first: bool, bytes: &[u8]) -> Vec<u8> {
     let mut piece = vec![0, 0, 0, u8::from(first)];
     piece.extend(stream.to_be_bytes());
@@ -210,7 +210,7 @@ pub(crate) fn header(kind: u8) -> Vec<u8> {
     frame
 }
 
-/// All that comes on a stream, until it ends.
+/// Reads a stream to its end.
 pub(crate) async fn rest(mut stream: yamux::Stream) -> Vec<u8> {
     let mut bytes = vec![];
     let read = stream.read_to_end(&mut bytes);
